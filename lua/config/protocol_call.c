@@ -2,9 +2,9 @@
  * proposal, decisions from lines of output. They get the message m, with the fields that attacks see as
  * m.fields, and the context c. */
 #include "protocol_read.h"
-#include "reference/described/parts.h"
+#include "proxy/wire/described/parts.h"
+#include "proxy/wire/schema/json.h"
 #include "reference/protocol/crypto.h"
-#include "reference/schema/json.h"
 
 #include <string.h>
 

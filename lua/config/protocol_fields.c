@@ -1,7 +1,7 @@
 /* Holds the fields that a protocol file names against the types of its schema: mistakes are found when it is read, and
  * messages are decoded without looking names up. */
 #include "protocol_read.h"
-#include "reference/described/parts.h"
+#include "proxy/wire/described/parts.h"
 
 /* `message` is the type in which the path begins. */
 static void resolve_path(struct tc_reader *r, const struct tc_protocol_file *file, const char *key,

@@ -3,7 +3,7 @@
 #define TC_PROTOCOL_READ_H
 
 #include "protocol_file.h"
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
 #include "scenario_read.h"
 
 #include <limits.h>

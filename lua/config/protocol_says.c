@@ -1,8 +1,8 @@
 /* Reads what the messages of a protocol file say: rows, fields, signatures. */
 #include "protocol_read.h"
 #include "proxy/base/names.h"
+#include "proxy/wire/schema/json.h"
 #include "reference/protocol/fields.h"
-#include "reference/schema/json.h"
 
 #include <protobuf-c/protobuf-c.h>
 #include <stdio.h>

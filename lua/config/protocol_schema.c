@@ -1,10 +1,10 @@
 /* Reads how a protocol file's messages are framed and encoded. */
 #include "protocol_read.h"
 #include "proxy/base/clean.h"
-#include "reference/http/http.h"
-#include "reference/schema/json.h"
-#include "reference/schema/layout.h"
-#include "reference/schema/proto.h"
+#include "proxy/wire/http/http.h"
+#include "proxy/wire/schema/json.h"
+#include "proxy/wire/schema/layout.h"
+#include "proxy/wire/schema/proto.h"
 
 #include <errno.h>
 #include <protobuf-c/protobuf-c.h>

@@ -1,6 +1,6 @@
 /* Reads cluster { … } (replicas that run already) and reference { … } (replicas that turncoat starts). */
 #include "protocol_file.h"
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
 #include "scenario_read.h"

@@ -1,6 +1,6 @@
 #include "calls.h"
 
-#include "reference/http/call.h"
+#include "proxy/wire/http/call.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-/* HTTP links of a capture: the frames (reference/http/call.h) that a run would have made of the same bytes. */
+/* HTTP links of a capture: the frames (proxy/wire/http/call.h) that a run would have made of the same bytes. */
 #ifndef TC_CAPTURE_CALLS_H
 #define TC_CAPTURE_CALLS_H
 

@@ -4,7 +4,7 @@
 #include "lua/config/protocol_file.h"
 #include "lua/config/scenario.h"
 #include "proxy/base/names.h"
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
 #include "reference/protocol/fields.h"
 
 #include <protobuf-c/protobuf-c.h>

@@ -8,10 +8,10 @@
 #include "proxy/capture/read.h"
 #include "proxy/cluster/open.h"
 #include "proxy/run/run.h"
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
+#include "proxy/wire/schema/proto.h"
 #include "reference/protocol/fields.h"
 #include "reference/protocol/transport.h"
-#include "reference/schema/proto.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,12 +1,12 @@
 #include "driver.h"
 
 #include "launch_cometbft.h"
+#include "proxy/wire/described/described.h"
 #include "reference/cometbft/node/home.h"
 #include "reference/cometbft/node/lines.h"
 #include "reference/cometbft/node/rpc.h"
 #include "reference/cometbft/node/settings.h"
 #include "reference/cometbft/protocol.h"
-#include "reference/described/described.h"
 #include "reference/hotstuff/protocol.h"
 #include "reference/node/lines.h"
 #include "reference/pbft/protocol.h"

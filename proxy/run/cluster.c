@@ -3,7 +3,7 @@
 #include "internal.h"
 #include "proxy/net/listen.h"
 #include "proxy/net/listen_link.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Writes the run's cluster as a cluster file, with which its traffic can be judged again. */
 #include "internal.h"
 
-#include "reference/described/described.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/described/described.h"
+#include "proxy/wire/keys/keys.h"
 #include "reports/out.h"
 
 #include <inttypes.h>

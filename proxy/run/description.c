@@ -3,7 +3,7 @@
 #include "internal.h"
 
 #include "lua/config/protocol_file.h"
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Keys for protocols that are not turncoat's, from the files in which their programs keep them. */
 #include "internal.h"
 
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #include <errno.h>
 #include <fcntl.h>

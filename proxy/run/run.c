@@ -3,7 +3,7 @@
 #define _GNU_SOURCE
 #include "internal.h"
 
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
 
 #include <signal.h>
 #include <stdio.h>

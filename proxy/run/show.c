@@ -4,7 +4,7 @@
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
 #include "reports/screen.h"
 
 #include <inttypes.h>

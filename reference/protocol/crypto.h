@@ -35,7 +35,7 @@ int tc_keyring_add_public(struct tc_keyring *keys, uint32_t node, const uint8_t 
 /* Whether node can be signed for: its secret key is here, turncoat's own or a foreign one. */
 bool tc_keyring_has_secret(const struct tc_keyring *keys, uint32_t node);
 
-/* Keys of foreign protocols live as long as the keyring. reference/keys keeps them here and alone knows what they are.
+/* Keys of foreign protocols live as long as the keyring. proxy/wire/keys keeps them here and alone knows what they are.
  */
 struct tc_foreign_keys;
 struct tc_foreign_class {

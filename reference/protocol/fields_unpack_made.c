@@ -1,4 +1,4 @@
-/* Unpacking of types that were made at run time (reference/schema). They are the users' own, so all that the encoding
+/* Unpacking of types that were made at run time (proxy/wire/schema). They are the users' own, so all that the encoding
  * allows is read, protobuf.dev/programming-guides/encoding: fields that repeat a message are merged; of a oneof the
  * last one counts; numbers may be packed or not, whatever the schema says. What the schema does not know is kept as
  * unknown fields, and so are groups, from the tag that opens one to the tag that closes it, and fields whose wire type

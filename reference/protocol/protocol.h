@@ -143,14 +143,14 @@ struct tc_protocol {
     enum tc_loss loss;
     const struct tc_transport_class *transport; /* for encrypted links; NULL: plain TCP */
     bool hello_names_dialler;                   /* the first frame of a connection names its sender */
-    bool foreign_keys;                          /* keys and signatures are those of reference/keys */
+    bool foreign_keys;                          /* keys and signatures are those of proxy/wire/keys */
     bool decides_always;                        /* decides empty blocks without requests: a decision is always due */
     bool gossips;                               /* replicas pass on what others sent: not every two need a link */
     bool blocks_accuse;                         /* its blocks carry evidence of double signing */
     bool votes_weigh;                           /* votes have weights, and members change; replicas report both */
     bool views_restart;                         /* views start at 0 for every sequence number (rounds of a height) */
     bool has_gaps;                              /* sequence numbers of executions rise, but not by one */
-    bool is_described;                          /* made from a file: reference/described */
+    bool is_described;                          /* made from a file: proxy/wire/described */
     bool is_undecoded;                          /* its messages are unknown: scripts get the bytes of each read */
     bool is_whole_connection;                   /* a message ends with its connection: `frame` never finds one */
     const char *view_word, *sequence_word;      /* the protocol's own terms ("round"); NULL: "view", "sequence" */

@@ -63,7 +63,7 @@ struct tc_transport_config {
     uint32_t packet_bytes_max[2];
     enum tc_handshake_fault fault;
     unsigned fault_side;
-    const struct tc_http_options *http; /* reference/http/http.h; NULL: its defaults; must outlive the transport */
+    const struct tc_http_options *http; /* proxy/wire/http/http.h; NULL: its defaults; must outlive the transport */
 };
 
 struct tc_transport; /* opaque, per class */

@@ -1,6 +1,6 @@
 /* Signatures of foreign protocols: how many of a vote's 190 bytes one core signs and verifies in a second of its time.
  * bench_keys [ROUNDS] */
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #include <sodium.h>
 #include <stdio.h>

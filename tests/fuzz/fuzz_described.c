@@ -2,8 +2,8 @@
  * as it came; fields that are written, signatures, second proposals and votes give messages that decode, or an error.
  */
 #include "lua/config/protocol_file.h"
-#include "reference/described/described.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/described/described.h"
+#include "proxy/wire/keys/keys.h"
 #include "reference/protocol/crypto.h"
 #include "reference/protocol/fields.h"
 

@@ -4,8 +4,8 @@
  * The input: 1 byte (bit 0: HTTP/2; the others vary what happens to frames), then records. A record has 1 byte (bit 0:
  * the side; bits 1 to 3: 0 to 4 bytes arrive, 5 the side ends, 6 no frame waits, 7 a scripted frame), 1 byte of length,
  * and so many bytes. */
-#include "reference/http/call.h"
-#include "reference/http/http.h"
+#include "proxy/wire/http/call.h"
+#include "proxy/wire/http/http.h"
 
 #include <stdlib.h>
 #include <string.h>

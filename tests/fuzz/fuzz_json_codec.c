@@ -1,7 +1,7 @@
 /* Arbitrary bytes as JSON: what decodes must encode to the same bytes, also from a copy, and setting any field must
  * give JSON again or be refused. */
+#include "proxy/wire/schema/json.h"
 #include "reference/protocol/fields.h"
-#include "reference/schema/json.h"
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Arbitrary bytes as a key file, and as a signature. What a key signs, it verifies; the public keys that are written
  * down of it verify it too. */
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #define TC_DESCRIBED_FIXTURE_H
 
 #include "lua/config/protocol_file.h"
-#include "reference/described/described.h"
+#include "proxy/wire/described/described.h"
 #include "reference/protocol/crypto.h"
 #include "reference/protocol/fields.h"
 

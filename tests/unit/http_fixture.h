@@ -4,8 +4,8 @@
 #define TC_HTTP_FIXTURE_H
 
 #include "proxy/base/random.h"
-#include "reference/http/call.h"
-#include "reference/http/http.h"
+#include "proxy/wire/http/call.h"
+#include "proxy/wire/http/http.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

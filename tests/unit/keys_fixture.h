@@ -3,7 +3,7 @@
 #ifndef TC_KEYS_FIXTURE_H
 #define TC_KEYS_FIXTURE_H
 
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #include <stdio.h>
 #include <string.h>

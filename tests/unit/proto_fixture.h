@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "reference/schema/proto.h"
+#include "proxy/wire/schema/proto.h"
 
 struct text_file {
     const char *path, *text;

@@ -3,7 +3,7 @@
 #include "engine_fixture.h"
 
 #include "proxy/capture/world.h"
-#include "reference/http/http.h"
+#include "proxy/wire/http/http.h"
 
 #define LOOPBACK UINT32_C(0x7f000001)
 

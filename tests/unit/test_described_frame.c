@@ -1,6 +1,6 @@
 /* Frames of described protocols: each kind, whole, byte by byte, and with another payload. */
 #include "described_fixture.h"
-#include "reference/http/call.h"
+#include "proxy/wire/http/call.h"
 
 #define DIGEST  "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 #define PAYLOAD "{\"kind\":\"vote\",\"view\":3,\"seq\":7,\"digest\":\"" DIGEST "\",\"node\":2}"

@@ -1,6 +1,6 @@
 /* The description of hotstuff_rs, held against a proposal and a vote for it that replicas of version 0.4.0 sent. */
 #include "described_fixture.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #define PROPOSER  3
 #define VOTER     2

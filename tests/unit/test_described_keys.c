@@ -3,7 +3,7 @@
 #include "../lib/judge_bench.h"
 #include "described_fixture.h"
 #include "proxy/base/nodeset.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #define SECOND_LINE "  second = function(m, c) m.digest = hex(sha256(m.digest .. c.random)) end }\n"
 

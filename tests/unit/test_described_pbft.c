@@ -2,7 +2,7 @@
  * change both say the same, encode the same bytes, and find the signature right. */
 #include "../lib/cluster.h"
 #include "described_fixture.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 #include "reference/pbft/protocol.h"
 
 #define MS          UINT64_C(1000000)

@@ -1,14 +1,14 @@
 /* The description of relab/hotstuff, held against a proposal and a vote for it that replicas of version 0.2.2 sent. The
  * certificate in the proposal lists its signers out of order, and the vote has a number with a leading zero. */
 #include "described_fixture.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #define PROPOSER  0
 #define VOTER     2
 #define VIEW      15
 #define HASH_SIZE 32
 
-/* As the HTTP/2 transport hands them out: reference/http/call.h. */
+/* As the HTTP/2 transport hands them out: proxy/wire/http/call.h. */
 static const char proposal_hex[] =
     "0000017001000000010000001b2f6f72646572696e672e476f72756d732f4e6f646553747265616d1a080f121670726f746f2e486f747374"
     "7566662e50726f706f7365af020a20d165b3486625a81e100e7a3b4618b6c658d5480eee14c9b498b1fa7b6f05c9521286020a4a08041246"

@@ -1,6 +1,6 @@
 /* The description of SmartBFT, held against messages that replicas of version 1.0.1 sent. */
 #include "described_fixture.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 
 #define PROPOSER 0
 #define VOTER    2

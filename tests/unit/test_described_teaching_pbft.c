@@ -1,7 +1,7 @@
 /* The description of a tutorial's PBFT, held against messages that its nodes sent: JSON over HTTP, nothing is signed.
  */
 #include "described_fixture.h"
-#include "reference/http/call.h"
+#include "proxy/wire/http/call.h"
 
 #define LEADER   0
 #define VOTER    2
@@ -17,7 +17,7 @@
 
 static const struct tc_protocol *protocol;
 
-/* The frame that the HTTP transport makes of a POST: reference/http/call.h. */
+/* The frame that the HTTP transport makes of a POST: proxy/wire/http/call.h. */
 static struct tc_slice make_post(const char *path, const char *body)
 {
     const struct tc_http_call call = {

@@ -2,7 +2,7 @@
  * to it. */
 #include "engine_fixture.h"
 
-#include "reference/http/http.h"
+#include "proxy/wire/http/http.h"
 
 #define REQUEST(body) "POST /m HTTP/1.1\r\nContent-Length: 1\r\n\r\n" body
 #define ANSWER(body)  "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n" body

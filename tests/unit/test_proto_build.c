@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "reference/schema/build.h"
+#include "proxy/wire/schema/build.h"
 
 struct fixture {
     struct tc_build build;

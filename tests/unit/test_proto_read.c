@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "reference/schema/build.h"
+#include "proxy/wire/schema/build.h"
 
 static const ProtobufCMessageDescriptor *find(const struct tc_schema *schema, const char *name)
 {

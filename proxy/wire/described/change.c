@@ -1,7 +1,7 @@
 /* New messages of a described protocol: changed, signed, second proposals, votes for them. Each is made from the parts
  * of a frame, encoded, and decoded again. */
 #include "parts.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/keys/keys.h"
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
 

@@ -4,7 +4,7 @@
 #define TC_PARTS_H
 
 #include "described.h"
-#include "reference/http/call.h"
+#include "proxy/wire/http/call.h"
 #include "reference/protocol/fields_alloc.h"
 
 #include <string.h>

@@ -11,11 +11,11 @@
 #ifndef TC_DESCRIBED_H
 #define TC_DESCRIBED_H
 
-#include "reference/http/http.h"
-#include "reference/keys/keys.h"
+#include "proxy/wire/http/http.h"
+#include "proxy/wire/keys/keys.h"
+#include "proxy/wire/schema/codec.h"
 #include "reference/protocol/protocol.h"
 #include "reference/protocol/rpc.h"
-#include "reference/schema/codec.h"
 
 #define TC_PATH_STEPS_MAX 8
 #define TC_PATH_EVERY     UINT32_MAX /* every element of a repeated field */
@@ -105,7 +105,7 @@ enum tc_frame_kind {
     TC_FRAME_VARINT,     /* a length in groups of seven bits */
     TC_FRAME_DELIMITED,  /* ends with given bytes */
     TC_FRAME_CONNECTION, /* one message a connection */
-    TC_FRAME_CALL        /* of an HTTP transport: reference/http/call.h */
+    TC_FRAME_CALL        /* of an HTTP transport: proxy/wire/http/call.h */
 };
 
 struct tc_frame_shape {
