@@ -21,8 +21,8 @@
 #include "lua/api/script.h"
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
+#include "proxy/sim/models.h"
 #include "reference/protocol/cluster.h"
-#include "reference/sim/models.h"
 
 #define TC_ADDRESS_MAX     128
 #define TC_PATH_MAX        512

@@ -9,7 +9,7 @@
 #include "proxy/cluster/launch.h"
 #include "proxy/live/live.h"
 #include "proxy/session/session.h"
-#include "reference/sim/sim.h"
+#include "proxy/sim/sim.h"
 #include "reports/page/report.h"
 #include "run.h"
 

@@ -1,7 +1,7 @@
 #include "session.h"
 
+#include "proxy/sim/sim.h"
 #include "reference/replica/bugs.h"
-#include "reference/sim/sim.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #ifndef TC_TRIAL_H
 #define TC_TRIAL_H
 
-#include "reference/sim/sim.h"
+#include "proxy/sim/sim.h"
 #include "session.h"
 
 /* What all runs of a hunt share. All pointers are borrowed until the trial is freed. */
