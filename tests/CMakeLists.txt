@@ -1,77 +1,75 @@
-# Unit tests: one binary per module (cmocka runs in process). tests/lib holds what they share.
+# The programs of the tests. tests/run builds and runs them; tests/lib holds what they share.
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-maybe-uninitialized) # gcc does not know that cmocka's assertions do not return
 endif()
+add_compile_definitions(TC_SOURCE_DIR="${CMAKE_SOURCE_DIR}" TC_SOURCE_LUA_DIR="${CMAKE_SOURCE_DIR}/lua")
 
 file(GLOB TC_TEST_LIB CONFIGURE_DEPENDS lib/*.c)
-if(TC_TEST_LIB)
-  add_library(tc_testlib STATIC ${TC_TEST_LIB})
-  target_link_libraries(tc_testlib PUBLIC oracles_judge proxy_engine reference proxy_wire_schema)
-else()
-  add_library(tc_testlib INTERFACE)
-endif()
+add_library(tc_testlib STATIC EXCLUDE_FROM_ALL ${TC_TEST_LIB})
+target_link_libraries(tc_testlib PUBLIC oracles_judge proxy_engine reference proxy_wire_schema)
 
-file(GLOB TC_UNIT_TESTS CONFIGURE_DEPENDS unit/test_*.c sim/test_*.c)
-foreach(source ${TC_UNIT_TESTS})
-  get_filename_component(name ${source} NAME_WE)
-  add_executable(${name} EXCLUDE_FROM_ALL ${source})
+# tc_program(NAME sources…): a program that may use every folder.
+function(tc_program name)
+  add_executable(${name} EXCLUDE_FROM_ALL ${ARGN})
   target_link_libraries(${name} PRIVATE tc_testlib proxy_cli PkgConfig::CMOCKA)
-  target_compile_definitions(${name} PRIVATE TC_SOURCE_DIR="${CMAKE_SOURCE_DIR}" TC_SOURCE_LUA_DIR="${CMAKE_SOURCE_DIR}/lua")
-  add_test(NAME ${name} COMMAND ${name})
-  list(APPEND TC_TEST_TARGETS ${name})
-endforeach()
-# The longest tests start first, so that none runs alone at the end.
-foreach(name test_pbft_random test_hotstuff_random test_sim_scenarios test_oracles_random test_pbft_justify_random test_sandbox)
-  if(TEST ${name})
-    set_tests_properties(${name} PROPERTIES COST 1000)
+endfunction()
+
+# tc_joined(NAME MAIN ENTRY sources…): one program of sources that each define the function ENTRY. Each ENTRY gets the name
+# of its file, and NAME.def lists these names for MAIN, which calls one of them.
+function(tc_joined name main entry)
+  set(rows "")
+  foreach(source ${ARGN})
+    get_filename_component(part ${source} NAME_WE)
+    set_source_files_properties(${source} PROPERTIES COMPILE_DEFINITIONS ${entry}=tc_${part} COMPILE_OPTIONS -Wno-missing-prototypes)
+    string(APPEND rows "TC_PART(${part})\n")
+  endforeach()
+  file(CONFIGURE OUTPUT ${TC_GENERATED}/${name}.def CONTENT "${rows}")
+  tc_program(${name} ${main} ${ARGN})
+endfunction()
+
+# ---- cmocka suites: the program `suites`, whose argument names one ----
+# A suite that puts stand-ins in the place of turncoat's functions, or that takes arguments, is a program of its own.
+file(GLOB TC_SUITES CONFIGURE_DEPENDS unit/test_*.c sim/test_*.c)
+add_custom_target(unit_tests DEPENDS suites)
+foreach(source ${TC_SUITES})
+  file(STRINGS ${source} alone LIMIT_COUNT 1
+       REGEX "^(void|bool|int|uint[0-9]+_t|size_t|const|struct)[^(=]* \\*?tc_[a-z0-9_]+\\(|^#include \"(live_harness\\.h|.*\\.c)\"|^int main\\(int")
+  if(alone)
+    get_filename_component(name ${source} NAME_WE)
+    tc_program(${name} ${source})
+    add_dependencies(unit_tests ${name})
+    list(REMOVE_ITEM TC_SUITES ${source})
   endif()
 endforeach()
-# 400 schedules take four times as long under the sanitizers; a quarter of them does there.
-if(TC_SANITIZE OR TC_THREAD_SANITIZE)
-  foreach(name test_pbft_random)
-    if(TEST ${name})
-      set_tests_properties(${name} PROPERTIES ENVIRONMENT "TC_RUNS=100")
-    endif()
-  endforeach()
-endif()
-add_custom_target(unit_tests DEPENDS ${TC_TEST_TARGETS})
+tc_joined(suites unit/main.c main ${TC_SUITES})
 
-# The benchmark's own programs; tests/bench/run builds and uses them.
+# ---- fuzz targets: a program each with libFuzzer; else the program `fuzz_replay`, which replays their corpora ----
+file(GLOB TC_FUZZERS CONFIGURE_DEPENDS fuzz/fuzz_*.c)
+if(TC_FUZZ)
+  add_custom_target(fuzzers)
+  foreach(source ${TC_FUZZERS})
+    get_filename_component(name ${source} NAME_WE)
+    tc_program(${name} ${source})
+    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+    add_dependencies(fuzzers ${name})
+  endforeach()
+else()
+  tc_joined(fuzz_replay fuzz/main.c LLVMFuzzerTestOneInput ${TC_FUZZERS})
+endif()
+
+# ---- what steps start ----
+file(GLOB TC_ZOO_SOURCES CONFIGURE_DEPENDS zoo/*.c)
+tc_program(zoo ${TC_ZOO_SOURCES})
+add_executable(dialler EXCLUDE_FROM_ALL targets/dialler.c)
+add_executable(tunnel EXCLUDE_FROM_ALL targets/tunnel.c)
+target_link_libraries(tunnel PRIVATE PkgConfig::SSL)
+
+# ---- benchmarks ----
 foreach(program bare load)
   add_executable(bench_${program} EXCLUDE_FROM_ALL bench/${program}.c)
 endforeach()
-
-add_executable(bench_sim EXCLUDE_FROM_ALL bench/sim.c)
-target_link_libraries(bench_sim PRIVATE proxy_session)
-target_compile_definitions(bench_sim PRIVATE TC_SOURCE_LUA_DIR="${CMAKE_SOURCE_DIR}/lua")
-
-add_executable(bench_sealed EXCLUDE_FROM_ALL bench/sealed.c)
-target_link_libraries(bench_sealed PRIVATE reference)
-
-add_executable(bench_keys EXCLUDE_FROM_ALL bench/keys.c)
-target_link_libraries(bench_keys PRIVATE proxy_wire_keys)
-
-add_executable(bench_described EXCLUDE_FROM_ALL bench/described.c)
-target_link_libraries(bench_described PRIVATE tc_testlib lua_config)
-target_compile_definitions(bench_described PRIVATE TC_SOURCE_DIR="${CMAKE_SOURCE_DIR}" TC_SOURCE_LUA_DIR="${CMAKE_SOURCE_DIR}/lua")
-
-# The bug zoo under the strategies of the hunt; tests/zoo/run builds and uses it.
-file(GLOB TC_ZOO_SOURCES CONFIGURE_DEPENDS zoo/*.c)
-add_executable(zoo EXCLUDE_FROM_ALL ${TC_ZOO_SOURCES})
-target_link_libraries(zoo PRIVATE proxy_session)
-target_compile_definitions(zoo PRIVATE TC_SOURCE_LUA_DIR="${CMAKE_SOURCE_DIR}/lua")
-
-if(TC_FUZZ)
-  file(GLOB TC_FUZZERS CONFIGURE_DEPENDS fuzz/fuzz_*.c)
-  foreach(source ${TC_FUZZERS})
-    get_filename_component(name ${source} NAME_WE)
-    add_executable(${name} EXCLUDE_FROM_ALL ${source})
-    target_link_libraries(${name} PRIVATE tc_testlib proxy_cli)
-    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    target_compile_definitions(${name} PRIVATE TC_SOURCE_DIR="${CMAKE_SOURCE_DIR}" TC_SOURCE_LUA_DIR="${CMAKE_SOURCE_DIR}/lua")
-    list(APPEND TC_FUZZ_TARGETS ${name})
-  endforeach()
-  add_custom_target(fuzzers DEPENDS ${TC_FUZZ_TARGETS})
-endif()
+foreach(program sim sealed keys described)
+  tc_program(bench_${program} bench/${program}.c)
+endforeach()

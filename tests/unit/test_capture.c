@@ -1,5 +1,6 @@
 /* Capture files as other programs read them: format, checksums of every packet, sequence numbers, gaps, limits. */
 #define _GNU_SOURCE
+#include "../lib/skip.h"
 #include "proxy/capture/packet.h"
 #include "proxy/capture/read.h"
 #include "proxy/capture/write.h"
@@ -373,7 +374,7 @@ static void test_a_full_disk_truncates_the_file(void **state)
     if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
         mount("tmpfs", dir, "tmpfs", 0, "size=4m") < 0) {
         rmdir(dir);
-        skip(); /* needs root */
+        skip_because("needs root");
     }
     struct file file = {0};
     snprintf(path, sizeof path, "%s/trace.pcap", dir);

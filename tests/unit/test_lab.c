@@ -1,5 +1,6 @@
 /* The laboratory: who reaches whom, from which address, and what happens to addresses that it does not know. */
 #define _GNU_SOURCE
+#include "../lib/skip.h"
 #include "proxy/lab/lab.h"
 
 #include <errno.h>
@@ -35,10 +36,8 @@ static struct tc_lab *open_lab(const char *const *addresses, size_t count)
     for (size_t i = 0; i < count; i++)
         members[i] = (struct tc_lab_member){.address = parse(addresses[i])};
     const int status = tc_lab_open(members, count, &lab, &err);
-    if (status == TC_EPERMISSION) {
-        print_message("%s\n", err.text);
-        skip();
-    }
+    if (status == TC_EPERMISSION)
+        skip_because(err.text);
     if (status < 0)
         fail_msg("%s", err.text);
     return lab;

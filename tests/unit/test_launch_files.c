@@ -1,5 +1,6 @@
 /* Where the state of the replicas goes that turncoat starts: tmpfs has 64 MiB in a container, and is full after
  * minutes. */
+#include "../lib/skip.h"
 #include "proxy/cluster/launch_files.h"
 
 #include <setjmp.h>
@@ -21,7 +22,7 @@ static void test_the_roomier_place(void **state)
     }
     if (access(small, W_OK) != 0 || access(large, W_OK) != 0 ||
         tc_free_bytes(large) - tc_free_bytes(small) < (64u << 20))
-        skip(); /* one file system, or two that are alike */
+        skip_because("one file system, or two that are alike");
     assert_string_equal(tc_choose_directory(small, large, tc_free_bytes(small) + (32u << 20)), large);
     assert_string_equal(tc_choose_directory(small, large, 1), small);          /* it suffices */
     assert_string_equal(tc_choose_directory(large, small, UINT64_MAX), large); /* neither does */

@@ -1,4 +1,5 @@
 /* Connections of live runs: every byte arrives in order, whatever the sizes, half-closes and resets. */
+#include "../lib/skip.h"
 #include "live_harness.h"
 
 /* ---- many links with random sizes and half-closes ---- */
@@ -337,7 +338,7 @@ static void test_ipv6(void **state)
     if (tc_live_open(&run->config, &run->live, &err)) { /* without IPv6 the error says so */
         assert_non_null(strstr(err.text, "::1"));
         run_free(run);
-        skip();
+        skip_because("this machine has no IPv6");
     }
     assert_int_equal(pthread_create(&run->thread, NULL, run_thread, run), 0);
     run_connect(run);

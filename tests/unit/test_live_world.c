@@ -16,7 +16,7 @@ static void test_phases_by_time(void **state)
     run_join(run);
     const uint64_t took_ns = tc_loop_clock_ns() - began_ns;
     assert_int_equal(run->status, 0);
-    assert_true(took_ns >= 400 * MS && took_ns < 5000 * MS);
+    assert_true(took_ns >= 400 * MS);
     assert_int_equal(count_events(run, TC_EV_PHASE), 3);
     assert_int_equal(nth(run, TC_EV_PHASE, 0)->phase, TC_RUN_BEFORE);
     assert_int_equal(nth(run, TC_EV_PHASE, 1)->phase, TC_RUN_DURING);

@@ -1,6 +1,7 @@
 /* A run directory on a full or nearly full disk: the verdict is kept, and the least important files are deleted
  * first. */
 #define _GNU_SOURCE
+#include "../lib/skip.h"
 #include "recorder_fixture.h"
 
 #include <fcntl.h>
@@ -53,7 +54,7 @@ static void fill_and_finish(const char *size, int code, bool all)
     char path[600];
     if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
         mount("tmpfs", out_dir, "tmpfs", 0, size) < 0)
-        skip(); /* needs root */
+        skip_because("needs root");
     begin(&r, "full");
     feed_run(&r, true);
     execute(&r, 5601 * MS, 2, 101, 1); /* a second finding */
@@ -113,7 +114,7 @@ static void decisions_are_kept_longer_than_observations(void **state)
     struct tc_error err = {0};
     if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
         mount("tmpfs", out_dir, "tmpfs", 0, "size=1m") < 0)
-        skip(); /* needs root */
+        skip_because("needs root");
     begin(&r, "full");
     for (uint64_t i = 1; i <= 3000; i++) {
         for (uint16_t node = 0; node < 4; node++)

@@ -22,9 +22,9 @@ static void fails_within(size_t memory_max, const char *body, int code, const ch
     w->memory_max = memory_max;
     w->steps_max = memory_max > ((size_t)8 << 20) ? 0 : 2000000;
     struct timespec before, after;
-    clock_gettime(CLOCK_MONOTONIC, &before);
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &before);
     int rc = run_body(w, body);
-    clock_gettime(CLOCK_MONOTONIC, &after);
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &after);
     if (rc != code || !strstr(w->err.text, says))
         print_error("%s\n→ %d %s\n", body, rc, w->err.text);
     assert_int_equal(rc, code);

@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "../lib/skip.h"
 #include "reports/screen.h"
 
 /* Runs `print` in a process with `to` as its output. Returns the exit code. */
@@ -137,7 +138,7 @@ static void progress_fits_the_terminal(void **state)
     const struct winsize size = {.ws_row = 5, .ws_col = 11};
     const int screen = posix_openpt(O_RDWR | O_NOCTTY);
     if (screen < 0 || grantpt(screen) != 0 || unlockpt(screen) != 0)
-        skip(); /* this machine has no terminals */
+        skip_because("this machine has no terminals");
     const int to = open(ptsname(screen), O_RDWR | O_NOCTTY);
     assert_true(to >= 0);
     assert_int_equal(ioctl(screen, TIOCSWINSZ, &size), 0);

@@ -1,5 +1,6 @@
 /* The kernel's table of sockets: connections of this process, their owners, other network namespaces. */
 #define _GNU_SOURCE
+#include "../lib/skip.h"
 #include "proxy/net/listen.h"
 #include "proxy/sockets/survey.h"
 
@@ -213,7 +214,7 @@ static void test_a_listener_in_another_namespace_is_found(void **state)
     close(channel[0]);
     close(channel[1]);
     if (!port)
-        skip(); /* no right to make a namespace */
+        skip_because("no right to make a namespace");
 }
 
 static void test_ends_are_told_apart(void **state)
