@@ -1,7 +1,9 @@
 # Shared by the live steps. Source it.
 set -uo pipefail
-turncoat=${TURNCOAT:-$TC_BUILD_ROOT/gcc/turncoat}
-out=$TC_BUILD_ROOT/out
+. tests/lib/step.sh
+turncoat=$(readlink -m "${TURNCOAT:-$TC_BUILD_ROOT/gcc/turncoat}")
+logs=${TC_ROW_DIR:-}
+out=$logs/out
 problems=0 checks=0
 
 fail() {
@@ -15,53 +17,17 @@ run_scenario() {
   local name=$1 wanted=$2 least=$3 verdict=$4 code found bitten
   shift 4
   checks=$((checks + 1))
-  timeout --foreground "${scenario_timeout:-120}" "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$TC_BUILD_ROOT/logs/run-$name.log" 2>&1
+  timeout --foreground "${scenario_timeout:-600}" "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$logs/run-$name.log" 2>&1
   code=$?
   found=$(tests/lib/json "$out/$name/latest/result.json" verdict)
   bitten=$(tests/lib/json "$out/$name/latest/result.json" bitten)
   if [ "$code" != "$wanted" ] || [ "$found" != "$verdict" ] || [ "${bitten:-0}" -lt "$least" ]; then
     fail "run $name $*: exit $code (wanted $wanted), verdict ${found:-none} (wanted $verdict), ${bitten:-0} bitten (wanted $least or more)"
-    tail -n 40 "$TC_BUILD_ROOT/logs/run-$name.log" | sed 's/^/    /'
+    tail -n 40 "$logs/run-$name.log" | sed 's/^/    /'
     return 1
   fi
   printf 'ok  %-32s exit %d  %-9s %s bitten\n' "$name" "$code" "$found" "$bitten"
   agrees "$name"
-}
-
-# How to run a command in a network, among processes and with mounts of its own; empty where the kernel does not allow it.
-apart=
-for rights in -nmp -rnmp; do
-  [ -n "$apart" ] || ! unshare $rights --fork --mount-proc --kill-child true 2>/dev/null || apart="unshare $rights --fork --mount-proc --kill-child"
-done
-
-# run_apart COMMAND…: runs it so, if possible. TC_APART tells it that it is isolated. Its temporary files are removed after all
-# processes that it left were killed: they might still write there.
-run_apart() {
-  local code
-  TMPDIR=$(mktemp -d) || return
-  export TMPDIR
-  chmod 1777 "$TMPDIR" # commands may run as other users
-  # shellcheck disable=SC2016,SC2086 # for the shell inside; words
-  TC_APART=$apart $apart bash -c '[ -z "$TC_APART" ] || ip link set lo up; "$@"' - "$@"
-  code=$?
-  rm -rf "$TMPDIR"
-  return $code
-}
-export apart
-export -f run_apart
-
-# side_by_side AT_ONCE NAME…: runs the step again for each name, as STEP --row NAME, at most AT_ONCE at a time. The output of
-# each is printed at once when it ends, and kept in logs/STEP-NAME.log. Without isolation the rows would share ports and /dev/shm,
-# so they run one after the other.
-side_by_side() {
-  local side=$1 step=$0
-  shift
-  [ -n "$apart" ] || side=1
-  export TURNCOAT=$turncoat
-  rm -f "$TC_BUILD_ROOT/logs/$(basename "$step")-"*.log
-  # shellcheck disable=SC2016 # for the shell inside
-  printf '%s\n' "$@" | xargs -P "$side" -I '{}' bash -c 'run_apart "$1" --row "$2" >"$3" 2>&1; cat "$3"' \
-    - "$step" '{}' "$TC_BUILD_ROOT/logs/$(basename "$step")-{}.log"
 }
 
 # statuses DIRECTORY: "oracle<TAB>status" of a run directory's result.json.
@@ -78,7 +44,7 @@ agrees() {
   [ -f "$run/trace.pcap" ] || return 0
   checks=$((checks + 1))
   "$turncoat" check "$run/trace.pcap" --cluster "$run/cluster.lua" --observations "$run/observations.jsonl" --quiet \
-    --out "$out/checked/$1" --color never >"$TC_BUILD_ROOT/logs/check-$1.log" 2>&1
+    --out "$out/checked/$1" --color never >"$logs/check-$1.log" 2>&1
   differing=$(join -t "$(printf '\t')" <(statuses "$run" | sort) <(statuses "$out/checked/$1/check/latest" | sort) |
     awk -F '\t' '{n++} $2 != $3 && ($2 == "violated" || $3 != "not judged" && $2 != "not judged") {print $1 ": run " $2 ", check " $3}
                  END {if (n < 15) print "only " n " oracles"}')
@@ -86,9 +52,9 @@ agrees() {
   [ -z "$differing" ] || fail "check of the trace of $1: $(echo "$differing" | tr '\n' ';')"
 }
 
-# await CONDITION…: polls, since other processes make it true; fails after 20 s.
+# await CONDITION…: polls, since other processes make it true; gives up after 90 s, which is no limit of speed but ends a hang.
 await() {
-  local until=$((SECONDS + 20))
+  local until=$((SECONDS + 90))
   until "$@"; do
     [ $SECONDS -lt $until ] || return 1
     sleep 0.02
