@@ -154,11 +154,21 @@ static void read_seeds(struct tc_reader *r, int entry, struct tc_suite_entry *e)
     lua_pop(L, 1);
 }
 
+static void read_world(struct tc_reader *r, int table, struct tc_suite_entry *e)
+{
+    const char *names[TC_WORLD_COUNT];
+    size_t count = 0;
+    int chosen;
+    for (size_t i = TC_WORLD_COUNT; i-- > 0;)
+        if (tc_worlds[i].can_attack)
+            names[count++] = tc_worlds[i].name;
+    if (tc_read_choice(r, table, "", "world", names, count, &chosen))
+        e->world = tc_world_of(names[chosen]);
+}
+
 /* Reads what the table says of its scenarios; what it does not say stays as it is. */
 static void read_common(struct tc_reader *r, int table, const char *suite, struct tc_suite_entry *e)
 {
-    static const char *const worlds[] = {"sim", "live"};
-    int world;
     read_texts(r, table, "protocols", TC_SUITE_PROTOCOL_MAX, e->protocols[0], sizeof e->protocols[0],
                &e->protocol_count);
     for (uint32_t i = 0; i < e->protocol_count && !r->code; i++) {
@@ -173,8 +183,7 @@ static void read_common(struct tc_reader *r, int table, const char *suite, struc
     lua_pop(r->L, 1);
     read_args(r, table, e);
     read_seeds(r, table, e);
-    if (tc_read_choice(r, table, "", "world", worlds, 2, &world))
-        e->world = world == 0 ? TC_SUITE_SIM : TC_SUITE_LIVE;
+    read_world(r, table, e);
     if (tc_read_string(r, table, "", "cluster", e->cluster, sizeof e->cluster))
         resolve_path(r, suite, "cluster", e->cluster);
     tc_thresholds_read(r, table, "", e->thresholds, &e->threshold_count);

@@ -12,6 +12,8 @@
 
 #include "scenario.h"
 
+#include "proxy/base/worlds.h"
+
 #define TC_SUITE_ENTRIES_MAX  1000
 #define TC_SUITE_CASES_MAX    10000
 #define TC_SUITE_SEEDS_MAX    1000
@@ -21,8 +23,6 @@
 #define TC_SUITE_CASE_MAX     256 /* bytes of a case's name */
 #define TC_QUARANTINE_MAX     200
 #define TC_SUITE_PROTOCOL_MAX (TC_SCENARIO_OTHERS_MAX + 1)
-
-enum tc_suite_world { TC_SUITE_ANY_WORLD = 0, TC_SUITE_SIM, TC_SUITE_LIVE };
 
 /* One of the suite's scenarios. */
 struct tc_suite_entry {
@@ -36,9 +36,9 @@ struct tc_suite_entry {
     uint32_t arg_count;
     uint32_t seed_count;
     uint64_t seeds[TC_SUITE_LISTED_MAX];
-    bool seeds_listed; /* else the first `seed_count` ones */
-    enum tc_suite_world world;
-    char cluster[TC_PATH_MAX]; /* cluster file; "" = the scenario's */
+    bool seeds_listed;            /* else the first `seed_count` ones */
+    const struct tc_world *world; /* NULL: chosen for each case */
+    char cluster[TC_PATH_MAX];    /* cluster file; "" = the scenario's */
     struct tc_threshold_spec thresholds[TC_THRESHOLDS_MAX];
     uint32_t threshold_count;
 };
@@ -70,7 +70,7 @@ struct tc_suite_case {
     const char *attack;                   /* for --attack; NULL: the scenario's own */
     const char *args[TC_SCRIPT_ARGS_MAX]; /* for --arg */
     uint32_t arg_count;
-    bool simulated;
+    const struct tc_world *world;
 };
 
 /* Lists the suite's cases; *cases is malloc'ed, borrows from the suite, and is freed by the caller. TC_EUSAGE: names

@@ -36,9 +36,9 @@ static int choose_world(struct tc_suite_case *c, const struct tc_scenario *scena
 {
     const struct tc_suite_entry *e = c->entry;
     const bool can = tc_replica_find(scenario->cluster.protocol) && scenario->cluster.start;
-    c->simulated = e->world == TC_SUITE_SIM || (e->world == TC_SUITE_ANY_WORLD && can && !e->cluster[0]);
-    if (c->simulated && !can && !e->cluster[0])
-        return tc_error_set(err, TC_EUSAGE, "%s: world = \"sim\", but %s; use \"live\"", e->scenario,
+    c->world = e->world ? e->world : can && !e->cluster[0] ? TC_WORLD(sim) : TC_WORLD(live);
+    if (!c->world->has_processes && !can && !e->cluster[0])
+        return tc_error_set(err, TC_EUSAGE, "%s: world = \"%s\", but %s; use \"live\"", e->scenario, c->world->name,
                             scenario->cluster.start ? "its protocol has no simulated replicas"
                                                     : "its cluster consists of real processes");
     if (scenario->sweep.protocol_count > 0)

@@ -29,16 +29,17 @@ struct parts {
 /* Replaces what the suite says of its scenarios by options of the command line. */
 static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *suite, struct tc_error *err)
 {
-    const char *cluster = a->values[TC_OPTION_CLUSTER], *world = a->values[TC_OPTION_WORLD];
+    const char *cluster = a->values[TC_OPTION_CLUSTER], *name = a->values[TC_OPTION_WORLD];
     const char *quarantine = a->values[TC_OPTION_QUARANTINE];
-    if (world && strcmp(world, "sim") != 0 && strcmp(world, "live") != 0)
-        return tc_error_set(err, TC_EUSAGE, "--world expects live or sim, found '%s'", world);
+    const struct tc_world *world = NULL;
+    if (name && tc_world_parse(name, &world, err) < 0)
+        return TC_EUSAGE;
     if ((cluster && strlen(cluster) >= TC_PATH_MAX) || (quarantine && strlen(quarantine) >= TC_PATH_MAX))
         return tc_error_set(err, TC_EUSAGE, "a path is longer than %d bytes", TC_PATH_MAX - 1);
     for (uint32_t i = 0; i < suite->entry_count; i++) {
         struct tc_suite_entry *e = &suite->entries[i];
         if (world)
-            e->world = strcmp(world, "sim") == 0 ? TC_SUITE_SIM : TC_SUITE_LIVE;
+            e->world = world;
         if (cluster)
             snprintf(e->cluster, sizeof e->cluster, "%s", cluster);
     }
@@ -95,18 +96,20 @@ static int make_gate_dir(const struct tc_gate_request *request, struct tc_gate_r
 
 static void print_gate_head(const struct parts *p)
 {
-    uint32_t runs = 0, simulated = 0;
+    uint32_t runs = 0, runs_in[TC_WORLD_COUNT] = {0};
     for (uint32_t i = 0; i < p->request.case_count; i++) {
         const uint32_t planned = tc_gate_count_planned(&p->request, i);
         runs += planned;
-        simulated += p->cases[i].simulated ? planned : 0;
+        runs_in[p->cases[i].world - tc_worlds] += planned;
     }
     printf("gate      %s: %u case%s, %u run%s", p->suite.name, p->request.case_count,
            p->request.case_count == 1 ? "" : "s", runs, runs == 1 ? "" : "s");
-    if (simulated > 0)
-        printf(" · %u simulated, %u at a time", simulated, p->request.jobs);
-    if (simulated < runs)
-        printf(" · %u live", runs - simulated);
+    for (size_t i = 0; i < TC_WORLD_COUNT; i++)
+        if (runs_in[i] > 0 && tc_worlds[i].has_virtual_time)
+            printf(" · %u %s, %u at a time", runs_in[i], tc_worlds[i].label, p->request.jobs);
+    for (size_t i = 0; i < TC_WORLD_COUNT; i++)
+        if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
+            printf(" · %u %s", runs_in[i], tc_worlds[i].label);
     printf("\n");
     fflush(stdout);
 }

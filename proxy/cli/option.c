@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "option.h"
 
+#include "proxy/base/worlds.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -32,7 +32,7 @@ static int add_copy(struct tc_gate_request *request, struct tc_suite_case **case
     request->cases = *cases = all;
     struct tc_suite_case *copy = &all[request->case_count++];
     *copy = all[at];
-    copy->simulated = false;
+    copy->world = TC_WORLD(live);
     snprintf(copy->name, sizeof copy->name, "%s", name);
     return 0;
 }

@@ -58,9 +58,9 @@ static int compare_case(struct baseline *b, uint32_t at, struct tc_error *err)
     int status = tc_gate_read_runs(b->result, at, b->runs[at], err);
     if (status < 0 || own->count == 0)
         return status;
-    const bool is_simulated = strcmp(tc_json_string(own->first, "world"), "sim") == 0;
+    const bool can_repeat = tc_world_of(tc_json_string(own->first, "world"))->can_repeat;
     struct tc_runs *stored = find_stored(b, own->first, why);
-    if (stored && is_simulated)
+    if (stored && can_repeat)
         tc_runs_match_seeds(stored, own);
     if (!stored || own->count == 0) {
         leave_out(b, at, stored ? "stored runs have other seeds" : why);
@@ -74,7 +74,7 @@ static int compare_case(struct baseline *b, uint32_t at, struct tc_error *err)
         leave_out(b, at, "no values that both have");
         return 0;
     }
-    if (is_simulated) {
+    if (can_repeat) {
         tc_compare_find_simulated(c);
         return report_case(b, at, c, err);
     }

@@ -54,7 +54,7 @@ static void write_command(const struct tc_gate_request *request, const struct tc
         add_option(line, "--arg", c->args[i]);
     add_option(line, "--cluster", e->cluster);
     add_option(line, "--bug", request->bug);
-    add_option(line, "--world", c->simulated ? "sim" : "live");
+    add_option(line, "--world", c->world->name);
     for (uint32_t i = 0; i < e->threshold_count; i++) {
         snprintf(line->texts[i], sizeof line->texts[i], "%s=%s", e->thresholds[i].metric, e->thresholds[i].condition);
         add_option(line, "--threshold", line->texts[i]);

@@ -25,9 +25,9 @@ struct gate {
     const struct tc_gate_request *request;
     struct tc_gate_result *result;
     struct tc_gate_child children[TC_GATE_JOBS_MAX];
-    uint32_t running; /* children */
-    bool is_live;     /* a live run takes place, with which nothing else may run */
-    uint32_t next;    /* the first run that has not begun */
+    uint32_t running;  /* children */
+    bool is_exclusive; /* a run in real time takes place, with which nothing else may run */
+    uint32_t next;     /* the first run that has not begun */
     uint64_t began_ns;
     uint64_t logged_ns;  /* last line of progress */
     uint64_t stopped_ns; /* when all children were interrupted; 0: they were not */
@@ -35,16 +35,16 @@ struct gate {
 
 /* ---- starting ---- */
 
-static bool is_simulated(const struct gate *g, uint32_t run)
+static bool has_virtual_time(const struct gate *g, uint32_t run)
 {
-    return g->request->cases[g->result->runs[run].at].simulated;
+    return g->request->cases[g->result->runs[run].at].world->has_virtual_time;
 }
 
 static bool can_start(const struct gate *g)
 {
-    if (g->next == g->result->run_count || g->stopped_ns || g->is_live)
+    if (g->next == g->result->run_count || g->stopped_ns || g->is_exclusive)
         return false;
-    return g->running == 0 || (is_simulated(g, g->next) && g->running < g->request->jobs);
+    return g->running == 0 || (has_virtual_time(g, g->next) && g->running < g->request->jobs);
 }
 
 static int start_next(struct gate *g, struct tc_error *err)
@@ -63,7 +63,7 @@ static int start_next(struct gate *g, struct tc_error *err)
     tc_gate_set_text(&run->dir, dir);
     child->run = g->next++;
     g->running++;
-    g->is_live = !what->simulated;
+    g->is_exclusive = !what->world->has_virtual_time;
     return 0;
 }
 
@@ -96,7 +96,7 @@ static int end_child(struct gate *g, struct tc_gate_child *child, int wait_statu
         snprintf(last_line, sizeof last_line, "the run was ended by signal %d (%s)", WTERMSIG(wait_status),
                  strsignal(WTERMSIG(wait_status)));
     g->running--;
-    g->is_live = false;
+    g->is_exclusive = false;
     tc_gate_read_outcome(g->request, last_line, g->result, child->run);
     /* An interrupt that came from this gate says nothing about the run. */
     if (g->stopped_ns && run->verdict == TC_GATE_ERROR)

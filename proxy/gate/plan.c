@@ -35,13 +35,12 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
     result->case_count = request->case_count;
     for (uint32_t i = 0; i < request->case_count; i++) {
         const struct tc_suite_case *c = &request->cases[i];
-        result->cases[i] =
-            (struct tc_gate_case){.name = c->name, .scenario = c->run_name, .world = c->simulated ? "sim" : "live"};
+        result->cases[i] = (struct tc_gate_case){.name = c->name, .scenario = c->run_name, .world = c->world->name};
         snprintf(result->cases[i].protocol, sizeof result->cases[i].protocol, "%s", c->protocol);
     }
-    for (int live = 0; live < 2; live++)
+    for (int real_time = 0; real_time < 2; real_time++)
         for (uint32_t i = 0; status == 0 && i < request->case_count; i++)
-            if (request->cases[i].simulated == !live)
+            if (request->cases[i].world->has_virtual_time == !real_time)
                 status = add_runs(request, i, result, err);
     return status;
 }

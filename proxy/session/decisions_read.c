@@ -4,6 +4,7 @@
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
+#include "proxy/base/worlds.h"
 #include "reports/json_lines.h"
 
 #include <errno.h>
@@ -69,7 +70,7 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->calls = tc_decisions_small(r, line, "calls", UINT32_MAX);
     h->always = json_is_true(json_object_get(line, "always"));
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
-    if (strcmp(h->world, "sim") != 0)
+    if (!tc_world_of(h->world)->can_repeat)
         tc_decisions_error(r, TC_EMALFORMED, "expected decisions of a simulated run: a live one does not repeat");
 }
 

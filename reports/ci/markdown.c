@@ -1,6 +1,7 @@
 /* The summary of a step, in Markdown as GitHub shows it. */
 #include "ci_parts.h"
 
+#include "proxy/base/worlds.h"
 #include "reports/page/report.h"
 
 #include <string.h>
@@ -55,7 +56,7 @@ static void add_row(struct tc_buf *out, const json_t *item)
     tc_buf_add(out, " | ");
     add_text(out, tc_json_string(item, "protocol"));
     tc_buf_add(out, *world ? ", " : "");
-    add_text(out, strcmp(world, "sim") == 0 ? "simulated" : world);
+    add_text(out, tc_world_label(world));
     tc_buf_add(out, " | ");
     tc_buf_add(out, tc_json_string(item, "time"));
     tc_buf_add(out, " | ");

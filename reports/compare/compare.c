@@ -1,6 +1,8 @@
 /* The values of two builds, and what differs. */
 #include "compare.h"
 
+#include "proxy/base/worlds.h"
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,10 +18,10 @@ static bool is_measured(const struct tc_runs *runs, size_t gauge)
 /* Lists the values of these kinds that every run of both builds has. */
 static void list_values(struct tc_comparison *c, unsigned kinds, bool either_way, bool in_rounds)
 {
-    const bool is_simulated = strcmp(tc_json_string(c->a->first, "world"), "sim") == 0;
+    const bool has_virtual_time = tc_world_of(tc_json_string(c->a->first, "world"))->has_virtual_time;
     for (size_t i = 0; i < tc_gauge_count; i++) {
         const struct tc_gauge *gauge = &tc_gauges[i];
-        if (!(kinds & (is_simulated ? TC_GAUGE_LASTING : gauge->kind)) || !is_measured(c->a, i) ||
+        if (!(kinds & (has_virtual_time ? TC_GAUGE_LASTING : gauge->kind)) || !is_measured(c->a, i) ||
             !is_measured(c->b, i))
             continue;
         c->gauges[c->count] = gauge;

@@ -1,5 +1,6 @@
 /* The comparison for the terminal. */
 #include "compare.h"
+#include "proxy/base/worlds.h"
 #include "reports/words.h"
 
 #include <math.h>
@@ -85,7 +86,8 @@ void tc_compare_sum_up(const struct tc_comparison *c, struct tc_buf *out)
 
 const char *tc_compare_caveat(const struct tc_comparison *c)
 {
-    return c->in_turn || strcmp(tc_json_string(c->a->first, "world"), "live") != 0
+    const struct tc_world *world = tc_world_of(tc_json_string(c->a->first, "world"));
+    return c->in_turn || !world->has_processes || world->has_virtual_time
                ? ""
                : "A and B did not run in turn, so their timings may also differ by the load of the machine. "
                  "'turncoat gate --against' runs two builds in turn.";

@@ -1,6 +1,7 @@
 /* report.html of a gate: what failed in full, then all cases with a link to each run. */
 #include "index.h"
 
+#include "proxy/base/worlds.h"
 #include "reports/out.h"
 #include "reports/page/html_cells.h"
 
@@ -100,7 +101,7 @@ static void add_case(struct tc_html *h, const struct tc_gate_result *r, uint32_t
                   tc_gate_verdict_name(c->verdict));
     tc_cell_text(h, "case", c->name);
     tc_cell_text(h, "protocol", c->protocol);
-    tc_cell_text(h, "world", strcmp(c->world, "sim") == 0 ? "simulated" : c->world);
+    tc_cell_text(h, "world", tc_world_label(c->world));
     tc_cell_begin(h, "runs, by seed", "seeds");
     tc_buf_add(h->out, "<div>");
     for (uint32_t i = 0; i < r->run_count; i++) {

@@ -1,5 +1,6 @@
 #include "index.h"
 
+#include "proxy/base/worlds.h"
 #include "reports/out.h"
 #include "reports/page/html_cells.h"
 
@@ -191,7 +192,7 @@ static void add_run(struct tc_html *h, const json_t *entry)
     tc_cell_begin(h, "protocol", "plain");
     tc_html_text(h, tc_json_string(entry, "protocol"));
     tc_buf_add(h->out, *world ? "<small>" : "");
-    tc_html_text(h, strcmp(world, "sim") == 0 ? "simulated" : world);
+    tc_html_text(h, tc_world_label(world));
     tc_buf_add(h->out, *world ? "</small></td>" : "</td>");
     add_time_cell(h, tc_json_string(entry, "time"));
     tc_cell_duration(h, "latency", entry, "latency_ns");

@@ -2,6 +2,7 @@
  * small differences look small. */
 #include "index.h"
 
+#include "proxy/base/worlds.h"
 #include "reports/page/html_cells.h"
 
 #include <stdlib.h>
@@ -164,7 +165,7 @@ static void add_trend(struct tc_html *h, const struct trend *t)
     tc_buf_add(h->out, "</span><small>");
     tc_html_text(h, tc_json_string(t->newest, "protocol"));
     tc_buf_add(h->out, ", ");
-    tc_html_text(h, strcmp(world, "sim") == 0 ? "simulated" : world);
+    tc_html_text(h, tc_world_label(world));
     tc_buf_add(h->out, "</small></td>");
     tc_cell_number(h, "runs", t->runs);
     add_curve_cell(h, "latency", t->latency, t->count, "ns");

@@ -4,6 +4,7 @@
 #include "html.h"
 
 #include "proxy/base/names.h"
+#include "proxy/base/worlds.h"
 #include "reports/out.h"
 #include "reports/words.h"
 
@@ -133,7 +134,7 @@ static void add_masthead(struct tc_html *h)
         tc_html_text(h, bug);
         tc_buf_add(h->out, "</span>");
     }
-    if (strcmp(tc_json_string(h->result, "world"), "capture") != 0) {
+    if (tc_world_of(tc_json_string(h->result, "world"))->can_attack) {
         tc_buf_add(h->out, "<span>seed ");
         tc_html_text(h, tc_json_string(h->result, "seed"));
         tc_buf_add(h->out, "</span>");
@@ -422,11 +423,7 @@ static void add_timelines(struct tc_html *h, const json_t *plots)
     size_t i;
     const char *world = tc_json_string(h->result, "world");
     char lead[160];
-    snprintf(lead, sizeof lead, "Measured %s.%s",
-             strcmp(world, "capture") == 0
-                 ? "from the packets of the capture and, where given, from recorded observations"
-             : strcmp(world, "sim") == 0 ? "in virtual time, from the messages and the replicas' executions"
-                                         : "by the proxy, from the messages and the replicas' own reports",
+    snprintf(lead, sizeof lead, "Measured %s.%s", tc_world_of(world)->measured,
              *tc_json_string(h->result, "attack") ? " The attack is shaded." : "");
     tc_html_section(h, "timeline", "Timeline", lead);
     tc_html_phases(h);

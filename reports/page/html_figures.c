@@ -1,5 +1,6 @@
 /* The measurements: phases, thresholds, cost compared with the formula, and all metrics. */
 #include "html_cells.h"
+#include "proxy/base/worlds.h"
 #include "reports/words.h"
 
 #include <stdio.h>
@@ -43,7 +44,7 @@ static bool has_operations(const json_t *phases)
 static const char *name_phase(const json_t *result, const json_t *phase)
 {
     const json_t *other;
-    bool whole = strcmp(tc_json_string(result, "world"), "capture") == 0;
+    bool whole = !tc_world_of(tc_json_string(result, "world"))->can_attack;
     size_t i;
     json_array_foreach(json_object_get(result, "phases"), i, other)
     {

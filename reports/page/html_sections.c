@@ -1,6 +1,8 @@
 /* The faults, the oracles, and the configuration of the run. */
 #include "html_cells.h"
 
+#include "proxy/base/worlds.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -30,7 +32,7 @@ static void add_attack(struct tc_html *h)
                           tc_json_node_list(json_object_get(r, "signed_for"), traitors, sizeof traitors));
         tc_buf_add(h->out, ".");
     } else {
-        tc_buf_add(h->out, strcmp(tc_json_string(r, "world"), "capture") == 0
+        tc_buf_add(h->out, !tc_world_of(tc_json_string(r, "world"))->can_attack
                                ? "None by turncoat: the run judges a capture."
                                : "No attack: turncoat only observed the cluster.");
     }
@@ -213,7 +215,7 @@ static void add_run_box(struct tc_html *h)
     tc_html_pair(h, "attack", tc_json_string(r, "attack_path"));
     add_list_pair(h, "arguments", json_object_get(r, "args"));
     tc_html_pair(h, "world", tc_json_string(r, "world"));
-    if (strcmp(tc_json_string(r, "world"), "capture") != 0)
+    if (tc_world_of(tc_json_string(r, "world"))->can_attack)
         tc_html_pair(h, "seed", tc_json_string(r, "seed"));
     add_count_pair(h, "messages", traffic, "messages");
     add_count_pair(h, "bytes", traffic, "bytes");

@@ -58,8 +58,8 @@ static void a_name_is_enough(void **state)
     assert_int_equal(count, 2);
     assert_string_equal(cases[0].name, "correct");
     assert_int_equal(cases[0].entry->seed_count, 1);
-    assert_true(cases[0].simulated);
-    assert_false(cases[1].simulated); /* CometBFT has no simulated replicas */
+    assert_string_equal(cases[0].world->name, "sim");
+    assert_string_equal(cases[1].world->name, "live"); /* CometBFT has no simulated replicas */
     forget();
 }
 
@@ -74,7 +74,7 @@ static void words_of_the_suite_hold_unless_an_entry_has_its_own(void **state)
     assert_false(cases[0].entry->seeds_listed);
     assert_int_equal(cases[1].entry->seed_count, 2);
     assert_int_equal(cases[1].entry->seeds[1], 16);
-    assert_false(cases[1].simulated);
+    assert_string_equal(cases[1].world->name, "live");
     assert_string_equal(cases[1].entry->thresholds[0].metric, "decisions");
     forget();
 }
