@@ -96,7 +96,9 @@ static int judge_capture(const struct tc_arguments *a, struct tc_check *check, s
         result = tc_command_request(a, &scenario, &request, err);
     if (result < 0)
         return result;
+    request.world = TC_WORLD(capture);
     request.check = check;
+    request.repeat = request.command;
     request.named = a->operand_count ? a->operands[0] : "";
     request.repeat_with = request.bug = "";
     request.seed = 0;

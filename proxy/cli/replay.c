@@ -110,7 +110,8 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     if (status < 0)
         return status;
     request->lua_dir = lua_dir;
-    request->simulated = strcmp(tc_arguments_text(a, TC_OPTION_WORLD, "sim"), "sim") == 0;
+    if (!tc_arguments_has(a, TC_OPTION_WORLD))
+        request->world = tc_world_of(h->world);
     request->ed25519 = strcmp(h->signatures, "ed25519") == 0;
     request->seed = h->seed;
     request->header = h;
@@ -181,14 +182,14 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
     if (status == 0) {
         tc_shell_line(repeat, sizeof repeat, "replay", path);
-        if (!request.simulated)
-            tc_shell_option(repeat, sizeof repeat, "world", "live");
+        if (!request.world->can_repeat)
+            tc_shell_option(repeat, sizeof repeat, "world", request.world->name);
         request.repeat = repeat;
         status = tc_run(&request, &result, err);
     }
     if (status == 0)
         tc_ci_show_run("replay", path, result.dir);
-    if (status == 0 && request.simulated && !decisions.cut && result.exit_code != 130)
+    if (status == 0 && request.world->can_repeat && !decisions.cut && result.exit_code != 130)
         status = check_repetition(path, &decisions, &result, changed, err);
     else if (status == 0)
         printf("replayed  %u of %u decisions matched the message that they name%s\n", result.replay_matched,

@@ -233,17 +233,17 @@ void tc_command_header(const struct tc_arguments *a, const char *named, struct t
 /* Applies --world and --signatures. */
 static int apply_world(const struct tc_arguments *a, struct tc_run_request *request, struct tc_error *err)
 {
-    const char *world = tc_arguments_text(a, TC_OPTION_WORLD, "live");
+    const char *world = a->values[TC_OPTION_WORLD];
     const char *signatures = tc_arguments_text(a, TC_OPTION_SIGNATURES, "");
-    request->simulated = strcmp(world, "sim") == 0 || a->command == TC_COMMAND_HUNT;
+    request->world = a->command == TC_COMMAND_HUNT ? TC_WORLD(sim) : TC_WORLD(live);
     request->ed25519 = strcmp(signatures, "ed25519") == 0;
-    if (!request->simulated && strcmp(world, "live") != 0)
-        return tc_error_set(err, TC_EUSAGE, "--world expects live or sim, found '%s'", world);
+    if (world && tc_world_parse(world, &request->world, err) < 0)
+        return TC_EUSAGE;
     if (*signatures && !request->ed25519 && strcmp(signatures, "keyed-hash") != 0)
         return tc_error_set(err, TC_EUSAGE, "--signatures expects keyed-hash or ed25519, found '%s'", signatures);
-    if (request->simulated && a->command == TC_COMMAND_RUN && tc_arguments_has(a, TC_OPTION_PROGRAM))
+    if (!request->world->has_processes && a->command == TC_COMMAND_RUN && tc_arguments_has(a, TC_OPTION_PROGRAM))
         return tc_error_set(err, TC_EUSAGE, "--program expects real processes: the simulation has its own replicas");
-    if (*signatures && !request->simulated)
+    if (*signatures && !request->world->has_keyed_hash)
         return tc_error_set(err, TC_EUSAGE, "--signatures expects --world sim: live nodes always sign with Ed25519");
     return 0;
 }

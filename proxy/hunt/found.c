@@ -150,7 +150,7 @@ static int store_run(struct examination *e, const char *sub, const char *file, u
     struct tc_run_result result;
     snprintf(dir, sizeof dir, "%s/%s", e->dir, sub);
     run->dir = dir;
-    run->simulated = true;
+    run->world = TC_WORLD(sim);
     run->silent = true;
     run->judge = true;
     run->capture = false;

@@ -37,7 +37,7 @@ static void format_digest(const char *path, char text[static 24])
 static void report_reload(struct tc_run *run)
 {
     char digest[24], text[TC_PATH_MAX + 64];
-    const uint64_t now_ns = tc_run_now_ns(run);
+    const uint64_t now_ns = run->world->now_ns(run);
     const size_t used = strlen(run->attack.reloads);
     format_digest(run->session.attack_path, digest);
     snprintf(text, sizeof text, "reloaded %s (%s)", run->session.attack_path, digest);
@@ -128,7 +128,7 @@ static int open_replay(struct tc_run *run, struct tc_error *err)
     const int result = tc_replay_new(run->request->replay, &run->attack.replay);
     if (result < 0)
         return tc_error_set(err, result, "no memory for a replay");
-    if (run->request->simulated) {
+    if (run->request->world->can_repeat) {
         run->session.handler = tc_replay_begin(run->attack.replay, run->request->left_out, run->session.ledger);
         return 0;
     }
@@ -195,9 +195,8 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
     const bool fits = realpath(run->scenario->path, whole) && strlen(whole) < sizeof h->path;
     snprintf(h->path, sizeof h->path, "%s", fits ? whole : run->scenario->path);
     snprintf(h->protocol, sizeof h->protocol, "%s", run->session.protocol->name);
-    snprintf(h->world, sizeof h->world, "%s", request->simulated ? "sim" : "live");
-    snprintf(h->signatures, sizeof h->signatures, "%s",
-             request->simulated && !request->ed25519 ? "keyed-hash" : "ed25519");
+    snprintf(h->world, sizeof h->world, "%s", request->world->name);
+    snprintf(h->signatures, sizeof h->signatures, "%s", run->session.config.keyed_hash ? "keyed-hash" : "ed25519");
     snprintf(h->bug, sizeof h->bug, "%s", request->bug ? request->bug : "");
     if (request->strategy)
         snprintf(h->strategy, sizeof h->strategy, "%s", request->strategy->name);
@@ -226,9 +225,9 @@ static int write_header(struct tc_run *run, struct tc_error *err)
         return tc_error_set(err, TC_EMEMORY, "no memory for decisions.jsonl");
     }
     const struct tc_recorder_extra extra = {run, write_items, write_fields};
-    tc_recorder_extend(run->recorder, tc_buf_get(&line), request->simulated ? &extra : NULL);
+    tc_recorder_extend(run->recorder, tc_buf_get(&line), request->world->can_repeat ? &extra : NULL);
     tc_buf_free(&line);
-    if (request->simulated) {
+    if (request->world->can_repeat) {
         tc_tape_init(&run->attack.tape);
         run->session.handler = tc_tape_record(&run->attack.tape, run->session.handler, run->session.ledger);
     }
@@ -261,7 +260,7 @@ const char *tc_run_rule(const struct tc_finding *finding, char *buffer, size_t s
 
 void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *summary, int exit_code)
 {
-    if (!run->request->header || !run->request->simulated)
+    if (!run->request->header || !run->request->world->can_repeat)
         return;
     const struct tc_recorder_seen seen = tc_recorder_seen(run->recorder);
     struct tc_decisions_end *end = &run->attack.end;

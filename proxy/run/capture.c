@@ -150,19 +150,39 @@ static int pass_until(void *self, uint64_t time_ns, struct tc_error *err)
 
 /* ---- the run ---- */
 
-int tc_run_check_open(struct tc_run *run, struct tc_error *err)
+/* Resolves the addresses of the cluster file and opens the observations of the captured run. */
+static int open_cluster(struct tc_run *run, struct tc_error *err)
 {
-    struct tc_checking *c = run->checking = calloc(1, sizeof *c);
+    struct tc_checking *c = run->world_state = calloc(1, sizeof *c);
     if (!c)
         return tc_error_set(err, TC_EMEMORY, "no memory to read a capture");
     c->run = run;
     int result = tc_places_of_cluster(&run->scenario->cluster, &c->places, err);
-    return result == 0 ? open_sources(c, err) : result;
+    if (result == 0)
+        result = open_sources(c, err);
+    if (result == 0)
+        result = tc_run_keys(run, err);
+    if (result == 0 && run->session.protocol->votes_weigh)
+        tc_run_first_powers(run);
+    return result;
 }
 
-void tc_run_check_close(struct tc_run *run)
+static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 {
-    struct tc_checking *c = run->checking;
+    /* A trace of encrypted links is in plaintext: judging it needs no keys. */
+    config->transport.class = NULL;
+    config->broadcasts = false;
+}
+
+static int open_capture(struct tc_run *run, struct tc_error *err)
+{
+    tc_run_check_show(run);
+    return 0;
+}
+
+static void close_capture(struct tc_run *run)
+{
+    struct tc_checking *c = run->world_state;
     if (!c)
         return;
     tc_record_stream_close(c->sources[0].stream);
@@ -170,7 +190,7 @@ void tc_run_check_close(struct tc_run *run)
     tc_capture_world_free(c->world);
     tc_places_free(&c->places);
     free(c);
-    run->checking = NULL;
+    run->world_state = NULL;
 }
 
 static bool has_kind(const struct tc_checking *c, enum tc_observation_kind kind)
@@ -193,13 +213,14 @@ static bool is_cut(const struct tc_checking *c)
     return c->sources[0].stream && !tc_record_stream_ended(c->sources[0].stream);
 }
 
-void tc_run_check_judge(const struct tc_run *run, struct tc_judge_config *config)
+/* Tells the judge which facts are unknown in a capture. */
+static void set_judge(const struct tc_run *run, struct tc_judge_config *config)
 {
     static const struct tc_unjudged no_phases[] = {
         {"message-cost",
          "when an attack began, and whether a view failed before it, is not known without --observations"},
         {NULL, NULL}};
-    const struct tc_checking *c = run->checking;
+    const struct tc_checking *c = run->world_state;
     config->has_executions = has_kind(c, TC_OBS_EXECUTED) || has_kind(c, TC_OBS_VIEW);
     config->executions_partial = has_silent_replica(c) || is_cut(c);
     config->complaints_unread = !run->driver->prints_complaints && !has_kind(c, TC_OBS_COMPLAINT);
@@ -253,9 +274,11 @@ static int handle_segment(void *self, const struct tc_capture_segment *segment)
     return result == 0 ? c->refused.code : result;
 }
 
-void tc_run_check_refuse(struct tc_run *run, const struct tc_error *err)
+static void abort_capture(void *self, const struct tc_error *err)
 {
-    run->checking->refused = *err;
+    const struct tc_run *run = self;
+    struct tc_checking *c = run->world_state;
+    c->refused = *err;
 }
 
 static int read_capture(struct tc_checking *c, struct tc_error *err)
@@ -312,9 +335,9 @@ static uint64_t find_end_ns(const struct tc_checking *c)
     return convert_time(c, facts, tc_record_stream_last_ns(facts->stream));
 }
 
-int tc_run_check_world(struct tc_run *run, struct tc_error *err)
+static int judge_capture(struct tc_run *run, struct tc_error *err)
 {
-    struct tc_checking *c = run->checking;
+    struct tc_checking *c = run->world_state;
     const struct tc_capture_world_config config = {
         .engine = run->session.engine,
         .protocol = run->session.protocol,
@@ -339,7 +362,27 @@ int tc_run_check_world(struct tc_run *run, struct tc_error *err)
     return result;
 }
 
-uint64_t tc_run_check_now_ns(const struct tc_run *run)
+static int run_capture(struct tc_run *run, struct tc_error *err)
 {
-    return run->checking->world ? tc_capture_world_now_ns(run->checking->world) : 0;
+    return tc_run_interruptible(run, judge_capture, err);
 }
+
+static uint64_t get_now_ns(const struct tc_run *run)
+{
+    const struct tc_checking *c = run->world_state;
+    return c->world ? tc_capture_world_now_ns(c->world) : 0;
+}
+
+const struct tc_run_world tc_run_capture_world = {
+    .open_cluster = open_cluster,
+    .set_engine = set_engine,
+    .set_judge = set_judge,
+    .open = open_capture,
+    .run = run_capture,
+    .now_ns = get_now_ns,
+    .abort = abort_capture,
+    .source = "capture",
+    .describe_partial = tc_run_check_partial,
+    .add_notes = tc_run_check_notes,
+    .close = close_capture,
+};

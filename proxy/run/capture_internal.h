@@ -1,9 +1,10 @@
-/* Shared by the files capture*.c. */
+/* The capture world: shared by the files capture*.c and watch.c. run->world_state is a struct tc_checking. */
 #ifndef TC_RUN_CAPTURE_INTERNAL_H
 #define TC_RUN_CAPTURE_INTERNAL_H
 
 #include "internal.h"
 
+#include "proxy/capture/read.h"
 #include "proxy/cluster/places.h"
 #include "reports/record/stream.h"
 
@@ -39,5 +40,15 @@ struct tc_checking {
 /* capture_clock.c: sets shift_ns by reading the start of the capture, if it is a regular file. Errors as
  * tc_capture_read and tc_record_stream_next. */
 int tc_run_check_clock(struct tc_checking *c, struct tc_error *err);
+
+/* capture_notes.c: prints the first lines; the world's `describe_partial` and `add_notes`. */
+void tc_run_check_show(const struct tc_run *run);
+const char *tc_run_check_partial(const struct tc_run *run, char text[static TC_RUN_PARTIAL_MAX]);
+void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info);
+
+/* watch.c: passes the interface's packets to `take` until the time is up or a signal arrives. `dropped`: packets that
+ * the kernel dropped. Errors as tc_capture_live_open. */
+int tc_run_watch(struct tc_run *run, tc_capture_segment_fn *take, void *world, struct tc_capture_counts *counts,
+                 uint64_t *dropped, struct tc_error *err);
 
 #endif

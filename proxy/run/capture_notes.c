@@ -29,9 +29,9 @@ __attribute__((format(printf, 2, 3))) static void add_note(struct tc_checking *c
     va_end(values);
 }
 
-const char *tc_run_check_partial(const struct tc_run *run, char text[static 240])
+const char *tc_run_check_partial(const struct tc_run *run, char text[static TC_RUN_PARTIAL_MAX])
 {
-    const struct tc_checking *c = run->checking;
+    const struct tc_checking *c = run->world_state;
     const struct tc_capture_counts *read = &c->counts;
     const uint64_t late = tc_capture_world_counts(c->world)->middle_streams;
     const struct {
@@ -61,7 +61,7 @@ const char *tc_run_check_partial(const struct tc_run *run, char text[static 240]
 
 void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info)
 {
-    struct tc_checking *c = run->checking;
+    struct tc_checking *c = run->world_state;
     const struct tc_capture_counts *read = &c->counts;
     const struct tc_capture_world_counts *seen = tc_capture_world_counts(c->world);
     const struct tc_engine_stats *stats = tc_engine_stats(run->session.engine);

@@ -26,10 +26,7 @@ __attribute__((format(printf, 3, 4))) static void reject_cluster(struct tc_run *
     va_end(values);
     tc_error_set(&err, code, "%s: %s", run->scenario->cluster.path, text);
     run->checks.mistake = true;
-    if (run->live)
-        tc_live_abort(run->live, &err);
-    else
-        tc_run_check_refuse(run, &err);
+    run->world->abort(run, &err);
 }
 
 /* The first message on a link may contain the cluster's id: PBFT's HELLO in `cluster`, CometBFT's NodeInfo in
@@ -73,7 +70,7 @@ static void check_key(struct tc_run *run, const struct tc_message *m)
         tc_nodeset_has(&run->checks.keys_checked, m->from))
         return;
     const bool wrong = run->session.protocol->verify(run->session.protocol, &run->session.env, s) == TC_ESIGNATURE;
-    if (wrong && run->checking && ++run->checks.keys_wrong[m->from] < CAPTURED_WRONG_MIN)
+    if (wrong && !run->request->world->can_attack && ++run->checks.keys_wrong[m->from] < CAPTURED_WRONG_MIN)
         return;
     tc_nodeset_add(&run->checks.keys_checked, m->from);
     if (wrong)
@@ -194,7 +191,7 @@ static void check_message(struct tc_run *run, const struct tc_message *m)
         check_cluster_id(run, m, run->driver->identities ? "network" : "cluster");
     else if (run->display.phase == TC_RUN_ENDED || run->display.phase == TC_RUN_BEFORE) /* before the attack */
         check_key(run, m);
-    if (!run->driver->identities || !run->live)
+    if (!run->driver->identities || !run->request->world->has_processes)
         return;
     if (!run->checks.mistake)
         check_unlisted(run, m);
@@ -211,7 +208,7 @@ static void check_attack(struct tc_run *run)
     const char *fault = NULL;
     if (tc_run_traitor_keys(run, &err) != 0)
         reject_cluster(run, err.code, "%s", err.text);
-    else if (run->session.script && run->live)
+    else if (run->session.script && run->request->world->has_processes)
         fault = tc_run_description_fault(run, text);
     if (fault)
         reject_cluster(run, TC_EUSAGE, "protocol %s: %s", run->session.protocol->name, fault);
@@ -229,7 +226,7 @@ void tc_run_check(struct tc_run *run, const struct tc_observation *observation)
     if (observation->kind == TC_OBS_BROKEN && observation->exit.status == TC_EKEY &&
         observation->node < run->session.cluster.n)
         check_home(run, observation);
-    if (observation->kind == TC_OBS_MEMBER && run->live && run->checks.links)
+    if (observation->kind == TC_OBS_MEMBER && run->request->world->has_processes && run->checks.links)
         check_members(run, observation);
     if (observation->kind == TC_OBS_PHASE && observation->phase.phase == TC_RUN_DURING)
         check_attack(run);

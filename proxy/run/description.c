@@ -60,7 +60,7 @@ const char *tc_run_description_fault(const struct tc_run *run, char text[static 
     if (find_wrong_row(p, text))
         return text;
     /* A capture may be of an attack. */
-    if (run->checking || !run->session.judge || tc_judge_violations(run->session.judge) == 0)
+    if (!run->request->world->can_attack || !run->session.judge || tc_judge_violations(run->session.judge) == 0)
         return NULL;
     snprintf(
         text, TC_RUN_DESCRIPTION_MAX,

@@ -56,9 +56,7 @@ int tc_run_dry(const struct tc_run_request *request, struct tc_error *err)
     const struct tc_cluster_spec *spec = &request->scenario->cluster;
     if (spec->commands && spec->network == TC_NETWORK_LAB && !request->intercept)
         return show_laboratory(spec);
-    memset(&run, 0, sizeof run);
-    run.request = request;
-    run.scenario = request->scenario;
+    tc_run_init(&run, request);
     int result = tc_run_protocol(&run, err);
     if (result == 0)
         result = tc_run_listeners(&run, err);

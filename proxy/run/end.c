@@ -59,9 +59,7 @@ static void fill_info(const struct tc_run *run, int ended, const struct tc_error
     *info = (struct tc_run_info){
         .name = scenario->name,
         .protocol = run->session.protocol->name,
-        .world = run->checking ? "capture"
-                 : run->sim    ? "sim"
-                               : "live",
+        .world = request->world->name,
         .attack = tc_run_attack_name(run),
         .attack_summary = tc_run_attack_summary(run),
         .bug = request->bug,
@@ -72,7 +70,7 @@ static void fill_info(const struct tc_run *run, int ended, const struct tc_error
         .repeat_count = 1,
         .seed = request->seed,
         .cluster = &run->session.cluster,
-        .links = run->checking ? "" : tc_run_links_text(run),
+        .links = request->world->can_attack ? tc_run_links_text(run) : "",
         .traitors = run->session.ledger->traitors,
         .command = request->command,
         .args = args,
@@ -96,39 +94,10 @@ static void add_partial(const char *of, const char *partial, struct tc_verdict_s
              rest);
 }
 
-/* Turncoat does not see the exit of an external process. A node that no longer accepts connections may have crashed
- * because of the attack, or its owner may have stopped it: the run is inconclusive. */
-static void check_unreachable(struct tc_run *run)
-{
-    const struct tc_nodeset *down = &tc_engine_faults(run->session.engine)->down;
-    char why[96];
-    for (uint32_t node = 0;
-         run->live && !run->scenario->cluster.start && !tc_run_has_commands(run) && node < run->session.cluster.n;
-         node++) {
-        if (!tc_nodeset_has(down, node))
-            continue;
-        snprintf(why, sizeof why, "replica %u no longer accepted connections when the run ended", node);
-        tc_judge_unsure(run->session.judge, why);
-    }
-}
-
-static void add_note(struct tc_run_info *info, const char *text)
+void tc_run_add_note(struct tc_run_info *info, const char *text)
 {
     if (text && *text && info->note_count < sizeof info->notes / sizeof *info->notes)
         info->notes[info->note_count++] = text;
-}
-
-/* "trace.pcap lacks 12 packets: the disk is full", or "". */
-static const char *describe_missing_packets(const struct tc_run *run, char text[static 160])
-{
-    struct tc_live_stats stats = {0};
-    text[0] = '\0';
-    if (run->live)
-        tc_live_stats(run->live, &stats);
-    if (stats.capture_missing > 0)
-        snprintf(text, 160, "trace.pcap lacks %" PRIu64 " packets: %.100s", stats.capture_missing,
-                 stats.capture_reason);
-    return text;
 }
 
 /* Describes which replicas stopped sending although the attack did not affect them; "" if none. */
@@ -144,34 +113,28 @@ static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char t
 /* Adds the report's notes. Their texts are valid until the next run. */
 static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summary, struct tc_run_info *info)
 {
-    static char unused[200], capture[160], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
+    static char unused[200], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
         description[TC_RUN_DESCRIPTION_MAX];
     const struct tc_run_request *request = run->request;
     for (size_t i = 0; i < sizeof request->notes / sizeof *request->notes; i++)
-        add_note(info, request->notes[i]);
+        tc_run_add_note(info, request->notes[i]);
     for (size_t i = 0; i < sizeof request->repeats / sizeof *request->repeats && request->repeats[i]; i++)
         info->repeat[info->repeat_count++] = request->repeats[i];
     if (summary->status == TC_EXPECTED)
-        add_note(info, run->scenario->summary);
-    if (run->sim && request->capture)
-        add_note(info, "the simulation writes no trace.pcap, because it sends no packets");
-    add_note(info, describe_missing_packets(run, capture));
-    add_note(info, tc_run_left_out(run, left_out));
-    add_note(info, describe_silences(run, info->duration_ns, silent));
-    add_note(info, tc_run_unused_models(run, unused));
-    add_note(info, tc_run_tls_note(run));
+        tc_run_add_note(info, run->scenario->summary);
+    if (run->world->describe_trace)
+        tc_run_add_note(info, run->world->describe_trace(run));
+    tc_run_add_note(info, tc_run_left_out(run, left_out));
+    tc_run_add_note(info, describe_silences(run, info->duration_ns, silent));
+    tc_run_add_note(info, tc_run_unused_models(run, unused));
+    tc_run_add_note(info, tc_run_tls_note(run));
     if (!run->session.script)
-        add_note(info, tc_run_description_fault(run, description));
-    struct tc_metrics_now now;
-    tc_metrics_now(run->session.metrics, info->duration_ns, &now);
-    if (tc_run_has_commands(run) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
-        !info->error[0] && !run->session.protocol->decides_always)
-        add_note(info, "no client sent a request: load = { start = \"…\" } in the cluster file starts one");
-    if (run->checking)
-        tc_run_check_notes(run, info);
+        tc_run_add_note(info, tc_run_description_fault(run, description));
+    if (run->world->add_notes)
+        run->world->add_notes(run, info);
     if (!run->attack.reloads[0])
         return;
-    add_note(info, run->attack.reloads);
+    tc_run_add_note(info, run->attack.reloads);
     info->caveat = "the script was reloaded during the run: this line attacks with its last file from the beginning";
 }
 
@@ -196,7 +159,7 @@ void tc_run_index(const char *out_dir)
 
 void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, struct tc_run_result *result)
 {
-    static char report_path[600], partial[240];
+    static char report_path[600], partial[TC_RUN_PARTIAL_MAX];
     static struct tc_report_input input;
     static struct tc_verdict_summary summary;
     static struct tc_run_info info;
@@ -204,10 +167,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     uint32_t missed = 0;
     memset(&input, 0, sizeof input);
     memset(&summary, 0, sizeof summary);
-    uint64_t now_ns = tc_run_now_ns(run);
-    check_unreachable(run);
-    tc_run_links_end(run);
-    tc_run_first_sender_end(run);
+    uint64_t now_ns = run->world->now_ns(run);
     tc_judge_finish(run->session.judge, now_ns);
     tc_metrics_finish(run->session.metrics, now_ns);
     int threshold_error = judge_thresholds(run, &input, &missed, &err);
@@ -219,9 +179,10 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     tc_judge_effective(run->session.judge, tc_engine_faults(run->session.engine)->effective);
     tc_judge_summary(run->session.judge, missed, &summary);
     fill_info(run, ended, why, now_ns, &info);
-    info.partial = run->checking ? tc_run_check_partial(run, partial) : tc_judge_partial(run->session.judge, partial);
+    info.partial = run->world->describe_partial ? run->world->describe_partial(run, partial)
+                                                : tc_judge_partial(run->session.judge, partial);
     if (info.partial)
-        add_partial(run->checking ? "capture" : "wire", info.partial, &summary);
+        add_partial(run->world->source, info.partial, &summary);
     info.exit_code = result->exit_code = choose_exit_code(ended, &summary);
     add_notes(run, &summary, &info);
     input.info = &info;

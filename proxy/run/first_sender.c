@@ -104,7 +104,7 @@ void tc_run_first_sender_end(struct tc_run *run)
     char why[192];
     uint32_t matched = 0;
     uint16_t unconfirmed = TC_NODE_NONE, swapped = TC_NODE_NONE;
-    if (run->scenario->cluster.start || !run->live || !run->driver->identities || run->checks.mistake)
+    if (run->scenario->cluster.start || !run->driver->identities || run->checks.mistake)
         return;
     for (uint16_t node = run->session.cluster.n; node-- > 0;) {
         matched += run->checks.first_senders[node].own;

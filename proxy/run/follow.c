@@ -21,7 +21,7 @@ static const char *find_address(void *self, uint16_t node)
 
 static bool can_query(const struct tc_run *run, uint16_t node)
 {
-    if (!run->driver->rpc || run->request->simulated || run->request->check)
+    if (!run->driver->rpc || !run->request->world->has_processes)
         return false;
     const char *where = find_address((void *)(uintptr_t)run, node);
     return where && *where;
@@ -39,8 +39,7 @@ bool tc_run_can_query(const struct tc_run *run)
 static bool is_output_read(const struct tc_run *run, uint16_t node)
 {
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    return run->driver->parse_line &&
-           (run->request->simulated || spec->start || tc_run_has_commands(run) || spec->nodes[node].log[0]);
+    return run->driver->parse_line && (spec->start || tc_run_has_commands(run) || spec->nodes[node].log[0]);
 }
 
 uint32_t tc_run_reporting(const struct tc_run *run)

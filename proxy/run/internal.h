@@ -4,7 +4,6 @@
 
 #include "injectors/network.h"
 #include "proxy/base/shell.h"
-#include "proxy/capture/read.h"
 #include "proxy/cluster/driver.h"
 #include "proxy/cluster/launch.h"
 #include "proxy/live/live.h"
@@ -17,6 +16,7 @@
 
 #include "lab.h"
 #include "silence.h"
+#include "world.h"
 
 /* The newest votes with one replica's key, and the replica that sent them first: first_sender.c. */
 struct tc_run_first_sender {
@@ -98,10 +98,9 @@ struct tc_run {
     struct tc_run_display display;
     struct tc_recorder *recorder;
     char dir[512];
-    /* The world: exactly one is not NULL. */
-    struct tc_live *live;
-    struct tc_sim *sim;
-    struct tc_checking *checking;
+    const struct tc_run_world *world; /* the functions of request->world */
+    void *world_state;                /* belongs to them */
+    struct tc_live *live;             /* carries the nodes' connections, in a world that has_processes */
 };
 
 static inline bool tc_run_is_quiet(const struct tc_run *run)
@@ -112,8 +111,7 @@ static inline bool tc_run_is_quiet(const struct tc_run *run)
 /* True if this run starts the replicas by the commands of the cluster file. */
 static inline bool tc_run_has_commands(const struct tc_run *run)
 {
-    return run->scenario->cluster.commands && !run->request->intercept && !run->request->simulated &&
-           !run->request->check;
+    return run->scenario->cluster.commands && !run->request->intercept && run->request->world->has_processes;
 }
 
 /* True if the replicas dial each other as they are configured, and know nothing of turncoat. */
@@ -122,7 +120,16 @@ static inline bool tc_run_is_unknown(const struct tc_run *run)
     return tc_run_has_commands(run) || run->request->intercept;
 }
 
+/* The file that defines the cluster. */
+static inline const char *tc_run_cluster_path(const struct tc_run *run)
+{
+    return run->scenario->cluster.path[0] ? run->scenario->cluster.path : run->scenario->path;
+}
+
 /* ---- run.c, cluster.c ---- */
+
+/* Sets all fields for a run that has not begun. `request` is borrowed until the run is closed. */
+void tc_run_init(struct tc_run *run, const struct tc_run_request *request);
 
 /* Resolves the addresses of a cluster that runs already. Does nothing if that was done. TC_EUSAGE. */
 int tc_run_places(struct tc_run *run, struct tc_error *err);
@@ -310,14 +317,14 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
 
 /* ---- show.c: the terminal ---- */
 
-/* Prints the first lines: cluster, attack, seed. */
-void tc_run_show_head(const struct tc_run *run);
+/* Prints the first lines: cluster, attack, seed. `how` ends the line about the cluster. */
+void tc_run_show_head(const struct tc_run *run, const char *how);
 
 /* Prints the last phase's results and the last note. */
 void tc_run_show_end(struct tc_run *run);
 
-/* Returns a note in `text` if the scenario configures models (network, disk, clocks) that only the simulation has and
- * this run is not simulated; else NULL. */
+/* Returns a note in `text` if the scenario configures models (network, disk, clocks) and this world has none;
+ * else NULL. */
 const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]);
 
 /* The command line that repeats the run, quoted for a shell. */
@@ -327,6 +334,9 @@ void tc_run_repeat(const struct tc_run_request *request, char *line, size_t size
 struct tc_sink tc_run_sink(struct tc_run *run);
 
 /* ---- end.c ---- */
+
+/* Adds a note to the report, if there is room. `text` is borrowed until the report is written; NULL or "": none. */
+void tc_run_add_note(struct tc_run_info *info, const char *text);
 
 /* Ends oracles and metrics, writes the run directory and prints the report. `ended`: 0, or the error that ended the
  * run, described in `why`. */
@@ -350,37 +360,6 @@ bool tc_run_reports_complaints(const struct tc_run *run);
  * more" if there is no room for all; "" if nothing. Call while the world is open. */
 const char *tc_run_left_out(const struct tc_run *run, char text[static TC_RUN_LEFT_OUT_MAX]);
 struct tc_live_feed tc_run_feed(struct tc_run *run);
-
-/* ---- sim.c: the simulation ---- */
-
-/* Derives the keys of all nodes from the seed. TC_EUSAGE: the scenario's cluster is an external one. */
-int tc_run_sim_keys(struct tc_run *run, struct tc_error *err);
-int tc_run_sim_open(struct tc_run *run, struct tc_error *err);
-int tc_run_sim(struct tc_run *run, struct tc_error *err);
-/* Time since the run began, in any world. */
-uint64_t tc_run_now_ns(const struct tc_run *run);
-
-/* ---- capture.c, capture_notes.c: `turncoat check` and `turncoat watch` ---- */
-
-/* Resolves the addresses of the cluster file and opens the observations of the captured run. TC_EUSAGE. */
-int tc_run_check_open(struct tc_run *run, struct tc_error *err);
-int tc_run_check_world(struct tc_run *run, struct tc_error *err);
-/* Tells the judge which facts are unknown in a capture. */
-void tc_run_check_judge(const struct tc_run *run, struct tc_judge_config *config);
-/* Stops reading the capture: tc_run_check_world returns this error. */
-void tc_run_check_refuse(struct tc_run *run, const struct tc_error *err);
-void tc_run_check_show(const struct tc_run *run);
-/* Describes in `text` what is missing in the capture; NULL if nothing is. */
-const char *tc_run_check_partial(const struct tc_run *run, char text[static 240]);
-/* Adds notes about the capture to the report. Their texts are valid until the next run. */
-void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info);
-uint64_t tc_run_check_now_ns(const struct tc_run *run);
-void tc_run_check_close(struct tc_run *run);
-
-/* watch.c: passes the interface's packets to `take` until the time is up or a signal arrives. `dropped`: packets that
- * the kernel dropped. Errors as tc_capture_live_open. */
-int tc_run_watch(struct tc_run *run, tc_capture_segment_fn *take, void *world, struct tc_capture_counts *counts,
-                 uint64_t *dropped, struct tc_error *err);
 
 /* ---- interrupt.c ---- */
 

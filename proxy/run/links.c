@@ -42,7 +42,7 @@ struct tc_run_network *tc_run_network(const struct tc_run *run)
 int tc_run_links_open(struct tc_run *run, struct tc_error *err)
 {
     const size_t n = run->session.cluster.n;
-    if (!run->driver->identities || run->request->simulated || run->request->check)
+    if (!run->driver->identities)
         return 0;
     run->checks.links = calloc(1, sizeof *run->checks.links);
     if (run->checks.links) {

@@ -8,8 +8,8 @@
 void tc_run_past_observe(struct tc_run *run, const struct tc_observation *o)
 {
     struct tc_run_checks *checks = &run->checks;
-    if (checks->past_known || !run->live || !run->session.judge || run->scenario->cluster.start ||
-        run->session.protocol->decides_always)
+    if (checks->past_known || !run->request->world->has_processes || !run->session.judge ||
+        run->scenario->cluster.start || run->session.protocol->decides_always)
         return;
     if (o->kind == TC_OBS_EXECUTED && ++checks->unseen == UNSEEN_MAX) {
         checks->past_known = true;

@@ -101,7 +101,7 @@ static void derive_identity(const struct tc_run *run, uint16_t node, uint8_t key
 int tc_run_peers_open(struct tc_run *run, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    if (!run->driver->identities || run->request->simulated || run->request->check)
+    if (!run->driver->identities || !run->request->world->has_processes)
         return 0;
     if (getrandom(run->nodes.transport_secret, sizeof run->nodes.transport_secret, 0) < 0)
         return tc_error_set(err, TC_EIO, "no randomness for encrypted connections: %s", strerror(errno));

@@ -14,12 +14,6 @@ struct tc_run_process {
     struct tc_process_user user;
 };
 
-/* The file that defines the cluster. */
-static inline const char *tc_run_cluster_path(const struct tc_run *run)
-{
-    return run->scenario->cluster.path[0] ? run->scenario->cluster.path : run->scenario->path;
-}
-
 /* ---- locate.c ---- */
 
 /* Finds the process of a replica. Any thread may call it. TC_ENOT_FOUND: none listens on its address, or it has just

@@ -6,6 +6,7 @@
 #include "lua/config/scenario.h"
 #include "oracles/facts/oracle.h"
 #include "proxy/base/error.h"
+#include "proxy/base/worlds.h"
 #include "proxy/session/decisions.h"
 
 /* `turncoat check` and `turncoat watch`: a capture is judged, nothing is attacked. */
@@ -19,7 +20,8 @@ struct tc_check {
 };
 
 struct tc_run_request {
-    const struct tc_check *check; /* NULL: an ordinary run; else only the scenario's cluster is used */
+    const struct tc_world *world; /* a row of tc_worlds */
+    const struct tc_check *check; /* for the capture world, which uses only the cluster of the scenario */
     const struct tc_scenario *scenario;
     const char *lua_dir, *program, *out_dir;
     const char *command;     /* the command line as typed */
@@ -29,8 +31,7 @@ struct tc_run_request {
     const char *bug;         /* seeded bug of the replicas; "": none */
     const char *repeat_with; /* options other than the seed that a repetition needs, e.g. "--bug X"; "": none */
     uint64_t seed;
-    bool simulated; /* run in the simulation, under virtual time */
-    bool ed25519;   /* simulation: Ed25519 signatures instead of the keyed hash */
+    bool ed25519;   /* Ed25519 signatures also in a world that has the keyed hash */
     bool intercept; /* the replicas run already, and dial each other */
     bool capture, verify_all, quiet, verbose, color;
     bool terminal;             /* standard output is a terminal: show a progress line */
@@ -74,7 +75,7 @@ int tc_run_content(const struct tc_scenario *scenario, const char *lua_dir, uint
 const char *tc_run_rule(const struct tc_finding *finding, char *buffer, size_t size);
 
 /* tc_run for a scenario with a sweep: simulates each point and prints the messages and bytes of one decision. Exit code
- * 1 if a count differs from the protocol's formula. TC_EUSAGE: not simulated; others as tc_cost_measure. */
+ * 1 if a count differs from the protocol's formula. TC_EUSAGE: a world with processes; others as tc_cost_measure. */
 int tc_run_sweep(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err);
 
 /* Brings OUT/index.html, the page of all runs, up to date; tc_run does this itself unless the request names a

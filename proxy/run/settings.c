@@ -113,7 +113,7 @@ int tc_run_settings(struct tc_run *run, struct tc_error *err)
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
     const struct tc_settings_class *class = run->driver->settings;
     memset(settings, 0, sizeof settings);
-    if (!class || run->request->simulated)
+    if (!class || !run->request->world->has_wire)
         return 0;
     struct tc_settings all;
     int rc = class->parse((struct tc_slice){0}, &all, err);

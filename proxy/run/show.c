@@ -19,7 +19,7 @@ const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]
                                  world->has_clocks ? "clocks" : NULL};
     size_t used = 0;
     text[0] = 0;
-    for (size_t i = 0; i < 3 && !run->request->simulated; i++)
+    for (size_t i = 0; i < 3 && !run->request->world->has_models; i++)
         if (names[i])
             used += (size_t)snprintf(text + used, 200 - used, "%s%s",
                                      used ? ", " : "this live run had the machine's own ", names[i]);
@@ -32,8 +32,8 @@ const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]
 void tc_run_repeat(const struct tc_run_request *request, char *line, size_t size)
 {
     char seed[24];
-    if (request->repeat || request->check) {
-        snprintf(line, size, "%s", request->repeat ? request->repeat : request->command);
+    if (request->repeat) {
+        snprintf(line, size, "%s", request->repeat);
         return;
     }
     tc_shell_line(line, size, "run", request->named);
@@ -57,7 +57,7 @@ static void show_logs(const struct tc_run *run)
     fflush(stdout);
 }
 
-void tc_run_show_head(const struct tc_run *run)
+void tc_run_show_head(const struct tc_run *run, const char *how)
 {
     char unused[200];
     const struct tc_run_request *request = run->request;
@@ -66,15 +66,12 @@ void tc_run_show_head(const struct tc_run *run)
         return;
     printf("cluster   %s, %u replicas (f=%u), ", run->session.protocol->name, run->session.cluster.n,
            run->session.cluster.f);
-    if (request->simulated || scenario->cluster.start)
+    if (scenario->cluster.start)
         printf("%u client%s%s%s · ", run->session.cluster.client_count,
                run->session.cluster.client_count == 1 ? "" : "s", *request->bug ? " · seeded bug " : "", request->bug);
     else
         printf("%s %s · ", tc_run_has_commands(run) ? "started from" : "already running,", scenario->cluster.path);
-    if (request->simulated)
-        printf("simulated, %s\n", request->ed25519 ? "Ed25519" : "keyed-hash signatures");
-    else
-        printf("proxy on %zu listeners\n", run->nodes.listener_count);
+    printf("%s\n", how);
     if (tc_run_links_text(run)[0])
         printf("links     %s\n", tc_run_links_text(run));
     if (tc_run_tls_note(run)[0])
@@ -224,7 +221,7 @@ static void handle_observation(void *self, const struct tc_observation *original
     struct tc_run *run = self;
     struct tc_observation full;
     const struct tc_observation *observation = explain_full_disk(run, original, &full);
-    if (run->live || run->checking)
+    if (run->request->world->has_wire)
         tc_run_check(run, observation);
     if (run->checks.mistake)
         return;
@@ -232,7 +229,7 @@ static void handle_observation(void *self, const struct tc_observation *original
         show_links(run, observation);
     else if (observation->kind == TC_OBS_BROKEN && tc_run_tls_broken(run, observation) && !tc_run_is_quiet(run))
         printf("link      %s\n", observation->text);
-    if (run->live)
+    if (run->request->world->has_processes)
         update_silence(run, observation);
     tc_session_tell(&run->session, observation);
     tc_run_past_observe(run, observation);
@@ -265,14 +262,14 @@ static void show_progress(void *self, uint64_t now_ns)
 {
     struct tc_run *run = self;
     tc_recorder_flush(run->recorder);
-    tc_run_direct_report(run);
-    tc_run_intercept_turn(run, now_ns);
+    if (run->world->poll)
+        run->world->poll(run, now_ns);
     if (!run->request->terminal || tc_run_is_quiet(run))
         return;
     struct tc_metrics_now now;
     char line[256];
     tc_metrics_now(run->session.metrics, now_ns, &now);
-    if (run->checking && run->display.phase == TC_RUN_ENDED)
+    if (!run->request->world->can_attack && run->display.phase == TC_RUN_ENDED)
         now.phase = TC_RUN_ENDED;
     tc_report_progress(&now, tc_engine_stats(run->session.engine),
                        run->session.judge ? tc_judge_violations(run->session.judge) : 0, now_ns, line, sizeof line);
@@ -286,7 +283,7 @@ struct tc_sink tc_run_sink(struct tc_run *run)
 
 void tc_run_show_end(struct tc_run *run)
 {
-    close_phase(run, tc_run_now_ns(run));
+    close_phase(run, run->world->now_ns(run));
     tc_screen_progress("");
     if (run->display.last_note[0] && !tc_run_is_quiet(run))
         show_note(run->display.last_note);

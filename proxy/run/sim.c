@@ -1,9 +1,9 @@
-/* A run in the simulation. */
+/* The simulated world. run->world_state is a struct tc_sim. */
 #include "internal.h"
 #include "proxy/session/trial.h"
 #include "reference/replica/bugs.h"
 
-int tc_run_sim_keys(struct tc_run *run, struct tc_error *err)
+static int derive_keys(struct tc_run *run, struct tc_error *err)
 {
     if (!run->scenario->cluster.start)
         return tc_error_set(err, TC_EUSAGE,
@@ -11,9 +11,11 @@ int tc_run_sim_keys(struct tc_run *run, struct tc_error *err)
     return tc_session_derive_keys(NULL, &run->session, err);
 }
 
-int tc_run_sim_open(struct tc_run *run, struct tc_error *err)
+static int open_sim(struct tc_run *run, struct tc_error *err)
 {
     struct tc_sim_config config;
+    struct tc_sim *sim = NULL;
+    tc_run_show_head(run, run->request->ed25519 ? "simulated, Ed25519" : "simulated, keyed-hash signatures");
     tc_trial_world(run->scenario, &config);
     config.engine = run->session.engine;
     config.sink = tc_run_sink(run);
@@ -25,17 +27,42 @@ int tc_run_sim_open(struct tc_run *run, struct tc_error *err)
     config.interrupted = tc_run_is_interrupted;
     if (run->request->header && run->request->header->decisions_max)
         config.decisions_max = run->request->header->decisions_max;
-    return tc_sim_open(&config, &run->sim, err);
+    const int result = tc_sim_open(&config, &sim, err);
+    run->world_state = sim;
+    return result;
 }
 
-int tc_run_sim(struct tc_run *run, struct tc_error *err)
+static int drive_sim(struct tc_run *run, struct tc_error *err)
 {
-    return tc_sim_run(run->sim, err);
+    return tc_sim_run(run->world_state, err);
 }
 
-uint64_t tc_run_now_ns(const struct tc_run *run)
+static int run_sim(struct tc_run *run, struct tc_error *err)
 {
-    if (run->checking)
-        return tc_run_check_now_ns(run);
-    return run->sim ? tc_sim_now_ns(run->sim) : tc_live_now_ns(run->live);
+    return tc_run_interruptible(run, drive_sim, err);
 }
+
+static uint64_t get_now_ns(const struct tc_run *run)
+{
+    return tc_sim_now_ns(run->world_state);
+}
+
+static const char *describe_trace(const struct tc_run *run)
+{
+    return run->request->capture ? "the simulation writes no trace.pcap, because it sends no packets" : NULL;
+}
+
+static void close_sim(struct tc_run *run)
+{
+    tc_sim_free(run->world_state);
+}
+
+const struct tc_run_world tc_run_sim_world = {
+    .open_cluster = derive_keys,
+    .open = open_sim,
+    .run = run_sim,
+    .now_ns = get_now_ns,
+    .source = "wire",
+    .describe_trace = describe_trace,
+    .close = close_sim,
+};

@@ -72,7 +72,7 @@ int tc_run_sweep(const struct tc_run_request *request, struct tc_run_result *res
     static char repeat[TC_SHELL_LINE_MAX];
     const struct tc_scenario *scenario = request->scenario;
     struct tc_buf text = {0};
-    if (!request->simulated)
+    if (request->world->has_processes)
         return tc_error_set(err, TC_EUSAGE, "%s: a sweep runs only in the simulation: add --world sim", request->named);
     struct tc_cost_table *table = calloc(1, sizeof *table);
     if (!table)

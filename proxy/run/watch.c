@@ -1,6 +1,6 @@
 /* `turncoat watch`: captures packets of an interface until the time is up or a signal arrives. */
 #define _GNU_SOURCE
-#include "internal.h"
+#include "capture_internal.h"
 #include "proxy/capture/live.h"
 #include "reports/screen.h"
 
@@ -29,7 +29,7 @@ static int watch_interface(struct tc_run *run, struct tc_capture_live *live, str
             break;
         if (now_ns - shown_ns >= PROGRESS_NS) {
             shown_ns = now_ns;
-            sink.progress(sink.self, tc_run_check_now_ns(run));
+            sink.progress(sink.self, run->world->now_ns(run));
         }
         result = tc_capture_live_turn(live, reader, TURN_MS, err);
     }

@@ -15,6 +15,11 @@
 
 /* ---- replacements for other parts of the program ---- */
 
+void tc_run_init(struct tc_run *run, const struct tc_run_request *request)
+{
+    *run = (struct tc_run){.request = request, .scenario = request->scenario};
+}
+
 int tc_run_protocol(struct tc_run *run, struct tc_error *err)
 {
     run->session.protocol = &tc_cometbft;
@@ -61,7 +66,7 @@ static void describe(const char *first, const char *second)
 /* Makes a dry run and copies its output to `text`. */
 static int print(char *text, size_t size, struct tc_error *err)
 {
-    const struct tc_run_request request = {.scenario = &scenario};
+    const struct tc_run_request request = {.world = TC_WORLD(live), .scenario = &scenario};
     FILE *file = tmpfile();
     assert_non_null(file);
     fflush(stdout);

@@ -36,7 +36,6 @@ static void open_world(struct world *w)
                              .session.cluster = w->bench.cluster,
                              .session.protocol = &tc_cometbft,
                              .driver = tc_driver_of(&tc_cometbft),
-                             .live = (struct tc_live *)w, /* not NULL, and not used */
                              .session.judge = w->bench.judge};
     w->run.session.ledger = &w->run.session.own_ledger;
 }

@@ -153,7 +153,7 @@ static void entries_beyond_the_limit_are_counted(void **state)
 static void a_starting_node_omits_nothing(void **state)
 {
     static struct tc_scenario scenario; /* with a log, which gives the decisions */
-    const struct tc_run_request request = {.silent = true};
+    const struct tc_run_request request = {.world = TC_WORLD(live), .silent = true};
     const struct tc_rpc_identity identity = {.network = "chain"};
     const struct tc_driver *driver = tc_driver_of(&tc_pbft);
     struct tc_run run = {.session.cluster = {.n = 4}, .scenario = &scenario, .request = &request, .driver = driver};

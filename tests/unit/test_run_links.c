@@ -39,7 +39,7 @@ static void open_world(struct world *w, bool start)
     memset(w, 0, sizeof *w);
     bench_open_config(&w->bench, 4, 1, "bounded-recovery", config);
     w->scenario.cluster.start = start;
-    w->request.quiet = true;
+    w->request.world = TC_WORLD(live);
     w->run = (struct tc_run){.request = &w->request,
                              .scenario = &w->scenario,
                              .session.cluster = w->bench.cluster,

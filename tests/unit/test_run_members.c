@@ -49,12 +49,7 @@ bool tc_run_links_was_up(const struct tc_run *run, uint16_t node)
     return is_proved;
 }
 
-void tc_live_abort(struct tc_live *live, const struct tc_error *err)
-{
-    refused = *err;
-}
-
-void tc_run_check_refuse(struct tc_run *run, const struct tc_error *err)
+static void record_refusal(void *self, const struct tc_error *err)
 {
     refused = *err;
 }
@@ -95,6 +90,8 @@ static void open_world(struct world *w)
     memset(&refused, 0, sizeof refused);
     can_ask = true;
     bench_open_config(&w->bench, 4, 1, "equivocation", config);
+    static const struct tc_run_world functions = {.abort = record_refusal};
+    w->request.world = TC_WORLD(live);
     w->request.silent = true;
     strcpy(w->scenario.cluster.path, "cluster.lua");
     w->run = (struct tc_run){.request = &w->request,
@@ -102,7 +99,7 @@ static void open_world(struct world *w)
                              .session.cluster = w->bench.cluster,
                              .session.protocol = &tc_cometbft,
                              .driver = tc_driver_of(&tc_cometbft),
-                             .live = (struct tc_live *)w, /* not NULL, and not used */
+                             .world = &functions,
                              .checks.links = (struct tc_run_links *)w,
                              .session.keys = tc_keyring_new(TC_SCHEME_ED25519),
                              .session.judge = w->bench.judge};

@@ -54,6 +54,7 @@ static struct world *open_world(const char *const texts[4])
         if (texts[i])
             write_file(w, i, texts[i]);
     }
+    w->request.world = TC_WORLD(live);
     w->run = (struct tc_run){
         .request = &w->request,
         .scenario = &w->scenario,

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "proxy/base/error.h"
-#include "proxy/base/worlds.h"
+#include "proxy/run/world.h"
 
 static void names_lead_to_their_rows(void **state)
 {
@@ -28,6 +28,18 @@ static void capabilities_are_consistent(void **state)
         assert_true(!world->has_processes || (world->has_wire && world->can_attack));
         assert_true(!world->can_repeat || (world->has_virtual_time && world->can_attack));
         assert_true(!world->has_keyed_hash || !world->has_wire);
+    }
+}
+
+static void each_world_has_its_functions(void **state)
+{
+    for (size_t i = 0; i < TC_WORLD_COUNT; i++) {
+        const struct tc_run_world *functions = tc_run_world_of(&tc_worlds[i]);
+        assert_true(functions->open_cluster && functions->open && functions->run && functions->now_ns &&
+                    functions->close && functions->source);
+        assert_int_equal(functions->abort != NULL, tc_worlds[i].has_wire);
+        for (size_t other = 0; other < i; other++)
+            assert_ptr_not_equal(functions, tc_run_world_of(&tc_worlds[other]));
     }
 }
 
@@ -66,6 +78,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_lead_to_their_rows),
         cmocka_unit_test(capabilities_are_consistent),
+        cmocka_unit_test(each_world_has_its_functions),
         cmocka_unit_test(only_worlds_that_attack_can_be_chosen),
         cmocka_unit_test(a_wrong_name_is_answered_with_the_choices),
         cmocka_unit_test(an_unknown_world_promises_nothing),

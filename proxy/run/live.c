@@ -1,0 +1,326 @@
+/* The live world: real processes and sockets, in real time. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include "proxy/base/nodeset.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define START_TIMEOUT_NS UINT64_C(10000000000)
+#define START_LINKS_NS   UINT64_C(20000000000) /* encrypted links: nodes retry a failed connection only after seconds */
+#define HUNG_GRACE_S     5                     /* time for a halted script to end its step */
+
+/* ---- opening ---- */
+
+/* Starts the helper processes, or finds the replicas' own. They are forked, so call it before any thread starts. */
+static int open_processes(struct tc_run *run, struct tc_error *err)
+{
+    const bool has_commands = tc_run_has_commands(run);
+    int result = has_commands ? tc_run_lab_open(run, err) : 0;
+    if (result == 0 && (run->scenario->cluster.start || has_commands)) {
+        result = tc_supervisor_start(&run->nodes.supervisor, err);
+        return result < 0 || !has_commands
+                   ? result
+                   : tc_supervisor_scratch(run->nodes.supervisor, tc_run_lab_scratch(run->nodes.lab), err);
+    }
+    if (result == 0)
+        result = tc_run_places(run, err);
+    if (result == 0)
+        result = tc_run_processes_open(run, err);
+    return result == 0 && run->request->intercept ? tc_run_intercept_open(run, err) : result;
+}
+
+static int open_cluster(struct tc_run *run, struct tc_error *err)
+{
+    const struct tc_run_request *request = run->request;
+    int result = tc_run_listeners(run, err);
+    if (result == 0)
+        result = tc_run_tls_open(run, err);
+    if (result == 0 && run->scenario->cluster.start) {
+        result = tc_launch_prepare(run->scenario, request->program, run->dir, request->seed, &run->nodes.launch, err);
+        if (result == 0 && tc_launch_note(run->nodes.launch)[0] && !tc_run_is_quiet(run))
+            printf("note      %s\n", tc_launch_note(run->nodes.launch));
+    }
+    if (result == 0)
+        result = tc_run_keys(run, err);
+    if (result == 0)
+        result = tc_run_peers_open(run, err);
+    if (result == 0)
+        result = tc_run_links_open(run, err);
+    if (result == 0 && run->session.protocol->votes_weigh)
+        tc_run_first_powers(run);
+    return result;
+}
+
+static void set_engine(struct tc_run *run, struct tc_engine_config *config)
+{
+    config->links_certain = tc_run_lab_is_separate(run->nodes.lab);
+    config->show_plain = run->request->capture;
+    config->broadcasts = false;
+    config->awaits_links = true;
+    config->nodes_untold = !run->scenario->cluster.start && !tc_run_has_commands(run);
+}
+
+/* The script could not be halted: exits with what has been written so far. */
+static void exit_hung(int number)
+{
+    static const char text[] = "\nturncoat: one step of the engine does not end; giving up\n";
+    const ssize_t ignored = write(STDERR_FILENO, text, sizeof text - 1);
+    (void)ignored;
+    _exit(70);
+}
+
+/* Called in the watchdog's thread when a step does not end. Halting the script ends the step with a script error, and
+ * so the run. */
+static void halt_script(void *self)
+{
+    struct tc_run *run = self;
+    signal(SIGALRM, exit_hung);
+    alarm(HUNG_GRACE_S);
+    if (run->session.script)
+        tc_script_halt(run->session.script);
+}
+
+/* Records the wall-clock time, so that the observations can be compared with a capture. */
+static void record_wall_time(const struct tc_run *run)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    tc_recorder_wall(run->recorder, tc_live_now_ns(run->live),
+                     (uint64_t)now.tv_sec * UINT64_C(1000000000) + (uint64_t)now.tv_nsec);
+}
+
+/* Without a phase before the attack, a simulated run is attacked from its first message on. Its replay in the live
+ * world must not wait for a decision either. */
+static bool has_immediate_attack(const struct tc_run *run)
+{
+    return run->request->replay && run->scenario->phase_ns[TC_RUN_BEFORE] == 0;
+}
+
+static void set_log(const struct tc_run *run, uint32_t node, struct tc_live_config *config)
+{
+    static char where[TC_REPLICAS_MAX][TC_PATH_MAX + 16];
+    snprintf(where[node], sizeof where[node], "%s:%u: ", tc_run_cluster_path(run),
+             run->scenario->cluster.nodes[node].log_line);
+    config->log_paths[node] = run->nodes.logs[node];
+    config->log_where[node] = where[node];
+}
+
+/* The number of replicas that must have voted before the phases begin, for protocols that decide continuously: external
+ * nodes reconnect to turncoat only after seconds. */
+static uint32_t count_voters(const struct tc_run *run)
+{
+    uint32_t count = 0;
+    uint64_t total = 0;
+    if (run->request->pass_through || !run->session.protocol->decides_always)
+        return 0;
+    for (uint16_t node = 0; node < run->session.cluster.n; node++)
+        total += run->session.cluster.powers[node];
+    for (uint16_t node = 0; node < run->session.cluster.n; node++) /* full nodes never vote */
+        count +=
+            tc_keyring_public(run->session.keys, node) != NULL && (total == 0 || run->session.cluster.powers[node] > 0);
+    return count;
+}
+
+static uint64_t get_start_timeout(const struct tc_run *run)
+{
+    if (run->request->start_timeout_ns)
+        return run->request->start_timeout_ns;
+    return run->driver->identities && !run->scenario->cluster.start ? START_LINKS_NS : START_TIMEOUT_NS;
+}
+
+static int open_sockets(struct tc_run *run, struct tc_error *err)
+{
+    static char capture_path[600], log_dir[600];
+    const struct tc_run_request *request = run->request;
+    snprintf(capture_path, sizeof capture_path, "%s/trace.pcap", run->dir);
+    snprintf(log_dir, sizeof log_dir, "%s/logs", run->dir);
+    struct tc_live_config config = {
+        .engine = run->session.engine,
+        .sink = tc_run_sink(run),
+        .listeners = run->nodes.listeners,
+        .listener_count = run->nodes.listener_count,
+        .node_address = tc_run_node_address,
+        .connect = tc_run_lab_is_separate(run->nodes.lab) ? tc_run_lab_connect
+                   : tc_run_intercept_is_here(run)        ? tc_run_intercept_connect
+                                                          : NULL,
+        .dialler = tc_run_intercept_is_here(run) ? tc_run_intercept_dialler : NULL,
+        .node_self = run,
+        .supervisor = run->nodes.supervisor,
+        .adopted = tc_run_adopted(run),
+        .capture_path = request->capture ? capture_path : NULL,
+        .capture_plain = run->session.protocol->transport != NULL,
+        .dial_from_link = !run->session.protocol->hello,
+        .tls = tc_run_tls_identities(run),
+        .links = run->scenario->cluster.links.given ? &run->scenario->cluster.links.conditions : NULL,
+        .links_seed = request->seed,
+        .plan = {.start_timeout_ns = get_start_timeout(run),
+                 .wait_first_decision = request->intercept || (!request->interrupt_ends && !has_immediate_attack(run)),
+                 .wait_voters = count_voters(run),
+                 .linked = run->checks.links && !run->scenario->cluster.start ? tc_run_links_known : NULL,
+                 .linked_self = run,
+                 /* Replicas that were started are ready, and would log a connection that checks it. */
+                 .every_node = !request->interrupt_ends && !run->scenario->cluster.start && !tc_run_is_unknown(run)},
+        .reload = tc_run_reload,
+        .reload_self = run,
+        .parse_line = run->driver->parse_line,
+        .line_protocol = run->session.protocol,
+        .feed = tc_run_feed(run),
+        .starting = tc_run_lab_starting(run),
+        .unconnected =
+            request->intercept ? "do the replicas dial each other? Without --intercept they may dial turncoat" : NULL,
+        .log_dir = log_dir,
+        .protocol = request->verify_all ? run->session.protocol : NULL,
+        .protocol_env = &run->session.env,
+        /* Only handlers can hang; without the watchdog's thread the process is faster. */
+        .hung = run->session.handler ? halt_script : NULL,
+        .hung_self = run,
+    };
+    memcpy(config.plan.phase_ns, run->scenario->phase_ns, sizeof config.plan.phase_ns);
+    tc_run_logs_configure(run, &config);
+    for (uint32_t i = 0; i < run->session.cluster.n; i++)
+        if (run->nodes.logs[i][0])
+            set_log(run, i, &config);
+    int result = tc_run_lab_relays(run, &config, err);
+    if (result == 0)
+        result = tc_live_open(&config, &run->live, err);
+    if (result == 0 && !tc_run_is_quiet(run))
+        tc_run_lab_show(run);
+    if (result == 0)
+        record_wall_time(run);
+    if (result == 0 && run->nodes.launch)
+        result = tc_launch_start(run->nodes.launch, run->nodes.supervisor, tc_run_dialled, run, err);
+    if (result == 0 && tc_run_has_commands(run))
+        result = tc_run_lab_start(run, err);
+    if (result == 0 && request->intercept)
+        result = tc_run_intercept(run, err);
+    struct tc_error describing = {0};
+    if (result == 0 && tc_run_describe_cluster(run, &describing) < 0)
+        fprintf(stderr, "turncoat: %s\n", describing.text);
+    return result;
+}
+
+static int open_live(struct tc_run *run, struct tc_error *err)
+{
+    char how[48];
+    const int result = tc_run_processes_check(run, err);
+    if (result < 0)
+        return result;
+    snprintf(how, sizeof how, "proxy on %zu listeners", run->nodes.listener_count);
+    tc_run_show_head(run, how);
+    return open_sockets(run, err);
+}
+
+/* ---- running ---- */
+
+static int run_live(struct tc_run *run, struct tc_error *err)
+{
+    const int ended = tc_live_run(run->live, err);
+    alarm(0); /* cancels exit_hung */
+    tc_run_intercept_close(run);
+    return ended;
+}
+
+static uint64_t get_now_ns(const struct tc_run *run)
+{
+    return tc_live_now_ns(run->live);
+}
+
+static void poll_nodes(struct tc_run *run, uint64_t now_ns)
+{
+    tc_run_direct_report(run);
+    tc_run_intercept_turn(run, now_ns);
+}
+
+static void abort_live(void *self, const struct tc_error *err)
+{
+    const struct tc_run *run = self;
+    tc_live_abort(run->live, err);
+}
+
+/* ---- ending ---- */
+
+/* Turncoat does not see the exit of an external process. A node that no longer accepts connections may have crashed
+ * because of the attack, or its owner may have stopped it: the run is inconclusive. */
+static void check_unreachable(struct tc_run *run)
+{
+    const struct tc_nodeset *down = &tc_engine_faults(run->session.engine)->down;
+    char why[96];
+    for (uint32_t node = 0; !run->scenario->cluster.start && !tc_run_has_commands(run) && node < run->session.cluster.n;
+         node++) {
+        if (!tc_nodeset_has(down, node))
+            continue;
+        snprintf(why, sizeof why, "replica %u no longer accepted connections when the run ended", node);
+        tc_judge_unsure(run->session.judge, why);
+    }
+}
+
+static int stop_nodes(struct tc_run *run, int ended)
+{
+    struct tc_live_stats stats = {0};
+    tc_live_stats(run->live, &stats);
+    /* Nodes are stopped before the verdict, so that their last output is read. */
+    run->nodes.processor_ns = tc_supervisor_stop(run->nodes.supervisor);
+    run->nodes.supervisor = NULL;
+    tc_run_processes_close(run);
+    if (!run->request->judge)
+        return ended;
+    check_unreachable(run);
+    tc_run_links_end(run);
+    tc_run_first_sender_end(run);
+    /* A run that is complete except for its capture, as with a full disk, has a verdict nevertheless. */
+    return stats.only_capture_failed ? 0 : ended;
+}
+
+/* "trace.pcap lacks 12 packets: the disk is full", or NULL. */
+static const char *describe_missing_packets(const struct tc_run *run)
+{
+    static char text[160];
+    struct tc_live_stats stats = {0};
+    tc_live_stats(run->live, &stats);
+    if (stats.capture_missing == 0)
+        return NULL;
+    snprintf(text, sizeof text, "trace.pcap lacks %" PRIu64 " packets: %.100s", stats.capture_missing,
+             stats.capture_reason);
+    return text;
+}
+
+static void add_notes(const struct tc_run *run, struct tc_run_info *info)
+{
+    struct tc_metrics_now now;
+    tc_metrics_now(run->session.metrics, info->duration_ns, &now);
+    if (tc_run_has_commands(run) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
+        !info->error[0] && !run->session.protocol->decides_always)
+        tc_run_add_note(info, "no client sent a request: load = { start = \"…\" } in the cluster file starts one");
+}
+
+static void close_live(struct tc_run *run)
+{
+    tc_run_intercept_close(run);
+    tc_live_free(run->live);
+    tc_supervisor_stop(run->nodes.supervisor);
+    tc_run_processes_close(run);
+    tc_launch_free(run->nodes.launch);
+    tc_run_lab_close(run->nodes.lab);
+}
+
+const struct tc_run_world tc_run_live_world = {
+    .prepare = open_processes,
+    .open_cluster = open_cluster,
+    .set_engine = set_engine,
+    .open = open_live,
+    .run = run_live,
+    .now_ns = get_now_ns,
+    .poll = poll_nodes,
+    .abort = abort_live,
+    .stop = stop_nodes,
+    .source = "wire",
+    .describe_trace = describe_missing_packets,
+    .add_notes = add_notes,
+    .close = close_live,
+};
