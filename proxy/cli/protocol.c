@@ -7,7 +7,7 @@
 #include "proxy/capture/calls.h"
 #include "proxy/capture/read.h"
 #include "proxy/cluster/open.h"
-#include "proxy/run/run.h"
+#include "proxy/run/keys.h"
 #include "proxy/wire/described/described.h"
 #include "proxy/wire/schema/proto.h"
 #include "reference/protocol/fields.h"

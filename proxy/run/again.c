@@ -1,7 +1,7 @@
 /* Starts a replica again that ran already: by the command of the cluster file, in the user's own directory, with the
  * rights that it had, and not as a child of turncoat's, so that it goes on running. */
 #define _GNU_SOURCE
-#include "internal.h"
+#include "intercept.h"
 #include "processes.h"
 
 #include <errno.h>
@@ -96,11 +96,11 @@ static int fork_start(struct start *start, struct tc_error *err)
 
 static int start_again(void *self, uint16_t node, struct tc_error *err)
 {
-    const struct tc_run *run = self;
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
+    const struct tc_run_nodes *nodes = self;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     const struct tc_start_spec *how = &spec->nodes[node].start;
-    struct start start = {.log = run->nodes.logs[node][0] ? run->nodes.logs[node] : "/dev/null",
-                          .user = &tc_run_process(run, node)->user};
+    struct start start = {.log = nodes->logs[node][0] ? nodes->logs[node] : "/dev/null",
+                          .user = &tc_run_process(nodes, node)->user};
     find_home(&start);
     memcpy(start.text, how->command, TC_COMMAND_MAX);
     memcpy(start.text + TC_COMMAND_MAX, how->environment, TC_COMMAND_MAX);
@@ -110,9 +110,9 @@ static int start_again(void *self, uint16_t node, struct tc_error *err)
     return fork_start(&start, err);
 }
 
-void tc_run_start_again(struct tc_run *run, struct tc_adopted *adopted)
+void tc_run_start_again(struct tc_run_nodes *nodes, struct tc_adopted *adopted)
 {
     /* The directory of a container is not this machine's. */
-    if (run->request->intercept && run->scenario->cluster.commands && tc_run_intercept_is_here(run))
-        tc_adopted_on_start(adopted, start_again, run);
+    if (nodes->intercept && nodes->scenario->cluster.commands && tc_run_intercept_is_here(nodes))
+        tc_adopted_on_start(adopted, start_again, nodes);
 }

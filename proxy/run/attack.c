@@ -2,8 +2,6 @@
  * the lines of decisions.jsonl with which it can be repeated. */
 #include "internal.h"
 
-#include "lua/config/protocol_file.h"
-
 #include "lua/api/script.h"
 #include "reference/replica/bugs.h"
 
@@ -43,7 +41,7 @@ static void report_reload(struct tc_run *run)
     snprintf(text, sizeof text, "reloaded %s (%s)", run->session.attack_path, digest);
     fprintf(stderr, "turncoat: %s\n", text);
     const struct tc_observation o = {.kind = TC_OBS_NOTE, .node = TC_NODE_NONE, .peer = TC_NODE_NONE, .text = text};
-    tc_live_tell_fact(run->live, &o);
+    tc_live_tell_fact(run->nodes.live, &o);
     if (used == 0)
         snprintf(run->attack.reloads, sizeof run->attack.reloads, "the attack was %s (%s)", run->session.attack_path,
                  run->attack.digest);
@@ -67,56 +65,6 @@ int tc_run_reload(void *self, const struct tc_handler **handler, struct tc_error
     run->session.script = fresh;
     *handler = tc_script_handler(fresh);
     report_reload(run);
-    return 0;
-}
-
-bool tc_run_needs_keys(const struct tc_run *run)
-{
-    const struct tc_protocol *protocol = run->session.protocol;
-    const bool is_unsigned = protocol->is_described && !protocol->foreign_keys;
-    return run->session.script && tc_script_info(run->session.script)->needs_keys && !is_unsigned;
-}
-
-/* Finds before the run starts that the protocol has not what the attack needs, or that it signs but no secret key is
- * available. */
-static int check_needs(const struct tc_run *run, struct tc_error *err)
-{
-    const struct tc_script_info *info = tc_script_info(run->session.script);
-    const char *lacks = run->session.protocol->is_described ? tc_protocol_lacks(run->session.protocol, info) : NULL;
-    if (lacks)
-        return tc_error_set(err, TC_EUSAGE,
-                            "attack '%s' needs %s; 'turncoat list attacks --protocol %s' lists the attacks that work",
-                            info->name, lacks, run->session.protocol->name);
-    if (!tc_run_needs_keys(run))
-        return 0;
-    for (uint32_t node = 0; node < run->session.cluster.n; node++)
-        if (tc_keyring_has_secret(run->session.keys, node))
-            return 0;
-    return tc_error_set(
-        err, TC_EKEY, "attack '%s' needs the secret keys of its traitors, but no replica's key is available: %s%s%s",
-        tc_script_info(run->session.script)->name, run->nodes.key_missing.code ? "" : run->scenario->cluster.path,
-        run->nodes.key_missing.code ? ""
-        : run->driver->identities   ? ": give the replicas home = \"DIR\""
-                                    : ": give the replicas key = \"FILE\"",
-        run->nodes.key_missing.text);
-}
-
-int tc_run_traitor_keys(const struct tc_run *run, struct tc_error *err)
-{
-    for (uint32_t node = 0; tc_run_needs_keys(run) && node < run->session.cluster.n; node++) {
-        const struct tc_cluster_node *given = &run->scenario->cluster.nodes[node];
-        const char *name = tc_script_info(run->session.script)->name;
-        if (!tc_nodeset_has(&run->session.ledger->traitors, node) || tc_keyring_has_secret(run->session.keys, node))
-            continue;
-        if (given->key[0])
-            return tc_error_set(err, TC_EKEY, "attack '%s' needs the secret key of replica %u: there is no file %s",
-                                name, node, given->key);
-        if (run->driver->identities && given->home[0])
-            return tc_error_set(err, TC_EKEY, "attack '%s' needs the secret key of replica %u: expected %s/%s", name,
-                                node, given->home, run->driver->identities->signing_file);
-        return tc_error_set(err, TC_EKEY, "attack '%s' needs the secret key of replica %u: expected %s", name, node,
-                            run->driver->identities ? "home = \"DIR\" with its keys" : "key = \"FILE\"");
-    }
     return 0;
 }
 
@@ -240,7 +188,7 @@ int tc_run_attack_open(void *self, struct tc_session *session, struct tc_error *
     int result = run->request->replay ? open_replay(run, err) : 0;
     if (session->script) {
         format_digest(session->attack_path, run->attack.digest);
-        result = check_needs(run, err);
+        result = tc_run_attack_needs(&run->checks, err);
     }
     return result == 0 ? write_header(run, err) : result;
 }

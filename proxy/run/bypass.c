@@ -7,6 +7,8 @@
  * peers, no message reaches another replica through them. */
 #define _GNU_SOURCE
 #include "bypass.h"
+#include "keys.h"
+#include "settings.h"
 
 #include "proxy/net/listen_link.h"
 
@@ -61,7 +63,7 @@ static bool is_link_address(const char *text, uint16_t node)
 }
 
 /* True if this connection of `node` runs through turncoat. Otherwise *replica is the peer. */
-static bool is_through_turncoat(const struct tc_run_bypass *bypass, const struct tc_run *run, uint16_t node,
+static bool is_through_turncoat(const struct tc_run_bypass *bypass, const struct tc_run_checks *checks, uint16_t node,
                                 const struct tc_rpc_peer *peer, uint16_t *replica)
 {
     *replica = TC_NODE_NONE;
@@ -71,10 +73,10 @@ static bool is_through_turncoat(const struct tc_run_bypass *bypass, const struct
         char id[TC_IDENTITY_ID_SIZE];
         if (other == node)
             continue;
-        tc_run_peers_id(run, other, id);
+        tc_run_peers_id(checks->nodes, other, id);
         if (strcmp(id, peer->id) == 0) {
             *replica = other;
-            return !run->scenario->cluster.nodes[other].home[0] || tc_run_link_is_up(run, node, other);
+            return !checks->scenario->cluster.nodes[other].home[0] || tc_run_link_is_up(checks, node, other);
         }
         if (bypass->identities[other] && strcmp(bypass->identities[other]->id, peer->id) == 0)
             *replica = other; /* identified by its own id, which turncoat does not show to peers */
@@ -92,14 +94,15 @@ static const struct candidate *find_candidate(const struct candidates *candidate
 
 /* Replaces the candidates of `node` by those in its new answer. A candidate is confirmed if it has been in the answers
  * for long enough. */
-static void update_candidates(struct tc_run_bypass *bypass, const struct tc_run *run, uint16_t node, uint64_t now_ns)
+static void update_candidates(struct tc_run_bypass *bypass, const struct tc_run_checks *checks, uint16_t node,
+                              uint64_t now_ns)
 {
     const struct tc_rpc_identity *identity = bypass->identities[node];
     struct candidates *candidates = &bypass->of[node], before = *candidates;
     candidates->count = 0;
     for (uint32_t i = 0; i < identity->peer_count && candidates->count < CANDIDATES_MAX; i++) {
         uint16_t replica;
-        if (is_through_turncoat(bypass, run, node, &identity->peers[i], &replica))
+        if (is_through_turncoat(bypass, checks, node, &identity->peers[i], &replica))
             continue;
         const struct candidate *known = find_candidate(&before, identity->peers[i].id);
         struct candidate *candidate = &candidates->list[candidates->count++];
@@ -143,12 +146,12 @@ static void report_candidate(struct tc_run_bypass *bypass, uint16_t node, struct
     tell(self, &o);
 }
 
-void tc_run_bypass_answered(struct tc_run_bypass *bypass, const struct tc_run *run, uint16_t node,
+void tc_run_bypass_answered(struct tc_run_bypass *bypass, const struct tc_run_checks *checks, uint16_t node,
                             const struct tc_rpc_identity *identity, uint64_t now_ns, tc_rpc_tell_fn *tell, void *self)
 {
     assert(node < bypass->n);
     bypass->identities[node] = identity;
-    update_candidates(bypass, run, node, now_ns);
+    update_candidates(bypass, checks, node, now_ns);
     const bool relayed = count_relayed(bypass) > 1;
     for (uint16_t at = 0; at < bypass->n; at++)
         for (uint32_t i = 0; i < bypass->of[at].count; i++) {

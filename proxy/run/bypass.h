@@ -3,7 +3,7 @@
 #ifndef TC_RUN_BYPASS_H
 #define TC_RUN_BYPASS_H
 
-#include "internal.h"
+#include "checks.h"
 
 struct tc_run_bypass;
 
@@ -14,10 +14,10 @@ void tc_run_bypass_free(struct tc_run_bypass *bypass); /* safe on NULL */
 /* Handles a node's answer about itself or its peers; `identity` must stay valid until `bypass` is freed. Reports each
  * bypassing connection once, as TC_OBS_BYPASS with a text. A connection must be in the answers for a second: the two
  * ends of a link notice at slightly different times that it broke. */
-void tc_run_bypass_answered(struct tc_run_bypass *bypass, const struct tc_run *run, uint16_t node,
+void tc_run_bypass_answered(struct tc_run_bypass *bypass, const struct tc_run_checks *checks, uint16_t node,
                             const struct tc_rpc_identity *identity, uint64_t now_ns, tc_rpc_tell_fn *tell, void *self);
 
 /* links.c: true if a connection between the two runs through turncoat now. */
-bool tc_run_link_is_up(const struct tc_run *run, uint16_t a, uint16_t b);
+bool tc_run_link_is_up(const struct tc_run_checks *checks, uint16_t a, uint16_t b);
 
 #endif

@@ -1,6 +1,8 @@
 /* `turncoat check` and `turncoat watch`. Messages come from the capture; executions, phases and faulty nodes, which a
  * capture does not contain, from the observations of the captured run, if given. */
 #include "capture_internal.h"
+#include "keys.h"
+#include "settings.h"
 
 #include "proxy/base/nodeset.h"
 
@@ -161,9 +163,9 @@ static int open_cluster(struct tc_run *run, struct tc_error *err)
     if (result == 0)
         result = open_sources(c, err);
     if (result == 0)
-        result = tc_run_keys(run, err);
+        result = tc_run_keys(&run->nodes, err);
     if (result == 0 && run->session.protocol->votes_weigh)
-        tc_run_first_powers(run);
+        tc_run_first_powers(&run->nodes);
     return result;
 }
 
@@ -223,7 +225,7 @@ static void set_judge(const struct tc_run *run, struct tc_judge_config *config)
     const struct tc_checking *c = run->world_state;
     config->has_executions = has_kind(c, TC_OBS_EXECUTED) || has_kind(c, TC_OBS_VIEW);
     config->executions_partial = has_silent_replica(c) || is_cut(c);
-    config->complaints_unread = !run->driver->prints_complaints && !has_kind(c, TC_OBS_COMPLAINT);
+    config->complaints_unread = !run->nodes.driver->prints_complaints && !has_kind(c, TC_OBS_COMPLAINT);
     config->has_client_history = has_kind(c, TC_OBS_REQUESTED) && !is_cut(c);
     /* A complete record of a run contains every change of the faulty nodes: without one, no node was faulty. */
     config->faults_unknown = !run->request->check->traitors_known &&

@@ -75,7 +75,7 @@ void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info)
                  "of %" PRIu64 " messages %" PRIu64 " could not be decoded, and %" PRIu64
                  " streams could not be split into messages",
                  stats->messages, stats->undecodable, stats->spliced);
-    if (stats->spliced && run->driver->identities)
+    if (stats->spliced && run->nodes.driver->identities)
         add_note(
             c,
             "the links of %s are encrypted and cannot be read without the keys of each connection: judge instead the "

@@ -1,6 +1,8 @@
 /* Addresses and keys of the cluster: where turncoat listens for each link, where the nodes listen, and which keys are
  * available. */
-#include "internal.h"
+#include "intercept.h"
+#include "keys.h"
+#include "lab.h"
 #include "proxy/net/listen.h"
 #include "proxy/net/listen_link.h"
 #include "proxy/wire/keys/keys.h"
@@ -28,16 +30,16 @@ static unsigned parse_port(const char *address)
 
 /* The port of a listener for `address`: 0 (any free port) for a cluster that turncoat starts; a fixed function of the
  * node's port for an external cluster, because its nodes are configured before the run. */
-static unsigned choose_port(const struct tc_run *run, const char *address)
+static unsigned choose_port(const struct tc_run_nodes *nodes, const char *address)
 {
-    return run->scenario->cluster.start ? 0 : tc_link_port(parse_port(address));
+    return nodes->scenario->cluster.start ? 0 : tc_link_port(parse_port(address));
 }
 
 /* Adds the listener for `from`; TC_NODE_NONE: for clients, or for everything that connects to `to`. */
-static void add_listener(struct tc_run *run, uint16_t from, uint16_t to)
+static void add_listener(struct tc_run_nodes *nodes, uint16_t from, uint16_t to)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    struct tc_live_listener *listener = &run->nodes.listeners[run->nodes.listener_count++];
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    struct tc_live_listener *listener = &nodes->listeners[nodes->listener_count++];
     const bool is_shared = from == TC_NODE_NONE;
     char host[TC_LINK_HOST_MAX];
     listener->from = from;
@@ -47,7 +49,7 @@ static void add_listener(struct tc_run *run, uint16_t from, uint16_t to)
     else
         snprintf(listener->address, sizeof listener->address, "%s:%u",
                  is_shared && spec->listen_host[0] ? listen_host : tc_link_host(from, to, host),
-                 choose_port(run, spec->nodes[to].address));
+                 choose_port(nodes, spec->nodes[to].address));
 }
 
 static int resolve_endpoint(const char *path, uint32_t line, const char *key, uint32_t node, const char *text,
@@ -77,13 +79,13 @@ static int resolve_listen_host(const char *path, const char *host, struct tc_err
 }
 
 /* The log may be created later, but a directory is a mistake. */
-static int check_log(const struct tc_run *run, const char *path, uint32_t node, struct tc_error *err)
+static int check_log(const struct tc_run_nodes *nodes, const char *path, uint32_t node, struct tc_error *err)
 {
     struct stat found;
-    if (!run->nodes.logs[node][0] || stat(run->nodes.logs[node], &found) < 0 || !S_ISDIR(found.st_mode))
+    if (!nodes->logs[node][0] || stat(nodes->logs[node], &found) < 0 || !S_ISDIR(found.st_mode))
         return 0;
     return tc_error_set(err, TC_EUSAGE, "%s:%u: log of replica %u: expected a file or FIFO, found the directory %s",
-                        path, run->scenario->cluster.nodes[node].log_line, node, run->nodes.logs[node]);
+                        path, nodes->scenario->cluster.nodes[node].log_line, node, nodes->logs[node]);
 }
 
 /* Rejects a replica with the address, rpc or public key of an earlier one. */
@@ -108,10 +110,10 @@ static int check_distinct(const char *path, const struct tc_cluster_spec *spec, 
 
 /* Resolves the addresses of an external cluster. Finds addresses that do not resolve and duplicate ones before anything
  * starts. */
-static int resolve_places(const struct tc_run *run, struct tc_error *err)
+static int resolve_places(const struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    const char *path = spec->path[0] ? spec->path : run->scenario->path;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    const char *path = spec->path[0] ? spec->path : nodes->scenario->path;
     memset(places, 0, sizeof places);
     const int found = resolve_listen_host(path, spec->listen_host, err);
     if (found < 0)
@@ -122,7 +124,7 @@ static int resolve_places(const struct tc_run *run, struct tc_error *err)
         if (result == 0)
             result = resolve_endpoint(path, node->listen_line, "listen", i, node->listen, places[i].listen, err);
         if (result == 0)
-            result = check_log(run, path, i, err);
+            result = check_log(nodes, path, i, err);
         if (result == 0)
             result = check_distinct(path, spec, i, err);
         if (result < 0)
@@ -132,101 +134,101 @@ static int resolve_places(const struct tc_run *run, struct tc_error *err)
 }
 
 /* One for each replica, to which everything is led that dials it. */
-static int add_shared_listeners(struct tc_run *run)
+static int add_shared_listeners(struct tc_run_nodes *nodes)
 {
-    for (uint16_t to = 0; to < run->session.cluster.n; to++) {
-        struct tc_live_listener *listener = &run->nodes.listeners[run->nodes.listener_count++];
+    for (uint16_t to = 0; to < nodes->session->cluster.n; to++) {
+        struct tc_live_listener *listener = &nodes->listeners[nodes->listener_count++];
         listener->from = TC_NODE_NONE;
         listener->to = to;
         /* Connections are led to the loopback address of their own family. */
-        const bool is_ipv6 = tc_run_node_address(run, to)[0] == '[';
+        const bool is_ipv6 = tc_run_node_address(nodes, to)[0] == '[';
         snprintf(listener->address, sizeof listener->address, is_ipv6 ? "[::1]:0" : "127.0.0.1:0");
     }
     return 0;
 }
 
-int tc_run_places(struct tc_run *run, struct tc_error *err)
+int tc_run_places(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    const int status = run->nodes.is_resolved ? 0 : resolve_places(run, err);
-    run->nodes.is_resolved = true;
+    const int status = nodes->is_resolved ? 0 : resolve_places(nodes, err);
+    nodes->is_resolved = true;
     return status;
 }
 
-int tc_run_listeners(struct tc_run *run, struct tc_error *err)
+int tc_run_listeners(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    uint32_t n = run->session.cluster.n;
-    const int found = tc_run_lab_is_separate(run->nodes.lab) ? 0 : tc_run_places(run, err);
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    uint32_t n = nodes->session->cluster.n;
+    const int found = tc_run_lab_is_separate(nodes->lab) ? 0 : tc_run_places(nodes, err);
     if (found < 0)
         return found;
-    if (spec->listen_mode == TC_LISTEN_PER_DESTINATION && !run->session.protocol->hello_names_dialler)
+    if (spec->listen_mode == TC_LISTEN_PER_DESTINATION && !nodes->session->protocol->hello_names_dialler)
         return tc_error_set(
             err, TC_EUSAGE,
             "listen = \"per-destination\" needs a protocol whose first frame names the dialler; %s does not",
-            run->session.protocol->name);
-    run->nodes.listeners = calloc((size_t)n * n + n, sizeof *run->nodes.listeners);
-    if (!run->nodes.listeners)
+            nodes->session->protocol->name);
+    nodes->listeners = calloc((size_t)n * n + n, sizeof *nodes->listeners);
+    if (!nodes->listeners)
         return tc_error_set(err, TC_EMEMORY, "no memory for %u listeners", n * n);
-    if (tc_run_lab_is_separate(run->nodes.lab))
-        return tc_run_lab_listen(run, run->nodes.listeners, &run->nodes.listener_count, err);
-    if (tc_run_intercept_is_here(run))
-        return add_shared_listeners(run);
+    if (tc_run_lab_is_separate(nodes->lab))
+        return tc_run_lab_listen(nodes, nodes->listeners, &nodes->listener_count, err);
+    if (tc_run_intercept_is_here(nodes))
+        return add_shared_listeners(nodes);
     for (uint16_t to = 0; to < n; to++) {
-        add_listener(run, TC_NODE_NONE, to);
+        add_listener(nodes, TC_NODE_NONE, to);
         for (uint16_t from = 0; from < n && spec->listen_mode == TC_LISTEN_PER_LINK; from++)
             if (from != to)
-                add_listener(run, from, to);
+                add_listener(nodes, from, to);
     }
     return 0;
 }
 
 const char *tc_run_dialled(void *self, uint16_t from, uint16_t to)
 {
-    const struct tc_run *run = self;
+    const struct tc_run_nodes *nodes = self;
     const char *shared = "";
-    for (size_t i = 0; i < run->nodes.listener_count; i++) {
-        if (run->nodes.listeners[i].to != to)
+    for (size_t i = 0; i < nodes->listener_count; i++) {
+        if (nodes->listeners[i].to != to)
             continue;
-        if (run->nodes.listeners[i].from == from)
-            return run->nodes.listeners[i].address;
-        if (run->nodes.listeners[i].from == TC_NODE_NONE)
-            shared = run->nodes.listeners[i].address;
+        if (nodes->listeners[i].from == from)
+            return nodes->listeners[i].address;
+        if (nodes->listeners[i].from == TC_NODE_NONE)
+            shared = nodes->listeners[i].address;
     }
     return shared;
 }
 
 const char *tc_run_node_address(void *self, uint16_t node)
 {
-    const struct tc_run *run = self;
-    if (node >= run->session.cluster.n)
+    const struct tc_run_nodes *nodes = self;
+    if (node >= nodes->session->cluster.n)
         return "";
-    if (run->nodes.launch)
-        return tc_launch_address(run->nodes.launch, node);
-    if (tc_run_lab_is_separate(run->nodes.lab))
-        return tc_run_lab_address(run->nodes.lab, node);
-    return run->nodes.is_resolved && places[node].address[0] ? places[node].address
-                                                             : run->scenario->cluster.nodes[node].address;
+    if (nodes->launch)
+        return tc_launch_address(nodes->launch, node);
+    if (tc_run_lab_is_separate(nodes->lab))
+        return tc_run_lab_address(nodes->lab, node);
+    return nodes->is_resolved && places[node].address[0] ? places[node].address
+                                                         : nodes->scenario->cluster.nodes[node].address;
 }
 
 /* The reader of the cluster file has checked that the text has 64 hexadecimal digits. */
-static int add_public_key(struct tc_run *run, uint16_t node, const char *text)
+static int add_public_key(struct tc_run_nodes *nodes, uint16_t node, const char *text)
 {
     uint8_t key[TC_PUBLIC_KEY_SIZE] = {0};
-    if (run->session.protocol->foreign_keys)
-        return tc_keyring_add_foreign_public(run->session.keys, node,
+    if (nodes->session->protocol->foreign_keys)
+        return tc_keyring_add_foreign_public(nodes->session->keys, node,
                                              (struct tc_slice){(const uint8_t *)text, strlen(text)}, NULL);
     for (size_t i = 0; i < sizeof key; i++)
         sscanf(text + 2 * i, "%2hhx", &key[i]);
-    return tc_keyring_add_public(run->session.keys, node, key);
+    return tc_keyring_add_public(nodes->session->keys, node, key);
 }
 
-static int add_client_keys(struct tc_run *run)
+static int add_client_keys(struct tc_run_nodes *nodes)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     int result = 0;
     for (uint32_t i = 0; result == 0 && i < TC_NODES_MAX - TC_CLIENT_FIRST; i++)
         if (spec->client_keys[i][0])
-            result = add_public_key(run, (uint16_t)(TC_CLIENT_FIRST + i), spec->client_keys[i]);
+            result = add_public_key(nodes, (uint16_t)(TC_CLIENT_FIRST + i), spec->client_keys[i]);
     return result;
 }
 
@@ -239,57 +241,56 @@ void tc_run_resolve_path(const char *file, const char *path, char out[static TC_
         snprintf(out, TC_PATH_MAX, "%.*s/%s", (int)(slash - file), file, path);
 }
 
-void tc_run_key_missing(struct tc_run *run, uint16_t node, const char *path)
+void tc_run_key_missing(struct tc_run_nodes *nodes, uint16_t node, const char *path)
 {
-    if (!run->nodes.key_missing.code)
-        tc_error_set(&run->nodes.key_missing, TC_EKEY, "%s: key of replica %u: no file %s", run->scenario->cluster.path,
+    if (!nodes->key_missing.code)
+        tc_error_set(&nodes->key_missing, TC_EKEY, "%s: key of replica %u: no file %s", nodes->scenario->cluster.path,
                      node, path);
 }
 
-static int add_own_key(struct tc_run *run, const struct tc_cluster_node *node, struct tc_error *err)
+static int add_own_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
 {
     char path[TC_PATH_MAX];
     uint8_t seed[TC_SECRET_SEED_SIZE];
-    int result = node->public_key[0] ? add_public_key(run, node->id, node->public_key) : 0;
+    int result = node->public_key[0] ? add_public_key(nodes, node->id, node->public_key) : 0;
     if (result < 0 || !node->key[0])
         return result;
-    tc_run_resolve_path(run->scenario->cluster.path, node->key, path);
+    tc_run_resolve_path(nodes->scenario->cluster.path, node->key, path);
     if (access(path, F_OK) != 0 && errno == ENOENT) {
-        tc_run_key_missing(run, node->id, path);
+        tc_run_key_missing(nodes, node->id, path);
         return 0;
     }
     result = tc_key_read(path, seed, err);
     if (result == 0)
-        result = tc_keyring_add_secret(run->session.keys, node->id, seed);
+        result = tc_keyring_add_secret(nodes->session->keys, node->id, seed);
     explicit_bzero(seed, sizeof seed);
     return result;
 }
 
-int tc_run_keys(struct tc_run *run, struct tc_error *err)
+int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    if (run->nodes.launch)
-        return tc_launch_keys(run->nodes.launch, run->session.keys, err);
-    for (uint32_t i = 0; i < run->session.cluster.n; i++) {
-        const struct tc_cluster_node *node = &run->scenario->cluster.nodes[i];
-        const int result =
-            run->session.protocol->foreign_keys ? tc_run_foreign_key(run, node, err) : add_own_key(run, node, err);
+    if (nodes->launch)
+        return tc_launch_keys(nodes->launch, nodes->session->keys, err);
+    for (uint32_t i = 0; i < nodes->session->cluster.n; i++) {
+        const struct tc_cluster_node *node = &nodes->scenario->cluster.nodes[i];
+        const int result = nodes->session->protocol->foreign_keys ? tc_run_foreign_key(nodes, node, err)
+                                                                  : add_own_key(nodes, node, err);
         if (result < 0)
             return result;
     }
-    return add_client_keys(run);
+    return add_client_keys(nodes);
 }
 
 int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protocol *protocol, struct tc_keyring *keys,
                      struct tc_error *err)
 {
-    struct tc_run *run = calloc(1, sizeof *run);
-    if (!run)
+    struct tc_session session = {.protocol = protocol, .cluster = scenario->cluster.cluster, .keys = keys};
+    struct tc_run_nodes *nodes = calloc(1, sizeof *nodes);
+    if (!nodes)
         return tc_error_set(err, TC_EMEMORY, "no memory for keys");
-    run->scenario = scenario;
-    run->session.protocol = protocol;
-    run->session.cluster = scenario->cluster.cluster;
-    run->session.keys = keys;
-    const int result = tc_run_keys(run, err);
-    free(run);
+    nodes->scenario = scenario;
+    nodes->session = &session;
+    const int result = tc_run_keys(nodes, err);
+    free(nodes);
     return result;
 }

@@ -32,7 +32,7 @@ static void add_link_ports(struct tc_buf *t, struct tc_run *run, uint16_t to)
         return;
     tc_buf_add(t, ", link_ports = { ");
     for (uint32_t from = 0; from < run->session.cluster.n; from++) {
-        const char *colon = from == to ? NULL : strrchr(tc_run_dialled(run, (uint16_t)from, to), ':');
+        const char *colon = from == to ? NULL : strrchr(tc_run_dialled(&run->nodes, (uint16_t)from, to), ':');
         tc_buf_format(t, "%s%s", from ? ", " : "", colon ? colon + 1 : "0");
     }
     tc_buf_add(t, " }");
@@ -42,8 +42,8 @@ static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
 {
     char foreign[TC_FOREIGN_TEXT_MAX];
     tc_buf_format(t, "    { id = %u", id);
-    add_field(t, "address", tc_run_node_address(run, id));
-    add_field(t, "listen", tc_run_dialled(run, TC_NODE_NONE, id));
+    add_field(t, "address", tc_run_node_address(&run->nodes, id));
+    add_field(t, "listen", tc_run_dialled(&run->nodes, TC_NODE_NONE, id));
     add_link_ports(t, run, id);
     tc_keyring_foreign_text(run->session.keys, id, foreign);
     add_field(t, "public_key", foreign);

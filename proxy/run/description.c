@@ -1,6 +1,6 @@
 /* Holds the description of a protocol against the cluster before an attack begins. If correct replicas seem to break
  * rules there, the description is the first suspect, and no attack is judged until that is settled. */
-#include "internal.h"
+#include "checks.h"
 
 #include "lua/config/protocol_file.h"
 #include "proxy/wire/described/described.h"
@@ -11,9 +11,9 @@
 #define AUDITED         32 /* messages of each row */
 #define UNDESCRIBED_MIN 20 /* messages */
 
-void tc_run_description_open(const struct tc_run *run)
+void tc_run_description_open(const struct tc_run_checks *checks)
 {
-    struct tc_described *described = tc_described_of(run->session.protocol);
+    struct tc_described *described = tc_described_of(checks->session->protocol);
     if (described)
         tc_described_reset(described, AUDITED);
 }
@@ -50,9 +50,9 @@ static const char *find_wrong_row(const struct tc_described *p, char text[static
     return NULL;
 }
 
-const char *tc_run_description_fault(const struct tc_run *run, char text[static TC_RUN_DESCRIPTION_MAX])
+const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX])
 {
-    const struct tc_described *p = tc_described_of(run->session.protocol);
+    const struct tc_described *p = tc_described_of(checks->session->protocol);
     if (!p)
         return NULL;
     if (p->error.code)
@@ -60,7 +60,8 @@ const char *tc_run_description_fault(const struct tc_run *run, char text[static 
     if (find_wrong_row(p, text))
         return text;
     /* A capture may be of an attack. */
-    if (!run->request->world->can_attack || !run->session.judge || tc_judge_violations(run->session.judge) == 0)
+    if (!checks->nodes->world->can_attack || !checks->session->judge ||
+        tc_judge_violations(checks->session->judge) == 0)
         return NULL;
     snprintf(
         text, TC_RUN_DESCRIPTION_MAX,

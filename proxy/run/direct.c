@@ -5,6 +5,8 @@
  *
  * The thread also finds replicas that are started after turncoat, or again. */
 #define _GNU_SOURCE
+#include "checks.h"
+#include "intercept.h"
 #include "processes.h"
 
 #include <errno.h>
@@ -14,7 +16,6 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -39,7 +40,7 @@ struct pair {
 };
 
 struct tc_run_direct {
-    const struct tc_run *run;
+    const struct tc_run_nodes *nodes;
     pthread_t thread;
     bool started;
     int stop_fd;
@@ -133,7 +134,7 @@ static void locate_missing(struct tc_run_direct *direct)
         if (is_alive(&direct->of[node]))
             continue;
         direct->of[node] = (struct tc_run_process){0};
-        if (tc_run_locate(direct->run, &direct->survey, node, &process, NULL))
+        if (tc_run_locate(direct->nodes, &direct->survey, node, &process, NULL))
             continue;
         direct->of[node] = process;
         pthread_mutex_lock(&direct->lock);
@@ -186,19 +187,22 @@ static int start_thread(struct tc_run_direct *direct)
     return result;
 }
 
-int tc_run_direct_open(struct tc_run *run, const struct tc_run_process *of, struct tc_error *err)
+int tc_run_direct_open(struct tc_run_checks *checks, struct tc_error *err)
 {
-    const uint32_t n = run->session.cluster.n;
+    const uint32_t n = checks->session->cluster.n;
+    if (!checks->nodes->processes)
+        return 0;
     struct tc_run_direct *direct = calloc(1, sizeof *direct);
     if (!direct)
         return tc_error_set(err, TC_EMEMORY, "no memory for the connections of the cluster");
-    run->checks.direct = direct;
+    checks->direct = direct;
     pthread_mutex_init(&direct->lock, NULL);
-    direct->run = run;
+    direct->nodes = checks->nodes;
     direct->n = n;
     direct->stop_fd = eventfd(0, EFD_CLOEXEC);
     direct->pairs = calloc((size_t)n * n, sizeof *direct->pairs);
-    memcpy(direct->of, of, n * sizeof *of);
+    for (uint16_t node = 0; node < n; node++)
+        direct->of[node] = *tc_run_process(checks->nodes, node);
     if (!direct->pairs || direct->stop_fd < 0)
         return tc_error_set(err, TC_EMEMORY, "no memory for the connections of %u replicas", n);
     return start_thread(direct) ? tc_error_set(err, TC_EMEMORY, "no thread to watch the cluster's connections") : 0;
@@ -223,31 +227,31 @@ static struct tc_run_process take_process(struct tc_run_direct *direct, uint16_t
     return process;
 }
 
-void tc_run_direct_report(struct tc_run *run)
+void tc_run_direct_report(struct tc_run_checks *checks)
 {
-    struct tc_run_direct *direct = run->checks.direct;
+    struct tc_run_direct *direct = checks->direct;
     char text[256], here[TC_SOCKET_END_TEXT_MAX], there[TC_SOCKET_END_TEXT_MAX];
     struct connection c;
     if (!direct)
         return;
-    atomic_store(&direct->counts, run->display.phase != TC_RUN_ENDED && !tc_run_intercept_is_halfway());
+    atomic_store(&direct->counts, checks->phase != TC_RUN_ENDED && !tc_run_intercept_is_halfway());
     for (uint16_t node = 0; node < direct->n; node++) {
         const struct tc_run_process process = take_process(direct, node);
         if (process.pid)
-            tc_run_process_found(run, node, &process);
+            tc_run_process_found(checks->nodes, node, &process);
     }
     while (take_connection(direct, &c)) {
         const struct tc_observation o = {.kind = TC_OBS_BYPASS, .node = c.from, .peer = c.to, .text = text};
         snprintf(text, sizeof text,
                  "replica %u has a connection past turncoat: from %s to replica %u at %s; --intercept leads them to it",
                  c.from, tc_socket_end_text(&c.here, here), c.to, tc_socket_end_text(&c.there, there));
-        tc_live_tell_fact(run->live, &o);
+        tc_live_tell_fact(checks->nodes->live, &o);
     }
 }
 
-void tc_run_direct_close(struct tc_run *run)
+void tc_run_direct_close(struct tc_run_checks *checks)
 {
-    struct tc_run_direct *direct = run->checks.direct;
+    struct tc_run_direct *direct = checks->direct;
     if (!direct)
         return;
     if (direct->started) {
@@ -260,5 +264,5 @@ void tc_run_direct_close(struct tc_run *run)
     tc_survey_free(&direct->survey);
     free(direct->pairs);
     free(direct);
-    run->checks.direct = NULL;
+    checks->direct = NULL;
 }

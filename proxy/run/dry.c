@@ -1,6 +1,7 @@
 /* `turncoat run --dry-run`: prints which address each node must dial and to which node turncoat forwards, without
  * starting anything. */
 #include "internal.h"
+#include "keys.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +13,7 @@ static void show_names(struct tc_run *run)
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
     const char *head = "names";
     for (uint16_t node = 0; !spec->start && node < run->session.cluster.n; node++) {
-        const char *given = spec->nodes[node].address, *found = tc_run_node_address(run, node);
+        const char *given = spec->nodes[node].address, *found = tc_run_node_address(&run->nodes, node);
         if (strcmp(given, found) == 0)
             continue;
         printf("%-9s   %s is %s\n", head, given, found);
@@ -28,8 +29,8 @@ static void show_peers(struct tc_run *run)
         printf("\n# replica %u\npersistent_peers = \"", from);
         for (uint16_t to = from + 1; to < run->session.cluster.n; to++) {
             char id[TC_IDENTITY_ID_SIZE];
-            tc_run_peers_id(run, to, id);
-            printf("%s%s@%s", to > from + 1 ? "," : "", id, tc_run_dialled(run, from, to));
+            tc_run_peers_id(&run->nodes, to, id);
+            printf("%s%s@%s", to > from + 1 ? "," : "", id, tc_run_dialled(&run->nodes, from, to));
         }
         printf("\"\n");
     }
@@ -59,9 +60,9 @@ int tc_run_dry(const struct tc_run_request *request, struct tc_error *err)
     tc_run_init(&run, request);
     int result = tc_run_protocol(&run, err);
     if (result == 0)
-        result = tc_run_listeners(&run, err);
+        result = tc_run_listeners(&run.nodes, err);
     if (result == 0 && !request->scenario->cluster.start)
-        result = tc_run_peers_open(&run, err);
+        result = tc_run_peers_open(&run.nodes, err);
     if (result == 0)
         printf("from → to   tell the dialler to use   forwards to\n");
     for (size_t i = 0; result == 0 && i < run.nodes.listener_count; i++) {
@@ -77,11 +78,11 @@ int tc_run_dry(const struct tc_run_request *request, struct tc_error *err)
             printf("%6s → %-3s %.*s:%-*s a free port, given to replica %u\n", from, to, host, listener->address,
                    24 - host, "FREE", listener->to);
         else
-            printf("%6s → %-3s %-25s %s\n", from, to, listener->address, tc_run_node_address(&run, listener->to));
+            printf("%6s → %-3s %-25s %s\n", from, to, listener->address, tc_run_node_address(&run.nodes, listener->to));
     }
     for (uint16_t node = 0; result == 0 && run.nodes.peer_keys && node < run.session.cluster.n; node++) {
         char id[41];
-        tc_run_peers_id(&run, node, id);
+        tc_run_peers_id(&run.nodes, node, id);
         printf("%s   peers know replica %u by the id %s\n", node == 0 ? "encrypted" : "         ", node, id);
     }
     if (result == 0)
@@ -91,7 +92,7 @@ int tc_run_dry(const struct tc_run_request *request, struct tc_error *err)
     if (result == 0 && request->scenario->cluster.start)
         printf("The run starts this cluster itself: it replaces each FREE by a free port and configures the dialler "
                "with it.\n");
-    tc_run_peers_close(&run);
+    tc_run_peers_close(&run.nodes);
     tc_keyring_free(run.session.keys);
     free(run.nodes.listeners);
     return result;

@@ -1,8 +1,10 @@
 /* The end of a run: thresholds, verdict and report. */
+#include "follow.h"
 #include "internal.h"
 #include "proxy/base/nodeset.h"
 #include "reports/index/index.h"
 #include "reports/screen.h"
+#include "tls.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -70,7 +72,7 @@ static void fill_info(const struct tc_run *run, int ended, const struct tc_error
         .repeat_count = 1,
         .seed = request->seed,
         .cluster = &run->session.cluster,
-        .links = request->world->can_attack ? tc_run_links_text(run) : "",
+        .links = request->world->can_attack ? tc_run_links_text(&run->nodes) : "",
         .traitors = run->session.ledger->traitors,
         .command = request->command,
         .args = args,
@@ -124,12 +126,12 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
         tc_run_add_note(info, run->scenario->summary);
     if (run->world->describe_trace)
         tc_run_add_note(info, run->world->describe_trace(run));
-    tc_run_add_note(info, tc_run_left_out(run, left_out));
+    tc_run_add_note(info, tc_run_left_out(&run->checks, left_out));
     tc_run_add_note(info, describe_silences(run, info->duration_ns, silent));
     tc_run_add_note(info, tc_run_unused_models(run, unused));
-    tc_run_add_note(info, tc_run_tls_note(run));
+    tc_run_add_note(info, tc_run_tls_note(&run->nodes));
     if (!run->session.script)
-        tc_run_add_note(info, tc_run_description_fault(run, description));
+        tc_run_add_note(info, tc_run_description_fault(&run->checks, description));
     if (run->world->add_notes)
         run->world->add_notes(run, info);
     if (!run->attack.reloads[0])

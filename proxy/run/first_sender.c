@@ -34,13 +34,13 @@ static bool register_vote(struct tc_run_first_sender *first, const struct tc_sta
     return newer && s->sequence > first->begun;
 }
 
-uint16_t tc_run_first_sender(struct tc_run *run, const struct tc_message *m)
+uint16_t tc_run_first_sender(struct tc_run_checks *checks, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    if (s->kind != TC_KIND_VOTE || s->signer >= run->session.cluster.n || m->from >= run->session.cluster.n ||
+    if (s->kind != TC_KIND_VOTE || s->signer >= checks->session->cluster.n || m->from >= checks->session->cluster.n ||
         !s->has_sequence)
         return TC_NODE_NONE;
-    struct tc_run_first_sender *first = &run->checks.first_senders[s->signer];
+    struct tc_run_first_sender *first = &checks->first_senders[s->signer];
     if (!register_vote(first, s))
         return TC_NODE_NONE;
     if (m->from == s->signer)
@@ -65,12 +65,12 @@ static bool is_observed_signer(struct tc_run_network *network, const struct tc_s
            memcmp(value.bytes.data, network->unlisted.address, value.bytes.len) == 0;
 }
 
-uint16_t tc_run_first_sender_unlisted(struct tc_run *run, const struct tc_message *m)
+uint16_t tc_run_first_sender_unlisted(struct tc_run_checks *checks, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    struct tc_run_network *network = tc_run_network(run);
+    struct tc_run_network *network = tc_run_network(checks);
     struct tc_run_first_sender *first = &network->unlisted.first;
-    if (m->from >= run->session.cluster.n || !s->has_sequence || !is_observed_signer(network, s) ||
+    if (m->from >= checks->session->cluster.n || !s->has_sequence || !is_observed_signer(network, s) ||
         !register_vote(first, s))
         return TC_NODE_NONE;
     network->unlisted.several |= first->times > 0 && first->sender != m->from;
@@ -81,49 +81,49 @@ uint16_t tc_run_first_sender_unlisted(struct tc_run *run, const struct tc_messag
 
 /* True if it is unknown whether this replica's key is correct: it never was the first to send a vote with its key. With
  * rpc its key was compared already. */
-static bool is_unconfirmed(const struct tc_run *run, uint16_t node)
+static bool is_unconfirmed(const struct tc_run_checks *checks, uint16_t node)
 {
-    return run->checks.first_senders[node].begun > 0 && !run->checks.first_senders[node].own &&
-           !run->scenario->cluster.nodes[node].rpc[0] && !tc_nodeset_has(&run->session.ledger->traitors, node);
+    return checks->first_senders[node].begun > 0 && !checks->first_senders[node].own &&
+           !checks->scenario->cluster.nodes[node].rpc[0] && !tc_nodeset_has(&checks->session->ledger->traitors, node);
 }
 
 /* The replica that may sign with the unlisted key: it was the only first sender of these votes, and sent none with its
  * own key. TC_NODE_NONE: there is none. */
-static uint16_t find_unlisted_signer(const struct tc_run *run)
+static uint16_t find_unlisted_signer(const struct tc_run_checks *checks)
 {
-    const struct tc_run_network *network = tc_run_network(run);
+    const struct tc_run_network *network = tc_run_network(checks);
     const struct tc_run_first_sender *first = &network->unlisted.first;
     const bool is_one = first->times > 0 && !network->unlisted.several &&
-                        run->checks.first_senders[first->sender].begun == 0 &&
-                        !run->scenario->cluster.nodes[first->sender].rpc[0];
+                        checks->first_senders[first->sender].begun == 0 &&
+                        !checks->scenario->cluster.nodes[first->sender].rpc[0];
     return is_one ? first->sender : TC_NODE_NONE;
 }
 
-void tc_run_first_sender_end(struct tc_run *run)
+void tc_run_first_sender_end(struct tc_run_checks *checks)
 {
     char why[192];
     uint32_t matched = 0;
     uint16_t unconfirmed = TC_NODE_NONE, swapped = TC_NODE_NONE;
-    if (run->scenario->cluster.start || !run->driver->identities || run->checks.mistake)
+    if (checks->scenario->cluster.start || !checks->nodes->driver->identities || checks->mistake)
         return;
-    for (uint16_t node = run->session.cluster.n; node-- > 0;) {
-        matched += run->checks.first_senders[node].own;
-        if (is_unconfirmed(run, node) && run->checks.first_senders[node].times > 0)
+    for (uint16_t node = checks->session->cluster.n; node-- > 0;) {
+        matched += checks->first_senders[node].own;
+        if (is_unconfirmed(checks, node) && checks->first_senders[node].times > 0)
             swapped = node;
-        else if (is_unconfirmed(run, node))
+        else if (is_unconfirmed(checks, node))
             unconfirmed = node;
     }
     if (swapped != TC_NODE_NONE)
         snprintf(why, sizeof why,
                  "the few votes with the key given for replica %u came from replica %u first: the keys may be swapped",
-                 (unsigned)swapped, (unsigned)run->checks.first_senders[swapped].sender);
-    else if (find_unlisted_signer(run) != TC_NODE_NONE)
+                 (unsigned)swapped, (unsigned)checks->first_senders[swapped].sender);
+    else if (find_unlisted_signer(checks) != TC_NODE_NONE)
         snprintf(why, sizeof why,
                  "replica %u sent votes of an unknown key and none of its own: its key here may be wrong (no rpc)",
-                 (unsigned)find_unlisted_signer(run));
+                 (unsigned)find_unlisted_signer(checks));
     else if (unconfirmed != TC_NODE_NONE && matched == 0)
         snprintf(why, sizeof why, "too few votes to tell whether the keys given are those of the replicas (no rpc)");
     else
         return;
-    tc_judge_unsure(run->session.judge, why);
+    tc_judge_unsure(checks->session->judge, why);
 }

@@ -1,8 +1,12 @@
 /* Queries the nodes over RPC for executions, state digests, members and evidence, in addition to their output or, where
  * that cannot be read, instead of it. */
-#include "proxy/cluster/follow.h"
+#include "follow.h"
+#include "bypass.h"
+#include "intercept.h"
+#include "lab.h"
 #include "network.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/cluster/follow.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,99 +17,100 @@
 
 static const char *find_address(void *self, uint16_t node)
 {
-    const struct tc_run *run = self;
-    if (tc_run_lab_is_made(run->nodes.lab))
-        return tc_run_lab_rpc(run->nodes.lab, node);
-    return run->nodes.launch ? tc_launch_rpc(run->nodes.launch, node) : run->scenario->cluster.nodes[node].rpc;
+    const struct tc_run_nodes *nodes = self;
+    if (tc_run_lab_is_made(nodes->lab))
+        return tc_run_lab_rpc(nodes->lab, node);
+    return nodes->launch ? tc_launch_rpc(nodes->launch, node) : nodes->scenario->cluster.nodes[node].rpc;
 }
 
-static bool can_query(const struct tc_run *run, uint16_t node)
+static bool can_query(const struct tc_run_checks *checks, uint16_t node)
 {
-    if (!run->driver->rpc || !run->request->world->has_processes)
+    if (!checks->nodes->driver->rpc || !checks->nodes->world->has_processes)
         return false;
-    const char *where = find_address((void *)(uintptr_t)run, node);
+    const char *where = find_address(checks->nodes, node);
     return where && *where;
 }
 
-bool tc_run_can_query(const struct tc_run *run)
+bool tc_run_can_query(const struct tc_run_checks *checks)
 {
-    for (uint16_t node = 0; node < run->session.cluster.n; node++)
-        if (can_query(run, node))
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+        if (can_query(checks, node))
             return true;
     return false;
 }
 
 /* True if turncoat reads this node's output: always for nodes that it starts or simulates. */
-static bool is_output_read(const struct tc_run *run, uint16_t node)
+static bool is_output_read(const struct tc_run_checks *checks, uint16_t node)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    return run->driver->parse_line && (spec->start || tc_run_has_commands(run) || spec->nodes[node].log[0]);
+    const struct tc_cluster_spec *spec = &checks->scenario->cluster;
+    return checks->nodes->driver->parse_line &&
+           (spec->start || tc_run_has_commands(checks->nodes) || spec->nodes[node].log[0]);
 }
 
-uint32_t tc_run_reporting(const struct tc_run *run)
+uint32_t tc_run_reporting(const struct tc_run_checks *checks)
 {
     uint32_t count = 0;
-    for (uint16_t node = 0; node < run->session.cluster.n; node++)
-        count += is_output_read(run, node) || can_query(run, node);
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+        count += is_output_read(checks, node) || can_query(checks, node);
     return count;
 }
 
-bool tc_run_reports_complaints(const struct tc_run *run)
+bool tc_run_reports_complaints(const struct tc_run_checks *checks)
 {
-    bool reports = run->request->verify_all;
-    for (uint16_t node = 0; node < run->session.cluster.n; node++)
-        reports |= run->driver->prints_complaints && is_output_read(run, node);
+    bool reports = checks->verify_all;
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+        reports |= checks->nodes->driver->prints_complaints && is_output_read(checks, node);
     return reports;
 }
 
-static bool is_all_output_read(const struct tc_run *run)
+static bool is_all_output_read(const struct tc_run_checks *checks)
 {
-    for (uint16_t node = 0; node < run->session.cluster.n; node++)
-        if (!is_output_read(run, node))
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+        if (!is_output_read(checks, node))
             return false;
     return true;
 }
 
 /* True if more than f nodes answered everything. At least one of them is correct, and its answer about a block's
  * members and evidence is what any other node would answer, because the block's hash covers both. */
-static bool has_enough_answers(const struct tc_run *run)
+static bool has_enough_answers(const struct tc_run_checks *checks)
 {
     uint32_t count = 0;
-    for (uint16_t node = 0; node < run->session.cluster.n; node++)
-        count += can_query(run, node) && !tc_nodeset_has(&run->nodes.lacking, node);
-    return count > run->session.cluster.f;
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+        count += can_query(checks, node) && !tc_nodeset_has(&checks->lacking, node);
+    return count > checks->session->cluster.f;
 }
 
 static void report_fact(void *self, const struct tc_observation *observation)
 {
-    const struct tc_run *run = self;
-    tc_live_tell_fact(run->live, observation);
+    const struct tc_run_checks *checks = self;
+    tc_live_tell_fact(checks->nodes->live, observation);
 }
 
 /* A node answered which peers it has. */
-static void check_connections(struct tc_run *run, uint16_t node)
+static void check_connections(struct tc_run_checks *checks, uint16_t node)
 {
-    const struct tc_run_network *network = run->checks.links ? tc_run_network(run) : NULL;
+    const struct tc_run_network *network = checks->links ? tc_run_network(checks) : NULL;
     if (network && network->bypass && network->identities[node] && !tc_run_intercept_is_halfway())
-        tc_run_bypass_answered(network->bypass, run, node, network->identities[node], tc_live_now_ns(run->live),
-                               report_fact, run);
+        tc_run_bypass_answered(network->bypass, checks, node, network->identities[node],
+                               tc_live_now_ns(checks->nodes->live), report_fact, checks);
 }
 
 /* Incomplete answers of one node, which may be faulty, are only noted if enough other nodes answer. */
 static void handle_fact(void *self, const struct tc_observation *observation)
 {
-    struct tc_run *run = self;
+    struct tc_run_checks *checks = self;
     struct tc_observation o = *observation;
     if (o.kind == TC_OBS_BYPASS) {
-        check_connections(run, o.node);
+        check_connections(checks, o.node);
         return;
     }
     if (o.kind == TC_OBS_OVERFLOW) {
-        tc_nodeset_add(&run->nodes.lacking, o.node);
-        if (has_enough_answers(run))
+        tc_nodeset_add(&checks->lacking, o.node);
+        if (has_enough_answers(checks))
             o.kind = TC_OBS_NOTE;
     }
-    tc_live_tell_fact(run->live, &o);
+    tc_live_tell_fact(checks->nodes->live, &o);
 }
 
 /* A line of entries: the first ones that fit, each complete, and the number of the rest. */
@@ -133,12 +138,12 @@ static void add_entry(struct entries *entries, uint16_t node, const char *what, 
         memcpy(entries->text + len, entry, (size_t)need + 1);
 }
 
-const char *tc_run_left_out(const struct tc_run *run, char text[static TC_RUN_LEFT_OUT_MAX])
+const char *tc_run_left_out(const struct tc_run_checks *checks, char text[static TC_RUN_LEFT_OUT_MAX])
 {
     struct entries entries = {.text = text, .size = TC_RUN_LEFT_OUT_MAX};
     text[0] = '\0';
-    for (uint16_t node = 0; run->nodes.follow && node < run->session.cluster.n; node++) {
-        const struct tc_rpc_left_out *left = tc_follow_left_out(run->nodes.follow, node);
+    for (uint16_t node = 0; checks->follow && node < checks->session->cluster.n; node++) {
+        const struct tc_rpc_left_out *left = tc_follow_left_out(checks->follow, node);
         if (!left)
             continue;
         add_entry(&entries, node, "no members or evidence", left->details);
@@ -154,8 +159,8 @@ const char *tc_run_left_out(const struct tc_run *run, char text[static TC_RUN_LE
 
 static void report_trouble(void *self, uint16_t node, const char *text)
 {
-    const struct tc_run *run = self;
-    if (!run->request->silent)
+    const struct tc_run_checks *checks = self;
+    if (!checks->silent)
         fprintf(stderr, "turncoat: rpc of replica %u: %s\n", node, text);
 }
 
@@ -164,17 +169,17 @@ static void report_trouble(void *self, uint16_t node, const char *text)
  * answers are not incomplete. */
 static void handle_silence(void *self, uint16_t node, bool ended)
 {
-    struct tc_run *run = self;
+    struct tc_run_checks *checks = self;
     char text[96];
-    const bool answered = run->checks.links && tc_run_network(run)->identities[node];
+    const bool answered = checks->links && tc_run_network(checks)->identities[node];
     if (answered || ended)
-        tc_nodeset_add(&run->nodes.lacking, node);
-    if (is_output_read(run, node))
+        tc_nodeset_add(&checks->lacking, node);
+    if (is_output_read(checks, node))
         return;
     snprintf(text, sizeof text, "replica %u %s over RPC", node, answered ? "no longer answered" : "never answered");
-    tc_judge_executions_partial(run->session.judge);
+    tc_judge_executions_partial(checks->session->judge);
     if (ended)
-        tc_judge_unsure(run->session.judge, text);
+        tc_judge_unsure(checks->session->judge, text);
     else
         report_trouble(self, node,
                        answered ? "no answer for a second; decisions are taken from the wire, too"
@@ -183,67 +188,67 @@ static void handle_silence(void *self, uint16_t node, bool ended)
 
 static void handle_identity(void *self, uint16_t node, const struct tc_rpc_identity *identity)
 {
-    const struct tc_run *run = self;
-    if (run->checks.links)
-        tc_run_network(run)->identities[node] = identity;
+    const struct tc_run_checks *checks = self;
+    if (checks->links)
+        tc_run_network(checks)->identities[node] = identity;
     tc_run_check_identity(self, node, identity->network, identity->has_key ? identity->public_key : NULL);
 }
 
 static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
 {
-    struct tc_run *run = self;
+    struct tc_run_checks *checks = self;
     char ca[TC_PATH_MAX] = "";
-    if (run->scenario->cluster.rpc_ca[0])
-        tc_run_resolve_path(run->scenario->cluster.path, run->scenario->cluster.rpc_ca, ca);
+    if (checks->scenario->cluster.rpc_ca[0])
+        tc_run_resolve_path(checks->scenario->cluster.path, checks->scenario->cluster.rpc_ca, ca);
     const struct tc_follow_config config = {
         .ca = ca,
-        .class = run->driver->rpc,
-        .env = &run->session.env,
+        .class = checks->nodes->driver->rpc,
+        .env = &checks->session->env,
         .address = find_address,
-        .address_self = run,
-        .from_start = run->scenario->cluster.start,
-        .socket = tc_run_lab_is_made(run->nodes.lab) ? tc_run_lab_socket : NULL,
-        .period_ns = is_all_output_read(run) ? PERIOD_BESIDE_NS : PERIOD_NS,
+        .address_self = checks->nodes,
+        .from_start = checks->scenario->cluster.start,
+        .socket = tc_run_lab_is_made(checks->nodes->lab) ? tc_run_lab_socket : NULL,
+        .period_ns = is_all_output_read(checks) ? PERIOD_BESIDE_NS : PERIOD_NS,
     };
-    const struct tc_follow_sink sink = {run, handle_fact, handle_identity, report_trouble, handle_silence};
+    const struct tc_follow_sink sink = {checks, handle_fact, handle_identity, report_trouble, handle_silence};
     const bool can_bypass =
-        run->checks.links && !run->scenario->cluster.start && !tc_run_lab_is_separate(run->nodes.lab);
+        checks->links && !checks->scenario->cluster.start && !tc_run_lab_is_separate(checks->nodes->lab);
     if (can_bypass)
-        tc_run_network(run)->bypass = tc_run_bypass_new(run->session.cluster.n);
-    if (can_bypass && !tc_run_network(run)->bypass)
-        return tc_error_set(err, TC_EMEMORY, "no memory for the connections of %u nodes", run->session.cluster.n);
-    const int rc = tc_follow_open(&config, loop, &sink, &run->nodes.follow, err);
-    return rc < 0 && run->scenario->cluster.path[0] ? tc_error_wrap(err, "%s", run->scenario->cluster.path) : rc;
+        tc_run_network(checks)->bypass = tc_run_bypass_new(checks->session->cluster.n);
+    if (can_bypass && !tc_run_network(checks)->bypass)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the connections of %u nodes", checks->session->cluster.n);
+    const int rc = tc_follow_open(&config, loop, &sink, &checks->follow, err);
+    return rc < 0 && checks->scenario->cluster.path[0] ? tc_error_wrap(err, "%s", checks->scenario->cluster.path) : rc;
 }
 
 static void start_last_round(void *self)
 {
-    const struct tc_run *run = self;
-    tc_follow_last_round(run->nodes.follow);
+    const struct tc_run_checks *checks = self;
+    tc_follow_last_round(checks->follow);
 }
 
 static bool is_busy(const void *self)
 {
-    const struct tc_run *run = self;
-    return tc_follow_busy(run->nodes.follow);
+    const struct tc_run_checks *checks = self;
+    return tc_follow_busy(checks->follow);
 }
 
 static void close_feed(void *self)
 {
-    struct tc_run *run = self;
-    tc_follow_free(run->nodes.follow);
-    run->nodes.follow = NULL;
-    if (!run->checks.links)
+    struct tc_run_checks *checks = self;
+    tc_follow_free(checks->follow);
+    checks->follow = NULL;
+    if (!checks->links)
         return;
-    struct tc_run_network *network = tc_run_network(run);
+    struct tc_run_network *network = tc_run_network(checks);
     tc_run_bypass_free(network->bypass);
     network->bypass = NULL;
     memset(network->identities, 0, sizeof network->identities);
 }
 
-struct tc_live_feed tc_run_feed(struct tc_run *run)
+struct tc_live_feed tc_run_feed(struct tc_run_checks *checks)
 {
-    if (!tc_run_can_query(run))
+    if (!tc_run_can_query(checks))
         return (struct tc_live_feed){0};
-    return (struct tc_live_feed){run, open_feed, start_last_round, is_busy, close_feed};
+    return (struct tc_live_feed){checks, open_feed, start_last_round, is_busy, close_feed};
 }

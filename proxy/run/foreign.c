@@ -1,5 +1,5 @@
 /* Keys for protocols that are not turncoat's, from the files in which their programs keep them. */
-#include "internal.h"
+#include "keys.h"
 
 #include "proxy/wire/keys/keys.h"
 
@@ -91,13 +91,13 @@ static int take_field(struct key_text *text, const char *field, struct tc_error 
 }
 
 /* Reads FILE or FILE#FIELD. `is_absent`: there is no such file, which is no error here. */
-static int read_text(const struct tc_run *run, const char *given, char path[static TC_PATH_MAX], struct key_text *text,
-                     bool *is_absent, struct tc_error *err)
+static int read_text(const struct tc_run_nodes *nodes, const char *given, char path[static TC_PATH_MAX],
+                     struct key_text *text, bool *is_absent, struct tc_error *err)
 {
     char file[TC_PATH_MAX];
     const size_t len = strcspn(given, "#");
     snprintf(file, sizeof file, "%.*s", (int)len, given);
-    tc_run_resolve_path(run->scenario->cluster.path, file, path);
+    tc_run_resolve_path(nodes->scenario->cluster.path, file, path);
     *is_absent = access(path, F_OK) != 0 && errno == ENOENT;
     if (*is_absent)
         return 0;
@@ -105,16 +105,16 @@ static int read_text(const struct tc_run *run, const char *given, char path[stat
     return rc == 0 && given[len] ? take_field(text, given + len + 1, err) : rc;
 }
 
-static int add_public(struct tc_run *run, const struct tc_cluster_node *node, struct tc_error *err)
+static int add_public(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
 {
     char path[TC_PATH_MAX];
     struct key_text text = {0};
     bool is_absent = true;
     const size_t len = strlen(node->public_key);
     const bool is_key = strspn(node->public_key, "0123456789abcdefABCDEFxX ") == len;
-    int rc = is_key ? 0 : read_text(run, node->public_key, path, &text, &is_absent, err);
+    int rc = is_key ? 0 : read_text(nodes, node->public_key, path, &text, &is_absent, err);
     if (rc == 0)
-        rc = tc_keyring_add_foreign_public(run->session.keys, node->id,
+        rc = tc_keyring_add_foreign_public(nodes->session->keys, node->id,
                                            is_absent ? (struct tc_slice){(const uint8_t *)node->public_key, len}
                                                      : (struct tc_slice){text.bytes, text.len},
                                            err);
@@ -125,29 +125,29 @@ static int add_public(struct tc_run *run, const struct tc_cluster_node *node, st
     return rc;
 }
 
-static int add_secret(struct tc_run *run, const struct tc_cluster_node *node, struct tc_error *err)
+static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
 {
     char path[TC_PATH_MAX];
     struct key_text text = {0};
     bool is_absent;
-    int rc = read_text(run, node->key, path, &text, &is_absent, err);
+    int rc = read_text(nodes, node->key, path, &text, &is_absent, err);
     if (rc == 0 && is_absent)
-        tc_run_key_missing(run, node->id, path);
+        tc_run_key_missing(nodes, node->id, path);
     else if (rc == 0)
-        rc = tc_keyring_add_foreign(run->session.keys, node->id, (struct tc_slice){text.bytes, text.len}, err);
-    if (rc == 0 && (text.mode & 077) != 0 && tc_keyring_has_secret(run->session.keys, node->id))
+        rc = tc_keyring_add_foreign(nodes->session->keys, node->id, (struct tc_slice){text.bytes, text.len}, err);
+    if (rc == 0 && (text.mode & 077) != 0 && tc_keyring_has_secret(nodes->session->keys, node->id))
         rc = tc_error_set(err, TC_EKEY, "expected mode 0600, found %04o: others could read the key; chmod 600 it",
                           (unsigned)text.mode);
     free_text(&text);
     return rc;
 }
 
-int tc_run_foreign_key(struct tc_run *run, const struct tc_cluster_node *node, struct tc_error *err)
+int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
 {
-    const char *file = run->scenario->cluster.path;
-    if (node->public_key[0] && add_public(run, node, err) < 0)
+    const char *file = nodes->scenario->cluster.path;
+    if (node->public_key[0] && add_public(nodes, node, err) < 0)
         return tc_error_wrap(err, "%s:%u: public_key of replica %u", file, node->address_line, node->id);
-    if (node->key[0] && add_secret(run, node, err) < 0)
+    if (node->key[0] && add_secret(nodes, node, err) < 0)
         return tc_error_wrap(err, "%s:%u: key of replica %u (%s)", file, node->address_line, node->id, node->key);
     return 0;
 }

@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "internal.h"
 
+#include <signal.h>
+
 static volatile sig_atomic_t interrupted;
 
 static void handle_signal(int number)

@@ -1,5 +1,5 @@
 #include "proxy/lab/lab.h"
-#include "internal.h"
+#include "lab.h"
 #include "proxy/cluster/commands.h"
 #include "proxy/lab/names.h"
 #include "proxy/net/listen_link.h"
@@ -72,26 +72,26 @@ static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *s
 }
 
 /* What a replica writes goes to a copy of its directory. */
-static int find_logs(struct tc_run *run, struct tc_error *err)
+static int find_logs(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     int status = 0;
-    for (uint16_t node = 0; status == 0 && node < run->nodes.lab->n; node++)
-        if (run->nodes.logs[node][0])
-            status = tc_commands_log(run->nodes.lab->commands, node, run->nodes.logs[node], err);
+    for (uint16_t node = 0; status == 0 && node < nodes->lab->n; node++)
+        if (nodes->logs[node][0])
+            status = tc_commands_log(nodes->lab->commands, node, nodes->logs[node], err);
     return status;
 }
 
-int tc_run_lab_open(struct tc_run *run, struct tc_error *err)
+int tc_run_lab_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     struct tc_run_lab *lab = calloc(1, sizeof *lab);
     if (!lab)
         return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
-    run->nodes.lab = lab;
+    nodes->lab = lab;
     lab->n = spec->cluster.n;
     int status = tc_commands_prepare(spec, &lab->commands, err);
     if (status == 0)
-        status = find_logs(run, err);
+        status = find_logs(nodes, err);
     return status < 0 || spec->network == TC_NETWORK_HOST ? status : open_separate(lab, spec, err);
 }
 
@@ -114,14 +114,15 @@ bool tc_run_lab_is_made(const struct tc_run_lab *lab)
     return lab && lab->lab && lab->commands;
 }
 
-int tc_run_lab_join(struct tc_run *run, const int *pids, const struct tc_endpoint *addresses, struct tc_error *err)
+int tc_run_lab_join(struct tc_run_nodes *nodes, const int *pids, const struct tc_endpoint *addresses,
+                    struct tc_error *err)
 {
     struct tc_lab_member members[TC_LAB_MEMBERS_MAX];
     struct tc_run_lab *lab = calloc(1, sizeof *lab);
     if (!lab)
         return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
-    run->nodes.lab = lab;
-    lab->n = run->session.cluster.n;
+    nodes->lab = lab;
+    lab->n = nodes->session->cluster.n;
     for (uint32_t i = 0; i < lab->n; i++) {
         lab->endpoints[i] = addresses[i];
         tc_endpoint_text(&addresses[i], lab->addresses[i]);
@@ -131,15 +132,15 @@ int tc_run_lab_join(struct tc_run *run, const int *pids, const struct tc_endpoin
     return tc_lab_open(members, lab->n + 1, &lab->lab, err);
 }
 
-void tc_run_lab_restore(struct tc_run *run)
+void tc_run_lab_restore(struct tc_run_nodes *nodes)
 {
-    tc_lab_close(run->nodes.lab->lab);
-    run->nodes.lab->lab = NULL;
+    tc_lab_close(nodes->lab->lab);
+    nodes->lab->lab = NULL;
 }
 
-int tc_run_lab_divert(struct tc_run *run, enum tc_lab_half pairs, struct tc_error *err)
+int tc_run_lab_divert(struct tc_run_nodes *nodes, enum tc_lab_half pairs, struct tc_error *err)
 {
-    return tc_lab_divert_pairs(run->nodes.lab->lab, pairs, err);
+    return tc_lab_divert_pairs(nodes->lab->lab, pairs, err);
 }
 
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node)
@@ -174,14 +175,15 @@ static int listen_inside(struct tc_run_lab *lab, uint16_t from, uint16_t to, str
     return listener->fd < 0 ? tc_error_wrap(err, "in place of replica %u", to) : 0;
 }
 
-int tc_run_lab_listen(struct tc_run *run, struct tc_live_listener *listeners, size_t *count, struct tc_error *err)
+int tc_run_lab_listen(struct tc_run_nodes *nodes, struct tc_live_listener *listeners, size_t *count,
+                      struct tc_error *err)
 {
-    struct tc_run_lab *lab = run->nodes.lab;
-    const bool has_clients = run->scenario->cluster.clients.argument_count > 0;
+    struct tc_run_lab *lab = nodes->lab;
+    const bool has_clients = nodes->scenario->cluster.clients.argument_count > 0;
     int status = 0;
     for (uint16_t to = 0; status == 0 && to < lab->n; to++) {
         struct tc_live_listener *outside = &listeners[(*count)++];
-        const char *wanted = run->scenario->cluster.nodes[to].listen;
+        const char *wanted = nodes->scenario->cluster.nodes[to].listen;
         snprintf(outside->address, sizeof outside->address, "%s", *wanted ? wanted : "127.0.0.1:0");
         outside->from = TC_NODE_NONE;
         outside->to = to;
@@ -199,31 +201,31 @@ bool tc_run_lab_is_local(const struct tc_run_lab *lab)
     return tc_endpoint_is_loopback(&lab->endpoints[0]);
 }
 
-int tc_run_lab_listen_for(struct tc_run *run, uint16_t from, struct tc_endpoint *address, struct tc_error *err)
+int tc_run_lab_listen_for(struct tc_run_nodes *nodes, uint16_t from, struct tc_endpoint *address, struct tc_error *err)
 {
-    return tc_lab_listen(run->nodes.lab->lab, from, address, err);
+    return tc_lab_listen(nodes->lab->lab, from, address, err);
 }
 
 int tc_run_lab_connect(void *self, uint16_t from, uint16_t to, struct tc_error *err)
 {
-    struct tc_run_lab *lab = ((struct tc_run *)self)->nodes.lab;
+    struct tc_run_lab *lab = ((struct tc_run_nodes *)self)->lab;
     return tc_lab_connect(lab->lab, to, find_member(lab, from), &lab->endpoints[to], err);
 }
 
 int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *address)
 {
-    const struct tc_run *run = self;
-    return tc_lab_socket(run->nodes.lab->lab, node, address);
+    const struct tc_run_nodes *nodes = self;
+    return tc_lab_socket(nodes->lab->lab, node, address);
 }
 
 /* ---- processes ---- */
 
-static int start_process(struct tc_run *run, uint16_t node, struct tc_error *err)
+static int start_process(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
-    struct tc_run_lab *lab = run->nodes.lab;
+    struct tc_run_lab *lab = nodes->lab;
     int user_fd = -1, net_fd = -1;
     int status = lab->lab ? tc_lab_namespaces(lab->lab, find_member(lab, node), &user_fd, &net_fd, err) : 0;
-    return status < 0 ? status : tc_commands_start(lab->commands, run->nodes.supervisor, node, user_fd, net_fd, err);
+    return status < 0 ? status : tc_commands_start(lab->commands, nodes->supervisor, node, user_fd, net_fd, err);
 }
 
 const char *tc_run_lab_scratch(const struct tc_run_lab *lab)
@@ -231,17 +233,17 @@ const char *tc_run_lab_scratch(const struct tc_run_lab *lab)
     return tc_commands_scratch(lab->commands);
 }
 
-int tc_run_lab_start(struct tc_run *run, struct tc_error *err)
+int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     int status = 0;
     for (uint16_t node = 0; status == 0 && node < spec->cluster.n; node++)
-        status = start_process(run, node, err);
+        status = start_process(nodes, node, err);
     return status;
 }
 
 int tc_run_lab_start_clients(void *self, struct tc_error *err)
 {
-    struct tc_run *run = self;
-    return run->scenario->cluster.clients.argument_count > 0 ? start_process(run, TC_CLIENT_FIRST, err) : 0;
+    struct tc_run_nodes *nodes = self;
+    return nodes->scenario->cluster.clients.argument_count > 0 ? start_process(nodes, TC_CLIENT_FIRST, err) : 0;
 }

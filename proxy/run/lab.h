@@ -3,15 +3,12 @@
 #ifndef TC_RUN_LAB_H
 #define TC_RUN_LAB_H
 
+#include "nodes.h"
 #include "proxy/lab/lab.h"
-#include "proxy/live/live.h"
-
-struct tc_run;
-struct tc_run_lab;
 
 /* Makes the namespaces: call it before any thread starts. TC_EPERMISSION with the remedy; TC_EUSAGE: an address, or a
  * directory of a command; TC_EIO, TC_EMEMORY. */
-int tc_run_lab_open(struct tc_run *run, struct tc_error *err);
+int tc_run_lab_open(struct tc_run_nodes *nodes, struct tc_error *err);
 void tc_run_lab_close(struct tc_run_lab *lab); /* safe on NULL; call it after the supervisor has stopped */
 
 /* True if the replicas are in namespaces of their own. False also for NULL. */
@@ -21,15 +18,16 @@ bool tc_run_lab_is_made(const struct tc_run_lab *lab);
 
 /* The same for replicas that run already in namespaces of their own, as in containers: `pids` are their processes,
  * `addresses` those by which they dial each other. tc_run_lab_divert leads them to turncoat. Errors as above. */
-int tc_run_lab_join(struct tc_run *run, const int *pids, const struct tc_endpoint *addresses, struct tc_error *err);
-int tc_run_lab_divert(struct tc_run *run, enum tc_lab_half pairs, struct tc_error *err);
-void tc_run_lab_restore(struct tc_run *run);
+int tc_run_lab_join(struct tc_run_nodes *nodes, const int *pids, const struct tc_endpoint *addresses,
+                    struct tc_error *err);
+int tc_run_lab_divert(struct tc_run_nodes *nodes, enum tc_lab_half pairs, struct tc_error *err);
+void tc_run_lab_restore(struct tc_run_nodes *nodes);
 
 /* True if the replicas meet at the loopback address, with a port each. */
 bool tc_run_lab_is_local(const struct tc_run_lab *lab);
 
 /* Listens where `from` (the number of replicas: the clients) arrives when it dials `address`. As tc_listen_open. */
-int tc_run_lab_listen_for(struct tc_run *run, uint16_t from, struct tc_endpoint *address, struct tc_error *err);
+int tc_run_lab_listen_for(struct tc_run_nodes *nodes, uint16_t from, struct tc_endpoint *address, struct tc_error *err);
 
 /* The address of a replica, and of its RPC ("": none), as numbers. */
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node);
@@ -37,30 +35,31 @@ const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node);
 
 /* Opens a listener for each dialler and destination, and one for each replica on this machine's loopback, for clients.
  * `listeners` has room for n * (n + 1). Errors as tc_listen_open. */
-int tc_run_lab_listen(struct tc_run *run, struct tc_live_listener *listeners, size_t *count, struct tc_error *err);
+int tc_run_lab_listen(struct tc_run_nodes *nodes, struct tc_live_listener *listeners, size_t *count,
+                      struct tc_error *err);
 
 /* Opens the relays to the replicas' RPC and other ports: from each other's networks, and from this machine's loopback,
  * and fills them into the configuration. Errors as above. */
-int tc_run_lab_relays(struct tc_run *run, struct tc_live_config *config, struct tc_error *err);
+int tc_run_lab_relays(struct tc_run_nodes *nodes, struct tc_live_config *config, struct tc_error *err);
 
 /* Prints where on this machine's loopback the replicas can be reached. */
-void tc_run_lab_show(const struct tc_run *run);
+void tc_run_lab_show(const struct tc_run_nodes *nodes);
 
-/* Callback of struct tc_live_config: `run` is a struct tc_run. */
-int tc_run_lab_connect(void *run, uint16_t from, uint16_t to, struct tc_error *err);
+/* Callback of struct tc_live_config: `nodes` is a struct tc_run_nodes. */
+int tc_run_lab_connect(void *nodes, uint16_t from, uint16_t to, struct tc_error *err);
 /* Callback of struct tc_follow_config. */
-int tc_run_lab_socket(void *run, uint16_t node, const struct tc_endpoint *address);
+int tc_run_lab_socket(void *nodes, uint16_t node, const struct tc_endpoint *address);
 
 /* The directory with the replicas' changes, which the supervisor removes at the end. */
 const char *tc_run_lab_scratch(const struct tc_run_lab *lab);
 
 /* Starts the replicas. */
-int tc_run_lab_start(struct tc_run *run, struct tc_error *err);
+int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err);
 
 /* The clients' command follows when all are ready: ready.c. {0} for a cluster without commands. */
-struct tc_live_starting tc_run_lab_starting(struct tc_run *run);
+struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes);
 
-/* Starts the clients' command, if there is one. `run` is a struct tc_run. */
-int tc_run_lab_start_clients(void *run, struct tc_error *err);
+/* Starts the clients' command, if there is one. `nodes` is a struct tc_run_nodes. */
+int tc_run_lab_start_clients(void *nodes, struct tc_error *err);
 
 #endif

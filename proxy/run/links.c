@@ -1,5 +1,9 @@
 /* Failures of encrypted links, each reported once with its likely reason: the peer broke the protocol, the two
  * ends are of different networks or versions, the connection closed right after the handshake, or there was none. */
+#include "links.h"
+#include "bypass.h"
+#include "keys.h"
+#include "lab.h"
 #include "network.h"
 
 #include "proxy/base/nodeset.h"
@@ -34,35 +38,35 @@ struct tc_run_links {
     struct tc_run_network network;
 };
 
-struct tc_run_network *tc_run_network(const struct tc_run *run)
+struct tc_run_network *tc_run_network(const struct tc_run_checks *checks)
 {
-    return &run->checks.links->network;
+    return &checks->links->network;
 }
 
-int tc_run_links_open(struct tc_run *run, struct tc_error *err)
+int tc_run_links_open(struct tc_run_checks *checks, struct tc_error *err)
 {
-    const size_t n = run->session.cluster.n;
-    if (!run->driver->identities)
+    const size_t n = checks->session->cluster.n;
+    if (!checks->nodes->driver->identities)
         return 0;
-    run->checks.links = calloc(1, sizeof *run->checks.links);
-    if (run->checks.links) {
-        run->checks.links->n = run->session.cluster.n;
-        run->checks.links->ends = calloc(n, sizeof *run->checks.links->ends);
-        run->checks.links->links = calloc(n * n, sizeof *run->checks.links->links);
+    checks->links = calloc(1, sizeof *checks->links);
+    if (checks->links) {
+        checks->links->n = checks->session->cluster.n;
+        checks->links->ends = calloc(n, sizeof *checks->links->ends);
+        checks->links->links = calloc(n * n, sizeof *checks->links->links);
     }
-    if (run->checks.links && run->checks.links->ends && run->checks.links->links)
+    if (checks->links && checks->links->ends && checks->links->links)
         return 0;
     return tc_error_set(err, TC_EMEMORY, "no memory for %zu links", n * n);
 }
 
-void tc_run_links_close(struct tc_run *run)
+void tc_run_links_close(struct tc_run_checks *checks)
 {
-    if (!run->checks.links)
+    if (!checks->links)
         return;
-    free(run->checks.links->ends);
-    free(run->checks.links->links);
-    free(run->checks.links);
-    run->checks.links = NULL;
+    free(checks->links->ends);
+    free(checks->links->links);
+    free(checks->links);
+    checks->links = NULL;
 }
 
 static struct link *find_link(const struct tc_run_links *links, uint16_t a, uint16_t b)
@@ -72,9 +76,9 @@ static struct link *find_link(const struct tc_run_links *links, uint16_t a, uint
     return &links->links[a < b ? (size_t)a * links->n + b : (size_t)b * links->n + a];
 }
 
-bool tc_run_link_is_up(const struct tc_run *run, uint16_t a, uint16_t b)
+bool tc_run_link_is_up(const struct tc_run_checks *checks, uint16_t a, uint16_t b)
 {
-    const struct link *link = run->checks.links ? find_link(run->checks.links, a, b) : NULL;
+    const struct link *link = checks->links ? find_link(checks->links, a, b) : NULL;
     return link && link->up;
 }
 
@@ -107,11 +111,12 @@ static void count_message(struct tc_run_links *links, const struct tc_message *m
 
 /* Explains why a link closed right after the handshake: its ends refuse each other. False: nodes that turncoat started
  * by their commands dial each other at once, refuse the second connection, perhaps both of them, and try again. */
-static bool explain_close(const struct tc_run *run, uint16_t a, uint16_t b, char text[static TC_RUN_LINK_TEXT_MAX])
+static bool explain_close(const struct tc_run_checks *checks, uint16_t a, uint16_t b,
+                          char text[static TC_RUN_LINK_TEXT_MAX])
 {
-    const struct end *one = &run->checks.links->ends[a], *other = &run->checks.links->ends[b];
+    const struct end *one = &checks->links->ends[a], *other = &checks->links->ends[b];
     char id[41];
-    tc_run_peers_id(run, b, id);
+    tc_run_peers_id(checks->nodes, b, id);
     if (one->has_node_info && other->has_node_info && strcmp(one->network, other->network) != 0)
         snprintf(text, TC_RUN_LINK_TEXT_MAX,
                  "%u – %u refused: replica %u is of the network \"%s\", replica %u of \"%s\"", a, b, a, one->network, b,
@@ -119,7 +124,7 @@ static bool explain_close(const struct tc_run *run, uint16_t a, uint16_t b, char
     else if (one->has_node_info && other->has_node_info && one->block_version != other->block_version)
         snprintf(text, TC_RUN_LINK_TEXT_MAX, "%u – %u refused: replica %u has block version %llu, replica %u has %llu",
                  a, b, a, (unsigned long long)one->block_version, b, (unsigned long long)other->block_version);
-    else if (tc_run_is_unknown(run))
+    else if (tc_run_is_unknown(checks->nodes))
         return false;
     else
         snprintf(
@@ -131,54 +136,55 @@ static bool explain_close(const struct tc_run *run, uint16_t a, uint16_t b, char
 
 /* Marks the run as inconclusive because the cluster did not work before the attack. Not for a cluster that turncoat
  * started: it configured the peers, and a refused connection during the start is retried. */
-static void mark_inconclusive(struct tc_run *run, const char *text)
+static void mark_inconclusive(struct tc_run_checks *checks, const char *text)
 {
     char why[TC_RUN_LINK_TEXT_MAX + 8];
-    if (run->scenario->cluster.start)
+    if (checks->scenario->cluster.start)
         return;
     snprintf(why, sizeof why, "link %s", text);
-    tc_judge_unsure(run->session.judge, why);
+    tc_judge_unsure(checks->session->judge, why);
 }
 
-static bool handle_down(struct tc_run *run, uint16_t a, uint16_t b, char text[static TC_RUN_LINK_TEXT_MAX])
+static bool handle_down(struct tc_run_checks *checks, uint16_t a, uint16_t b, char text[static TC_RUN_LINK_TEXT_MAX])
 {
-    struct link *link = find_link(run->checks.links, a, b);
+    struct link *link = find_link(checks->links, a, b);
     if (!link || !link->up)
         return false;
     link->up--;
-    if (link->up > 0 || link->sent > 0 || link->reported || run->display.phase == TC_RUN_DURING ||
-        !explain_close(run, a, b, text))
+    if (link->up > 0 || link->sent > 0 || link->reported || checks->phase == TC_RUN_DURING ||
+        !explain_close(checks, a, b, text))
         return false;
     link->reported = true;
-    mark_inconclusive(run, text);
+    mark_inconclusive(checks, text);
     return true;
 }
 
-bool tc_run_links_misdialled(const struct tc_run *run, const struct tc_observation *broken)
+bool tc_run_links_misdialled(const struct tc_run_checks *checks, const struct tc_observation *broken)
 {
     bool found = false;
-    for (uint16_t other = 0; broken->exit.status == TC_EKEY && other < run->session.cluster.n; other++) {
+    for (uint16_t other = 0; broken->exit.status == TC_EKEY && other < checks->session->cluster.n; other++) {
         char id[TC_IDENTITY_ID_SIZE];
-        tc_run_peers_id(run, other, id);
+        tc_run_peers_id(checks->nodes, other, id);
         found |= other != broken->node && strstr(broken->text, id) != NULL;
     }
     return found;
 }
 
-bool tc_run_links_was_up(const struct tc_run *run, uint16_t node)
+bool tc_run_links_was_up(const struct tc_run_checks *checks, uint16_t node)
 {
     bool was_up = false;
-    for (uint16_t other = 0; other < run->session.cluster.n; other++) {
-        const struct link *link = find_link(run->checks.links, node, other);
+    for (uint16_t other = 0; other < checks->session->cluster.n; other++) {
+        const struct link *link = find_link(checks->links, node, other);
         was_up |= link && link->was_up;
     }
     return was_up;
 }
 
-static bool handle_broken(struct tc_run *run, const struct tc_observation *o, char text[static TC_RUN_LINK_TEXT_MAX])
+static bool handle_broken(struct tc_run_checks *checks, const struct tc_observation *o,
+                          char text[static TC_RUN_LINK_TEXT_MAX])
 {
-    struct link *link = find_link(run->checks.links, o->node, o->peer);
-    if (!link || link->reported || tc_run_links_misdialled(run, o))
+    struct link *link = find_link(checks->links, o->node, o->peer);
+    if (!link || link->reported || tc_run_links_misdialled(checks, o))
         return false;
     if (o->exit.status == TC_EUNREACHABLE) { /* a retry may complete it: tc_run_links_end */
         link->unfinished = true;
@@ -187,61 +193,64 @@ static bool handle_broken(struct tc_run *run, const struct tc_observation *o, ch
     }
     link->reported = true;
     snprintf(text, TC_RUN_LINK_TEXT_MAX, "%u – %u broke at replica %u's end: %s", o->peer, o->node, o->node, o->text);
-    if (run->display.phase != TC_RUN_DURING) /* else the attack may have caused it */
-        mark_inconclusive(run, text);
+    if (checks->phase != TC_RUN_DURING) /* else the attack may have caused it */
+        mark_inconclusive(checks, text);
     return true;
 }
 
 /* In a laboratory only some of the links may be wanted, as between sentries: those to the peers that a node's home
  * lists. */
-static bool is_wanted(const struct tc_run *run, uint16_t a, uint16_t b)
+static bool is_wanted(const struct tc_run_checks *checks, uint16_t a, uint16_t b)
 {
-    const struct tc_cluster_node *one = &run->scenario->cluster.nodes[a], *other = &run->scenario->cluster.nodes[b];
-    return !tc_run_is_unknown(run) || !one->peers_known || !other->peers_known || tc_nodeset_has(&one->peers, b) ||
-           tc_nodeset_has(&other->peers, a);
+    const struct tc_cluster_node *one = &checks->scenario->cluster.nodes[a],
+                                 *other = &checks->scenario->cluster.nodes[b];
+    return !tc_run_is_unknown(checks->nodes) || !one->peers_known || !other->peers_known ||
+           tc_nodeset_has(&one->peers, b) || tc_nodeset_has(&other->peers, a);
 }
 
 /* Explains why a link is not up. */
-static void explain_missing(struct tc_run *run, uint16_t a, uint16_t b, char text[static TC_RUN_LINK_TEXT_MAX])
+static void explain_missing(struct tc_run_checks *checks, uint16_t a, uint16_t b,
+                            char text[static TC_RUN_LINK_TEXT_MAX])
 {
-    const struct link *link = find_link(run->checks.links, a, b);
+    const struct link *link = find_link(checks->links, a, b);
     if (link->unfinished)
         snprintf(text, TC_RUN_LINK_TEXT_MAX,
                  "%u – %u is not up: replica %u accepts the connection, but does not complete the handshake", a, b,
                  link->silent);
-    else if (tc_run_is_unknown(run))
+    else if (tc_run_is_unknown(checks->nodes))
         snprintf(text, TC_RUN_LINK_TEXT_MAX,
                  "%u – %u is not up: neither dialled the other, or the other did not answer; their logs say why", a, b);
     else
         snprintf(text, TC_RUN_LINK_TEXT_MAX,
                  "%u – %u is not up: no node connected to %s or %s, or the node behind it did not answer", a, b,
-                 tc_run_dialled(run, a, b), tc_run_dialled(run, b, a));
+                 tc_run_dialled(checks->nodes, a, b), tc_run_dialled(checks->nodes, b, a));
 }
 
 /* Tells the judge that messages are missing if a link never came up through turncoat: nodes of an external cluster may
  * have a connection that bypasses it. */
-static void check_hidden(const struct tc_run *run)
+static void check_hidden(const struct tc_run_checks *checks)
 {
-    const struct tc_run_links *links = run->checks.links;
+    const struct tc_run_links *links = checks->links;
     char why[96];
     for (uint32_t at = 0;
-         !run->scenario->cluster.start && !tc_run_lab_is_made(run->nodes.lab) && at < links->n * links->n; at++) {
+         !checks->scenario->cluster.start && !tc_run_lab_is_made(checks->nodes->lab) && at < links->n * links->n;
+         at++) {
         const uint32_t a = at / links->n, b = at % links->n;
         if (a >= b || links->links[at].was_up || links->links[at].reported)
             continue;
         snprintf(why, sizeof why, "no connection between replicas %u and %u came through the proxy", a, b);
-        tc_judge_links_hidden(run->session.judge, why);
+        tc_judge_links_hidden(checks->session->judge, why);
         return;
     }
 }
 
 /* The run is inconclusive if a validator was still fetching blocks when the attack began: it does not vote, and not
  * because of the attack. */
-static void check_behind(const struct tc_run *run)
+static void check_behind(const struct tc_run_checks *checks)
 {
-    const struct tc_run_network *network = &run->checks.links->network;
+    const struct tc_run_network *network = &checks->links->network;
     char why[128];
-    for (uint16_t node = 0; node < run->session.cluster.n; node++) {
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
         const struct tc_rpc_identity *identity = network->identities[node];
         if (!identity || !identity->is_behind ||
             (network->members.whole && !tc_nodeset_has(&network->members.listed, node)))
@@ -249,99 +258,101 @@ static void check_behind(const struct tc_run *run)
         snprintf(why, sizeof why,
                  "replica %u did not vote yet when the attack began: it was still fetching blocks, at height %" PRIu64,
                  node, identity->height);
-        tc_judge_unsure(run->session.judge, why);
+        tc_judge_unsure(checks->session->judge, why);
     }
 }
 
 /* Messages that the attack withholds may arrive over the bypassing connection, where turncoat cannot read them. The
  * nodes and the kernel may both report it. */
-static bool handle_bypass(struct tc_run *run, const struct tc_observation *o, char text[static TC_RUN_LINK_TEXT_MAX])
+static bool handle_bypass(struct tc_run_checks *checks, const struct tc_observation *o,
+                          char text[static TC_RUN_LINK_TEXT_MAX])
 {
-    if (o->peer != TC_NODE_NONE && !tc_links_add(&run->checks.bypassed, o->node, o->peer))
+    if (o->peer != TC_NODE_NONE && !tc_links_add(&checks->bypassed, o->node, o->peer))
         return false;
     snprintf(text, TC_RUN_LINK_TEXT_MAX, "%s", o->text);
-    if (run->session.judge) {
-        tc_judge_links_hidden(run->session.judge, text);
-        tc_judge_unsure(run->session.judge, text);
+    if (checks->session->judge) {
+        tc_judge_links_hidden(checks->session->judge, text);
+        tc_judge_unsure(checks->session->judge, text);
     }
     return true;
 }
 
-bool tc_run_links_observe(struct tc_run *run, const struct tc_observation *o, char text[static TC_RUN_LINK_TEXT_MAX])
+bool tc_run_links_observe(struct tc_run_checks *checks, const struct tc_observation *o,
+                          char text[static TC_RUN_LINK_TEXT_MAX])
 {
     struct link *link;
     switch (o->kind) {
     case TC_OBS_MESSAGE:
         if (o->message.sent)
-            count_message(run->checks.links, o->message.message);
+            count_message(checks->links, o->message.message);
         return false;
     case TC_OBS_LINK_UP:
-        link = find_link(run->checks.links, o->node, o->peer);
+        link = find_link(checks->links, o->node, o->peer);
         if (link) {
             link->was_up = true;
             link->sent = link->up++ > 0 ? link->sent : 0;
         }
         return false;
     case TC_OBS_LINK_DOWN:
-        return handle_down(run, o->node, o->peer, text);
+        return handle_down(checks, o->node, o->peer, text);
     case TC_OBS_BROKEN:
-        return handle_broken(run, o, text);
+        return handle_broken(checks, o, text);
     case TC_OBS_BYPASS:
-        return handle_bypass(run, o, text);
+        return handle_bypass(checks, o, text);
     case TC_OBS_PHASE:
-        if (run->session.judge && (o->phase.phase == TC_RUN_DURING || o->phase.phase == TC_RUN_ENDED))
-            check_hidden(run);
-        if (run->session.judge && o->phase.phase == TC_RUN_DURING)
-            check_behind(run);
+        if (checks->session->judge && (o->phase.phase == TC_RUN_DURING || o->phase.phase == TC_RUN_ENDED))
+            check_hidden(checks);
+        if (checks->session->judge && o->phase.phase == TC_RUN_DURING)
+            check_behind(checks);
         return false;
     default:
         return false;
     }
 }
 
-bool tc_run_links_missing(struct tc_run *run, uint32_t *at, char text[static TC_RUN_LINK_TEXT_MAX])
+bool tc_run_links_missing(struct tc_run_checks *checks, uint32_t *at, char text[static TC_RUN_LINK_TEXT_MAX])
 {
-    const struct tc_run_links *links = run->checks.links;
-    if (run->scenario->cluster.start) /* the nodes' peers are configured: the link is only late */
+    const struct tc_run_links *links = checks->links;
+    if (checks->scenario->cluster.start) /* the nodes' peers are configured: the link is only late */
         return false;
     for (; *at < links->n * links->n; ++*at) {
         const uint16_t a = (uint16_t)(*at / links->n), b = (uint16_t)(*at % links->n);
-        if (a >= b || links->links[*at].up || links->links[*at].reported || !is_wanted(run, a, b))
+        if (a >= b || links->links[*at].up || links->links[*at].reported || !is_wanted(checks, a, b))
             continue;
-        explain_missing(run, a, b, text);
+        explain_missing(checks, a, b, text);
         ++*at;
         return true;
     }
     return false;
 }
 
-bool tc_run_links_are_up(const struct tc_run *run, enum tc_lab_half pairs)
+bool tc_run_links_are_up(const struct tc_run_checks *checks, enum tc_lab_half pairs)
 {
-    const struct tc_run_links *links = run->checks.links;
+    const struct tc_run_links *links = checks->links;
     for (uint32_t at = 0; at < links->n * links->n; at++) {
         const uint16_t a = (uint16_t)(at / links->n), b = (uint16_t)(at % links->n);
         if (a < b && (tc_lab_half(a, b, links->n) & pairs) && !links->links[at].up && !links->links[at].reported &&
-            is_wanted(run, a, b))
+            is_wanted(checks, a, b))
             return false;
     }
     return true;
 }
 
-bool tc_run_links_known(void *run)
+bool tc_run_links_known(void *checks)
 {
     char why[TC_RUN_LINK_TEXT_MAX];
     uint32_t at = 0;
-    return !tc_run_links_missing(run, &at, why);
+    return !tc_run_links_missing(checks, &at, why);
 }
 
-void tc_run_links_end(struct tc_run *run)
+void tc_run_links_end(struct tc_run_checks *checks)
 {
-    const struct tc_run_links *links = run->checks.links;
+    const struct tc_run_links *links = checks->links;
     char text[TC_RUN_LINK_TEXT_MAX];
     for (uint32_t at = 0; links && at < links->n * links->n; at++) {
         if (!links->links[at].unfinished || links->links[at].was_up || links->links[at].reported)
             continue;
-        explain_missing(run, (uint16_t)(at / links->n), (uint16_t)(at % links->n), text);
-        mark_inconclusive(run, text);
+        explain_missing(checks, (uint16_t)(at / links->n), (uint16_t)(at % links->n), text);
+        mark_inconclusive(checks, text);
     }
 }

@@ -1,6 +1,14 @@
 /* The live world: real processes and sockets, in real time. */
 #define _GNU_SOURCE
+#include "follow.h"
+#include "intercept.h"
 #include "internal.h"
+#include "keys.h"
+#include "lab.h"
+#include "links.h"
+#include "processes.h"
+#include "settings.h"
+#include "tls.h"
 
 #include "proxy/base/nodeset.h"
 
@@ -20,8 +28,8 @@
 /* Starts the helper processes, or finds the replicas' own. They are forked, so call it before any thread starts. */
 static int open_processes(struct tc_run *run, struct tc_error *err)
 {
-    const bool has_commands = tc_run_has_commands(run);
-    int result = has_commands ? tc_run_lab_open(run, err) : 0;
+    const bool has_commands = tc_run_has_commands(&run->nodes);
+    int result = has_commands ? tc_run_lab_open(&run->nodes, err) : 0;
     if (result == 0 && (run->scenario->cluster.start || has_commands)) {
         result = tc_supervisor_start(&run->nodes.supervisor, err);
         return result < 0 || !has_commands
@@ -29,31 +37,31 @@ static int open_processes(struct tc_run *run, struct tc_error *err)
                    : tc_supervisor_scratch(run->nodes.supervisor, tc_run_lab_scratch(run->nodes.lab), err);
     }
     if (result == 0)
-        result = tc_run_places(run, err);
+        result = tc_run_places(&run->nodes, err);
     if (result == 0)
-        result = tc_run_processes_open(run, err);
-    return result == 0 && run->request->intercept ? tc_run_intercept_open(run, err) : result;
+        result = tc_run_processes_open(&run->nodes, err);
+    return result == 0 && run->request->intercept ? tc_run_intercept_open(&run->nodes, err) : result;
 }
 
 static int open_cluster(struct tc_run *run, struct tc_error *err)
 {
     const struct tc_run_request *request = run->request;
-    int result = tc_run_listeners(run, err);
+    int result = tc_run_listeners(&run->nodes, err);
     if (result == 0)
-        result = tc_run_tls_open(run, err);
+        result = tc_run_tls_open(&run->nodes, err);
     if (result == 0 && run->scenario->cluster.start) {
         result = tc_launch_prepare(run->scenario, request->program, run->dir, request->seed, &run->nodes.launch, err);
         if (result == 0 && tc_launch_note(run->nodes.launch)[0] && !tc_run_is_quiet(run))
             printf("note      %s\n", tc_launch_note(run->nodes.launch));
     }
     if (result == 0)
-        result = tc_run_keys(run, err);
+        result = tc_run_keys(&run->nodes, err);
     if (result == 0)
-        result = tc_run_peers_open(run, err);
+        result = tc_run_peers_open(&run->nodes, err);
     if (result == 0)
-        result = tc_run_links_open(run, err);
+        result = tc_run_links_open(&run->checks, err);
     if (result == 0 && run->session.protocol->votes_weigh)
-        tc_run_first_powers(run);
+        tc_run_first_powers(&run->nodes);
     return result;
 }
 
@@ -63,7 +71,7 @@ static void set_engine(struct tc_run *run, struct tc_engine_config *config)
     config->show_plain = run->request->capture;
     config->broadcasts = false;
     config->awaits_links = true;
-    config->nodes_untold = !run->scenario->cluster.start && !tc_run_has_commands(run);
+    config->nodes_untold = !run->scenario->cluster.start && !tc_run_has_commands(&run->nodes);
 }
 
 /* The script could not be halted: exits with what has been written so far. */
@@ -91,7 +99,7 @@ static void record_wall_time(const struct tc_run *run)
 {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
-    tc_recorder_wall(run->recorder, tc_live_now_ns(run->live),
+    tc_recorder_wall(run->recorder, tc_live_now_ns(run->nodes.live),
                      (uint64_t)now.tv_sec * UINT64_C(1000000000) + (uint64_t)now.tv_nsec);
 }
 
@@ -105,7 +113,7 @@ static bool has_immediate_attack(const struct tc_run *run)
 static void set_log(const struct tc_run *run, uint32_t node, struct tc_live_config *config)
 {
     static char where[TC_REPLICAS_MAX][TC_PATH_MAX + 16];
-    snprintf(where[node], sizeof where[node], "%s:%u: ", tc_run_cluster_path(run),
+    snprintf(where[node], sizeof where[node], "%s:%u: ", tc_run_cluster_path(&run->nodes),
              run->scenario->cluster.nodes[node].log_line);
     config->log_paths[node] = run->nodes.logs[node];
     config->log_where[node] = where[node];
@@ -131,7 +139,7 @@ static uint64_t get_start_timeout(const struct tc_run *run)
 {
     if (run->request->start_timeout_ns)
         return run->request->start_timeout_ns;
-    return run->driver->identities && !run->scenario->cluster.start ? START_LINKS_NS : START_TIMEOUT_NS;
+    return run->nodes.driver->identities && !run->scenario->cluster.start ? START_LINKS_NS : START_TIMEOUT_NS;
 }
 
 static int open_sockets(struct tc_run *run, struct tc_error *err)
@@ -146,32 +154,33 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .listeners = run->nodes.listeners,
         .listener_count = run->nodes.listener_count,
         .node_address = tc_run_node_address,
-        .connect = tc_run_lab_is_separate(run->nodes.lab) ? tc_run_lab_connect
-                   : tc_run_intercept_is_here(run)        ? tc_run_intercept_connect
-                                                          : NULL,
-        .dialler = tc_run_intercept_is_here(run) ? tc_run_intercept_dialler : NULL,
-        .node_self = run,
+        .connect = tc_run_lab_is_separate(run->nodes.lab)  ? tc_run_lab_connect
+                   : tc_run_intercept_is_here(&run->nodes) ? tc_run_intercept_connect
+                                                           : NULL,
+        .dialler = tc_run_intercept_is_here(&run->nodes) ? tc_run_intercept_dialler : NULL,
+        .node_self = &run->nodes,
         .supervisor = run->nodes.supervisor,
-        .adopted = tc_run_adopted(run),
+        .adopted = tc_run_adopted(&run->nodes),
         .capture_path = request->capture ? capture_path : NULL,
         .capture_plain = run->session.protocol->transport != NULL,
         .dial_from_link = !run->session.protocol->hello,
-        .tls = tc_run_tls_identities(run),
+        .tls = tc_run_tls_identities(&run->nodes),
         .links = run->scenario->cluster.links.given ? &run->scenario->cluster.links.conditions : NULL,
         .links_seed = request->seed,
         .plan = {.start_timeout_ns = get_start_timeout(run),
                  .wait_first_decision = request->intercept || (!request->interrupt_ends && !has_immediate_attack(run)),
                  .wait_voters = count_voters(run),
                  .linked = run->checks.links && !run->scenario->cluster.start ? tc_run_links_known : NULL,
-                 .linked_self = run,
+                 .linked_self = &run->checks,
                  /* Replicas that were started are ready, and would log a connection that checks it. */
-                 .every_node = !request->interrupt_ends && !run->scenario->cluster.start && !tc_run_is_unknown(run)},
+                 .every_node =
+                     !request->interrupt_ends && !run->scenario->cluster.start && !tc_run_is_unknown(&run->nodes)},
         .reload = tc_run_reload,
         .reload_self = run,
-        .parse_line = run->driver->parse_line,
+        .parse_line = run->nodes.driver->parse_line,
         .line_protocol = run->session.protocol,
-        .feed = tc_run_feed(run),
-        .starting = tc_run_lab_starting(run),
+        .feed = tc_run_feed(&run->checks),
+        .starting = tc_run_lab_starting(&run->nodes),
         .unconnected =
             request->intercept ? "do the replicas dial each other? Without --intercept they may dial turncoat" : NULL,
         .log_dir = log_dir,
@@ -182,23 +191,23 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .hung_self = run,
     };
     memcpy(config.plan.phase_ns, run->scenario->phase_ns, sizeof config.plan.phase_ns);
-    tc_run_logs_configure(run, &config);
+    tc_run_logs_configure(&run->checks, &config);
     for (uint32_t i = 0; i < run->session.cluster.n; i++)
         if (run->nodes.logs[i][0])
             set_log(run, i, &config);
-    int result = tc_run_lab_relays(run, &config, err);
+    int result = tc_run_lab_relays(&run->nodes, &config, err);
     if (result == 0)
-        result = tc_live_open(&config, &run->live, err);
+        result = tc_live_open(&config, &run->nodes.live, err);
     if (result == 0 && !tc_run_is_quiet(run))
-        tc_run_lab_show(run);
+        tc_run_lab_show(&run->nodes);
     if (result == 0)
         record_wall_time(run);
     if (result == 0 && run->nodes.launch)
-        result = tc_launch_start(run->nodes.launch, run->nodes.supervisor, tc_run_dialled, run, err);
-    if (result == 0 && tc_run_has_commands(run))
-        result = tc_run_lab_start(run, err);
+        result = tc_launch_start(run->nodes.launch, run->nodes.supervisor, tc_run_dialled, &run->nodes, err);
+    if (result == 0 && tc_run_has_commands(&run->nodes))
+        result = tc_run_lab_start(&run->nodes, err);
     if (result == 0 && request->intercept)
-        result = tc_run_intercept(run, err);
+        result = tc_run_intercept(&run->nodes, err);
     struct tc_error describing = {0};
     if (result == 0 && tc_run_describe_cluster(run, &describing) < 0)
         fprintf(stderr, "turncoat: %s\n", describing.text);
@@ -208,7 +217,9 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
 static int open_live(struct tc_run *run, struct tc_error *err)
 {
     char how[48];
-    const int result = tc_run_processes_check(run, err);
+    int result = tc_run_processes_check(&run->nodes, err);
+    if (result == 0)
+        result = tc_run_direct_open(&run->checks, err);
     if (result < 0)
         return result;
     snprintf(how, sizeof how, "proxy on %zu listeners", run->nodes.listener_count);
@@ -220,27 +231,28 @@ static int open_live(struct tc_run *run, struct tc_error *err)
 
 static int run_live(struct tc_run *run, struct tc_error *err)
 {
-    const int ended = tc_live_run(run->live, err);
+    const int ended = tc_live_run(run->nodes.live, err);
     alarm(0); /* cancels exit_hung */
-    tc_run_intercept_close(run);
+    tc_run_intercept_close(&run->nodes);
     return ended;
 }
 
 static uint64_t get_now_ns(const struct tc_run *run)
 {
-    return tc_live_now_ns(run->live);
+    return tc_live_now_ns(run->nodes.live);
 }
 
 static void poll_nodes(struct tc_run *run, uint64_t now_ns)
 {
-    tc_run_direct_report(run);
-    tc_run_intercept_turn(run, now_ns);
+    tc_run_direct_report(&run->checks);
+    tc_run_intercept_turn(&run->nodes, now_ns,
+                          tc_run_intercept_is_halfway() && tc_run_links_are_up(&run->checks, TC_LAB_FIRST));
 }
 
 static void abort_live(void *self, const struct tc_error *err)
 {
     const struct tc_run *run = self;
-    tc_live_abort(run->live, err);
+    tc_live_abort(run->nodes.live, err);
 }
 
 /* ---- ending ---- */
@@ -251,8 +263,8 @@ static void check_unreachable(struct tc_run *run)
 {
     const struct tc_nodeset *down = &tc_engine_faults(run->session.engine)->down;
     char why[96];
-    for (uint32_t node = 0; !run->scenario->cluster.start && !tc_run_has_commands(run) && node < run->session.cluster.n;
-         node++) {
+    for (uint32_t node = 0;
+         !run->scenario->cluster.start && !tc_run_has_commands(&run->nodes) && node < run->session.cluster.n; node++) {
         if (!tc_nodeset_has(down, node))
             continue;
         snprintf(why, sizeof why, "replica %u no longer accepted connections when the run ended", node);
@@ -263,16 +275,17 @@ static void check_unreachable(struct tc_run *run)
 static int stop_nodes(struct tc_run *run, int ended)
 {
     struct tc_live_stats stats = {0};
-    tc_live_stats(run->live, &stats);
+    tc_live_stats(run->nodes.live, &stats);
     /* Nodes are stopped before the verdict, so that their last output is read. */
     run->nodes.processor_ns = tc_supervisor_stop(run->nodes.supervisor);
     run->nodes.supervisor = NULL;
-    tc_run_processes_close(run);
+    tc_run_direct_close(&run->checks);
+    tc_run_processes_close(&run->nodes);
     if (!run->request->judge)
         return ended;
     check_unreachable(run);
-    tc_run_links_end(run);
-    tc_run_first_sender_end(run);
+    tc_run_links_end(&run->checks);
+    tc_run_first_sender_end(&run->checks);
     /* A run that is complete except for its capture, as with a full disk, has a verdict nevertheless. */
     return stats.only_capture_failed ? 0 : ended;
 }
@@ -282,7 +295,7 @@ static const char *describe_missing_packets(const struct tc_run *run)
 {
     static char text[160];
     struct tc_live_stats stats = {0};
-    tc_live_stats(run->live, &stats);
+    tc_live_stats(run->nodes.live, &stats);
     if (stats.capture_missing == 0)
         return NULL;
     snprintf(text, sizeof text, "trace.pcap lacks %" PRIu64 " packets: %.100s", stats.capture_missing,
@@ -294,17 +307,18 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 {
     struct tc_metrics_now now;
     tc_metrics_now(run->session.metrics, info->duration_ns, &now);
-    if (tc_run_has_commands(run) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
+    if (tc_run_has_commands(&run->nodes) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
         !info->error[0] && !run->session.protocol->decides_always)
         tc_run_add_note(info, "no client sent a request: load = { start = \"…\" } in the cluster file starts one");
 }
 
 static void close_live(struct tc_run *run)
 {
-    tc_run_intercept_close(run);
-    tc_live_free(run->live);
+    tc_run_intercept_close(&run->nodes);
+    tc_live_free(run->nodes.live);
     tc_supervisor_stop(run->nodes.supervisor);
-    tc_run_processes_close(run);
+    tc_run_direct_close(&run->checks);
+    tc_run_processes_close(&run->nodes);
     tc_launch_free(run->nodes.launch);
     tc_run_lab_close(run->nodes.lab);
 }

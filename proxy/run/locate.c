@@ -66,11 +66,11 @@ static void find_in_container(const struct tc_survey *survey, pid_t first, uint1
     }
 }
 
-static int find_process(const struct tc_run *run, const struct tc_survey *survey, uint16_t node,
+static int find_process(const struct tc_run_nodes *nodes, const struct tc_survey *survey, uint16_t node,
                         struct tc_run_process *process, struct tc_error *err)
 {
-    const struct tc_cluster_node *given = &run->scenario->cluster.nodes[node];
-    const char *address = tc_run_node_address((void *)(uintptr_t)run, node), *colon = strrchr(address, ':');
+    const struct tc_cluster_node *given = &nodes->scenario->cluster.nodes[node];
+    const char *address = tc_run_node_address((void *)(uintptr_t)nodes, node), *colon = strrchr(address, ':');
     const uint16_t port = colon ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0;
     pid_t first;
     if (given->pid) {
@@ -85,12 +85,12 @@ static int find_process(const struct tc_run *run, const struct tc_survey *survey
     return result;
 }
 
-int tc_run_locate(const struct tc_run *run, const struct tc_survey *survey, uint16_t node,
+int tc_run_locate(const struct tc_run_nodes *nodes, const struct tc_survey *survey, uint16_t node,
                   struct tc_run_process *process, struct tc_error *err)
 {
     struct tc_processes now = {0};
     size_t holders = 0;
-    const int found = find_process(run, survey, node, process, err);
+    const int found = find_process(nodes, survey, node, process, err);
     if (found < 0)
         return found;
     /* The process may have ended since the survey, and another one may have its pid: it has the listener only if it is
@@ -101,9 +101,9 @@ int tc_run_locate(const struct tc_run *run, const struct tc_survey *survey, uint
     if (result == 0 && process->listener && !tc_processes_holders(&now, process->listener, &holders))
         result = TC_ENOT_FOUND;
     tc_processes_free(&now);
-    if (result == TC_ENOT_FOUND && run->scenario->cluster.nodes[node].pid)
+    if (result == TC_ENOT_FOUND && nodes->scenario->cluster.nodes[node].pid)
         return tc_error_set(err, TC_EUSAGE, "there is no process %d, its pid in %s", (int)process->pid,
-                            tc_run_cluster_path(run));
+                            tc_run_cluster_path(nodes));
     return result == TC_ENOT_FOUND ? tc_error_set(err, result, "its process %d has just ended", (int)process->pid)
                                    : result;
 }

@@ -1,5 +1,5 @@
 /* Messages of the live world about the nodes' logs: printed at once, and passed to the judge. */
-#include "internal.h"
+#include "follow.h"
 
 #include "proxy/base/nodeset.h"
 
@@ -7,31 +7,32 @@
 
 static void print_message(void *self, const char *text)
 {
-    const struct tc_run *run = self;
-    if (!run->request->silent)
+    const struct tc_run_checks *checks = self;
+    if (!checks->silent)
         fprintf(stderr, "turncoat: %s\n", text);
 }
 
 /* Without its log, the replica's executions are known only from RPC or, in part, from messages. */
 static void report_unread(void *self, uint16_t node, const char *text)
 {
-    struct tc_run *run = self;
-    const bool answers = run->driver->rpc && run->scenario->cluster.nodes[node].rpc[0];
+    struct tc_run_checks *checks = self;
+    const bool answers = checks->nodes->driver->rpc && checks->scenario->cluster.nodes[node].rpc[0];
     print_message(self, text);
-    if (run->session.judge && !answers)
-        tc_judge_executions_partial(run->session.judge);
-    tc_nodeset_add(&run->checks.unread, node);
-    if (run->session.judge && !tc_run_can_query(run) && tc_nodeset_count(&run->checks.unread) == run->session.cluster.n)
-        tc_judge_executions_unread(run->session.judge);
+    if (checks->session->judge && !answers)
+        tc_judge_executions_partial(checks->session->judge);
+    tc_nodeset_add(&checks->unread, node);
+    if (checks->session->judge && !tc_run_can_query(checks) &&
+        tc_nodeset_count(&checks->unread) == checks->session->cluster.n)
+        tc_judge_executions_unread(checks->session->judge);
 }
 
-void tc_run_logs_configure(struct tc_run *run, struct tc_live_config *config)
+void tc_run_logs_configure(struct tc_run_checks *checks, struct tc_live_config *config)
 {
     config->say = print_message;
-    config->say_self = run;
+    config->say_self = checks;
     config->unread = report_unread;
-    config->unread_self = run;
+    config->unread_self = checks;
     config->plan.decides_always =
-        run->session.protocol->decides_always && !run->session.cluster.waits_for_work && !run->request->pass_through;
-    config->plan.decision_wait_ns = run->session.cluster.decision_wait_ns;
+        checks->session->protocol->decides_always && !checks->session->cluster.waits_for_work && !checks->pass_through;
+    config->plan.decision_wait_ns = checks->session->cluster.decision_wait_ns;
 }

@@ -3,7 +3,7 @@
 #define TC_RUN_NETWORK_H
 
 #include "bypass.h"
-#include "internal.h"
+#include "checks.h"
 
 struct tc_run_network {
     /* follow.c */
@@ -27,18 +27,18 @@ struct tc_run_network {
     uint8_t misdialled[TC_REPLICAS_MAX]; /* connections of other replicas to a link that is for this one */
 };
 
-/* Only for a live run with encrypted links; valid as long as run->checks.links. */
-struct tc_run_network *tc_run_network(const struct tc_run *run);
+/* Only for a live run with encrypted links; valid as long as checks->links. */
+struct tc_run_network *tc_run_network(const struct tc_run_checks *checks);
 
 /* True if a replica connected on a link that is for another one. This happens when nodes exchange addresses (pex): they
  * also exchange those of turncoat's listeners, each of which is for one dialler. */
-bool tc_run_links_misdialled(const struct tc_run *run, const struct tc_observation *broken);
+bool tc_run_links_misdialled(const struct tc_run_checks *checks, const struct tc_observation *broken);
 /* True if a link of this replica was up at any time, which proves that the key in its home is correct. */
-bool tc_run_links_was_up(const struct tc_run *run, uint16_t node);
+bool tc_run_links_was_up(const struct tc_run_checks *checks, uint16_t node);
 
 /* For a vote with a key that is not in the cluster file: the replica that sends each vote of this signer before any
  * other does; TC_NODE_NONE: there is none, or there are too few votes. Such a replica either signs with another key
  * than the cluster file gives, or is the signer's only peer in the file. */
-uint16_t tc_run_first_sender_unlisted(struct tc_run *run, const struct tc_message *m);
+uint16_t tc_run_first_sender_unlisted(struct tc_run_checks *checks, const struct tc_message *m);
 
 #endif

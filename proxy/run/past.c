@@ -1,20 +1,19 @@
 /* Clusters that decided something before turncoat saw a message of theirs: what they do then may depend on messages
  * that no oracle knows. */
-#include "internal.h"
+#include "checks.h"
 
 #define EARLIER_STATE "the replicas began with the state of an earlier run"
 #define UNSEEN_MAX    16 /* executions without a message: more than a log can be ahead of the wire */
 
-void tc_run_past_observe(struct tc_run *run, const struct tc_observation *o)
+void tc_run_past_observe(struct tc_run_checks *checks, const struct tc_observation *o)
 {
-    struct tc_run_checks *checks = &run->checks;
-    if (checks->past_known || !run->request->world->has_processes || !run->session.judge ||
-        run->scenario->cluster.start || run->session.protocol->decides_always)
+    if (checks->past_known || !checks->nodes->world->has_processes || !checks->session->judge ||
+        checks->scenario->cluster.start || checks->session->protocol->decides_always)
         return;
     if (o->kind == TC_OBS_EXECUTED && ++checks->unseen == UNSEEN_MAX) {
         checks->past_known = true;
-        tc_judge_links_hidden(run->session.judge,
-                              tc_run_has_commands(run)
+        tc_judge_links_hidden(checks->session->judge,
+                              tc_run_has_commands(checks->nodes)
                                   ? EARLIER_STATE
                                   : "the replicas decide, but none of their messages passed turncoat");
     }
@@ -23,6 +22,6 @@ void tc_run_past_observe(struct tc_run *run, const struct tc_observation *o)
         return;
     checks->past_known = true;
     /* Replicas that turncoat did not start may have been connected before: the oracles know that. */
-    if (tc_run_has_commands(run) && o->message.message->statements[0].sequence > 1)
-        tc_judge_links_hidden(run->session.judge, EARLIER_STATE);
+    if (tc_run_has_commands(checks->nodes) && o->message.message->statements[0].sequence > 1)
+        tc_judge_links_hidden(checks->session->judge, EARLIER_STATE);
 }

@@ -1,7 +1,8 @@
 /* Keys for encrypted peer links. With a node's home directory turncoat authenticates as that node, and its peers see
  * its usual id; without one it has its own identity, and the peers must be configured with that id. */
 #define _GNU_SOURCE
-#include "internal.h"
+#include "keys.h"
+#include "settings.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -39,16 +40,16 @@ static int read_key(const struct tc_identity_class *class, const char *path, uin
 
 /* Reads both keys of a node from its home directory. The validator's key may be absent: attacks then cannot sign for
  * this replica. */
-static int read_home(struct tc_run *run, uint16_t node, const char *home, struct tc_error *err)
+static int read_home(struct tc_run_nodes *nodes, uint16_t node, const char *home, struct tc_error *err)
 {
     char path[TC_PATH_MAX + 64];
     uint8_t key[64];
-    const struct tc_identity_class *class = run->driver->identities;
+    const struct tc_identity_class *class = nodes->driver->identities;
     snprintf(path, sizeof path, "%s/%s", home, class->link_file);
-    int rc = read_key(class, path, run->nodes.peer_keys[node], err);
+    int rc = read_key(class, path, nodes->peer_keys[node], err);
     snprintf(path, sizeof path, "%s/%s", home, class->signing_file);
     const bool absent = access(path, F_OK) != 0 && errno == ENOENT;
-    if (rc == 0 && absent && !tc_keyring_public(run->session.keys, node))
+    if (rc == 0 && absent && !tc_keyring_public(nodes->session->keys, node))
         rc = tc_error_set(
             err, TC_EKEY,
             "%s: no such file, and without it the replica's votes cannot be verified: give it public_key = \"64 hex "
@@ -57,24 +58,23 @@ static int read_home(struct tc_run *run, uint16_t node, const char *home, struct
     if (rc == 0 && !absent) {
         rc = read_key(class, path, key, err);
         if (rc == 0)
-            rc = tc_keyring_add_secret(run->session.keys, node, key); /* the seed is its first half */
+            rc = tc_keyring_add_secret(nodes->session->keys, node, key); /* the seed is its first half */
         explicit_bzero(key, sizeof key);
     }
-    return rc < 0 ? tc_error_wrap(err, "%s: home of replica %u", run->scenario->cluster.path, node) : 0;
+    return rc < 0 ? tc_error_wrap(err, "%s: home of replica %u", nodes->scenario->cluster.path, node) : 0;
 }
 
 /* Rejects two homes with the same key: one is a copy, and it is unclear of which replica. */
-static int check_unique(const struct tc_run *run, uint16_t node, struct tc_error *err)
+static int check_unique(const struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    const struct tc_identity_class *class = run->driver->identities;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    const struct tc_identity_class *class = nodes->driver->identities;
     for (uint16_t other = 0; other < node; other++) {
         if (!spec->nodes[other].home[0])
             continue;
-        const uint8_t *mine = tc_keyring_public(run->session.keys, node),
-                      *its = tc_keyring_public(run->session.keys, other);
-        const bool link =
-            memcmp(run->nodes.peer_keys[node], run->nodes.peer_keys[other], sizeof run->nodes.peer_keys[node]) == 0;
+        const uint8_t *mine = tc_keyring_public(nodes->session->keys, node),
+                      *its = tc_keyring_public(nodes->session->keys, other);
+        const bool link = memcmp(nodes->peer_keys[node], nodes->peer_keys[other], sizeof nodes->peer_keys[node]) == 0;
         if (link || (mine && its && memcmp(mine, its, TC_PUBLIC_KEY_SIZE) == 0))
             return tc_error_set(
                 err, TC_EUSAGE,
@@ -87,40 +87,40 @@ static int check_unique(const struct tc_run *run, uint16_t node, struct tc_error
 
 /* Derives an identity from the cluster's id, so that it is the same in every run and peers are configured only once. It
  * authenticates only the proxy: no validator signature depends on it. */
-static void derive_identity(const struct tc_run *run, uint16_t node, uint8_t key[static 64])
+static void derive_identity(const struct tc_run_nodes *nodes, uint16_t node, uint8_t key[static 64])
 {
     uint8_t seed[TC_SECRET_SEED_SIZE];
     struct tc_slice parts[] = {{(const uint8_t *)"turncoat peer", 13},
-                               {(const uint8_t *)run->session.cluster.id, strlen(run->session.cluster.id)},
+                               {(const uint8_t *)nodes->session->cluster.id, strlen(nodes->session->cluster.id)},
                                {(const uint8_t *)&(uint8_t){(uint8_t)node}, 1}};
     tc_digest_parts(parts, 3, seed);
-    run->driver->identities->make(seed, key);
+    nodes->driver->identities->make(seed, key);
     explicit_bzero(seed, sizeof seed);
 }
 
-int tc_run_peers_open(struct tc_run *run, struct tc_error *err)
+int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    if (!run->driver->identities || !run->request->world->has_processes)
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    if (!nodes->driver->identities || !nodes->world->has_processes)
         return 0;
-    if (getrandom(run->nodes.transport_secret, sizeof run->nodes.transport_secret, 0) < 0)
+    if (getrandom(nodes->transport_secret, sizeof nodes->transport_secret, 0) < 0)
         return tc_error_set(err, TC_EIO, "no randomness for encrypted connections: %s", strerror(errno));
-    run->nodes.peer_keys = calloc(run->session.cluster.n, sizeof *run->nodes.peer_keys);
-    if (!run->nodes.peer_keys)
+    nodes->peer_keys = calloc(nodes->session->cluster.n, sizeof *nodes->peer_keys);
+    if (!nodes->peer_keys)
         return tc_error_set(err, TC_EMEMORY, "no memory for the peers' keys");
-    for (uint16_t node = 0; node < run->session.cluster.n; node++) {
-        const uint8_t *known = run->nodes.launch ? tc_launch_node_key(run->nodes.launch, node) : NULL;
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
+        const uint8_t *known = nodes->launch ? tc_launch_node_key(nodes->launch, node) : NULL;
         int rc = 0;
         if (known) {
-            memcpy(run->nodes.peer_keys[node], known, sizeof run->nodes.peer_keys[node]);
+            memcpy(nodes->peer_keys[node], known, sizeof nodes->peer_keys[node]);
         } else if (spec->nodes[node].home[0]) {
             char home[TC_PATH_MAX];
             tc_run_resolve_path(spec->path, spec->nodes[node].home, home);
-            rc = read_home(run, node, home, err);
+            rc = read_home(nodes, node, home, err);
             if (rc == 0)
-                rc = check_unique(run, node, err);
+                rc = check_unique(nodes, node, err);
         } else {
-            derive_identity(run, node, run->nodes.peer_keys[node]);
+            derive_identity(nodes, node, nodes->peer_keys[node]);
         }
         if (rc < 0)
             return rc;
@@ -130,31 +130,31 @@ int tc_run_peers_open(struct tc_run *run, struct tc_error *err)
 
 int tc_run_peers_configure(void *self, struct tc_transport_config *config, struct tc_error *err)
 {
-    const struct tc_run *run = self;
-    memcpy(config->secret, run->nodes.transport_secret, sizeof config->secret);
+    const struct tc_run_nodes *nodes = self;
+    memcpy(config->secret, nodes->transport_secret, sizeof config->secret);
     for (unsigned side = 0; side < 2; side++) {
         const uint16_t as = config->nodes[!side];
-        if (as >= run->session.cluster.n)
+        if (as >= nodes->session->cluster.n)
             return tc_error_set(err, TC_EKEY, "it is unknown which replica is at the other end of this connection");
-        memcpy(config->identity[side], run->nodes.peer_keys[as], sizeof config->identity[side]);
+        memcpy(config->identity[side], nodes->peer_keys[as], sizeof config->identity[side]);
         const uint16_t there = config->nodes[side];
         config->packet_bytes_max[side] = tc_run_packet_bytes(there);
-        config->is_known[side] = there < run->session.cluster.n && run->scenario->cluster.nodes[there].home[0];
+        config->is_known[side] = there < nodes->session->cluster.n && nodes->scenario->cluster.nodes[there].home[0];
         if (config->is_known[side])
-            memcpy(config->known[side], run->nodes.peer_keys[there] + 32, sizeof config->known[side]);
+            memcpy(config->known[side], nodes->peer_keys[there] + 32, sizeof config->known[side]);
     }
     return 0;
 }
 
-void tc_run_peers_id(const struct tc_run *run, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
+void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
 {
-    run->driver->identities->id(run->nodes.peer_keys[node] + 32, id);
+    nodes->driver->identities->id(nodes->peer_keys[node] + 32, id);
 }
 
-void tc_run_peers_close(struct tc_run *run)
+void tc_run_peers_close(struct tc_run_nodes *nodes)
 {
-    if (run->nodes.peer_keys)
-        explicit_bzero(run->nodes.peer_keys, run->session.cluster.n * sizeof *run->nodes.peer_keys);
-    explicit_bzero(run->nodes.transport_secret, sizeof run->nodes.transport_secret);
-    free(run->nodes.peer_keys);
+    if (nodes->peer_keys)
+        explicit_bzero(nodes->peer_keys, nodes->session->cluster.n * sizeof *nodes->peer_keys);
+    explicit_bzero(nodes->transport_secret, sizeof nodes->transport_secret);
+    free(nodes->peer_keys);
 }

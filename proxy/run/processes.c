@@ -39,27 +39,27 @@ static int adopt_process(struct tc_run_processes *processes, uint16_t node, cons
     return tc_adopted_add(processes->adopted, node, fd, err);
 }
 
-void tc_run_process_found(struct tc_run *run, uint16_t node, const struct tc_run_process *process)
+void tc_run_process_found(struct tc_run_nodes *nodes, uint16_t node, const struct tc_run_process *process)
 {
-    if (run->nodes.processes)
-        (void)adopt_process(run->nodes.processes, node, process, &run->nodes.processes->missing[node]);
+    if (nodes->processes)
+        (void)adopt_process(nodes->processes, node, process, &nodes->processes->missing[node]);
 }
 
 /* Looks for the processes that are not known yet. Only some attacks need them, so what goes wrong is kept as the
  * reason. */
-static void find_all(const struct tc_run *run, struct tc_run_processes *processes)
+static void find_all(const struct tc_run_nodes *nodes, struct tc_run_processes *processes)
 {
     struct tc_survey survey = {0};
     struct tc_run_process process;
     struct tc_error failed = {0};
     const int result = tc_survey_update(&survey, NULL, 0, &failed);
-    for (uint16_t node = 0; node < run->session.cluster.n; node++) {
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
         struct tc_error *why = &processes->missing[node];
         if (tc_adopted_has(processes->adopted, node))
             continue;
         if (result < 0)
             *why = failed;
-        else if (tc_run_locate(run, &survey, node, &process, why) == 0)
+        else if (tc_run_locate(nodes, &survey, node, &process, why) == 0)
             (void)adopt_process(processes, node, &process, why);
     }
     tc_survey_free(&survey);
@@ -68,19 +68,19 @@ static void find_all(const struct tc_run *run, struct tc_run_processes *processe
 /* ---- what the attack needs ---- */
 
 /* The first replica whose process is not known; n: none. */
-static uint16_t find_missing(const struct tc_run *run, const struct tc_run_processes *processes)
+static uint16_t find_missing(const struct tc_run_nodes *nodes, const struct tc_run_processes *processes)
 {
     uint16_t node = 0;
-    while (node < run->session.cluster.n && tc_adopted_has(processes->adopted, node))
+    while (node < nodes->session->cluster.n && tc_adopted_has(processes->adopted, node))
         node++;
     return node;
 }
 
 /* Refuses an attack that does to processes what cannot be done to those of this cluster. Replicas are started again
  * only by what started them. */
-static int check_attack(const struct tc_run *run, struct tc_run_processes *processes, struct tc_error *err)
+static int check_attack(const struct tc_run_nodes *nodes, struct tc_run_processes *processes, struct tc_error *err)
 {
-    const struct tc_script_info *info = run->session.script ? tc_script_info(run->session.script) : NULL;
+    const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
     const uint32_t needs = info ? info->processes : 0;
     const uint64_t until_ns = tc_loop_clock_ns() + AWAIT_NS;
     for (enum tc_verb verb = TC_RESTART; needs && verb <= TC_WIPE; verb++)
@@ -88,15 +88,15 @@ static int check_attack(const struct tc_run *run, struct tc_run_processes *proce
             return tc_error_set(err, TC_EUNSUPPORTED,
                                 "attack '%s' needs to %s replicas, but those of %s run already: let turncoat start "
                                 "them, by start = \"…\" in the cluster file and without --intercept",
-                                info->name, tc_verb_name(verb), tc_run_cluster_path(run));
-    uint16_t node = needs ? find_missing(run, processes) : run->session.cluster.n;
-    while (node < run->session.cluster.n && processes->missing[node].code == TC_ENOT_FOUND &&
+                                info->name, tc_verb_name(verb), tc_run_cluster_path(nodes));
+    uint16_t node = needs ? find_missing(nodes, processes) : nodes->session->cluster.n;
+    while (node < nodes->session->cluster.n && processes->missing[node].code == TC_ENOT_FOUND &&
            tc_loop_clock_ns() < until_ns) {
         nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
-        find_all(run, processes);
-        node = find_missing(run, processes);
+        find_all(nodes, processes);
+        node = find_missing(nodes, processes);
     }
-    if (node == run->session.cluster.n)
+    if (node == nodes->session->cluster.n)
         return 0;
     return tc_error_set(err, processes->missing[node].code == TC_EPERMISSION ? TC_EPERMISSION : TC_EUNSUPPORTED,
                         "attack '%s' acts on processes, but that of replica %u is out of reach: %s", info->name, node,
@@ -105,49 +105,47 @@ static int check_attack(const struct tc_run *run, struct tc_run_processes *proce
 
 /* ---- the run ---- */
 
-int tc_run_processes_open(struct tc_run *run, struct tc_error *err)
+int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     struct tc_run_processes *processes = calloc(1, sizeof *processes);
-    run->nodes.processes = processes;
+    nodes->processes = processes;
     if (!processes)
         return tc_error_set(err, TC_EMEMORY, "no memory for the processes of the cluster");
     const int result = tc_adopted_open(&processes->adopted, err);
     if (result == 0)
-        find_all(run, processes);
+        find_all(nodes, processes);
     return result;
 }
 
-int tc_run_processes_check(struct tc_run *run, struct tc_error *err)
+int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    if (!run->nodes.processes)
+    if (!nodes->processes)
         return 0;
-    tc_run_start_again(run, run->nodes.processes->adopted);
-    const int result = check_attack(run, run->nodes.processes, err);
-    return result == 0 ? tc_run_direct_open(run, run->nodes.processes->of, err) : result;
+    tc_run_start_again(nodes, nodes->processes->adopted);
+    return check_attack(nodes, nodes->processes, err);
 }
 
-const struct tc_run_process *tc_run_process(const struct tc_run *run, uint16_t node)
+const struct tc_run_process *tc_run_process(const struct tc_run_nodes *nodes, uint16_t node)
 {
-    return &run->nodes.processes->of[node];
+    return &nodes->processes->of[node];
 }
 
-int tc_run_process_missing(const struct tc_run *run, uint16_t node, struct tc_error *err)
+int tc_run_process_missing(const struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
-    const struct tc_error *missing = &run->nodes.processes->missing[node];
+    const struct tc_error *missing = &nodes->processes->missing[node];
     return tc_error_set(err, missing->code == TC_ENOT_FOUND ? TC_EUNREACHABLE : missing->code,
                         "the process of replica %u is out of reach: %s", node, missing->text);
 }
 
-struct tc_adopted *tc_run_adopted(const struct tc_run *run)
+struct tc_adopted *tc_run_adopted(const struct tc_run_nodes *nodes)
 {
-    return run->nodes.processes ? run->nodes.processes->adopted : NULL;
+    return nodes->processes ? nodes->processes->adopted : NULL;
 }
 
-void tc_run_processes_close(struct tc_run *run)
+void tc_run_processes_close(struct tc_run_nodes *nodes)
 {
-    tc_run_direct_close(run);
-    if (run->nodes.processes)
-        tc_adopted_close(run->nodes.processes->adopted);
-    free(run->nodes.processes);
-    run->nodes.processes = NULL;
+    if (nodes->processes)
+        tc_adopted_close(nodes->processes->adopted);
+    free(nodes->processes);
+    nodes->processes = NULL;
 }

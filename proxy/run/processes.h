@@ -3,7 +3,7 @@
 #define TC_RUN_PROCESSES_H
 
 #include "injectors/process/adopted.h"
-#include "internal.h"
+#include "nodes.h"
 #include "proxy/sockets/survey.h"
 
 struct tc_run_process {
@@ -18,27 +18,31 @@ struct tc_run_process {
 
 /* Finds the process of a replica. Any thread may call it. TC_ENOT_FOUND: none listens on its address, or it has just
  * ended; TC_EPERMISSION, TC_EUNSUPPORTED: it is not accessible; the error names the remedy. */
-int tc_run_locate(const struct tc_run *run, const struct tc_survey *survey, uint16_t node,
+int tc_run_locate(const struct tc_run_nodes *nodes, const struct tc_survey *survey, uint16_t node,
                   struct tc_run_process *process, struct tc_error *err);
 
 /* ---- processes.c ---- */
 
+/* Finds them. Call it before threads start. TC_EIO, TC_EMEMORY. */
+int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err);
+/* Call it once the session has begun. TC_EUNSUPPORTED, TC_EPERMISSION: the attack acts on processes in a way that is
+ * not possible here; the error names the replica and the remedy. */
+int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err);
+/* The error with which the process of this replica was not found. */
+int tc_run_process_missing(const struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err);
+/* NULL: turncoat started the processes, or the world has none. */
+struct tc_adopted *tc_run_adopted(const struct tc_run_nodes *nodes);
+void tc_run_processes_close(struct tc_run_nodes *nodes); /* resumes those that are paused; safe if it was not opened */
+
 /* The process of a replica as last found. */
-const struct tc_run_process *tc_run_process(const struct tc_run *run, uint16_t node);
+const struct tc_run_process *tc_run_process(const struct tc_run_nodes *nodes, uint16_t node);
 
 /* The replica has this process from now on: it was started after the run began, or again. */
-void tc_run_process_found(struct tc_run *run, uint16_t node, const struct tc_run_process *process);
+void tc_run_process_found(struct tc_run_nodes *nodes, uint16_t node, const struct tc_run_process *process);
 
 /* ---- again.c ---- */
 
 /* Lets attacks restart the replicas where the cluster file says how: on this machine, in the user's own directories. */
-void tc_run_start_again(struct tc_run *run, struct tc_adopted *adopted);
-
-/* ---- direct.c: connections between replicas that do not pass through turncoat ---- */
-
-/* Starts to watch for them, and for replicas whose process is not known or has ended. `of`: the processes by replica.
- * TC_EMEMORY, and the errors of tc_survey_update. */
-int tc_run_direct_open(struct tc_run *run, const struct tc_run_process *of, struct tc_error *err);
-void tc_run_direct_close(struct tc_run *run); /* safe if it was not opened */
+void tc_run_start_again(struct tc_run_nodes *nodes, struct tc_adopted *adopted);
 
 #endif

@@ -1,7 +1,7 @@
 /* Whether the replicas that were started by commands are ready: each listens on a port, answers over HTTP, or has
  * printed a text. */
 #define _GNU_SOURCE
-#include "internal.h"
+#include "lab.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -26,10 +26,10 @@ static void record_process(void *self, uint16_t node, int pid)
 
 static void check_line(void *self, uint16_t node, struct tc_slice line)
 {
-    const struct tc_run *run = self;
-    if (node >= run->session.cluster.n || watches[node].is_done)
+    const struct tc_run_nodes *nodes = self;
+    if (node >= nodes->session->cluster.n || watches[node].is_done)
         return;
-    const char *text = run->scenario->cluster.nodes[node].start.ready;
+    const char *text = nodes->scenario->cluster.nodes[node].start.ready;
     watches[node].is_done = text[0] && text[0] != '/' && memmem(line.data, line.len, text, strlen(text)) != NULL;
 }
 
@@ -58,26 +58,26 @@ static bool is_listening(int pid, const char *table, unsigned port, char others[
 
 /* ---- HTTP ---- */
 
-static int dial_http(struct tc_run *run, uint16_t node)
+static int dial_http(struct tc_run_nodes *nodes, uint16_t node)
 {
     struct tc_endpoint endpoint;
-    const bool is_separate = tc_run_lab_is_made(run->nodes.lab);
-    const char *rpc = is_separate ? tc_run_lab_rpc(run->nodes.lab, node) : run->scenario->cluster.nodes[node].rpc;
-    if (tc_endpoint_parse(*rpc ? rpc : tc_run_node_address(run, node), &endpoint, NULL) < 0)
+    const bool is_separate = tc_run_lab_is_made(nodes->lab);
+    const char *rpc = is_separate ? tc_run_lab_rpc(nodes->lab, node) : nodes->scenario->cluster.nodes[node].rpc;
+    if (tc_endpoint_parse(*rpc ? rpc : tc_run_node_address(nodes, node), &endpoint, NULL) < 0)
         return -1;
-    return is_separate ? tc_connect_start_on(tc_run_lab_socket(run, node, &endpoint), &endpoint, NULL, NULL)
+    return is_separate ? tc_connect_start_on(tc_run_lab_socket(nodes, node, &endpoint), &endpoint, NULL, NULL)
                        : tc_connect_start(&endpoint, NULL);
 }
 
 /* Sends the question once it is connected, and reads the first bytes of the answer when they are there. */
-static bool ask_http(struct tc_run *run, uint16_t node)
+static bool ask_http(struct tc_run_nodes *nodes, uint16_t node)
 {
     struct watch *watch = &watches[node];
     char text[TC_PATH_MAX + 64], answer[16] = "";
     if (watch->http_fd <= 0) {
-        watch->http_fd = dial_http(run, node);
+        watch->http_fd = dial_http(nodes, node);
         struct pollfd ready = {.fd = watch->http_fd, .events = POLLOUT};
-        snprintf(text, sizeof text, "GET %s HTTP/1.0\r\n\r\n", run->scenario->cluster.nodes[node].start.ready);
+        snprintf(text, sizeof text, "GET %s HTTP/1.0\r\n\r\n", nodes->scenario->cluster.nodes[node].start.ready);
         /* A connection on this machine stands at once, or is refused. */
         if (watch->http_fd > 0 && poll(&ready, 1, 10) == 1 && tc_connect_finish(watch->http_fd, NULL) == 0 &&
             write(watch->http_fd, text, strlen(text)) == (ssize_t)strlen(text))
@@ -94,10 +94,10 @@ static bool ask_http(struct tc_run *run, uint16_t node)
 /* ---- all of them ---- */
 
 /* True if it is ready; else `text` says what is missing. */
-static bool check_replica(struct tc_run *run, uint16_t node, char text[static 200])
+static bool check_replica(struct tc_run_nodes *nodes, uint16_t node, char text[static 200])
 {
-    const struct tc_start_spec *start = &run->scenario->cluster.nodes[node].start;
-    const char *colon = strrchr(tc_run_node_address(run, node), ':');
+    const struct tc_start_spec *start = &nodes->scenario->cluster.nodes[node].start;
+    const char *colon = strrchr(tc_run_node_address(nodes, node), ':');
     unsigned port = start->ready_port;
     if (port == 0 && colon)
         sscanf(colon + 1, "%u", &port);
@@ -107,7 +107,7 @@ static bool check_replica(struct tc_run *run, uint16_t node, char text[static 20
     }
     if (start->ready[0] == '/') {
         snprintf(text, 200, "it does not answer GET %.150s", start->ready);
-        return ask_http(run, node);
+        return ask_http(nodes, node);
     }
     if (start->ready[0]) {
         snprintf(text, 200, "it did not print \"%.150s\"", start->ready);
@@ -117,27 +117,27 @@ static bool check_replica(struct tc_run *run, uint16_t node, char text[static 20
     const bool is_ready =
         is_listening(watches[node].pid, "tcp", port, others) || is_listening(watches[node].pid, "tcp6", port, others);
     /* In this machine's network others listen, too. */
-    snprintf(text, 200, "it does not listen on port %u%s", port, tc_run_lab_is_made(run->nodes.lab) ? others : "");
+    snprintf(text, 200, "it does not listen on port %u%s", port, tc_run_lab_is_made(nodes->lab) ? others : "");
     return is_ready;
 }
 
 static bool check_all(void *self, uint16_t *node, char text[static 200])
 {
-    struct tc_run *run = self;
-    for (*node = 0; *node < run->session.cluster.n; ++*node) {
+    struct tc_run_nodes *nodes = self;
+    for (*node = 0; *node < nodes->session->cluster.n; ++*node) {
         struct watch *watch = &watches[*node];
-        watch->is_done = watch->is_done || check_replica(run, *node, text);
+        watch->is_done = watch->is_done || check_replica(nodes, *node, text);
         if (!watch->is_done)
             return false;
     }
     return true;
 }
 
-struct tc_live_starting tc_run_lab_starting(struct tc_run *run)
+struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes)
 {
     memset(watches, 0, sizeof watches);
-    if (!tc_run_has_commands(run))
+    if (!tc_run_has_commands(nodes))
         return (struct tc_live_starting){0};
-    return (struct tc_live_starting){run,       record_process,           check_line,
+    return (struct tc_live_starting){nodes,     record_process,           check_line,
                                      check_all, tc_run_lab_start_clients, READY_TIMEOUT_NS};
 }

@@ -1,6 +1,11 @@
 /* One run from scenario to verdict. Components are opened in the order in which data passes through them, and closed in
  * reverse. */
+#include "follow.h"
 #include "internal.h"
+#include "keys.h"
+#include "links.h"
+#include "settings.h"
+#include "tls.h"
 
 #include "proxy/wire/described/described.h"
 
@@ -15,10 +20,11 @@
 static int check_rpc(const struct tc_run *run, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    for (uint32_t i = 0; i < spec->cluster.n && !run->driver->rpc; i++)
+    for (uint32_t i = 0; i < spec->cluster.n && !run->nodes.driver->rpc; i++)
         if (spec->nodes[i].rpc[0])
             return tc_error_set(err, TC_EUSAGE, "%s:%u: rpc of replica %u: turncoat cannot query nodes of %s",
-                                tc_run_cluster_path(run), spec->nodes[i].rpc_line, i, run->session.protocol->name);
+                                tc_run_cluster_path(&run->nodes), spec->nodes[i].rpc_line, i,
+                                run->session.protocol->name);
     return 0;
 }
 
@@ -32,8 +38,8 @@ static int open_cluster(void *self, struct tc_session *session, struct tc_error 
 /* HTTP links need no keys, but the protocol's file may say how dropped calls are answered. */
 static int configure_calls(void *self, struct tc_transport_config *config, struct tc_error *err)
 {
-    const struct tc_run *run = self;
-    config->http = &tc_described_of(run->session.protocol)->description->http;
+    const struct tc_run_nodes *nodes = self;
+    config->http = &tc_described_of(nodes->session->protocol)->description->http;
     return 0;
 }
 
@@ -41,8 +47,9 @@ static void set_engine(void *self, struct tc_engine_config *config)
 {
     struct tc_run *run = self;
     const struct tc_run_request *request = run->request;
-    config->transport = (struct tc_engine_transport){
-        config->protocol->transport, run, config->protocol->is_described ? configure_calls : tc_run_peers_configure};
+    config->transport =
+        (struct tc_engine_transport){config->protocol->transport, &run->nodes,
+                                     config->protocol->is_described ? configure_calls : tc_run_peers_configure};
     config->observe = !request->pass_through;
     config->verify_all = request->verify_all;
     if (run->world->set_engine)
@@ -52,12 +59,12 @@ static void set_engine(void *self, struct tc_engine_config *config)
 static void set_judge(void *self, struct tc_judge_config *config)
 {
     struct tc_run *run = self;
-    const uint32_t reporting = tc_run_reporting(run);
+    const uint32_t reporting = tc_run_reporting(&run->checks);
     const struct tc_described *described = tc_described_of(run->session.protocol);
     const bool by_reply = described && described->description->decided_by_reply;
     config->has_executions = reporting > 0 || by_reply;
     config->executions_partial = reporting < run->session.cluster.n && !by_reply;
-    config->complaints_unread = !tc_run_reports_complaints(run);
+    config->complaints_unread = !tc_run_reports_complaints(&run->checks);
     config->has_client_history = run->scenario->cluster.start;
     if (run->world->set_judge)
         run->world->set_judge(run, config);
@@ -79,7 +86,18 @@ void tc_run_init(struct tc_run *run, const struct tc_run_request *request)
     run->scenario = request->scenario;
     run->world = tc_run_world_of(request->world);
     run->display.phase_begin_ns = TC_NEVER_NS;
-    run->display.phase = TC_RUN_ENDED;
+    run->nodes.scenario = run->checks.scenario = request->scenario;
+    run->nodes.session = run->checks.session = &run->session;
+    run->nodes.world = request->world;
+    run->nodes.intercept = request->intercept;
+    run->checks.nodes = &run->nodes;
+    run->checks.phase = TC_RUN_ENDED;
+    run->checks.quiet = tc_run_is_quiet(run);
+    run->checks.silent = request->silent;
+    run->checks.verify_all = request->verify_all;
+    run->checks.pass_through = request->pass_through;
+    run->checks.abort = run->world->abort;
+    run->checks.abort_self = run;
 }
 
 int tc_run_protocol(struct tc_run *run, struct tc_error *err)
@@ -103,12 +121,12 @@ int tc_run_protocol(struct tc_run *run, struct tc_error *err)
     int result = tc_session_open(&run->session, &config, err);
     if (result < 0)
         return result;
-    run->driver = tc_driver_of(run->session.protocol);
+    run->nodes.driver = tc_driver_of(run->session.protocol);
     result = check_rpc(run, err);
     for (uint32_t i = 0; result == 0 && i < spec->cluster.n; i++)
         if (spec->nodes[i].log[0])
             tc_run_resolve_path(spec->path, spec->nodes[i].log, run->nodes.logs[i]);
-    return result == 0 ? tc_run_settings(run, err) : result;
+    return result == 0 ? tc_run_settings(&run->nodes, err) : result;
 }
 
 /* A replay has a directory name of its own, so that the scenario's `latest` stays. */
@@ -124,7 +142,7 @@ static int open_run(struct tc_run *run, struct tc_error *err)
     const struct tc_run_request *request = run->request;
     int result = tc_run_protocol(run, err);
     if (result == 0)
-        tc_run_description_open(run);
+        tc_run_description_open(&run->checks);
     if (result == 0 && run->world->prepare)
         result = run->world->prepare(run, err);
     if (result == 0)
@@ -140,9 +158,9 @@ static void close_run(struct tc_run *run)
 {
     run->world->close(run);
     tc_session_end(&run->session);
-    tc_run_peers_close(run);
-    tc_run_links_close(run);
-    tc_run_tls_close(run);
+    tc_run_peers_close(&run->nodes);
+    tc_run_links_close(&run->checks);
+    tc_run_tls_close(&run->nodes);
     tc_run_attack_close(run);
     tc_recorder_free(run->recorder);
     tc_session_close(&run->session);

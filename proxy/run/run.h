@@ -85,8 +85,4 @@ void tc_run_index(const char *out_dir);
 /* Prints for each link the address that the dialler must use and where turncoat forwards to. Starts nothing. */
 int tc_run_dry(const struct tc_run_request *request, struct tc_error *err);
 
-/* Adds the keys that the cluster file names to `keys`, for messages that no run has sent. Errors name file and line. */
-int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protocol *protocol, struct tc_keyring *keys,
-                     struct tc_error *err);
-
 #endif

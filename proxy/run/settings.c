@@ -1,6 +1,6 @@
 /* Reads timers, packet size and idling from the nodes' own configuration files. */
 #define _GNU_SOURCE
-#include "internal.h"
+#include "settings.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -47,24 +47,25 @@ static ssize_t read_file(const char *path, uint8_t *text, size_t size)
     return got < 0 ? -1 : (ssize_t)len;
 }
 
-static void build_path(const struct tc_run *run, uint16_t node, const char *file, char path[static TC_PATH_MAX + 64])
+static void build_path(const struct tc_run_nodes *nodes, uint16_t node, const char *file,
+                       char path[static TC_PATH_MAX + 64])
 {
     char home[TC_PATH_MAX];
-    tc_run_resolve_path(run->scenario->cluster.path, run->scenario->cluster.nodes[node].home, home);
+    tc_run_resolve_path(nodes->scenario->cluster.path, nodes->scenario->cluster.nodes[node].home, home);
     snprintf(path, TC_PATH_MAX + 64, "%s/%s", home, file);
 }
 
 /* A missing or unreadable configuration file is no error: a run needs only the keys of a home. */
-static int read_settings(const struct tc_run *run, uint16_t node, bool *is_read, struct tc_error *err)
+static int read_settings(const struct tc_run_nodes *nodes, uint16_t node, bool *is_read, struct tc_error *err)
 {
     static uint8_t text[FILE_SIZE_MAX + 1];
     char path[TC_PATH_MAX + 64];
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    const struct tc_settings_class *class = run->driver->settings;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    const struct tc_settings_class *class = nodes->driver->settings;
     *is_read = false;
     if (!spec->nodes[node].home[0])
         return 0;
-    build_path(run, node, class->file, path);
+    build_path(nodes, node, class->file, path);
     const ssize_t len = read_file(path, text, sizeof text);
     if (len < 0)
         return 0;
@@ -88,12 +89,12 @@ static void merge_slower(struct tc_settings *all, const struct tc_settings *one)
 
 /* Combines the settings of all nodes: the longest timers count, and nodes with unknown settings are assumed to be like
  * the others. A cluster idles only if so many nodes wait for work that the others have no quorum. */
-static int read_all(const struct tc_run *run, struct tc_settings *all, struct tc_error *err)
+static int read_all(const struct tc_run_nodes *nodes, struct tc_settings *all, struct tc_error *err)
 {
     uint32_t known = 0, waiting = 0;
-    for (uint16_t node = 0; node < run->session.cluster.n; node++) {
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
         bool is_read;
-        const int rc = read_settings(run, node, &is_read, err);
+        const int rc = read_settings(nodes, node, &is_read, err);
         if (rc < 0)
             return rc;
         if (!is_read)
@@ -103,24 +104,24 @@ static int read_all(const struct tc_run *run, struct tc_settings *all, struct tc
         merge_slower(all, &settings[node]);
         waiting += settings[node].waits_for_work;
     }
-    all->waits_for_work = (uint64_t)waiting * run->session.cluster.n > (uint64_t)known * run->session.cluster.f;
+    all->waits_for_work = (uint64_t)waiting * nodes->session->cluster.n > (uint64_t)known * nodes->session->cluster.f;
     return 0;
 }
 
-int tc_run_settings(struct tc_run *run, struct tc_error *err)
+int tc_run_settings(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    struct tc_cluster *cluster = &run->session.cluster;
-    const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    const struct tc_settings_class *class = run->driver->settings;
+    struct tc_cluster *cluster = &nodes->session->cluster;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    const struct tc_settings_class *class = nodes->driver->settings;
     memset(settings, 0, sizeof settings);
-    if (!class || !run->request->world->has_wire)
+    if (!class || !nodes->world->has_wire)
         return 0;
     struct tc_settings all;
     int rc = class->parse((struct tc_slice){0}, &all, err);
     if (spec->start)
         class->started(cluster->view_timeout_ns, &all);
     else if (rc == 0)
-        rc = read_all(run, &all, err);
+        rc = read_all(nodes, &all, err);
     if (rc < 0)
         return rc;
     if (spec->start || !spec->view_timeout_given)
@@ -135,22 +136,22 @@ int tc_run_settings(struct tc_run *run, struct tc_error *err)
 }
 
 /* All nodes of a chain have the same genesis file, so the first readable one is used. */
-void tc_run_first_powers(struct tc_run *run)
+void tc_run_first_powers(struct tc_run_nodes *nodes)
 {
     char path[TC_PATH_MAX + 64];
-    const struct tc_rpc_class *class = run->driver->rpc;
-    bool found = !class || !class->first_members || run->scenario->cluster.start;
-    for (uint16_t node = 0; node < run->session.cluster.n; node++)
-        found |= run->session.cluster.powers[node] > 0;
+    const struct tc_rpc_class *class = nodes->driver->rpc;
+    bool found = !class || !class->first_members || nodes->scenario->cluster.start;
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
+        found |= nodes->session->cluster.powers[node] > 0;
     uint8_t *text = found ? NULL : malloc(GENESIS_SIZE_MAX);
-    for (uint16_t node = 0; text && !found && node < run->session.cluster.n; node++) {
-        if (!run->scenario->cluster.nodes[node].home[0])
+    for (uint16_t node = 0; text && !found && node < nodes->session->cluster.n; node++) {
+        if (!nodes->scenario->cluster.nodes[node].home[0])
             continue;
-        build_path(run, node, class->first_members_file, path);
+        build_path(nodes, node, class->first_members_file, path);
         const ssize_t len = read_file(path, text, GENESIS_SIZE_MAX);
-        found =
-            len > 0 && (size_t)len < GENESIS_SIZE_MAX &&
-            class->first_members(&run->session.env, (struct tc_slice){text, (size_t)len}, run->session.cluster.powers);
+        found = len > 0 && (size_t)len < GENESIS_SIZE_MAX &&
+                class->first_members(&nodes->session->env, (struct tc_slice){text, (size_t)len},
+                                     nodes->session->cluster.powers);
     }
     free(text);
 }

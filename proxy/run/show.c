@@ -1,5 +1,7 @@
 /* Output on the terminal during a run, and the sink that feeds oracles, metrics and recorder. */
 #include "internal.h"
+#include "links.h"
+#include "tls.h"
 
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
@@ -47,12 +49,12 @@ void tc_run_repeat(const struct tc_run_request *request, char *line, size_t size
 /* Warns about missing logs: a run without decisions may have no other symptom. */
 static void show_logs(const struct tc_run *run)
 {
-    for (uint32_t i = 0; i < run->session.cluster.n && !tc_run_has_commands(run); i++) {
+    for (uint32_t i = 0; i < run->session.cluster.n && !tc_run_has_commands(&run->nodes); i++) {
         const char *log = run->nodes.logs[i];
         if (log[0] && access(log, R_OK) != 0)
             printf("warning   the log of node %u, %s, does not exist (yet)\n", i, log);
     }
-    if (!run->scenario->cluster.start && !tc_run_has_commands(run) && !run->request->interrupt_ends)
+    if (!run->scenario->cluster.start && !tc_run_has_commands(&run->nodes) && !run->request->interrupt_ends)
         printf("waiting   for the cluster's first decision\n");
     fflush(stdout);
 }
@@ -70,12 +72,13 @@ void tc_run_show_head(const struct tc_run *run, const char *how)
         printf("%u client%s%s%s · ", run->session.cluster.client_count,
                run->session.cluster.client_count == 1 ? "" : "s", *request->bug ? " · seeded bug " : "", request->bug);
     else
-        printf("%s %s · ", tc_run_has_commands(run) ? "started from" : "already running,", scenario->cluster.path);
+        printf("%s %s · ", tc_run_has_commands(&run->nodes) ? "started from" : "already running,",
+               scenario->cluster.path);
     printf("%s\n", how);
-    if (tc_run_links_text(run)[0])
-        printf("links     %s\n", tc_run_links_text(run));
-    if (tc_run_tls_note(run)[0])
-        printf("note      %s\n", tc_run_tls_note(run));
+    if (tc_run_links_text(&run->nodes)[0])
+        printf("links     %s\n", tc_run_links_text(&run->nodes));
+    if (tc_run_tls_note(&run->nodes)[0])
+        printf("note      %s\n", tc_run_tls_note(&run->nodes));
     if (run->session.handler)
         printf("attack    %s: %s\n", tc_run_attack_name(run), tc_run_attack_summary(run));
     else
@@ -91,7 +94,7 @@ static void show_place(const struct tc_run *run, const struct tc_metrics_now *no
 {
     char words[96];
     struct tc_text t = tc_text_begin(words, sizeof words);
-    const uint64_t changes = tc_metrics_view_changes(run->session.metrics, run->display.phase);
+    const uint64_t changes = tc_metrics_view_changes(run->session.metrics, run->checks.phase);
     if (now->sequence > 0)
         tc_text_sequence(&t, run->session.protocol, now->sequence);
     else if (now->view_known)
@@ -109,15 +112,15 @@ static void show_place(const struct tc_run *run, const struct tc_metrics_now *no
 /* Prints one line with the results of a phase. */
 static void close_phase(struct tc_run *run, uint64_t now_ns)
 {
-    if (tc_run_is_quiet(run) || run->display.phase_begin_ns == TC_NEVER_NS || run->display.phase == TC_RUN_ENDED)
+    if (tc_run_is_quiet(run) || run->display.phase_begin_ns == TC_NEVER_NS || run->checks.phase == TC_RUN_ENDED)
         return;
     struct tc_metrics_now now;
     tc_metrics_now(run->session.metrics, now_ns, &now);
     double seconds = (double)(now_ns - run->display.phase_begin_ns) / 1e9;
     uint64_t decisions = now.decisions - run->display.decisions_at_phase;
-    const struct tc_histogram *latency = tc_metrics_latency(run->session.metrics, run->display.phase);
+    const struct tc_histogram *latency = tc_metrics_latency(run->session.metrics, run->checks.phase);
     const double rate = seconds > 0 ? (double)decisions / seconds : 0;
-    printf("%-7s   %4.1f s   %7.*f decisions/s", tc_run_phase_name(run->display.phase), seconds,
+    printf("%-7s   %4.1f s   %7.*f decisions/s", tc_run_phase_name(run->checks.phase), seconds,
            rate > 0 && rate < 9.95 ? 1 : 0, rate);
     if (latency && latency->count)
         printf("   p99 %.1f ms", (double)tc_histogram_quantile(latency, 0.99) / 1e6);
@@ -125,7 +128,7 @@ static void close_phase(struct tc_run *run, uint64_t now_ns)
     uint64_t effective = 0;
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
         effective += tc_engine_stats(run->session.engine)->effective[verb];
-    if (run->display.phase != TC_RUN_BEFORE && effective)
+    if (run->checks.phase != TC_RUN_BEFORE && effective)
         printf("   %" PRIu64 " fault%s took effect", effective, effective == 1 ? "" : "s");
     printf("\n");
     fflush(stdout);
@@ -136,14 +139,14 @@ static void enter_phase(struct tc_run *run, enum tc_run_phase phase, uint64_t no
     close_phase(run, now_ns);
     struct tc_metrics_now now;
     tc_metrics_now(run->session.metrics, now_ns, &now);
-    run->display.phase = phase;
+    run->checks.phase = phase;
     run->display.phase_begin_ns = now_ns;
     run->display.decisions_at_phase = now.decisions;
 }
 
 static void show_traitors(struct tc_run *run)
 {
-    if (tc_run_is_quiet(run) || run->display.phase != TC_RUN_DURING || !run->session.ledger->frozen)
+    if (tc_run_is_quiet(run) || run->checks.phase != TC_RUN_DURING || !run->session.ledger->frozen)
         return;
     printf("traitors ");
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
@@ -161,9 +164,9 @@ static void show_links(struct tc_run *run, const struct tc_observation *observat
     char text[TC_RUN_LINK_TEXT_MAX];
     const bool begins = observation->kind == TC_OBS_PHASE && observation->phase.phase == TC_RUN_DURING;
     const bool hidden = tc_run_is_quiet(run);
-    if (tc_run_links_observe(run, observation, text) && !hidden)
+    if (tc_run_links_observe(&run->checks, observation, text) && !hidden)
         printf("link      %s\n", text);
-    for (uint32_t at = 0; begins && !hidden && tc_run_links_missing(run, &at, text);)
+    for (uint32_t at = 0; begins && !hidden && tc_run_links_missing(&run->checks, &at, text);)
         printf("link      %s\n", text);
 }
 
@@ -222,17 +225,18 @@ static void handle_observation(void *self, const struct tc_observation *original
     struct tc_observation full;
     const struct tc_observation *observation = explain_full_disk(run, original, &full);
     if (run->request->world->has_wire)
-        tc_run_check(run, observation);
+        tc_run_check(&run->checks, observation);
     if (run->checks.mistake)
         return;
     if (run->checks.links || observation->kind == TC_OBS_BYPASS)
         show_links(run, observation);
-    else if (observation->kind == TC_OBS_BROKEN && tc_run_tls_broken(run, observation) && !tc_run_is_quiet(run))
+    else if (observation->kind == TC_OBS_BROKEN && tc_run_tls_broken(&run->nodes, run->checks.phase, observation) &&
+             !tc_run_is_quiet(run))
         printf("link      %s\n", observation->text);
     if (run->request->world->has_processes)
         update_silence(run, observation);
     tc_session_tell(&run->session, observation);
-    tc_run_past_observe(run, observation);
+    tc_run_past_observe(&run->checks, observation);
     pass_on(run, observation);
     if (observation->kind == TC_OBS_MESSAGE) {
         struct tc_observation decided;
@@ -269,7 +273,7 @@ static void show_progress(void *self, uint64_t now_ns)
     struct tc_metrics_now now;
     char line[256];
     tc_metrics_now(run->session.metrics, now_ns, &now);
-    if (!run->request->world->can_attack && run->display.phase == TC_RUN_ENDED)
+    if (!run->request->world->can_attack && run->checks.phase == TC_RUN_ENDED)
         now.phase = TC_RUN_ENDED;
     tc_report_progress(&now, tc_engine_stats(run->session.engine),
                        run->session.judge ? tc_judge_violations(run->session.judge) : 0, now_ns, line, sizeof line);

@@ -1,4 +1,5 @@
 /* The simulated world. run->world_state is a struct tc_sim. */
+#include "proxy/sim/sim.h"
 #include "internal.h"
 #include "proxy/session/trial.h"
 #include "reference/replica/bugs.h"

@@ -1,6 +1,6 @@
 /* Where a cluster file may say that the keys of foreign replicas are. */
 #include "keys_fixture.h"
-#include "proxy/run/internal.h"
+#include "proxy/run/keys.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,7 +13,8 @@
 static char dir[] = "/tmp/turncoat-keys-XXXXXX";
 static struct tc_scenario scenario;
 static struct tc_protocol protocol = {.name = "foreign", .foreign_keys = true};
-static struct tc_run run = {.scenario = &scenario, .session = {.protocol = &protocol}};
+static struct tc_session session = {.protocol = &protocol};
+static struct tc_run_nodes nodes = {.scenario = &scenario, .session = &session};
 
 static void write_file(const char *name, const char *text, mode_t mode)
 {
@@ -31,13 +32,13 @@ static int read_keys(const char *key, const char *public_key, struct tc_error *e
 {
     struct tc_cluster_node *node = &scenario.cluster.nodes[0];
     *err = (struct tc_error){0};
-    run.nodes.key_missing = (struct tc_error){0};
-    tc_keyring_free(run.session.keys);
-    run.session.keys = tc_keyring_new(TC_SCHEME_ED25519);
-    run.session.cluster.n = 1;
+    nodes.key_missing = (struct tc_error){0};
+    tc_keyring_free(session.keys);
+    session.keys = tc_keyring_new(TC_SCHEME_ED25519);
+    session.cluster.n = 1;
     snprintf(node->key, sizeof node->key, "%s", key);
     snprintf(node->public_key, sizeof node->public_key, "%s", public_key);
-    return tc_run_keys(&run, err);
+    return tc_run_keys(&nodes, err);
 }
 
 static void test_accepted(void **state)
@@ -66,12 +67,12 @@ static void test_accepted(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         if (read_keys(cases[i].key, cases[i].public_key, &err) < 0)
             fail_msg("%s", err.text);
-        assert_int_equal(tc_keyring_has_secret(run.session.keys, 0), cases[i].is_secret);
+        assert_int_equal(tc_keyring_has_secret(session.keys, 0), cases[i].is_secret);
         if (cases[i].is_secret)
-            assert_int_equal(tc_sign_exact(run.session.keys, 0, &form, text_of("x"), &arena, &signature), 0);
-        assert_int_equal(tc_verify_exact(run.session.keys, 0, &form, text_of("x"), signature), 0);
+            assert_int_equal(tc_sign_exact(session.keys, 0, &form, text_of("x"), &arena, &signature), 0);
+        assert_int_equal(tc_verify_exact(session.keys, 0, &form, text_of("x"), signature), 0);
     }
-    assert_non_null(strstr(run.nodes.key_missing.text, "absent.pem"));
+    assert_non_null(strstr(nodes.key_missing.text, "absent.pem"));
     tc_arena_free(&arena);
 }
 
@@ -134,7 +135,7 @@ static int remove_files(void **state)
         snprintf(path, sizeof path, "%s/%s", dir, names[i]);
         unlink(path);
     }
-    tc_keyring_free(run.session.keys);
+    tc_keyring_free(session.keys);
     return rmdir(dir);
 }
 

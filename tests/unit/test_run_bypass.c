@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "checks_fixture.h"
 #include "proxy/run/bypass.c" /* the program's own part, in no library */
 
 #define MS   UINT64_C(1000000)
@@ -14,7 +15,7 @@
 
 static bool up[4][4]; /* links through turncoat */
 
-bool tc_run_link_is_up(const struct tc_run *run, uint16_t a, uint16_t b)
+bool tc_run_link_is_up(const struct tc_run_checks *checks, uint16_t a, uint16_t b)
 {
     return up[a][b] && up[b][a];
 }
@@ -27,14 +28,14 @@ bool tc_run_finds_peers(uint16_t node)
 }
 
 /* The id that the peers see for a replica if turncoat is between them. */
-void tc_run_peers_id(const struct tc_run *run, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
+void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
 {
     snprintf(id, TC_IDENTITY_ID_SIZE, "%040u", node);
 }
 
 struct world {
     struct tc_scenario scenario;
-    struct tc_run run;
+    struct checked_run run;
     struct tc_run_bypass *bypass;
     struct tc_rpc_identity identities[4];
     struct tc_rpc_peer peers[4][8];
@@ -55,7 +56,8 @@ static void record_bypass(void *self, const struct tc_observation *o)
 static void open_world(struct world *w, bool with_homes)
 {
     memset(w, 0, sizeof *w);
-    w->run = (struct tc_run){.scenario = &w->scenario, .session.cluster = {.n = 4, .f = 1}};
+    w->run = (struct checked_run){.session.cluster = {.n = 4, .f = 1}};
+    connect_run(&w->run, &w->scenario);
     w->bypass = tc_run_bypass_new(4);
     assert_non_null(w->bypass);
     for (uint16_t node = 0; node < 4; node++) {
@@ -68,7 +70,7 @@ static void open_world(struct world *w, bool with_homes)
             if (other == node)
                 continue;
             struct tc_rpc_peer *peer = &w->peers[node][w->identities[node].peer_count++];
-            tc_run_peers_id(&w->run, other, peer->id);
+            tc_run_peers_id(&w->run.nodes, other, peer->id);
             strcpy(peer->address, "192.168.0.1"); /* turncoat's host */
         }
     }
@@ -87,7 +89,7 @@ static void pass(struct world *w, unsigned times)
 {
     for (; times > 0; times--, w->now_ns += 500 * MS)
         for (uint16_t node = 0; node < 4; node++)
-            tc_run_bypass_answered(w->bypass, &w->run, node, &w->identities[node], w->now_ns, record_bypass, w);
+            tc_run_bypass_answered(w->bypass, &w->run.checks, node, &w->identities[node], w->now_ns, record_bypass, w);
 }
 
 static void close_world(struct world *w, uint32_t reported)

@@ -18,6 +18,8 @@
 void tc_run_init(struct tc_run *run, const struct tc_run_request *request)
 {
     *run = (struct tc_run){.request = request, .scenario = request->scenario};
+    run->nodes.scenario = request->scenario;
+    run->nodes.session = &run->session;
 }
 
 int tc_run_protocol(struct tc_run *run, struct tc_error *err)
@@ -27,21 +29,21 @@ int tc_run_protocol(struct tc_run *run, struct tc_error *err)
     return 0;
 }
 
-int tc_run_peers_open(struct tc_run *run, struct tc_error *err)
+int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    run->nodes.peer_keys = calloc(run->session.cluster.n, sizeof *run->nodes.peer_keys);
-    assert_non_null(run->nodes.peer_keys);
+    nodes->peer_keys = calloc(nodes->session->cluster.n, sizeof *nodes->peer_keys);
+    assert_non_null(nodes->peer_keys);
     return 0;
 }
 
-void tc_run_peers_id(const struct tc_run *run, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
+void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
 {
     snprintf(id, TC_IDENTITY_ID_SIZE, "id%u", node);
 }
 
-void tc_run_peers_close(struct tc_run *run)
+void tc_run_peers_close(struct tc_run_nodes *nodes)
 {
-    free(run->nodes.peer_keys);
+    free(nodes->peer_keys);
 }
 
 /* ---- tests ---- */

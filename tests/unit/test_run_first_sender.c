@@ -11,11 +11,12 @@
 #include "reference/cometbft/protocol.h"
 #include "reference/cometbft/protocol_parts.h"
 
+#include "checks_fixture.h"
 #include "proxy/run/first_sender.c" /* the program's own part, in no library */
 
 static struct tc_run_network network;
 
-struct tc_run_network *tc_run_network(const struct tc_run *run)
+struct tc_run_network *tc_run_network(const struct tc_run_checks *checks)
 {
     return &network;
 }
@@ -23,7 +24,7 @@ struct tc_run_network *tc_run_network(const struct tc_run *run)
 struct world {
     struct bench bench;
     struct tc_scenario scenario;
-    struct tc_run run;
+    struct checked_run run;
 };
 
 static void open_world(struct world *w)
@@ -32,12 +33,9 @@ static void open_world(struct world *w)
     memset(w, 0, sizeof *w);
     memset(&network, 0, sizeof network);
     bench_open_config(&w->bench, 4, 1, "equivocation", config);
-    w->run = (struct tc_run){.scenario = &w->scenario,
-                             .session.cluster = w->bench.cluster,
-                             .session.protocol = &tc_cometbft,
-                             .driver = tc_driver_of(&tc_cometbft),
-                             .session.judge = w->bench.judge};
-    w->run.session.ledger = &w->run.session.own_ledger;
+    w->run = (struct checked_run){
+        .session.cluster = w->bench.cluster, .session.protocol = &tc_cometbft, .session.judge = w->bench.judge};
+    connect_run(&w->run, &w->scenario);
 }
 
 /* `from` sends a vote that is signed with the key given for `signer`. Returns the replica with a wrong key, or
@@ -47,14 +45,14 @@ static uint16_t send_vote(struct world *w, uint16_t signer, uint16_t from, uint6
     struct tc_statement s = {
         .kind = TC_KIND_VOTE, .has_sequence = true, .has_view = true, .sequence = height, .signer = signer};
     const struct tc_message m = {.from = from, .decoded = true, .statements = &s, .statement_count = 1};
-    return tc_run_first_sender(&w->run, &m);
+    return tc_run_first_sender(&w->run.checks, &m);
 }
 
 /* Ends the run. Returns whether it is inconclusive with this text in the reason. */
 static bool is_unsure(struct world *w, const char *why)
 {
     struct tc_verdict_summary summary;
-    tc_run_first_sender_end(&w->run);
+    tc_run_first_sender_end(&w->run.checks);
     tc_judge_finish(w->bench.judge, 1000000000);
     tc_judge_summary(w->bench.judge, 0, &summary);
     const bool unsure = strstr(summary.sentence, why) != NULL;
@@ -131,7 +129,7 @@ static uint16_t send_unlisted_vote(struct world *w, char whose, uint16_t from, u
                              .signer = TC_NODE_NONE,
                              .fields = {&cometbft__vote__descriptor, &send_vote}};
     const struct tc_message m = {.from = from, .decoded = true, .statements = &s, .statement_count = 1};
-    return tc_run_first_sender_unlisted(&w->run, &m);
+    return tc_run_first_sender_unlisted(&w->run.checks, &m);
 }
 
 /* The node at replica 2 signs with another key than the file's. */

@@ -11,21 +11,17 @@
 #include "reference/node/lines.h"
 #include "reference/pbft/protocol.h"
 
+#include "checks_fixture.h"
 #include "proxy/run/follow.c" /* the program's own part, in no library */
 
-void tc_run_check_identity(struct tc_run *run, uint16_t node, const char *network, const uint8_t *public_key)
+void tc_run_check_identity(struct tc_run_checks *checks, uint16_t node, const char *network, const uint8_t *public_key)
 {
-    (void)run, (void)node, (void)network, (void)public_key;
+    (void)checks, (void)node, (void)network, (void)public_key;
 }
 
-/* ---- replacements for proxy/run/links.c and proxy/run/bypass.c ---- */
+/* ---- replacements for links.c and bypass.c ---- */
 
-void tc_run_resolve_path(const char *file, const char *path, char out[static TC_PATH_MAX])
-{
-    snprintf(out, TC_PATH_MAX, "%s", path);
-}
-
-struct tc_run_network *tc_run_network(const struct tc_run *run)
+struct tc_run_network *tc_run_network(const struct tc_run_checks *checks)
 {
     static struct tc_run_network network;
     return &network;
@@ -40,10 +36,10 @@ void tc_run_bypass_free(struct tc_run_bypass *bypass)
 {
 }
 
-void tc_run_bypass_answered(struct tc_run_bypass *bypass, const struct tc_run *run, uint16_t node,
+void tc_run_bypass_answered(struct tc_run_bypass *bypass, const struct tc_run_checks *checks, uint16_t node,
                             const struct tc_rpc_identity *identity, uint64_t now_ns, tc_rpc_tell_fn *to, void *self)
 {
-    (void)bypass, (void)run, (void)node, (void)identity, (void)now_ns, (void)to, (void)self;
+    (void)bypass, (void)checks, (void)node, (void)identity, (void)now_ns, (void)to, (void)self;
 }
 
 /* ---- replacement for proxy/cluster/follow.c: the nodes omit what a test sets ---- */
@@ -80,9 +76,10 @@ void tc_follow_free(struct tc_follow *follow)
 static const char *line(uint16_t n)
 {
     static char text[TC_RUN_LEFT_OUT_MAX + 8];
-    const struct tc_run run = {.session.cluster = {.n = n}, .nodes.follow = (struct tc_follow *)(void *)left};
+    struct checked_run run = {.session.cluster = {.n = n}, .checks.follow = (struct tc_follow *)(void *)left};
+    connect_run(&run, NULL);
     memset(text, '#', sizeof text);
-    tc_run_left_out(&run, text);
+    tc_run_left_out(&run.checks, text);
     assert_memory_equal(text + TC_RUN_LEFT_OUT_MAX, "########", 8);
     assert_true(strlen(text) < TC_RUN_LEFT_OUT_MAX);
     return text;
@@ -153,20 +150,19 @@ static void entries_beyond_the_limit_are_counted(void **state)
 static void a_starting_node_omits_nothing(void **state)
 {
     static struct tc_scenario scenario; /* with a log, which gives the decisions */
-    const struct tc_run_request request = {.world = TC_WORLD(live), .silent = true};
     const struct tc_rpc_identity identity = {.network = "chain"};
-    const struct tc_driver *driver = tc_driver_of(&tc_pbft);
-    struct tc_run run = {.session.cluster = {.n = 4}, .scenario = &scenario, .request = &request, .driver = driver};
+    struct checked_run run = {.session.cluster = {.n = 4}, .session.protocol = &tc_pbft};
+    connect_run(&run, &scenario);
     run.checks.links = (struct tc_run_links *)(void *)left; /* not NULL, and not used */
     for (uint16_t node = 0; node < 4; node++)
         strcpy(scenario.cluster.nodes[node].log, "log");
-    handle_silence(&run, 1, false);
-    assert_false(tc_nodeset_has(&run.nodes.lacking, 1));
-    handle_silence(&run, 1, true);
-    assert_true(tc_nodeset_has(&run.nodes.lacking, 1));
-    tc_run_network(&run)->identities[2] = &identity;
-    handle_silence(&run, 2, false);
-    assert_true(tc_nodeset_has(&run.nodes.lacking, 2));
+    handle_silence(&run.checks, 1, false);
+    assert_false(tc_nodeset_has(&run.checks.lacking, 1));
+    handle_silence(&run.checks, 1, true);
+    assert_true(tc_nodeset_has(&run.checks.lacking, 1));
+    tc_run_network(&run.checks)->identities[2] = &identity;
+    handle_silence(&run.checks, 2, false);
+    assert_true(tc_nodeset_has(&run.checks.lacking, 2));
 }
 
 int main(void)

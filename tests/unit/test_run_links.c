@@ -11,6 +11,7 @@
 #include "reference/cometbft/protocol.h"
 #include "reference/cometbft/protocol_parts.h"
 
+#include "checks_fixture.h"
 #include "proxy/run/links.c" /* the program's own part, in no library */
 
 const char *tc_run_dialled(void *self, uint16_t from, uint16_t to)
@@ -19,7 +20,7 @@ const char *tc_run_dialled(void *self, uint16_t from, uint16_t to)
     return "an address";
 }
 
-void tc_run_peers_id(const struct tc_run *run, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
+void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
 {
     snprintf(id, TC_IDENTITY_ID_SIZE, "%040u", node);
 }
@@ -28,8 +29,7 @@ void tc_run_peers_id(const struct tc_run *run, uint16_t node, char id[static TC_
 struct world {
     struct bench bench;
     struct tc_scenario scenario;
-    struct tc_run_request request;
-    struct tc_run run;
+    struct checked_run run;
 };
 
 static void open_world(struct world *w, bool start)
@@ -39,21 +39,17 @@ static void open_world(struct world *w, bool start)
     memset(w, 0, sizeof *w);
     bench_open_config(&w->bench, 4, 1, "bounded-recovery", config);
     w->scenario.cluster.start = start;
-    w->request.world = TC_WORLD(live);
-    w->run = (struct tc_run){.request = &w->request,
-                             .scenario = &w->scenario,
-                             .session.cluster = w->bench.cluster,
-                             .session.protocol = &tc_cometbft,
-                             .driver = tc_driver_of(&tc_cometbft),
-                             .session.judge = w->bench.judge};
-    assert_int_equal(tc_run_links_open(&w->run, &err), 0);
+    w->run = (struct checked_run){
+        .session.cluster = w->bench.cluster, .session.protocol = &tc_cometbft, .session.judge = w->bench.judge};
+    connect_run(&w->run, &w->scenario);
+    assert_int_equal(tc_run_links_open(&w->run.checks, &err), 0);
 }
 
 static void happen(struct world *w, enum tc_observation_kind kind, uint16_t node, uint16_t peer)
 {
     char text[TC_RUN_LINK_TEXT_MAX];
     const struct tc_observation o = {.kind = kind, .node = node, .peer = peer, .text = ""};
-    tc_run_links_observe(&w->run, &o, text);
+    tc_run_links_observe(&w->run.checks, &o, text);
 }
 
 static void phase(struct world *w, enum tc_run_phase phase)
@@ -61,8 +57,8 @@ static void phase(struct world *w, enum tc_run_phase phase)
     char text[TC_RUN_LINK_TEXT_MAX];
     struct tc_observation o = {.kind = TC_OBS_PHASE};
     o.phase.phase = phase;
-    assert_false(tc_run_links_observe(&w->run, &o, text));
-    w->run.display.phase = phase;
+    assert_false(tc_run_links_observe(&w->run.checks, &o, text));
+    w->run.checks.phase = phase;
     bench_phase(&w->bench, phase);
 }
 
@@ -80,7 +76,7 @@ static void run_past(struct world *w, bool start, bool last, const char *other_w
     if (other_way) {
         char text[TC_RUN_LINK_TEXT_MAX];
         const struct tc_observation o = {.kind = TC_OBS_BYPASS, .node = 2, .peer = TC_NODE_NONE, .text = other_way};
-        assert_true(tc_run_links_observe(&w->run, &o, text));
+        assert_true(tc_run_links_observe(&w->run.checks, &o, text));
         assert_string_equal(text, other_way);
     }
     happen(w, TC_OBS_LINK_DOWN, 1, 0); /* a link that was up and closed does not bypass turncoat */
@@ -95,7 +91,7 @@ static void run_with(struct world *w, bool start, bool last)
 
 static void close_world(struct world *w)
 {
-    tc_run_links_close(&w->run);
+    tc_run_links_close(&w->run.checks);
     bench_close(&w->bench);
 }
 
@@ -129,8 +125,8 @@ static void a_broken_link_does_not_bypass_turncoat(void **state)
     for (uint16_t b = 1; b < 4; b++)
         for (uint16_t a = 0; a < b && a < 2; a++)
             happen(&w, TC_OBS_LINK_UP, b, a);
-    w.run.display.phase = TC_RUN_BEFORE;
-    assert_true(tc_run_links_observe(&w.run, &broken, text));
+    w.run.checks.phase = TC_RUN_BEFORE;
+    assert_true(tc_run_links_observe(&w.run.checks, &broken, text));
     assert_string_equal(text, "3 – 2 broke at replica 2's end: its handshake was refused");
     bench_request(&w.bench, 128, 1, true);
     phase(&w, TC_RUN_DURING);
@@ -150,11 +146,11 @@ static void a_node_on_another_nodes_link_is_ignored(void **state)
         struct tc_observation broken = {.kind = TC_OBS_BROKEN, .node = 0, .peer = 3, .text = found[i]};
         broken.exit.status = TC_EKEY;
         open_world(&w, false);
-        w.run.display.phase = TC_RUN_BEFORE;
-        assert_false(tc_run_links_was_up(&w.run, 0));
-        assert_int_equal(tc_run_links_observe(&w.run, &broken, text), i);
+        w.run.checks.phase = TC_RUN_BEFORE;
+        assert_false(tc_run_links_was_up(&w.run.checks, 0));
+        assert_int_equal(tc_run_links_observe(&w.run.checks, &broken, text), i);
         happen(&w, TC_OBS_LINK_UP, 2, 0);
-        assert_true(tc_run_links_was_up(&w.run, 0));
+        assert_true(tc_run_links_was_up(&w.run.checks, 0));
         close_world(&w);
     }
 }
@@ -172,16 +168,16 @@ static void an_endless_handshake_is_inconclusive(void **state)
         for (uint16_t b = 1; b < 4; b++)
             for (uint16_t a = 0; a < b && a < 2; a++)
                 happen(&w, TC_OBS_LINK_UP, b, a);
-        w.run.display.phase = TC_RUN_BEFORE;
-        assert_false(tc_run_links_observe(&w.run, &broken, text)); /* the next handshake may succeed */
-        assert_true(tc_run_links_missing(&w.run, &at, text));
+        w.run.checks.phase = TC_RUN_BEFORE;
+        assert_false(tc_run_links_observe(&w.run.checks, &broken, text)); /* the next handshake may succeed */
+        assert_true(tc_run_links_missing(&w.run.checks, &at, text));
         assert_non_null(
             strstr(text, "2 – 3 is not up: replica 2 accepts the connection, but does not complete the handshake"));
         phase(&w, TC_RUN_DURING);
         if (comes_up)
             happen(&w, TC_OBS_LINK_UP, 2, 3);
         phase(&w, TC_RUN_ENDED);
-        tc_run_links_end(&w.run);
+        tc_run_links_end(&w.run.checks);
         bench_finish(&w.bench, "bounded-recovery");
         struct tc_verdict_summary summary;
         tc_judge_summary(w.bench.judge, 0, &summary);
@@ -207,7 +203,7 @@ static void send_node_info(struct world *w, uint16_t from, uint16_t to, const ch
     char text[TC_RUN_LINK_TEXT_MAX];
     o.message.message = &m;
     o.message.sent = true;
-    assert_false(tc_run_links_observe(&w->run, &o, text));
+    assert_false(tc_run_links_observe(&w->run.checks, &o, text));
 }
 
 /* A link that closes right after the handshake, three times: it is reported the first time, with the reason, and the
@@ -222,7 +218,7 @@ static void refused(bool start, const char *network, uint64_t block_version, con
         happen(&w, TC_OBS_LINK_UP, 1, 3);
         send_node_info(&w, 1, 3, "chain", 11);
         send_node_info(&w, 3, 1, network, block_version);
-        assert_int_equal(tc_run_links_observe(&w.run, &down, text), i == 0);
+        assert_int_equal(tc_run_links_observe(&w.run.checks, &down, text), i == 0);
         if (i == 0)
             assert_non_null(strstr(text, wanted));
     }
@@ -255,16 +251,16 @@ static void nodes_of_a_laboratory_may_dial_each_other(void **state)
     happen(&w, TC_OBS_LINK_UP, 0, 1);
     happen(&w, TC_OBS_LINK_UP, 1, 0);
     happen(&w, TC_OBS_LINK_DOWN, 0, 1);
-    assert_true(tc_run_link_is_up(&w.run, 0, 1));
+    assert_true(tc_run_link_is_up(&w.run.checks, 0, 1));
     const struct tc_observation down = {.kind = TC_OBS_LINK_DOWN, .node = 1, .peer = 0};
-    assert_false(tc_run_links_observe(&w.run, &down, text));
-    assert_false(tc_run_link_is_up(&w.run, 0, 1));
+    assert_false(tc_run_links_observe(&w.run.checks, &down, text));
+    assert_false(tc_run_link_is_up(&w.run.checks, 0, 1));
     for (int i = 0; i < 4; i++)
         w.scenario.cluster.nodes[i].peers_known = true;
     tc_nodeset_add(&w.scenario.cluster.nodes[3].peers, 2);
-    assert_true(tc_run_links_missing(&w.run, &at, text));
+    assert_true(tc_run_links_missing(&w.run.checks, &at, text));
     assert_non_null(strstr(text, "2 – 3 is not up"));
-    assert_false(tc_run_links_missing(&w.run, &at, text));
+    assert_false(tc_run_links_missing(&w.run.checks, &at, text));
     close_world(&w);
 }
 
@@ -290,10 +286,10 @@ static void a_validator_that_is_behind_is_inconclusive(void **state)
         struct tc_verdict_summary summary;
         const struct tc_rpc_identity identity = {.is_behind = true, .height = 7};
         open_world(&w, false);
-        tc_run_network(&w.run)->identities[2] = &identity;
-        tc_run_network(&w.run)->members.whole = true;
+        tc_run_network(&w.run.checks)->identities[2] = &identity;
+        tc_run_network(&w.run.checks)->members.whole = true;
         if (votes)
-            tc_nodeset_add(&tc_run_network(&w.run)->members.listed, 2);
+            tc_nodeset_add(&tc_run_network(&w.run.checks)->members.listed, 2);
         phase(&w, TC_RUN_DURING);
         phase(&w, TC_RUN_ENDED);
         bench_finish(&w.bench, "bounded-recovery");

@@ -11,6 +11,7 @@
 #include "reference/cometbft/protocol.h"
 #include "reference/cometbft/protocol_parts.h"
 
+#include "checks_fixture.h"
 #include "proxy/run/check.c" /* the program's own parts, in no library */
 #include "proxy/run/first_sender.c"
 
@@ -18,34 +19,34 @@ static struct tc_run_network network;
 static struct tc_error refused;
 static bool can_ask;
 
-struct tc_run_network *tc_run_network(const struct tc_run *run)
+struct tc_run_network *tc_run_network(const struct tc_run_checks *checks)
 {
     return &network;
 }
 
-int tc_run_traitor_keys(const struct tc_run *run, struct tc_error *err)
+int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err)
 {
-    (void)run, (void)err;
+    (void)checks, (void)err;
     return 0;
 }
 
-const char *tc_run_description_fault(const struct tc_run *run, char text[static TC_RUN_DESCRIPTION_MAX])
+const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX])
 {
-    (void)run, (void)text;
+    (void)checks, (void)text;
     return NULL;
 }
 
 static bool is_proved, is_misdialled;
 
-bool tc_run_links_misdialled(const struct tc_run *run, const struct tc_observation *broken)
+bool tc_run_links_misdialled(const struct tc_run_checks *checks, const struct tc_observation *broken)
 {
-    (void)run, (void)broken;
+    (void)checks, (void)broken;
     return is_misdialled;
 }
 
-bool tc_run_links_was_up(const struct tc_run *run, uint16_t node)
+bool tc_run_links_was_up(const struct tc_run_checks *checks, uint16_t node)
 {
-    (void)run, (void)node;
+    (void)checks, (void)node;
     return is_proved;
 }
 
@@ -60,7 +61,7 @@ const char *tc_run_node_address(void *run, uint16_t node)
     return "";
 }
 
-bool tc_run_can_query(const struct tc_run *run)
+bool tc_run_can_query(const struct tc_run_checks *checks)
 {
     return can_ask;
 }
@@ -73,8 +74,7 @@ const struct tc_script_info *tc_script_info(const struct tc_script *script)
 struct world {
     struct bench bench;
     struct tc_scenario scenario;
-    struct tc_run_request request;
-    struct tc_run run;
+    struct checked_run run;
 };
 
 static void make_key(unsigned whose, uint8_t key[static 32])
@@ -90,20 +90,14 @@ static void open_world(struct world *w)
     memset(&refused, 0, sizeof refused);
     can_ask = true;
     bench_open_config(&w->bench, 4, 1, "equivocation", config);
-    static const struct tc_run_world functions = {.abort = record_refusal};
-    w->request.world = TC_WORLD(live);
-    w->request.silent = true;
     strcpy(w->scenario.cluster.path, "cluster.lua");
-    w->run = (struct tc_run){.request = &w->request,
-                             .scenario = &w->scenario,
-                             .session.cluster = w->bench.cluster,
-                             .session.protocol = &tc_cometbft,
-                             .driver = tc_driver_of(&tc_cometbft),
-                             .world = &functions,
-                             .checks.links = (struct tc_run_links *)w,
-                             .session.keys = tc_keyring_new(TC_SCHEME_ED25519),
-                             .session.judge = w->bench.judge};
-    w->run.session.ledger = &w->run.session.own_ledger;
+    w->run = (struct checked_run){.session.cluster = w->bench.cluster,
+                                  .session.protocol = &tc_cometbft,
+                                  .checks.links = (struct tc_run_links *)w,
+                                  .session.keys = tc_keyring_new(TC_SCHEME_ED25519),
+                                  .session.judge = w->bench.judge};
+    connect_run(&w->run, &w->scenario);
+    w->run.checks.abort = record_refusal;
     for (uint16_t node = 0; node < 4; node++) {
         uint8_t key[32];
         make_key(node, key);
@@ -128,7 +122,7 @@ static void report_validators(struct world *w, uint16_t source, const unsigned *
         o.member.count = count;
         o.member.node = voters[i] < 4 ? (uint16_t)voters[i] : TC_NODE_NONE;
         make_key(voters[i], o.member.public_key);
-        tc_run_check(&w->run, &o);
+        tc_run_check(&w->run.checks, &o);
     }
 }
 
@@ -181,7 +175,7 @@ static void send_unlisted_vote(struct world *w, uint16_t from, uint64_t height)
     struct tc_observation o = {.kind = TC_OBS_MESSAGE, .node = from, .text = ""};
     o.message.message = &m;
     o.message.sent = true;
-    tc_run_check(&w->run, &o);
+    tc_run_check(&w->run.checks, &o);
 }
 
 static bool is_unsure(struct world *w, const char *why)
@@ -239,7 +233,7 @@ static unsigned count_until_rejected(bool proved, bool misdialled)
     is_proved = proved;
     is_misdialled = misdialled;
     for (unsigned i = 1; i < 20 && !refused.code; i++) {
-        tc_run_check(&w.run, &o);
+        tc_run_check(&w.run.checks, &o);
         times = refused.code ? i : 0;
     }
     assert_true(!refused.code || strstr(refused.text, "home of replica 0"));

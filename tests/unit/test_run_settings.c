@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "checks_fixture.h"
 #include "proxy/run/settings.c" /* the program's own part, in no library */
 #include "reference/cometbft/protocol.h"
 
@@ -21,8 +22,7 @@ void tc_run_resolve_path(const char *file, const char *path, char out[static TC_
 
 struct world {
     struct tc_scenario scenario;
-    struct tc_run_request request;
-    struct tc_run run;
+    struct checked_run run;
     char dir[64];
 };
 
@@ -54,12 +54,10 @@ static struct world *open_world(const char *const texts[4])
         if (texts[i])
             write_file(w, i, texts[i]);
     }
-    w->request.world = TC_WORLD(live);
-    w->run = (struct tc_run){
-        .request = &w->request,
-        .scenario = &w->scenario,
+    w->run = (struct checked_run){
         .session.cluster = {.n = 4, .f = 1, .view_timeout_ns = 500 * MS, .view_timeout_max_ns = 8000 * MS},
-        .driver = tc_driver_of(&tc_cometbft)};
+        .session.protocol = &tc_cometbft};
+    connect_run(&w->run, &w->scenario);
     return w;
 }
 
@@ -79,7 +77,7 @@ static void close_world(struct world *w)
 static void read_world(struct world *w)
 {
     struct tc_error err = {0};
-    assert_int_equal(tc_run_settings(&w->run, &err), 0);
+    assert_int_equal(tc_run_settings(&w->run.nodes, &err), 0);
 }
 
 /* A node that proposes after 10 s must not count as failed after half a second. */
@@ -155,7 +153,7 @@ static void an_invalid_file_is_an_error(void **state)
     static const char *const texts[] = {"", "[p2p]\npex = maybe\n", "", ""};
     struct world *w = open_world(texts);
     struct tc_error err = {0};
-    assert_int_equal(tc_run_settings(&w->run, &err), TC_EUSAGE);
+    assert_int_equal(tc_run_settings(&w->run.nodes, &err), TC_EUSAGE);
     assert_non_null(strstr(err.text, "home of replica 1: "));
     assert_non_null(strstr(err.text, "/1/config/config.toml: line 2: p2p.pex: expected true or false, found maybe"));
     close_world(w);

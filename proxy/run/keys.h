@@ -1,0 +1,36 @@
+/* The keys of the nodes: those with which they sign, and those of their encrypted links. */
+#ifndef TC_RUN_KEYS_H
+#define TC_RUN_KEYS_H
+
+#include "nodes.h"
+
+/* ---- cluster.c, foreign.c: keys that sign ---- */
+
+/* Loads the public keys of all nodes and the available secret keys into session->keys. TC_EUSAGE, TC_EKEY, TC_EMEMORY.
+ */
+int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err);
+
+/* Adds the keys that the cluster file names to `keys`, for messages that no run has sent. Errors name file and line. */
+int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protocol *protocol, struct tc_keyring *keys,
+                     struct tc_error *err);
+
+/* Loads the keys of a replica, for protocols with foreign ones. A key may be a file (PEM, DER, hexadecimal
+ * digits, base64) or FILE#FIELD of a JSON file; public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY.
+ */
+int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err);
+
+/* Keeps the error for a missing key file: it matters only if the attack signs. */
+void tc_run_key_missing(struct tc_run_nodes *nodes, uint16_t node, const char *path);
+
+/* ---- peers.c: encrypted peer links ---- */
+
+/* Loads or creates a key for each replica: from the launcher, from its home directory, or an identity of turncoat's
+ * own. TC_EKEY, TC_EUSAGE with the file and the expected content. */
+int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err);
+/* Callback for struct tc_engine_transport. */
+int tc_run_peers_configure(void *nodes, struct tc_transport_config *config, struct tc_error *err);
+/* The peer id that turncoat shows to the peers of `node`. */
+void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE]);
+void tc_run_peers_close(struct tc_run_nodes *nodes);
+
+#endif

@@ -1,0 +1,21 @@
+/* What the nodes' own configuration files say. It is kept in static storage: there is one run at a time. */
+#ifndef TC_RUN_SETTINGS_H
+#define TC_RUN_SETTINGS_H
+
+#include "nodes.h"
+
+/* Reads timers, packet size and idling from the nodes' configuration files into session->cluster;
+ * values of the cluster file take precedence. TC_EUSAGE with the file and the mistake. */
+int tc_run_settings(struct tc_run_nodes *nodes, struct tc_error *err);
+
+/* Largest payload of a packet that this node accepts; 0: unknown. */
+uint32_t tc_run_packet_bytes(uint16_t node);
+
+/* True if this node connects to addresses that its peers send (pex). */
+bool tc_run_finds_peers(uint16_t node);
+
+/* Reads the initial voting powers from the nodes' genesis file into session->cluster, unless the cluster file gives
+ * them. For nodes that cannot be queried. Call after the keys are loaded. */
+void tc_run_first_powers(struct tc_run_nodes *nodes);
+
+#endif
