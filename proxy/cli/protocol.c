@@ -3,11 +3,11 @@
 #include "command.h"
 
 #include "lua/config/protocol_file.h"
+#include "proxy/attach/keys.h"
 #include "proxy/base/names.h"
 #include "proxy/capture/calls.h"
 #include "proxy/capture/read.h"
 #include "proxy/cluster/open.h"
-#include "proxy/run/keys.h"
 #include "proxy/wire/described/described.h"
 #include "proxy/wire/schema/proto.h"
 #include "reference/protocol/fields.h"

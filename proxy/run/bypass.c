@@ -7,8 +7,8 @@
  * peers, no message reaches another replica through them. */
 #define _GNU_SOURCE
 #include "bypass.h"
-#include "keys.h"
-#include "settings.h"
+#include "proxy/attach/keys.h"
+#include "proxy/attach/settings.h"
 
 #include "proxy/net/listen_link.h"
 

@@ -4,7 +4,7 @@
 #ifndef TC_RUN_CHECKS_H
 #define TC_RUN_CHECKS_H
 
-#include "nodes.h"
+#include "proxy/attach/nodes.h"
 #include "silence.h"
 
 #include "injectors/network.h"

@@ -6,8 +6,8 @@
  * The thread also finds replicas that are started after turncoat, or again. */
 #define _GNU_SOURCE
 #include "checks.h"
-#include "intercept.h"
-#include "processes.h"
+#include "proxy/attach/intercept.h"
+#include "proxy/attach/processes.h"
 
 #include <errno.h>
 #include <poll.h>

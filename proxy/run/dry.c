@@ -1,7 +1,7 @@
 /* `turncoat run --dry-run`: prints which address each node must dial and to which node turncoat forwards, without
  * starting anything. */
 #include "internal.h"
-#include "keys.h"
+#include "proxy/attach/keys.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* The end of a run: thresholds, verdict and report. */
 #include "follow.h"
 #include "internal.h"
+#include "proxy/attach/tls.h"
 #include "proxy/base/nodeset.h"
 #include "reports/index/index.h"
 #include "reports/screen.h"
-#include "tls.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
  * that cannot be read, instead of it. */
 #include "follow.h"
 #include "bypass.h"
-#include "intercept.h"
-#include "lab.h"
 #include "network.h"
+#include "proxy/attach/intercept.h"
+#include "proxy/attach/lab.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/cluster/follow.h"
 

@@ -2,9 +2,9 @@
  * ends are of different networks or versions, the connection closed right after the handshake, or there was none. */
 #include "links.h"
 #include "bypass.h"
-#include "keys.h"
-#include "lab.h"
 #include "network.h"
+#include "proxy/attach/keys.h"
+#include "proxy/attach/lab.h"
 
 #include "proxy/base/nodeset.h"
 #include "reference/protocol/fields.h"

@@ -2,10 +2,10 @@
  * reverse. */
 #include "follow.h"
 #include "internal.h"
-#include "keys.h"
 #include "links.h"
-#include "settings.h"
-#include "tls.h"
+#include "proxy/attach/keys.h"
+#include "proxy/attach/settings.h"
+#include "proxy/attach/tls.h"
 
 #include "proxy/wire/described/described.h"
 

@@ -1,6 +1,6 @@
 /* Where a cluster file may say that the keys of foreign replicas are. */
 #include "keys_fixture.h"
-#include "proxy/run/keys.h"
+#include "proxy/attach/keys.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

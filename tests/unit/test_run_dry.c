@@ -10,7 +10,7 @@
 
 #include "reference/cometbft/protocol.h"
 
-#include "proxy/run/cluster.c" /* the program's own parts, in no library */
+#include "proxy/attach/cluster.c" /* the program's own parts, in no library */
 #include "proxy/run/dry.c"
 
 /* ---- replacements for other parts of the program ---- */

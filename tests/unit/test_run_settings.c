@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "checks_fixture.h"
-#include "proxy/run/settings.c" /* the program's own part, in no library */
+#include "proxy/attach/settings.c" /* the program's own part, in no library */
 #include "reference/cometbft/protocol.h"
 
 #define MS UINT64_C(1000000)

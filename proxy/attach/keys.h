@@ -4,7 +4,7 @@
 
 #include "nodes.h"
 
-/* ---- cluster.c, foreign.c: keys that sign ---- */
+/* ---- cluster.c, key_files.c: keys that sign ---- */
 
 /* Loads the public keys of all nodes and the available secret keys into session->keys. TC_EUSAGE, TC_EKEY, TC_EMEMORY.
  */

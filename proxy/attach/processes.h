@@ -40,7 +40,7 @@ const struct tc_run_process *tc_run_process(const struct tc_run_nodes *nodes, ui
 /* The replica has this process from now on: it was started after the run began, or again. */
 void tc_run_process_found(struct tc_run_nodes *nodes, uint16_t node, const struct tc_run_process *process);
 
-/* ---- again.c ---- */
+/* ---- restart.c ---- */
 
 /* Lets attacks restart the replicas where the cluster file says how: on this machine, in the user's own directories. */
 void tc_run_start_again(struct tc_run_nodes *nodes, struct tc_adopted *adopted);
