@@ -1,8 +1,8 @@
 /* The end of a run: thresholds, verdict and report. */
-#include "follow.h"
 #include "internal.h"
 #include "proxy/attach/tls.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/diagnose/follow.h"
 #include "reports/index/index.h"
 #include "reports/screen.h"
 

@@ -2,8 +2,8 @@
 #ifndef TC_RUN_INTERNAL_H
 #define TC_RUN_INTERNAL_H
 
-#include "checks.h"
 #include "proxy/base/shell.h"
+#include "proxy/diagnose/checks.h"
 #include "reports/page/report.h"
 #include "run.h"
 #include "world.h"

@@ -1,14 +1,14 @@
 /* The live world: real processes and sockets, in real time. */
 #define _GNU_SOURCE
-#include "follow.h"
 #include "internal.h"
-#include "links.h"
 #include "proxy/attach/intercept.h"
 #include "proxy/attach/keys.h"
 #include "proxy/attach/lab.h"
 #include "proxy/attach/processes.h"
 #include "proxy/attach/settings.h"
 #include "proxy/attach/tls.h"
+#include "proxy/diagnose/follow.h"
+#include "proxy/diagnose/links.h"
 
 #include "proxy/base/nodeset.h"
 

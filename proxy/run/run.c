@@ -1,11 +1,11 @@
 /* One run from scenario to verdict. Components are opened in the order in which data passes through them, and closed in
  * reverse. */
-#include "follow.h"
 #include "internal.h"
-#include "links.h"
 #include "proxy/attach/keys.h"
 #include "proxy/attach/settings.h"
 #include "proxy/attach/tls.h"
+#include "proxy/diagnose/follow.h"
+#include "proxy/diagnose/links.h"
 
 #include "proxy/wire/described/described.h"
 

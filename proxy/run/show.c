@@ -1,7 +1,7 @@
 /* Output on the terminal during a run, and the sink that feeds oracles, metrics and recorder. */
 #include "internal.h"
-#include "links.h"
 #include "proxy/attach/tls.h"
+#include "proxy/diagnose/links.h"
 
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"

@@ -12,7 +12,7 @@
 #include "reference/cometbft/protocol_parts.h"
 
 #include "checks_fixture.h"
-#include "proxy/run/first_sender.c" /* the program's own part, in no library */
+#include "proxy/diagnose/first_sender.c" /* the program's own part, in no library */
 
 static struct tc_run_network network;
 

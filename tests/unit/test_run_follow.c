@@ -12,7 +12,7 @@
 #include "reference/pbft/protocol.h"
 
 #include "checks_fixture.h"
-#include "proxy/run/follow.c" /* the program's own part, in no library */
+#include "proxy/diagnose/follow.c" /* the program's own part, in no library */
 
 void tc_run_check_identity(struct tc_run_checks *checks, uint16_t node, const char *network, const uint8_t *public_key)
 {

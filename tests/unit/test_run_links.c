@@ -12,7 +12,7 @@
 #include "reference/cometbft/protocol_parts.h"
 
 #include "checks_fixture.h"
-#include "proxy/run/links.c" /* the program's own part, in no library */
+#include "proxy/diagnose/links.c" /* the program's own part, in no library */
 
 const char *tc_run_dialled(void *self, uint16_t from, uint16_t to)
 {

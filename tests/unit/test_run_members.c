@@ -12,8 +12,8 @@
 #include "reference/cometbft/protocol_parts.h"
 
 #include "checks_fixture.h"
-#include "proxy/run/check.c" /* the program's own parts, in no library */
-#include "proxy/run/first_sender.c"
+#include "proxy/diagnose/cluster_file.c" /* the program's own parts, in no library */
+#include "proxy/diagnose/first_sender.c"
 
 static struct tc_run_network network;
 static struct tc_error refused;

@@ -40,7 +40,7 @@ struct tc_run_checks {
     struct tc_run_silence silence;
     unsigned unlisted_votes;      /* votes with keys that are not in the cluster file */
     struct tc_run_links *links;   /* state of each encrypted link; NULL: links are not encrypted */
-    bool past_known;              /* past.c: whether the cluster decided before turncoat saw a message */
+    bool past_known;              /* earlier_decisions.c: whether the cluster decided before turncoat saw a message */
     uint32_t unseen;              /* executions before that is known */
     struct tc_nodeset unread;     /* replicas whose executions cannot be read */
     bool mistake;                 /* the cluster file is wrong: the run ends without a verdict */
@@ -56,7 +56,7 @@ struct tc_run_checks {
  * session->cluster is complete. */
 void tc_run_logs_configure(struct tc_run_checks *checks, struct tc_live_config *config);
 
-/* ---- check.c, first_sender.c: checks of an external cluster by its messages ---- */
+/* ---- cluster_file.c, first_sender.c: checks of an external cluster by its messages ---- */
 
 /* Compares the messages of an external cluster with the cluster file; on a mistake it ends the run with TC_EUSAGE. */
 void tc_run_check(struct tc_run_checks *checks, const struct tc_observation *observation);
@@ -71,7 +71,7 @@ uint16_t tc_run_first_sender(struct tc_run_checks *checks, const struct tc_messa
 /* Call before the verdict: the run is inconclusive if there were too few votes to detect swapped keys. */
 void tc_run_first_sender_end(struct tc_run_checks *checks);
 
-/* ---- past.c ---- */
+/* ---- earlier_decisions.c ---- */
 
 /* Tells the judge if the cluster decided something before turncoat saw a message. Call it before the judge gets the
  * observation. */
@@ -93,7 +93,7 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
 /* TC_EKEY if the secret key of a traitor is missing. Call when the traitors are known. */
 int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err);
 
-/* ---- direct.c: connections between replicas that do not pass through turncoat ---- */
+/* ---- bypass_sockets.c: connections between replicas that do not pass through turncoat ---- */
 
 /* Starts to watch for them, and for replicas whose process is not known or has ended. Does nothing unless the cluster
  * runs already. TC_EMEMORY, and the errors of tc_survey_update. */

@@ -16,7 +16,7 @@ struct tc_run_network {
         struct tc_run_first_sender first;
         bool several; /* different replicas were the first to send its votes */
     } unlisted;
-    /* check.c: the validator set, as answered by node `source` */
+    /* cluster_file.c: the validator set, as answered by node `source` */
     struct {
         uint16_t source;
         bool whole;                             /* all members have been read */
