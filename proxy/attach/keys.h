@@ -1,16 +1,15 @@
 /* The keys of the nodes: those with which they sign, and those of their encrypted links. */
-#ifndef TC_RUN_KEYS_H
-#define TC_RUN_KEYS_H
+#ifndef TC_ATTACH_KEYS_H
+#define TC_ATTACH_KEYS_H
 
 #include "nodes.h"
 
 /* ---- cluster.c, key_files.c: keys that sign ---- */
 
-/* Loads the public keys of all nodes and the available secret keys into session->keys. TC_EUSAGE, TC_EKEY, TC_EMEMORY.
- */
+/* Loads all public and the available secret keys into session->keys. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
 int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err);
 
-/* Adds the keys that the cluster file names to `keys`, for messages that no run has sent. Errors name file and line. */
+/* Adds the keys that the cluster file names to `keys`, for messages that no run has sent. Errors as tc_run_keys. */
 int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protocol *protocol, struct tc_keyring *keys,
                      struct tc_error *err);
 
@@ -25,12 +24,13 @@ void tc_run_key_missing(struct tc_run_nodes *nodes, uint16_t node, const char *p
 /* ---- peers.c: encrypted peer links ---- */
 
 /* Loads or creates a key for each replica: from the launcher, from its home directory, or an identity of turncoat's
- * own. TC_EKEY, TC_EUSAGE with the file and the expected content. */
+ * own. Does nothing unless the links are encrypted and the world has processes. TC_EKEY, TC_EUSAGE with the file and
+ * the expected content; TC_EIO, TC_EMEMORY. */
 int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err);
-/* Callback for struct tc_engine_transport. */
+/* Callback for struct tc_engine_transport; `nodes` is a struct tc_run_nodes. TC_EKEY: an end is no replica. */
 int tc_run_peers_configure(void *nodes, struct tc_transport_config *config, struct tc_error *err);
 /* The peer id that turncoat shows to the peers of `node`. */
 void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE]);
-void tc_run_peers_close(struct tc_run_nodes *nodes);
+void tc_run_peers_close(struct tc_run_nodes *nodes); /* wipes the keys; safe if it was not opened */
 
 #endif

@@ -1,7 +1,7 @@
 /* The nodes of a run, and the addresses at which turncoat stands between them. The other headers of this folder add
  * their keys, TLS, processes, laboratory and interception. Errors are negative TC_E* codes with a text in `err`. */
-#ifndef TC_RUN_NODES_H
-#define TC_RUN_NODES_H
+#ifndef TC_ATTACH_NODES_H
+#define TC_ATTACH_NODES_H
 
 #include "proxy/base/worlds.h"
 #include "proxy/cluster/driver.h"

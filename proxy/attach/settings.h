@@ -1,6 +1,6 @@
 /* What the nodes' own configuration files say. It is kept in static storage: there is one run at a time. */
-#ifndef TC_RUN_SETTINGS_H
-#define TC_RUN_SETTINGS_H
+#ifndef TC_ATTACH_SETTINGS_H
+#define TC_ATTACH_SETTINGS_H
 
 #include "nodes.h"
 

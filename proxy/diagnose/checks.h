@@ -1,8 +1,8 @@
 /* Finds what is wrong with a set-up before an oracle blames a replica for it: a mistake in the cluster file or in a
  * protocol's description, missing keys, links and logs, connections past turncoat. A check ends the run, or tells the
  * session's judge what it cannot know. Errors are negative TC_E* codes with a text in `err`. */
-#ifndef TC_RUN_CHECKS_H
-#define TC_RUN_CHECKS_H
+#ifndef TC_DIAGNOSE_CHECKS_H
+#define TC_DIAGNOSE_CHECKS_H
 
 #include "proxy/attach/nodes.h"
 #include "silence.h"
@@ -79,10 +79,11 @@ void tc_run_past_observe(struct tc_run_checks *checks, const struct tc_observati
 
 /* ---- description.c ---- */
 
-/* What is wrong with a described protocol, as far as the run's messages show; NULL: nothing, or the
- * protocol is built in. */
-#define TC_RUN_DESCRIPTION_MAX 400
+#define TC_RUN_DESCRIPTION_MAX 400 /* bytes, with the NUL */
+
+/* Begins to audit the messages of a described protocol. Call it before the first message. */
 void tc_run_description_open(const struct tc_run_checks *checks);
+/* What is wrong with the description, as far as the run's messages show; NULL: nothing, or the protocol is built in. */
 const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX]);
 
 /* ---- attack_needs.c ---- */

@@ -1,6 +1,6 @@
 /* Queries to the nodes over RPC, and what is known of their executions with or without these. */
-#ifndef TC_RUN_FOLLOW_H
-#define TC_RUN_FOLLOW_H
+#ifndef TC_DIAGNOSE_FOLLOW_H
+#define TC_DIAGNOSE_FOLLOW_H
 
 #include "checks.h"
 
@@ -10,7 +10,8 @@ bool tc_run_can_query(const struct tc_run_checks *checks);
 uint32_t tc_run_reporting(const struct tc_run_checks *checks);
 /* True if a bad signature is reported, by turncoat or by the output of a replica. */
 bool tc_run_reports_complaints(const struct tc_run_checks *checks);
-#define TC_RUN_LEFT_OUT_MAX 480
+
+#define TC_RUN_LEFT_OUT_MAX 480 /* bytes, with the NUL */
 
 /* Lists in `text` what was missing in the nodes' answers, as one line for the report: complete entries, and "and 3
  * more" if there is no room for all; "" if nothing. Call while the world is open. */

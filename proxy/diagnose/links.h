@@ -1,6 +1,6 @@
 /* Failures of encrypted links, each reported once. */
-#ifndef TC_RUN_LINKS_H
-#define TC_RUN_LINKS_H
+#ifndef TC_DIAGNOSE_LINKS_H
+#define TC_DIAGNOSE_LINKS_H
 
 #include "checks.h"
 #include "proxy/lab/lab.h"
