@@ -17,12 +17,6 @@ function regions(map)
   return { model = "regions", map = map }
 end
 
--- The protocol's word for a phase that attacks call as PBFT does: Tendermint's prevotes are its prepares.
-function phase_word(c, word)
-  local words = { prepare = "prevote", commit = "precommit" }
-  return (c.protocol == "tendermint" or c.protocol == "cometbft") and words[word] or word
-end
-
 -- For attacks that stop a leader until something has happened: c:pause(id), and a function that resumes it, once; it does
 -- so by itself when the seconds have passed.
 function pause_for(c, id, seconds)

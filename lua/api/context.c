@@ -7,15 +7,36 @@
 #include <stdio.h>
 #include <string.h>
 
-enum field { F_N = 1, F_F, F_QUORUM, F_VIEW, F_NOW, F_STATE, F_ARGS, F_TRAITORS, F_REPLICAS, F_PROTOCOL, F_PHASE };
+enum field {
+    F_N = 1,
+    F_F,
+    F_QUORUM,
+    F_VIEW,
+    F_NOW,
+    F_STATE,
+    F_ARGS,
+    F_TRAITORS,
+    F_REPLICAS,
+    F_PROTOCOL,
+    F_GOSSIPS,
+    F_PHASE
+};
 
 static const struct {
     const char *name;
     enum field field;
-} fields[] = {
-    {"n", F_N},         {"f", F_F},       {"quorum", F_QUORUM},     {"view", F_VIEW},         {"now", F_NOW},
-    {"state", F_STATE}, {"args", F_ARGS}, {"traitors", F_TRAITORS}, {"replicas", F_REPLICAS}, {"protocol", F_PROTOCOL},
-    {"phase", F_PHASE}};
+} fields[] = {{"n", F_N},
+              {"f", F_F},
+              {"quorum", F_QUORUM},
+              {"view", F_VIEW},
+              {"now", F_NOW},
+              {"state", F_STATE},
+              {"args", F_ARGS},
+              {"traitors", F_TRAITORS},
+              {"replicas", F_REPLICAS},
+              {"protocol", F_PROTOCOL},
+              {"gossips", F_GOSSIPS},
+              {"phase", F_PHASE}};
 
 struct tc_script *tc_script_running(lua_State *L)
 {
@@ -289,6 +310,9 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
     case F_PROTOCOL:
         lua_pushstring(L, script->protocol->name);
         break;
+    case F_GOSSIPS:
+        lua_pushboolean(L, script->protocol->gossips);
+        break;
     case F_PHASE:
         lua_pushstring(L, tc_run_phase_name(script->call->phase));
         break;
@@ -324,6 +348,20 @@ static int context_newindex(lua_State *L)
     return luaL_error(L, "c.%s cannot be set; keep what you need in c.state", luaL_tolstring(L, 2, NULL));
 }
 
+/* phase_word(c, word): the protocol's name of the phase "prepare" or "commit"; any other word is returned as it is. */
+static int phase_word(lua_State *L)
+{
+    const struct tc_protocol *protocol = tc_script_running(L)->protocol;
+    const char *word = lua_type(L, 2) == LUA_TSTRING ? lua_tostring(L, 2) : "";
+    const char *own = strcmp(word, "prepare") == 0  ? protocol->prepare_word
+                      : strcmp(word, "commit") == 0 ? protocol->commit_word
+                                                    : NULL;
+    lua_settop(L, 2);
+    if (own)
+        lua_pushstring(L, own);
+    return 1;
+}
+
 void tc_api_context_open(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"random", context_random},
@@ -333,6 +371,8 @@ void tc_api_context_open(lua_State *L)
                                        {"is_traitor", context_is_traitor},
                                        {"traitor", context_traitor},
                                        {NULL, NULL}};
+    lua_pushcfunction(L, phase_word);
+    lua_setfield(L, -2, "phase_word"); /* into the environment */
     lua_newuserdatauv(L, 0, 0);
     luaL_newmetatable(L, TC_META_CONTEXT);
     lua_createtable(L, 0, 64);

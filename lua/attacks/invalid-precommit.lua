@@ -19,7 +19,7 @@ return attack "invalid-precommit" {
     local bytes = {}
     for i = 1, 32 do bytes[i] = string.char(c:random(("block %s %d"):format(tostring(m.slot), i), 256) - 1) end
     local lie, id = m:copy(), table.concat(bytes)
-    if c.protocol == "tendermint" then
+    if type(lie.fields.block_id) == "string" then -- a hash alone
       lie.fields.block_id = id
     else
       lie.fields.block_id.hash = id

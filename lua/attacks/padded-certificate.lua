@@ -12,7 +12,7 @@ return attack "padded-certificate" {
 
   on_message = function(c, m, a)
     local s = c.state
-    if c.protocol == "pbft" and m.kind == "propose" then
+    if m.kind == "propose" and m.type == "pre-prepare" then
       -- PBFT has certificates of view changes only. The leader stops as soon as all have a proposal that no checkpoint
       -- will cover: there is something to prove then.
       local leader = c:leader(m.view)

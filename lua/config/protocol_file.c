@@ -1,5 +1,6 @@
 /* Loads protocol files. */
 #include "protocol_read.h"
+#include "reference/registry.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -264,15 +265,21 @@ static bool is_taken(const struct tc_protocol_file *file)
     return known && (!described || strcmp(described->description->path, file->path) != 0);
 }
 
+static int add_row(const struct tc_protocol_file *file, struct tc_error *err)
+{
+    const struct tc_registry_row row = {.protocol = &file->protocol->base,
+                                        .driver = tc_described_driver(&file->description)};
+    return tc_registry_add(&row, err);
+}
+
 int tc_protocol_file_load(const char *lua_dir, const char *path, const char *beside, const struct tc_protocol **out,
                           struct tc_error *err)
 {
     static struct tc_protocol_file *files; /* all that were read, for the process */
     struct tc_protocol_file *file = find_file(files, path, beside);
     if (file) {
-        tc_protocol_add(&file->protocol->base); /* its name may stand for the same file with other schemas */
         *out = &file->protocol->base;
-        return 0;
+        return add_row(file, err); /* its name may stand for the same file with other schemas */
     }
     int rc = tc_protocol_file_open(lua_dir, path, beside, &file, err);
     if (rc != 0)
@@ -284,10 +291,11 @@ int tc_protocol_file_load(const char *lua_dir, const char *path, const char *bes
         return rc;
     }
     file->protocol = tc_described_new(&file->description);
-    if (!file->protocol || !tc_protocol_add(&file->protocol->base)) {
+    rc = file->protocol ? add_row(file, err) : tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
+    if (rc != 0) {
         tc_described_free(file->protocol);
         tc_protocol_file_free(file);
-        return tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
+        return rc;
     }
     file->next = files;
     files = file;

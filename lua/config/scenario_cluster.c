@@ -13,7 +13,8 @@
 
 void tc_scenario_cluster_defaults(struct tc_cluster_spec *spec, struct tc_load *load)
 {
-    *spec = (struct tc_cluster_spec){.protocol = "pbft", .start = true};
+    *spec = (struct tc_cluster_spec){.start = true};
+    snprintf(spec->protocol, sizeof spec->protocol, "%s", tc_protocols[0]->name);
     spec->cluster.client_count = 4;
     tc_cluster_defaults(&spec->cluster);
     if (load)
@@ -392,17 +393,19 @@ static void read_bug(struct tc_reader *r, int table, struct tc_cluster_spec *spe
         tc_read_fail(r, "bug", "bug: only reference { … } replicas have seeded bugs");
         return;
     }
-    const int bug = tc_bug_find(spec->bug);
-    if (bug >= 0) {
-        if (spec->protocol[0] && !tc_bug_applies(bug, spec->protocol))
-            tc_read_fail(r, "bug", "bug '%s' is of %s, this cluster speaks %s", spec->bug, tc_bugs[bug].protocols,
-                         spec->protocol);
+    if (tc_bug_find(spec->bug)) {
+        char protocols[TC_BUG_PROTOCOLS_SIZE];
+        if (spec->protocol[0] && !tc_bug_bit_of(spec->protocol, spec->bug))
+            tc_read_fail(r, "bug", "bug '%s' is of %s, this cluster speaks %s", spec->bug,
+                         tc_bug_protocols(spec->bug, protocols), spec->protocol);
         return;
     }
-    const char *words[TC_BUG_COUNT];
-    for (int i = 0; i < TC_BUG_COUNT; i++)
-        words[i] = tc_bugs[i].name;
-    const char *near = tc_lua_nearest(spec->bug, words, TC_BUG_COUNT);
+    const struct tc_bug_row *bugs[TC_BUGS_MAX];
+    const char *words[TC_BUGS_MAX];
+    const size_t count = tc_bug_list(bugs);
+    for (size_t i = 0; i < count; i++)
+        words[i] = bugs[i]->name;
+    const char *near = tc_lua_nearest(spec->bug, words, count);
     tc_read_fail(r, "bug", "unknown bug '%s'%s%s%s", spec->bug, near ? "; did you mean '" : "", near ? near : "",
                  near ? "'?" : "");
 }

@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include "proxy/discover/discover.h"
 #include "command.h"
-#include "proxy/cluster/launch_files.h"
+#include "proxy/driver/launch_files.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -65,7 +65,7 @@ static int read_gate_options(const struct tc_arguments *a, struct parts *p, stru
         return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_GATE_JOBS_MAX);
     if (tc_arguments_has(a, TC_OPTION_BUDGET) && request->budget_ns == 0)
         return tc_error_set(err, TC_EUSAGE, "--budget expects a time greater than 0");
-    if (bug && tc_bug_find(bug) < 0)
+    if (bug && !tc_bug_find(bug))
         return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs", bug);
     request->jobs = (uint32_t)jobs;
     request->bug = bug;

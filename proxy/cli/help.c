@@ -145,11 +145,13 @@ static void print_observations(const struct tc_oracle_class *oracle)
 
 static void print_oracle_bugs(const char *oracle)
 {
+    const struct tc_bug_row *bugs[TC_BUGS_MAX];
+    const size_t count = tc_bug_list(bugs);
     for (int caught = 0; caught < 2; caught++) {
         int shown = 0;
-        for (int i = 0; i < TC_BUG_COUNT; i++)
-            if (strcmp(caught ? tc_bugs[i].caught_by : tc_bugs[i].breaks, oracle) == 0)
-                printf("%s %s", shown++ ? "" : caught ? "catches  " : "broken by", tc_bugs[i].name);
+        for (size_t i = 0; i < count; i++)
+            if (strcmp(caught ? bugs[i]->caught_by : bugs[i]->breaks, oracle) == 0)
+                printf("%s %s", shown++ ? "" : caught ? "catches  " : "broken by", bugs[i]->name);
         printf("%s", shown ? "\n" : "");
     }
 }
@@ -175,12 +177,12 @@ static bool print_oracle(const char *name)
 
 static bool print_bug(const char *name)
 {
-    int bug = tc_bug_find(name);
-    if (bug < 0)
+    char protocols[TC_BUG_PROTOCOLS_SIZE];
+    const struct tc_bug_row *row = tc_bug_find(name);
+    if (!row)
         return false;
-    const struct tc_bug_row *row = &tc_bugs[bug];
     printf("bug %s (number %d of the zoo, %s): %s\nbreaks    %s\ncaught by %s\nsource    %s\n", row->name, row->number,
-           row->protocols, row->summary, row->breaks, row->caught_by, row->source);
+           tc_bug_protocols(name, protocols), row->summary, row->breaks, row->caught_by, row->source);
     return true;
 }
 

@@ -80,8 +80,10 @@ static void list_oracles(const struct tc_arguments *a, bool names_only)
 
 static void list_bugs(const struct tc_arguments *a, bool names_only)
 {
-    for (size_t i = 0; i < TC_BUG_COUNT; i++)
-        print_entry(tc_bugs[i].name, tc_bugs[i].summary, names_only);
+    const struct tc_bug_row *bugs[TC_BUGS_MAX];
+    const size_t count = tc_bug_list(bugs);
+    for (size_t i = 0; i < count; i++)
+        print_entry(bugs[i]->name, bugs[i]->summary, names_only);
 }
 
 static void list_strategies(const struct tc_arguments *a, bool names_only)

@@ -36,13 +36,10 @@ int tc_command_replica(const struct tc_arguments *a, struct tc_error *err)
     options.config_path = a->values[TC_OPTION_CONFIG];
     options.key_path = a->values[TC_OPTION_KEY];
     options.data_dir = a->values[TC_OPTION_DATA];
-    const char *bug = tc_arguments_text(a, TC_OPTION_BUG, "");
-    if (*bug) {
-        int number = tc_bug_find(bug);
-        if (number < 0)
-            return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs", bug);
-        options.bugs = TC_BUG_BIT(number);
-    }
+    options.bug = tc_arguments_text(a, TC_OPTION_BUG, "");
+    if (*options.bug && !tc_bug_find(options.bug))
+        return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs",
+                            options.bug);
     return tc_node_run(&options, err);
 }
 

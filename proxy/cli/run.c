@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "proxy/run/run.h"
 #include "command.h"
-#include "proxy/cluster/homes.h"
 #include "proxy/cluster/open.h"
 #include "proxy/cluster/program.h"
 #include "proxy/run/tally.h"
@@ -79,24 +78,14 @@ static int apply_times(const struct tc_arguments *a, struct tc_scenario *scenari
     return result;
 }
 
-/* Loads the cluster of --cluster in place of the scenario's own. The phases of a scenario for another protocol are too
- * short for CometBFT, which makes a block a second by default and whose nodes dial again five to eight seconds after a
- * cut. */
+/* Loads the cluster of --cluster in place of the scenario's own. */
 static int load_cluster(const struct tc_arguments *a, const char *lua_dir, struct tc_scenario *scenario,
                         struct tc_error *err)
 {
-    static const char slow[] = "cometbft";
-    const char *protocol = scenario->cluster.protocol;
-    const bool was_other = *protocol && strcmp(protocol, slow) != 0; /* "": turncoat proxy, which has no phases */
     if (!tc_arguments_has(a, TC_OPTION_CLUSTER))
         return tc_homes_complete(&scenario->cluster, err);
-    const int result = tc_cluster_open(lua_dir, a->values[TC_OPTION_CLUSTER], tc_arguments_has(a, TC_OPTION_INTERCEPT),
-                                       &scenario->cluster, err);
-    if (result == 0 && was_other && strcmp(protocol, slow) == 0) {
-        scenario->phase_ns[TC_RUN_BEFORE] = 3 * SECOND_NS;
-        scenario->phase_ns[TC_RUN_DURING] = scenario->phase_ns[TC_RUN_AFTER] = 10 * SECOND_NS;
-    }
-    return result;
+    return tc_cluster_replace(lua_dir, a->values[TC_OPTION_CLUSTER], tc_arguments_has(a, TC_OPTION_INTERCEPT), scenario,
+                              err);
 }
 
 static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, struct tc_scenario *scenario,
@@ -122,12 +111,12 @@ static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, stru
         return tc_error_set(err, TC_EUSAGE, "--clients expects at most %d", TC_NODES_MAX - TC_CLIENT_FIRST);
     scenario->load.clients = (uint32_t)clients;
     const char *bug = tc_arguments_text(a, TC_OPTION_BUG, "");
-    const int number = tc_bug_find(bug);
-    if (*bug && number < 0)
+    char protocols[TC_BUG_PROTOCOLS_SIZE];
+    if (*bug && !tc_bug_find(bug))
         return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs", bug);
-    if (*bug && !tc_bug_applies(number, scenario->cluster.protocol))
+    if (*bug && !tc_bug_bit_of(scenario->cluster.protocol, bug))
         return tc_error_set(err, TC_EUSAGE, "bug '%s' exists only in %s; this scenario's protocol is %s", bug,
-                            tc_bugs[number].protocols, scenario->cluster.protocol);
+                            tc_bug_protocols(bug, protocols), scenario->cluster.protocol);
     if (*bug && !scenario->cluster.start)
         return tc_error_set(err, TC_EUSAGE,
                             "--bug expects a scenario that starts its own cluster; this one is running already");

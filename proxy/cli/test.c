@@ -177,7 +177,8 @@ static int find_cluster(struct test *t, const struct tc_arguments *a, const char
             "the listeners had other addresses, set the cluster file with --cluster",
             trace);
     if (!path || a->values[TC_OPTION_PROTOCOL])
-        snprintf(spec->protocol, sizeof spec->protocol, "%s", tc_arguments_text(a, TC_OPTION_PROTOCOL, "pbft"));
+        snprintf(spec->protocol, sizeof spec->protocol, "%s",
+                 tc_arguments_text(a, TC_OPTION_PROTOCOL, tc_protocols[0]->name));
     return path ? tc_places_of_listeners(spec, &t->places, err) : tc_places_of_links(spec->cluster.n, &t->places, err);
 }
 

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include "adopt.h"
 
-#include "launch_files.h"
+#include "proxy/driver/launch_files.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #include "commands.h"
 
 #include "adopt.h"
-#include "launch_files.h"
+#include "proxy/driver/launch_files.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,52 +1,13 @@
-/* The drivers of protocols: the functions that need processes, files or sockets. They parse the nodes' output, ask
- * nodes, start a cluster, and read the files with the nodes' identities. driver.c has one line per protocol. The pure
- * functions of a protocol are in reference/protocol/protocol.h. An edge. */
+/* Finds the driver of a protocol. An edge. */
 #ifndef TC_DRIVER_H
 #define TC_DRIVER_H
 
-#include "injectors/process/process.h"
-#include "lua/config/scenario.h"
-#include "reference/protocol/identity.h"
-#include "reference/protocol/rpc.h"
-#include "reference/protocol/settings.h"
+#include "proxy/driver/homes.h"
+#include "proxy/driver/launcher.h"
+#include "reference/protocol/driver.h"
 
-/* Returns the address to which `from` (a replica or a client) must connect in order to reach `to`: the proxy's
- * listener. */
-typedef const char *tc_dialled_fn(void *self, uint16_t from, uint16_t to);
-
-struct tc_launched; /* a prepared cluster; opaque, per class */
-
-/* Starts a cluster of programs other than turncoat. */
-struct tc_launcher_class {
-    /* Finds the program, derives keys from `seed`, reserves ports, and does whatever else is possible before the
-     * proxy's addresses are known. Node files are written below `data_dir`. TC_EUNREACHABLE: the program is not
-     * installed (the error tells how to install it); TC_EIO, TC_EUSAGE, TC_EMEMORY. */
-    int (*prepare)(const struct tc_scenario *scenario, const char *data_dir, const char *logs_dir, uint64_t seed,
-                   struct tc_launched **out, struct tc_error *err);
-    const char *(*address)(const struct tc_launched *launched, uint16_t node); /* on which it listens for peers */
-    const char *(*rpc)(const struct tc_launched *launched, uint16_t node);     /* host:port of its RPC */
-    /* The 64-byte secret key that authenticates `node` to its peers. Borrowed. */
-    const uint8_t *(*node_key)(const struct tc_launched *launched, uint16_t node);
-    int (*keys)(const struct tc_launched *launched, struct tc_keyring *keys,
-                struct tc_error *err); /* adds all signers' keys */
-    /* Writes the configurations and starts the nodes. */
-    int (*start)(struct tc_launched *launched, struct tc_supervisor *supervisor, tc_dialled_fn *dialled, void *self,
-                 struct tc_error *err);
-    void (*free)(struct tc_launched *launched); /* wipes the keys; safe on NULL */
-};
-
-struct tc_driver {
-    const struct tc_protocol *protocol;
-    /* Parses one line of a node's output, as tc_line_parse. */
-    tc_parse_line_fn *parse_line;
-    const struct tc_launcher_class *launcher;   /* NULL: the nodes are `turncoat replica` */
-    const struct tc_rpc_class *rpc;             /* NULL: nodes have no RPC */
-    const struct tc_identity_class *identities; /* NULL: links are not encrypted */
-    const struct tc_settings_class *settings;   /* NULL: the nodes' configuration is not read */
-    bool prints_complaints;                     /* its lines report rejected signatures */
-};
-
-/* Not NULL for any protocol in tc_protocols (tests/unit/test_driver.c verifies it), nor for a described one. */
+/* The driver in the protocol's row of the registry; it lives as long as the process. NULL: there is no row of the
+ * protocol's name. */
 const struct tc_driver *tc_driver_of(const struct tc_protocol *protocol);
 
 #endif

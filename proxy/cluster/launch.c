@@ -3,8 +3,8 @@
 #include "launch.h"
 
 #include "driver.h"
-#include "launch_files.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/driver/launch_files.h"
 #include "proxy/net/listen.h"
 #include "reference/replica/bugs.h"
 
@@ -98,7 +98,7 @@ static int fill_config(struct tc_launch *launch, struct tc_error *err)
         return tc_error_set(err, TC_EUSAGE, "expected at most %d replicas and %d clients, found %u and %u",
                             TC_REPLICAS_MAX, TC_NODES_MAX - TC_CLIENT_FIRST, (unsigned)launch->replicas,
                             (unsigned)launch->clients);
-    if (s->cluster.bug[0] && tc_bug_find(s->cluster.bug) < 0)
+    if (s->cluster.bug[0] && !tc_bug_find(s->cluster.bug))
         return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs",
                             s->cluster.bug);
     return 0;

@@ -106,8 +106,9 @@ void tc_found_describe(const struct tc_found_cluster *cluster, const char *folde
         tc_buf_lua(t, program->id);
         tc_buf_add(t, ",\n");
     } else {
-        tc_buf_add(t, "  protocol = \"pbft\", -- not known: one of 'turncoat list protocols'\n"
-                      "  -- id    = \"…\",    -- not known: the cluster's name as the replicas sign it\n");
+        tc_buf_format(t, "  protocol = \"%s\", -- not known: one of 'turncoat list protocols'\n",
+                      tc_protocols[0]->name);
+        tc_buf_add(t, "  -- id    = \"…\",    -- not known: the cluster's name as the replicas sign it\n");
     }
     if (program->f)
         tc_buf_format(t, "  f        = %u,\n", program->f);

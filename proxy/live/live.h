@@ -11,6 +11,7 @@
 #include "proxy/engine/world.h"
 #include "proxy/net/relay.h"
 #include "proxy/tls/tls.h"
+#include "reference/protocol/driver.h"
 
 struct tc_live_listener {
     char address[128]; /* host:port; port 0: any free port, written back by tc_live_open */

@@ -23,7 +23,7 @@ static int open_sim(struct tc_run *run, struct tc_error *err)
     config.protocol = run->session.protocol;
     config.env = run->session.env;
     config.seed = run->request->seed;
-    config.bugs = tc_bug_bit_of(run->scenario->cluster.bug);
+    config.bugs = tc_bug_bit_of(config.protocol->name, run->scenario->cluster.bug);
     config.load.clients = run->session.cluster.client_count;
     config.interrupted = tc_run_is_interrupted;
     if (run->request->header && run->request->header->decisions_max)

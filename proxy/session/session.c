@@ -91,7 +91,8 @@ static struct tc_adversary_config make_adversary_config(const struct tc_session 
                                         .seed = s->config.seed,
                                         .index = s->config.index,
                                         .limits = s->config.limits,
-                                        .bugs = s->config.bugs | tc_bug_bit_of(s->config.scenario->cluster.bug)};
+                                        .bugs = s->config.bugs |
+                                                tc_bug_bit_of(s->protocol->name, s->config.scenario->cluster.bug)};
 }
 
 static int choose_leaders(struct tc_session *s, struct tc_error *err)

@@ -44,7 +44,7 @@ static void fill_world(struct tc_trial *trial)
         tc_trial_world(setup->scenario, &trial->world);
     if (setup->decisions_max)
         trial->world.decisions_max = setup->decisions_max;
-    trial->world.bugs = setup->bugs | tc_bug_bit_of(setup->scenario->cluster.bug);
+    trial->world.bugs = setup->bugs | tc_bug_bit_of(setup->scenario->cluster.protocol, setup->scenario->cluster.bug);
     trial->world.memory = trial->memory;
     trial->world.protocol = trial->session.protocol;
     trial->world.env = trial->session.env;

@@ -14,6 +14,7 @@
 
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
+#include "reference/registry.h"
 #include "reference/replica/client_operations.h"
 #include "sim.h"
 

@@ -340,11 +340,12 @@ static int open_parts(struct tc_sim *sim, struct tc_error *err)
     sim->enough = sim->overrun = UINT64_MAX;
     sim->cluster = config->env.cluster;
     sim->protocol = config->protocol;
-    sim->replica_class = tc_replica_find(sim->protocol->name);
-    sim->wire = tc_node_wire_find(sim->protocol->name);
-    if (!sim->replica_class || !sim->wire)
+    const struct tc_registry_row *row = tc_registry_find(sim->protocol->name);
+    if (!row || !row->replica)
         return tc_error_set(err, TC_EUNSUPPORTED, "protocol %s has no reference replica to simulate",
                             sim->protocol->name);
+    sim->replica_class = row->replica;
+    sim->wire = row->client;
     sim->memory = config->memory ? config->memory : tc_sim_memory_new();
     sim->nodes = malloc(TC_NODES_MAX * sizeof *sim->nodes); /* indexed by node; unused entries stay uninitialised */
     sim->newest = calloc((size_t)sim->cluster->n * config->load.clients + 1, sizeof *sim->newest);

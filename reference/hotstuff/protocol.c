@@ -119,6 +119,8 @@ const struct tc_protocol tc_hotstuff = {
     FUNCTIONS,
     .justifier = &tc_hotstuff_justifier,
     .lock = TC_LOCK_COMMIT,
+    .quoted = TC_QUOTED_LINEAR,
+    .quoted_part = "of basic HotStuff what the leader says, without votes and new-view messages",
 };
 
 const struct tc_protocol tc_chained_hotstuff = {
@@ -129,4 +131,5 @@ const struct tc_protocol tc_chained_hotstuff = {
     FUNCTIONS,
     .justifier = &tc_chained_hotstuff_justifier,
     .lock = TC_LOCK_TWO_CHAIN,
+    .quoted = TC_QUOTED_PIPELINED,
 };

@@ -188,7 +188,6 @@ static void destroy_replica(struct tc_replica *replica)
 }
 
 const struct tc_replica_class tc_hotstuff_replica = {
-    .protocol = "hotstuff",
     .create = create_basic,
     .step = step,
     .deadline_ns = deadline_ns,
@@ -196,9 +195,16 @@ const struct tc_replica_class tc_hotstuff_replica = {
 };
 
 const struct tc_replica_class tc_chained_hotstuff_replica = {
-    .protocol = "chained-hotstuff",
     .create = create_chained,
     .step = step,
     .deadline_ns = deadline_ns,
     .destroy = destroy_replica,
 };
+
+const struct tc_bug_row tc_hotstuff_bugs[] = {
+#define TC_BUG TC_BUG_ROW
+#include "reference/replica/bugs.def" /* first: their bits are the same in all protocols */
+
+#include "bugs.def"
+#undef TC_BUG
+    {0}};

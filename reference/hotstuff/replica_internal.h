@@ -9,6 +9,7 @@
 #ifndef TC_HOTSTUFF_REPLICA_INTERNAL_H
 #define TC_HOTSTUFF_REPLICA_INTERNAL_H
 
+#include "bugs.h"
 #include "proxy/base/nodeset.h"
 #include "reference/replica/requests.h"
 #include "replica.h"

@@ -173,11 +173,12 @@ static int open_config(struct tc_load_run *run)
     int rc = tc_node_config_read(o->config_path, &run->config, run->err);
     if (rc < 0)
         return rc;
-    run->protocol = tc_protocol_find(run->config.protocol);
-    run->wire = tc_node_wire_find(run->config.protocol);
-    if (!run->protocol || !run->wire)
+    const struct tc_registry_row *row = tc_registry_find(run->config.protocol);
+    if (!row || !row->client)
         return tc_error_set(run->err, TC_EUNSUPPORTED, "%s: there is no reference client for protocol \"%s\"",
                             o->config_path, run->config.protocol);
+    run->protocol = row->protocol;
+    run->wire = row->client;
     run->session_count = o->clients ? o->clients : run->config.cluster.client_count;
     if (run->session_count == 0 || run->session_count > run->config.cluster.client_count)
         return tc_error_set(run->err, TC_EUSAGE, "%s: has %u clients, but %u were requested", o->config_path,

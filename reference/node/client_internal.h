@@ -7,8 +7,8 @@
 #include "dial.h"
 #include "output.h"
 #include "proxy/net/loop.h"
+#include "reference/registry.h"
 #include "reference/replica/client_operations.h"
-#include "reference/replica/node_wire.h"
 
 /* ---- client_histogram.c: latencies in log-linear buckets, accurate to 1 % ---- */
 

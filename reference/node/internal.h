@@ -8,7 +8,7 @@
 #include "node.h"
 #include "output.h"
 #include "proxy/net/loop.h"
-#include "reference/replica/node_wire.h"
+#include "reference/registry.h"
 #include "reference/replica/replica.h"
 #include "wal.h"
 

@@ -17,13 +17,7 @@
 #include "proxy/base/arena.h"
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
-
-/* Positive results of a log parser: the line belongs to the program, but has no observation. */
-enum tc_line_silence {
-    TC_LINE_KNOWN = 1, /* a line about something else */
-    TC_LINE_FETCHED,   /* the node restarted or fetched decisions: its log may lack executions */
-    TC_LINE_NO_VALUE   /* the node decided, but the line does not contain the value */
-};
+#include "reference/protocol/driver.h"
 
 /* Writes the line of an observation with its newline and returns its length. TC_EUNSUPPORTED: this kind has no line;
  * TC_ELIMIT: it does not fit. */

@@ -113,12 +113,13 @@ static int open_replica(struct tc_node *node)
     if (o->id >= node->config.cluster.n)
         return tc_error_set(node->err, TC_EUSAGE, "%s: expected a replica below n = %u, found id %u", o->config_path,
                             (unsigned)node->config.cluster.n, (unsigned)o->id);
-    node->protocol = tc_protocol_find(node->config.protocol);
-    node->wire = tc_node_wire_find(node->config.protocol);
-    node->replica_class = tc_replica_find(node->config.protocol);
-    if (!node->protocol || !node->wire || !node->replica_class)
+    const struct tc_registry_row *row = tc_registry_find(node->config.protocol);
+    if (!row || !row->replica)
         return tc_error_set(node->err, TC_EUNSUPPORTED, "%s: there is no reference replica for protocol \"%s\"",
                             o->config_path, node->config.protocol);
+    node->protocol = row->protocol;
+    node->wire = row->client;
+    node->replica_class = row->replica;
     node->keys = tc_keyring_new(TC_SCHEME_ED25519);
     if (!node->keys)
         return tc_error_set(node->err, TC_EMEMORY, "no memory for keys");
@@ -126,7 +127,8 @@ static int open_replica(struct tc_node *node)
     if (rc < 0)
         return rc;
     node->env = (struct tc_protocol_env){.cluster = &node->config.cluster, .keys = node->keys};
-    struct tc_replica_config config = {.id = o->id, .env = node->env, .bugs = o->bugs};
+    const uint64_t bugs = o->bug ? tc_bug_bit_of(node->config.protocol, o->bug) : 0;
+    struct tc_replica_config config = {.id = o->id, .env = node->env, .bugs = bugs};
     node->replica = node->replica_class->create(&config, node->err);
     return node->replica ? 0 : node->err && node->err->code ? node->err->code : TC_EMEMORY;
 }

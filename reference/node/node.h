@@ -19,7 +19,7 @@ struct tc_node_options {
     const char *data_dir;    /* directory of the durable log; created if missing; used by one process at a time */
     uint16_t id;             /* this replica's number in the configuration */
     int listen_fd;           /* a bound socket; -1: bind the configuration's `listen` */
-    uint64_t bugs;           /* seeded bugs, TC_BUG_BIT(…); 0 = correct */
+    const char *bug;         /* a seeded bug; NULL, or one that the protocol does not have: correct */
 };
 
 /* Runs until SIGTERM or SIGINT, or until standard output is closed; then finishes the turn and returns 0. TC_EUSAGE,

@@ -177,9 +177,16 @@ static void destroy_replica(struct tc_replica *replica)
 }
 
 const struct tc_replica_class tc_pbft_replica = {
-    .protocol = "pbft",
     .create = create,
     .step = step,
     .deadline_ns = deadline_ns,
     .destroy = destroy_replica,
 };
+
+const struct tc_bug_row tc_pbft_bugs[] = {
+#define TC_BUG TC_BUG_ROW
+#include "reference/replica/bugs.def" /* first: their bits are the same in all protocols */
+
+#include "bugs.def"
+#undef TC_BUG
+    {0}};

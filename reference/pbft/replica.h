@@ -8,8 +8,11 @@
 #ifndef TC_PBFT_REPLICA_H
 #define TC_PBFT_REPLICA_H
 
+#include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
 
 extern const struct tc_replica_class tc_pbft_replica;
+
+extern const struct tc_bug_row tc_pbft_bugs[]; /* as in tc_registry_row.bugs */
 
 #endif

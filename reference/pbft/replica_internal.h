@@ -10,6 +10,7 @@
 #ifndef TC_PBFT_REPLICA_INTERNAL_H
 #define TC_PBFT_REPLICA_INTERNAL_H
 
+#include "bugs.h"
 #include "proxy/base/nodeset.h"
 #include "reference/replica/base.h"
 #include "replica.h"

@@ -1,5 +1,5 @@
 /* The interface of a protocol: framing, decoding, the meaning of its messages, signing, and the rules that oracles
- * need. Implementations are listed in reference/protocols.c.
+ * need. Implementations are listed in reference/protocols.def.
  *
  * The first argument of all functions is the protocol itself: one that is described at run time keeps its data around
  * this struct. The functions are pure: no I/O, no clock, no randomness, no global state. */
@@ -34,6 +34,14 @@ enum tc_lock_rule {
                           for    one that a quorum prevoted for in the lock's view or since */
     TC_LOCK_CARRIED /* every later view change carries a certificate of the value committed, until a checkpoint covers
                        it */
+};
+
+/* A protocol's place in the commonly quoted comparison of message counts, which the report of a sweep checks. */
+enum tc_quoted {
+    TC_QUOTED_NOT = 0,
+    TC_QUOTED_QUADRATIC, /* quoted as n² */
+    TC_QUOTED_LINEAR,    /* quoted as 4n */
+    TC_QUOTED_PIPELINED  /* the pipelined form of the linear one */
 };
 
 /* An operation on the key-value store that every reference protocol replicates. */
@@ -154,6 +162,7 @@ struct tc_protocol {
     bool is_undecoded;                          /* its messages are unknown: scripts get the bytes of each read */
     bool is_whole_connection;                   /* a message ends with its connection: `frame` never finds one */
     const char *view_word, *sequence_word;      /* the protocol's own terms ("round"); NULL: "view", "sequence" */
+    const char *prepare_word, *commit_word;     /* its names of these phases ("prevote"); NULL: "prepare", "commit" */
 
     /* The frame at the start of `in`: its length with delimiter (> 0), TC_FRAME_PARTIAL if more bytes are needed,
      * TC_FRAME_MALFORMED if no frame can begin with these bytes or it would exceed TC_FRAME_MAX. Reads only `in`. */
@@ -239,6 +248,8 @@ struct tc_protocol {
     /* Replica-to-replica messages that one failure-free decision costs with n replicas (theory: 2n(n-1) for PBFT),
      * and by message in `by_row` (may be NULL): counts in the order of `rows`, self-messages excluded. */
     uint64_t (*cost)(const struct tc_protocol *self, uint32_t n, uint64_t *by_row);
+    enum tc_quoted quoted;
+    const char *quoted_part; /* the messages that the quoted figure counts; for TC_QUOTED_QUADRATIC and _LINEAR */
 
     /* The longest time until a correct cluster decides again after all faults have ended: the current view timer, f+1
      * doubled timers and protocol delays. */
@@ -264,19 +275,11 @@ struct tc_protocol {
     void (*free_clone)(struct tc_protocol *protocol);
 };
 
-/* Parses one line of a node's output into `arena`: 0, or a positive number if it tells nothing (enum tc_line_silence in
- * reference/node/lines.h), or an error. */
-typedef int tc_parse_line_fn(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
-                             struct tc_observation *out, struct tc_error *err);
+#define TC_PROTOCOLS_ADDED_MAX 64                            /* at run time: reference/registry.h */
+#define TC_PROTOCOLS_MAX       (16 + TC_PROTOCOLS_ADDED_MAX) /* with the built-in ones */
 
-/* All built-in protocols, ended by NULL. */
+/* All built-in protocols, ended by NULL. The first is the default. */
 extern const struct tc_protocol *const tc_protocols[];
-
-#define TC_PROTOCOLS_ADDED_MAX 64
-
-/* Adds a protocol that was described at run time, for the life of the process; before any other thread begins. It
- * replaces one of the same name that was added before. False: there are too many. */
-bool tc_protocol_add(const struct tc_protocol *protocol);
 
 /* The protocol of that name, built-in or added, or NULL. */
 const struct tc_protocol *tc_protocol_find(const char *name);

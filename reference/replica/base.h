@@ -66,7 +66,7 @@ void tc_replica_step_begin(struct tc_replica_base *base, uint64_t now_ns);
 /* Ends a step. Returns the outputs in *out if rc is 0 and no allocation failed. Returns rc or TC_EMEMORY. */
 int tc_replica_step_end(struct tc_replica_base *base, int rc, struct tc_outputs *out);
 
-static inline bool tc_replica_bug(const struct tc_replica_base *base, enum tc_bug bug)
+static inline bool tc_replica_bug(const struct tc_replica_base *base, int bug)
 {
     return (base->bugs & TC_BUG_BIT(bug)) != 0;
 }

@@ -3,8 +3,6 @@
 #include "reference/protocol/fields_alloc.h"
 #include "reference/protocol/wire.h"
 
-#include <string.h>
-
 static int make_request(const struct tc_protocol_env *env, uint16_t client, uint64_t timestamp,
                         const struct tc_kv_operation *operation, struct tc_arena *arena, struct tc_wire_request *out)
 {
@@ -56,17 +54,4 @@ static int read_reply(const struct tc_protocol_env *env, uint16_t client, uint64
     return tc_wire_check(env, envelope, client);
 }
 
-static const struct tc_node_wire wires[] = {
-    {"pbft", tc_wire_hello, make_request, read_reply},
-    {"hotstuff", tc_wire_hello, make_request, read_reply},
-    {"chained-hotstuff", tc_wire_hello, make_request, read_reply},
-    {"tendermint", tc_wire_hello, make_request, read_reply},
-};
-
-const struct tc_node_wire *tc_node_wire_find(const char *protocol)
-{
-    for (size_t i = 0; i < sizeof wires / sizeof *wires; i++)
-        if (strcmp(wires[i].protocol, protocol) == 0)
-            return &wires[i];
-    return NULL;
-}
+const struct tc_node_wire tc_reference_client = {tc_wire_hello, make_request, read_reply};

@@ -1,5 +1,5 @@
-/* Messages that are not made by a replica: the hello of every connection, and a client's requests and replies. One row
- * per protocol. Pure. */
+/* Messages that are not made by a replica: the hello of every connection, and a client's requests and replies.
+ * Pure. */
 #ifndef TC_NODE_WIRE_H
 #define TC_NODE_WIRE_H
 
@@ -23,7 +23,6 @@ struct tc_wire_reply {
 };
 
 struct tc_node_wire {
-    const char *protocol;
     /* The first frame of a connection. TC_ELIMIT: the arena is full. */
     int (*hello)(const struct tc_cluster *cluster, uint16_t node, struct tc_arena *arena, struct tc_slice *frame);
     /* Makes an authenticated request. TC_EKEY, TC_ELIMIT. */
@@ -35,7 +34,7 @@ struct tc_node_wire {
                  struct tc_arena *arena, struct tc_wire_reply *out);
 };
 
-/* NULL if the protocol has no reference nodes. */
-const struct tc_node_wire *tc_node_wire_find(const char *protocol);
+/* For protocols with the envelope of reference/protocol/wire.proto. */
+extern const struct tc_node_wire tc_reference_client;
 
 #endif

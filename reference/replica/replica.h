@@ -62,7 +62,6 @@ struct tc_replica_config {
 };
 
 struct tc_replica_class {
-    const char *protocol; /* the protocol's name */
     /* NULL if out of memory or the configuration is impossible (reason in err). */
     struct tc_replica *(*create)(const struct tc_replica_config *config, struct tc_error *err);
     /* Handles one event. TC_EMEMORY: the replica is unusable, the driver exits; TC_EMALFORMED: a durable record is
@@ -73,7 +72,7 @@ struct tc_replica_class {
     void (*destroy)(struct tc_replica *r);
 };
 
-/* The class for a protocol's reference replica, or NULL. */
+/* The replica in the protocol's row of the registry (reference/registry.h), or NULL. */
 const struct tc_replica_class *tc_replica_find(const char *protocol);
 
 #endif

@@ -173,9 +173,16 @@ static uint64_t deadline_ns(const struct tc_replica *replica)
 }
 
 const struct tc_replica_class tc_tendermint_replica = {
-    .protocol = "tendermint",
     .create = create,
     .step = step,
     .deadline_ns = deadline_ns,
     .destroy = destroy,
 };
+
+const struct tc_bug_row tc_tendermint_bugs[] = {
+#define TC_BUG TC_BUG_ROW
+#include "reference/replica/bugs.def" /* first: their bits are the same in all protocols */
+
+#include "bugs.def"
+#undef TC_BUG
+    {0}};

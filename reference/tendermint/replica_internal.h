@@ -10,6 +10,7 @@
 #ifndef TC_TENDERMINT_REPLICA_INTERNAL_H
 #define TC_TENDERMINT_REPLICA_INTERNAL_H
 
+#include "bugs.h"
 #include "proxy/base/nodeset.h"
 #include "reference/replica/requests.h"
 #include "replica.h"
@@ -140,7 +141,7 @@ struct tendermint {
     uint64_t resend_ns, resend_wait_ns;
 };
 
-static inline bool tc_tendermint_bug(const struct tendermint *r, enum tc_bug bug)
+static inline bool tc_tendermint_bug(const struct tendermint *r, int bug)
 {
     return tc_replica_bug(&r->base, bug);
 }

@@ -149,7 +149,7 @@ static bool matches(const struct vote *vote, enum vote_state state, const uint8_
 static bool is_nearly_quorum(const struct tendermint *r, uint32_t type, enum vote_state state,
                              const struct tc_nodeset *voters)
 {
-    const enum tc_bug bug = type == TENDERMINT__TYPE__PREVOTE ? TC_BUG_PREPARE_QUORUM : TC_BUG_COMMIT_QUORUM;
+    const int bug = type == TENDERMINT__TYPE__PREVOTE ? TC_BUG_PREPARE_QUORUM : TC_BUG_COMMIT_QUORUM;
     return tc_tendermint_bug(r, bug) && state == VOTE_BLOCK && tc_nodeset_count(voters) + 1 >= r->base.quorum;
 }
 

@@ -1,5 +1,7 @@
 #include "cost.h"
 
+#include "proxy/base/worlds.h"
+#include "reference/protocol/protocol.h"
 #include "render.h"
 #include "reports/json.h"
 #include "reports/out.h"
@@ -36,11 +38,13 @@ double tc_cost_slope(const struct tc_cost_table *table, const char *protocol, bo
     return count < 2 || spread <= 0 ? 0 : (count * sum_xy - sum_x * sum_y) / spread;
 }
 
-static const struct tc_cost_row *find_row(const struct tc_cost_table *table, const char *protocol, uint32_t n)
+static const struct tc_cost_row *find_quoted(const struct tc_cost_table *table, enum tc_quoted quoted)
 {
-    for (size_t i = 0; i < table->row_count; i++)
-        if (table->rows[i].n == n && strcmp(table->rows[i].protocol, protocol) == 0)
+    for (size_t i = 0; i < table->row_count; i++) {
+        const struct tc_protocol *protocol = tc_protocol_find(table->rows[i].protocol);
+        if (table->rows[i].n == QUOTED_N && protocol && protocol->quoted == quoted)
             return &table->rows[i];
+    }
     return NULL;
 }
 
@@ -88,24 +92,23 @@ static void add_times(struct tc_buf *out, const struct tc_cost_row *more, const 
 /* Compares the commonly quoted figure with the measured one. */
 static void add_quoted(const struct tc_cost_table *table, struct tc_buf *out)
 {
-    const struct tc_cost_row *pbft = find_row(table, "pbft", QUOTED_N), *basic = find_row(table, "hotstuff", QUOTED_N),
-                             *chained = find_row(table, "chained-hotstuff", QUOTED_N);
-    if (!pbft || !basic)
+    const struct tc_cost_row *quadratic = find_quoted(table, TC_QUOTED_QUADRATIC),
+                             *linear = find_quoted(table, TC_QUOTED_LINEAR),
+                             *pipelined = find_quoted(table, TC_QUOTED_PIPELINED);
+    if (!quadratic || !linear)
         return;
     tc_buf_format(out, "  at n = %d   ", QUOTED_N);
-    tc_buf_count(out, (uint64_t)(pbft->messages + 0.5));
-    tc_buf_add(out, " messages of pbft against ");
-    add_times(out, pbft, basic);
-    if (chained) {
+    tc_buf_count(out, (uint64_t)(quadratic->messages + 0.5));
+    tc_buf_format(out, " messages of %s against ", quadratic->protocol);
+    add_times(out, quadratic, linear);
+    if (pipelined) {
         tc_buf_add(out, " or ");
-        add_times(out, pbft, chained);
+        add_times(out, quadratic, pipelined);
     }
     tc_buf_add(out, ".\n              The often quoted ");
     tc_buf_count(out, QUOTED_QUADRATIC);
-    tc_buf_format(out,
-                  " against %u are n² and 4n: one of PBFT's two all-to-all phases,\n"
-                  "              and of basic HotStuff what the leader says, without votes and new-view messages.\n",
-                  QUOTED_LINEAR);
+    tc_buf_format(out, " against %u are n² and 4n: %s,\n              and %s.\n", QUOTED_LINEAR,
+                  tc_protocol_find(quadratic->protocol)->quoted_part, tc_protocol_find(linear->protocol)->quoted_part);
 }
 
 void tc_cost_end_text(const struct tc_cost_table *table, struct tc_buf *out)
@@ -197,7 +200,7 @@ static json_t *json_of(const struct tc_cost_table *table)
     json_object_set_new(result, "version", json_string(TC_VERSION));
     json_object_set_new(result, "name", tc_json_text(table->name));
     json_object_set_new(result, "summary", tc_json_text(table->summary));
-    json_object_set_new(result, "world", json_string("sim"));
+    json_object_set_new(result, "world", json_string(TC_WORLD(sim)->name));
     json_object_set_new(result, "seed", json_integer((json_int_t)table->seed));
     json_object_set_new(result, "verdict", json_string(all ? "holds" : "violated"));
     json_object_set_new(result, "exit", json_integer(table->exit_code));

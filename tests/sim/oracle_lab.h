@@ -14,8 +14,8 @@
 #include "oracles/metrics/metrics.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
+#include "reference/pbft/bugs.h"
 #include "reference/pbft/protocol.h"
-#include "reference/replica/bugs.h"
 
 #define MS                UINT64_C(1000000)
 #define BEFORE_NS         (300 * MS)

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "oracle_lab.h"
+#include "reference/pbft/replica.h"
 
 /* Sums over all runs: without certificates, executions and traitors, the test would prove nothing. */
 struct coverage {
@@ -68,7 +69,7 @@ static void correct_replicas_are_never_reported(void **state)
 }
 
 /* Runs seeds with the bug until the judge reports a violation. Returns the seed, or 0. */
-static uint64_t hunt_bug(enum tc_bug bug, uint64_t runs, char first[static 512])
+static uint64_t hunt_bug(int bug, uint64_t runs, char first[static 512])
 {
     static struct run r;
     for (uint64_t seed = 1; seed <= runs; seed++) {
@@ -89,17 +90,17 @@ static uint64_t hunt_bug(enum tc_bug bug, uint64_t runs, char first[static 512])
 
 static void seeded_bugs_are_found(void **state)
 {
-    static const enum tc_bug bugs[] = {
+    static const int bugs[] = {
         TC_BUG_COMMIT_QUORUM,    TC_BUG_PREPARE_QUORUM,     TC_BUG_VIEW_CHANGE_QUORUM,
         TC_BUG_PREPARED_DROPPED, TC_BUG_NEW_VIEW_UNCHECKED, TC_BUG_PREPARE_DIGEST_IGNORED,
     };
     uint64_t runs = read_setting("TC_RUNS", 30);
     unsigned missed = 0;
     for (size_t i = 0; i < sizeof bugs / sizeof bugs[0]; i++) {
-        const enum tc_bug bug = bugs[i];
+        const int bug = bugs[i];
         char first[512] = "";
         uint64_t seed = hunt_bug(bug, runs, first);
-        fprintf(stderr, "%-24s %s %llu: %s\n", tc_bugs[bug].name, seed ? "found by seed" : "MISSED, seeds tried",
+        fprintf(stderr, "%-24s %s %llu: %s\n", tc_pbft_bugs[bug].name, seed ? "found by seed" : "MISSED, seeds tried",
                 (unsigned long long)(seed ? seed : runs), seed ? first : "");
         missed += seed == 0;
     }

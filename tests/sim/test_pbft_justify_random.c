@@ -6,8 +6,9 @@
 #include "../lib/cluster.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
+#include "reference/pbft/bugs.h"
 #include "reference/pbft/protocol.h"
-#include "reference/replica/bugs.h"
+#include "reference/pbft/replica.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -345,7 +346,7 @@ static void test_correct_replicas_are_never_reported(void **state)
 }
 
 /* The bugs that random traitors reveal; the others need the schedules of test_zoo. */
-static const enum tc_bug found_at_random[] = {
+static const int found_at_random[] = {
     TC_BUG_COMMIT_QUORUM,    TC_BUG_PREPARE_QUORUM,     TC_BUG_VIEW_CHANGE_QUORUM,
     TC_BUG_PREPARED_DROPPED, TC_BUG_NEW_VIEW_UNCHECKED, TC_BUG_PREPARE_DIGEST_IGNORED,
 };
@@ -354,13 +355,14 @@ static void test_seeded_bugs_are_found(void **state)
 {
     struct run *run = get_run();
     for (size_t i = 0; i < sizeof found_at_random / sizeof found_at_random[0]; i++) {
-        const enum tc_bug bug = found_at_random[i];
+        const int bug = found_at_random[i];
         uint64_t seed = 1;
         while (seed <= 300 && !run_once(run, seed, TC_BUG_BIT(bug)))
             seed++;
         if (seed > 300)
-            fail_msg("%s was never caught", tc_bugs[bug].name);
-        print_message("%s: seed %llu, %s: %s\n", tc_bugs[bug].name, (unsigned long long)seed, run->rule, run->text);
+            fail_msg("%s was never caught", tc_pbft_bugs[bug].name);
+        print_message("%s: seed %llu, %s: %s\n", tc_pbft_bugs[bug].name, (unsigned long long)seed, run->rule,
+                      run->text);
     }
     free(run->sent);
 }

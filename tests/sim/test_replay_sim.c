@@ -29,7 +29,7 @@ static struct tc_trial *open_trial(const char *name, const char *strategy, const
     const struct tc_trial_setup setup = {.scenario = &scenario,
                                          .lua_dir = TC_SOURCE_LUA_DIR,
                                          .strategy = tc_adversary_find(strategy),
-                                         .bugs = *bug ? TC_BUG_BIT(tc_bug_find(bug)) : 0,
+                                         .bugs = tc_bug_bit_of(scenario.cluster.protocol, bug),
                                          .decisions_max = strategy[0] ? 10 : 0};
     if (tc_trial_new(&setup, &trial, &err) < 0)
         fail_msg("%s", err.text);

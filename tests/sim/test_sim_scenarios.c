@@ -33,17 +33,17 @@ static enum tc_status expected_status(const struct tc_scenario *scenario)
     return scenario->cluster.bug[0] ? TC_VIOLATED : sim_run_expected(scenario);
 }
 
-/* Any violation is not enough: the oracle that reference/replica/bugs.def names for the bug must be among the
+/* Any violation is not enough: the oracle that bugs.def names for the bug must be among the
  * violated. */
 static bool is_found_by_its_oracle(const struct sim_run *run)
 {
     const char *bug = run->scenario.cluster.bug;
-    const int number = tc_bug_find(bug);
+    const struct tc_bug_row *row = tc_bug_find(bug);
     if (!bug[0])
         return true;
-    for (size_t i = 0; number >= 0 && i < tc_judge_count(run->judge); i++) {
+    for (size_t i = 0; row && i < tc_judge_count(run->judge); i++) {
         const struct tc_judgement *j = tc_judge_get(run->judge, i);
-        if (strcmp(j->oracle->name, tc_bugs[number].caught_by) == 0)
+        if (strcmp(j->oracle->name, row->caught_by) == 0)
             return j->status == TC_VIOLATED && j->finding_total > 0;
     }
     return false;

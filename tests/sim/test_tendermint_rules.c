@@ -1,7 +1,7 @@
 /* Justification for Tendermint: whichever rule is removed from the replica, as a seeded bug, the justifier reports it.
  * It is written from the paper, without the replica's code, and accuses no replica in the same runs without the bug. */
 #include "proxy/session/trial.h"
-#include "reference/replica/bugs.h"
+#include "reference/tendermint/replica.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -76,7 +76,8 @@ static bool is_reported(int bug)
         breach = find_breach(trials[run % 2], run / 2);
         run++;
     }
-    print_message("%s, run %llu: %s\n", tc_bugs[bug].name, (unsigned long long)run, breach ? breach : "nothing");
+    print_message("%s, run %llu: %s\n", tc_tendermint_bugs[bug].name, (unsigned long long)run,
+                  breach ? breach : "nothing");
     struct tc_trial *correct = begin(-1, strategies[(run - 1) % 2]);
     assert_null(find_breach(correct, (run - 1) / 2));
     const bool found = breach != NULL;
@@ -89,8 +90,8 @@ static bool is_reported(int bug)
 static void test_each_missing_rule_is_reported(void **state)
 {
     uint32_t missed = 0, rules = 0;
-    for (int bug = 0; bug < (int)TC_BUG_COUNT; bug++) {
-        if (!tc_bug_applies(bug, "tendermint") || strcmp(tc_bugs[bug].caught_by, "justification") != 0)
+    for (int bug = 0; tc_tendermint_bugs[bug].name; bug++) {
+        if (strcmp(tc_tendermint_bugs[bug].caught_by, "justification") != 0)
             continue;
         missed += rules++ % STRIDE == 0 && !is_reported(bug);
     }

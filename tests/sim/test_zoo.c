@@ -70,10 +70,10 @@ static void test_bugs_are_found_by_their_oracles(void **state)
     static struct sim_run run;
     uint32_t missed = 0;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i += STRIDE) {
-        const int bug = tc_bug_find(rows[i].bug);
-        assert_true(bug >= 0 && tc_bug_applies(bug, rows[i].protocol));
+        const struct tc_bug_row *bug = tc_bug_find(rows[i].bug);
+        assert_true(bug && tc_bug_bit_of(rows[i].protocol, bug->name));
         run_row(&run, &rows[i], true);
-        missed += !is_reported(&run, &rows[i], tc_bugs[bug].caught_by, strlen(tc_bugs[bug].caught_by));
+        missed += !is_reported(&run, &rows[i], bug->caught_by, strlen(bug->caught_by));
         for (const char *at = rows[i].others; *at; at += strspn(at, " ")) {
             const size_t len = strcspn(at, " ");
             missed += !is_reported(&run, &rows[i], at, len);
@@ -105,13 +105,15 @@ static void test_correct_replicas_are_not_reported(void **state)
 static void test_every_bug_has_a_row(void **state)
 {
     static const char *const protocols[] = {"pbft", "hotstuff", "chained-hotstuff"};
-    for (int bug = 0; bug < TC_BUG_COUNT; bug++)
+    const struct tc_bug_row *bugs[TC_BUGS_MAX];
+    const size_t count = tc_bug_list(bugs);
+    for (size_t bug = 0; bug < count; bug++)
         for (size_t p = 0; p < sizeof protocols / sizeof protocols[0]; p++) {
-            bool found = !tc_bug_applies(bug, protocols[p]);
+            bool found = !tc_bug_bit_of(protocols[p], bugs[bug]->name);
             for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-                found |= strcmp(rows[i].bug, tc_bugs[bug].name) == 0 && strcmp(rows[i].protocol, protocols[p]) == 0;
+                found |= strcmp(rows[i].bug, bugs[bug]->name) == 0 && strcmp(rows[i].protocol, protocols[p]) == 0;
             if (!found)
-                fail_msg("no schedule for %s on %s", tc_bugs[bug].name, protocols[p]);
+                fail_msg("no schedule for %s on %s", bugs[bug]->name, protocols[p]);
         }
 }
 

@@ -98,7 +98,7 @@ struct world {
 
 static struct world make_world(enum tc_authentication authentication)
 {
-    struct world w = {.wire = tc_node_wire_find("pbft")};
+    struct world w = {.wire = &tc_reference_client};
     assert_non_null(w.wire);
     w.cluster.request_authentication = authentication;
     w.cluster.client_count = 2;

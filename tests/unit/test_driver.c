@@ -13,7 +13,6 @@ static void test_every_protocol_has_a_driver(void **state)
     for (size_t i = 0; tc_protocols[i]; i++) {
         const struct tc_driver *driver = tc_driver_of(tc_protocols[i]);
         assert_non_null(driver);
-        assert_ptr_equal(driver->protocol, tc_protocols[i]);
         assert_non_null(driver->parse_line);
         assert_int_equal(driver->identities != NULL, tc_protocols[i]->transport != NULL);
         assert_true(!driver->settings || (driver->settings->parse && driver->settings->started));

@@ -1,9 +1,8 @@
 /* What home directories say about their network, and directories of them as clusters. */
 #define _GNU_SOURCE
 #include "proxy/base/nodeset.h"
-#include "proxy/cluster/homes.h"
-#include "proxy/cluster/launch_files.h"
 #include "proxy/cluster/open.h"
+#include "proxy/driver/launch_files.h"
 #include "reference/cometbft/node/address.h"
 #include "reference/cometbft/node/home.h"
 

@@ -2,7 +2,8 @@
  * in test_pbft_records.c, whole clusters in test_pbft_cluster.c. */
 #include "replica_fixture.h"
 
-#include "reference/replica/bugs.h"
+#include "reference/pbft/bugs.h"
+#include "reference/pbft/replica.h"
 
 static void test_normal_case_by_hand(void **state)
 {
@@ -139,13 +140,13 @@ static void test_votes_count_once(void **state)
 
 static void test_bug_names(void **state)
 {
-    assert_int_equal(tc_bug_find("commit-quorum-2f"), TC_BUG_COMMIT_QUORUM);
-    assert_int_equal(tc_bug_find("no such bug"), -1);
-    for (int i = 0; i < TC_BUG_COUNT; i++)
-        assert_int_equal(tc_bug_find(tc_bugs[i].name), i);
+    assert_int_equal(tc_bug_bit_of("pbft", "commit-quorum-2f"), TC_BUG_BIT(TC_BUG_COMMIT_QUORUM));
+    assert_null(tc_bug_find("no such bug"));
+    for (int i = 0; tc_pbft_bugs[i].name; i++)
+        assert_int_equal(tc_bug_bit_of("pbft", tc_pbft_bugs[i].name), TC_BUG_BIT(i));
 }
 
-static uint64_t bug_or_none(int with, enum tc_bug bug)
+static uint64_t bug_or_none(int with, int bug)
 {
     return with ? TC_BUG_BIT(bug) : 0;
 }

@@ -95,7 +95,7 @@ static void lock(struct bench *b, uint32_t round, int32_t pol_round, struct made
 
 static void start(struct bench *b, const char *bug)
 {
-    bench_start_as(b, "tendermint", 3, tc_bug_bit_of(bug));
+    bench_start_as(b, "tendermint", 3, tc_bug_bit_of("tendermint", bug));
 }
 
 static void test_a_block_is_decided(void **state)

@@ -12,6 +12,7 @@
 #define ZOO_H
 
 #include "proxy/session/trial.h"
+#include "reference/replica/bugs.h"
 
 #define ZOO_NAMES_MAX 64
 #define ZOO_SEEDS_MAX 25
@@ -51,8 +52,8 @@ bool zoo_listed(const char *const *names, size_t count, const char *name);
 bool zoo_load(const struct zoo_options *options, const char *protocol, struct tc_scenario *scenario);
 
 /* The number of replicas in the hunts for this bug. */
-uint32_t zoo_replicas_for(int bug);
-void zoo_settle_size(struct tc_scenario *scenario, int bug);
+uint32_t zoo_replicas_for(const struct tc_bug_row *bug);
+void zoo_settle_size(struct tc_scenario *scenario, const struct tc_bug_row *bug);
 
 /* Borrows the scenario. Free with tc_trial_free. */
 struct tc_trial *zoo_open_trial(const struct zoo_options *options, const struct tc_scenario *scenario,

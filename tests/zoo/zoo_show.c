@@ -40,14 +40,15 @@ int zoo_show(const struct zoo_options *options)
 {
     static struct tc_scenario scenario;
     struct tc_error err = {0};
-    const int bug = options->bug_count ? tc_bug_find(options->bugs[0]) : -1;
+    const struct tc_bug_row *bug = options->bug_count ? tc_bug_find(options->bugs[0]) : NULL;
     const struct tc_adversary_class *strategy =
         tc_adversary_find(options->strategy_count ? options->strategies[0] : "byzzfuzz");
     if (!zoo_load(options, options->protocol_count ? options->protocols[0] : "pbft", &scenario))
         return 64;
-    if (bug >= 0)
+    if (bug)
         zoo_settle_size(&scenario, bug);
-    struct tc_trial *trial = zoo_open_trial(options, &scenario, strategy, bug >= 0 ? TC_BUG_BIT(bug) : 0);
+    const uint64_t bit = bug ? tc_bug_bit_of(scenario.cluster.protocol, bug->name) : 0;
+    struct tc_trial *trial = zoo_open_trial(options, &scenario, strategy, bit);
     struct tc_trial_result result;
     const struct tc_trial_request request = {.seed = zoo_run_seed(options->show_seed, options->show_index),
                                              .index = options->show_index,

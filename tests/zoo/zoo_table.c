@@ -1,7 +1,7 @@
 /* The table: each bug under each strategy, up to the first find. */
 #include "zoo.h"
 
-#include "reference/replica/bugs.h"
+#include "reference/registry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -79,9 +79,10 @@ static const struct tc_adversary_class *selected_strategy(const struct zoo_optio
 
 /* One hunt, or the median of several, for a cell. */
 static struct zoo_hunt look(const struct zoo_options *options, const struct tc_scenario *scenario, size_t strategy,
-                            int bug, double seconds, uint64_t seeds)
+                            const struct tc_bug_row *bug, double seconds, uint64_t seeds)
 {
-    struct tc_trial *trial = zoo_open_trial(options, scenario, tc_adversaries[strategy], TC_BUG_BIT(bug));
+    const uint64_t bit = tc_bug_bit_of(scenario->cluster.protocol, bug->name);
+    struct tc_trial *trial = zoo_open_trial(options, scenario, tc_adversaries[strategy], bit);
     const struct zoo_hunt h = median(options, trial, seconds, seeds);
     tc_trial_free(trial);
     return h;
@@ -89,8 +90,8 @@ static struct zoo_hunt look(const struct zoo_options *options, const struct tc_s
 
 /* Tries every strategy for one second, then for eight, then for the whole budget: a strategy that finds the bug at once
  * ends the row early, where another may never find it. */
-static bool first_find(const struct zoo_options *options, const struct tc_scenario *scenario, int bug,
-                       struct zoo_hunt *hunts)
+static bool first_find(const struct zoo_options *options, const struct tc_scenario *scenario,
+                       const struct tc_bug_row *bug, struct zoo_hunt *hunts)
 {
     const double steps[] = {1, 8, options->seconds};
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
@@ -106,8 +107,8 @@ static bool first_find(const struct zoo_options *options, const struct tc_scenar
 }
 
 /* The strategy with the shortest time, hunting with every seed. */
-static struct zoo_hunt best_of(const struct zoo_options *options, const struct tc_scenario *scenario, int bug,
-                               const struct zoo_hunt *hunts)
+static struct zoo_hunt best_of(const struct zoo_options *options, const struct tc_scenario *scenario,
+                               const struct tc_bug_row *bug, const struct zoo_hunt *hunts)
 {
     size_t best = SIZE_MAX;
     for (size_t s = 0; tc_adversaries[s]; s++)
@@ -133,12 +134,12 @@ static struct zoo_hunt best_of(const struct zoo_options *options, const struct t
 
 /* Prints one bug's row: every strategy. False: no strategy found it. */
 static bool print_row(const struct zoo_options *options, const struct tc_scenario *scenario, const char *protocol,
-                      int bug)
+                      const struct tc_bug_row *bug)
 {
     struct zoo_hunt hunts[ZOO_NAMES_MAX + 1] = {0};
     size_t count = 0;
     bool found = false;
-    printf("| %s | %d | %s |", tc_bugs[bug].name, tc_bugs[bug].number, protocol);
+    printf("| %s | %d | %s |", bug->name, bug->number, protocol);
     if (options->first_find)
         found = first_find(options, scenario, bug, hunts);
     for (; tc_adversaries[count] && count < ZOO_NAMES_MAX; count++) {
@@ -175,9 +176,9 @@ static void print_head(const struct zoo_options *options)
 void zoo_list_rows(void)
 {
     for (size_t p = 0; tc_protocols[p]; p++)
-        for (int bug = 0; tc_replica_find(tc_protocols[p]->name) && bug < TC_BUG_COUNT; bug++)
-            if (tc_bug_applies(bug, tc_protocols[p]->name))
-                printf("%s %s %u\n", tc_bugs[bug].name, tc_protocols[p]->name, zoo_replicas_for(bug));
+        for (const struct tc_bug_row *bug = tc_registry_at(p)->bugs; bug && bug->name; bug++)
+            if (tc_bug_bit_of(tc_protocols[p]->name, bug->name))
+                printf("%s %s %u\n", bug->name, tc_protocols[p]->name, zoo_replicas_for(bug));
 }
 
 /* Returns the number of bugs that no strategy found. */
@@ -190,10 +191,10 @@ unsigned zoo_table(const struct zoo_options *options)
         static struct tc_scenario scenario;
         if (!zoo_load(options, protocol, &scenario))
             continue;
-        for (int bug = 0; bug < TC_BUG_COUNT; bug++) {
-            if (options->without_count > 0 && zoo_listed(options->without, options->without_count, tc_bugs[bug].name))
+        for (const struct tc_bug_row *bug = tc_registry_at(p)->bugs; bug && bug->name; bug++) {
+            if (options->without_count > 0 && zoo_listed(options->without, options->without_count, bug->name))
                 continue;
-            if (!tc_bug_applies(bug, protocol) || !zoo_listed(options->bugs, options->bug_count, tc_bugs[bug].name))
+            if (!tc_bug_bit_of(protocol, bug->name) || !zoo_listed(options->bugs, options->bug_count, bug->name))
                 continue;
             zoo_settle_size(&scenario, bug);
             missing += !print_row(options, &scenario, protocol, bug);

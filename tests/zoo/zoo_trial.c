@@ -110,16 +110,17 @@ struct zoo_hunt zoo_hunt(const struct zoo_options *options, struct tc_trial *tri
 }
 
 /* A wrong quorum rule may be right for n = 3f+1, so that only another n shows the bug. */
-uint32_t zoo_replicas_for(int bug)
+uint32_t zoo_replicas_for(const struct tc_bug_row *bug)
 {
-    return tc_bugs[bug].number == 1 ? 6 : 4;
+    return bug->number == 1 ? 6 : 4;
 }
 
-void zoo_settle_size(struct tc_scenario *scenario, int bug)
+void zoo_settle_size(struct tc_scenario *scenario, const struct tc_bug_row *bug)
 {
     scenario->cluster.cluster.n = zoo_replicas_for(bug);
     scenario->cluster.cluster.f = 1;
-    const bool weighted = bug == TC_BUG_VOTES_BY_HEADS; /* then any replica may be faulty, and most are no quorum */
+    /* With weights any replica may be faulty, and most are no quorum. */
+    const bool weighted = strcmp(bug->name, "votes-by-heads") == 0;
     for (uint32_t i = 0; i < scenario->cluster.cluster.n; i++)
         scenario->cluster.cluster.powers[i] = !weighted ? 0 : i < 3 ? 5 : 1;
 }

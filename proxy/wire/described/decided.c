@@ -146,3 +146,19 @@ const struct tc_rpc_class tc_described_endpoint = {.create = create,
                                                    .unanswered = forget,
                                                    .identity = get_identity,
                                                    .destroy = destroy};
+
+static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
+                      struct tc_observation *out, struct tc_error *err)
+{
+    const int rc = tc_described_line(tc_described_of(protocol), line, arena, out, err);
+    return rc == 1 ? 0 : rc == 0 ? TC_LINE_KNOWN : rc;
+}
+
+const struct tc_driver *tc_described_driver(const struct tc_description *description)
+{
+    static const struct tc_driver silent = {0}, printing = {.parse_line = parse_line},
+                                  asked = {.rpc = &tc_described_endpoint};
+    if (description->decided < 0)
+        return &silent;
+    return description->endpoint ? &asked : &printing;
+}

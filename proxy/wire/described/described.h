@@ -14,8 +14,7 @@
 #include "proxy/wire/http/http.h"
 #include "proxy/wire/keys/keys.h"
 #include "proxy/wire/schema/codec.h"
-#include "reference/protocol/protocol.h"
-#include "reference/protocol/rpc.h"
+#include "reference/protocol/driver.h"
 
 #define TC_PATH_STEPS_MAX 8
 #define TC_PATH_EVERY     UINT32_MAX /* every element of a repeated field */
@@ -268,5 +267,8 @@ bool tc_described_reply(const struct tc_protocol *protocol, const struct tc_obse
 /* Reads a decision from a line of a replica's output. 1: `out` is an execution; 0: the line says nothing else. */
 int tc_described_line(struct tc_described *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err);
+
+/* The driver that reads decisions in the way that the description gives. Never NULL; it is static. */
+const struct tc_driver *tc_described_driver(const struct tc_description *description);
 
 #endif

@@ -15,8 +15,8 @@
  *   SwitchToConsensus, …            TC_LINE_FETCHED
  *
  * `node` is TC_NODE_NONE, because a log does not name its node. The observation's data lives in `arena`. Positive
- * results: enum tc_line_silence (../../node/lines.h). TC_EUNSUPPORTED: not a line of CometBFT; TC_EMALFORMED: it is
- * truncated. */
+ * results: enum tc_line_silence (../../protocol/driver.h). TC_EUNSUPPORTED: not a line of CometBFT; TC_EMALFORMED: it
+ * is truncated. */
 int tc_cometbft_line_parse(struct tc_slice line, struct tc_arena *arena, struct tc_observation *out,
                            struct tc_error *err);
 

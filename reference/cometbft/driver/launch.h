@@ -8,7 +8,7 @@
 #ifndef TC_LAUNCH_COMETBFT_H
 #define TC_LAUNCH_COMETBFT_H
 
-#include "driver.h"
+#include "proxy/driver/launcher.h"
 
 extern const struct tc_launcher_class tc_testnet_launcher;
 

@@ -8,7 +8,6 @@
 #include "reference/cometbft/node/home.h"
 #include "reference/cometbft/node/rpc.h"
 #include "reference/cometbft/node/settings.h"
-#include "reference/cometbft/protocol.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -259,21 +258,11 @@ static int complete_nodes(struct tc_cluster_spec *spec, const struct tc_home *ho
     return status;
 }
 
-int tc_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err)
+int tc_cometbft_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err)
 {
-    const bool can_read = strcmp(spec->protocol, tc_cometbft.name) == 0;
     bool lacks_address = false;
-    for (uint32_t i = 0; !spec->start && i < spec->cluster.n; i++) {
-        const struct tc_cluster_node *node = &spec->nodes[i];
-        if (!node->address[0] && (!can_read || !node->home[0]))
-            return tc_error_set(err, TC_EUSAGE,
-                                "%s:%u: replica %u: expected its address (as in address = \"127.0.0.1:7000\"), found "
-                                "nothing",
-                                spec->path, node->address_line, i);
-        lacks_address |= !node->address[0];
-    }
-    if (spec->start || !can_read)
-        return 0;
+    for (uint32_t i = 0; i < spec->cluster.n; i++)
+        lacks_address |= !spec->nodes[i].address[0];
     struct tc_home *homes = calloc(spec->cluster.n, sizeof *homes);
     if (!homes)
         return tc_error_set(err, TC_EMEMORY, "no memory for %u homes", spec->cluster.n);

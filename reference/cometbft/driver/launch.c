@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
-#include "launch_cometbft.h"
+#include "launch.h"
 
-#include "launch_files.h"
+#include "proxy/driver/launch_files.h"
 #include "proxy/net/listen.h"
 #include "reference/cometbft/node/home.h"
 

@@ -23,8 +23,7 @@ void tc_home_close(struct tc_home *home);
 bool tc_home_dials_turncoat(const struct tc_home *home);
 
 /* Finds in the nodes' homes what the cluster file leaves out: the chain's id, and address and rpc of each node.
- * TC_EUSAGE with file and reason: a file is missing or cannot be read, two homes have one key, or a node without home
- * has no address; TC_EMEMORY. */
-int tc_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err);
+ * TC_EUSAGE with file and reason: a file is missing or cannot be read, or two homes have one key; TC_EMEMORY. */
+int tc_cometbft_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err);
 
 #endif

@@ -1,0 +1,22 @@
+/* The part of a protocol's driver (reference/protocol/driver.h) that reads its nodes' home directories. They hold
+ * addresses and keys, so that a cluster file need not repeat them. An edge. */
+#ifndef TC_DRIVER_HOMES_H
+#define TC_DRIVER_HOMES_H
+
+#include "inspect.h"
+#include "lua/config/scenario.h"
+
+struct tc_homes_class {
+    /* Fills in what the cluster file leaves out: the cluster's id, and address and rpc of each node. Each node has an
+     * address or a home. TC_EUSAGE with file and reason: a file is missing or wrong; TC_EMEMORY. */
+    int (*complete)(struct tc_cluster_spec *spec, struct tc_error *err);
+    /* Makes `spec` the cluster of the homes below the directory `path`, with commands that start the nodes unless they
+     * run already or the run `intercepts`. TC_EUSAGE: the homes are no cluster (spec->cluster.n is 0 if there is none
+     * of this protocol); TC_EUNREACHABLE: the nodes' program is not installed. */
+    int (*read_directory)(const char *path, bool intercepts, struct tc_cluster_spec *spec, struct tc_error *err);
+    /* Fills in `program` if the process has such a home; else returns false. `arguments`: `len` bytes, as of
+     * tc_process_arguments. */
+    bool (*recognise)(pid_t pid, const char *arguments, size_t len, struct tc_program *program);
+};
+
+#endif

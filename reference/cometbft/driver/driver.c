@@ -1,0 +1,35 @@
+/* The driver of CometBFT nodes. */
+#include "reference/protocol/driver.h"
+#include "directory.h"
+#include "homes.h"
+#include "launch.h"
+#include "proxy/driver/homes.h"
+#include "recognise.h"
+#include "reference/cometbft/node/home.h"
+#include "reference/cometbft/node/lines.h"
+#include "reference/cometbft/node/rpc.h"
+
+#define SECOND_NS UINT64_C(1000000000)
+
+static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
+                      struct tc_observation *out, struct tc_error *err)
+{
+    return tc_cometbft_line_parse(line, arena, out, err);
+}
+
+static const struct tc_homes_class homes = {
+    .complete = tc_cometbft_homes_complete,
+    .read_directory = tc_cometbft_directory_read,
+    .recognise = tc_cometbft_recognise,
+};
+
+const struct tc_driver tc_cometbft_driver = {
+    .parse_line = parse_line,
+    .launcher = &tc_testnet_launcher,
+    .homes = &homes,
+    .rpc = &tc_cometbft_rpc,
+    .identities = &tc_cometbft_identities,
+    .settings = &tc_cometbft_settings,
+    /* By default it makes a block a second, and its nodes dial again five to eight seconds after a cut. */
+    .phase_ns = {[TC_RUN_BEFORE] = 3 * SECOND_NS, [TC_RUN_DURING] = 10 * SECOND_NS, [TC_RUN_AFTER] = 10 * SECOND_NS},
+};

@@ -1,0 +1,66 @@
+#define _GNU_SOURCE
+#include "recognise.h"
+
+#include "proxy/sockets/processes.h"
+#include "reference/cometbft/node/settings.h"
+#include "reference/cometbft/protocol.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GENESIS_HEAD ((size_t)64 << 10) /* the chain's id stands before the validators and the state */
+
+/* The home directory: that of the consensus log, which each node has open, whatever its command line says. */
+static bool find_home(pid_t pid, const char *arguments, size_t len, char home[static TC_PATH_MAX])
+{
+    char folder[32], name[300], path[TC_PATH_MAX];
+    snprintf(folder, sizeof folder, "/proc/%d/fd", (int)pid);
+    DIR *descriptors = opendir(folder);
+    home[0] = '\0';
+    for (struct dirent *entry; descriptors && !home[0] && (entry = readdir(descriptors));) {
+        snprintf(name, sizeof name, "fd/%s", entry->d_name);
+        char *end = tc_process_link(pid, name, path, sizeof path) ? strstr(path, "/data/cs.wal/") : NULL;
+        if (end)
+            snprintf(home, TC_PATH_MAX, "%.*s", (int)(end - path), path);
+    }
+    if (descriptors)
+        closedir(descriptors);
+    const char *given = tc_inspect_option(arguments, len, "--home");
+    if (!home[0] && given)
+        tc_inspect_path(pid, given, home);
+    return home[0] != '\0';
+}
+
+/* The text after "chain_id": in genesis.json. */
+static bool read_chain_id(pid_t pid, const char *home, char id[static TC_NAME_MAX])
+{
+    char path[TC_PATH_MAX + 32];
+    size_t len;
+    snprintf(path, sizeof path, "%s/config/genesis.json", home);
+    char *text = tc_inspect_file(pid, path, GENESIS_HEAD, &len);
+    const char *at = text ? strstr(text, "\"chain_id\"") : NULL;
+    const bool found = at && sscanf(at + strlen("\"chain_id\""), " : \"%63[^\"]\"", id) == 1;
+    free(text);
+    return found;
+}
+
+bool tc_cometbft_recognise(pid_t pid, const char *arguments, size_t len, struct tc_program *program)
+{
+    char home[TC_PATH_MAX], path[TC_PATH_MAX + 32];
+    struct tc_settings settings;
+    size_t size;
+    if (!find_home(pid, arguments, len, home) || !read_chain_id(pid, home, program->id))
+        return false;
+    snprintf(program->protocol, sizeof program->protocol, "%s", tc_cometbft.name);
+    snprintf(program->home, sizeof program->home, "%s", home);
+    snprintf(path, sizeof path, "%s/%s", home, tc_cometbft_settings.file);
+    char *text = tc_inspect_file(pid, path, TC_INSPECT_CONFIG_MAX, &size);
+    if (text && tc_cometbft_settings.parse((struct tc_slice){(const uint8_t *)text, size}, &settings, NULL) == 0) {
+        program->peer_port = settings.peer_port;
+        program->rpc_port = settings.rpc_port;
+    }
+    free(text);
+    return true;
+}

@@ -1,0 +1,14 @@
+/* The seeded bugs of the HotStuff replica, as indices into tc_hotstuff_bugs and bits of tc_replica_config.bugs. */
+#ifndef TC_HOTSTUFF_BUGS_H
+#define TC_HOTSTUFF_BUGS_H
+
+#include "reference/replica/bugs.h"
+
+enum {
+    TC_HOTSTUFF_BUG_LAST_SHARED = TC_BUG_SHARED_COUNT - 1,
+#define TC_BUG TC_BUG_INDEX
+#include "bugs.def"
+#undef TC_BUG
+};
+
+#endif
