@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include "child.h"
 
-#include "rights.h"
+#include "mounts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,11 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <unistd.h>
-
-#define OPTIONS_MAX 8192 /* of a mount: three paths */
 
 /* ---- storing a command ---- */
 
@@ -71,10 +68,11 @@ static void store_strings(struct tc_process_child *child, const struct tc_proces
 bool tc_process_child_store(struct tc_process_child *child, const struct tc_process_command *command,
                             const int *descriptors, size_t count)
 {
-    int *const kept[] = {&child->listen_fd, &child->user_fd, &child->net_fd};
+    int *const kept[] = {&child->listen_fd, &child->net_fd, &child->files.mount_fd, &child->files.root_fd,
+                         &child->files.user_fd};
     char *strings = is_valid_spawn(command) ? malloc(command->string_bytes) : NULL;
     size_t next = 0;
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < TC_PROCESS_DESCRIPTORS_MAX; i++) {
         const int fd = command->attached >> i & 1 && next < count ? descriptors[next++] : -1;
         replace_descriptor(kept[i], fd);
     }
@@ -104,74 +102,19 @@ static _Noreturn void give_up(const char *what, const char *of, int reason)
     _exit(127);
 }
 
-/* Appends an option with a path, in which the characters that separate options are escaped. */
-static void add_option(char *options, const char *name, const char *path, const char *below)
+static int duplicate_high(int fd)
 {
-    size_t len = strlen(options);
-    len += (size_t)snprintf(options + len, OPTIONS_MAX - len, "%s%s=", len ? "," : "", name);
-    for (; *path && len + 2 < OPTIONS_MAX; path++) {
-        if (*path == ',' || *path == ':' || *path == '\\')
-            options[len++] = '\\';
-        options[len++] = *path;
-    }
-    snprintf(options + len, OPTIONS_MAX - len, "%s", below);
+    return fd >= 0 ? fcntl(fd, F_DUPFD, 10) : -1;
 }
 
-/* The machine's directory stays as it is: changes go to another one. */
-static bool mount_changes(const struct tc_process_mount *mount_, bool is_user)
-{
-    char options[OPTIONS_MAX] = "";
-    add_option(options, "lowerdir", mount_->at, "");
-    add_option(options, "upperdir", mount_->by, "/changes");
-    add_option(options, "workdir", mount_->by, "/work");
-    if (is_user)
-        strcat(options, ",userxattr");
-    return strlen(options) + 16 < OPTIONS_MAX && mount("overlay", mount_->at, "overlay", 0, options) == 0;
-}
-
-/* Nothing of the machine can be written but temporary files and devices, and the directory with the changes: a command
- * that writes elsewhere fails, in place of changing the user's files. Kernels before 5.12 cannot do this. */
-static void protect_machine(const char *changes)
-{
-    char scratch[OPTIONS_MAX];
-    const char *const kept[] = {"/proc", "/dev", "/tmp", "/var/tmp", "/run", scratch};
-    enum { KEPT = sizeof kept / sizeof *kept };
-    int trees[KEPT];
-    struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
-    snprintf(scratch, sizeof scratch, "%.*s", (int)(strrchr(changes, '/') - changes), changes);
-    for (int i = 0; i < KEPT; i++)
-        trees[i] = open_tree(AT_FDCWD, kept[i], OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
-    if (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only) && errno != ENOSYS)
-        give_up("protect", "the machine's files", errno);
-    for (int i = 0; i < KEPT; i++)
-        if (trees[i] >= 0 && move_mount(trees[i], "", AT_FDCWD, kept[i], MOVE_MOUNT_F_EMPTY_PATH))
-            give_up("keep", kept[i], errno);
-}
-
-static void set_up_mounts(const struct tc_process_child *child)
+static void enter_namespaces(const struct tc_process_child *child, const struct tc_process_files *files, int net_fd)
 {
     struct tc_error err = {0};
-    if (child->mount_count == 0)
-        return;
-    int is_user = child->user_fd >= 0;
-    if (is_user && unshare(CLONE_NEWNS))
-        give_up("make a namespace for", child->arguments[0], errno);
-    if (!is_user)
-        is_user = tc_rights_unshare(CLONE_NEWNS, &err);
-    if (is_user < 0) {
+    if ((files->user_fd >= 0 && setns(files->user_fd, CLONE_NEWUSER)) || (net_fd >= 0 && setns(net_fd, CLONE_NEWNET)))
+        give_up("enter the laboratory with", child->arguments[0], errno);
+    if (child->mount_count > 0 && tc_mounts_enter(files, child->mounts, child->mount_count, child->wiped, &err) < 0) {
         dprintf(STDERR_FILENO, "turncoat: %s\n", err.text);
         _exit(127);
-    }
-    /* What is mounted from here on must not appear on the machine. */
-    if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL))
-        give_up("separate the mounts of", child->arguments[0], errno);
-    protect_machine(child->mounts[0].by);
-    for (size_t i = 0; i < child->mount_count; i++) {
-        const struct tc_process_mount *one = &child->mounts[i];
-        if ((one->kind == TC_MOUNT_WIPED && !child->wiped) || (one->kind == TC_MOUNT_FILE && access(one->at, F_OK)))
-            continue;
-        if (one->kind == TC_MOUNT_CHANGES ? !mount_changes(one, is_user) : mount(one->by, one->at, NULL, MS_BIND, NULL))
-            give_up("protect", one->at, errno);
     }
 }
 
@@ -208,12 +151,11 @@ _Noreturn void tc_process_child_execute(const struct tc_process_child *child, in
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     /* Duplicated first, because their numbers may be those of standard input, output and errors. */
-    const int user_fd = child->user_fd >= 0 ? fcntl(child->user_fd, F_DUPFD, 10) : -1;
-    const int net_fd = child->net_fd >= 0 ? fcntl(child->net_fd, F_DUPFD, 10) : -1;
+    const struct tc_process_files files = {duplicate_high(child->files.mount_fd), duplicate_high(child->files.root_fd),
+                                           duplicate_high(child->files.user_fd)};
+    const int net_fd = duplicate_high(child->net_fd);
     set_up_descriptors(child, output_fd, errors_fd);
-    if ((user_fd >= 0 && setns(user_fd, CLONE_NEWUSER)) || (net_fd >= 0 && setns(net_fd, CLONE_NEWNET)))
-        give_up("enter the laboratory with", child->arguments[0], errno);
-    set_up_mounts(child);
+    enter_namespaces(child, &files, net_fd);
     close_range(child->listen_fd >= 0 ? 4 : 3, ~0u, 0);
     /* The child is killed with the supervisor, which may have exited between fork and prctl. Entering a user namespace
      * would undo this. */

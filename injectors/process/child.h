@@ -12,7 +12,8 @@ struct tc_process_child {
     uint32_t incarnation;
     bool known, start_again, wipe;
     bool wiped; /* at least once */
-    int listen_fd, user_fd, net_fd;
+    int listen_fd, net_fd;
+    struct tc_process_files files;
     struct sockaddr_storage address; /* of listen_fd */
     socklen_t address_length;
     char *strings; /* what the members below point to */

@@ -196,15 +196,17 @@ static bool append_spec(struct tc_process_command *command, const struct tc_proc
 
 int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_process_spec *spec, struct tc_error *err)
 {
-    const int offered[] = {spec->listen_fd, spec->is_inside ? spec->user_fd : -1, spec->is_inside ? spec->net_fd : -1};
-    int descriptors[3];
+    const struct tc_process_files files = spec->files ? *spec->files : TC_PROCESS_FILES_NONE;
+    const int offered[] = {spec->listen_fd, spec->files ? spec->net_fd : -1, files.mount_fd, files.root_fd,
+                           files.user_fd};
+    int descriptors[TC_PROCESS_DESCRIPTORS_MAX];
     size_t count = 0;
     struct tc_process_command *command = calloc(1, TC_PROCESS_PACKET_MAX);
     if (!command)
         return tc_error_set(err, TC_EMEMORY, "no memory to start a process");
     command->op = TC_PROCESS_SPAWN;
     command->node = spec->node;
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < TC_PROCESS_DESCRIPTORS_MAX; i++) {
         if (offered[i] < 0)
             continue;
         descriptors[count++] = offered[i];

@@ -11,6 +11,7 @@
 /* A directory or file that the process sees in place of the machine's. */
 enum tc_process_mount_kind {
     TC_MOUNT_CHANGES, /* the machine's directory `at`; what the process writes there goes to `by`/changes */
+    TC_MOUNT_SHARED,  /* the same, but one copy for all processes, which tc_mounts_open has mounted */
     TC_MOUNT_FILE,    /* the file `by` in place of `at`, if there is one */
     TC_MOUNT_WIPED    /* the directory `by` in place of `at`, from the first wipe on */
 };
@@ -18,6 +19,14 @@ struct tc_process_mount {
     enum tc_process_mount_kind kind;
     const char *at, *by; /* absolute paths */
 };
+
+/* The namespaces in which the shared copies are mounted (mounts.h). */
+struct tc_process_files {
+    int mount_fd;
+    int root_fd; /* turncoat's root directory in that namespace */
+    int user_fd; /* the user namespace that owns it; -1: turncoat's own */
+};
+#define TC_PROCESS_FILES_NONE ((struct tc_process_files){-1, -1, -1})
 
 /* What to execute and where. Strings and lists are copied; NULL or zero: as turncoat's own. */
 struct tc_process_spec {
@@ -27,12 +36,12 @@ struct tc_process_spec {
     const char *stderr_path; /* output is appended; "": /dev/null; NULL: a pipe, as standard output */
     const char *data_dir;    /* emptied by a wipe; "": none */
     const char *directory;
-    const char *stop;               /* line for the shell that asks it to end; in place of SIGTERM */
-    const char *const *environment; /* NAME=value, added to turncoat's; NULL-terminated */
-    const struct tc_process_mount *mounts;
+    const char *stop;                      /* line for the shell that asks it to end; in place of SIGTERM */
+    const char *const *environment;        /* NAME=value, added to turncoat's; NULL-terminated */
+    const struct tc_process_mount *mounts; /* only with `files` */
     size_t mount_count;
-    bool is_inside;      /* it enters the namespaces below */
-    int user_fd, net_fd; /* -1: turncoat's own; borrowed */
+    const struct tc_process_files *files; /* it enters these, and can write only in its mounts; borrowed */
+    int net_fd;                           /* only with `files`: its network namespace; -1: turncoat's own; borrowed */
 };
 
 struct tc_process_event {

@@ -105,10 +105,19 @@ static int remove_entry(const char *path, const struct stat *info, int kind, str
     return 0;
 }
 
+/* An ordinary user cannot empty a directory that a node has made read-only. */
+static int unlock_directory(const char *path, const struct stat *info, int kind, struct FTW *walk)
+{
+    if ((kind == FTW_D || kind == FTW_DNR) && (info->st_mode & S_IRWXU) != S_IRWXU)
+        chmod(path, S_IRWXU);
+    return 0;
+}
+
 static void remove_scratch(const struct supervisor *supervisor)
 {
     if (!supervisor->scratch || strcmp(supervisor->scratch, "/") == 0)
         return;
+    nftw(supervisor->scratch, unlock_directory, 16, FTW_PHYS | FTW_MOUNT);
     nftw(supervisor->scratch, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     rmdir(supervisor->scratch); /* removed already after a normal exit */
 }
@@ -295,8 +304,8 @@ static void execute_command(struct supervisor *supervisor, const struct tc_proce
 
 static void receive_command(struct supervisor *supervisor)
 {
-    int descriptors[3];
-    size_t count = 3;
+    int descriptors[TC_PROCESS_DESCRIPTORS_MAX];
+    size_t count = TC_PROCESS_DESCRIPTORS_MAX;
     const int got = tc_pass_receive(supervisor->control_fd, supervisor->packet, sizeof supervisor->packet, descriptors,
                                     &count, MSG_DONTWAIT);
     if (got == -EAGAIN)
@@ -341,8 +350,10 @@ static bool prepare_supervisor(struct supervisor *supervisor, int control_fd)
 _Noreturn void tc_process_supervise(int control_fd)
 {
     static struct supervisor supervisor; /* static: only one supervisor runs in a process */
-    for (size_t i = 0; i < TC_NODES_MAX; i++)
-        supervisor.nodes[i].listen_fd = supervisor.nodes[i].user_fd = supervisor.nodes[i].net_fd = -1;
+    for (size_t i = 0; i < TC_NODES_MAX; i++) {
+        supervisor.nodes[i].listen_fd = supervisor.nodes[i].net_fd = -1;
+        supervisor.nodes[i].files = TC_PROCESS_FILES_NONE;
+    }
     if (!prepare_supervisor(&supervisor, control_fd))
         _exit(1);
     for (;;) {

@@ -7,12 +7,13 @@
 #define TC_PROCESS_PACKET_MAX      65536 /* a command with all its strings */
 #define TC_PROCESS_ARGS_MAX        256
 #define TC_PROCESS_ENVIRONMENT_MAX 256
-#define TC_PROCESS_MOUNTS_MAX      8
+#define TC_PROCESS_MOUNTS_MAX      16
 
 enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_PROCESS_SCRATCH };
 
-/* Descriptors that may be attached to a SPAWN, in this order. */
-enum { TC_PROCESS_HAS_LISTEN = 1, TC_PROCESS_HAS_USER = 2, TC_PROCESS_HAS_NET = 4 };
+/* Descriptors that may be attached to a SPAWN, in this order: the listening socket, the network namespace, and the
+ * three of a tc_process_files. */
+#define TC_PROCESS_DESCRIPTORS_MAX 5
 
 /* A command. SPAWN: `strings` holds stderr_path, data_dir, directory, stop, the arguments, the environment, and for
  * each mount its kind (one digit) with `at`, then `by`; each NUL-terminated. SCRATCH: the path. */
@@ -21,7 +22,7 @@ struct tc_process_command {
     enum tc_verb verb;
     uint16_t node;
     uint16_t argument_count, environment_count, mount_count;
-    uint16_t attached; /* TC_PROCESS_HAS_… */
+    uint16_t attached; /* bit i: descriptor i is attached */
     uint32_t string_bytes;
     char strings[];
 };

@@ -2,8 +2,10 @@
 #include "commands.h"
 
 #include "adopt.h"
+#include "injectors/process/mounts.h"
 #include "proxy/driver/launch_files.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -16,7 +18,8 @@
 #define TMPFS           "/dev/shm"
 #define ROOM_BYTES      ((uint64_t)256 << 20) /* less on tmpfs: the changes go to the temporary directory */
 #define ADOPTED_BYTES   ((uint64_t)256 << 20)
-#define DIRECTORIES_MAX 3 /* directory, home, data */
+#define DIRECTORIES_MAX 4 /* directory, home, data, and the cluster file's */
+#define TEMPORARY_MAX   7 /* see add_temporary */
 
 /* A directory of the machine, and where its changes go. */
 struct changed {
@@ -33,7 +36,10 @@ struct view {
 struct tc_commands {
     const struct tc_cluster_spec *spec;
     char scratch[TC_PATH_MAX];
-    struct view views[TC_REPLICAS_MAX + 1]; /* the last: the clients' */
+    struct view views[TC_REPLICAS_MAX + 1];  /* the last: the clients' */
+    struct changed temporary[TEMPORARY_MAX]; /* shared by all processes */
+    size_t temporary_count;
+    struct tc_process_files files; /* in which those are mounted, from the first start on */
 };
 
 static const struct tc_start_spec *get_start(const struct tc_commands *c, uint16_t node)
@@ -74,67 +80,155 @@ static int find_directory(const struct tc_commands *c, const struct tc_start_spe
     return 0;
 }
 
-/* Changes in `directory` go to a new one, unless those of a directory around it do already. */
-static int add_changed(struct tc_commands *c, size_t index, const char *directory, struct tc_error *err)
+/* Where the changes to `path` go: into the first of the directories that holds it. 1, 0 if none does, or TC_EUSAGE. */
+static int find_changes(const struct changed *list, size_t count, const char *path, char out[static TC_PATH_MAX],
+                        struct tc_error *err)
+{
+    for (size_t i = 0; i < count; i++) {
+        const char *below = find_below(path, list[i].at);
+        if (below)
+            return snprintf(out, TC_PATH_MAX, "%s/changes%s", list[i].by, below) < TC_PATH_MAX
+                       ? 1
+                       : tc_error_set(err, TC_EUSAGE, "%s: path too long", path);
+    }
+    return 0;
+}
+
+/* True if another of the directories holds directories[i]. Of equal ones, the first holds the others. */
+static bool is_nested(char (*directories)[TC_PATH_MAX], size_t count, size_t i)
+{
+    for (size_t other = 0; other < count; other++) {
+        const char *below = find_below(directories[i], directories[other]);
+        if (below && (*below || other < i))
+            return true;
+    }
+    return false;
+}
+
+/* Gives each outermost directory a place for its changes, which is named after `owner`. */
+static int list_changed(const struct tc_commands *c, const char *owner, char (*directories)[TC_PATH_MAX], size_t count,
+                        struct changed *list, size_t *listed, struct tc_error *err)
+{
+    char path[TC_PATH_MAX + 16];
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < count; i++) {
+        if (is_nested(directories, count, i))
+            continue;
+        struct changed *changed = &list[(*listed)++];
+        memcpy(changed->at, directories[i], sizeof changed->at);
+        if (snprintf(changed->by, sizeof changed->by, "%s/%s.%zu", c->scratch, owner, i) >= (int)sizeof changed->by)
+            return tc_error_set(err, TC_EUSAGE, "%s: path too long", c->scratch);
+        snprintf(path, sizeof path, "%s/changes", changed->by);
+        status = tc_make_directories(path, err);
+    }
+    return status;
+}
+
+/* False if the cluster file is in the root directory or comes from a pipe: these have no copy. */
+static bool find_own_folder(const struct tc_commands *c, char out[static TC_PATH_MAX])
+{
+    return find_directory(c, &c->spec->clients, "directory", "", out, NULL) == 0 && strcmp(out, "/dev") != 0 &&
+           !find_below(out, "/proc");
+}
+
+/* The first `named` directories are those that the cluster file names. Only they are searched for files of other
+ * users: the cluster file's own folder may be large, and `directory` is how a user avoids that search. */
+static int add_changed(struct tc_commands *c, size_t index, char (*directories)[TC_PATH_MAX], size_t named,
+                       struct tc_error *err)
 {
     struct view *view = &c->views[index];
-    for (size_t i = 0; i < view->changed_count; i++)
-        if (find_below(directory, view->changed[i].at))
-            return 0;
-    struct changed *changed = &view->changed[view->changed_count];
-    char path[TC_PATH_MAX + 16];
-    snprintf(changed->at, sizeof changed->at, "%s", directory);
-    if (snprintf(changed->by, sizeof changed->by, "%s/%zu.%zu", c->scratch, index, view->changed_count) >=
-        (int)sizeof changed->by)
-        return tc_error_set(err, TC_EUSAGE, "%s: path too long", c->scratch);
-    view->changed_count++;
-    snprintf(path, sizeof path, "%s/changes", changed->by);
-    int status = tc_make_directories(path, err);
-    if (status == 0 && geteuid() != 0)
-        status = tc_adopt_files(directory, path, ADOPTED_BYTES, err);
-    snprintf(path, sizeof path, "%s/work", changed->by);
-    return status < 0 ? status : tc_make_directories(path, err);
+    char owner[24], changes[TC_PATH_MAX];
+    const size_t count = named + find_own_folder(c, directories[named]);
+    snprintf(owner, sizeof owner, "%zu", index);
+    int status = list_changed(c, owner, directories, count, view->changed, &view->changed_count, err);
+    for (size_t i = 0; status >= 0 && geteuid() != 0 && i < named; i++) {
+        if (is_nested(directories, named, i))
+            continue;
+        status = find_changes(view->changed, view->changed_count, directories[i], changes, err);
+        assert(status != 0);
+        if (status > 0)
+            status = tc_make_directories(changes, err);
+        if (status == 0)
+            status = tc_adopt_files(directories[i], changes, ADOPTED_BYTES, err);
+    }
+    return status;
 }
 
 static int make_view(struct tc_commands *c, uint16_t node, struct tc_error *err)
 {
     const struct tc_start_spec *start = get_start(c, node);
-    const char *home_named = node < TC_REPLICAS_MAX ? c->spec->nodes[node].home : "";
+    const char *home = node < TC_REPLICAS_MAX ? c->spec->nodes[node].home : "";
     const size_t index = get_index(c, node);
     struct view *view = &c->views[index];
-    char home[TC_PATH_MAX];
+    char directories[DIRECTORIES_MAX][TC_PATH_MAX] = {0};
+    size_t count = 0;
     int status = find_directory(c, start, "directory", start->directory, view->directory, err);
-    if (status == 0)
-        status = add_changed(c, index, view->directory, err);
-    if (status == 0 && home_named[0])
-        status = find_directory(c, start, "home", home_named, home, err);
-    if (status == 0 && home_named[0])
-        status = add_changed(c, index, home, err);
-    if (status < 0 || !start->data[0])
-        return status;
-    status = find_directory(c, start, "data", start->data, view->data, err);
-    if (status == 0)
-        status = add_changed(c, index, view->data, err);
-    snprintf(view->wiped, sizeof view->wiped, "%.490s/%zu.wiped", c->scratch, index);
-    return status < 0 ? status : tc_make_directories(view->wiped, err);
+    memcpy(directories[count++], view->directory, TC_PATH_MAX);
+    if (status == 0 && home[0])
+        status = find_directory(c, start, "home", home, directories[count++], err);
+    if (status == 0 && start->data[0]) {
+        status = find_directory(c, start, "data", start->data, view->data, err);
+        memcpy(directories[count++], view->data, TC_PATH_MAX);
+        snprintf(view->wiped, sizeof view->wiped, "%.490s/%zu.wiped", c->scratch, index);
+        if (status == 0)
+            status = tc_make_directories(view->wiped, err);
+    }
+    return status < 0 ? status : add_changed(c, index, directories, count, err);
+}
+
+/* The directories in which programs expect to create files. In a user namespace an overlay cannot copy a directory of
+ * another user, such as /run/lock, so those that lie in others are made among the changes beforehand. */
+static int add_temporary(struct tc_commands *c, struct tc_error *err)
+{
+    const char *const names[TEMPORARY_MAX] = {
+        "/tmp", "/var/tmp", "/run", TMPFS, "/run/lock", getenv("TMPDIR"), getenv("XDG_RUNTIME_DIR")};
+    char directories[TEMPORARY_MAX][TC_PATH_MAX] = {0}, found[PATH_MAX], changes[TC_PATH_MAX];
+    mode_t modes[TEMPORARY_MAX];
+    size_t count = 0;
+    struct stat st;
+    for (size_t i = 0; i < TEMPORARY_MAX; i++) {
+        if (!names[i] || !realpath(names[i], found) || strlen(found) >= TC_PATH_MAX || strcmp(found, "/") == 0 ||
+            stat(found, &st) || !S_ISDIR(st.st_mode) || access(found, R_OK | X_OK))
+            continue;
+        modes[count] = st.st_mode & 07777;
+        memcpy(directories[count++], found, strlen(found) + 1);
+    }
+    int status = list_changed(c, "shared", directories, count, c->temporary, &c->temporary_count, err);
+    for (size_t i = 0; status == 0 && geteuid() != 0 && i < count; i++) {
+        status = find_changes(c->temporary, c->temporary_count, directories[i], changes, err);
+        if (status > 0)
+            status = tc_make_directories(changes, err);
+        if (status == 0)
+            (void)chmod(changes, modes[i] | S_IRWXU);
+    }
+    return status;
+}
+
+/* Mounts and their changes are compared by path, so the path must be free of links. */
+static int make_scratch(struct tc_commands *c, struct tc_error *err)
+{
+    char found[PATH_MAX];
+    const char *other = getenv("TMPDIR");
+    other = other && *other ? other : "/tmp";
+    const char *parent = access(TMPFS, W_OK | X_OK) == 0 ? tc_choose_directory(TMPFS, other, ROOM_BYTES) : other;
+    if (realpath(parent, found) && tc_make_scratch(found, c->scratch, sizeof c->scratch))
+        return 0;
+    c->scratch[0] = '\0';
+    return tc_error_set(err, TC_EIO, "%s: cannot make a directory for the replicas' changes: %s", parent,
+                        strerror(errno));
 }
 
 int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands **out, struct tc_error *err)
 {
-    const char *other = getenv("TMPDIR");
     struct tc_commands *c = calloc(1, sizeof *c);
     *out = NULL;
     if (!c)
         return tc_error_set(err, TC_EMEMORY, "no memory for the replicas' directories");
     c->spec = spec;
-    other = other && *other ? other : "/tmp";
-    const char *parent = access(TMPFS, W_OK | X_OK) == 0 ? tc_choose_directory(TMPFS, other, ROOM_BYTES) : other;
-    int status = 0;
-    if (!tc_make_scratch(parent, c->scratch, sizeof c->scratch)) {
-        c->scratch[0] = '\0';
-        status = tc_error_set(err, TC_EIO, "%s: cannot make a directory for the replicas' changes: %s", parent,
-                              strerror(errno));
-    }
+    c->files = TC_PROCESS_FILES_NONE;
+    int status = make_scratch(c, err);
+    if (status == 0)
+        status = add_temporary(c, err);
     for (uint16_t node = 0; status == 0 && node < spec->cluster.n; node++)
         status = make_view(c, node, err);
     if (status == 0 && spec->clients.argument_count > 0)
@@ -147,15 +241,28 @@ int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands *
     return 0;
 }
 
-/* The absolute path of a file that the cluster file names, and that may not exist yet. */
+/* The absolute path of a file that the cluster file names. It and its folders may not exist yet: links are resolved in
+ * the folders that do. */
 static void find_file(const struct tc_commands *c, const char *named, char out[static TC_PATH_MAX])
 {
     char path[2 * TC_PATH_MAX], folder[PATH_MAX];
     const char *file = c->spec->path, *slash = strrchr(file, '/');
-    snprintf(path, sizeof path, "%.*s/%s", slash ? (int)(slash - file) : 1, slash ? file : ".", named);
-    char *name = strrchr(named[0] == '/' ? strcpy(path, named) : path, '/');
-    *name = '\0';
-    snprintf(out, TC_PATH_MAX, "%s/%s", realpath(path, folder) ? folder : path, name + 1);
+    if (named[0] == '/')
+        snprintf(path, sizeof path, "%s", named);
+    else
+        snprintf(path, sizeof path, "%.*s/%s", slash ? (int)(slash - file) : 1, slash ? file : ".", named);
+    snprintf(out, TC_PATH_MAX, "%s", path);
+    for (size_t end = strlen(path); end-- > 1;) {
+        if (path[end] != '/')
+            continue;
+        path[end] = '\0';
+        const bool exists = realpath(path, folder) != NULL;
+        path[end] = '/';
+        if (exists) {
+            snprintf(out, TC_PATH_MAX, "%s%s", strcmp(folder, "/") == 0 ? "" : folder, path + end);
+            return;
+        }
+    }
 }
 
 static int create_empty(const char *path, struct tc_error *err)
@@ -170,21 +277,28 @@ static int create_empty(const char *path, struct tc_error *err)
     return 0;
 }
 
+/* As find_changes, for what the process with this view writes. Its own directories are mounted over the shared. */
+static int find_written(const struct tc_commands *c, const struct view *view, const char *path,
+                        char out[static TC_PATH_MAX], struct tc_error *err)
+{
+    const int found = find_changes(view->changed, view->changed_count, path, out, err);
+    return found ? found : find_changes(c->temporary, c->temporary_count, path, out, err);
+}
+
 int tc_commands_log(const struct tc_commands *c, uint16_t node, char out[static TC_PATH_MAX], struct tc_error *err)
 {
     const struct view *view = &c->views[get_index(c, node)];
-    const char *below = NULL;
-    char path[TC_PATH_MAX];
+    char path[TC_PATH_MAX], target[PATH_MAX];
     struct stat st;
     find_file(c, c->spec->nodes[node].log, path);
     memcpy(out, path, sizeof path);
-    for (size_t i = 0; i < view->changed_count; i++) {
-        const char *found = find_below(path, view->changed[i].at);
-        if (found && snprintf(out, TC_PATH_MAX, "%s/changes%s", view->changed[i].by, found) >= TC_PATH_MAX)
-            return tc_error_set(err, TC_EUSAGE, "%s: path too long", path);
-        below = found ? found : below;
-    }
-    return below && stat(path, &st) == 0 && !S_ISDIR(st.st_mode) ? create_empty(out, err) : 0;
+    int found = find_written(c, view, path, out, err);
+    if (found == 0 && realpath(path, target)) /* a link in a read-only directory */
+        found = find_written(c, view, target, out, err);
+    if (found <= 0)
+        return found;
+    /* The empty file also replaces a link, so the log is where turncoat reads it. */
+    return lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) ? create_empty(out, err) : 0;
 }
 
 /* Points to each of the texts in a row; ends with NULL. */
@@ -195,17 +309,22 @@ static void list_texts(const char *row, uint32_t count, const char **list)
     list[count] = NULL;
 }
 
-int tc_commands_start(const struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, int user_fd,
-                      int net_fd, struct tc_error *err)
+int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, int user_fd, int net_fd,
+                      struct tc_error *err)
 {
     const struct tc_start_spec *start = get_start(c, node);
     const struct view *view = &c->views[get_index(c, node)];
     const char *arguments[TC_COMMAND_MAX + 1], *environment[TC_COMMAND_MAX + 1];
-    struct tc_process_mount mounts[DIRECTORIES_MAX + 3];
+    struct tc_process_mount mounts[TEMPORARY_MAX + DIRECTORIES_MAX + 3];
     char hosts[TC_PATH_MAX + 16], resolver[TC_PATH_MAX + 16];
     size_t count = 0;
     list_texts(start->command, start->argument_count, arguments);
     list_texts(start->environment, start->environment_count, environment);
+    for (size_t i = 0; i < c->temporary_count; i++)
+        mounts[count++] = (struct tc_process_mount){TC_MOUNT_SHARED, c->temporary[i].at, c->temporary[i].by};
+    const int status = c->files.mount_fd < 0 ? tc_mounts_open(mounts, count, user_fd, &c->files, err) : 0;
+    if (status < 0)
+        return status;
     for (size_t i = 0; i < view->changed_count; i++)
         mounts[count++] = (struct tc_process_mount){TC_MOUNT_CHANGES, view->changed[i].at, view->changed[i].by};
     if (view->data[0])
@@ -226,8 +345,7 @@ int tc_commands_start(const struct tc_commands *c, struct tc_supervisor *supervi
         .environment = environment,
         .mounts = mounts,
         .mount_count = count,
-        .is_inside = true,
-        .user_fd = user_fd,
+        .files = &c->files,
         .net_fd = net_fd,
     };
     return tc_supervisor_spawn(supervisor, &spec, err);
@@ -242,6 +360,7 @@ void tc_commands_free(struct tc_commands *c)
 {
     if (!c)
         return;
+    tc_mounts_close(&c->files);
     if (c->scratch[0])
         (void)tc_remove_tree(c->scratch, NULL);
     free(c);

@@ -1,5 +1,5 @@
 /* The replicas of a foreign cluster, started by the commands of the cluster file. What they write in their directories
- * goes to copies that last as long as the run: the user's own stay as they are. An edge. */
+ * and in the temporary ones goes to copies that last as long as the run; all else is read-only to them. An edge. */
 #ifndef TC_COMMANDS_H
 #define TC_COMMANDS_H
 
@@ -18,8 +18,9 @@ int tc_commands_log(const struct tc_commands *commands, uint16_t node, char out[
                     struct tc_error *err);
 
 /* Starts one process: a replica, or TC_CLIENT_FIRST for the clients' command. It enters the namespaces, if there are
- * (-1: none), where the files "hosts" and "resolv.conf" of the scratch directory are those of /etc. */
-int tc_commands_start(const struct tc_commands *commands, struct tc_supervisor *supervisor, uint16_t node, int user_fd,
+ * (-1: none), where the files "hosts" and "resolv.conf" of the scratch directory are those of /etc. user_fd must
+ * be the same in each call. The first call mounts the shared copies, and has the errors of tc_mounts_open. */
+int tc_commands_start(struct tc_commands *commands, struct tc_supervisor *supervisor, uint16_t node, int user_fd,
                       int net_fd, struct tc_error *err);
 
 /* The directory that holds the changes; for other files of the run, too. */

@@ -1,0 +1,168 @@
+#define _GNU_SOURCE
+#include "mounts.h"
+
+#include "overlay.h"
+#include "pass.h"
+#include "rights.h"
+#include "wire.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/capability.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static int report_errno(struct tc_error *err, const char *action, const char *object)
+{
+    return tc_error_set(err, TC_EIO, "cannot %s %s: %s", action, object, strerror(errno));
+}
+
+/* ---- the shared namespace ---- */
+
+/* 1 if the process is in a user namespace afterwards, else 0; or an error. */
+static int make_namespace(int user_fd, struct tc_error *err)
+{
+    struct mount_attr unchanged = {0};
+    if (user_fd >= 0 && (setns(user_fd, CLONE_NEWUSER) || unshare(CLONE_NEWNS)))
+        return report_errno(err, "make", "a mount namespace");
+    const int is_user = user_fd >= 0 ? 1 : tc_rights_unshare(CLONE_NEWNS, err);
+    if (is_user < 0)
+        return is_user;
+    /* What is mounted from here on must not appear on the machine. */
+    if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL))
+        return report_errno(err, "separate", "the replicas' mounts from the machine's");
+    if (mount_setattr(AT_FDCWD, "/", 0, &unchanged, sizeof unchanged))
+        return tc_error_set(err, TC_EPERMISSION,
+                            "cannot protect your files from the replicas (mount_setattr: %s): use Linux 5.12 or later, "
+                            "and in a container a seccomp profile that allows this call",
+                            strerror(errno));
+    return is_user;
+}
+
+/* Sends an error, or no error and the descriptors of a tc_process_files; that of the user namespace comes last. */
+static _Noreturn void send_namespace(int reply_fd, const struct tc_process_mount *shared, size_t count, int user_fd)
+{
+    struct tc_error err = {0};
+    const int is_user = make_namespace(user_fd, &err);
+    for (size_t i = 0; err.code == 0 && i < count; i++) {
+        assert(shared[i].kind == TC_MOUNT_SHARED);
+        tc_overlay_mount(&shared[i], is_user, &err);
+    }
+    const int fds[] = {open("/proc/self/ns/mnt", O_RDONLY), open("/", O_PATH), open("/proc/self/ns/user", O_RDONLY)};
+    if (err.code == 0 && (fds[0] < 0 || fds[1] < 0 || (is_user && fds[2] < 0)))
+        report_errno(&err, "open", "/proc/self/ns");
+    tc_pass_send(reply_fd, &err, sizeof err, fds, err.code ? 0 : 2 + (size_t)is_user, 0);
+    _exit(0);
+}
+
+int tc_mounts_open(const struct tc_process_mount *shared, size_t count, int user_fd, struct tc_process_files *out,
+                   struct tc_error *err)
+{
+    struct tc_error reply = {0};
+    int pair[2], fds[] = {-1, -1, -1};
+    size_t fd_count = 3;
+    *out = TC_PROCESS_FILES_NONE;
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
+        return report_errno(err, "make", "a socket for the replicas' mounts");
+    const pid_t pid = fork();
+    if (pid == 0)
+        send_namespace(pair[1], shared, count, user_fd);
+    if (pid < 0)
+        report_errno(&reply, "fork", "a process for the replicas' mounts");
+    close(pair[1]);
+    if (pid > 0 && tc_pass_receive(pair[0], &reply, sizeof reply, fds, &fd_count, 0) != (int)sizeof reply)
+        tc_error_set(&reply, TC_EIO, "the process that makes the replicas' mounts has ended without a reply");
+    close(pair[0]);
+    while (pid > 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+        ;
+    *out = (struct tc_process_files){.mount_fd = fds[0], .root_fd = fds[1], .user_fd = fds[2]};
+    if (reply.code && err)
+        *err = reply;
+    return reply.code;
+}
+
+void tc_mounts_close(struct tc_process_files *files)
+{
+    const int fds[] = {files->mount_fd, files->root_fd, files->user_fd};
+    for (size_t i = 0; i < sizeof fds / sizeof *fds; i++)
+        if (fds[i] >= 0)
+            close(fds[i]);
+    *files = TC_PROCESS_FILES_NONE;
+}
+
+/* ---- the view of one process ---- */
+
+/* A detached copy of the mounts at `path`. It stays writable when the machine's become read-only. */
+static int clone_tree(const char *path, struct tc_error *err)
+{
+    const int tree = open_tree(AT_FDCWD, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+    return tree < 0 ? report_errno(err, "mount", path) : tree;
+}
+
+/* The descriptor of what the process will see at `one->at`, or an error. */
+static int prepare_tree(const struct tc_process_mount *one, bool is_user, struct tc_error *err)
+{
+    char view[PATH_MAX];
+    if (one->kind == TC_MOUNT_FILE || one->kind == TC_MOUNT_WIPED)
+        return clone_tree(one->by, err);
+    const int status = one->kind == TC_MOUNT_CHANGES ? tc_overlay_mount(one, is_user, err) : 0;
+    snprintf(view, sizeof view, "%s/" TC_OVERLAY_VIEW, one->by);
+    return status < 0 ? status : clone_tree(view, err);
+}
+
+static int attach_tree(int tree, const char *path, struct tc_error *err)
+{
+    return move_mount(tree, "", AT_FDCWD, path, MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS)
+               ? report_errno(err, "mount a copy at", path)
+               : 0;
+}
+
+/* /proc/PID/root, cwd and fd of a process outside lead to writable mounts. The kernel opens them to a program that has
+ * CAP_SYS_PTRACE, or all capabilities of that process. Root in a container has no CAP_SYS_PTRACE to lose, so CAP_MKNOD
+ * is dropped too. */
+static int drop_capabilities(struct tc_error *err)
+{
+    return prctl(PR_CAPBSET_DROP, CAP_SYS_PTRACE) || prctl(PR_CAPBSET_DROP, CAP_MKNOD)
+               ? report_errno(err, "drop", "the capability to trace other processes")
+               : 0;
+}
+
+int tc_mounts_enter(const struct tc_process_files *files, const struct tc_process_mount *mounts, size_t count,
+                    bool is_wiped, struct tc_error *err)
+{
+    assert(count <= TC_PROCESS_MOUNTS_MAX);
+    struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+    int trees[TC_PROCESS_MOUNTS_MAX];
+    /* setns() changes to the namespace's root directory, which is not turncoat's if that runs in a chroot. */
+    if (setns(files->mount_fd, CLONE_NEWNS) || fchdir(files->root_fd) || chroot(".") || unshare(CLONE_NEWNS))
+        return report_errno(err, "enter", "the replicas' mount namespace");
+    /* All copies are made before any is attached: the kernel stacks at most two overlays, and in a container the
+     * machine's files are one already. */
+    for (size_t i = 0; i < count; i++) {
+        const struct tc_process_mount *one = &mounts[i];
+        trees[i] = -1;
+        if ((one->kind == TC_MOUNT_WIPED && !is_wiped) || (one->kind == TC_MOUNT_FILE && access(one->at, F_OK)))
+            continue;
+        trees[i] = prepare_tree(one, files->user_fd >= 0, err);
+        if (trees[i] < 0)
+            return trees[i];
+    }
+    const int proc = clone_tree("/proc", err);
+    if (proc < 0)
+        return proc;
+    if (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only))
+        return report_errno(err, "protect", "the machine's files");
+    int status = attach_tree(proc, "/proc", err);
+    for (size_t i = 0; status == 0 && i < count; i++)
+        if (trees[i] >= 0)
+            status = attach_tree(trees[i], mounts[i].at, err);
+    return status < 0 ? status : drop_capabilities(err);
+}
