@@ -142,7 +142,7 @@ static int base_next(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
-    struct key from, best, key;
+    struct key from, best = {0}, key;
     bool all = lua_isnil(L, 2), found = false;
     if (!all)
         read_lua_key(L, 2, &from);

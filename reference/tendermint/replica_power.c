@@ -108,7 +108,7 @@ uint16_t tc_tendermint_proposer(const struct tendermint *r, uint64_t height, uin
 {
     const uint64_t turn = height - 1 + (tc_tendermint_bug(r, TC_BUG_TURN_KEPT) ? 0 : round);
     const struct powers powers = height == r->height ? r->powers : tc_tendermint_powers(r, &r->accused, height);
-    uint16_t proposer;
+    uint16_t proposer = 0;
     if (r->base.env.leader)
         return tc_replica_leader(&r->base, turn);
     return find_in_turn(r, &powers, turn, &proposer) ? proposer : draw_proposer(r, &powers, turn);

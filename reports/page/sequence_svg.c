@@ -322,7 +322,7 @@ static int add_legend(struct draw *d)
         tc_buf_format(d->svg, "<circle class=\"g%u\" cx=\"%d\" cy=\"%d\" r=\"4.5\"/><text x=\"%d\" y=\"%d\">", i, x + 6,
                       y, x + 18, y + 4);
         tc_buf_escape_bytes(d->svg, TC_ESCAPE_MARKUP, shared ? "others" : d->digests[i],
-                            strnlen(shared ? "others" : d->digests[i], 8));
+                            shared ? strlen("others") : strnlen(d->digests[i], 8));
         tc_buf_add(d->svg, shared || strlen(d->digests[i]) < 8 ? "</text>" : "…</text>");
         x += 110;
     }
