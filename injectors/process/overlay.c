@@ -243,7 +243,7 @@ static void mount_sockets(const struct builder *b)
 
 static bool mount_copy(struct builder *b)
 {
-    struct entry top;
+    struct entry top = {0};
     if (!find_entry(b, b->copy->at, "", &top) || !make_directory(&top) || (mkdir(top.view, 0700) && errno != EEXIST))
         return false;
     if (!has_mounts_below(b, top.source)) {
