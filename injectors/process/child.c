@@ -110,12 +110,15 @@ static int duplicate_high(int fd)
 static void enter_namespaces(const struct tc_process_child *child, const struct tc_process_files *files, int net_fd)
 {
     struct tc_error err = {0};
-    if ((files->user_fd >= 0 && setns(files->user_fd, CLONE_NEWUSER)) || (net_fd >= 0 && setns(net_fd, CLONE_NEWNET)))
+    if (files->user_fd >= 0 && setns(files->user_fd, CLONE_NEWUSER))
         give_up("enter the laboratory with", child->arguments[0], errno);
     if (child->mount_count > 0 && tc_mounts_enter(files, child->mounts, child->mount_count, child->wiped, &err) < 0) {
         dprintf(STDERR_FILENO, "turncoat: %s\n", err.text);
         _exit(127);
     }
+    /* The network comes last, because the mounts look for the machine's Unix sockets. */
+    if (net_fd >= 0 && setns(net_fd, CLONE_NEWNET))
+        give_up("enter the laboratory with", child->arguments[0], errno);
 }
 
 /* ---- executing ---- */

@@ -113,7 +113,7 @@ static int prepare_tree(const struct tc_process_mount *one, bool is_user, struct
     char view[PATH_MAX];
     if (one->kind == TC_MOUNT_FILE || one->kind == TC_MOUNT_WIPED)
         return clone_tree(one->by, err);
-    const int status = one->kind == TC_MOUNT_CHANGES ? tc_overlay_mount(one, is_user, err) : 0;
+    const int status = one->kind != TC_MOUNT_SHARED ? tc_overlay_mount(one, is_user, err) : 0;
     snprintf(view, sizeof view, "%s/" TC_OVERLAY_VIEW, one->by);
     return status < 0 ? status : clone_tree(view, err);
 }

@@ -265,7 +265,7 @@ int tc_overlay_mount(const struct tc_process_mount *copy, bool is_user, struct t
     if (status == 0 && !mount_copy(&b))
         status = tc_error_set(err, TC_EIO, "cannot mount a copy of %s with its changes in %s: %s", copy->at, b.scratch,
                               strerror(errno));
-    if (status == 0 && copy->kind == TC_MOUNT_SHARED)
+    if (status == 0 && copy->kind != TC_MOUNT_CHANGES)
         mount_sockets(&b);
     free(b.points);
     return status;

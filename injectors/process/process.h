@@ -11,7 +11,8 @@
 /* A directory or file that the process sees in place of the machine's. */
 enum tc_process_mount_kind {
     TC_MOUNT_CHANGES, /* the machine's directory `at`; what the process writes there goes to `by`/changes */
-    TC_MOUNT_SHARED,  /* the same, but one copy for all processes, which tc_mounts_open has mounted */
+    TC_MOUNT_SOCKETS, /* the same, and the Unix sockets that are bound below `at` can be reached, but not replaced */
+    TC_MOUNT_SHARED,  /* as the last, but one copy for all processes, which tc_mounts_open has mounted */
     TC_MOUNT_FILE,    /* the file `by` in place of `at`, if there is one */
     TC_MOUNT_WIPED    /* the directory `by` in place of `at`, from the first wipe on */
 };

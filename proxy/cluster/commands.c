@@ -24,6 +24,7 @@
 /* A directory of the machine, and where its changes go. */
 struct changed {
     char at[TC_PATH_MAX], by[TC_PATH_MAX];
+    bool is_named; /* by `directory`, `home` or `data`: the node may bind its own sockets in place of those there */
 };
 
 /* How one process sees the machine. */
@@ -124,11 +125,25 @@ static int list_changed(const struct tc_commands *c, const char *owner, char (*d
     return status;
 }
 
-/* False if the cluster file is in the root directory or comes from a pipe: these have no copy. */
+/* False if the cluster file is in the root directory or in a shared one, or comes from a pipe: a node gets no copy of
+ * its own of these. */
 static bool find_own_folder(const struct tc_commands *c, char out[static TC_PATH_MAX])
 {
-    return find_directory(c, &c->spec->clients, "directory", "", out, NULL) == 0 && strcmp(out, "/dev") != 0 &&
-           !find_below(out, "/proc");
+    if (find_directory(c, &c->spec->clients, "directory", "", out, NULL) < 0)
+        return false;
+    for (size_t i = 0; i < c->temporary_count; i++)
+        if (strcmp(out, c->temporary[i].at) == 0)
+            return false;
+    return strcmp(out, "/dev") != 0 && !find_below(out, "/proc");
+}
+
+/* In a user namespace an overlay cannot copy a directory of another user, and so nothing below it. If `directory` lies
+ * in a shared one, it and its parents are therefore made among the changes beforehand. */
+static int make_shared_parents(const struct tc_commands *c, const char *directory, struct tc_error *err)
+{
+    char changes[TC_PATH_MAX];
+    const int found = geteuid() == 0 ? 0 : find_changes(c->temporary, c->temporary_count, directory, changes, err);
+    return found > 0 ? tc_make_directories(changes, err) : found;
 }
 
 /* The first `named` directories are those that the cluster file names. Only they are searched for files of other
@@ -141,6 +156,11 @@ static int add_changed(struct tc_commands *c, size_t index, char (*directories)[
     const size_t count = named + find_own_folder(c, directories[named]);
     snprintf(owner, sizeof owner, "%zu", index);
     int status = list_changed(c, owner, directories, count, view->changed, &view->changed_count, err);
+    for (size_t i = 0; status == 0 && i < view->changed_count; i++) {
+        for (size_t k = 0; k < named; k++)
+            view->changed[i].is_named |= strcmp(view->changed[i].at, directories[k]) == 0;
+        status = make_shared_parents(c, view->changed[i].at, err);
+    }
     for (size_t i = 0; status >= 0 && geteuid() != 0 && i < named; i++) {
         if (is_nested(directories, named, i))
             continue;
@@ -326,7 +346,8 @@ int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, u
     if (status < 0)
         return status;
     for (size_t i = 0; i < view->changed_count; i++)
-        mounts[count++] = (struct tc_process_mount){TC_MOUNT_CHANGES, view->changed[i].at, view->changed[i].by};
+        mounts[count++] = (struct tc_process_mount){view->changed[i].is_named ? TC_MOUNT_CHANGES : TC_MOUNT_SOCKETS,
+                                                    view->changed[i].at, view->changed[i].by};
     if (view->data[0])
         mounts[count++] = (struct tc_process_mount){TC_MOUNT_WIPED, view->data, view->wiped};
     snprintf(hosts, sizeof hosts, "%s/hosts", c->scratch);
