@@ -1,7 +1,7 @@
 # Shared by the live steps. Source it.
 set -uo pipefail
 . tests/lib/step.sh
-turncoat=$(readlink -m "${TURNCOAT:-$TC_BUILD_ROOT/gcc/turncoat}")
+turncoat=$(readlink -m "${TURNCOAT:-${TC_BUILD_ROOT:-build-tests}/gcc/turncoat}")
 logs=${TC_ROW_DIR:-}
 out=$logs/out
 problems=0 checks=0
@@ -17,7 +17,7 @@ run_scenario() {
   local name=$1 wanted=$2 least=$3 verdict=$4 code found bitten
   shift 4
   checks=$((checks + 1))
-  timeout --foreground "${scenario_timeout:-600}" "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$logs/run-$name.log" 2>&1
+  timeout --foreground 600 "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$logs/run-$name.log" 2>&1
   code=$?
   found=$(tests/lib/json "$out/$name/latest/result.json" verdict)
   bitten=$(tests/lib/json "$out/$name/latest/result.json" bitten)

@@ -16,6 +16,7 @@ rows() {
 # skip REASON: ends a row that the kernel or the user's rights do not allow.
 skip() {
   echo "$*"
+  [ -z "${TC_ROW_DIR:-}" ] || echo "$*" >"$TC_ROW_DIR/skipped" # other programs exit with 77, too
   exit 77
 }
 

@@ -11,6 +11,8 @@ long_suites() {
   basename -s .c tests/sim/test_*.c tests/unit/test_{*_random,adversary,compare_rates,cometbft_long,trial}.c
 }
 
+is_long() { long_suites | grep -xF "$1" >/dev/null; }
+
 # run_suite TREE NAME: each test that skips itself is reported with the line that it printed last.
 run_suite() {
   local command=("$TC_BUILD_ROOT/$1/tests/suites" "$2") said=$TC_ROW_DIR/$2.log code

@@ -1,4 +1,5 @@
 /* The refusals of tc_mounts_open. What replicas can and cannot write is tested by tests/steps/lab-files. */
+#include "../lib/skip.h"
 #include "process_fixture.h"
 
 #include "injectors/process/mounts.h"
@@ -46,7 +47,7 @@ static bool is_old_kernel_refused(void)
 static void test_a_kernel_that_cannot_protect_is_refused(void **state)
 {
     if (run_in_child(can_make_namespace) != 0)
-        skip();
+        skip_because("no right to make a namespace");
     assert_int_equal(run_in_child(is_old_kernel_refused), 0);
 }
 
@@ -56,7 +57,7 @@ static void test_a_copy_that_cannot_be_mounted_is_named(void **state)
     struct tc_process_files files;
     struct tc_error err = {0};
     if (run_in_child(can_make_namespace) != 0)
-        skip();
+        skip_because("no right to make a namespace");
     assert_int_equal(tc_mounts_open(&shared, 1, -1, &files, &err), TC_EIO);
     assert_non_null(strstr(err.text, "a copy of /proc/none"));
     assert_int_equal(files.mount_fd, -1);
