@@ -79,6 +79,10 @@ void tc_judge_executions_partial(struct tc_judge *judge);
  * call's `why` is copied. */
 void tc_judge_unsure(struct tc_judge *judge, const char *why);
 
+/* Records that facts which safety depends on exist, but could not be read: votes, or a replica's decisions. `why` says
+ * what is missing and what to add; that of the first call is copied. */
+void tc_judge_unread(struct tc_judge *judge, const char *why);
+
 /* Finishes all oracles; call once. The results are valid until free. */
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns);
 

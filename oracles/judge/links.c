@@ -106,6 +106,11 @@ void tc_judge_unsure(struct tc_judge *judge, const char *why)
     tc_text_add(&t, "%s", why);
 }
 
+void tc_judge_unread(struct tc_judge *judge, const char *why)
+{
+    tc_judge_unsure(judge, why);
+}
+
 /* True for detectors and liveness oracles if the faulty nodes are not known, and for oracles that judge missing
  * messages if turncoat itself did not carry a connection. */
 bool tc_judge_is_blameless(const struct tc_judge *judge, const struct subscriber *subscriber)
