@@ -2,8 +2,8 @@
  * (struct tc_plan). A handler decides; it never accesses a socket.
  *
  * What the engine does with an answer:
- *  - It executes notes, timers and actions first, in this order, then the verdict on the current message. If an action
- *    closed that message's connection, the message is lost and the verdict has no effect.
+ *  - It executes notes, checks, timers and actions first, in this order, then the verdict on the current message. If an
+ * action closed that message's connection, the message is lost and the verdict has no effect.
  *  - Order: a delayed message blocks those behind it on its lane (one direction of one connection); messages that are
  *    held or reordered, and copies spread over time, do not. `send` writes at once, between whole frames.
  *  - Bytes that cannot be split into frames come as messages of the type "bytes". They stay in order: a verdict delays
@@ -76,6 +76,9 @@ struct tc_plan {
     uint32_t timer_count;
     const char *notes[32];
     uint32_t note_count;
+    struct tc_script_check checks[TC_CHECKS_MAX];
+    uint32_t check_count;
+    bool finish;                /* the attack is to end now */
     struct tc_nodeset traitors; /* BEGIN: the traitors (fixed from then on; ignored after a reload) */
     struct tc_arena *arena;
 };

@@ -1,5 +1,5 @@
 /* Bounded recovery: while at most f nodes are faulty, a client's pending request leads to a new decision within
- * the time that the protocol's timers allow. oracles/facts/waiting.h defines which requests are pending.
+ * the time that the protocol's timers allow. oracles/facts/waiting.h and work.h define what is pending.
  *
  * The clock restarts with every decision, when a node becomes faulty or unreachable that was neither since the clock
  * started, when the number of faulty nodes falls back to f, and when a request reaches an idle cluster. The bound is
@@ -20,80 +20,30 @@
  * replicas. A standstill at the end of such a run is the breach that theory expects. A standstill that ends during the
  * run (a partition that heals) is reported only where the scenario expects a breach: theory allows it, and it must not
  * fail a scenario that tests the recovery after it. */
+#include "bounded_recovery.h"
+
 #include <inttypes.h>
-#include <stdio.h>
-
-#include "oracles/facts/oracles.h"
-#include "oracles/facts/pace.h"
-#include "oracles/facts/waiting.h"
-
-struct tc_oracle {
-    const struct tc_oracle_env *env;
-    struct tc_waiting *waiting;
-    uint64_t clock_ns;    /* run time at which the present wait began */
-    uint64_t given_up_ns; /* length of the last wait if its client gave up, else 0: the next wait begins with it */
-    uint64_t bound_ns;    /* bound of the present wait */
-    uint64_t own_ns;      /* the protocol's own bound, without the allowance for a slow machine */
-    uint64_t decided_sequence, decisions, last_decision_ns;
-    struct tc_pace pace;
-    struct tc_nodeset liveness;
-    /* nodes that were faulty since the clock started; a further fault of theirs does not restart it */
-    struct tc_nodeset excused;
-    uint64_t attack_ns, first_after_attack_ns;
-    uint64_t longest_ns; /* longest wait that was judged */
-    /* without a decision while requests were pending, judged or not: start, and longest */
-    uint64_t gap_ns, longest_gap_ns;
-    uint64_t seen_ns, unjudged_ns; /* accounted up to; time with more than f faulty since the attack began */
-    uint64_t cut_off_ns;           /* time in which all waiting clients were cut off */
-    uint64_t within_ns;            /* when the number of faulty nodes last fell to f */
-    /* longest time without a decision with at most f faulty, if over three times the own bound; else 0 */
-    uint64_t restless_ns;
-    uint64_t beyond_ns;           /* when more than f nodes became faulty */
-    uint64_t longest_unjudged_ns; /* longest part of a wait with more than f faulty */
-    uint64_t judged_decisions;    /* since the attack began, with at most f faulty */
-    uint64_t end_ns;
-    bool beyond; /* more than f nodes are faulty or unreachable, as of the last observation */
-    bool reported, ended, standstill, cut_short;
-    /* at the end, links that the attack had cut were still down, and no decision was possible without them */
-    bool away;
-};
 
 static bool bounded_recovery_init(struct tc_oracle *o)
 {
     const struct tc_oracle_env *env = o->env;
-    o->attack_ns = o->first_after_attack_ns = TC_NEVER_NS;
+    o->attack_ns = o->first_after_attack_ns = o->after_ns = TC_NEVER_NS;
     o->waiting = tc_waiting_new(env);
-    return o->waiting != NULL;
+    o->work = tc_work_new(env);
+    return o->waiting && o->work;
 }
 
 static void bounded_recovery_release(struct tc_oracle *o)
 {
     tc_waiting_free(o->waiting);
-}
-
-/* True also where the bound is not known: the judge then reports that with the finding. */
-static bool is_within_bound(const struct tc_oracle *o, const struct tc_nodeset *set)
-{
-    return tc_bound_of(&o->env->protocol_env, set, TC_SEQUENCE_LATEST) != TC_BOUND_BEYOND;
-}
-
-static bool is_judged(const struct tc_oracle *o)
-{
-    return is_within_bound(o, &o->env->faults->liveness);
-}
-
-/* Decisions or pending requests are read from messages, and not all messages are seen. */
-static bool is_wire_hidden(const struct tc_oracle *o)
-{
-    return (!o->env->all_executions || !o->env->has_client_history) &&
-           (!o->env->has_messages || !o->env->links_complete);
+    tc_work_free(o->work);
 }
 
 static void restart_clock(struct tc_oracle *o, uint64_t now_ns)
 {
     o->clock_ns = now_ns;
-    o->bound_ns = tc_pace_bound_ns(&o->pace, o->env);
-    o->own_ns = tc_pace_own_ns(&o->pace, o->env);
+    o->bound_ns = tc_pace_bound_ns(o->env->pace, o->env);
+    o->own_ns = tc_pace_own_ns(o->env->pace, o->env);
     o->excused = o->env->faults->liveness;
     o->given_up_ns = 0;
     o->reported = false;
@@ -121,8 +71,14 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "no decision for ");
     tc_text_duration(&t, now_ns - o->clock_ns);
-    uint64_t waiting = tc_waiting_count(o->waiting);
-    tc_text_add(&t, " while %" PRIu64 " request%s wait%s", waiting, waiting == 1 ? "" : "s", waiting == 1 ? "s" : "");
+    const uint64_t waiting = tc_waiting_requests(o->waiting);
+    tc_text_add(&t, " while ");
+    if (waiting > 0)
+        tc_text_add(&t, "%" PRIu64 " request%s", waiting, waiting == 1 ? " waits" : "s wait");
+    else if (o->env->protocol->is_described)
+        tc_work_describe(o->work, &t);
+    else
+        tc_text_add(&t, o->env->protocol_env.cluster->waits_for_work ? "there is work to decide" : "a block is due");
     if (standstill) {
         tc_text_add(&t, ": the cluster stands still");
     } else {
@@ -131,13 +87,17 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
         tc_text_add(&t, ")");
     }
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "the last of %" PRIu64 " decisions came at ", o->decisions);
-    tc_text_duration(&t, o->last_decision_ns);
+    if (o->decisions > 0) {
+        tc_text_add(&t, "the last of %" PRIu64 " decisions came at ", o->decisions);
+        tc_text_duration(&t, o->last_decision_ns);
+    } else {
+        tc_text_add(&t, "nothing was ever decided");
+    }
     tc_text_add(&t, "; faulty or cut off: ");
     tc_text_nodes(&t, &o->env->faults->liveness);
     t = tc_finding_fact(&f, o->clock_ns, TC_NODE_NONE);
     tc_text_add(&t, "the wait began; view timer then ");
-    tc_text_duration(&t, tc_pace_timeout_ns(&o->pace, o->env));
+    tc_text_duration(&t, tc_pace_timeout_ns(o->env->pace, o->env));
     o->env->report(o->env->judge, &f);
 }
 
@@ -214,13 +174,17 @@ static void record_decision(struct tc_oracle *o, uint64_t sequence, uint64_t now
     if (sequence <= o->decided_sequence)
         return;
     o->decided_sequence = sequence;
-    o->pace.round = 0;
+    o->env->pace->round = 0;
     if (o->env->protocol_env.cluster->waits_for_work)
         tc_waiting_due(o->waiting, false);
-    if (o->attack_ns == TC_NEVER_NS && o->decisions > 0 && now_ns > o->gap_ns && now_ns - o->gap_ns > o->pace.calm_ns)
-        o->pace.calm_ns = now_ns - o->gap_ns;
+    if (o->attack_ns == TC_NEVER_NS && o->decisions > 0 && now_ns > o->gap_ns &&
+        now_ns - o->gap_ns > o->env->pace->calm_ns)
+        o->env->pace->calm_ns = now_ns - o->gap_ns;
+    if (o->attack_ns != TC_NEVER_NS && o->after_ns == TC_NEVER_NS)
+        o->survived_ns = tc_later_ns(o->survived_ns, tc_since_ns(now_ns, o->gap_ns));
+    tc_work_decided(o->work, now_ns);
     o->decisions++;
-    o->pace.calm_decisions += o->attack_ns == TC_NEVER_NS;
+    o->env->pace->calm_decisions += o->attack_ns == TC_NEVER_NS;
     o->last_decision_ns = now_ns;
     if (o->attack_ns != TC_NEVER_NS && o->first_after_attack_ns == TC_NEVER_NS)
         o->first_after_attack_ns = now_ns;
@@ -261,9 +225,11 @@ static void record_quorums(struct tc_oracle *o, uint64_t now_ns)
 
 static void observe_recovery_message(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    tc_pace_message(&o->pace, o->env, observation, o->decided_sequence);
+    tc_pace_message(o->env->pace, o->env, observation, o->decided_sequence);
     record_quorums(o, observation->time_ns);
     uint64_t before = tc_waiting_count(o->waiting);
+    if (o->env->protocol->is_described)
+        return;
     tc_waiting_work(o->waiting, observation, o->decided_sequence, o->last_decision_ns);
     if (!o->env->has_client_history)
         tc_waiting_message(o->waiting, observation);
@@ -289,6 +255,8 @@ static void update_faults(struct tc_oracle *o, const struct tc_observation *obse
         restart_clock(o, observation->time_ns);
         if (is_within_bound(o, &all))
             o->excused = all;
+        else if (o->env->has_claims && tc_nodeset_empty(&observation->faults.down))
+            o->within_ns = observation->time_ns; /* links of more than f replicas failed in turn */
     }
     uint64_t before = tc_waiting_count(o->waiting);
     tc_waiting_weigh(o->waiting);
@@ -305,20 +273,12 @@ static void record_start(struct tc_oracle *o, const struct tc_observation *obser
 static bool has_stopped(const struct tc_oracle *o, uint64_t now_ns)
 {
     const uint64_t waited_ns = now_ns > o->gap_ns ? now_ns - o->gap_ns : 0;
-    return o->env->protocol->decides_always && o->attack_ns != TC_NEVER_NS && o->pace.calm_decisions > 1 &&
-           waited_ns > 2 * tc_pace_timeout_ns(&o->pace, o->env) && waited_ns / TC_PACE_WAITS > o->pace.calm_ns;
+    return o->env->protocol->decides_always && o->attack_ns != TC_NEVER_NS && o->env->pace->calm_decisions > 1 &&
+           waited_ns > 2 * tc_pace_timeout_ns(o->env->pace, o->env) &&
+           waited_ns / TC_PACE_WAITS > o->env->pace->calm_ns;
 }
 
-/* True if the present wait is most of the time since the attack began, whatever the protocol's bound is: such a run
- * does not show that the cluster recovers. */
-static bool is_most_of_attack(const struct tc_oracle *o, uint64_t now_ns)
-{
-    const uint64_t since_ns = o->clock_ns > o->attack_ns ? o->clock_ns : o->attack_ns;
-    return o->attack_ns != TC_NEVER_NS && now_ns > o->attack_ns && now_ns - since_ns > (now_ns - o->attack_ns) / 2;
-}
-
-/* Judges the wait that is open at the end of the run, before the nodes are stopped. */
-static void conclude_wait(struct tc_oracle *o, uint64_t now_ns)
+void tc_recovery_conclude(struct tc_oracle *o, uint64_t now_ns)
 {
     if (o->ended)
         return;
@@ -334,12 +294,11 @@ static void conclude_wait(struct tc_oracle *o, uint64_t now_ns)
         o->standstill = true;
         report_late_decision(o, now_ns, true);
     }
-    const bool is_long = waited > tc_pace_timeout_ns(&o->pace, o->env) && waited > o->own_ns;
+    const bool is_long = waited > tc_pace_timeout_ns(o->env->pace, o->env) && waited > o->own_ns;
     o->cut_short = is_judged(o) && !o->reported && (is_long || is_most_of_attack(o, now_ns) || has_stopped(o, now_ns));
 }
 
-/* A chain that decides without requests owes a decision from the first phase on; a described protocol from its first
- * decision on, which shows that there is a load. */
+/* A built-in chain that decides without requests owes a decision from the first phase on. */
 static void begin_phase(struct tc_oracle *o, uint64_t now_ns)
 {
     const uint64_t before = tc_waiting_count(o->waiting);
@@ -350,12 +309,39 @@ static void begin_phase(struct tc_oracle *o, uint64_t now_ns)
     update_waiting(o, before, now_ns, false);
 }
 
+/* A described protocol owes a decision while it has work, from its first decision or phase on. */
+static void update_work(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const uint64_t before = tc_waiting_count(o->waiting);
+    tc_work_observe(o->work, observation);
+    o->has_begun |= o->decisions > 0 || observation->kind == TC_OBS_PHASE;
+    if (!o->env->protocol->is_described || !o->env->protocol->decides_always)
+        return;
+    tc_waiting_due(o->waiting, tc_work_state(o->work) == TC_WORK_DUE && (o->has_begun || !o->env->declares_always));
+    update_waiting(o, before, observation->time_ns, false);
+}
+
+/* The attack ends. If the cluster has not decided for most of it, its recovery from now on shows nothing. */
+static void record_attack_end(struct tc_oracle *o, uint64_t now_ns)
+{
+    const uint64_t waited_ns = tc_since_ns(now_ns, tc_later_ns(o->clock_ns, o->gap_ns));
+    o->after_ns = now_ns;
+    if (!has_work(o) || !is_judged(o) || tc_nodeset_empty(&o->liveness) || !o->env->faults->active ||
+        !is_most_of_attack(o, now_ns) || waited_ns <= tc_pace_pause_ns(o->env->pace, o->env))
+        return;
+    o->stall_ns = waited_ns;
+    o->stall_bound_ns = o->bound_ns;
+    o->stalled_by = o->liveness;
+}
+
 static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     uint64_t now_ns = observation->time_ns;
     if (o->ended)
         return;
     account_time(o, now_ns);
+    if (o->env->faults->active)
+        o->active_ns = now_ns;
     if (observation->kind != TC_OBS_FAULTS) /* the judge has updated the set of faulty nodes before this call */
         check_clock(o, now_ns);
     switch (observation->kind) {
@@ -367,7 +353,7 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
         break;
     case TC_OBS_VIEW:
         if (observation->node < TC_REPLICAS_MAX && observation->view.timeout_ns)
-            o->pace.timeout_ns[observation->node] = observation->view.timeout_ns;
+            o->env->pace->timeout_ns[observation->node] = observation->view.timeout_ns;
         break;
     case TC_OBS_REQUESTED:
     case TC_OBS_REPLIED:
@@ -383,106 +369,19 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
         begin_phase(o, now_ns);
         if (observation->phase.phase == TC_RUN_DURING && o->attack_ns == TC_NEVER_NS) {
             o->attack_ns = now_ns;
-            o->pace.attacked = true;
-            o->bound_ns = tc_pace_bound_ns(&o->pace, o->env); /* the speed of the machine is known from here on */
+            o->env->pace->attacked = true;
+            o->bound_ns = tc_pace_bound_ns(o->env->pace, o->env); /* the speed of the machine is known from here on */
         }
+        if (observation->phase.phase == TC_RUN_AFTER)
+            record_attack_end(o, now_ns);
         if (observation->phase.phase == TC_RUN_ENDED)
-            conclude_wait(o, now_ns);
+            tc_recovery_conclude(o, now_ns);
         break;
     default:
         break;
     }
-}
-
-static void describe_recovery(const struct tc_oracle *o, struct tc_text *t)
-{
-    tc_text_add(t, "longest time without a decision while requests waited ");
-    tc_text_duration(t, o->longest_gap_ns);
-    tc_text_add(t, ", longest wait judged ");
-    tc_text_duration(t, o->longest_ns);
-    tc_text_add(t, " (bound ");
-    tc_text_duration(t, tc_pace_bound_ns(&o->pace, o->env));
-    tc_text_add(t, ")");
-    if (o->first_after_attack_ns != TC_NEVER_NS) {
-        tc_text_add(t, ", first decision ");
-        tc_text_duration(t, o->first_after_attack_ns - o->attack_ns);
-        tc_text_add(t, " after the attack began");
-    }
-    if (o->unjudged_ns > 0) {
-        tc_text_add(t, "; ");
-        tc_text_duration(t, o->unjudged_ns);
-        tc_text_add(t, " not judged: more than f faulty or cut off");
-    }
-    if (o->longest_unjudged_ns > 0) {
-        tc_text_add(t, ", longest wait then ");
-        tc_text_duration(t, o->longest_unjudged_ns);
-    }
-    if (o->cut_off_ns > 0) {
-        tc_text_add(t, "; ");
-        tc_text_duration(t, o->cut_off_ns);
-        tc_text_add(t, " not judged: the waiting clients were cut off from the replicas");
-    }
-}
-
-/* The reason why the oracle cannot judge, or NULL. */
-static const char *find_missing_source(const struct tc_oracle *o)
-{
-    if (!o->env->has_client_history && !o->env->has_messages)
-        return "the clients' pending requests are not known";
-    if (!o->env->has_executions && !o->env->has_messages)
-        return "decisions are not seen";
-    if (!o->env->has_client_history && !tc_waiting_any(o->waiting) && !o->env->protocol->decides_always)
-        return "no client's history is known, and no request was seen on the wire";
-    return is_wire_hidden(o) ? "traffic bypasses the proxy" : NULL;
-}
-
-/* True if for most of the time since the attack began no decision was due, and either no decision was judged in the
- * rest, or one wait exceeded the protocol's own bound meanwhile. */
-static bool is_mostly_unjudged(const struct tc_oracle *o)
-{
-    return o->attack_ns != TC_NEVER_NS && o->unjudged_ns + o->cut_off_ns > (o->end_ns - o->attack_ns) / 2 &&
-           (o->judged_decisions == 0 || o->longest_unjudged_ns > tc_pace_own_ns(&o->pace, o->env));
-}
-
-static void bounded_recovery_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
-{
-    result->status = TC_HOLDS;
-    result->compared = o->decisions;
-    snprintf(result->unit, sizeof result->unit, "decisions");
-    const char *reason = find_missing_source(o);
-    if (reason) {
-        tc_oracle_not_judged(result, reason);
-        return;
-    }
-    conclude_wait(o, now_ns);
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    /* The run's end cut off one long wait, which changes of the faulty set did not interrupt. */
-    const bool is_one_wait = o->cut_short && o->end_ns - o->clock_ns > o->restless_ns / 2;
-    if (o->standstill) {
-        tc_text_add(&t, "stood still with more than f faulty; ");
-    } else if (o->away) {
-        result->status = TC_INCONCLUSIVE;
-        tc_text_add(&t, "links that the attack had cut were still down when the run ended (after a long cut nodes "
-                        "retry less and less often): lengthen the phase after the attack; ");
-    } else if (!tc_waiting_any(o->waiting)) {
-        result->status = TC_INCONCLUSIVE;
-        tc_text_add(&t, o->env->protocol_env.cluster->waits_for_work
-                            ? "there was nothing to decide (create_empty_blocks is off, and no transactions came); "
-                            : "no client sent a request; ");
-    } else if (o->restless_ns > 0 && !is_one_wait) {
-        result->status = TC_INCONCLUSIVE;
-        tc_text_add(&t, "no decision for ");
-        tc_text_duration(&t, o->restless_ns);
-        tc_text_add(&t, " with at most f faulty at once, but the set of faulty nodes changed too often to judge it; ");
-    } else if (o->cut_short) {
-        result->status = TC_INCONCLUSIVE;
-        tc_text_add(&t, "the run ended in the middle of a long wait: ");
-        tc_text_duration(&t, o->bound_ns - (o->end_ns - o->clock_ns));
-        tc_text_add(&t, " more after the attack would judge it; ");
-    } else if (is_mostly_unjudged(o)) {
-        result->status = TC_NOT_JUDGED;
-    }
-    describe_recovery(o, &t);
+    if (!o->env->has_client_history && !o->ended)
+        update_work(o, observation);
 }
 
 /* On a chain, rounds and pending work are read from most of its messages. */
@@ -498,13 +397,14 @@ const struct tc_oracle_class tc_oracle_bounded_recovery = {
     .property = TC_LIVENESS,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_VIEW) |
                     TC_OBS_BIT(TC_OBS_REQUESTED) | TC_OBS_BIT(TC_OBS_REPLIED) | TC_OBS_BIT(TC_OBS_NODE_UP) |
-                    TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_PHASE),
+                    TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_PHASE),
     .kinds = TC_WANT_QUORUM | TC_KIND_BIT(TC_KIND_REQUEST) | TC_KIND_BIT(TC_KIND_REPLY) | TC_KIND_BIT(TC_KIND_PROPOSE) |
              TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_OTHER),
     .size = sizeof(struct tc_oracle),
     .init = bounded_recovery_init,
     .wants = bounded_recovery_wants,
     .observe = bounded_recovery_observe,
-    .finish = bounded_recovery_finish,
+    .finish = tc_recovery_finish,
+    .needs_time = tc_recovery_needs_time,
     .release = bounded_recovery_release,
 };

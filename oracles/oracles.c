@@ -18,6 +18,8 @@ const struct tc_oracle_class *const tc_oracle_classes[] = {
     &tc_oracle_durability,
     &tc_oracle_state_digest,
     &tc_oracle_bounded_recovery,
+    &tc_oracle_replica_progress,
+    &tc_oracle_client_progress,
     &tc_oracle_livelock,
     &tc_oracle_participation,
     &tc_oracle_message_cost,
@@ -25,5 +27,6 @@ const struct tc_oracle_class *const tc_oracle_classes[] = {
     &tc_oracle_chain_quality,
     &tc_oracle_crashes,
     &tc_oracle_bad_signatures,
+    &tc_oracle_checks,
     NULL,
 };

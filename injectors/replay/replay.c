@@ -183,6 +183,13 @@ static void replay_item(struct tc_replay *r, const struct tc_tape_item *item, ui
         if (r->whole && plan->note_count < sizeof plan->notes / sizeof *plan->notes)
             plan->notes[plan->note_count++] = item->note;
         break;
+    case TC_TAPE_CHECK: /* what the script saw holds only of the same run */
+        if (r->whole && !r->by_role && plan->check_count < TC_CHECKS_MAX)
+            plan->checks[plan->check_count++] = item->check;
+        break;
+    case TC_TAPE_FINISH:
+        plan->finish = true;
+        break;
     case TC_TAPE_TIMER:
         add_replayed_timer(plan, item, now_ns);
         break;

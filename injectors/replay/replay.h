@@ -1,15 +1,15 @@
 /* Records the answers of an attack's handler (a *tape*) and replays them.
  *
- * A tape contains every answer other than a plain forward: verdicts on messages, actions, timers, notes, and the nodes
- * signed for. A moment is the call that was answered. Its name does not depend on the number of calls before it: a
- * message is identified by (link, key, occurrence), a timer by its token, a decision by its sequence number. The engine
- * is deterministic, so a replay of all answers repeats the run to the byte; shrinking tries replays that omit some.
- * Works for scripts and strategies. Pure.
+ * A tape contains every answer other than a plain forward: verdicts on messages, actions, timers, notes, checks, and
+ * the nodes signed for. A moment is the call that was answered. Its name does not depend on the number of calls before
+ * it: a message is identified by (link, key, occurrence), a timer by its token, a decision by its sequence number. The
+ * engine is deterministic, so a replay of all answers repeats the run to the byte; shrinking tries replays that omit
+ * some. Works for scripts and strategies. Pure.
  *
  * Only *choices* can be omitted: verdicts and actions. Timers stay, because they have no effect by themselves; notes
- * are omitted. After an omission the moment of a signature may not occur, though a later choice uses the signature. So
- * all nodes that may have signed the remaining bytes are in the Byzantine set from the beginning: this can hide a
- * violation, but never invents one. */
+ * and checks are omitted. After an omission the moment of a signature may not occur, though a later choice uses the
+ * signature. So all nodes that may have signed the remaining bytes are in the Byzantine set from the beginning: this
+ * can hide a violation, but never invents one. */
 #ifndef TC_REPLAY_H
 #define TC_REPLAY_H
 
@@ -33,6 +33,8 @@ enum tc_tape_kind {
     TC_TAPE_TRAITORS, /* nodes: the traitors, at BEGIN */
     TC_TAPE_SIGNED,   /* nodes: newly signed for */
     TC_TAPE_NOTE,
+    TC_TAPE_CHECK,
+    TC_TAPE_FINISH,
     TC_TAPE_TIMER,
     TC_TAPE_OP,     /* a choice */
     TC_TAPE_VERDICT /* a choice: other than forward */
@@ -46,6 +48,7 @@ struct tc_tape_item {
     union {
         struct tc_nodeset nodes;
         const char *note;
+        struct tc_script_check check;
         struct {
             uint64_t delay_ns, token; /* delay: from the moment */
         } timer;

@@ -115,6 +115,10 @@ int tc_tape_add(struct tc_tape *tape, const struct tc_tape_item *item)
         tape->_item_size = size;
     }
     struct tc_tape_item copy = *item;
+    if (item->kind == TC_TAPE_CHECK) {
+        copy.check.name = copy_tape_text(tape, item->check.name, &has_failed);
+        copy.check.why = copy_tape_text(tape, item->check.why, &has_failed);
+    }
     if (item->kind == TC_TAPE_NOTE)
         copy.note = copy_tape_text(tape, item->note, &has_failed);
     else if (item->kind == TC_TAPE_OP)
@@ -165,7 +169,8 @@ static void record_answer(struct tc_tape *tape, const struct tc_call *call, cons
     const bool verdict = on_message && is_verdict(&plan->verdict);
     const bool named = call->kind == TC_CALL_BEGIN;
     const bool signs = tc_nodeset_count(newly) > 0;
-    if (!named && !signs && !verdict && plan->op_count == 0 && plan->timer_count == 0 && plan->note_count == 0)
+    if (!named && !signs && !verdict && !plan->finish &&
+        (plan->op_count | plan->timer_count | plan->note_count | plan->check_count) == 0)
         return;
     if (tape->full || tc_tape_add_moment(tape, moment) < 0) {
         tape->full = true;
@@ -177,6 +182,10 @@ static void record_answer(struct tc_tape *tape, const struct tc_call *call, cons
         append_item(tape, (struct tc_tape_item){.kind = TC_TAPE_SIGNED, .nodes = *newly});
     for (uint32_t i = 0; i < plan->note_count; i++)
         append_item(tape, (struct tc_tape_item){.kind = TC_TAPE_NOTE, .note = plan->notes[i] ? plan->notes[i] : ""});
+    for (uint32_t i = 0; i < plan->check_count; i++)
+        append_item(tape, (struct tc_tape_item){.kind = TC_TAPE_CHECK, .check = plan->checks[i]});
+    if (plan->finish)
+        append_item(tape, (struct tc_tape_item){.kind = TC_TAPE_FINISH});
     for (uint32_t i = 0; i < plan->timer_count; i++) {
         const uint64_t due_ns = plan->timers[i].due_ns;
         append_item(tape, (struct tc_tape_item){.kind = TC_TAPE_TIMER,

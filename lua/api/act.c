@@ -1,8 +1,14 @@
-/* Context functions that act beside the current message: send, release, after, note. Their effects are collected in the
- * plan. */
+/* Context functions that act beside the current message: send, release, after, note, check, finish. Their effects are
+ * collected in the plan. */
 #include "internal.h"
 
+#include "proxy/base/names.h"
+#include "proxy/base/random.h"
+
 #include <string.h>
+
+#define CHECK_WHY_MAX     400  /* bytes of a reason that are kept */
+#define CHECK_REASONS_MAX 1024 /* reports in a run that change only the reason of a check */
 
 static const char timers_key; /* registry key: token → function or name, -token → its budget */
 
@@ -50,6 +56,68 @@ static int context_note(lua_State *L)
 {
     luaL_checkany(L, 2);
     tc_plan_note(L, tc_lua_text(L, 2));
+    return 0;
+}
+
+static enum tc_outcome read_outcome(lua_State *L, int index)
+{
+    enum tc_outcome outcome = TC_OPEN;
+    if (lua_isboolean(L, index))
+        return lua_toboolean(L, index) ? TC_SHOWN : TC_BROKEN;
+    const bool is_word = lua_type(L, index) == LUA_TSTRING && tc_outcome_parse(lua_tostring(L, index), &outcome);
+    luaL_argcheck(L, is_word || lua_isnil(L, index), index,
+                  "expected true or \"shown\", false or \"broken\", nil or \"open\"");
+    return outcome;
+}
+
+/* The script's entry for the check; a new one has the outcome TC_OUTCOME_COUNT. */
+static struct tc_script_checked *find_check(lua_State *L, struct tc_script *script, const char *name)
+{
+    for (uint32_t i = 0; i < script->check_count; i++)
+        if (strcmp(script->checks[i].name, name) == 0)
+            return &script->checks[i];
+    if (script->check_count == TC_CHECKS_MAX)
+        luaL_error(L, "more than %d different checks", TC_CHECKS_MAX);
+    struct tc_script_checked *checked = &script->checks[script->check_count++];
+    memcpy(checked->name, name, strlen(name) + 1);
+    checked->outcome = TC_OUTCOME_COUNT;
+    return checked;
+}
+
+/* c:check(name, outcome [, why]). Scripts call it for every message, so only changes are reported. */
+static int context_check(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    struct tc_plan *plan = script->plan;
+    size_t len;
+    const char *name = luaL_checklstring(L, 2, &len), *why = luaL_optstring(L, 4, "");
+    luaL_argcheck(L, len > 0 && len < TC_NAME_MAX && strcspn(name, ",\n") == len, 2,
+                  "expected a name of 1 to 63 bytes, without a comma");
+    luaL_checkany(L, 3);
+    enum tc_outcome outcome = read_outcome(L, 3);
+    if (outcome == TC_BROKEN && strcmp(name, "premise") == 0) /* a premise that is false accuses no replica */
+        outcome = TC_OPEN;
+    struct tc_script_checked *checked = find_check(L, script, name);
+    const uint64_t why_hash = tc_random_mix_bytes(1, (struct tc_slice){(const uint8_t *)why, strlen(why)});
+    if (checked->outcome == TC_BROKEN || (checked->outcome == outcome && checked->why_hash == why_hash))
+        return 0;
+    if (checked->outcome == outcome && script->call->kind != TC_CALL_END && ++script->check_reasons > CHECK_REASONS_MAX)
+        return 0;
+    checked->outcome = outcome;
+    checked->why_hash = why_hash;
+    uint32_t at = 0;
+    while (at < plan->check_count && strcmp(plan->checks[at].name, name) != 0)
+        at++;
+    why = lua_pushlstring(L, why, strnlen(why, CHECK_WHY_MAX));
+    plan->checks[at] = (struct tc_script_check){tc_plan_text(L, name), tc_plan_text(L, why), outcome};
+    plan->check_count += at == plan->check_count;
+    return 0;
+}
+
+/* c:finish() */
+static int context_finish(lua_State *L)
+{
+    tc_script_running(L)->plan->finish = true;
     return 0;
 }
 
@@ -160,6 +228,8 @@ int tc_timer_take(lua_State *L, uint64_t token)
 void tc_api_act_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"note", context_note},
+                                       {"check", context_check},
+                                       {"finish", context_finish},
                                        {"send", context_send},
                                        {"release", context_release},
                                        {"after", context_after},

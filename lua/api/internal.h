@@ -48,6 +48,13 @@ struct tc_heard {
 };
 
 /* Functions that a script may define; the engine's bit for each is that of the enum. */
+/* The last report of c:check under one name. */
+struct tc_script_checked {
+    char name[TC_NAME_MAX];
+    enum tc_outcome outcome;
+    uint64_t why_hash;
+};
+
 struct tc_script {
     struct tc_sandbox box;
     struct tc_source source;
@@ -89,6 +96,9 @@ struct tc_script {
     uint64_t state_at;
     uint32_t state_names;
     bool state_full_noted, unreturned_noted;
+    struct tc_script_checked checks[TC_CHECKS_MAX];
+    uint32_t check_count;
+    uint64_t check_reasons; /* reports that changed only the reason of a check */
 };
 
 static inline struct tc_script *tc_script_of(lua_State *L)

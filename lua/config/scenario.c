@@ -1,6 +1,7 @@
 /* Scenarios: cluster, attack, load, phases, expectation, thresholds. */
 #include "scenario_read.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@ static void set_defaults(struct tc_scenario *s)
     s->phase_ns[TC_RUN_BEFORE] = 2 * SECOND;
     s->phase_ns[TC_RUN_DURING] = 5 * SECOND;
     s->phase_ns[TC_RUN_AFTER] = 2 * SECOND;
+    s->max_wait_ns = 120 * SECOND;
     s->traitors_max = -1;
     s->expect_evidence = TC_EXPECT_UNSET;
 }
@@ -26,10 +28,40 @@ static void read_phases(struct tc_reader *r, struct tc_scenario *s)
     int table = lua_gettop(r->L);
     tc_read_keys(r, table, "phases", "phases", known, 3);
     for (int i = 0; i < 3; i++)
-        tc_read_seconds(r, table, "phases", known[i], 0, 86400, &s->phase_ns[i]);
+        if (tc_read_seconds(r, table, "phases", known[i], 0, 86400, &s->phase_ns[i]) && i == TC_RUN_DURING)
+            s->is_during_given = true;
     lua_pop(r->L, 1);
     if (!r->code && s->phase_ns[0] + s->phase_ns[1] + s->phase_ns[2] == 0)
         tc_read_fail(r, "phases", "phases: expected at least one phase longer than 0 seconds");
+}
+
+bool tc_claim_names_add(char list[static TC_CLAIM_NAMES_MAX], const char *names)
+{
+    const size_t used = strlen(list);
+    if (used + 1 + strlen(names) >= TC_CLAIM_NAMES_MAX)
+        return false;
+    snprintf(list + used, TC_CLAIM_NAMES_MAX - used, "%s%s", used && *names ? "," : "", names);
+    return true;
+}
+
+void tc_claim_names_read(struct tc_reader *r, int table, const char *path, const char *key,
+                         char list[static TC_CLAIM_NAMES_MAX])
+{
+    static const char expected[] = "a list of names like { \"progress\" }";
+    if (!tc_read_table(r, table, path, key, expected))
+        return;
+    const int names = lua_gettop(r->L);
+    const lua_Unsigned count = lua_rawlen(r->L, names);
+    if (tc_lua_keys(r->L, names) != count)
+        tc_read_mistake(r, key, expected, names);
+    for (lua_Unsigned i = 1; i <= count && !r->code; i++) {
+        if (lua_rawgeti(r->L, names, (lua_Integer)i) != LUA_TSTRING)
+            tc_read_mistake(r, key, expected, -1);
+        else if (!tc_claim_names_add(list, lua_tostring(r->L, -1)))
+            tc_read_fail(r, key, "%s: longer than %d bytes", key, TC_CLAIM_NAMES_MAX - 2);
+        lua_pop(r->L, 1);
+    }
+    lua_settop(r->L, names - 1);
 }
 
 static void read_scenario_expect(struct tc_reader *r, struct tc_scenario *s)
@@ -173,6 +205,9 @@ static int read_scenario(lua_State *L)
     if (tc_read_integer(r, 1, "", "traitors", 0, s->cluster.cluster.n, &traitors))
         s->traitors_max = (int32_t)traitors;
     read_scenario_expect(r, s);
+    tc_claim_names_read(r, 1, "", "require", s->require);
+    tc_claim_names_read(r, 1, "", "waive", s->waive);
+    tc_read_seconds(r, 1, "", "max_wait", 0, 86400, &s->max_wait_ns);
     tc_thresholds_read(r, 1, "", s->thresholds, &s->threshold_count);
     tc_read_seconds(r, 1, "", "recovery_bound", 0, 86400, &s->recovery_bound_ns);
     tc_models_read(r, 1, &s->cluster.cluster, &s->world);
@@ -189,6 +224,14 @@ static int read_cluster_file(lua_State *L)
     return 0;
 }
 
+static bool is_in_library(const char *lua_dir, const char *path)
+{
+    char library[PATH_MAX], whole[PATH_MAX], folder[PATH_MAX];
+    snprintf(folder, sizeof folder, "%s/scenarios", lua_dir);
+    return realpath(folder, library) && realpath(path, whole) && strncmp(whole, library, strlen(library)) == 0 &&
+           whole[strlen(library)] == '/';
+}
+
 static int load_path(const char *lua_dir, const char *path, struct tc_scenario *out, struct tc_error *err)
 {
     struct tc_sandbox box = {0};
@@ -201,6 +244,7 @@ static int load_path(const char *lua_dir, const char *path, struct tc_scenario *
         struct job job = {.lua_dir = lua_dir, .scenario = out, .reader = &reader};
         snprintf(out->name, sizeof out->name, "%s", box.declared_name);
         rc = tc_config_read(&box, read_scenario, &reader, &job, err);
+        out->is_during_given &= !is_in_library(lua_dir, path);
     } else if (kind && strcmp(kind, "attack") == 0) {
         snprintf(out->name, sizeof out->name, "%s", box.declared_name);
         snprintf(out->attack, sizeof out->attack, "%s", path);

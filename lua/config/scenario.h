@@ -133,6 +133,7 @@ struct tc_cluster_spec {
     char rpc_ca[TC_PATH_MAX];         /* certificates for checking https answers; "" = the system's */
     bool id_given;                    /* cluster.id is set in the file */
     bool idles_given;                 /* likewise: cluster.waits_for_work is set in the file */
+    bool checkpoints_given;           /* cluster.checkpoint_interval is set in the file */
     bool view_timeout_given;          /* set in the file, so the value that nodes report is ignored */
     uint32_t vote_extensions;         /* CometBFT: first height with vote extensions; 0 none */
     char data_dir[TC_PATH_MAX];       /* for replica state; "" = tmpfs if there is one */
@@ -170,6 +171,7 @@ struct tc_threshold_spec {
 
 #define TC_THRESHOLDS_MAX      32
 #define TC_SCENARIO_OTHERS_MAX 7
+#define TC_CLAIM_NAMES_MAX     480 /* bytes of a list of claims */
 
 struct tc_scenario {
     char name[TC_NAME_MAX];
@@ -183,8 +185,11 @@ struct tc_scenario {
     char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value */
     uint32_t arg_count;
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
-    int32_t traitors_max;    /* -1 = f */
-    char expect_verdict[32]; /* holds, violated, expected; "" = holds */
+    bool is_during_given; /* by the user, in a file outside the library or by an option: the attack is not lengthened */
+    uint64_t max_wait_ns; /* by which the phases together may be lengthened */
+    char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */
+    int32_t traitors_max;                                        /* -1 = f */
+    char expect_verdict[32];                                     /* holds, violated, expected; "" = holds */
     enum tc_expect expect_evidence;
     struct tc_threshold_spec thresholds[TC_THRESHOLDS_MAX];
     uint32_t threshold_count;
@@ -192,6 +197,9 @@ struct tc_scenario {
     struct tc_world_spec world;
     struct tc_sweep_spec sweep;
 };
+
+/* Appends names (one, or several with commas between them) to such a list. False: it has no room; it is unchanged. */
+bool tc_claim_names_add(char list[static TC_CLAIM_NAMES_MAX], const char *names);
 
 /* The name of a scenario on another of its protocols: "hotstuff-crash-restart" of crash-restart. */
 void tc_scenario_name_on(const char *protocol, const char *scenario, char name[static TC_NAME_MAX]);

@@ -350,7 +350,7 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
     static const char *const losses[] = {"retransmitted", "final"};
     int way = TC_AUTH_SIGNATURE;
     spec->id_given = tc_read_string(r, table, "", "id", cluster->id, sizeof cluster->id);
-    read_u32(r, table, "checkpoint_interval", 1, 1000000, &cluster->checkpoint_interval);
+    spec->checkpoints_given = read_u32(r, table, "checkpoint_interval", 1, 1000000, &cluster->checkpoint_interval);
     read_u32(r, table, "window", 2, 4000000, &cluster->window);
     read_u32(r, table, "batch_max", 1, 1024, &cluster->batch_max);
     read_u32(r, table, "pipeline_max", 1, 4096, &cluster->pipeline_max);

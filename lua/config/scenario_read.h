@@ -27,6 +27,10 @@ int tc_config_read(struct tc_sandbox *box, lua_CFunction function, struct tc_rea
 /* Records an error about the key that `path` leads to. `found` is a stack index, 0 for none. */
 void tc_read_mistake(struct tc_reader *r, const char *path, const char *expected, int found);
 
+/* Adds the list of names under `key` of the table, if there is one, to `list` (see tc_claim_names_add). */
+void tc_claim_names_read(struct tc_reader *r, int table, const char *path, const char *key,
+                         char list[static TC_CLAIM_NAMES_MAX]);
+
 /* Records an error with its own sentence. */
 void tc_read_fail(struct tc_reader *r, const char *path, const char *format, ...) __attribute__((format(printf, 3, 4)));
 

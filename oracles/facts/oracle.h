@@ -22,6 +22,7 @@ enum tc_status {
     TC_VIOLATED
 };
 
+struct tc_pace;
 struct tc_proofs;
 
 /* One message or fact of a finding's evidence. The judge owns copies of the bytes. */
@@ -67,8 +68,13 @@ struct tc_oracle_env {
     bool all_executions;            /* every running replica reports executions */
     bool has_complaints;            /* replicas report messages that they refuse */
     bool has_client_history;
-    bool has_messages;   /* messages are seen */
-    bool links_complete; /* no traffic bypasses the proxy */
+    bool has_messages;            /* messages are seen */
+    bool links_complete;          /* no traffic bypasses the proxy */
+    bool has_claims;              /* tc_faults.missing is known, and the run can wait for its claims */
+    bool declares_always;         /* a described protocol decides without requests */
+    bool has_no_outside_clients;  /* requests can come only from a load that turncoat starts */
+    uint32_t checkpoint_interval; /* of a described protocol, if the cluster file gives it; else 0 */
+    struct tc_pace *pace;         /* the cluster's timers and speed (pace.h); bounded-recovery keeps it current */
     /* the scenario expects a breach with more than f faulty: report a temporary standstill, too */
     bool tell_standstill;
     struct tc_votes *votes;   /* signed values by slot; the judge updates it before an oracle receives the message */
@@ -83,10 +89,12 @@ struct tc_oracle_env {
 struct tc_oracle_result {
     /* HOLDS, NOT_JUDGED or INCONCLUSIVE, set by the oracle; the judge raises it when there are findings */
     enum tc_status status;
-    uint64_t compared; /* number of items compared, in `unit` */
-    char unit[48];     /* "sequence numbers" */
-    char reason[384];  /* a sentence */
-    bool foreign;      /* not judged because the protocol has nothing that it judges: shown only with --verbose */
+    uint64_t compared;  /* number of items compared, in `unit` */
+    char unit[48];      /* "sequence numbers" */
+    char reason[384];   /* a sentence */
+    char untested[384]; /* why a claim of this property is open, also if it HOLDS; "": `status` and `reason` tell */
+    char shown[200];    /* of HOLDS: what shows the claim, in a few words; "": `compared` and `unit` */
+    bool foreign;       /* not judged because the protocol has nothing that it judges: shown only with --verbose */
 };
 
 struct tc_oracle; /* defined by each class; its first member is `const struct tc_oracle_env *env` */
@@ -113,6 +121,9 @@ struct tc_oracle_class {
     uint32_t (*wants)(const struct tc_oracle *o);
     void (*observe)(struct tc_oracle *o, const struct tc_observation *observation);
     void (*finish)(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result);
+    /* Whether more time in this phase (`during`, `after`) can settle what is open. The phase has been lengthened since
+     * `asked_ns`. NULL: never. */
+    bool (*needs_time)(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns);
     /* Frees what init or observe allocated, but not the struct itself. NULL if there is nothing to free. */
     void (*release)(struct tc_oracle *o);
 };

@@ -21,6 +21,8 @@ extern const struct tc_oracle_class tc_oracle_linearizability;
 extern const struct tc_oracle_class tc_oracle_durability;
 extern const struct tc_oracle_class tc_oracle_state_digest;
 extern const struct tc_oracle_class tc_oracle_bounded_recovery;
+extern const struct tc_oracle_class tc_oracle_replica_progress;
+extern const struct tc_oracle_class tc_oracle_client_progress;
 extern const struct tc_oracle_class tc_oracle_livelock;
 extern const struct tc_oracle_class tc_oracle_participation;
 extern const struct tc_oracle_class tc_oracle_message_cost;
@@ -28,6 +30,7 @@ extern const struct tc_oracle_class tc_oracle_performance;
 extern const struct tc_oracle_class tc_oracle_chain_quality;
 extern const struct tc_oracle_class tc_oracle_crashes;
 extern const struct tc_oracle_class tc_oracle_bad_signatures;
+extern const struct tc_oracle_class tc_oracle_checks;
 
 /* The number of sequence numbers with kept executions, to compare them with those of replicas that lag behind. */
 #define TC_SEQUENCES_COMPARED 131072

@@ -7,6 +7,8 @@
 #define CALM_DECISIONS 20   /* decisions before the attack from which the machine's speed is known … */
 #define CALM_PAUSED    3    /* … and for a chain that pauses between two, because it runs longer for them */
 #define ROUNDS_MAX     1000 /* rounds of one sequence number up to which the timer is taken to grow */
+#define PAUSE_FACTOR   3    /* times the usual wait: longer ones are unusual */
+#define PAUSE_MIN_NS   UINT64_C(50000000)
 #define ASKS_AGAIN_NS  UINT64_C(300000000) /* after this time a client sends its request to all replicas */
 
 bool tc_pace_tells_place(const struct tc_protocol *protocol, const struct tc_message *message)
@@ -47,11 +49,11 @@ uint64_t tc_pace_own_ns(const struct tc_pace *pace, const struct tc_oracle_env *
     return env->protocol->recovery_bound_ns(env->protocol, env->protocol_env.cluster, tc_pace_timeout_ns(pace, env));
 }
 
-uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
+/* The bound for a scenario that states none. */
+static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
 {
-    if (env->recovery_bound_ns)
-        return env->recovery_bound_ns;
-    const uint64_t own = tc_pace_own_ns(pace, env);
+    const uint64_t own =
+        env->protocol->recovery_bound_ns(env->protocol, env->protocol_env.cluster, tc_pace_timeout_ns(pace, env));
     if (own > (TC_NEVER_NS - 1) / TC_PACE_GUARD)
         return TC_NEVER_NS - 1;
     const uint64_t pause_ns = env->protocol_env.cluster->decision_wait_ns;
@@ -60,4 +62,20 @@ uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env
     const uint64_t asked = own + own / 4 + ASKS_AGAIN_NS, tight = asked + TC_PACE_WAITS * calm_ns;
     const uint64_t most = own * TC_PACE_GUARD > asked ? own * TC_PACE_GUARD : asked;
     return known && calm_ns < own / TC_PACE_WAITS && tight < most ? tight : most;
+}
+
+uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
+{
+    return env->recovery_bound_ns ? env->recovery_bound_ns : find_protocol_bound_ns(pace, env);
+}
+
+uint64_t tc_pace_single_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
+{
+    return tc_later_ns(env->recovery_bound_ns, find_protocol_bound_ns(pace, env));
+}
+
+uint64_t tc_pace_pause_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
+{
+    const uint64_t usual_ns = pace->calm_decisions > 1 ? pace->calm_ns : tc_pace_timeout_ns(pace, env) / 4;
+    return tc_later_ns(PAUSE_MIN_NS, PAUSE_FACTOR * usual_ns);
 }

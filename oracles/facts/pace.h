@@ -34,4 +34,22 @@ uint64_t tc_pace_own_ns(const struct tc_pace *pace, const struct tc_oracle_env *
 /* The bound that waits are judged by from now on. */
 uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env);
 
+/* The bound for one replica or client while the others go on. A scenario's bound is for the cluster: it can only
+ * lengthen this one. */
+uint64_t tc_pace_single_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env);
+
+/* The time without a decision after which the end of a phase waits for the next one. */
+uint64_t tc_pace_pause_ns(const struct tc_pace *pace, const struct tc_oracle_env *env);
+
+static inline uint64_t tc_later_ns(uint64_t a_ns, uint64_t b_ns)
+{
+    return a_ns > b_ns ? a_ns : b_ns;
+}
+
+/* 0 if `then_ns` is not earlier. */
+static inline uint64_t tc_since_ns(uint64_t now_ns, uint64_t then_ns)
+{
+    return now_ns > then_ns ? now_ns - then_ns : 0;
+}
+
 #endif

@@ -90,6 +90,11 @@ uint64_t tc_waiting_count(const struct tc_waiting *waiting)
     return waiting->count + waiting->due;
 }
 
+uint64_t tc_waiting_requests(const struct tc_waiting *waiting)
+{
+    return waiting->count;
+}
+
 uint64_t tc_waiting_excused(const struct tc_waiting *waiting)
 {
     return waiting->excused;
@@ -208,7 +213,9 @@ static uint64_t mix_value(uint64_t h, const struct tc_value *value)
  * client receives no two equal results.) */
 void tc_waiting_executed(struct tc_waiting *waiting, const struct tc_observation *observation)
 {
-    waiting->due |= waiting->env->protocol->decides_always && !waiting->env->protocol_env.cluster->waits_for_work;
+    const struct tc_protocol *protocol = waiting->env->protocol;
+    waiting->due |=
+        protocol->decides_always && !protocol->is_described && !waiting->env->protocol_env.cluster->waits_for_work;
     uint64_t what = mix_value(observation->executed.sequence, &observation->executed.value);
     if (observation->executed.state.state != TC_VALUE_ABSENT)
         what = mix_value(what, &observation->executed.state);

@@ -36,8 +36,9 @@ void tc_waiting_due(struct tc_waiting *waiting, bool due);
 void tc_waiting_work(struct tc_waiting *waiting, const struct tc_observation *observation, uint64_t decided,
                      uint64_t decided_ns);
 
-/* The number of pending requests; whether there ever was one. */
+/* The number of pending requests, with and without 1 for a decision that is due; whether there ever was one. */
 uint64_t tc_waiting_count(const struct tc_waiting *waiting);
+uint64_t tc_waiting_requests(const struct tc_waiting *waiting);
 bool tc_waiting_any(const struct tc_waiting *waiting);
 
 /* The number of requests that are not pending only because their client is cut off. */

@@ -170,7 +170,8 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
     struct subscriber *subscriber = find_subscriber(judge, finding->oracle);
     if (!subscriber || (subscriber->judgement.oracle->needs_links && judge->spliced))
         return;
-    if (finding->property == TC_SAFETY && is_among_traitors(judge, finding))
+    if ((finding->property == TC_SAFETY && is_among_traitors(judge, finding)) ||
+        tc_judge_set_aside(judge, subscriber, finding))
         return;
     store_finding(judge, subscriber, finding);
     tc_judge_recount(judge);
@@ -223,6 +224,15 @@ static void settle_empty(struct tc_judgement *judgement)
     tc_text_add(&t, "nothing to compare: no %s were seen", result->unit[0] ? result->unit : "facts");
 }
 
+static void settle_aside(struct subscriber *subscriber)
+{
+    struct tc_oracle_result *result = &subscriber->judgement.result;
+    subscriber->judgement.status = result->status = TC_NOT_JUDGED;
+    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
+    tc_text_add(&t, "%" PRIu64 " finding%s set aside; it has no other", subscriber->set_aside,
+                subscriber->set_aside == 1 ? " is" : "s are");
+}
+
 /* There is a finding, and the voting powers that decide whether it is a violation are not known. */
 static void settle_unweighed(const struct tc_judge *judge, struct subscriber *subscriber)
 {
@@ -262,6 +272,8 @@ void tc_judge_settle(struct tc_judge *judge)
             tc_judge_settle_spliced(judge, judgement);
         else if (judgement->oracle->property == TC_DETECTOR && judgement->finding_count > 0)
             judgement->status = TC_CAUGHT;
+        else if (subscriber->set_aside > 0)
+            settle_aside(subscriber);
         else if (judgement->status == TC_HOLDS && judgement->result.compared == 0)
             settle_empty(judgement);
         put_decisive_first(judge, subscriber, judgement->status);

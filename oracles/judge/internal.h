@@ -1,11 +1,13 @@
-/* The judge's internals, shared by judge.c (dispatch), findings.c (weighing), links.c (missing messages) and
- * verdict.c. */
+/* The judge's internals, shared by judge.c (dispatch), findings.c (weighing), links.c (missing messages),
+ * claims.c and verdict.c. */
 #ifndef TC_JUDGE_INTERNAL_H
 #define TC_JUDGE_INTERNAL_H
 
 #include "judge.h"
+#include "oracles/facts/pace.h"
 
 #define SUBSCRIBERS_MAX 32
+#define ASIDES_MAX      16 /* names by which findings are set aside */
 
 /* One oracle with its findings. */
 struct subscriber {
@@ -14,6 +16,7 @@ struct subscriber {
     struct tc_finding *findings; /* the array behind judgement.findings */
     size_t findings_size;
     uint64_t violations, expected; /* among findings that were not kept */
+    uint64_t set_aside;            /* findings that the user has waived */
     struct tc_nodeset named;       /* detectors: all nodes ever named */
 };
 
@@ -50,6 +53,14 @@ struct tc_judge {
     char overflow[128];  /* the first overflow, a sentence */
     char unsure[256];    /* the reason given to tc_judge_unsure; "": none */
     char hidden[192];    /* why links were hidden during the whole run; "": they were not */
+    char unread[400];    /* the reason given to tc_judge_unread; "": none */
+    struct tc_pace pace;
+    size_t check_count, aside_count, claim_count;
+    char discarded[1];
+    /* placed last: tc_judge_new does not zero them */
+    struct tc_claim checks[TC_CHECKS_MAX]; /* the script's last reports */
+    struct tc_claim asides[ASIDES_MAX];    /* for each waived name, the first finding that it has set aside */
+    struct tc_claim claims[TC_CLAIMS_MAX]; /* as of the last summary */
 };
 
 /* struct tc_oracle_env.report */
@@ -67,6 +78,14 @@ enum tc_status tc_judge_weigh(const struct tc_judge *judge, const struct tc_find
 
 /* The number of replicas in the set; Byzantine clients do not count for f. */
 uint32_t tc_judge_replicas_in(const struct tc_judge *judge, const struct tc_nodeset *set);
+
+/* ---- claims.c ---- */
+
+void tc_judge_record_check(struct tc_judge *judge, const struct tc_observation *observation);
+/* True if the user has waived this finding: it is then only counted. */
+bool tc_judge_set_aside(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding);
+/* Fills judge->claims, once all oracles are settled. */
+void tc_judge_list_claims(struct tc_judge *judge);
 
 /* ---- links.c ---- */
 

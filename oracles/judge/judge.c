@@ -74,9 +74,10 @@ static int make_subscribers(struct tc_judge *judge)
 
 struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
 {
-    struct tc_judge *judge = calloc(1, sizeof *judge);
+    struct tc_judge *judge = malloc(sizeof *judge);
     if (!judge)
         return NULL;
+    memset(judge, 0, offsetof(struct tc_judge, checks));
     judge->config = *config;
     judge->n = config->env.cluster->n;
     judge->f = tc_protocol_bearable(config->env.cluster);
@@ -91,6 +92,11 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
                                         .has_client_history = config->has_client_history,
                                         .has_messages = config->has_messages,
                                         .links_complete = config->links_complete,
+                                        .has_claims = config->has_claims,
+                                        .declares_always = config->declares_always,
+                                        .has_no_outside_clients = config->has_no_outside_clients,
+                                        .checkpoint_interval = config->checkpoint_interval,
+                                        .pace = &judge->pace,
                                         .tell_standstill = config->expect == TC_EXPECTED,
                                         .report = tc_judge_report,
                                         .judge = judge};
@@ -200,6 +206,9 @@ static void note_observation(struct tc_judge *judge, const struct tc_observation
     case TC_OBS_PHASE:
         if (observation->phase.phase == TC_RUN_DURING)
             tc_votes_attacked(judge->env.votes);
+        break;
+    case TC_OBS_CHECK:
+        tc_judge_record_check(judge, observation);
         break;
     case TC_OBS_SPLICED:
         note_spliced(judge, observation);

@@ -19,9 +19,15 @@ struct tc_judge_config {
     bool has_executions, has_client_history, has_messages, links_complete;
     bool executions_partial; /* only some replicas report executions; those of the others are derived from messages */
     bool complaints_unread;  /* replicas report executions, but not which signatures they refuse */
-    bool had_attack;         /* a run with an attack of which no fault took effect is inconclusive */
-    enum tc_status expect;   /* HOLDS, VIOLATED or EXPECTED: the outcome that the scenario expects */
-    int expect_evidence;     /* 1: a detector must have caught a Byzantine replica; 0 or -1: need not */
+    bool has_claims, declares_always, has_no_outside_clients; /* as in struct tc_oracle_env */
+    uint32_t checkpoint_interval;                             /* likewise */
+    bool claims_liveness; /* progress of the cluster, of each replica and of each client must be shown */
+    /* Names with commas between them, valid as long as the judge; NULL: none. Further claims; claims that may stay
+     * open, and oracles, rules and checks whose findings are set aside. */
+    const char *require, *waive;
+    bool had_attack;             /* a run with an attack of which no fault took effect is inconclusive */
+    enum tc_status expect;       /* HOLDS, VIOLATED or EXPECTED: the outcome that the scenario expects */
+    int expect_evidence;         /* 1: a detector must have caught a Byzantine replica; 0 or -1: need not */
     const char *const *disabled; /* names of oracles to leave out, ended by NULL; may be NULL */
     uint32_t properties;         /* bit set of TC_PROPERTY_BIT: only oracles of these; 0: all */
     /* the faulty nodes are not known (a capture): findings of detectors and liveness oracles are shown, but not
@@ -43,7 +49,20 @@ struct tc_judgement {
     uint64_t finding_total; /* includes findings that were not kept */
 };
 
+#define TC_CLAIMS_MAX 96 /* of one run: the built-in ones, the script's, and those that are required or set aside */
+
+/* What a run sets out to show. PASS needs every claim shown or waived. */
+struct tc_claim {
+    char name[TC_NAME_MAX];
+    enum tc_outcome outcome;
+    bool is_waived;     /* open: it may be; broken: the name's findings are set aside */
+    const char *oracle; /* that `text` is from; NULL: none, or several */
+    char text[416];     /* with what it was shown, how it was broken, or what is missing */
+};
+
 struct tc_verdict_summary {
+    const struct tc_claim *claims; /* worst first; owned by the judge, valid until its next summary */
+    size_t claim_count;
     enum tc_status status; /* of the run: HOLDS, VIOLATED, EXPECTED, THRESHOLD, INCONCLUSIVE */
     int exit_code; /* 0 if the outcome equals `expect`, else 1 (breach), 2 (threshold missed) or 3 (inconclusive) */
     bool as_expected;
@@ -83,6 +102,10 @@ void tc_judge_unsure(struct tc_judge *judge, const char *why);
  * what is missing and what to add; that of the first call is copied. */
 void tc_judge_unread(struct tc_judge *judge, const char *why);
 
+/* Whether more time in this phase (`during` or `after`), which has been lengthened by `added_ns`, can settle a claim.
+ * An attack is not kept up for more than one bound of liveness for its premise. Call tc_judge_effective first. */
+bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, uint64_t now_ns, uint64_t added_ns);
+
 /* Finishes all oracles; call once. The results are valid until free. */
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns);
 
@@ -96,7 +119,7 @@ size_t tc_judge_count(const struct tc_judge *judge);
 const struct tc_judgement *tc_judge_get(const struct tc_judge *judge, size_t index);
 
 /* The verdict over all oracles. thresholds_missed comes from metrics. */
-void tc_judge_summary(const struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out);
+void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out);
 
 /* The number of findings so far that make the run violated (for the progress line and for stopping early). */
 uint64_t tc_judge_violations(const struct tc_judge *judge);

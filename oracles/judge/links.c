@@ -108,7 +108,10 @@ void tc_judge_unsure(struct tc_judge *judge, const char *why)
 
 void tc_judge_unread(struct tc_judge *judge, const char *why)
 {
-    tc_judge_unsure(judge, why);
+    if (!judge || judge->unread[0])
+        return;
+    struct tc_text t = tc_text_begin(judge->unread, sizeof judge->unread);
+    tc_text_add(&t, "%s", why);
 }
 
 /* True for detectors and liveness oracles if the faulty nodes are not known, and for oracles that judge missing

@@ -61,36 +61,18 @@ static const struct tc_finding *find_first(const struct tc_judge *judge, enum tc
 /* Counts over the oracles that judge a property, in the order of enum tc_status. */
 struct tally {
     uint32_t of[TC_VIOLATED + 1];
-    bool substance; /* a safety oracle holds and compared something */
-    const struct tc_judgement *inconclusive;
-    bool core_judged; /* agreement or justification was judged, or neither is enabled */
     struct tc_nodeset caught;
 };
-
-static bool is_core(const struct tc_oracle_class *oracle)
-{
-    return oracle == &tc_oracle_agreement || oracle == &tc_oracle_justification;
-}
 
 static struct tally make_tally(const struct tc_judge *judge)
 {
     struct tally tally = {0};
-    bool core_subscribed = false;
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         const struct tc_judgement *judgement = &judge->subscribers[i].judgement;
         tally.of[judgement->status]++;
-        core_subscribed |= is_core(judgement->oracle);
-        tally.core_judged |= is_core(judgement->oracle) && judgement->status != TC_NOT_JUDGED;
-        enum tc_property property = judgement->oracle->property;
-        if (property == TC_SAFETY && judgement->status == TC_HOLDS && judgement->result.compared > 0)
-            tally.substance = true;
-        bool binds = property == TC_SAFETY || property == TC_LIVENESS;
-        if (judgement->status == TC_INCONCLUSIVE && binds && !tally.inconclusive)
-            tally.inconclusive = judgement;
         if (judgement->status == TC_CAUGHT)
             tc_nodeset_union(&tally.caught, &judge->subscribers[i].named);
     }
-    tally.core_judged |= !core_subscribed;
     return tally;
 }
 
@@ -170,29 +152,39 @@ static void describe_expected_breach(struct tc_text *t, const struct tc_judge *j
     }
 }
 
-/* Describes why a run without a breach proves nothing. False if it does prove something. */
-static bool describe_inconclusive(struct tc_text *t, const struct tc_judge *judge, const struct tally *tally)
+static bool is_evidence(const struct tc_claim *claim)
 {
-    if (judge->overflows > 0)
-        tc_text_add(t, "inconclusive: a bound was reached (%s)", judge->overflow);
-    else if (judge->out_of_memory)
-        tc_text_add(t, "inconclusive: evidence was lost because memory ran out");
-    else if (judge->unsure[0])
-        tc_text_add(t, "inconclusive: %s", judge->unsure);
-    else if (judge->config.had_attack && judge->faults.effective == 0)
-        tc_text_add(t, "inconclusive: no fault of the attack took effect");
-    else if (tally->inconclusive)
-        tc_text_add(t, "inconclusive: %s: %s", tally->inconclusive->oracle->name, tally->inconclusive->result.reason);
-    else if (!tally->core_judged)
-        tc_text_add(t,
-                    "inconclusive: neither agreement nor justification was judged; %" PRIu32 " of %zu oracles not "
-                    "judged",
-                    tally->of[TC_NOT_JUDGED], judge->subscriber_count);
-    else if (!tally->substance)
-        tc_text_add(t, "inconclusive: nothing was seen by which a safety property could be judged");
-    else
-        return false;
-    return true;
+    return strcmp(claim->name, "evidence") == 0;
+}
+
+/* The first claim that is open and not waived: that of evidence, or another one. NULL: none is. */
+static const struct tc_claim *find_open(const struct tc_judge *judge, bool of_evidence)
+{
+    for (size_t i = 0; i < judge->claim_count; i++) {
+        const struct tc_claim *claim = &judge->claims[i];
+        if (claim->outcome == TC_OPEN && !claim->is_waived && is_evidence(claim) == of_evidence)
+            return claim;
+    }
+    return NULL;
+}
+
+/* Describes why a run without a breach proves nothing. False if it does prove something. */
+static bool describe_inconclusive(struct tc_text *t, const struct tc_judge *judge)
+{
+    const struct tc_claim *open = find_open(judge, false);
+    if (open)
+        tc_text_add(t, "inconclusive: %s%s%s", open->oracle ? open->oracle : "", open->oracle ? ": " : "", open->text);
+    return open != NULL;
+}
+
+static void describe_waived(struct tc_text *t, const struct tc_judge *judge)
+{
+    const char *before = "; waived: ";
+    for (size_t i = 0; i < judge->claim_count; i++)
+        if (judge->claims[i].is_waived) {
+            tc_text_add(t, "%s%s", before, judge->claims[i].name);
+            before = ", ";
+        }
 }
 
 static void describe_holds(struct tc_text *t, const struct tc_judge *judge, const struct tally *tally)
@@ -212,6 +204,7 @@ static void describe_holds(struct tc_text *t, const struct tc_judge *judge, cons
         tc_text_whos(t, &tally->caught);
         tc_text_add(t, " caught");
     }
+    describe_waived(t, judge);
 }
 
 static int choose_exit_code(enum tc_status status, enum tc_status expect, bool as_expected)
@@ -238,13 +231,13 @@ static bool is_known_weakness(const struct tc_judge *judge)
     return judge->faults.effective > 0 && judge->env.protocol_env.cluster->request_authentication == TC_AUTH_MAC;
 }
 
-void tc_judge_summary(const struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out)
+void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out)
 {
-    *out = (struct tc_verdict_summary){0};
+    tc_judge_list_claims(judge);
+    *out = (struct tc_verdict_summary){.claims = judge->claims, .claim_count = judge->claim_count};
     struct tally tally = make_tally(judge);
     struct tc_text t = tc_text_begin(out->sentence, sizeof out->sentence);
-    bool wants_evidence = judge->config.expect_evidence > 0;
-    bool has_evidence = tc_nodeset_count(&tally.caught) > 0;
+    const struct tc_claim *uncaught = find_open(judge, true);
     enum tc_status expect = judge->config.expect;
     if (tally.of[TC_VIOLATED] > 0) {
         out->status = TC_VIOLATED;
@@ -264,7 +257,7 @@ void tc_judge_summary(const struct tc_judge *judge, uint32_t thresholds_missed, 
         out->status = TC_EXPECTED;
         out->first = find_first(judge, TC_EXPECTED);
         describe_expected_breach(&t, judge, out->first);
-    } else if (describe_inconclusive(&t, judge, &tally)) {
+    } else if (describe_inconclusive(&t, judge)) {
         out->status = TC_INCONCLUSIVE;
     } else {
         out->status = TC_HOLDS;
@@ -276,13 +269,13 @@ void tc_judge_summary(const struct tc_judge *judge, uint32_t thresholds_missed, 
     }
     if (out->status == TC_VIOLATED || out->status == TC_THRESHOLD) {
         struct tc_text doubt = tc_text_begin(out->doubt, sizeof out->doubt);
-        if (!describe_inconclusive(&doubt, judge, &tally) && wants_evidence && !has_evidence)
-            tc_text_add(&doubt, "no detector caught the traitor, although the scenario expects it");
+        if (!describe_inconclusive(&doubt, judge) && uncaught)
+            tc_text_add(&doubt, "%s", uncaught->text);
     }
-    out->as_expected = out->status == expect && (!wants_evidence || has_evidence);
+    out->as_expected = out->status == expect && !uncaught;
     out->exit_code = choose_exit_code(out->status, expect, out->as_expected);
-    if (out->status == expect && wants_evidence && !has_evidence)
-        tc_text_add(&t, "; but no detector caught the traitor, although the scenario expects it");
+    if (out->status == expect && uncaught)
+        tc_text_add(&t, "; but %s", uncaught->text);
     else if (out->status == TC_HOLDS && expect != TC_HOLDS)
         tc_text_add(&t, "; but the expected breach did not occur");
 }

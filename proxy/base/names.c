@@ -14,8 +14,9 @@ static const char *const verbs[TC_VERB_COUNT] = {
 static const char *const observations[TC_OBS_COUNT] = {
     "message",   "executed", "view",      "stable",  "requested", "replied",  "complaint", "node_up",
     "node_exit", "link_up",  "link_down", "spliced", "overflow",  "phase",    "faults",    "note",
-    "halted",    "broken",   "accused",   "member",  "unread",    "panicked", "bypass",
+    "halted",    "broken",   "accused",   "member",  "unread",    "panicked", "bypass",    "check",
 };
+static const char *const outcomes[TC_OUTCOME_COUNT] = {"shown", "open", "broken"};
 static const char *const run_phases[TC_RUN_PHASE_COUNT] = {"before", "during", "after", "ended"};
 static const char *const origins[] = {"executed", "replayed", "transferred", "tentative"};
 
@@ -98,4 +99,19 @@ const char *tc_value_text(const struct tc_value *value, size_t digest_bytes, cha
     }
     buffer[2 * digest_bytes] = 0;
     return buffer;
+}
+
+const char *tc_outcome_name(enum tc_outcome outcome)
+{
+    return (unsigned)outcome < TC_OUTCOME_COUNT ? outcomes[outcome] : "?";
+}
+
+bool tc_outcome_parse(const char *name, enum tc_outcome *outcome)
+{
+    for (int i = 0; name && i < TC_OUTCOME_COUNT; i++) {
+        *outcome = (enum tc_outcome)i;
+        if (strcmp(name, outcomes[i]) == 0)
+            return true;
+    }
+    return false;
 }

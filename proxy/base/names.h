@@ -24,4 +24,8 @@ const char *tc_node_name(uint32_t node, char buffer[static 8]);
  * written (digest_bytes ≤ 32). Returns `buffer`. */
 const char *tc_value_text(const struct tc_value *value, size_t digest_bytes, char buffer[static 65]);
 
+/* "shown", "open", "broken". Parsing is false for any other name, and for NULL. */
+const char *tc_outcome_name(enum tc_outcome outcome);
+bool tc_outcome_parse(const char *name, enum tc_outcome *outcome);
+
 #endif

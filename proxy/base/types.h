@@ -175,6 +175,19 @@ struct tc_decision {
 
 enum tc_run_phase { TC_RUN_BEFORE = 0, TC_RUN_DURING, TC_RUN_AFTER, TC_RUN_ENDED, TC_RUN_PHASE_COUNT };
 
+/* ---- claims ---- */
+
+#define TC_CHECKS_MAX 32 /* different names of a script's checks in one run */
+
+/* How a claim of a run ends, from best to worst. */
+enum tc_outcome { TC_SHOWN = 0, TC_OPEN, TC_BROKEN, TC_OUTCOME_COUNT };
+
+/* What a script reports of one of its own claims. Borrowed. */
+struct tc_script_check {
+    const char *name, *why; /* why: may be "" */
+    enum tc_outcome outcome;
+};
+
 /* ---- the state of faults, for the oracles ---- */
 
 /* The sets of faulty nodes. This is all that oracles know of an attack: they do not see scripts or injectors. */
@@ -185,6 +198,7 @@ struct tc_faults {
                                    of unhealed links, clients cut off from so many replicas that no reply is due to
                                    them; all replicas before the global stabilisation time of a simulated network */
     struct tc_nodeset down;     /* not running, or paused */
+    struct tc_nodeset missing;  /* replicas that lately lost messages sent to them; empty unless the run has claims */
     uint64_t healed_ns; /* when the last network or process fault ended; TC_NEVER_NS: one lasts; 0: there was none */
     uint64_t effective; /* number of faults that took effect so far */
     bool active;        /* the attack may still cause faults */
@@ -219,6 +233,7 @@ enum tc_observation_kind {
                       names the file and the reason */
     TC_OBS_PANICKED, /* a part of a node panicked, and the node continued without it; `text` is its log line */
     TC_OBS_BYPASS,   /* `node` has a connection that does not pass through turncoat; `text` names its other end */
+    TC_OBS_CHECK,    /* a script reports on one of its own claims; `text` is its reason */
     TC_OBS_COUNT
 };
 
@@ -296,6 +311,10 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
         struct {
             enum tc_run_phase phase;
         } phase;
+        struct {
+            const char *name;
+            enum tc_outcome outcome;
+        } check;
         struct tc_faults faults;
     };
 };

@@ -91,6 +91,8 @@ static int judge_capture(const struct tc_arguments *a, struct tc_check *check, s
     struct tc_run_result outcome;
     int result = load_captured_cluster(a, &scenario, err);
     if (result == 0)
+        result = tc_command_apply_claims(a, &scenario, err);
+    if (result == 0)
         result = read_traitors(a, scenario.cluster.cluster.n, check, err);
     if (result == 0)
         result = tc_command_request(a, &scenario, &request, err);

@@ -31,6 +31,9 @@ struct tc_scenario;
 int tc_command_apply(const struct tc_arguments *arguments, const char *lua_dir, struct tc_scenario *scenario,
                      struct tc_error *err);
 
+/* Adds --require and --waive to the scenario's lists; tc_command_apply does so, too. TC_EUSAGE: they are too long. */
+int tc_command_apply_claims(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err);
+
 /* Sets the attack (NULL: the scenario's own) and its arguments, the values of --arg. TC_EUSAGE: too long, or too many.
  */
 int tc_command_apply_attack(const struct tc_arguments *arguments, const char *attack, struct tc_scenario *scenario,

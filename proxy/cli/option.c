@@ -108,6 +108,18 @@ static int add_value(int option, const char *value, const char **list, size_t *c
     return 0;
 }
 
+static int add_name(struct tc_arguments *out, int option, const char *value, struct tc_error *err)
+{
+    char *list = option == TC_OPTION_REQUIRE ? out->required : out->waived;
+    const size_t used = strlen(list);
+    if (!*value || used + 1 + strlen(value) >= TC_OPTION_NAMES_MAX)
+        return tc_error_set(err, TC_EUSAGE, "--%s expects names of at most %d bytes together, found '%.80s'",
+                            tc_options[option].name, TC_OPTION_NAMES_MAX - 2, value);
+    snprintf(list + used, TC_OPTION_NAMES_MAX - used, "%s%s", used ? "," : "", value);
+    out->values[option] = list;
+    return 0;
+}
+
 /* Parses `--name`, `--name=value` or `--name value`. Sets *at to the last word that belongs to the option. */
 static int parse_option(struct tc_arguments *out, int argc, char *const *argv, int *at, struct tc_error *err)
 {
@@ -136,6 +148,8 @@ static int parse_option(struct tc_arguments *out, int argc, char *const *argv, i
     if (option == TC_OPTION_COLOR && strcmp(value, "auto") != 0 && strcmp(value, "always") != 0 &&
         strcmp(value, "never") != 0)
         return tc_error_set(err, TC_EUSAGE, "--color expects auto, always or never, found '%s'", value);
+    if (option == TC_OPTION_REQUIRE || option == TC_OPTION_WAIVE)
+        return add_name(out, option, value, err);
     if (option == TC_OPTION_ARG)
         return add_value(option, value, out->args, &out->arg_count, TC_OPTION_ARGS_MAX, err);
     if (option == TC_OPTION_THRESHOLD)

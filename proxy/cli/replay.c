@@ -116,6 +116,8 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     request->seed = h->seed;
     request->header = h;
     request->replay = &decisions->tape;
+    request->added_ns = decisions->end.added_ns;
+    request->has_claims = h->has_claims;
     return 0;
 }
 
@@ -203,7 +205,12 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
 static int open_recorded_trial(const struct tc_decisions *decisions, const struct tc_scenario *scenario,
                                const struct tc_run_request *request, struct tc_trial **out, struct tc_error *err)
 {
-    const struct tc_trial_setup setup = {.scenario = scenario,
+    static struct tc_scenario lengthened;
+    lengthened = *scenario;
+    for (int phase = 0; phase < TC_RUN_PHASE_COUNT; phase++)
+        lengthened.phase_ns[phase] += decisions->end.added_ns[phase];
+    const struct tc_trial_setup setup = {.scenario = &lengthened,
+                                         .has_claims = decisions->header.has_claims,
                                          .lua_dir = request->lua_dir,
                                          .strategy = tc_adversary_find(decisions->header.strategy),
                                          .limits = decisions->header.limits,

@@ -75,7 +75,22 @@ static int apply_times(const struct tc_arguments *a, struct tc_scenario *scenari
         result = tc_arguments_time_ns(a, TC_OPTION_DURING, phase_ns[TC_RUN_DURING], &phase_ns[TC_RUN_DURING], err);
     if (result == 0)
         result = tc_arguments_time_ns(a, TC_OPTION_AFTER, phase_ns[TC_RUN_AFTER], &phase_ns[TC_RUN_AFTER], err);
+    if (result == 0)
+        result = tc_arguments_time_ns(a, TC_OPTION_MAX_WAIT, scenario->max_wait_ns, &scenario->max_wait_ns, err);
+    if (result == 0 && scenario->max_wait_ns > 86400 * SECOND_NS)
+        return tc_error_set(err, TC_EUSAGE, "--max-wait expects at most 86400s, found %s",
+                            a->values[TC_OPTION_MAX_WAIT]);
+    scenario->is_during_given |= tc_arguments_has(a, TC_OPTION_DURING) || tc_arguments_has(a, TC_OPTION_DURATION);
     return result;
+}
+
+int tc_command_apply_claims(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err)
+{
+    if (tc_claim_names_add(scenario->require, tc_arguments_text(a, TC_OPTION_REQUIRE, "")) &&
+        tc_claim_names_add(scenario->waive, tc_arguments_text(a, TC_OPTION_WAIVE, "")))
+        return 0;
+    return tc_error_set(err, TC_EUSAGE, "--require, --waive: with the scenario's, expected at most %d bytes of names",
+                        TC_CLAIM_NAMES_MAX - 2);
 }
 
 /* Loads the cluster of --cluster in place of the scenario's own. */
@@ -151,6 +166,8 @@ int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct t
         result = apply_times(a, scenario, err);
     if (result == 0)
         result = apply_thresholds(a, scenario, err);
+    if (result == 0)
+        result = tc_command_apply_claims(a, scenario, err);
     return result < 0 ? result
                       : tc_command_apply_attack(a, attack && strcmp(attack, "none") == 0 ? "" : attack, scenario, err);
 }
@@ -159,7 +176,8 @@ int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct t
 static const enum tc_option_id repeated_options[] = {
     TC_OPTION_CLUSTER,    TC_OPTION_ATTACK,     TC_OPTION_BUG,       TC_OPTION_REPLICAS, TC_OPTION_CLIENTS,
     TC_OPTION_BEFORE,     TC_OPTION_DURING,     TC_OPTION_AFTER,     TC_OPTION_DURATION, TC_OPTION_WORLD,
-    TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM};
+    TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM,  TC_OPTION_MAX_WAIT,
+    TC_OPTION_REQUIRE,    TC_OPTION_WAIVE};
 _Static_assert(sizeof repeated_options / sizeof *repeated_options + 1 + TC_SCRIPT_ARGS_MAX + TC_OPTION_THRESHOLDS_MAX <=
                    TC_DECISIONS_OPTIONS_MAX,
                "options in a header");
@@ -262,6 +280,7 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .color = tc_command_has_color(a),
         .terminal = isatty(STDOUT_FILENO),
         .judge = true,
+        .has_claims = a->command != TC_COMMAND_HUNT,
         .notes = {scenario->cluster.note},
     };
     int result = apply_world(a, request, err);

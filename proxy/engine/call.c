@@ -20,6 +20,8 @@ static void reset_plan(struct tc_engine *e)
     p->op_count = 0;
     p->timer_count = 0;
     p->note_count = 0;
+    p->check_count = 0;
+    p->finish = false;
     p->traitors = (struct tc_nodeset){0};
     p->arena = &e->arena;
 }
@@ -103,10 +105,18 @@ static void execute_plan(struct tc_engine *e)
 {
     struct tc_plan *p = e->plan;
     assert(p->op_count <= TC_PLAN_OPS_MAX && p->verdict.frame_count <= TC_PLAN_FRAMES_MAX);
-    if ((p->note_count | p->timer_count | p->op_count) == 0)
+    if ((p->note_count | p->check_count | p->timer_count | p->op_count) == 0 && !p->finish)
         return;
     for (uint32_t i = 0; i < p->note_count; i++)
         tc_engine_observe(e, TC_OBS_NOTE, TC_NODE_NONE, TC_NODE_NONE)->text = p->notes[i] ? p->notes[i] : "";
+    for (uint32_t i = 0; i < p->check_count; i++) {
+        struct tc_observation *o = tc_engine_observe(e, TC_OBS_CHECK, TC_NODE_NONE, TC_NODE_NONE);
+        o->text = p->checks[i].why;
+        o->check.name = p->checks[i].name;
+        o->check.outcome = p->checks[i].outcome;
+    }
+    if (p->finish && e->phase == TC_RUN_DURING)
+        tc_engine_add_action(e, TC_ACT_END_ATTACK);
     schedule_timers(e);
     tc_engine_run_ops(e);
 }
@@ -134,6 +144,8 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
         tc_engine_script_failed(e);
         return false;
     }
+    if (kind == TC_CALL_MESSAGE && e->plan->verdict.verb != TC_DROP && m->to < TC_CLIENT_FIRST)
+        e->traitors_spoke |= tc_nodeset_has(&e->traitors, m->from);
     /* The Byzantine set must be updated before the messages that were signed are delivered. */
     tc_engine_faults_update(e);
     execute_plan(e);
@@ -163,6 +175,7 @@ void tc_engine_phase(struct tc_engine *e, enum tc_run_phase phase)
         end_attack(e);
     if (enters && e->handler && !e->ended) {
         e->attacking = true;
+        e->attack_ns = e->now_ns;
         e->faults_dirty = true;
         tc_engine_call(e, TC_CALL_BEGIN, NULL, NULL, 0);
     }

@@ -13,7 +13,7 @@ struct tc_engine *tc_engine_new(const struct tc_engine_config *config)
         return NULL;
     memset(e, 0, offsetof(struct tc_engine, cut));
     e->cut.ends = e->lossy.ends = e->lost.ends = (struct tc_nodeset){0};
-    e->linked.ends = e->unsynced.ends = e->away.ends = (struct tc_nodeset){0};
+    e->linked.ends = e->unsynced.ends = e->away.ends = e->recent.ends = (struct tc_nodeset){0};
     e->config = *config;
     if (e->config.lane_budget_bytes == 0)
         e->config.lane_budget_bytes = TC_LANE_BUDGET_DEFAULT;
@@ -24,6 +24,7 @@ struct tc_engine *tc_engine_new(const struct tc_engine_config *config)
     e->protocol = config->protocol;
     e->handler = config->handler;
     e->pending_free = UINT32_MAX;
+    e->sweep_ns = TC_NEVER_NS;
     e->observations.item_size = TC_POOL_ITEM_SIZE(struct tc_observation);
     e->decisions.item_size = TC_POOL_ITEM_SIZE(struct tc_decision);
     tc_arena_init(&e->arena, TC_STEP_ARENA_MAX);
@@ -186,13 +187,16 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
         handle_event(e, event);
     if (!e->ended && gone)
         tc_engine_deliver_due(e);
+    if (!e->ended && e->now_ns >= e->sweep_ns)
+        tc_engine_quiet_sweep(e);
     tc_engine_faults_update(e);
     return tc_engine_output_end(e, out);
 }
 
 uint64_t tc_engine_deadline_ns(const struct tc_engine *e)
 {
-    return e->ended ? TC_NEVER_NS : tc_schedule_deadline_ns(e->schedule);
+    const uint64_t due_ns = tc_schedule_deadline_ns(e->schedule);
+    return e->ended ? TC_NEVER_NS : due_ns < e->sweep_ns ? due_ns : e->sweep_ns;
 }
 
 const struct tc_error *tc_engine_error(const struct tc_engine *e)

@@ -85,7 +85,8 @@ enum tc_action_kind {
                            TC_EV_VERIFIED is the reply */
     TC_ACT_PLAIN, /* conn, bytes, received: plaintext of an encrypted connection, in whole frames, as received or sent.
                      For the record; only if the configuration requests it */
-    TC_ACT_FINISH /* the run must end now; error gives the reason (script error) */
+    TC_ACT_END_ATTACK, /* the script has finished: the phase `during` is to end now */
+    TC_ACT_FINISH      /* the run must end now; error gives the reason (script error) */
 };
 
 struct tc_action {
@@ -132,6 +133,9 @@ struct tc_engine_config {
     bool links_certain; /* no stranger can open a connection in a node's name: a missing hello proves nothing */
     bool show_plain;    /* TC_ACT_PLAIN for encrypted connections */
     bool verify_all;    /* request the verification of every signature (by workers) */
+    /* A link on which the attack has caused no fault for this long works again, if the protocol retransmits; see
+     * quiet.c. 0: only the end of the attack restores links, and tc_faults.missing stays empty. */
+    uint64_t quiet_ns;
     size_t lane_budget_bytes;  /* per lane, scheduled and queued together; 0 = 4 MiB */
     size_t schedule_items_max; /* 0 = 1 Mi */
     size_t schedule_bytes_max; /* 0 = 256 MiB */

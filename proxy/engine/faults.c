@@ -23,7 +23,8 @@ static enum tc_loss find_loss(const struct tc_engine *e, const struct tc_message
 }
 
 /* A verdict on a message from or to a traitor is a fault of the traitor. On a message between correct nodes it is a
- * fault of their link: until the attack ends, or for ever if the protocol does not retransmit lost messages. */
+ * fault of their link: until that is quiet (quiet.c) or the attack ends, or for ever if the protocol does not
+ * retransmit lost messages. */
 void tc_engine_record_fault(struct tc_engine *e, const struct tc_message *m, enum tc_verb verb, bool delivered)
 {
     const bool traitors = tc_nodeset_has(&e->traitors, m->from) || tc_nodeset_has(&e->traitors, m->to);
@@ -32,6 +33,8 @@ void tc_engine_record_fault(struct tc_engine *e, const struct tc_message *m, enu
     const enum tc_loss loss = loses ? find_loss(e, m) : TC_LOSS_RETRANSMITTED;
     if (loss == TC_LOSS_RESYNCHRONISED && !delivered)
         tc_links_add(&e->unsynced, m->from, m->to);
+    if (e->config.quiet_ns)
+        tc_engine_quiet_fault(e, m, (loses || verb == TC_SEVER) && !delivered);
     if (traitors || signer_fault) {
         e->faults_dirty |= !e->traitors_acted;
         e->traitors_acted = true;
@@ -106,6 +109,8 @@ static void compute_faults(struct tc_engine *e)
     } else if (f->healed_ns == TC_NEVER_NS) {
         f->healed_ns = e->now_ns;
     }
+    if (e->config.quiet_ns)
+        tc_engine_quiet_missing(e);
     f->active = tc_engine_script_active(e) || (!e->ended && has_pending_deliveries(e));
 }
 
@@ -121,7 +126,8 @@ void tc_engine_faults_recompute(struct tc_engine *e)
     const struct tc_faults *f = &e->faults, *reported = &e->reported;
     if (tc_nodeset_equal(&f->signed_for, &reported->signed_for) &&
         tc_nodeset_equal(&f->liveness, &reported->liveness) && tc_nodeset_equal(&f->down, &reported->down) &&
-        f->healed_ns == reported->healed_ns && f->active == reported->active && f->away == reported->away)
+        tc_nodeset_equal(&f->missing, &reported->missing) && f->healed_ns == reported->healed_ns &&
+        f->active == reported->active && f->away == reported->away)
         return;
     e->reported = *f;
     tc_engine_observe(e, TC_OBS_FAULTS, TC_NODE_NONE, TC_NODE_NONE)->faults = *f;

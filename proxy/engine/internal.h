@@ -232,8 +232,13 @@ struct tc_engine {
     struct tc_nodeset wiped;
     struct tc_faulty_handshake handshake_faults[TC_HANDSHAKE_FAULTS_MAX];
     bool traitors_acted; /* a traitor has caused a fault */
+    bool traitors_spoke; /* a traitor's message to a replica was not dropped */
     bool lossy_any, cut_any, away_any;
-    struct tc_faults faults, reported; /* reported: as last observed */
+    uint64_t attack_ns, cut_ns;                /* when the attack began; when the present cuts began */
+    uint64_t sweep_ns;                         /* quiet.c: time of the next sweep; TC_NEVER_NS: none is due */
+    uint64_t redial_ns;                        /* by this time the links in `away` have to be up again */
+    struct tc_nodeset missing, missing_before; /* lost messages since the last sweep, and in the period before it */
+    struct tc_faults faults, reported;         /* reported: as last observed */
     bool faults_dirty;
     bool asynchronous; /* the network currently keeps no bounds (TC_EV_NETWORK) */
 
@@ -241,14 +246,26 @@ struct tc_engine {
     struct tc_engine_stats stats;
 
     /* links, placed last: tc_engine_new does not zero them */
-    struct tc_links cut;   /* partitions and severs in force */
-    struct tc_links lossy; /* messages between correct nodes are dropped or late */
-    struct tc_links lost;  /* messages are lost for ever: stays after the attack */
+    struct tc_links cut;    /* partitions and severs in force */
+    struct tc_links lossy;  /* messages between correct nodes are dropped or late */
+    struct tc_links lost;   /* messages are lost for ever: stays after the attack */
+    struct tc_links recent; /* of `lossy`: had a fault since the last sweep */
     /* If nodes reconnect by themselves (config.awaits_links): */
     struct tc_links linked;   /* has been up before */
     struct tc_links unsynced; /* lost messages that the protocol sends again only on a new connection */
     struct tc_links away;     /* was healed, but is not up again yet */
 };
+
+/* ---- quiet.c: faults that end while the attack goes on ---- */
+
+/* The attack caused a fault on this message's link. `is_lost`: the receiver does not get it now. */
+void tc_engine_quiet_fault(struct tc_engine *e, const struct tc_message *m, bool is_lost);
+/* Links that were healed now are down until their nodes reconnect. */
+void tc_engine_quiet_await(struct tc_engine *e);
+/* Sets e->faults.missing, and schedules a sweep if one is needed. */
+void tc_engine_quiet_missing(struct tc_engine *e);
+/* Call it when e->sweep_ns is reached. */
+void tc_engine_quiet_sweep(struct tc_engine *e);
 
 /* ---- output.c: actions, observations ---- */
 

@@ -70,6 +70,8 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
     if (o->incarnation == 0)
         o->incarnation = made.incarnation;
     o->text = copy_observation_text(e, observation->text);
+    if (o->kind == TC_OBS_CHECK)
+        o->check.name = copy_observation_text(e, observation->check.name);
     if (o->kind == TC_OBS_PANICKED)
         o->exit.asked = e->ended || tc_nodeset_has(&e->exit_asked, o->node);
     if (o->kind == TC_OBS_EXECUTED) {

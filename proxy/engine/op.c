@@ -78,6 +78,7 @@ static void cut_links(struct tc_engine *e, const struct tc_op *op)
         tc_engine_resolve(e, &d);
         return;
     }
+    e->cut_ns = e->cut_any ? e->cut_ns : e->now_ns;
     e->cut_any = true;
     e->faults_dirty = true;
     /* Without an open connection the cut takes effect when the first new one is refused. */
@@ -94,6 +95,7 @@ static void await_links(struct tc_engine *e, const struct tc_links *links)
         for (uint32_t b = a + 1; !tc_links_excludes(links, a) && b < TC_NODES_MAX; b++)
             if (tc_links_has(links, a, b) && tc_links_has(&e->linked, a, b))
                 e->away_any |= tc_links_add(&e->away, a, b);
+    tc_engine_quiet_await(e);
 }
 
 void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to)

@@ -14,6 +14,8 @@ struct tc_sink {
     void (*progress)(void *self, uint64_t now_ns);
 };
 
+#define TC_WORLD_STEP_NS UINT64_C(100000000) /* by which a phase is lengthened at a time */
+
 /* The duration of a run. phase_ns: nanoseconds of each phase; 0 skips it. */
 struct tc_world_plan {
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
@@ -28,6 +30,23 @@ struct tc_world_plan {
      * decisions, or until that many are overdue. */
     bool decides_always;
     uint64_t decision_wait_ns; /* pause between a decision and the next proposal; 0: unknown */
+    bool is_attack_fixed;      /* `during` is not lengthened for two decisions */
+    /* Called when the time of `during` or `after` is over, also of an `after` that would be skipped. True: the phase
+     * lasts TC_WORLD_STEP_NS longer, and then this is called again. NULL: phases are not lengthened. */
+    bool (*goes_on)(void *self, enum tc_run_phase phase, uint64_t now_ns);
+    void *goes_on_self;
 };
+
+static inline bool tc_world_goes_on(const struct tc_world_plan *plan, enum tc_run_phase phase, uint64_t now_ns)
+{
+    return plan->goes_on && phase != TC_RUN_BEFORE && plan->goes_on(plan->goes_on_self, phase, now_ns);
+}
+
+/* The length with which the phase begins at `now_ns`; 0: it is skipped. */
+static inline uint64_t tc_world_phase_ns(const struct tc_world_plan *plan, enum tc_run_phase phase, uint64_t now_ns)
+{
+    const bool is_added = phase == TC_RUN_AFTER && plan->phase_ns[phase] == 0 && tc_world_goes_on(plan, phase, now_ns);
+    return is_added ? TC_WORLD_STEP_NS : plan->phase_ns[phase];
+}
 
 #endif

@@ -185,7 +185,7 @@ struct tc_live {
     /* phases */
     uint32_t phase_next; /* the next phase */
     bool all_ready;      /* no replica is awaited any more */
-    bool phase_begun, seen_start;
+    bool phase_begun, is_phase_cut, seen_start;
     uint64_t first_ns;        /* time of the first decision; TC_NEVER_NS: none yet */
     struct tc_nodeset voters; /* replicas that voted before the phases began */
     uint64_t start_ns;        /* when tc_live_run began */

@@ -56,7 +56,8 @@ void tc_live_pace_end(struct tc_live *live, enum tc_run_phase phase)
 void tc_live_pace_begin(struct tc_live *live, enum tc_run_phase phase)
 {
     const uint64_t asked_ns = live->config.plan.phase_ns[phase];
-    const bool bounded = asked_ns > 0 && live->phase_end_ns != TC_NEVER_NS;
+    const bool is_fixed = phase == TC_RUN_DURING && live->config.plan.is_attack_fixed;
+    const bool bounded = asked_ns > 0 && live->phase_end_ns != TC_NEVER_NS && !is_fixed;
     live->pace.phase_top = live->pace.top;
     live->pace.phase_begin_ns = live->config.plan.decides_always && bounded ? tc_live_time_ns(live) : TC_NEVER_NS;
     live->pace.lengthened = live->pace.was_lengthened = false;

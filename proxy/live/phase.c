@@ -164,8 +164,11 @@ static bool is_node_missing(struct tc_live *live)
 
 static void enter_next_phase(struct tc_live *live)
 {
-    const uint64_t *phase_ns = live->config.plan.phase_ns;
-    while (live->phase_next < TC_RUN_ENDED && phase_ns[live->phase_next] == 0)
+    uint64_t length_ns = 0;
+    live->is_phase_cut = false;
+    while (live->phase_next < TC_RUN_ENDED &&
+           (length_ns =
+                tc_world_phase_ns(&live->config.plan, (enum tc_run_phase)live->phase_next, tc_live_time_ns(live))) == 0)
         live->phase_next++;
     if (live->phase_next >= TC_RUN_ENDED) {
         live->phase_end_ns = TC_NEVER_NS;
@@ -177,8 +180,8 @@ static void enter_next_phase(struct tc_live *live)
         return;
     if (phase == TC_RUN_DURING)
         tc_live_logs_check(live);
-    const bool endless = phase_ns[phase] > TC_NEVER_NS - live->phase_end_ns;
-    live->phase_end_ns = endless ? TC_NEVER_NS : live->phase_end_ns + phase_ns[phase];
+    const bool endless = length_ns > TC_NEVER_NS - live->phase_end_ns;
+    live->phase_end_ns = endless ? TC_NEVER_NS : live->phase_end_ns + length_ns;
     live->phase_next++;
     tc_live_pace_begin(live, phase);
     tc_live_step(live, &(struct tc_event){.kind = TC_EV_PHASE, .phase = phase});
@@ -216,10 +219,16 @@ void tc_live_phase_turn(struct tc_live *live)
     }
     while (live->phase_end_ns <= now_ns && !live->status) {
         const bool is_in_phase = live->phase_next > TC_RUN_BEFORE;
-        if (is_in_phase && tc_live_pace_lengthen(live))
+        const enum tc_run_phase phase = (enum tc_run_phase)(is_in_phase ? live->phase_next - 1 : 0);
+        if (is_in_phase && !live->is_phase_cut && tc_live_pace_lengthen(live))
             continue;
+        if (is_in_phase && !live->is_phase_cut && tc_world_goes_on(&live->config.plan, phase, now_ns)) {
+            live->pace.phase_begin_ns = TC_NEVER_NS; /* no longer lengthened for two decisions */
+            live->phase_end_ns = now_ns + TC_WORLD_STEP_NS;
+            continue;
+        }
         if (is_in_phase)
-            tc_live_pace_end(live, (enum tc_run_phase)(live->phase_next - 1));
+            tc_live_pace_end(live, phase);
         enter_next_phase(live);
     }
 }

@@ -76,6 +76,10 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
             tc_capture_bytes(live->capture, tc_live_time_ns(live), action->conn,
                              action->received == ((action->conn & 1) == 0), action->bytes);
         break;
+    case TC_ACT_END_ATTACK:
+        live->is_phase_cut = true;
+        live->chore_ns = live->phase_end_ns = tc_live_time_ns(live); /* the chores enter the next phase */
+        break;
     case TC_ACT_FINISH:
         live->finished = true;
         tc_loop_stop(live->loop);

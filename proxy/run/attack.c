@@ -149,6 +149,7 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
     if (request->strategy)
         snprintf(h->strategy, sizeof h->strategy, "%s", request->strategy->name);
     h->seed = request->seed;
+    h->has_claims = request->has_claims;
     snprintf(h->rule, sizeof h->rule, "%s", tc_run_attack_name(run));
     h->kinds = run->session.handler ? run->session.handler->kinds : 0;
     h->calls = run->session.handler ? run->session.handler->calls : 0;
@@ -215,6 +216,7 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
     struct tc_buf line = {0};
     *end = (struct tc_decisions_end){
         .decisions = seen.decisions, .observations = seen.observations, .exit_code = exit_code};
+    memcpy(end->added_ns, run->added_ns, sizeof end->added_ns);
     snprintf(end->verdict, sizeof end->verdict, "%s", tc_status_name(summary->status));
     if (summary->first) {
         snprintf(end->oracle, sizeof end->oracle, "%s", summary->first->oracle);

@@ -36,8 +36,9 @@ struct tc_run {
     struct tc_run_display display;
     struct tc_recorder *recorder;
     char dir[512];
-    const struct tc_run_world *world; /* the functions of request->world */
-    void *world_state;                /* belongs to them */
+    uint64_t added_ns[TC_RUN_PHASE_COUNT]; /* by how much each phase was lengthened: length.c */
+    const struct tc_run_world *world;      /* the functions of request->world */
+    void *world_state;                     /* belongs to them */
 };
 
 static inline bool tc_run_is_quiet(const struct tc_run *run)
@@ -70,6 +71,13 @@ const char *tc_run_attack_name(const struct tc_run *run);
 const char *tc_run_attack_summary(const struct tc_run *run);
 /* Writes the last line of decisions.jsonl if the request has a header. */
 void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *summary, int exit_code);
+
+/* ---- length.c ---- */
+
+/* Makes the world lengthen the phases until the claims are settled, or as the recording was. */
+void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan);
+/* A note on the time that was added, in `text`; NULL: less than a second. */
+const char *tc_run_length_note(const struct tc_run *run, char text[static 200]);
 
 /* ---- show.c: the terminal ---- */
 

@@ -191,6 +191,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .hung_self = run,
     };
     memcpy(config.plan.phase_ns, run->scenario->phase_ns, sizeof config.plan.phase_ns);
+    tc_run_length_plan(run, &config.plan);
     tc_run_logs_configure(&run->checks, &config);
     for (uint32_t i = 0; i < run->session.cluster.n; i++)
         if (run->nodes.logs[i][0])

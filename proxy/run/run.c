@@ -66,6 +66,8 @@ static void set_judge(void *self, struct tc_judge_config *config)
     config->executions_partial = reporting < run->session.cluster.n && !by_reply;
     config->complaints_unread = !tc_run_reports_complaints(&run->checks);
     config->has_client_history = run->scenario->cluster.start;
+    config->has_no_outside_clients =
+        tc_run_has_commands(&run->nodes) && run->scenario->cluster.network == TC_NETWORK_LAB;
     if (run->world->set_judge)
         run->world->set_judge(run, config);
 }
@@ -115,6 +117,7 @@ int tc_run_protocol(struct tc_run *run, struct tc_error *err)
                                              .limits = header ? header->limits : (struct tc_adversary_limits){0},
                                              .idle = request->replay != NULL,
                                              .metrics_bucket_ns = BUCKET_NS,
+                                             .has_claims = request->has_claims && request->world->can_attack,
                                              .unjudged = !request->judge,
                                              .hooks = &hooks,
                                              .self = run};

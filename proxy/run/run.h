@@ -36,6 +36,7 @@ struct tc_run_request {
     bool capture, verify_all, quiet, verbose, color;
     bool terminal;             /* standard output is a terminal: show a progress line */
     bool judge;                /* false: decode and count only (proxy --observe messages) */
+    bool has_claims;           /* as tc_session_config.has_claims */
     bool pass_through;         /* forward bytes only, without decoding or judging (proxy --observe none) */
     bool interrupt_ends;       /* an interrupt is the normal end of this run (proxy without --duration) */
     bool silent;               /* print nothing */
@@ -47,7 +48,8 @@ struct tc_run_request {
     /* Replace the scenario's attack by a strategy of a hunt (simulation only) or by recorded decisions; or NULL. */
     const struct tc_adversary_class *strategy;
     const struct tc_tape *replay;
-    const bool *left_out; /* decisions of `replay` to skip, as for tc_replay_begin */
+    const uint64_t *added_ns; /* by how much each phase of `replay` was lengthened; NULL: not at all */
+    const bool *left_out;     /* decisions of `replay` to skip, as for tc_replay_begin */
     /* Header for decisions.jsonl. The caller sets scenario (as given on the command line), options and, for a hunt,
      * index, limits and decisions_max; tc_run fills in the rest. NULL: decisions.jsonl is only a log and cannot be
      * replayed. */

@@ -18,6 +18,7 @@ static int open_sim(struct tc_run *run, struct tc_error *err)
     struct tc_sim *sim = NULL;
     tc_run_show_head(run, run->request->ed25519 ? "simulated, Ed25519" : "simulated, keyed-hash signatures");
     tc_trial_world(run->scenario, &config);
+    tc_run_length_plan(run, &config.plan);
     config.engine = run->session.engine;
     config.sink = tc_run_sink(run);
     config.protocol = run->session.protocol;

@@ -4,7 +4,7 @@
  *   first line   {"turncoat":"0.1.0","scenario":…,…}            identifies the run (struct tc_decisions_header)
  *   lines        {"id":87,…,"m":12,"call":"message",…}           a decision, and the moment at which it was made
  *                {"m":1,"call":"begin",…,"traitors":[0]}         other answers of the attack: traitors, signed, note,
- *                                                               after_ns
+ *                                                               check, finish, after_ns
  *   last line    {"end":true,"decisions":212,"hash":"…",…}      the results; missing if the run was killed
  *
  * `m` numbers the moments from 1; `at` identifies the message of a side action. Live runs write only the first line and
@@ -16,7 +16,7 @@
 #include "injectors/replay/replay.h"
 #include "reports/buf.h"
 
-#define TC_DECISIONS_OPTIONS_MAX 64
+#define TC_DECISIONS_OPTIONS_MAX 72
 #define TC_DECISIONS_BYTES_MAX   ((size_t)1 << 30)
 
 /* The first line: identifies the run. Texts are truncated to their size. */
@@ -38,12 +38,14 @@ struct tc_decisions_header {
     char rule[TC_NAME_MAX];
     uint32_t kinds, calls;
     bool always, goes_on;
+    bool has_claims; /* tc_session_config.has_claims */
 };
 
 /* The last line: the results. */
 struct tc_decisions_end {
     uint64_t decisions, observations;
-    uint64_t hash; /* of all observations and decisions, including messages */
+    uint64_t hash;                         /* of all observations and decisions, including messages */
+    uint64_t added_ns[TC_RUN_PHASE_COUNT]; /* by how much the phases were lengthened */
     int exit_code;
     char verdict[32], oracle[TC_NAME_MAX], rule[96]; /* oracle, rule: of the first violation; "": none */
 };

@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ADDED_MAX_NS UINT64_C(86401000000000) /* the largest --max-wait, and its last step */
+
 /* ---- first and last line ---- */
 
 static void read_limits(struct tc_decisions_reader *r, const json_t *line)
@@ -70,6 +72,7 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->calls = tc_decisions_small(r, line, "calls", UINT32_MAX);
     h->always = json_is_true(json_object_get(line, "always"));
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
+    h->has_claims = json_is_true(json_object_get(line, "claims"));
     if (!tc_world_of(h->world)->can_repeat)
         tc_decisions_error(r, TC_EMALFORMED, "expected decisions of a simulated run: a live one does not repeat");
 }
@@ -82,6 +85,10 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     end->decisions = tc_decisions_number(r, line, "decisions", 0);
     end->observations = tc_decisions_number(r, line, "observations", 0);
     end->hash = tc_decisions_hash(r, line, "hash");
+    end->added_ns[TC_RUN_DURING] = tc_decisions_number(r, line, "added_during_ns", 0);
+    end->added_ns[TC_RUN_AFTER] = tc_decisions_number(r, line, "added_after_ns", 0);
+    if (end->added_ns[TC_RUN_DURING] > ADDED_MAX_NS || end->added_ns[TC_RUN_AFTER] > ADDED_MAX_NS)
+        tc_decisions_error(r, TC_EMALFORMED, "expected that a phase was lengthened by at most a day");
     tc_decisions_text(r, line, "verdict", end->verdict, sizeof end->verdict);
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);
@@ -213,6 +220,16 @@ static void read_choice(struct tc_decisions_reader *r, const json_t *line, struc
     }
 }
 
+static void read_check(struct tc_decisions_reader *r, const json_t *line, struct tc_script_check *check)
+{
+    const char *name = json_string_value(json_object_get(line, "check"));
+    const char *why = json_string_value(json_object_get(line, "why"));
+    if (!name || !why || !tc_outcome_parse(json_string_value(json_object_get(line, "outcome")), &check->outcome))
+        tc_decisions_error(r, TC_EMALFORMED, "expected a check with its name, \"outcome\" and \"why\"");
+    else if (!(check->name = tc_decisions_copy(r, name)) || !(check->why = tc_decisions_copy(r, why)))
+        tc_decisions_error(r, TC_ELIMIT, "too many checks");
+}
+
 static void read_other(struct tc_decisions_reader *r, const json_t *line, struct tc_decisions_entry *e)
 {
     const json_t *traitors = json_object_get(line, "traitors"), *signers = json_object_get(line, "signed");
@@ -227,6 +244,13 @@ static void read_other(struct tc_decisions_reader *r, const json_t *line, struct
         e->item.note = tc_decisions_copy(r, note);
         if (!e->item.note)
             tc_decisions_error(r, TC_ELIMIT, "too many notes");
+    } else if (json_object_get(line, "check")) {
+        e->rank = 2;
+        e->item.kind = TC_TAPE_CHECK;
+        read_check(r, line, &e->item.check);
+    } else if (json_object_get(line, "finish")) {
+        e->rank = 2;
+        e->item.kind = TC_TAPE_FINISH;
     } else if (json_object_get(line, "after_ns")) {
         e->rank = 3;
         e->item.kind = TC_TAPE_TIMER;

@@ -95,6 +95,8 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     add_number(out, "calls", h->calls);
     add_bool(out, "always", h->always);
     add_bool(out, "goes_on", h->goes_on);
+    if (h->has_claims)
+        add_bool(out, "claims", true);
     tc_buf_add(out, "}\n");
 }
 
@@ -108,6 +110,10 @@ void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *en
     add_text(out, "verdict", end->verdict);
     add_text(out, "oracle", end->oracle);
     add_text(out, "rule", end->rule);
+    if (end->added_ns[TC_RUN_DURING])
+        add_number(out, "added_during_ns", end->added_ns[TC_RUN_DURING]);
+    if (end->added_ns[TC_RUN_AFTER])
+        add_number(out, "added_after_ns", end->added_ns[TC_RUN_AFTER]);
     tc_buf_add(out, "}\n");
 }
 
@@ -145,6 +151,14 @@ void tc_decisions_item_line(struct tc_buf *out, const struct tc_tape *tape, cons
         break;
     case TC_TAPE_NOTE:
         add_text(out, "note", item->note);
+        break;
+    case TC_TAPE_CHECK:
+        add_text(out, "check", item->check.name);
+        add_text(out, "outcome", tc_outcome_name(item->check.outcome));
+        add_text(out, "why", item->check.why);
+        break;
+    case TC_TAPE_FINISH:
+        add_bool(out, "finish", true);
         break;
     case TC_TAPE_TIMER:
         add_number(out, "after_ns", item->timer.delay_ns);

@@ -150,6 +150,14 @@ static int wrap_handler(struct tc_session *s, struct tc_error *err)
     return hooks && hooks->handler ? hooks->handler(s->config.self, s, err) : 0;
 }
 
+/* A view timer, within the limits between which sweeps are neither costly nor rare. */
+static uint64_t get_quiet_ns(const struct tc_session *s)
+{
+    const uint64_t least_ns = UINT64_C(100000000), most_ns = UINT64_C(5000000000),
+                   timer_ns = s->cluster.view_timeout_ns;
+    return timer_ns < least_ns ? least_ns : timer_ns > most_ns ? most_ns : timer_ns;
+}
+
 static int open_engine(struct tc_session *s, struct tc_error *err)
 {
     struct tc_engine_config config = {.protocol = s->protocol,
@@ -157,12 +165,40 @@ static int open_engine(struct tc_session *s, struct tc_error *err)
                                       .handler = s->handler,
                                       .ledger = s->ledger,
                                       .seed = s->config.seed,
+                                      .quiet_ns = s->config.has_claims ? get_quiet_ns(s) : 0,
                                       .observe = true,
                                       .broadcasts = true};
     if (s->config.hooks && s->config.hooks->engine)
         s->config.hooks->engine(s->config.self, &config);
     s->engine = tc_engine_new(&config);
     return s->engine ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the engine");
+}
+
+/* Takes the claims from the attack's `expect`. A replay has no script, so its file is read for that alone; the file
+ * may have gone since the recording. */
+static void set_claims(struct tc_session *s, struct tc_judge_config *config)
+{
+    static struct tc_script_info recorded;
+    const struct tc_scenario *scenario = s->config.scenario;
+    const struct tc_script_info *info = s->script ? tc_script_info(s->script) : NULL;
+    struct tc_error ignored = {0};
+    char path[TC_PATH_MAX];
+    bool is_attack;
+    config->require = scenario->require;
+    config->waive = scenario->waive;
+    config->has_claims = config->claims_liveness = s->config.has_claims;
+    if (!s->config.has_claims)
+        return;
+    if (!info && s->config.idle && scenario->attack[0] &&
+        tc_script_find(s->config.lua_dir, "attacks", scenario->attack, path, &ignored) == 0 &&
+        tc_script_describe(s->config.lua_dir, path, &recorded, &is_attack, &ignored) == 0)
+        info = &recorded;
+    if (!info || (info->expect_safety == TC_EXPECT_UNSET && info->expect_liveness == TC_EXPECT_UNSET &&
+                  info->expect_evidence == TC_EXPECT_UNSET))
+        return;
+    config->claims_liveness = info->expect_liveness == TC_EXPECT_YES;
+    if (scenario->expect_evidence == TC_EXPECT_UNSET && config->expect == TC_HOLDS)
+        config->expect_evidence = info->expect_evidence == TC_EXPECT_YES;
 }
 
 static int open_judge(struct tc_session *s, struct tc_error *err)
@@ -179,6 +215,9 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
                                      .properties = s->config.properties,
                                      .expect = tc_session_expected(scenario),
                                      .expect_evidence = scenario->expect_evidence == TC_EXPECT_YES};
+    set_claims(s, &config);
+    if (s->protocol->is_described && scenario->cluster.checkpoints_given)
+        config.checkpoint_interval = s->cluster.checkpoint_interval;
     if (s->config.hooks && s->config.hooks->judge)
         s->config.hooks->judge(s->config.self, &config);
     if (!s->config.unjudged)

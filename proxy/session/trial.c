@@ -77,6 +77,7 @@ static int open_trial(struct tc_trial *trial, struct tc_error *err)
                                              .limits = setup->limits,
                                              .bugs = setup->bugs,
                                              .properties = setup->properties,
+                                             .has_claims = setup->has_claims,
                                              .hooks = &hooks,
                                              .self = trial};
     const int status = tc_session_open(&trial->session, &config, err);

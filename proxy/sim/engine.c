@@ -55,6 +55,9 @@ static void perform_action(struct tc_sim *sim, const struct tc_action *action)
         break;
     case TC_ACT_PLAIN: /* nothing here is encrypted */
         break;
+    case TC_ACT_END_ATTACK:
+        tc_sim_cut_phase(sim);
+        break;
     case TC_ACT_FINISH:
         sim->finished = true;
         break;

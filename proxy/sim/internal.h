@@ -150,7 +150,7 @@ struct tc_sim {
     struct tc_error error;
     bool finished, interrupted;
     /* phases */
-    bool phases_started, phase_begun;
+    bool phases_started, phase_begun, is_phase_cut;
     uint32_t phase_next;
     uint64_t phase_end_ns;
     uint64_t enough, overrun; /* sequence numbers that end the run, see decisions_max; UINT64_MAX: none */
@@ -178,6 +178,8 @@ struct tc_sim {
 int tc_sim_fail(struct tc_sim *sim, int status, const char *format, ...) __attribute__((cold, format(printf, 3, 4)));
 /* Updates the phases from an observation: the first decision starts them, decisions_max counted from the start of the
  * attack ends the run. */
+/* Ends the present phase as soon as the engine's step is over. */
+void tc_sim_cut_phase(struct tc_sim *sim);
 void tc_sim_phase_observe(struct tc_sim *sim, const struct tc_observation *observation);
 
 /* A node's index in tables of all nodes: replicas first, then clients. */

@@ -92,7 +92,8 @@ void tc_sim_phase_observe(struct tc_sim *sim, const struct tc_observation *obser
 /* Enters the next phase; the first one after the first decision or the start timeout. */
 static void enter_phase(struct tc_sim *sim)
 {
-    const uint64_t *phase_ns = sim->config.plan.phase_ns;
+    const struct tc_world_plan *plan = &sim->config.plan;
+    uint64_t length_ns = 0;
     if (!sim->phases_started) {
         tc_sim_note(sim, "no decision within the time for starting: the phases begin all the same");
         sim->phases_started = true;
@@ -102,7 +103,15 @@ static void enter_phase(struct tc_sim *sim)
     sim->phase_begun = true;
     if (sim->phase_end_ns > sim->now_ns) /* the event of the start timeout, which no longer matters */
         return;
-    while (sim->phase_next < TC_RUN_ENDED && phase_ns[sim->phase_next] == 0)
+    if (sim->phase_next > 0 && !sim->is_phase_cut &&
+        tc_world_goes_on(plan, (enum tc_run_phase)(sim->phase_next - 1), sim->now_ns)) {
+        sim->phase_end_ns += TC_WORLD_STEP_NS;
+        tc_sim_push(sim, (struct tc_sim_event){.time_ns = sim->phase_end_ns, .kind = TC_SIM_PHASE});
+        return;
+    }
+    sim->is_phase_cut = false;
+    while (sim->phase_next < TC_RUN_ENDED &&
+           (length_ns = tc_world_phase_ns(plan, (enum tc_run_phase)sim->phase_next, sim->now_ns)) == 0)
         sim->phase_next++;
     if (sim->phase_next >= TC_RUN_ENDED) {
         sim->finished = true;
@@ -111,10 +120,19 @@ static void enter_phase(struct tc_sim *sim)
     const enum tc_run_phase phase = (enum tc_run_phase)sim->phase_next++;
     if (phase > TC_RUN_BEFORE && sim->enough == UINT64_MAX)
         start_counting(sim);
-    const bool endless = phase_ns[phase] > TC_NEVER_NS - sim->phase_end_ns;
-    sim->phase_end_ns = endless ? TC_NEVER_NS : sim->phase_end_ns + phase_ns[phase];
+    const bool endless = length_ns > TC_NEVER_NS - sim->phase_end_ns;
+    sim->phase_end_ns = endless ? TC_NEVER_NS : sim->phase_end_ns + length_ns;
     tc_sim_push(sim, (struct tc_sim_event){.time_ns = sim->phase_end_ns, .kind = TC_SIM_PHASE});
     tc_sim_step(sim, &(struct tc_event){.kind = TC_EV_PHASE, .phase = phase});
+}
+
+void tc_sim_cut_phase(struct tc_sim *sim)
+{
+    if (sim->is_phase_cut)
+        return;
+    sim->is_phase_cut = true;
+    sim->phase_end_ns = sim->now_ns;
+    tc_sim_push(sim, (struct tc_sim_event){.time_ns = sim->now_ns, .kind = TC_SIM_PHASE});
 }
 
 static void report_progress(struct tc_sim *sim)

@@ -374,6 +374,7 @@ static void add_verdict(struct tc_html *h)
     add_traceback(h);
     add_judged(h);
     add_because(h);
+    tc_html_claims(h);
     json_array_foreach(json_object_get(r, "notes"), i, note)
     {
         const char *text = json_string_value(note);

@@ -55,4 +55,7 @@ void tc_html_thresholds(struct tc_html *h);
 void tc_html_members(struct tc_html *h);
 void tc_html_setup(struct tc_html *h);
 
+/* The table of claims, inside the verdict. Nothing for a run that has none, or that ended by an error. */
+void tc_html_claims(struct tc_html *h);
+
 #endif

@@ -1,6 +1,6 @@
-/* junit.xml: a suite for each scenario, a case for each oracle. Names are stable and contain no seeds. The text of a
- * failure contains the message, the seed and the commands that repeat it, because readers show different parts of a
- * case. */
+/* junit.xml: a suite for each scenario, a case for each claim and each oracle. Names are stable and contain no seeds.
+ * The text of a failure contains the message, the seed and the commands that repeat it, because readers show different
+ * parts of a case. */
 #include "reports/junit.h"
 #include "render.h"
 
@@ -94,6 +94,29 @@ static void add_oracle_case(struct junit *j, const json_t *oracle)
     }
 }
 
+/* An open claim is skipped, like an inconclusive run. */
+static void add_claim_case(struct junit *j, const json_t *claim)
+{
+    const char *word = tc_claim_word(claim);
+    const int64_t exit_code = tc_json_integer(j->result, "exit");
+    struct tc_buf name = {0}, message = {0};
+    tc_buf_format(&name, "claim %s", tc_json_string(claim, "name"));
+    tc_buf_format(&message, "%s: %s", word, tc_json_string(claim, "text"));
+    if (tc_json_has(claim, "waiver"))
+        tc_buf_format(&message, " (to pass without it: %s)", tc_json_string(claim, "waiver"));
+    open_case(j, tc_buf_get(&name), 0);
+    if (strcmp(word, "broken") == 0 && exit_code == 1) {
+        j->sums.failures++;
+        add_failure(j, "failure", word, tc_buf_get(&message), NULL);
+    } else if (strcmp(word, "shown") != 0 && strcmp(word, "broken") != 0) {
+        add_skipped(j, tc_buf_get(&message));
+    } else {
+        tc_buf_add(&j->cases, "/>\n");
+    }
+    tc_buf_free(&name);
+    tc_buf_free(&message);
+}
+
 static void add_threshold_case(struct junit *j, const json_t *threshold)
 {
     struct tc_buf name = {0}, message = {0};
@@ -163,6 +186,7 @@ void tc_junit_write(const json_t *result, const char *dir, struct tc_buf *out)
     uint64_t duration = tc_json_ns(result, "duration_ns");
     j.sums.seconds = duration == TC_NEVER_NS ? 0 : (double)duration / 1e9;
     add_outcome_case(&j, j.sums.seconds);
+    json_array_foreach(json_object_get(result, "claims"), i, item) add_claim_case(&j, item);
     json_array_foreach(json_object_get(result, "oracles"), i, item) add_oracle_case(&j, item);
     json_array_foreach(json_object_get(result, "thresholds"), i, item) add_threshold_case(&j, item);
     tc_buf_add(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"turncoat\"");

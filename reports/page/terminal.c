@@ -99,6 +99,34 @@ static void add_oracle_line(struct terminal *t, const json_t *oracle)
     tc_buf_add(t->out, "\n");
 }
 
+/* Of a run that ended by an error, only what was found counts; an open claim is worth a waiver only without a breach.
+ */
+static void add_claim_lines(struct terminal *t)
+{
+    const bool is_error = strcmp(tc_json_string(t->result, "verdict"), "error") == 0;
+    const size_t before = t->out->len;
+    const json_t *claim;
+    size_t i;
+    json_array_foreach(is_error ? NULL : json_object_get(t->result, "claims"), i, claim)
+    {
+        const char *word = tc_claim_word(claim), *waiver = tc_json_string(claim, "waiver");
+        tc_buf_add(t->out, "  ");
+        add_painted(t, choose_color(tc_claim_status(claim)), word, 13);
+        add_painted(t, "", tc_json_string(claim, "name"), 22);
+        tc_buf_add(t->out, " ");
+        if (strcmp(word, "broken") == 0)
+            add_cut_text(t, tc_json_string(claim, "text"));
+        else
+            add_text_line(t, tc_json_string(claim, "text"));
+        if (*waiver && tc_json_integer(t->result, "exit") == 3) {
+            tc_buf_format(t->out, "\n%38sto pass without it: ", "");
+            add_text_line(t, waiver);
+        }
+        tc_buf_add(t->out, "\n");
+    }
+    tc_buf_add(t->out, t->out->len > before ? "\n" : "");
+}
+
 /* Whether no oracle judged anything. */
 static bool has_nothing_judged(const json_t *list)
 {
@@ -207,6 +235,21 @@ static void add_breach(struct terminal *t)
     tc_buf_add(t->out, "\n");
 }
 
+static void add_waived_names(struct terminal *t)
+{
+    const char *before = " with waivers: ";
+    const json_t *claim;
+    size_t i;
+    json_array_foreach(json_object_get(t->result, "claims"), i, claim)
+    {
+        if (!tc_json_true(claim, "waived"))
+            continue;
+        tc_buf_add(t->out, before);
+        add_text_line(t, tc_json_string(claim, "name"));
+        before = ", ";
+    }
+}
+
 static void add_last_line(struct terminal *t, const char *report_path)
 {
     const json_t *r = t->result;
@@ -231,6 +274,8 @@ static void add_last_line(struct terminal *t, const char *report_path)
         add_text_line(t, tc_json_string(r, "partial"));
         tc_buf_add(t->out, " ");
     }
+    if (exit_code == 0)
+        add_waived_names(t);
     tc_buf_add(t->out, "  ");
     tc_buf_duration(t->out, duration == TC_NEVER_NS ? 0 : duration);
     if (exit_code != 0)
@@ -253,6 +298,7 @@ void tc_terminal_write(const json_t *result, const char *report_path, bool color
     tc_buf_add(out, "\n");
     if (breach)
         add_breach(&t);
+    add_claim_lines(&t);
     add_oracle_lines(&t);
     add_threshold_lines(&t);
     tc_buf_add(out, "\n");

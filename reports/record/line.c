@@ -89,6 +89,8 @@ static void add_faults_members(struct tc_buf *t, const struct tc_faults *f)
     add_nodes_member(t, "signed_for", &f->signed_for);
     add_nodes_member(t, "liveness", &f->liveness);
     add_nodes_member(t, "down", &f->down);
+    if (!tc_nodeset_empty(&f->missing))
+        add_nodes_member(t, "missing", &f->missing);
     if (f->healed_ns != TC_NEVER_NS)
         add_number_member(t, "healed_ns", f->healed_ns);
     add_number_member(t, "bitten", f->effective);
@@ -164,6 +166,10 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         break;
     case TC_OBS_FAULTS:
         add_faults_members(t, &o->faults);
+        break;
+    case TC_OBS_CHECK:
+        add_string_member(t, "name", o->check.name);
+        add_string_member(t, "outcome", tc_outcome_name(o->check.outcome));
         break;
     case TC_OBS_OVERFLOW:
         if (o->not_carried)

@@ -160,6 +160,7 @@ static void parse_faults(const json_t *line, struct tc_faults *f)
     parse_nodes(line, "signed_for", &f->signed_for);
     parse_nodes(line, "liveness", &f->liveness);
     parse_nodes(line, "down", &f->down);
+    parse_nodes(line, "missing", &f->missing);
     f->healed_ns = json_object_get(line, "healed_ns") ? tc_record_number(line, "healed_ns") : TC_NEVER_NS;
     f->effective = tc_record_number(line, "bitten");
     f->active = json_is_true(json_object_get(line, "active"));
@@ -210,6 +211,15 @@ static bool parse_phase(const json_t *line, struct tc_observation *o)
     return false;
 }
 
+/* The member's text in the arena; "" if it has none, or there is no room. */
+static const char *keep_string(const json_t *line, const char *name, struct tc_arena *arena)
+{
+    const char *text = copy_string(line, name);
+    const uint8_t *copy =
+        text ? tc_arena_copy(arena, (struct tc_slice){(const uint8_t *)text, strlen(text) + 1}).data : NULL;
+    return copy ? (const char *)copy : "";
+}
+
 static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
 {
     switch (o->kind) {
@@ -244,6 +254,9 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
     case TC_OBS_ACCUSED:
         parse_accused(line, arena, o);
         return true;
+    case TC_OBS_CHECK:
+        o->check.name = keep_string(line, "name", arena);
+        return tc_outcome_parse(copy_string(line, "outcome"), &o->check.outcome);
     case TC_OBS_OVERFLOW:
         o->not_carried = json_is_true(json_object_get(line, "not_carried"));
         return true;
@@ -263,7 +276,6 @@ int tc_record_kind(const json_t *line)
 
 bool tc_record_parse(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
 {
-    const char *text = copy_string(line, "text");
     const int found = tc_record_kind(line);
     memset(o, 0, sizeof *o);
     if (found < 0 || found == TC_OBS_MESSAGE)
@@ -274,10 +286,6 @@ bool tc_record_parse(const json_t *line, struct tc_arena *arena, struct tc_obser
     o->node = tc_record_node(line, "node");
     o->peer = tc_record_node(line, "peer");
     o->incarnation = (uint32_t)tc_record_number(line, "incarnation");
-    o->text = "";
-    if (text) {
-        struct tc_slice copy = tc_arena_copy(arena, (struct tc_slice){(const uint8_t *)text, strlen(text) + 1});
-        o->text = copy.data ? (const char *)copy.data : "";
-    }
+    o->text = keep_string(line, "text", arena);
     return parse_details(line, arena, o);
 }

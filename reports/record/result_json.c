@@ -2,6 +2,7 @@
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/shell.h"
 #include "recorder_parts.h"
 #include "reports/json.h"
 #include "reports/words.h"
@@ -357,6 +358,27 @@ static json_t *make_environment(const struct tc_recorder *r)
     return o;
 }
 
+static json_t *make_claims(const struct tc_verdict_summary *summary)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; summary && i < summary->claim_count; i++) {
+        const struct tc_claim *claim = &summary->claims[i];
+        char waiver[TC_SHELL_LINE_MAX] = "";
+        json_t *o = json_object();
+        tc_json_set(o, "name", tc_json_text(claim->name));
+        tc_json_set(o, "outcome", tc_json_text(tc_outcome_name(claim->outcome)));
+        tc_json_set(o, "text", tc_json_text(claim->text));
+        tc_json_set(o, "waived", json_boolean(claim->is_waived));
+        if (claim->oracle)
+            tc_json_set(o, "oracle", tc_json_text(claim->oracle));
+        tc_shell_option(waiver, sizeof waiver, "waive", claim->name);
+        if (claim->outcome == TC_OPEN && !claim->is_waived)
+            tc_json_set(o, "waiver", tc_json_text(waiver));
+        json_array_append_new(list, o);
+    }
+    return list;
+}
+
 static void set_verdict(json_t *result, const struct tc_report_input *input)
 {
     const struct tc_run_info *info = input->info;
@@ -396,6 +418,7 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
     tc_json_set(result, "world", tc_json_text(info->world));
     tc_json_set(result, "seed", tc_json_text(seed));
     set_verdict(result, input);
+    tc_json_set(result, "claims", make_claims(input->summary));
     tc_json_set(result, "attack", tc_json_text(info->attack));
     tc_json_set(result, "attack_summary", tc_json_text(info->attack_summary));
     tc_json_set(result, "attack_path", tc_json_text(info->attack_path));

@@ -1,0 +1,209 @@
+/* Bounded recovery at the end of a phase and of the run: whether to wait longer, and whether progress was put to the
+ * test. It was if the cluster decided after the attack had ended or, where no work was left by then, under it. */
+#include "bounded_recovery.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static void describe_recovery(const struct tc_oracle *o, struct tc_text *t)
+{
+    tc_text_add(t, "longest time without a decision while requests waited ");
+    tc_text_duration(t, o->longest_gap_ns);
+    tc_text_add(t, ", longest wait judged ");
+    tc_text_duration(t, o->longest_ns);
+    tc_text_add(t, " (bound ");
+    tc_text_duration(t, tc_pace_bound_ns(o->env->pace, o->env));
+    tc_text_add(t, ")");
+    if (o->first_after_attack_ns != TC_NEVER_NS) {
+        tc_text_add(t, ", first decision ");
+        tc_text_duration(t, o->first_after_attack_ns - o->attack_ns);
+        tc_text_add(t, " after the attack began");
+    }
+    if (o->unjudged_ns > 0) {
+        tc_text_add(t, "; ");
+        tc_text_duration(t, o->unjudged_ns);
+        tc_text_add(t, " not judged: more than f faulty or cut off");
+    }
+    if (o->longest_unjudged_ns > 0) {
+        tc_text_add(t, ", longest wait then ");
+        tc_text_duration(t, o->longest_unjudged_ns);
+    }
+    if (o->cut_off_ns > 0) {
+        tc_text_add(t, "; ");
+        tc_text_duration(t, o->cut_off_ns);
+        tc_text_add(t, " not judged: the waiting clients were cut off from the replicas");
+    }
+}
+
+/* The reason why the oracle cannot judge, or NULL. */
+static const char *find_missing_source(const struct tc_oracle *o)
+{
+    if (o->env->protocol->is_described && !o->env->protocol->decides_always)
+        return "decisions are not seen: add decided = log(…) to the protocol file";
+    if (!o->env->has_client_history && !o->env->has_messages && !o->env->protocol->decides_always)
+        return "the clients' pending requests are not known";
+    if (!o->env->has_executions && !o->env->has_messages)
+        return "decisions are not seen";
+    if (!o->env->has_client_history && !tc_waiting_any(o->waiting) && !o->env->protocol->decides_always)
+        return "no client's history is known, and no request was seen on the wire";
+    if (!is_wire_hidden(o))
+        return NULL;
+    return o->env->has_messages ? "traffic bypasses the proxy" : "the decisions of some replicas are not seen";
+}
+
+/* True if for most of the time since the attack began no decision was due, and either no decision was judged in the
+ * rest, or one wait exceeded the protocol's own bound meanwhile; unless the cluster has decided since the attack. */
+static bool is_mostly_unjudged(const struct tc_oracle *o)
+{
+    if (o->after_ns != TC_NEVER_NS && o->last_decision_ns > tc_later_ns(o->after_ns, o->active_ns) && !o->standstill)
+        return false;
+    return o->attack_ns != TC_NEVER_NS && o->unjudged_ns + o->cut_off_ns > (o->end_ns - o->attack_ns) / 2 &&
+           (o->judged_decisions == 0 || o->longest_unjudged_ns > tc_pace_own_ns(o->env->pace, o->env));
+}
+
+/* True if the attack has ended, and the cluster has not decided since. */
+static bool is_recovery_unseen(const struct tc_oracle *o)
+{
+    return o->active_ns > 0 && o->after_ns != TC_NEVER_NS && o->last_decision_ns <= o->after_ns;
+}
+
+bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
+{
+    if (!has_work(o) || o->reported || find_missing_source(o) || tc_work_has_load_failed(o->work))
+        return false;
+    const uint64_t waited_ns = tc_since_ns(now_ns, o->gap_ns),
+                   bound_ns = o->bound_ns ? o->bound_ns : tc_pace_bound_ns(o->env->pace, o->env);
+    const bool is_paused = waited_ns > tc_pace_pause_ns(o->env->pace, o->env);
+    const bool is_within = tc_since_ns(now_ns, o->clock_ns) <= bound_ns;
+    if (phase == TC_RUN_DURING) /* the faults stay until the cluster has overcome them once */
+        return o->env->faults->active && is_judged(o) && is_paused && waited_ns > o->survived_ns && is_within &&
+               o->last_decision_ns < asked_ns && now_ns - asked_ns <= bound_ns;
+    if (!is_recovery_unseen(o) && (!is_paused || (o->last_decision_ns >= asked_ns && waited_ns < o->own_ns / 2)))
+        return false;
+    if (is_judged(o))
+        return is_within;
+    /* With more than f faulty there is no bound. Links that are still to be dialled again will change that. */
+    return o->after_ns != TC_NEVER_NS &&
+           (o->env->faults->away || tc_since_ns(now_ns, tc_later_ns(o->gap_ns, o->after_ns)) <= bound_ns);
+}
+
+/* True if the cluster has stopped deciding, and it is not known whether it should have gone on. */
+static bool is_standstill_unexplained(const struct tc_oracle *o)
+{
+    const uint64_t waited_ns = tc_since_ns(o->end_ns, o->gap_ns);
+    return is_work_unknown(o) && waited_ns > 2 * tc_pace_timeout_ns(o->env->pace, o->env) &&
+           waited_ns / TC_PACE_WAITS > o->env->pace->calm_ns;
+}
+
+static void describe_no_work(const struct tc_oracle *o, struct tc_text *t)
+{
+    if (o->env->protocol->is_described)
+        tc_work_describe(o->work, t);
+    else if (tc_work_has_load_ended(o->work))
+        tc_work_describe_load(o->work, t);
+    else if (o->env->protocol_env.cluster->waits_for_work)
+        tc_text_add(t, "there was nothing to decide (create_empty_blocks is off, and no transactions came)");
+    else
+        tc_text_add(t, "no client sent a request");
+}
+
+/* Describes why the waits that were seen prove nothing. False if they do. */
+static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
+{
+    /* The run's end cut off one long wait, which changes of the faulty set did not interrupt. */
+    const bool is_one_wait = o->cut_short && o->end_ns - o->clock_ns > o->restless_ns / 2;
+    if (tc_work_has_load_failed(o->work)) {
+        tc_work_describe_load(o->work, t);
+    } else if (o->away) {
+        tc_text_add(t, "links that the attack had cut were still down when the run ended (after a long cut nodes retry "
+                       "less and less often): raise --max-wait");
+    } else if (is_standstill_unexplained(o)) {
+        tc_text_add(t, "no decision for the last ");
+        tc_text_duration(t, o->end_ns - o->gap_ns);
+        tc_text_add(t, ", but ");
+        describe_no_work(o, t);
+    } else if (!tc_waiting_any(o->waiting) && (o->decisions == 0 || !o->env->protocol->is_described)) {
+        describe_no_work(o, t);
+    } else if (o->restless_ns > 0 && !is_one_wait) {
+        tc_text_add(t, "no decision for ");
+        tc_text_duration(t, o->restless_ns);
+        tc_text_add(t, " with at most f faulty at once, but the set of faulty nodes changed too often to judge it");
+    } else if (o->cut_short) {
+        tc_text_add(t, "the run ended in the middle of a long wait, ");
+        tc_text_duration(t, o->bound_ns - (o->end_ns - o->clock_ns));
+        tc_text_add(t, " before its bound%s", o->env->has_claims ? ": raise --max-wait" : "");
+    } else {
+        return false;
+    }
+    tc_text_add(t, "; ");
+    return true;
+}
+
+static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
+{
+    /* Decisions in the first moments of an attack were under way before it. */
+    const uint64_t tested_ns = o->attack_ns + tc_pace_pause_ns(o->env->pace, o->env);
+    if (o->stall_ns > 0) {
+        tc_text_add(t, "nothing was decided in the last ");
+        tc_text_duration(t, o->stall_ns);
+        tc_text_add(t, " of the attack, with ");
+        tc_text_whos(t, &o->stalled_by);
+        tc_text_add(t, " faulty, and it ended before the bound of ");
+        tc_text_duration(t, o->stall_bound_ns);
+        tc_text_add(t, ": give the attack no length, or a longer one (--during, --max-wait)");
+    } else if (o->decisions == 0) {
+        tc_text_add(t, "nothing was decided");
+    } else if (has_work(o) && is_recovery_unseen(o)) {
+        tc_text_add(t, "nothing was decided after the attack: raise --max-wait");
+    } else if (o->active_ns > 0 && o->attack_ns != TC_NEVER_NS && o->last_decision_ns <= tested_ns &&
+               o->last_decision_ns <= o->after_ns) {
+        tc_text_add(t, "nothing was decided under the attack or after it");
+        if (!has_work(o)) {
+            tc_text_add(t, ": ");
+            describe_no_work(o, t);
+        }
+    }
+}
+
+static void describe_shown(const struct tc_oracle *o, struct tc_text *t)
+{
+    tc_text_number(t, o->decisions);
+    tc_text_add(t, " decision%s, longest wait ", o->decisions == 1 ? "" : "s");
+    tc_text_duration(t, o->longest_ns);
+    tc_text_add(t, " (bound ");
+    tc_text_duration(t, tc_pace_bound_ns(o->env->pace, o->env));
+    tc_text_add(t, ")");
+    if (tc_work_has_load_ended(o->work)) {
+        tc_text_add(t, "; ");
+        tc_work_describe_load(o->work, t);
+    }
+}
+
+void tc_recovery_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
+{
+    result->status = TC_HOLDS;
+    result->compared = o->decisions;
+    snprintf(result->unit, sizeof result->unit, "decisions");
+    const char *reason = find_missing_source(o);
+    if (reason && !tc_work_has_load_failed(o->work)) {
+        tc_oracle_not_judged(result, reason);
+        return;
+    }
+    tc_recovery_conclude(o, now_ns);
+    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
+    if (o->standstill)
+        tc_text_add(&t, "stood still with more than f faulty; ");
+    else if (describe_doubt(o, &t))
+        result->status = TC_INCONCLUSIVE;
+    else if (is_mostly_unjudged(o))
+        result->status = TC_NOT_JUDGED;
+    if (result->status == TC_INCONCLUSIVE)
+        snprintf(result->untested, sizeof result->untested, "%.*s", (int)t.len - 2, result->reason);
+    describe_recovery(o, &t);
+    if (result->status != TC_HOLDS)
+        return;
+    t = tc_text_begin(result->untested, sizeof result->untested);
+    describe_untested(o, &t);
+    t = tc_text_begin(result->shown, sizeof result->shown);
+    describe_shown(o, &t);
+}

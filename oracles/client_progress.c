@@ -1,0 +1,267 @@
+/* No client starves while others are served.
+ *
+ * A request is served once its value is executed, answered or part of a proposal. For each connection of a client the
+ * oracle watches one request that is not, from when a correct replica receives it without an attack being active. A
+ * single request may be invalid, or be shed under load. So a breach needs the bound, later requests that are served,
+ * and a client that insists: it repeats the request, or sends several more of which none is served. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "oracles/facts/pace.h"
+#include "oracles/facts/table.h"
+#include "oracles/facts/work.h"
+
+#define REQUESTS_MAX 32768
+#define WATCHES_MAX  256 /* connections that are watched at one time */
+#define OTHERS_MIN   5   /* later requests that must have been served; also further ones of a client that insists */
+#define LAG_NS       UINT64_C(250000000)
+
+struct request {
+    uint64_t number;      /* in the order in which clients sent them, from 1; 0: not seen from a client */
+    uint64_t receivers;   /* bit i: a replica with the number i modulo 64 received it */
+    uint64_t repeated_ns; /* when a replica last received it again */
+    bool is_served;
+};
+
+struct watch {
+    uint64_t key, number, since_ns; /* of the watched request */
+    uint64_t last_key, further;     /* the newest request on its connection; how many have followed the watched one */
+    uint64_t overtaken;             /* later requests that were served */
+    uint32_t conn;
+    uint16_t client, replica;
+    bool is_skipped; /* a later one on its connection was served */
+    bool is_reported;
+};
+
+struct tc_oracle {
+    const struct tc_oracle_env *env;
+    struct tc_table *requests;
+    struct watch watches[WATCHES_MAX];
+    uint32_t watch_count;
+    uint64_t seen, served, served_ns;
+    bool is_ended;
+};
+
+enum standing { SERVED, WAITS, UNEXPLAINED, STARVES };
+
+static bool client_progress_init(struct tc_oracle *o)
+{
+    return !o->env->has_claims || (o->requests = tc_table_new(REQUESTS_MAX, sizeof(struct request))) != NULL;
+}
+
+static void client_progress_release(struct tc_oracle *o)
+{
+    tc_table_free(o->requests);
+}
+
+static enum standing weigh_watch(const struct tc_oracle *o, const struct watch *w, uint64_t now_ns)
+{
+    const struct request *request = tc_table_find(o->requests, w->key);
+    const uint64_t waited_ns = tc_since_ns(now_ns, w->since_ns),
+                   bound_ns = tc_pace_single_bound_ns(o->env->pace, o->env);
+    const bool is_repeated = request && request->repeated_ns > w->since_ns + bound_ns / 4;
+    const bool insists = is_repeated || (!w->is_skipped && w->further >= OTHERS_MIN);
+    if (w->overtaken < OTHERS_MIN || waited_ns <= LAG_NS + tc_pace_pause_ns(o->env->pace, o->env))
+        return SERVED;
+    if (waited_ns <= bound_ns)
+        return w->is_skipped && (!request || request->repeated_ns <= w->since_ns) ? SERVED : WAITS;
+    if (insists && (tc_since_ns(o->served_ns, w->since_ns) > bound_ns || w->is_reported))
+        return STARVES;
+    return w->is_skipped && !insists ? SERVED : UNEXPLAINED;
+}
+
+static void describe_watch(const struct watch *w, uint64_t now_ns, struct tc_text *t)
+{
+    tc_text_add(t, "a request of ");
+    tc_text_who(t, w->client);
+    tc_text_add(t, " to replica %u was not served for ", w->replica);
+    tc_text_duration(t, tc_since_ns(now_ns, w->since_ns));
+    tc_text_add(t, ", while %" PRIu64 " later ones were", w->overtaken);
+}
+
+static void report_starved(struct tc_oracle *o, struct watch *w, uint64_t now_ns)
+{
+    struct tc_finding f;
+    tc_finding_begin(&f, &tc_oracle_client_progress, now_ns);
+    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    describe_watch(w, now_ns, &t);
+    t = tc_text_begin(f.because, sizeof f.because);
+    if (w->is_skipped || w->further < OTHERS_MIN)
+        tc_text_add(&t, "the client repeated it");
+    else
+        tc_text_add(&t, "none of %" PRIu64 " more on its connection was served either", w->further);
+    tc_text_add(&t, ", and no attack was active (bound ");
+    tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
+    tc_text_add(&t, ")");
+    t = tc_finding_fact(&f, w->since_ns, w->replica);
+    tc_text_add(&t, "received the request");
+    w->is_reported = true;
+    o->env->report(o->env->judge, &f);
+}
+
+static void record_served(struct tc_oracle *o, const uint8_t value[static TC_VALUE_SIZE], uint64_t now_ns)
+{
+    bool is_fresh;
+    const uint64_t key = tc_work_value_key(value);
+    struct request *request = tc_table_put(o->requests, key, &is_fresh);
+    const uint64_t number = request->is_served ? 0 : request->number;
+    request->is_served = true;
+    if (number == 0)
+        return;
+    o->served++;
+    o->served_ns = now_ns;
+    for (uint32_t i = o->watch_count; i-- > 0;) {
+        struct watch *w = &o->watches[i];
+        w->overtaken += number > w->number;
+        w->is_skipped |= key == w->last_key;
+        const bool is_late = tc_since_ns(now_ns, w->since_ns) > LAG_NS && w->key != key && !w->is_reported;
+        const enum standing standing = is_late ? weigh_watch(o, w, now_ns) : WAITS;
+        const bool is_shed = standing == SERVED && w->is_skipped &&
+                             tc_since_ns(now_ns, w->since_ns) > tc_pace_single_bound_ns(o->env->pace, o->env) / 2;
+        if (standing == STARVES)
+            report_starved(o, w, now_ns);
+        if (w->key == key || is_shed)
+            *w = o->watches[--o->watch_count];
+    }
+}
+
+static bool is_calm(const struct tc_oracle *o, const struct tc_message *m)
+{
+    const struct tc_faults *faults = o->env->faults;
+    return !faults->active && !tc_nodeset_has(&faults->liveness, m->from) &&
+           !tc_nodeset_has(&faults->liveness, m->to) &&
+           tc_bound_of(&o->env->protocol_env, &faults->liveness, TC_SEQUENCE_LATEST) != TC_BOUND_BEYOND;
+}
+
+static void record_request(struct tc_oracle *o, const struct tc_message *m, uint64_t now_ns)
+{
+    bool is_fresh;
+    const uint64_t key = tc_work_request_key(m, m->statements), receiver = UINT64_C(1) << m->to % 64;
+    struct request *request = tc_table_put(o->requests, key, &is_fresh);
+    if (request->number == 0) {
+        request->number = ++o->seen;
+        o->served += request->is_served;
+    }
+    if (request->receivers & receiver)
+        request->repeated_ns = now_ns;
+    request->receivers |= receiver;
+    struct watch *w = o->watches;
+    while (w < o->watches + o->watch_count && w->conn != m->conn)
+        w++;
+    if (w < o->watches + o->watch_count) {
+        const struct request *last = tc_table_find(o->requests, w->last_key);
+        w->is_skipped |= request->is_served || !last || last->is_served;
+        w->further += key != w->last_key && key != w->key;
+        w->last_key = key;
+    } else if (!request->is_served && is_calm(o, m) && o->watch_count < WATCHES_MAX) {
+        o->watches[o->watch_count++] = (struct watch){.key = key,
+                                                      .last_key = key,
+                                                      .number = o->seen,
+                                                      .since_ns = now_ns,
+                                                      .conn = m->conn,
+                                                      .client = m->from,
+                                                      .replica = m->to};
+    }
+}
+
+static void record_message(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const struct tc_message *m = observation->message.message;
+    const struct tc_statement *s = m->statements;
+    if (m->statement_count == 0 || m->touched)
+        return;
+    if (s->kind == TC_KIND_REQUEST) {
+        if (observation->message.delivered && m->from >= TC_CLIENT_FIRST && m->from < TC_NODES_MAX &&
+            s->value.state == TC_VALUE_BYTES && tc_oracle_judges(o->env, m->to))
+            record_request(o, m, observation->time_ns);
+        return;
+    }
+    /* Where executions name their operations, these tell what is served. */
+    for (uint32_t i = 0; o->env->protocol->is_described && observation->message.sent && i < m->statement_count; i++)
+        if (s[i].value.state == TC_VALUE_BYTES && (i == 0 || s[i].kind == TC_KIND_REQUEST) &&
+            (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_REPLY))
+            record_served(o, s[i].value.bytes, observation->time_ns);
+}
+
+static void client_progress_observe(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    if (!o->requests || o->is_ended)
+        return;
+    if (observation->kind == TC_OBS_MESSAGE) {
+        record_message(o, observation);
+    } else if (observation->kind == TC_OBS_EXECUTED && o->seen > 0) {
+        if (observation->executed.value.state == TC_VALUE_BYTES && observation->executed.operation_count == 0)
+            record_served(o, observation->executed.value.bytes, observation->time_ns);
+        for (uint32_t i = 0; i < observation->executed.operation_count; i++)
+            record_served(o, observation->executed.operations[i].digest, observation->time_ns);
+    } else if (observation->kind == TC_OBS_FAULTS &&
+               (observation->faults.active || !tc_nodeset_empty(&observation->faults.missing))) {
+        o->watch_count = 0; /* what an attack makes a replica lose is the client's to send again */
+    } else if (observation->kind == TC_OBS_PHASE) {
+        o->is_ended = observation->phase.phase == TC_RUN_ENDED;
+    }
+}
+
+static bool client_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns,
+                                       uint64_t asked_ns)
+{
+    for (uint32_t i = 0; phase == TC_RUN_AFTER && i < o->watch_count; i++) {
+        const struct watch *w = &o->watches[i];
+        /* Just past the bound, the next request that is served decides. */
+        const bool is_near = tc_since_ns(now_ns, w->since_ns) <= tc_pace_single_bound_ns(o->env->pace, o->env) +
+                                                                     LAG_NS + tc_pace_pause_ns(o->env->pace, o->env);
+        const enum standing standing = weigh_watch(o, w, now_ns);
+        if (w->since_ns < asked_ns && (standing == WAITS || (standing == UNEXPLAINED && is_near)))
+            return true;
+    }
+    return false;
+}
+
+static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
+{
+    result->status = TC_HOLDS;
+    result->compared = o->served;
+    snprintf(result->unit, sizeof result->unit, "requests");
+    if (o->served == 0) {
+        result->foreign = true;
+        tc_oracle_not_judged(result, o->seen > 0 ? "no request's value was found in a decision, a reply or a proposal"
+                                                 : "no request of a client was seen with its value");
+        return;
+    }
+    snprintf(result->shown, sizeof result->shown, "%" PRIu64 " requests were served, and none was passed over for long",
+             o->served);
+    for (uint32_t i = 0; i < o->watch_count && !result->untested[0]; i++) {
+        const struct watch *w = &o->watches[i];
+        const enum standing standing = weigh_watch(o, w, now_ns);
+        const bool is_long = tc_since_ns(now_ns, w->since_ns) > 2 * tc_pace_timeout_ns(o->env->pace, o->env);
+        if (standing != UNEXPLAINED && (standing != WAITS || !is_long))
+            continue;
+        struct tc_text t = tc_text_begin(result->untested, sizeof result->untested);
+        describe_watch(w, now_ns, &t);
+        tc_text_add(&t, standing == WAITS
+                            ? ", and the run ended before the bound: raise --max-wait"
+                            : "; it may have been invalid, as the client did not insist for the whole bound");
+        tc_oracle_not_judged(result, result->untested);
+    }
+}
+
+static uint32_t client_progress_wants(const struct tc_oracle *o)
+{
+    return !o->requests ? 0 : o->env->protocol->is_described ? UINT32_MAX : TC_KIND_BIT(TC_KIND_REQUEST);
+}
+
+const struct tc_oracle_class tc_oracle_client_progress = {
+    .name = "client-progress",
+    .summary = "no client starves while others are served",
+    .property = TC_LIVENESS,
+    .observations =
+        TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_PHASE),
+    .kinds = TC_KIND_BIT(TC_KIND_REQUEST) | TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_REPLY),
+    .size = sizeof(struct tc_oracle),
+    .init = client_progress_init,
+    .wants = client_progress_wants,
+    .observe = client_progress_observe,
+    .finish = client_progress_finish,
+    .needs_time = client_progress_needs_time,
+    .release = client_progress_release,
+};

@@ -1,0 +1,214 @@
+#include "work.h"
+
+#include "table.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define REQUESTS_MAX     16384
+#define STEADY_DECISIONS 5                    /* a cluster decides steadily after so many decisions … */
+#define STEADY_NS        UINT64_C(500000000)  /* … over this time */
+#define RELAYED_NS       UINT64_C(1000000000) /* a replica may pass a request on this long after its decision */
+
+enum load { LOAD_NONE, LOAD_RUNS, LOAD_ENDED, LOAD_FAILED };
+
+enum reason { DECLARED, BY_ITSELF, REQUESTS, ENDED, ALL_DECIDED, CUT_OFF, LOAD, BOUND, IDLE, UNSTEADY, OUTSIDE };
+
+static const struct {
+    enum tc_work_state state;
+    const char *text;
+} reasons[] = {
+    [DECLARED] = {TC_WORK_DUE, "the protocol decides by itself"},
+    [BY_ITSELF] = {TC_WORK_DUE, "the replicas had been deciding steadily without any client"},
+    [REQUESTS] = {TC_WORK_DUE, NULL},
+    [ENDED] = {TC_WORK_NONE, NULL},
+    [ALL_DECIDED] = {TC_WORK_NONE, "every request that was seen is decided"},
+    [CUT_OFF] = {TC_WORK_NONE, "the load is cut off from the replicas"},
+    [LOAD] = {TC_WORK_DUE, "the load runs, and the replicas had been deciding steadily"},
+    [BOUND] = {TC_WORK_DUE, "the scenario states a recovery_bound"},
+    [IDLE] = {TC_WORK_NONE, "no client sent a request: load = { start = \"…\" } in the cluster file starts one"},
+    [UNSTEADY] = {TC_WORK_UNKNOWN, "the replicas never decided steadily, and no request is known to wait (a row "
+                                   "request { … } in the protocol file shows them)"},
+    [OUTSIDE] = {TC_WORK_UNKNOWN, "it is not known whether clients still send requests (in the protocol file, add a "
+                                  "row request { … }, or decides = \"always\" if the replicas need none)"},
+};
+
+struct request {
+    bool is_seen, is_decided;
+};
+
+struct tc_work {
+    const struct tc_oracle_env *env;
+    struct tc_table *requests;
+    uint64_t seen, matched;    /* different requests; those of them that are the value of a decision */
+    uint64_t waiting;          /* different requests since the last decision */
+    uint64_t newest;           /* key of the last of these */
+    struct tc_nodeset holders; /* replicas that received one of these, and were not faulty since */
+    uint64_t decisions, first_ns, last_ns;
+    enum load load;
+    int load_status; /* exit code, or minus the signal */
+    uint64_t load_end_ns;
+    bool is_by_itself;
+};
+
+struct tc_work *tc_work_new(const struct tc_oracle_env *env)
+{
+    struct tc_work *work = calloc(1, sizeof *work);
+    if (!work)
+        return NULL;
+    work->env = env;
+    if (!env->protocol->is_described || (work->requests = tc_table_new(REQUESTS_MAX, sizeof(struct request))))
+        return work;
+    free(work);
+    return NULL;
+}
+
+void tc_work_free(struct tc_work *work)
+{
+    if (work)
+        tc_table_free(work->requests);
+    free(work);
+}
+
+uint64_t tc_work_value_key(const uint8_t bytes[static TC_VALUE_SIZE])
+{
+    return tc_random_mix_bytes(1, (struct tc_slice){bytes, TC_VALUE_SIZE});
+}
+
+uint64_t tc_work_request_key(const struct tc_message *m, const struct tc_statement *s)
+{
+    return s->value.state == TC_VALUE_BYTES ? tc_work_value_key(s->value.bytes) : tc_random_mix_bytes(2, m->frame);
+}
+
+static void record_request(struct tc_work *w, const struct tc_observation *observation)
+{
+    const struct tc_message *m = observation->message.message;
+    bool is_fresh;
+    if (m->statement_count == 0 || m->statements[0].kind != TC_KIND_REQUEST || !observation->message.delivered ||
+        m->touched || !tc_oracle_judges(w->env, m->to))
+        return;
+    const uint64_t key = tc_work_request_key(m, m->statements);
+    struct request *request = tc_table_put(w->requests, key, &is_fresh);
+    const bool may_be_old =
+        m->from < TC_CLIENT_FIRST && w->decisions > 0 && observation->time_ns < w->last_ns + RELAYED_NS;
+    w->seen += !request->is_seen;
+    w->matched += !request->is_seen && request->is_decided;
+    request->is_seen = true;
+    if (is_fresh && !may_be_old) {
+        w->waiting++;
+        w->newest = key;
+    }
+    if (w->waiting > 0 && key == w->newest && !tc_nodeset_has(&w->env->faults->liveness, m->to))
+        tc_nodeset_add(&w->holders, m->to);
+}
+
+static void record_execution(struct tc_work *w, const struct tc_value *value)
+{
+    bool is_fresh;
+    if (value->state != TC_VALUE_BYTES)
+        return;
+    struct request *request = tc_table_put(w->requests, tc_work_value_key(value->bytes), &is_fresh);
+    w->matched += request->is_seen && !request->is_decided;
+    request->is_decided = true;
+}
+
+void tc_work_observe(struct tc_work *work, const struct tc_observation *observation)
+{
+    const bool is_load = observation->node == TC_CLIENT_FIRST && !work->env->has_client_history;
+    if (observation->kind == TC_OBS_NODE_UP && is_load) {
+        work->load = LOAD_RUNS;
+    } else if (observation->kind == TC_OBS_NODE_EXIT && is_load && !observation->exit.asked) {
+        work->load = observation->exit.status == 0 ? LOAD_ENDED : LOAD_FAILED;
+        work->load_status = observation->exit.status;
+        work->load_end_ns = observation->time_ns;
+    } else if (observation->kind == TC_OBS_FAULTS) {
+        for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
+            work->holders.words[i] &= ~observation->faults.liveness.words[i];
+    } else if (observation->kind == TC_OBS_MESSAGE && work->requests) {
+        record_request(work, observation);
+    } else if (observation->kind == TC_OBS_EXECUTED && work->requests) {
+        record_execution(work, &observation->executed.value);
+    }
+}
+
+static bool is_steady(const struct tc_work *w)
+{
+    return w->decisions >= STEADY_DECISIONS && w->last_ns - w->first_ns >= STEADY_NS;
+}
+
+void tc_work_decided(struct tc_work *work, uint64_t now_ns)
+{
+    if (work->decisions++ == 0)
+        work->first_ns = now_ns;
+    work->last_ns = now_ns > work->last_ns ? now_ns : work->last_ns;
+    work->waiting = 0;
+    work->holders = (struct tc_nodeset){0};
+    work->is_by_itself |=
+        work->env->has_no_outside_clients && work->load == LOAD_NONE && work->seen == 0 && is_steady(work);
+}
+
+/* Fewer requests than a decision has had on average may be waiting for their batch to fill. */
+static bool has_waiting_requests(const struct tc_work *w)
+{
+    const uint64_t batch = w->decisions > 0 ? (w->seen - w->waiting + w->decisions - 1) / w->decisions : 1;
+    return w->waiting > 0 && w->waiting >= batch && !tc_nodeset_empty(&w->holders);
+}
+
+static enum reason find_reason(const struct tc_work *w)
+{
+    if (w->env->declares_always)
+        return DECLARED;
+    if (w->is_by_itself)
+        return BY_ITSELF;
+    if (has_waiting_requests(w))
+        return REQUESTS;
+    if (w->load == LOAD_ENDED || w->load == LOAD_FAILED)
+        return ENDED;
+    if (w->seen > 0 && w->matched >= w->seen)
+        return ALL_DECIDED;
+    if (tc_nodeset_has(&w->env->faults->liveness, TC_CLIENT_FIRST))
+        return CUT_OFF;
+    if (w->load == LOAD_RUNS)
+        return is_steady(w) ? LOAD : UNSTEADY;
+    if (w->decisions == 0)
+        return IDLE;
+    if (w->env->has_no_outside_clients)
+        return UNSTEADY;
+    return w->env->recovery_bound_ns && is_steady(w) ? BOUND : OUTSIDE;
+}
+
+enum tc_work_state tc_work_state(const struct tc_work *work)
+{
+    return reasons[find_reason(work)].state;
+}
+
+bool tc_work_has_load_ended(const struct tc_work *work)
+{
+    return work->load == LOAD_ENDED;
+}
+
+bool tc_work_has_load_failed(const struct tc_work *work)
+{
+    return work->load == LOAD_FAILED;
+}
+
+void tc_work_describe_load(const struct tc_work *work, struct tc_text *t)
+{
+    tc_text_add(t, "the load %s at ", work->load == LOAD_FAILED ? "failed" : "ended");
+    tc_text_duration(t, work->load_end_ns);
+    if (work->load == LOAD_FAILED)
+        tc_text_add(t, " with %s %d (see logs/node-c0.log)", work->load_status < 0 ? "signal" : "exit code",
+                    abs(work->load_status));
+}
+
+void tc_work_describe(const struct tc_work *work, struct tc_text *t)
+{
+    const enum reason reason = find_reason(work);
+    if (reason == REQUESTS) {
+        tc_text_add(t, "%" PRIu64 " request%s", work->waiting, work->waiting == 1 ? " waits" : "s wait");
+    } else if (reason != ENDED) {
+        tc_text_add(t, "%s", reasons[reason].text);
+    } else {
+        tc_work_describe_load(work, t);
+    }
+}

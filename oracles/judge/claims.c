@@ -1,0 +1,368 @@
+/* The claims of a run: which it makes, how each ends, and whether more time can settle one. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "internal.h"
+#include "oracles/facts/oracles.h"
+
+#define RULE_WORD "rule " /* begins the reason of a finding that names a rule */
+
+/* ---- names that the user gives ---- */
+
+/* Copies the next name of a list with commas, and advances the list. False at its end. */
+static bool take_name(const char **list, char name[static TC_NAME_MAX])
+{
+    if (!*list || !*(*list += strspn(*list, ", ")))
+        return false;
+    const size_t len = strcspn(*list, ",");
+    snprintf(name, TC_NAME_MAX, "%.*s", (int)(len < TC_NAME_MAX ? len : TC_NAME_MAX), *list);
+    *list += len;
+    return true;
+}
+
+static bool is_listed(const char *list, const char *name)
+{
+    char listed[TC_NAME_MAX];
+    while (take_name(&list, listed))
+        if (strcmp(listed, name) == 0)
+            return true;
+    return false;
+}
+
+/* The claim to which an oracle's findings belong; NULL: none. */
+static const char *find_claim_name(const struct tc_oracle_class *oracle)
+{
+    if (oracle == &tc_oracle_checks || oracle->property == TC_MEASURE)
+        return NULL;
+    if (oracle->property != TC_LIVENESS)
+        return "safety";
+    return oracle == &tc_oracle_replica_progress  ? "replicas"
+           : oracle == &tc_oracle_client_progress ? "clients"
+                                                  : "progress";
+}
+
+/* ---- lists of claims ---- */
+
+/* The entry with this name; a new one is shown and has no text. NULL if the list is full. */
+static struct tc_claim *find_claim(struct tc_claim *list, size_t *count, size_t max, const char *name)
+{
+    for (size_t i = 0; i < *count; i++)
+        if (strncmp(list[i].name, name, TC_NAME_MAX - 1) == 0)
+            return &list[i];
+    if (*count == max)
+        return NULL;
+    struct tc_claim *claim = &list[(*count)++];
+    claim->outcome = TC_SHOWN;
+    claim->is_waived = false;
+    claim->oracle = NULL;
+    claim->text[0] = '\0';
+    snprintf(claim->name, sizeof claim->name, "%s", name);
+    return claim;
+}
+
+/* Adds an outcome to the run's claim of this name: the first of the worst counts. Returns the text to write its reason
+ * into, which is discarded if it does not count. `oracle`: the one that the reason is from, or NULL. */
+static struct tc_text add_outcome(struct tc_judge *judge, const char *name, enum tc_outcome outcome, const char *oracle)
+{
+    struct tc_claim *claim = find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, name);
+    if (!claim || outcome < claim->outcome || (outcome == claim->outcome && claim->text[0]))
+        return tc_text_begin(judge->discarded, sizeof judge->discarded);
+    claim->outcome = outcome;
+    claim->oracle = oracle;
+    claim->is_waived = outcome == TC_OPEN && is_listed(judge->config.waive, name);
+    return tc_text_begin(claim->text, sizeof claim->text);
+}
+
+static void add_text(struct tc_judge *judge, const char *name, enum tc_outcome outcome, const char *text)
+{
+    struct tc_text t = add_outcome(judge, name, outcome, NULL);
+    tc_text_add(&t, "%s", text);
+}
+
+/* ---- during the run ---- */
+
+void tc_judge_record_check(struct tc_judge *judge, const struct tc_observation *observation)
+{
+    struct tc_claim *check = find_claim(judge->checks, &judge->check_count, TC_CHECKS_MAX, observation->check.name);
+    if (!check || check->outcome == TC_BROKEN)
+        return;
+    check->outcome = observation->check.outcome;
+    snprintf(check->text, sizeof check->text, "%s", observation->text);
+}
+
+/* The name by which the user has set this finding aside: of its check, its rule or its oracle. False: none. */
+static bool find_waiver(const struct tc_judge *judge, const struct tc_finding *f, char name[static TC_NAME_MAX])
+{
+    const bool is_check = strcmp(f->oracle, tc_oracle_checks.name) == 0;
+    const char *rule = strncmp(f->because, RULE_WORD, strlen(RULE_WORD)) == 0 ? f->because + strlen(RULE_WORD) : "";
+    for (const char *list = judge->config.waive; take_name(&list, name);) {
+        const size_t len = strlen(name);
+        if (strcmp(name, f->oracle) == 0 || (len == strcspn(rule, " (,;:") && strncmp(rule, name, len) == 0) ||
+            (is_check && len == strcspn(f->text, ":") && strncmp(f->text, name, len) == 0))
+            return true;
+    }
+    return false;
+}
+
+bool tc_judge_set_aside(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding)
+{
+    char name[TC_NAME_MAX];
+    const bool is_caught =
+        finding->property == TC_DETECTOR && tc_nodeset_subset(&finding->suspects, &judge->faults.signed_for);
+    if (is_caught || !find_waiver(judge, finding, name))
+        return false;
+    struct tc_claim *aside = find_claim(judge->asides, &judge->aside_count, ASIDES_MAX, name);
+    if (!aside)
+        return false;
+    if (!aside->text[0])
+        snprintf(aside->text, sizeof aside->text, "%.*s", (int)sizeof aside->text - 1, finding->text);
+    subscriber->set_aside++;
+    return true;
+}
+
+static bool has_caught(const struct tc_judge *judge)
+{
+    for (size_t i = 0; i < judge->subscriber_count; i++) {
+        const struct subscriber *subscriber = &judge->subscribers[i];
+        if (subscriber->judgement.oracle->property == TC_DETECTOR && subscriber->judgement.finding_count > 0)
+            return true;
+    }
+    return false;
+}
+
+static bool wants_evidence(const struct tc_judge *judge)
+{
+    return judge->config.expect_evidence > 0 || is_listed(judge->config.require, "evidence");
+}
+
+/* True if the attack has yet to do something that a claim needs. */
+static bool is_attack_unfinished(const struct tc_judge *judge)
+{
+    const char *waive = judge->config.waive;
+    for (size_t i = 0; i < judge->check_count; i++)
+        if (judge->checks[i].outcome == TC_OPEN && !is_listed(waive, judge->checks[i].name))
+            return true;
+    return (judge->faults.effective == 0 && judge->check_count == 0 && !is_listed(waive, "premise")) ||
+           (wants_evidence(judge) && !has_caught(judge) && !is_listed(waive, "evidence"));
+}
+
+bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, uint64_t now_ns, uint64_t added_ns)
+{
+    if (judge->violations > 0 || judge->config.expect == TC_EXPECTED || judge->overflows > 0)
+        return false;
+    if (phase == TC_RUN_DURING && judge->config.had_attack && added_ns < tc_pace_bound_ns(&judge->pace, &judge->env) &&
+        is_attack_unfinished(judge))
+        return true;
+    for (size_t i = 0; i < judge->subscriber_count; i++) {
+        const struct subscriber *subscriber = &judge->subscribers[i];
+        const struct tc_oracle_class *oracle = subscriber->judgement.oracle;
+        if (oracle->needs_time && !is_listed(judge->config.waive, oracle->name) &&
+            oracle->needs_time(subscriber->oracle, phase, now_ns, now_ns - added_ns))
+            return true;
+    }
+    return false;
+}
+
+/* ---- at the end ---- */
+
+static const struct subscriber *find_oracle(const struct tc_judge *judge, const char *name)
+{
+    for (size_t i = 0; i < judge->subscriber_count; i++)
+        if (strcmp(judge->subscribers[i].judgement.oracle->name, name) == 0)
+            return &judge->subscribers[i];
+    return NULL;
+}
+
+/* Whether turncoat carried the run out as planned. Listed only if not. */
+static void add_run(struct tc_judge *judge)
+{
+    if (judge->overflows > 0) {
+        struct tc_text t = add_outcome(judge, "run", TC_OPEN, NULL);
+        tc_text_add(&t, "a bound was reached (%s)", judge->overflow);
+    } else if (judge->out_of_memory) {
+        add_text(judge, "run", TC_OPEN, "evidence was lost because memory ran out");
+    } else if (judge->unsure[0]) {
+        add_text(judge, "run", TC_OPEN, judge->unsure);
+    }
+}
+
+static void add_premise_and_checks(struct tc_judge *judge)
+{
+    static const char *const unexplained[] = {[TC_SHOWN] = "the attack's check holds",
+                                              [TC_OPEN] = "the attack did not settle its check",
+                                              [TC_BROKEN] = "the attack's check failed"};
+    const uint64_t effective = judge->faults.effective;
+    for (size_t i = 0; i < judge->check_count; i++) {
+        const struct tc_claim *check = &judge->checks[i];
+        const bool is_aside = check->outcome == TC_BROKEN && (is_listed(judge->config.waive, check->name) ||
+                                                              is_listed(judge->config.waive, tc_oracle_checks.name));
+        if (!is_aside)
+            add_text(judge, check->name, check->outcome, check->text[0] ? check->text : unexplained[check->outcome]);
+    }
+    if (!judge->config.had_attack)
+        return;
+    /* A script that only observes and checks needs no fault, if it says that its premise holds. */
+    const size_t count = judge->claim_count;
+    if (!find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, "premise") || judge->claim_count == count)
+        return;
+    struct tc_text t = add_outcome(judge, "premise", effective ? TC_SHOWN : TC_OPEN, NULL);
+    if (effective == 0) {
+        tc_text_add(&t, "no fault of the attack took effect");
+        return;
+    }
+    tc_text_number(&t, effective);
+    tc_text_add(&t, " fault%s took effect", effective == 1 ? "" : "s");
+}
+
+/* Adds the oracle's outcome to a claim. Unless the claim is made, only a breach or a doubt is added. */
+static void add_judgement(struct tc_judge *judge, const char *name, const struct subscriber *subscriber, bool is_made)
+{
+    const struct tc_judgement *judgement = &subscriber->judgement;
+    const struct tc_oracle_result *result = &judgement->result;
+    const enum tc_status status = judgement->status;
+    const bool is_broken = (status == TC_VIOLATED || status == TC_EXPECTED) && judgement->finding_count > 0;
+    const bool is_doubt = status == TC_INCONCLUSIVE && judgement->oracle->property != TC_DETECTOR;
+    const bool is_shown = (status == TC_HOLDS || status == TC_CAUGHT) && !result->untested[0];
+    if (!is_broken && !is_doubt && (!is_made || subscriber->set_aside > 0))
+        return;
+    const enum tc_outcome outcome = is_broken ? TC_BROKEN : is_shown ? TC_SHOWN : TC_OPEN;
+    struct tc_text t = add_outcome(judge, name, outcome, judgement->oracle->name);
+    if (is_broken) {
+        tc_text_add(&t, "%s%s", status == TC_EXPECTED ? "with more than f faulty: " : "", judgement->findings[0].text);
+    } else if (!is_shown) {
+        tc_text_words(&t, judge->config.protocol, result->untested[0] ? result->untested : result->reason);
+    } else if (result->shown[0]) {
+        tc_text_words(&t, judge->config.protocol, result->shown);
+    } else {
+        tc_text_number(&t, result->compared);
+        tc_text_add(&t, " ");
+        tc_text_words(&t, judge->config.protocol, result->unit);
+    }
+}
+
+/* Safety needs agreement or justification, unless neither is enabled. */
+static void add_safety(struct tc_judge *judge)
+{
+    uint32_t holding = 0, unjudged = 0;
+    const struct subscriber *core = NULL, *unjudged_core = NULL;
+    for (size_t i = 0; i < judge->subscriber_count; i++) {
+        const struct subscriber *subscriber = &judge->subscribers[i];
+        const struct tc_judgement *judgement = &subscriber->judgement;
+        const struct tc_oracle_class *oracle = judgement->oracle;
+        unjudged += judgement->status == TC_NOT_JUDGED;
+        holding += oracle->property == TC_SAFETY && oracle != &tc_oracle_checks && judgement->status == TC_HOLDS &&
+                   judgement->result.compared > 0;
+        if (oracle != &tc_oracle_agreement && oracle != &tc_oracle_justification)
+            continue;
+        if (judgement->status != TC_NOT_JUDGED || subscriber->set_aside > 0)
+            core = core ? core : subscriber;
+        else
+            unjudged_core = unjudged_core ? unjudged_core : subscriber;
+    }
+    if (judge->unread[0])
+        add_text(judge, "safety", TC_OPEN, judge->unread);
+    struct tc_text t =
+        add_outcome(judge, "safety", (!core && unjudged_core) || holding == 0 ? TC_OPEN : TC_SHOWN, NULL);
+    if (!core && unjudged_core) {
+        tc_text_add(&t, "neither agreement nor justification was judged; %" PRIu32 " of %zu oracles not judged; %s: %s",
+                    unjudged, judge->subscriber_count, unjudged_core->judgement.oracle->name,
+                    unjudged_core->judgement.result.reason);
+    } else if (holding == 0) {
+        tc_text_add(&t, "nothing was seen by which a safety property could be judged");
+    } else {
+        tc_text_add(&t, "%" PRIu32 " oracle%s of safety hold%s", holding, holding == 1 ? "" : "s",
+                    holding == 1 ? "s" : "");
+        if (!core || core->judgement.status != TC_HOLDS)
+            return;
+        tc_text_add(&t, "; %s compared ", core->judgement.oracle->name);
+        tc_text_number(&t, core->judgement.result.compared);
+        tc_text_add(&t, " ");
+        tc_text_words(&t, judge->config.protocol, core->judgement.result.unit);
+    }
+}
+
+/* Safety is shown by add_safety, progress by bounded-recovery; clients are claimed only where they are seen. */
+static bool is_claimed_of(const struct tc_judge *judge, const struct tc_judgement *judgement, const char *name)
+{
+    const struct tc_oracle_class *oracle = judgement->oracle;
+    if (oracle->property != TC_LIVENESS || oracle == &tc_oracle_livelock)
+        return false;
+    return is_listed(judge->config.require, name) || (judge->config.claims_liveness && !judgement->result.foreign);
+}
+
+static void add_evidence(struct tc_judge *judge)
+{
+    struct tc_nodeset caught = {0};
+    for (size_t i = 0; i < judge->subscriber_count; i++)
+        if (judge->subscribers[i].judgement.status == TC_CAUGHT)
+            tc_nodeset_union(&caught, &judge->subscribers[i].named);
+    struct tc_text t = add_outcome(judge, "evidence", tc_nodeset_empty(&caught) ? TC_OPEN : TC_SHOWN, NULL);
+    if (tc_nodeset_empty(&caught)) {
+        tc_text_add(&t, "no detector caught the traitor, although the scenario expects it");
+        return;
+    }
+    tc_text_whos(&t, &caught);
+    tc_text_add(&t, " caught");
+}
+
+static void add_required(struct tc_judge *judge)
+{
+    char name[TC_NAME_MAX];
+    for (const char *list = judge->config.require; take_name(&list, name);) {
+        const struct subscriber *subscriber = find_oracle(judge, name);
+        const size_t count = judge->claim_count;
+        if (subscriber)
+            add_judgement(judge, name, subscriber, true);
+        else if (!is_listed(judge->config.waive, name) &&
+                 find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, name) && judge->claim_count > count)
+            add_text(judge, name, TC_OPEN, "it is required, but this run has no claim, oracle or check of this name");
+    }
+}
+
+static void add_asides(struct tc_judge *judge)
+{
+    for (size_t i = 0; i < judge->aside_count; i++) {
+        struct tc_claim *claim = find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, judge->asides[i].name);
+        if (!claim)
+            return;
+        *claim = judge->asides[i];
+        claim->outcome = TC_BROKEN;
+        claim->is_waived = true;
+    }
+}
+
+/* Broken, open, waived, shown. */
+static int rank_claim(const struct tc_claim *claim)
+{
+    return claim->is_waived ? 1 : 2 * (int)claim->outcome;
+}
+
+static void sort_claims(struct tc_judge *judge)
+{
+    for (size_t i = 1; i < judge->claim_count; i++)
+        for (size_t k = i; k > 0 && rank_claim(&judge->claims[k]) > rank_claim(&judge->claims[k - 1]); k--) {
+            const struct tc_claim moved = judge->claims[k];
+            judge->claims[k] = judge->claims[k - 1];
+            judge->claims[k - 1] = moved;
+        }
+}
+
+void tc_judge_list_claims(struct tc_judge *judge)
+{
+    judge->claim_count = 0;
+    add_run(judge);
+    add_premise_and_checks(judge);
+    add_safety(judge);
+    for (size_t i = 0; i < judge->subscriber_count; i++) {
+        const struct subscriber *subscriber = &judge->subscribers[i];
+        const char *name = find_claim_name(subscriber->judgement.oracle);
+        if (name)
+            add_judgement(judge, name, subscriber, is_claimed_of(judge, &subscriber->judgement, name));
+    }
+    if (wants_evidence(judge))
+        add_evidence(judge);
+    add_required(judge);
+    add_asides(judge);
+    sort_claims(judge);
+}

@@ -1,0 +1,63 @@
+/* The length of a run: the attack and the phase after it go on until the judge has settled the claims. */
+#include "internal.h"
+#include "oracles/facts/text.h"
+
+#define NOTED_NS UINT64_C(1000000000)
+
+static uint64_t get_added_ns(const struct tc_run *run)
+{
+    return run->added_ns[TC_RUN_DURING] + run->added_ns[TC_RUN_AFTER];
+}
+
+static bool needs_more(const struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
+{
+    const struct tc_run_request *request = run->request;
+    if (request->replay)
+        return request->added_ns && run->added_ns[phase] < request->added_ns[phase];
+    if (!request->has_claims || !run->session.judge || get_added_ns(run) >= run->scenario->max_wait_ns ||
+        (phase == TC_RUN_DURING && run->scenario->is_during_given))
+        return false;
+    tc_judge_effective(run->session.judge, tc_engine_faults(run->session.engine)->effective);
+    return tc_judge_needs_time(run->session.judge, phase, now_ns, run->added_ns[phase]);
+}
+
+static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
+{
+    struct tc_run *run = self;
+    const bool is_longer = needs_more(run, phase, now_ns);
+    run->added_ns[phase] += is_longer ? TC_WORLD_STEP_NS : 0;
+    /* Waits are judged now: the time that the nodes take to stop is no part of them. */
+    const struct tc_observation end = {.kind = TC_OBS_PHASE,
+                                       .node = TC_NODE_NONE,
+                                       .peer = TC_NODE_NONE,
+                                       .time_ns = now_ns,
+                                       .text = "",
+                                       .phase = {TC_RUN_ENDED}};
+    if (phase == TC_RUN_AFTER && !is_longer && run->session.judge && run->request->has_claims)
+        tc_judge_observe(run->session.judge, &end);
+    return is_longer;
+}
+
+void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan)
+{
+    plan->is_attack_fixed = run->scenario->is_during_given || run->request->replay;
+    plan->goes_on = lengthen_phase;
+    plan->goes_on_self = run;
+}
+
+const char *tc_run_length_note(const struct tc_run *run, char text[static 200])
+{
+    const double during_s = (double)run->added_ns[TC_RUN_DURING] / 1e9,
+                 after_s = (double)run->added_ns[TC_RUN_AFTER] / 1e9;
+    if (get_added_ns(run) < NOTED_NS)
+        return NULL;
+    struct tc_text t = tc_text_begin(text, 200);
+    tc_text_add(&t, "to settle the claims, ");
+    if (during_s > 0)
+        tc_text_add(&t, "the attack lasted %.1f s longer%s", during_s, after_s > 0 ? ", and " : "");
+    if (after_s > 0)
+        tc_text_add(&t, "the run waited %.1f s more at its end", after_s);
+    if (get_added_ns(run) >= run->scenario->max_wait_ns)
+        tc_text_add(&t, "; --max-wait allows no more");
+    return text;
+}
