@@ -295,6 +295,9 @@ static inline void append_action(struct fixture *f, const struct tc_action *a)
         append_frames(f, a->bytes);
         say(f, "\n");
         break;
+    case TC_ACT_END_ATTACK:
+        say(f, "end_attack\n");
+        break;
     case TC_ACT_FINISH:
         say(f, "finish\n");
         break;

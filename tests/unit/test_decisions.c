@@ -66,6 +66,9 @@ static void fill_tape(struct tc_tape *tape)
     assert_int_equal(tc_tape_add(tape, &item), 0);
     item = (struct tc_tape_item){.kind = TC_TAPE_NOTE, .note = "a \"note\" with ünïcode\n"};
     assert_int_equal(tc_tape_add(tape, &item), 0);
+    item = (struct tc_tape_item){.kind = TC_TAPE_CHECK, .check = {"a \"check\"", "", TC_OPEN}};
+    assert_int_equal(tc_tape_add(tape, &item), 0);
+    assert_int_equal(tc_tape_add(tape, &(struct tc_tape_item){.kind = TC_TAPE_FINISH}), 0);
     item = (struct tc_tape_item){.kind = TC_TAPE_TIMER, .timer = {.delay_ns = UINT64_MAX, .token = UINT64_C(1) << 63}};
     assert_int_equal(tc_tape_add(tape, &item), 0);
     item = (struct tc_tape_item){.kind = TC_TAPE_OP, .decision = 1, .op = &op[0]};
@@ -165,6 +168,13 @@ static void assert_same_item(const struct tc_tape_item *a, const struct tc_tape_
         break;
     case TC_TAPE_NOTE:
         assert_string_equal(a->note, b->note);
+        break;
+    case TC_TAPE_CHECK:
+        assert_string_equal(a->check.name, b->check.name);
+        assert_string_equal(a->check.why, b->check.why);
+        assert_int_equal(a->check.outcome, b->check.outcome);
+        break;
+    case TC_TAPE_FINISH:
         break;
     case TC_TAPE_TIMER:
         assert_true(a->timer.delay_ns == b->timer.delay_ns && a->timer.token == b->timer.token);

@@ -1,0 +1,90 @@
+/* Faults that end while the attack goes on. */
+#include "verdict_fixture.h"
+
+#define QUIET (100 * MS)
+
+static void begin_quiet(struct fixture *f, enum tc_loss loss, struct tc_verdict verdict)
+{
+    fixture_init(f);
+    given = verdict;
+    planned_op_count = 0;
+    match = "V";
+    f->answer = answer;
+    f->protocol.loss = loss;
+    f->config.quiet_ns = QUIET;
+    f->config.awaits_links = true;
+    attack_on_link(f, 0, 0, 1);
+}
+
+/* Sends every timer that the engine asks for up to this time. */
+static void wait_until(struct fixture *f, uint64_t until_ns)
+{
+    for (; tc_engine_deadline_ns(f->e) <= until_ns; clear_trace(f))
+        timer_at(f, tc_engine_deadline_ns(f->e));
+    f->now_ns = until_ns;
+}
+
+static uint32_t count_faulty(const struct fixture *f)
+{
+    return tc_nodeset_count(&tc_engine_faults(f->e)->liveness);
+}
+
+static void a_quiet_link_works_again_unless_its_loss_is_final(void **state)
+{
+    for (int is_final = 0; is_final < 2; is_final++) {
+        struct fixture f;
+        begin_quiet(&f, is_final ? TC_LOSS_FINAL : TC_LOSS_RETRANSMITTED, (struct tc_verdict){.verb = TC_DROP});
+        for (uint64_t i = 1; i <= 5; i++) {
+            receive(&f, 0, "V001");
+            wait_until(&f, i * QUIET * 9 / 10);
+            assert_int_equal(count_faulty(&f), 1);
+            assert_true(tc_nodeset_has(&tc_engine_faults(f.e)->missing, 1));
+            assert_false(tc_nodeset_has(&tc_engine_faults(f.e)->missing, 0));
+        }
+        wait_until(&f, 8 * QUIET);
+        assert_int_equal(count_faulty(&f), is_final);
+        assert_true(tc_nodeset_empty(&tc_engine_faults(f.e)->missing));
+        assert_int_equal(tc_engine_deadline_ns(f.e), TC_NEVER_NS);
+        fixture_end(&f);
+    }
+}
+
+static void a_link_with_a_delayed_message_is_not_quiet(void **state)
+{
+    struct fixture f;
+    begin_quiet(&f, TC_LOSS_RETRANSMITTED, (struct tc_verdict){.verb = TC_DELAY, .delay_ns = 10 * QUIET});
+    receive(&f, 0, "V001");
+    wait_until(&f, 9 * QUIET);
+    assert_int_equal(count_faulty(&f), 1);
+    assert_true(tc_nodeset_empty(&tc_engine_faults(f.e)->missing));
+    wait_until(&f, 13 * QUIET);
+    assert_int_equal(count_faulty(&f), 0);
+    fixture_end(&f);
+}
+
+static void a_link_that_is_never_dialled_again_excuses_no_replica_for_ever(void **state)
+{
+    struct fixture f;
+    begin_quiet(&f, TC_LOSS_RETRANSMITTED, (struct tc_verdict){0});
+    planned_ops[0] = (struct tc_op){.verb = TC_SEVER, .from = 0, .to = 1};
+    planned_op_count = 1;
+    receive(&f, 0, "V001");
+    wait_until(&f, 2000 * MS);
+    enter_phase(&f, TC_RUN_AFTER);
+    wait_until(&f, 17000 * MS); /* the cut's end, 10 s, and three times its length are 18 s */
+    assert_true(tc_engine_faults(f.e)->away);
+    wait_until(&f, 19000 * MS);
+    assert_false(tc_engine_faults(f.e)->away);
+    assert_int_equal(count_faulty(&f), 0);
+    fixture_end(&f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_quiet_link_works_again_unless_its_loss_is_final),
+        cmocka_unit_test(a_link_with_a_delayed_message_is_not_quiet),
+        cmocka_unit_test(a_link_that_is_never_dialled_again_excuses_no_replica_for_ever),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

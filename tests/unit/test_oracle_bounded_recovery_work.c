@@ -1,0 +1,156 @@
+/* Progress of a described protocol: when it has work, and when it was put to the test. */
+#include "claims_bench.h"
+
+enum load { NONE, OUTSIDE, RUNS, ENDS, FAILS };
+
+static void begin_with_load(struct chain *c, enum load load)
+{
+    c->b.config.has_no_outside_clients = load != OUTSIDE;
+    chain_open(c);
+    if (load >= RUNS)
+        bench_observe(&c->b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = TC_CLIENT_FIRST});
+    chain_steps(c, 25, ALL, ALL);
+    bench_phase(&c->b, TC_RUN_DURING);
+}
+
+static void end_load(struct chain *c, int status)
+{
+    bench_observe(
+        &c->b, (struct tc_observation){.kind = TC_OBS_NODE_EXIT, .node = TC_CLIENT_FIRST, .exit = {.status = status}});
+}
+
+static void send_request(struct chain *c, uint16_t to, char value)
+{
+    bench_message(&c->b, TC_CLIENT_FIRST, to,
+                  &(struct toy){.type = TOY_REQUEST, .value = value, .signer = TC_CLIENT_FIRST}, 1);
+}
+
+static void a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not(void **state)
+{
+    static const struct {
+        enum load load;
+        bool is_declared;
+        int exit_code;
+        enum tc_outcome outcome;
+        const char *text;
+    } rows[] = {{NONE, false, 1, TC_BROKEN, "without any client"}, {RUNS, false, 1, TC_BROKEN, "the load runs"},
+                {ENDS, false, 0, TC_SHOWN, "the load ended"},      {ENDS, true, 1, TC_BROKEN, "decides by itself"},
+                {FAILS, false, 3, TC_OPEN, "with exit code 7"},    {OUTSIDE, false, 3, TC_OPEN, "decides = \"always\""},
+                {OUTSIDE, true, 1, TC_BROKEN, "decides by itself"}};
+    for (size_t i = 0; i < 2 * sizeof rows / sizeof *rows; i++) {
+        struct chain c;
+        chain_init(&c);
+        c.b.config.has_messages = i % 2;
+        c.b.config.declares_always = rows[i / 2].is_declared;
+        begin_with_load(&c, rows[i / 2].load);
+        if (rows[i / 2].load >= ENDS)
+            end_load(&c, rows[i / 2].load == FAILS ? 7 : 0);
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        chain_expect(&c, rows[i / 2].exit_code, "progress", rows[i / 2].outcome, rows[i / 2].text);
+    }
+}
+
+static void requests_are_work_even_if_nothing_was_ever_decided(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_open(&c);
+    send_request(&c, 0, 'x');
+    send_request(&c, 0, 'y');
+    bench_wait(&c.b, LONG_STEPS * STEP);
+    chain_expect(&c, 1, "progress", TC_BROKEN, "2 requests wait");
+}
+
+static void requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work(void **state)
+{
+    for (int how = 0; how < 3; how++) {
+        struct chain c;
+        chain_init(&c);
+        chain_open(&c);
+        bench_observe(&c.b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = TC_CLIENT_FIRST});
+        for (int i = 0; i < 20; i++) {
+            send_request(&c, 0, (char)(how == 0 ? 'a' : 'A' + i));
+            if (how == 2)
+                send_request(&c, 0, (char)('b' + i));
+            chain_steps(&c, 1, ALL, ALL);
+        }
+        send_request(&c, 0, how == 0 ? 'a' : '1');
+        if (how == 1)
+            bench_down(&c.b, 0);
+        if (how > 0)
+            end_load(&c, 0);
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        chain_expect(&c, 0, "progress", TC_SHOWN, "");
+    }
+}
+
+static void a_load_that_ended_before_the_attack_shows_no_progress(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    begin_with_load(&c, ENDS);
+    end_load(&c, 0);
+    chain_attack(&c, true);
+    bench_wait(&c.b, 10 * STEP);
+    chain_attack(&c, false);
+    assert_false(chain_needs_time(&c, TC_RUN_AFTER, 0));
+    chain_expect(&c, 3, "progress", TC_OPEN, "nothing was decided under the attack or after it: the load ended");
+}
+
+static void a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over(void **state)
+{
+    enum { REPLACED, ATTACK_ENDS, BOUND_IS_OVER };
+    for (int how = REPLACED; how <= BOUND_IS_OVER; how++) {
+        struct chain c;
+        chain_init(&c);
+        chain_begin(&c);
+        chain_attack(&c, true);
+        bench_down(&c.b, 0);
+        bench_wait(&c.b, 6 * STEP);
+        assert_true(chain_needs_time(&c, TC_RUN_DURING, 0));
+        if (how == REPLACED)
+            chain_steps(&c, 1, 0xe, 0xe);
+        if (how == BOUND_IS_OVER)
+            bench_wait(&c.b, LONG_STEPS * STEP);
+        assert_int_equal(chain_needs_time(&c, TC_RUN_DURING, STEP), how == ATTACK_ENDS);
+        chain_attack(&c, false);
+        bench_up(&c.b, 0);
+        chain_steps(&c, 20, ALL, ALL);
+        if (how == ATTACK_ENDS)
+            chain_expect(&c, 3, "progress", TC_OPEN, "with replica 0 faulty, and it ended before the bound");
+        else
+            chain_expect(&c, how != REPLACED, "progress", how == REPLACED ? TC_SHOWN : TC_BROKEN, "");
+    }
+}
+
+static void the_end_waits_for_a_decision_after_the_attack_or_for_the_bound(void **state)
+{
+    for (int recovers = 0; recovers < 2; recovers++) {
+        struct chain c;
+        chain_init(&c);
+        chain_begin(&c);
+        chain_attack(&c, true);
+        chain_steps(&c, 20, ALL, ALL);
+        chain_attack(&c, false);
+        assert_true(chain_needs_time(&c, TC_RUN_AFTER, 0));
+        if (recovers)
+            chain_steps(&c, 1, ALL, ALL);
+        else
+            bench_wait(&c.b, LONG_STEPS * STEP);
+        assert_false(chain_needs_time(&c, TC_RUN_AFTER, STEP));
+        chain_expect(&c, !recovers, "progress", recovers ? TC_SHOWN : TC_BROKEN, "");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not),
+        cmocka_unit_test(requests_are_work_even_if_nothing_was_ever_decided),
+        cmocka_unit_test(requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work),
+        cmocka_unit_test(a_load_that_ended_before_the_attack_shows_no_progress),
+        cmocka_unit_test(a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over),
+        cmocka_unit_test(the_end_waits_for_a_decision_after_the_attack_or_for_the_bound),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

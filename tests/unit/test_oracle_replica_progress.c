@@ -1,0 +1,161 @@
+/* Each correct replica decides and votes again, and the cases in which it need not. */
+#include "claims_bench.h"
+
+#define OTHERS 0x7u /* all but replica 3 */
+
+/* Replica 3 is cut off during an attack, which then ends. */
+static void cut_and_heal(struct chain *c)
+{
+    chain_begin(c);
+    tc_nodeset_add(&c->b.faults.liveness, 3);
+    tc_nodeset_add(&c->b.faults.missing, 3);
+    chain_attack(c, true);
+    chain_steps(c, LONG_STEPS, OTHERS, OTHERS);
+    c->b.faults.liveness = c->b.faults.missing = (struct tc_nodeset){0};
+    chain_attack(c, false);
+}
+
+static void a_replica_that_stops_deciding_or_voting_breaks_its_claim(void **state)
+{
+    for (int decides = 0; decides < 2; decides++) {
+        struct chain c;
+        chain_init(&c);
+        chain_begin(&c);
+        chain_steps(&c, LONG_STEPS, decides ? ALL : OTHERS, decides ? OTHERS : ALL);
+        chain_expect(&c, 1, "replicas", TC_BROKEN,
+                     decides ? "replica 3 has not voted since sequence 25" : "replica 3 has not decided");
+    }
+}
+
+static void the_end_waits_for_a_replica_that_was_cut_off(void **state)
+{
+    enum { CATCHES_UP, NO_TIME, STUCK };
+    for (int how = CATCHES_UP; how <= STUCK; how++) {
+        struct chain c;
+        chain_init(&c);
+        cut_and_heal(&c);
+        chain_steps(&c, 5, OTHERS, OTHERS);
+        assert_true(chain_needs_time(&c, TC_RUN_AFTER, 0));
+        if (how != NO_TIME)
+            chain_steps(&c, LONG_STEPS, how == STUCK ? OTHERS : ALL, how == STUCK ? OTHERS : ALL);
+        assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, STEP), how == NO_TIME);
+        if (how == NO_TIME)
+            chain_expect(&c, 3, "replicas", TC_OPEN, "--max-wait");
+        else
+            chain_expect(&c, how == STUCK, "replicas", how == STUCK ? TC_BROKEN : TC_SHOWN, "");
+    }
+}
+
+static void a_final_loss_excuses_a_replica_until_it_has_caught_up(void **state)
+{
+    for (int catches_up = 0; catches_up < 2; catches_up++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.loss = TC_LOSS_FINAL;
+        cut_and_heal(&c);
+        chain_steps(&c, catches_up ? 5 : 0, ALL, ALL);
+        chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+        chain_expect(&c, catches_up, "replicas", catches_up ? TC_BROKEN : TC_SHOWN,
+                     catches_up ? "" : "never sent again");
+    }
+}
+
+static void catching_up_is_owed_only_after_a_checkpoint(void **state)
+{
+    for (int has_checkpoint = 0; has_checkpoint < 2; has_checkpoint++) {
+        struct chain c;
+        chain_init(&c);
+        c.rows[TOY_CHECKPOINT].kind = TC_KIND_CHECKPOINT;
+        cut_and_heal(&c);
+        chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+        if (has_checkpoint)
+            bench_broadcast(&c.b,
+                            (struct toy){.type = TOY_CHECKPOINT, .sequence = c.height, .value = 's', .signer = 1});
+        chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+        chain_expect(&c, has_checkpoint, "replicas", has_checkpoint ? TC_BROKEN : TC_SHOWN,
+                     has_checkpoint ? "" : "no checkpoint came");
+    }
+}
+
+static void the_cluster_files_interval_tells_where_checkpoints_are(void **state)
+{
+    for (uint32_t interval = 100; interval <= 1000; interval *= 10) {
+        struct chain c;
+        chain_init(&c);
+        c.b.config.checkpoint_interval = interval;
+        cut_and_heal(&c);
+        chain_steps(&c, 2 * LONG_STEPS, OTHERS, OTHERS);
+        chain_expect(&c, interval == 100, "replicas", interval == 100 ? TC_BROKEN : TC_SHOWN, "");
+    }
+}
+
+static void no_vote_is_owed_in_a_later_view_until_the_others_reach_it(void **state)
+{
+    for (uint64_t view = 0; view < 2; view++) {
+        struct chain c;
+        chain_init(&c);
+        chain_begin(&c);
+        bench_broadcast(&c.b, (struct toy){.type = TOY_VIEW_CHANGE, .view = 1, .signer = 3});
+        c.view = view;
+        chain_steps(&c, LONG_STEPS, ALL, OTHERS);
+        chain_expect(&c, (int)view, "replicas", view ? TC_BROKEN : TC_SHOWN, view ? "" : "in a later view");
+    }
+}
+
+static void a_replica_that_never_votes_needs_the_power_0(void **state)
+{
+    for (int has_powers = 0; has_powers < 2; has_powers++) {
+        struct chain c;
+        chain_init(&c);
+        chain_open(&c);
+        for (int node = 0; node < 3 && has_powers; node++)
+            c.b.cluster.powers[node] = 1;
+        chain_steps(&c, LONG_STEPS, ALL, OTHERS);
+        chain_expect(&c, has_powers ? 0 : 3, "replicas", has_powers ? TC_SHOWN : TC_OPEN,
+                     has_powers ? "" : "powers = ");
+    }
+}
+
+static void messages_without_a_row_may_be_view_changes(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    c.rows[TOY_VIEW_CHANGE].kind = TC_KIND_OTHER;
+    chain_begin(&c);
+    bench_message(&c.b, 3, 0, NULL, 0);
+    chain_steps(&c, LONG_STEPS, ALL, OTHERS);
+    chain_expect(&c, 3, "replicas", TC_OPEN, "view_change");
+}
+
+static void nothing_is_owed_by_a_traitor_or_once_the_work_is_done(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_begin(&c);
+    bench_traitor(&c.b, 3);
+    chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+    chain_expect(&c, 0, "replicas", TC_SHOWN, "");
+
+    chain_init(&c);
+    c.b.config.waive = "bounded-recovery";
+    cut_and_heal(&c);
+    chain_steps(&c, 2, OTHERS, OTHERS);
+    bench_wait(&c.b, LONG_STEPS * STEP);
+    chain_expect(&c, 0, "replicas", TC_SHOWN, "the others have no work");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_replica_that_stops_deciding_or_voting_breaks_its_claim),
+        cmocka_unit_test(the_end_waits_for_a_replica_that_was_cut_off),
+        cmocka_unit_test(a_final_loss_excuses_a_replica_until_it_has_caught_up),
+        cmocka_unit_test(catching_up_is_owed_only_after_a_checkpoint),
+        cmocka_unit_test(the_cluster_files_interval_tells_where_checkpoints_are),
+        cmocka_unit_test(no_vote_is_owed_in_a_later_view_until_the_others_reach_it),
+        cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
+        cmocka_unit_test(messages_without_a_row_may_be_view_changes),
+        cmocka_unit_test(nothing_is_owed_by_a_traitor_or_once_the_work_is_done),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
