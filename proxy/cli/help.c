@@ -135,6 +135,7 @@ static void print_observations(const struct tc_oracle_class *oracle)
         [TC_OBS_COMPLAINT] = "complaints of replicas",
         [TC_OBS_NODE_EXIT] = "exits of processes",
         [TC_OBS_ACCUSED] = "evidence in decided blocks",
+        [TC_OBS_CHECK] = "checks of the attack",
     };
     int shown = 0;
     for (int kind = 0; kind < TC_OBS_COUNT; kind++)

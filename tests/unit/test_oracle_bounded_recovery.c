@@ -423,7 +423,7 @@ static void a_short_run_is_inconclusive(void **state)
     const struct tc_judgement *j = judge_pending_request(&b, BOUND / 3 + 1000000);
     assert_int_equal(j->status, TC_INCONCLUSIVE);
     assert_non_null(strstr(j->result.reason, "the run ended in the middle of a long wait"));
-    assert_non_null(strstr(j->result.reason, "more after the attack would judge it"));
+    assert_non_null(strstr(j->result.reason, "before its bound"));
     bench_close(&b);
     assert_int_equal(judge_pending_request(&b, BOUND / 3 - 1000000)->status,
                      TC_HOLDS); /* within the protocol's own bound */
