@@ -183,7 +183,7 @@ static void record_decision(struct tc_oracle *o, uint64_t sequence, uint64_t now
     if (o->attack_ns != TC_NEVER_NS && o->after_ns == TC_NEVER_NS)
         o->survived_ns = tc_later_ns(o->survived_ns, tc_since_ns(now_ns, o->gap_ns));
     tc_work_decided(o->work, now_ns);
-    o->decisions++;
+    o->env->pace->decisions = ++o->decisions;
     o->env->pace->calm_decisions += o->attack_ns == TC_NEVER_NS;
     o->last_decision_ns = now_ns;
     if (o->attack_ns != TC_NEVER_NS && o->first_after_attack_ns == TC_NEVER_NS)
@@ -249,6 +249,12 @@ static void update_faults(struct tc_oracle *o, const struct tc_observation *obse
     if (tc_nodeset_equal(&o->liveness, now))
         return;
     o->liveness = *now;
+    for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
+        o->lasting.words[i] &= now->words[i];
+    if (tc_nodeset_empty(&o->lasting)) {
+        o->lasting = *now;
+        o->lasting_ns = observation->time_ns;
+    }
     if (is_new_fault(o, now)) {
         struct tc_nodeset all = o->excused;
         tc_nodeset_union(&all, now);
@@ -324,14 +330,15 @@ static void update_work(struct tc_oracle *o, const struct tc_observation *observ
 /* The attack ends. If the cluster has not decided for most of it, its recovery from now on shows nothing. */
 static void record_attack_end(struct tc_oracle *o, uint64_t now_ns)
 {
-    const uint64_t waited_ns = tc_since_ns(now_ns, tc_later_ns(o->clock_ns, o->gap_ns));
+    const uint64_t waited_ns = tc_since_ns(now_ns, tc_later_ns(o->lasting_ns, o->gap_ns));
     o->after_ns = now_ns;
-    if (!has_work(o) || !is_judged(o) || tc_nodeset_empty(&o->liveness) || !o->env->faults->active ||
-        !is_most_of_attack(o, now_ns) || waited_ns <= tc_pace_pause_ns(o->env->pace, o->env))
+    if (!has_work(o) || !is_judged(o) || tc_nodeset_empty(&o->lasting) || !o->env->faults->active ||
+        o->env->faults->away || waited_ns <= tc_since_ns(now_ns, o->attack_ns) / 2 ||
+        waited_ns <= tc_pace_pause_ns(o->env->pace, o->env))
         return;
     o->stall_ns = waited_ns;
     o->stall_bound_ns = o->bound_ns;
-    o->stalled_by = o->liveness;
+    o->stalled_by = o->lasting;
 }
 
 static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observation *observation)

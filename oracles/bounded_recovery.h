@@ -33,8 +33,10 @@ struct tc_oracle {
     uint64_t longest_unjudged_ns; /* longest part of a wait with more than f faulty */
     uint64_t judged_decisions;    /* since the attack began, with at most f faulty */
     uint64_t end_ns;
-    uint64_t active_ns; /* last time at which the attack could cause faults; 0: there is no attack */
-    uint64_t after_ns;  /* when the phase after the attack began; TC_NEVER_NS: not yet */
+    uint64_t active_ns;        /* last time at which the attack could cause faults; 0: there is no attack */
+    uint64_t after_ns;         /* when the phase after the attack began; TC_NEVER_NS: not yet */
+    struct tc_nodeset lasting; /* nodes that have been faulty since lasting_ns without a break */
+    uint64_t lasting_ns;
     /* A wait with the same faulty replicas that took most of the attack, and that only the attack's end resolved: its
      * length (0: there was none), its bound, and these replicas. */
     uint64_t stall_ns, stall_bound_ns;

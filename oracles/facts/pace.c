@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define CALM_DECISIONS 20   /* decisions before the attack from which the machine's speed is known … */
+#define CALM_CLAIMED   8    /* … in a run that waits for its bound, and should not wait three times as long … */
 #define CALM_PAUSED    3    /* … and for a chain that pauses between two, because it runs longer for them */
 #define ROUNDS_MAX     1000 /* rounds of one sequence number up to which the timer is taken to grow */
 #define PAUSE_FACTOR   3    /* times the usual wait: longer ones are unusual */
@@ -49,8 +50,8 @@ uint64_t tc_pace_own_ns(const struct tc_pace *pace, const struct tc_oracle_env *
     return env->protocol->recovery_bound_ns(env->protocol, env->protocol_env.cluster, tc_pace_timeout_ns(pace, env));
 }
 
-/* The bound for a scenario that states none. */
-static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
+/* The bound for a scenario that states none. `decisions`: how many have shown the speed of the machine. */
+static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env, uint64_t decisions)
 {
     const uint64_t own =
         env->protocol->recovery_bound_ns(env->protocol, env->protocol_env.cluster, tc_pace_timeout_ns(pace, env));
@@ -58,7 +59,7 @@ static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct 
         return TC_NEVER_NS - 1;
     const uint64_t pause_ns = env->protocol_env.cluster->decision_wait_ns;
     const uint64_t calm_ns = pace->calm_ns > pause_ns ? pace->calm_ns - pause_ns : 0;
-    const bool known = pace->attacked && pace->calm_decisions >= (pause_ns ? CALM_PAUSED : CALM_DECISIONS);
+    const bool known = decisions >= (pause_ns ? CALM_PAUSED : env->has_claims ? CALM_CLAIMED : CALM_DECISIONS);
     const uint64_t asked = own + own / 4 + ASKS_AGAIN_NS, tight = asked + TC_PACE_WAITS * calm_ns;
     const uint64_t most = own * TC_PACE_GUARD > asked ? own * TC_PACE_GUARD : asked;
     return known && calm_ns < own / TC_PACE_WAITS && tight < most ? tight : most;
@@ -66,12 +67,13 @@ static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct 
 
 uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
 {
-    return env->recovery_bound_ns ? env->recovery_bound_ns : find_protocol_bound_ns(pace, env);
+    return env->recovery_bound_ns ? env->recovery_bound_ns
+                                  : find_protocol_bound_ns(pace, env, pace->attacked ? pace->calm_decisions : 0);
 }
 
 uint64_t tc_pace_single_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
 {
-    return tc_later_ns(env->recovery_bound_ns, find_protocol_bound_ns(pace, env));
+    return tc_later_ns(env->recovery_bound_ns, find_protocol_bound_ns(pace, env, pace->decisions));
 }
 
 uint64_t tc_pace_pause_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)

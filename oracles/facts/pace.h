@@ -13,6 +13,7 @@ struct tc_pace {
     uint64_t timeout_ns[TC_REPLICAS_MAX]; /* view timer that each replica reported; 0: none */
     uint64_t calm_ns;                     /* longest wait between two decisions before the attack */
     uint64_t calm_decisions;              /* number of decisions before the attack */
+    uint64_t decisions;                   /* number of all decisions */
     /* highest round of the sequence number in progress, where views restart with each sequence number */
     uint64_t round;
     bool attacked;
