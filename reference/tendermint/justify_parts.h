@@ -179,4 +179,10 @@ const struct justify_rule *tc_tendermint_justify_prevote(const struct tc_justifi
 /* The replica's last precommit for a block in an earlier round, which is its lock; NULL: none was seen. */
 const struct justify_said *tc_tendermint_justify_lock(const struct justify_height *h, uint16_t replica, uint64_t round);
 
+/* Whether the replica may have locked the block by a precommit that was not seen, in a round later than that of `after`
+ * (NULL: any) and earlier than `before`. CometBFT sends no precommit to peers that have left its round. */
+bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const struct justify_height *h,
+                                           uint16_t replica, const struct tc_value *value,
+                                           const struct justify_said *after, uint64_t before);
+
 #endif

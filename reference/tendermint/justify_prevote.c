@@ -80,13 +80,14 @@ static bool is_outvoted(const struct tc_justifier *j, const struct justify_heigh
     return false;
 }
 
-/* Whether the replica may have locked the block in a precommit that was not seen. */
-static bool may_have_locked(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
-                            const struct justify_said *s)
+bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const struct justify_height *h,
+                                           uint16_t replica, const struct tc_value *value,
+                                           const struct justify_said *after, uint64_t before)
 {
     static const struct tc_value any = {.state = TC_VALUE_ABSENT};
     for (const struct justify_ballot *b = h->newest; b; b = b->older)
-        if (b->step == JUSTIFY_PREVOTE && b->round < s->round && justify_same(&b->value, &s->value) &&
+        if (b->step == JUSTIFY_PREVOTE && b->round < before && (!after || b->round > after->round) &&
+            justify_same(&b->value, value) &&
             !tc_tendermint_justify_find_said(h, replica, JUSTIFY_PRECOMMIT, b->round, &any) &&
             tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, b->round, &b->value, true))
             return true;
@@ -100,7 +101,8 @@ static const struct justify_rule *judge_proposal(const struct tc_justifier *j, c
                                                  uint16_t replica, const struct justify_said *lock,
                                                  const struct justify_said *s, const struct justify_ballot *proposal)
 {
-    const bool is_free = !lock || justify_same(&lock->value, &s->value);
+    const bool is_free = !lock || justify_same(&lock->value, &s->value) ||
+                         tc_tendermint_justify_may_have_locked(j, h, replica, &s->value, lock, s->round);
     if (proposal->pol_round == JUSTIFY_NO_POL)
         return is_free ? NULL : &locked;
     if (proposal->pol_round < 0 || (uint64_t)proposal->pol_round >= s->round ||
@@ -149,7 +151,8 @@ static const struct justify_rule *judge_by_release(const struct tc_justifier *j,
                                                    uint16_t replica, const struct justify_said *s)
 {
     const struct justify_said *lock = tc_tendermint_justify_lock(h, replica, s->round);
-    if ((lock && justify_same(&lock->value, &s->value)) || may_have_locked(j, h, replica, s))
+    if ((lock && justify_same(&lock->value, &s->value)) ||
+        tc_tendermint_justify_may_have_locked(j, h, replica, &s->value, NULL, s->round))
         return NULL;
     if (!has_block(j, h, replica, s))
         return &unproposed;

@@ -57,8 +57,9 @@ static bool could_enter(const struct tc_justifier *j, const struct justify_heigh
 /* ---- proposals ---- */
 
 /* The round in which the replica locked its block anew. From then on that block, or a later one, is its valid block.
- * Where it only confirmed its lock, CometBFT may keep the older proof. */
-static bool forgets_valid(const struct justify_height *h, uint16_t replica, const struct justify_said *proposal)
+ * Where it only confirmed its lock, CometBFT may keep the older proof, also that of a lock that was not seen. */
+static bool forgets_valid(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
+                          const struct justify_said *proposal)
 {
     const struct justify_said *lock = tc_tendermint_justify_lock(h, replica, proposal->round);
     const struct justify_said *first = lock;
@@ -66,7 +67,10 @@ static bool forgets_valid(const struct justify_height *h, uint16_t replica, cons
         first = lock;
         lock = tc_tendermint_justify_lock(h, replica, lock->round);
     }
-    return first && proposal->pol_round < (int64_t)first->round;
+    if (!first || proposal->pol_round >= (int64_t)first->round)
+        return false;
+    return proposal->pol_round < 0 || !tc_tendermint_justify_may_have_locked(j, h, replica, &first->value, lock,
+                                                                             (uint64_t)proposal->pol_round + 1);
 }
 
 static const struct justify_rule *judge_proposal(const struct tc_justifier *j, const struct justify_height *h,
@@ -75,7 +79,7 @@ static const struct justify_rule *judge_proposal(const struct tc_justifier *j, c
     const uint16_t proposer = tc_tendermint_justify_proposer(j, h->height, s->round);
     if (proposer != TC_NODE_NONE && proposer != replica)
         return &out_of_turn;
-    if (forgets_valid(h, replica, s))
+    if (forgets_valid(j, h, replica, s))
         return &forgotten;
     if (s->pol_round == JUSTIFY_NO_POL)
         return NULL;

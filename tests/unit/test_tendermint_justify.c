@@ -298,7 +298,45 @@ static void test_lock_unseen(void **state)
     expect_silence(f, 7);
 }
 
+/* Replica 2 locks A in round 0, and B in round 1 unless it is seen to precommit nil. Then B is proposed without proof.
+ */
+static void test_later_lock_unseen(void **state)
+{
+    struct fixture *f = *state;
+    f->version = "1.0.1";
+    propose(f, 1, 1, 0, -1, A);
+    prevote(f, ALL, 1, 0, A);
+    precommit(f, 1 << 2, 1, 0, A);
+    precommit(f, BUT(2), 1, 0, NIL);
+    propose(f, 3, 1, 1, -1, B);
+    prevote(f, BUT(2), 1, 1, B);
+    precommit(f, BUT(2), 1, 1, NIL);
+    propose(f, 0, 1, 2, -1, B);
+    prevote(f, 1 << 2, 1, 2, B);
+    expect_silence(f, 1 + 4 + 1 + 1 + 3 + 1 + 1);
+    precommit(f, 1 << 2, 1, 1, NIL);
+    expect_breach(f, "prevote-against-lock", 2);
+}
+
 /* ---- proposals with a history ---- */
+
+/* Replica 2 locks A in round 0 unless it is seen to precommit nil, confirms the lock in round 1, and proposes A with
+ * the proof of round 0. */
+static void test_proposal_after_unseen_lock(void **state)
+{
+    struct fixture *f = *state;
+    propose(f, 1, 1, 0, -1, A);
+    prevote(f, ALL, 1, 0, A);
+    precommit(f, BUT(2), 1, 0, NIL);
+    propose(f, 3, 1, 1, 0, A);
+    prevote(f, ALL, 1, 1, A);
+    precommit(f, 1 << 2, 1, 1, A);
+    precommit(f, BUT(2), 1, 1, NIL);
+    propose(f, 2, 1, 2, 0, A);
+    expect_silence(f, 1 + 4 + 1 + 4 + 1 + 1);
+    precommit(f, 1 << 2, 1, 0, NIL);
+    expect_breach(f, "proposal-forgets-valid-block", 2);
+}
 
 static void test_proposal_of_valid_block(void **state)
 {
@@ -348,6 +386,8 @@ int main(void)
         TEST(test_lock_released),
         TEST(test_lock_outvoted),
         TEST(test_lock_unseen),
+        TEST(test_later_lock_unseen),
+        TEST(test_proposal_after_unseen_lock),
         TEST(test_proposal_of_valid_block),
         TEST(test_proposal_forgets),
         TEST(test_proposal_unproved),
