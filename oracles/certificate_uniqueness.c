@@ -1,6 +1,5 @@
 /* Certificate uniqueness: in one slot and phase at most one value has a quorum of valid votes by distinct signers.
  * Different sets of signers for one value are no breach. */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "oracles/facts/oracles.h"
@@ -9,6 +8,7 @@ struct tc_oracle {
     const struct tc_oracle_env *env;
     uint64_t certificates;
     bool spent;
+    bool is_undecided; /* a second quorum had votes that could not be verified */
 };
 
 static bool has_signed_quorum(const struct tc_oracle *o, const struct tc_slot *slot, const struct tc_nodeset *signers)
@@ -29,13 +29,17 @@ static bool is_certified(struct tc_oracle *o, struct tc_slot *slot, uint8_t colu
         for (uint16_t i = 0; i < o->env->protocol_env.cluster->n; i++) {
             if (!tc_votes_knows(votes, slot, at, value, i))
                 continue;
-            int status = tc_votes_verify(votes, slot, at, value, i);
+            int status = tc_votes_attribute(votes, slot, at, value, i);
             if (status == 0)
                 tc_nodeset_add(&proven, i);
             o->spent |= status == TC_ELIMIT;
         }
     }
-    return has_signed_quorum(o, slot, &proven);
+    if (has_signed_quorum(o, slot, &proven))
+        return true;
+    const struct tc_nodeset left = tc_votes_signers(votes, slot, column, value, true);
+    o->is_undecided |= has_signed_quorum(o, slot, &left);
+    return false;
 }
 
 static void attach_votes(struct tc_oracle *o, struct tc_slot *slot, uint8_t column, uint8_t value, uint32_t most,
@@ -61,8 +65,7 @@ static void report_two_certificates(struct tc_oracle *o, const struct tc_vote *v
     struct tc_nodeset left = tc_votes_signers(votes, slot, vote->column, other, true);
     struct tc_nodeset right = tc_votes_signers(votes, slot, vote->column, vote->value, true);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "view %" PRIu64 ", sequence ", slot->view);
-    tc_text_number(&t, slot->sequence);
+    tc_text_place(&t, NULL, slot->has_view ? &slot->view : NULL, slot->has_sequence ? &slot->sequence : NULL);
     tc_text_add(&t, ": two values have a quorum of %ss: ", name);
     tc_text_value(&t, &slot->values[other]);
     tc_text_add(&t, " from ");
@@ -88,7 +91,7 @@ static void check_certified(struct tc_oracle *o, const struct tc_vote *vote, uin
     struct tc_votes *votes = o->env->votes;
     o->certificates++;
     for (uint8_t other = 0; other < vote->slot->value_count; other++) {
-        if (other == vote->value)
+        if (other == vote->value || !tc_votes_are_rivals(votes, vote->slot, vote->column, other, vote->value))
             continue;
         struct tc_nodeset signers = tc_votes_signers(votes, vote->slot, vote->column, other, true);
         if (has_signed_quorum(o, vote->slot, &signers) && is_certified(o, vote->slot, vote->column, other) &&
@@ -108,7 +111,7 @@ static void certificate_uniqueness_observe(struct tc_oracle *o, const struct tc_
 
 static void certificate_uniqueness_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
-    result->status = o->spent ? TC_INCONCLUSIVE : TC_HOLDS;
+    result->status = o->spent || o->is_undecided ? TC_INCONCLUSIVE : TC_HOLDS;
     result->compared = o->certificates;
     snprintf(result->unit, sizeof result->unit, "certificates");
     if (!o->env->has_messages) {
@@ -118,6 +121,11 @@ static void certificate_uniqueness_finish(struct tc_oracle *o, uint64_t now_ns, 
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     tc_text_number(&t, o->certificates);
     tc_text_add(&t, " quorums of votes%s", o->spent ? "; the budget of verifications ran out" : "");
+    if (o->is_undecided && !o->spent)
+        tc_text_add(&t, "; two values seem to have one, but not all of their votes can be verified: give each "
+                        "replica's public_key in the cluster file");
+    if (tc_votes_crowded(o->env->votes))
+        tc_text_add(&t, "; votes for more values than fit in their slots were not counted");
 }
 
 const struct tc_oracle_class tc_oracle_certificate_uniqueness = {

@@ -2,7 +2,7 @@
  *
  * A detector: it names the signer. The vote store finds the pair, and signatures are verified only then. A valid
  * signature convicts its signer in whichever message it is found, because turncoat signs for the Byzantine set
- * alone. */
+ * alone. Where a signature cannot be verified, a vote counts if its signer sent it on its own link. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -22,7 +22,8 @@ struct tc_oracle {
 static bool find_other_value(const struct tc_oracle *o, const struct tc_vote *vote, uint8_t *value)
 {
     for (uint8_t i = 0; i < vote->slot->value_count; i++) {
-        if (i == vote->value || !tc_votes_knows(o->env->votes, vote->slot, vote->column, i, vote->signer))
+        if (i == vote->value || !tc_votes_knows(o->env->votes, vote->slot, vote->column, i, vote->signer) ||
+            !tc_votes_are_rivals(o->env->votes, vote->slot, vote->column, i, vote->value))
             continue;
         *value = i;
         return true;
@@ -48,9 +49,11 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     tc_text_add(&t, is_signed ? " signed two %ss for " : " sent two %ss on its own link for ",
                 tc_votes_column_name(votes, vote->column));
     if (slot->has_view)
-        tc_text_add(&t, "view %" PRIu64 ", ", slot->view);
-    tc_text_add(&t, "sequence ");
-    tc_text_number(&t, slot->sequence);
+        tc_text_add(&t, "view %" PRIu64 "%s", slot->view, slot->has_sequence ? ", " : "");
+    if (slot->has_sequence) {
+        tc_text_add(&t, "sequence ");
+        tc_text_number(&t, slot->sequence);
+    }
     tc_text_add(&t, ": ");
     tc_text_value(&t, &slot->values[value]);
     tc_text_add(&t, " and ");
@@ -61,7 +64,8 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     }
     tc_finding_vote(&f, o->env, vote->slot, vote->column, value, vote->signer);
     tc_finding_vote(&f, o->env, vote->slot, vote->column, vote->value, vote->signer);
-    tc_proofs_add(o->env->proofs, vote->signer, &f);
+    if (f.evidence_count == 2 && f.evidence[0].signature_valid && f.evidence[1].signature_valid)
+        tc_proofs_add(o->env->proofs, vote->signer, &f);
     o->env->report(o->env->judge, &f);
 }
 
@@ -75,10 +79,10 @@ static void check_conflict(struct tc_oracle *o, const struct tc_observation *obs
         o->unchecked++;
         return;
     }
-    int status = tc_votes_verify(votes, vote->slot, vote->column, vote->value, vote->signer);
+    int status = tc_votes_attribute(votes, vote->slot, vote->column, vote->value, vote->signer);
     uint8_t value;
     while (status == 0 && find_other_value(o, vote, &value)) {
-        status = tc_votes_verify(votes, vote->slot, vote->column, value, vote->signer);
+        status = tc_votes_attribute(votes, vote->slot, vote->column, value, vote->signer);
         if (status == 0) {
             report_equivocation(o, observation, vote, value);
             tc_votes_convict(votes, vote->slot, vote->signer);
@@ -133,15 +137,17 @@ static void equivocation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
         tc_text_add(&t, " slots, no node signed two values for one");
     }
     if (o->unproven)
-        tc_text_add(&t, "; %" PRIu64 " conflicts could not be proven, because their messages were no longer stored",
+        tc_text_add(&t,
+                    "; %" PRIu64
+                    " conflicts could not be proven, because a key is missing or their messages were no longer stored",
                     o->unproven);
     if (tc_votes_crowded(o->env->votes))
         tc_text_add(&t, "; %" PRIu64 " values more than fit in their slots were not compared",
                     tc_votes_crowded(o->env->votes));
-    if (o->spent) {
-        result->status = TC_INCONCLUSIVE;
+    if (o->spent)
         tc_text_add(&t, "; the budget of verifications ran out");
-    }
+    if (o->spent || (!proven && (o->unproven || tc_votes_crowded(o->env->votes))))
+        result->status = TC_INCONCLUSIVE;
 }
 
 const struct tc_oracle_class tc_oracle_equivocation = {

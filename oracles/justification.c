@@ -86,7 +86,7 @@ static void add_votes(struct tc_finding *f, const struct tc_oracle_env *env, con
     const uint8_t columns = slot ? tc_votes_column_count(env->votes) : 0;
     struct tc_kept_frame kept;
     for (uint8_t column = 0; column < columns; column++)
-        for (uint8_t value = 0; value < TC_SLOT_VALUES_MAX; value++)
+        for (uint8_t value = 0; value < slot->value_count; value++)
             for (uint16_t signer = 0; signer < env->protocol_env.cluster->n; signer++) {
                 const char *how = describe_source(env->votes, slot, column, value, signer, breach->replica);
                 if (f->evidence_count < TC_EVIDENCE_MAX && how &&

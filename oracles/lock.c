@@ -210,7 +210,7 @@ static bool may_be_proved(const struct tc_oracle *o, const struct tc_point *vote
     if (index >= 0)
         voters = tc_votes_signers(o->env->votes, slot, find_phase_column(o, TC_KIND_VOTE, TC_PHASE_PREVOTE),
                                   (uint8_t)index, false);
-    else if (slot && slot->value_count == TC_SLOT_VALUES_MAX)
+    else if (slot && tc_votes_is_full(o->env->votes, slot))
         return true; /* its votes were not recorded */
     tc_nodeset_add(&voters, signer);
     for (uint32_t i = 0; i < o->env->protocol_env.cluster->n; i++)

@@ -22,18 +22,25 @@ static void init_columns(struct tc_votes *votes, const struct tc_protocol *proto
         const struct tc_message_row *row = &protocol->rows[i];
         if (row->kind != TC_KIND_PROPOSE && row->kind != TC_KIND_VOTE && row->kind != TC_KIND_CHECKPOINT)
             continue;
-        if (votes->column_count == TC_COLUMNS_MAX || votes->column_of[row->kind][row->phase] != TC_NO_COLUMN)
+        if (votes->column_of[row->kind][row->phase] != TC_NO_COLUMN)
             continue;
+        assert(votes->column_count < TC_COLUMNS_MAX);
         votes->column_of[row->kind][row->phase] = votes->column_count;
         votes->columns[votes->column_count] = (struct column){row->kind, row->phase, row->name, row->is_signed};
         votes->column_count++;
     }
 }
 
-/* The number of slots that fit in the store's share of memory. */
-static uint32_t count_rows(size_t row_size)
+static uint8_t count_values(const struct tc_votes *votes)
 {
-    size_t rows = SLOT_BYTES_MAX / row_size;
+    const uint32_t many = 2 * votes->n + 2;
+    return !votes->protocol->is_described ? VALUES_USUAL : many < UINT8_MAX ? (uint8_t)many : UINT8_MAX;
+}
+
+/* The number of slots that fit in the store's share of memory, which is twice as large for slots with many values. */
+static uint32_t count_rows(const struct tc_votes *votes)
+{
+    size_t rows = (size_t)(votes->values_max > VALUES_USUAL ? 2 : 1) * SLOT_BYTES_MAX / votes->row_used;
     if (rows > SLOTS_MAX)
         rows = SLOTS_MAX;
     uint32_t power = 256;
@@ -54,8 +61,9 @@ struct tc_votes *tc_votes_new(const struct tc_protocol *protocol, const struct t
     votes->quorum = tc_protocol_quorum(protocol, env->cluster);
     votes->words = (votes->n + 63) / 64;
     init_columns(votes, protocol);
+    votes->values_max = count_values(votes);
     tc_votes_layout(votes);
-    votes->table = tc_table_new(count_rows(votes->row_used), votes->row_size);
+    votes->table = tc_table_new(count_rows(votes), votes->row_size);
     votes->frames = tc_frames_new(FRAMES_SIZE);
     votes->current = malloc(TC_STATEMENTS_MAX * sizeof *votes->current);
     tc_arena_init(&votes->arena, 64u << 20);
@@ -127,24 +135,27 @@ static void drop_forged_votes(struct tc_votes *votes, struct tc_slot *slot)
         return;
     slot->sifted = true;
     for (uint8_t column = 0; column < votes->column_count; column++)
-        for (uint8_t value = 0; value < TC_SLOT_VALUES_MAX; value++)
+        for (uint8_t value = 0; value < slot->value_count; value++)
             for (uint16_t signer = 0; signer < votes->n; signer++)
                 if (tc_votes_knows(votes, slot, column, value, signer) &&
                     !tc_votes_spoken(votes, slot, column, value, signer))
                     tc_votes_verify(votes, slot, column, value, signer);
 }
 
-/* The index of the value. A new value replaces an abandoned one if the slot is full. -1: no room. */
-static int put_slot_value(struct tc_votes *votes, struct tc_slot *slot, const struct tc_value *value)
+/* The index of the value. A new value replaces an abandoned one if the slot is full. A convicted signer does not get
+ * the room that is reserved for other proposers. -1: no room. */
+static int put_slot_value(struct tc_votes *votes, struct tc_slot *slot, const struct tc_statement *s)
 {
+    const struct tc_value *value = &s->value;
     int index = tc_votes_value(slot, value);
     if (index >= 0)
         return index;
-    if (slot->value_count < TC_SLOT_VALUES_MAX) {
+    if (slot->value_count < VALUES_USUAL ||
+        (slot->value_count < votes->values_max && !tc_votes_convicted(votes, slot, s->signer))) {
         index = slot->value_count++;
     } else {
         drop_forged_votes(votes, slot);
-        for (uint8_t i = 0; i < TC_SLOT_VALUES_MAX && index < 0; i++)
+        for (uint8_t i = 0; i < slot->value_count && index < 0; i++)
             if (is_value_abandoned(votes, slot, i))
                 index = i;
         if (index < 0) {
@@ -183,9 +194,28 @@ static bool has_signed_otherwise(const struct tc_votes *votes, const struct tc_s
                                  uint8_t value, uint16_t signer)
 {
     for (uint8_t other = 0; other < slot->value_count; other++)
-        if (other != value && votes_bit(votes_set(votes, slot, VOTE_SIGNERS, column, other), signer))
+        if (other != value && votes_bit(votes_set(votes, slot, VOTE_SIGNERS, column, other), signer) &&
+            tc_votes_are_rivals(votes, slot, column, value, other))
             return true;
     return false;
+}
+
+static bool is_traitor(const struct tc_votes *votes, uint16_t node)
+{
+    return tc_nodeset_has(&votes->signed_for, node) ||
+           (votes->faults && tc_nodeset_has(&votes->faults->signed_for, node));
+}
+
+/* `signer` sent a proposal: notes whether another correct replica sent a different one for the slot. */
+static void note_proposer(struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t value,
+                          uint16_t signer)
+{
+    if (votes->has_many_proposers || is_traitor(votes, signer))
+        return;
+    for (uint8_t other = 0; other < slot->value_count; other++)
+        for (uint16_t i = 0; other != value && i < votes->n; i++)
+            if (i != signer && !is_traitor(votes, i) && tc_votes_spoken(votes, slot, column, other, i))
+                votes->has_many_proposers = true;
 }
 
 /* As tc_votes_signers with the proposer, but only counts: it runs twice for every vote. */
@@ -304,8 +334,7 @@ void tc_votes_set_faults(struct tc_votes *votes, const struct tc_faults *faults,
 static bool is_disowned(const struct tc_votes *votes, const struct tc_message *m, const struct tc_statement *s)
 {
     const bool is_covered = votes->protocol->rows[s->type].is_signed && !votes->protocol->is_described;
-    return m->touched && !is_covered && votes->faults && !tc_nodeset_has(&votes->faults->signed_for, s->signer) &&
-           !tc_nodeset_has(&votes->signed_for, s->signer);
+    return m->touched && !is_covered && votes->faults && !is_traitor(votes, s->signer);
 }
 
 static uint32_t record_statement(struct tc_votes *votes, const struct tc_observation *o, uint32_t index)
@@ -319,7 +348,7 @@ static uint32_t record_statement(struct tc_votes *votes, const struct tc_observa
         return 0;
     uint32_t flags = 0;
     struct tc_slot *slot = put_slot(votes, s, o->time_ns, &flags);
-    int value = put_slot_value(votes, slot, &s->value);
+    int value = put_slot_value(votes, slot, s);
     if (value < 0)
         return flags;
     const uint64_t *signers = votes_set(votes, slot, VOTE_SIGNERS, column, (uint8_t)value);
@@ -334,6 +363,8 @@ static uint32_t record_statement(struct tc_votes *votes, const struct tc_observa
                 keep_reference(votes, slot, column, (uint8_t)value, s->signer, copy_current_frame(votes, o),
                                o->message.delivered);
             flags |= TC_VOTE_SPOKEN;
+            if (s->kind == TC_KIND_PROPOSE && votes->protocol->is_described)
+                note_proposer(votes, slot, column, (uint8_t)value, s->signer);
         }
     }
     if (index == 0 && o->message.delivered)
@@ -346,6 +377,24 @@ static uint32_t record_statement(struct tc_votes *votes, const struct tc_observa
                                                                   .value = (uint8_t)value,
                                                                   .slot = slot};
     return flags;
+}
+
+/* Learns what a description does not state. */
+static void learn_protocol(struct tc_votes *votes, const struct tc_observation *o)
+{
+    const struct tc_message *m = o->message.message;
+    for (uint32_t i = 0; i < m->statement_count; i++) {
+        const struct tc_statement *s = &m->statements[i];
+        votes->parts_seen[s->type] |=
+            (s->signature.len > 0 ? TC_PART_SIGNATURE : 0) | (tc_nodeset_empty(&s->signers) ? 0 : TC_PART_SIGNERS);
+    }
+    if (o->message.sent && !m->touched && m->statement_count > 0)
+        tc_views_sent(&votes->views, &m->statements[0]);
+    for (size_t i = 0; i < votes->current_count; i++) {
+        const struct tc_vote *vote = &votes->current[i];
+        if ((vote->flags & TC_VOTE_QUORUM) && vote->slot->by_view)
+            tc_views_quorum(&votes->views, vote->slot->view, vote->slot->sequence);
+    }
 }
 
 uint32_t tc_votes_observe(struct tc_votes *votes, const struct tc_observation *observation)
@@ -366,6 +415,8 @@ uint32_t tc_votes_observe(struct tc_votes *votes, const struct tc_observation *o
             tc_votes_drop_stale(votes);
         }
     }
+    if (votes->protocol->is_described)
+        learn_protocol(votes, observation);
     return flags;
 }
 

@@ -10,9 +10,8 @@
 #include "frames.h"
 #include "reference/protocol/protocol.h"
 
-#define TC_COLUMNS_MAX     8
-#define TC_SLOT_VALUES_MAX 4 /* different values kept for one slot */
-#define TC_NO_COLUMN       0xffu
+#define TC_COLUMNS_MAX (3 * TC_PHASE_COUNT) /* proposals, votes and checkpoints of every phase */
+#define TC_NO_COLUMN   0xffu
 
 /* Properties of a statement that the store has just recorded. */
 enum tc_vote_flag {
@@ -30,9 +29,9 @@ struct tc_slot {
     bool has_view, has_sequence;
     bool by_view; /* the row is for one epoch, view and sequence (else for one conflict key of the protocol) */
     uint8_t value_count;
-    bool sifted;    /* its forged votes were dropped when it was full */
-    uint8_t before; /* used by the oracle message-cost: the slot is of the failure-free phase */
-    struct tc_value values[TC_SLOT_VALUES_MAX];
+    bool sifted;              /* its forged votes were dropped when it was full */
+    uint8_t before;           /* used by the oracle message-cost: the slot is of the failure-free phase */
+    struct tc_value values[]; /* [value_count] */
 };
 
 /* A statement of the current message with at least one flag. */
@@ -74,6 +73,19 @@ struct tc_slot *tc_votes_slot_at(const struct tc_votes *votes, uint32_t index);
 /* Index of a value in the slot, or -1. */
 int tc_votes_value(const struct tc_slot *slot, const struct tc_value *value);
 
+/* Whether the slot may have had values that were not recorded. A slot has room for four, and in a described protocol,
+ * where every replica may propose, for two of each replica. */
+bool tc_votes_is_full(const struct tc_votes *votes, const struct tc_slot *slot);
+
+/* Whether votes for these two values of the slot exclude each other. Once correct replicas of a described protocol were
+ * seen to propose side by side, only values of the same proposer do. */
+bool tc_votes_are_rivals(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t a,
+                         uint8_t b);
+
+/* Whether the protocol has left this view for all later sequence numbers, and does not restart its views with each. A
+ * description does not state that, so it is true only once the messages have shown it (views.h). */
+bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view);
+
 /* The signers of that value in that column. With `proposer` the proposer counts as a voter, too (PBFT: a pre-prepare
  * stands for the primary's prepare). Not verified. */
 struct tc_nodeset tc_votes_signers(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column,
@@ -101,7 +113,17 @@ bool tc_votes_keeps_offers(const struct tc_votes *votes);
  * TC_ENOT_FOUND (the copy was dropped), TC_ELIMIT (the run's budget of verifications is spent). */
 int tc_votes_verify(struct tc_votes *votes, struct tc_slot *slot, uint8_t column, uint8_t value, uint16_t signer);
 
-/* Verifies any statement within the same budget: 0, TC_ESIGNATURE (also if it has no signature), TC_EKEY, TC_ELIMIT. */
+/* As tc_votes_verify, but 0 also if key or copy are missing and the signer sent the vote on its own link. */
+int tc_votes_attribute(struct tc_votes *votes, struct tc_slot *slot, uint8_t column, uint8_t value, uint16_t signer);
+
+enum tc_part { TC_PART_SIGNATURE = 1, TC_PART_SIGNERS = 2 };
+
+/* Whether a statement of this type that lacks the part really lacks it. In a described protocol that is so only once
+ * one had it, because the file may not name the part, or name the wrong field. */
+bool tc_votes_reads_part(const struct tc_votes *votes, uint8_t type, enum tc_part part);
+
+/* Verifies any statement within the same budget: 0, TC_ESIGNATURE (also if it really lacks its signature), TC_EKEY,
+ * TC_ELIMIT. */
 int tc_votes_check(struct tc_votes *votes, const struct tc_statement *s);
 
 /* Marks the signer as convicted for this slot; returns whether it is. */

@@ -3,11 +3,13 @@
 #define TC_VOTES_INTERNAL_H
 
 #include "table.h"
+#include "views.h"
 #include "votes.h"
 
 #define SLOTS_MAX      8192
 #define SLOT_BYTES_MAX (8u << 20)
 #define FRAMES_SIZE    (8u << 20)
+#define VALUES_USUAL   4  /* different values kept for a slot with one proposer */
 #define OFFERED_MAX    64 /* replicas; in larger clusters the receivers of a copy are not recorded */
 /* Signatures that all oracles together may verify: about a second of one core, and a tenth of a core from then on. */
 #define VERIFY_FIRST    20000u
@@ -45,7 +47,7 @@ enum vote_set { VOTE_SIGNERS, VOTE_SPOKEN, VOTE_SETS };
 
 /* The planes of one signer are adjacent, because every message reads both. A row is a struct tc_slot followed by
  *  - convicted: one set
- *  - sets: [TC_SLOT_VALUES_MAX][columns][VOTE_SETS] of `words` words
+ *  - sets: [values_max][columns][VOTE_SETS] of `words` words
  *  - references: [columns][n][2 planes] */
 struct tc_votes {
     const struct tc_faults *faults; /* NULL: not known */
@@ -55,7 +57,10 @@ struct tc_votes {
     uint32_t n, quorum, words;
     uint8_t column_of[TC_KIND_COUNT][TC_PHASE_COUNT];
     struct column columns[TC_COLUMNS_MAX];
-    uint8_t column_count;
+    uint8_t column_count, values_max;
+    bool has_many_proposers;           /* two correct replicas proposed different values in one slot */
+    struct tc_views views;             /* of a described protocol */
+    uint8_t parts_seen[UINT8_MAX + 1]; /* of a described protocol: enum tc_part bits, by type of statement */
     size_t convicted_at, sets_at, references_at, row_size;
     size_t row_used; /* row_size without padding to cache lines */
     struct tc_table *table;

@@ -15,9 +15,10 @@ static size_t next_cache_line(size_t at)
 void tc_votes_layout(struct tc_votes *votes)
 {
     const size_t set_size = votes->words * sizeof(uint64_t);
-    votes->convicted_at = (sizeof(struct tc_slot) + 7) & ~(size_t)7;
+    votes->convicted_at =
+        (offsetof(struct tc_slot, values) + votes->values_max * sizeof(struct tc_value) + 7) & ~(size_t)7;
     votes->sets_at = next_cache_line(votes->convicted_at + set_size);
-    votes->references_at = votes->sets_at + (size_t)TC_SLOT_VALUES_MAX * votes->column_count * VOTE_SETS * set_size;
+    votes->references_at = votes->sets_at + (size_t)votes->values_max * votes->column_count * VOTE_SETS * set_size;
     votes->row_size = votes->references_at + (size_t)2 * votes->column_count * votes->n * sizeof(struct vote_reference);
     votes->row_used = votes->row_size - (votes->sets_at - votes->convicted_at - set_size);
 }
@@ -79,6 +80,27 @@ struct tc_nodeset tc_votes_signers(const struct tc_votes *votes, const struct tc
     for (uint32_t i = 0; i < votes->words; i++)
         out.words[i] |= set[i];
     return out;
+}
+
+bool tc_votes_is_full(const struct tc_votes *votes, const struct tc_slot *slot)
+{
+    return slot->value_count == votes->values_max;
+}
+
+bool tc_votes_are_rivals(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t a, uint8_t b)
+{
+    if (!votes->has_many_proposers || votes->columns[column].kind != TC_KIND_VOTE)
+        return true;
+    for (uint8_t at = 0; at < votes->column_count; at++)
+        for (uint32_t i = 0; votes->columns[at].kind == TC_KIND_PROPOSE && i < votes->words; i++)
+            if (votes_set(votes, slot, VOTE_SIGNERS, at, a)[i] & votes_set(votes, slot, VOTE_SIGNERS, at, b)[i])
+                return true;
+    return false;
+}
+
+bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view)
+{
+    return votes->protocol->is_described ? tc_views_outlast(&votes->views, view) : !votes->protocol->views_restart;
 }
 
 bool tc_votes_knows(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t value,
@@ -167,10 +189,17 @@ static int verify_statement(struct tc_votes *votes, const struct tc_statement *s
     return status;
 }
 
+bool tc_votes_reads_part(const struct tc_votes *votes, uint8_t type, enum tc_part part)
+{
+    return !votes->protocol->is_described || (votes->parts_seen[type] & part);
+}
+
 int tc_votes_check(struct tc_votes *votes, const struct tc_statement *s)
 {
-    if (s->signature.len == 0) /* unsigned types are their link's, which the protocol has checked */
-        return votes->protocol->rows[s->type].is_signed ? TC_ESIGNATURE : 0;
+    if (s->signature.len == 0 && !votes->protocol->rows[s->type].is_signed)
+        return 0; /* unsigned types are their link's, which the protocol has checked */
+    if (s->signature.len == 0)
+        return tc_votes_reads_part(votes, s->type, TC_PART_SIGNATURE) ? TC_ESIGNATURE : TC_EKEY;
     const struct checked *known = find_checked(votes, s);
     return known ? known->status : verify_statement(votes, s);
 }
@@ -205,6 +234,13 @@ int tc_votes_verify(struct tc_votes *votes, struct tc_slot *slot, uint8_t column
     if (status == TC_ESIGNATURE)
         forget_vote(votes, slot, column, value, signer);
     return status;
+}
+
+int tc_votes_attribute(struct tc_votes *votes, struct tc_slot *slot, uint8_t column, uint8_t value, uint16_t signer)
+{
+    const int status = tc_votes_verify(votes, slot, column, value, signer);
+    const bool is_missing = status == TC_EKEY || status == TC_ENOT_FOUND;
+    return is_missing && tc_votes_spoken(votes, slot, column, value, signer) ? 0 : status;
 }
 
 void tc_votes_convict(struct tc_votes *votes, struct tc_slot *slot, uint16_t signer)

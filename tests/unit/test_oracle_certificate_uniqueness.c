@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "oracle_described.h"
 
 #define NAME "certificate-uniqueness"
 
@@ -89,6 +90,20 @@ static void similar_votes_hold(void **state)
     bench_close(&b);
 }
 
+/* Replica 3 passes on the votes for the second value, or their signers send them. */
+static void quorums_that_cannot_be_verified_do_not_hold(void **state)
+{
+    for (int is_relayed = 0; is_relayed < 2; is_relayed++) {
+        struct bench b;
+        open_described(&b, 4, NAME)->verify = verify_without_key;
+        for (uint16_t i = 0; i < 6; i++) {
+            const struct toy s = {.type = TOY_COMMIT, .sequence = 1, .value = i < 3 ? 'a' : 'b', .signer = i % 3};
+            bench_message(&b, is_relayed && i >= 3 ? 3 : s.signer, (s.signer + 1) % 3, &s, 1);
+        }
+        assert_int_equal(bench_verdict(&b, NAME), is_relayed ? TC_INCONCLUSIVE : TC_VIOLATED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -97,6 +112,7 @@ int main(void)
         cmocka_unit_test(the_proposer_counts_as_preparing),
         cmocka_unit_test(forged_votes_make_no_quorum),
         cmocka_unit_test(similar_votes_hold),
+        cmocka_unit_test(quorums_that_cannot_be_verified_do_not_hold),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

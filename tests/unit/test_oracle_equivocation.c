@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "oracle_described.h"
 
 #define NAME "equivocation"
 
@@ -198,6 +199,58 @@ static void proofs_are_bounded_and_counted(void **state)
     bench_close(&b);
 }
 
+/* Each replica proposes; replica 0, a traitor, as many values as it can. The last proposer sends two. */
+static void every_replica_may_propose_in_a_slot(void **state)
+{
+    for (uint16_t n = 7; n <= TC_REPLICAS_MAX; n += TC_REPLICAS_MAX - 7) {
+        struct bench b;
+        open_described(&b, n, NAME);
+        bench_traitor(&b, 0);
+        struct toy s = {.type = TOY_PROPOSE, .sequence = 1};
+        for (int value = 140; value < 250; value++) {
+            s.value = (char)value;
+            bench_message(&b, 0, 1, &s, 1);
+        }
+        for (s.signer = 1; s.signer < n; s.signer++) {
+            s.value = (char)s.signer;
+            bench_message(&b, s.signer, 0, &s, 1);
+        }
+        s.signer--;
+        s.value = (char)139;
+        bench_message(&b, s.signer, 1, &s, 1);
+        const struct tc_judgement *j = bench_finish(&b, NAME);
+        assert_int_equal(j->status, TC_VIOLATED);
+        assert_true(tc_nodeset_has(&j->findings[0].suspects, n - 1u));
+        bench_close(&b);
+    }
+}
+
+static void votes_for_different_proposers_do_not_conflict(void **state)
+{
+    for (int twice = 0; twice < 2; twice++) {
+        struct bench b;
+        open_described(&b, 4, NAME);
+        bench_traitor(&b, 0);
+        for (uint16_t i = 0; i < 4 + twice; i++)
+            bench_broadcast(&b, (struct toy){.type = TOY_PROPOSE, .value = (char)('a' + i), .signer = i % 4});
+        for (int i = 0; i < 4 + twice; i++)
+            bench_broadcast(&b, (struct toy){.type = TOY_PREPARE, .value = (char)('a' + i), .signer = 1});
+        assert_int_equal(bench_verdict(&b, NAME), twice ? TC_VIOLATED : TC_HOLDS);
+    }
+}
+
+static void without_a_key_only_the_own_link_convicts(void **state)
+{
+    for (uint16_t from = 0; from < 2; from++) {
+        struct bench b;
+        const struct toy second = make_second();
+        open_described(&b, 4, NAME)->verify = verify_without_key;
+        bench_message(&b, 0, 2, &first, 1);
+        bench_message(&b, from, 3, &second, 1);
+        assert_int_equal(bench_verdict(&b, NAME), from == 0 ? TC_VIOLATED : TC_INCONCLUSIVE);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +265,9 @@ int main(void)
         cmocka_unit_test(corrupted_values_do_not_fill_a_slot),
         cmocka_unit_test(retransmission_is_no_equivocation),
         cmocka_unit_test(proofs_are_bounded_and_counted),
+        cmocka_unit_test(every_replica_may_propose_in_a_slot),
+        cmocka_unit_test(votes_for_different_proposers_do_not_conflict),
+        cmocka_unit_test(without_a_key_only_the_own_link_convicts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
