@@ -6,7 +6,7 @@
  *  - An operation with a result that a client accepted was executed by a correct replica (f+1 replicas sent the same
  * result), and one of them still has it at the end.
  *  - A replica that asked for a view before a restart votes in no earlier view after it. A second value for one slot is
- *    reported by the oracle equivocation only.
+ *    reported by the oracle equivocation only. Unless views are known to last, this binds one sequence number only.
  *
  * No false alarm: a replica with a wiped disk is in the Byzantine set. A state transfer may skip sequence numbers.
  * The output of a described protocol does not say whether a decision is new, replayed or fetched, so a repeated one is
@@ -36,8 +36,9 @@ struct delivered {
 struct replica {
     uint64_t end, end_before; /* last sequence number of its log in this incarnation, and in all earlier ones */
     uint64_t stable; /* last stable checkpoint of this incarnation; the replica need not have executed what it covers */
-    uint64_t asked, asked_before; /* highest view asked for in this incarnation, and in all earlier ones */
-    uint64_t end_ns;              /* run time at which end_before was executed */
+    uint64_t asked, asked_before;       /* highest view asked for in this incarnation, and in all earlier ones */
+    uint64_t asked_at, asked_before_at; /* 1 + the sequence number for which it asked; 0: none was named */
+    uint64_t end_ns;                    /* run time at which end_before was executed */
     uint32_t incarnation;
     bool told, told_before, printed; /* it printed an execution in this incarnation; in an earlier one; in any */
     bool breached;                   /* reported in this incarnation */
@@ -140,6 +141,12 @@ static void record_logged(struct tc_oracle *o, const struct tc_observation *obse
     }
 }
 
+/* Whether a request for `view` at `at` (as asked_at) follows the other one. */
+static bool is_later_request(const struct tc_oracle *o, uint64_t view, uint64_t at, uint64_t other, uint64_t other_at)
+{
+    return at == other_at || tc_votes_outlasts_view(o->env->votes, 0) ? view > other : at > other_at;
+}
+
 /* Starts a new incarnation: the log and the views of the earlier ones are what the replica must keep. */
 static void begin_life(struct tc_oracle *o, const struct tc_observation *observation)
 {
@@ -149,10 +156,12 @@ static void begin_life(struct tc_oracle *o, const struct tc_observation *observa
         return;
     if (r->end > r->end_before)
         r->end_before = r->end;
-    if (r->asked > r->asked_before)
+    if (is_later_request(o, r->asked, r->asked_at, r->asked_before, r->asked_before_at)) {
         r->asked_before = r->asked;
+        r->asked_before_at = r->asked_at;
+    }
     o->restarts += r->incarnation != 0 || r->told;
-    r->end = r->stable = r->asked = 0;
+    r->end = r->stable = r->asked = r->asked_at = 0;
     r->incarnation = observation->incarnation ? observation->incarnation : 1;
     r->told_before |= r->told;
     r->told = r->breached = false;
@@ -302,11 +311,17 @@ static void observe_durability_message(struct tc_oracle *o, const struct tc_obse
         return;
     if (s->kind == TC_KIND_VIEW_CHANGE) {
         /* messages of an earlier incarnation may be read late: they do not lower the view */
-        r->asked = s->view > r->asked ? s->view : r->asked;
+        const uint64_t at = s->has_sequence ? s->sequence + 1 : 0;
+        if (is_later_request(o, s->view, at, r->asked, r->asked_at)) {
+            r->asked = s->view;
+            r->asked_at = at;
+        }
         return;
     }
     if (s->kind != TC_KIND_VOTE || s->view >= r->asked_before || r->breached || m->to >= o->n ||
         !tc_nodeset_has(&r->linked, m->to) || !tc_oracle_judges(o->env, m->from))
+        return;
+    if (!tc_votes_outlasts_view(o->env->votes, s->view) && !(s->has_sequence && s->sequence + 1 == r->asked_before_at))
         return;
     const uint64_t done = r->end > r->end_before ? r->end : r->end_before;
     if ((!s->has_sequence || s->sequence > done) && !has_known_proposal(r, s) && is_first_sent(o))

@@ -3,51 +3,60 @@
  *
  * No breach: retransmissions, also to another replica; help with sequence numbers that it has executed already; and any
  * message after a restart of the process or the connection. The order of messages on different connections is not
- * known, so they are not compared. */
+ * known, so they are not compared.
+ *
+ * A description does not state whether views restart with each sequence number. There, a lower view at a later or an
+ * unknown sequence number is a breach only if the run has shown by its end that views last (facts/views.h). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "oracles/facts/oracles.h"
 
-#define TYPES_MAX  32
-#define ROUND_BITS 20
-#define ROUND_MAX  ((UINT64_C(1) << ROUND_BITS) - 1)
 #define JUDGED_KINDS                                                                                                   \
     (TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_NEW_VIEW) |                        \
      TC_KIND_BIT(TC_KIND_VIEW_CHANGE))
 
-/* The highest view sent on a link, for every type of message. */
+/* The place of the last message of one type on a link that did not go back. */
 struct floor {
+    uint64_t view, sequence;
     uint32_t conn;
-    uint64_t places[TYPES_MAX]; /* view (or place, see find_place) + 1; 0 none */
+    bool is_set, has_sequence;
 };
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
     uint32_t n;
-    struct floor *floors; /* [from][to], clients apart */
+    size_t types;
+    struct floor *floors; /* [from][to][type], clients apart */
     uint64_t executed[TC_REPLICAS_MAX];
     uint64_t compared;
+    struct tc_finding *pending; /* of the lowest view that is a breach only if views last; NULL: none */
+    uint8_t *pending_frame;     /* its evidence */
 };
 
 static bool view_monotonicity_init(struct tc_oracle *o)
 {
     const struct tc_oracle_env *env = o->env;
     o->n = env->protocol_env.cluster->n;
-    o->floors = calloc((size_t)o->n * o->n, sizeof *o->floors);
+    o->types = env->protocol->row_count;
+    o->floors = calloc((size_t)o->n * o->n * o->types + 1, sizeof *o->floors);
     return o->floors != NULL;
 }
 
 static void view_monotonicity_release(struct tc_oracle *o)
 {
     free(o->floors);
+    free(o->pending);
+    free(o->pending_frame);
 }
 
 static void reset_node(struct tc_oracle *o, uint16_t node)
 {
-    for (uint32_t to = 0; node < o->n && to < o->n; to++)
-        o->floors[(size_t)node * o->n + to] = (struct floor){0};
+    const size_t count = o->n * o->types;
+    if (node < o->n)
+        memset(&o->floors[node * count], 0, count * sizeof *o->floors);
 }
 
 /* Whether the signer sent this before. If it did not, the store has flagged it as new. */
@@ -63,38 +72,69 @@ static bool is_sent_before(const struct tc_oracle *o, const struct tc_statement 
     return true;
 }
 
-static void report_decrease(struct tc_oracle *o, const struct tc_observation *observation, uint64_t floor_place)
+static void describe_decrease(const struct tc_oracle *o, const struct tc_observation *observation,
+                              const struct floor *floor, struct tc_finding *f)
 {
     const struct tc_message *m = observation->message.message;
     const struct tc_statement *s = m->statements;
-    struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_view_monotonicity, observation->time_ns);
-    tc_nodeset_add(&f.suspects, m->from);
-    tc_finding_place(&f, s);
-    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    tc_finding_begin(f, &tc_oracle_view_monotonicity, observation->time_ns);
+    tc_nodeset_add(&f->suspects, m->from);
+    tc_finding_place(f, s);
+    struct tc_text t = tc_text_begin(f->text, sizeof f->text);
     tc_text_who(&t, m->from);
-    const bool restart = o->env->protocol->views_restart;
-    const uint64_t floor_view = restart ? floor_place & ROUND_MAX : floor_place,
-                   floor_sequence = floor_place >> ROUND_BITS;
+    const bool restart = o->env->protocol->views_restart && s->has_sequence && floor->has_sequence;
     tc_text_add(&t, " sent a %s for ", m->type);
     tc_text_place(&t, o->env->protocol, &s->view, restart ? &s->sequence : NULL);
     tc_text_add(&t, " after one for ");
-    tc_text_place(&t, o->env->protocol, &floor_view, restart ? &floor_sequence : NULL);
+    tc_text_place(&t, o->env->protocol, &floor->view, restart ? &floor->sequence : NULL);
     tc_text_add(&t, ", on one connection to ");
     tc_text_who(&t, m->to);
     bool valid = s->signature.len > 0 && tc_votes_check(o->env->votes, s) == 0;
-    t = tc_finding_message(&f, observation->time_ns, m->from, m->to, s->signer, m->frame, valid);
+    t = tc_finding_message(f, observation->time_ns, m->from, m->to, s->signer, m->frame, valid);
     tc_finding_describe(&t, o->env, s, m->type);
+}
+
+static void report_decrease(struct tc_oracle *o, const struct tc_observation *observation, const struct floor *floor)
+{
+    struct tc_finding f;
+    describe_decrease(o, observation, floor, &f);
     o->env->report(o->env->judge, &f);
 }
 
-/* The number that must not decrease: the view, or the sequence number and then the view where views restart with each
- * sequence number. */
-static uint64_t find_place(const struct tc_oracle *o, const struct tc_statement *s)
+static void keep_decrease(struct tc_oracle *o, const struct tc_observation *observation, const struct floor *floor)
 {
-    if (!o->env->protocol->views_restart || !s->has_sequence)
-        return s->view;
-    return s->sequence << ROUND_BITS | (s->view < ROUND_MAX ? s->view : ROUND_MAX);
+    const struct tc_message *m = observation->message.message;
+    if (o->pending && o->pending->view <= m->statements[0].view &&
+        !tc_nodeset_subset(&o->pending->suspects, &o->env->faults->signed_for))
+        return;
+    if (!o->pending && !(o->pending = malloc(sizeof *o->pending)))
+        return;
+    describe_decrease(o, observation, floor, o->pending);
+    free(o->pending_frame);
+    o->pending_frame = m->frame.len > 0 ? malloc(m->frame.len) : NULL;
+    if (o->pending_frame)
+        memcpy(o->pending_frame, m->frame.data, m->frame.len);
+    o->pending->evidence[0].frame = (struct tc_slice){o->pending_frame, o->pending_frame ? m->frame.len : 0};
+}
+
+enum step { STEP_FORWARD, STEP_BACK, STEP_BACK_IF_VIEWS_LAST };
+
+static enum step find_step(const struct tc_protocol *protocol, const struct floor *floor, const struct tc_statement *s)
+{
+    const bool has_sequences = s->has_sequence && floor->has_sequence;
+    if (protocol->views_restart && has_sequences && s->sequence != floor->sequence)
+        return s->sequence < floor->sequence ? STEP_BACK : STEP_FORWARD;
+    if (s->view >= floor->view)
+        return STEP_FORWARD;
+    return protocol->is_described && (!has_sequences || s->sequence > floor->sequence) ? STEP_BACK_IF_VIEWS_LAST
+                                                                                       : STEP_BACK;
+}
+
+static bool is_new_message(const struct tc_oracle *o, const struct tc_message *m)
+{
+    const struct tc_statement *s = m->statements;
+    const bool is_old = s->has_sequence && s->sequence <= o->executed[m->from];
+    return m->occurrence == 0 && !is_old && tc_oracle_judges(o->env, m->from) && !is_sent_before(o, s);
 }
 
 static void check_message_view(struct tc_oracle *o, const struct tc_observation *observation)
@@ -103,20 +143,21 @@ static void check_message_view(struct tc_oracle *o, const struct tc_observation 
     if (!observation->message.sent || m->statement_count == 0 || m->from >= o->n || m->to >= o->n)
         return;
     const struct tc_statement *s = m->statements;
-    if (!(TC_KIND_BIT(s->kind) & JUDGED_KINDS) || !s->has_view || s->signer != m->from || s->type >= TYPES_MAX)
+    if (!(TC_KIND_BIT(s->kind) & JUDGED_KINDS) || !s->has_view || s->signer != m->from || s->type >= o->types)
         return;
-    struct floor *floor = &o->floors[(size_t)m->from * o->n + m->to];
-    if (floor->conn != m->conn)
-        *floor = (struct floor){.conn = m->conn};
+    struct floor *floor = &o->floors[((size_t)m->from * o->n + m->to) * o->types + s->type];
+    const enum step step =
+        floor->is_set && floor->conn == m->conn ? find_step(o->env->protocol, floor, s) : STEP_FORWARD;
     o->compared++;
-    const uint64_t place = find_place(o, s);
-    if (place + 1 >= floor->places[s->type]) {
-        floor->places[s->type] = place + 1;
+    if (step == STEP_BACK) {
+        if (is_new_message(o, m))
+            report_decrease(o, observation, floor);
         return;
     }
-    bool is_old = s->has_sequence && s->sequence <= o->executed[m->from];
-    if (m->occurrence == 0 && !is_old && tc_oracle_judges(o->env, m->from) && !is_sent_before(o, s))
-        report_decrease(o, observation, floor->places[s->type] - 1);
+    if (step == STEP_BACK_IF_VIEWS_LAST && is_new_message(o, m))
+        keep_decrease(o, observation, floor);
+    *floor = (struct floor){
+        .view = s->view, .sequence = s->sequence, .conn = m->conn, .is_set = true, .has_sequence = s->has_sequence};
 }
 
 static void view_monotonicity_observe(struct tc_oracle *o, const struct tc_observation *observation)
@@ -144,6 +185,8 @@ static void view_monotonicity_finish(struct tc_oracle *o, uint64_t now_ns, struc
         tc_oracle_not_judged(result, "messages are not seen");
         return;
     }
+    if (o->pending && tc_votes_outlasts_view(o->env->votes, o->pending->view))
+        o->env->report(o->env->judge, o->pending);
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     tc_text_number(&t, o->compared);
     tc_text_words(&t, o->env->protocol, " messages that name a view");

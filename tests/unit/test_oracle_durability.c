@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "oracle_described.h"
 
 #define NAME "durability"
 
@@ -249,6 +250,23 @@ static void bytes_from_before_the_restart_hold(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
 }
 
+/* The view that it asked for may have been a round of an earlier height, unless views were seen to last. */
+static void described_rounds_may_restart(void **state)
+{
+    for (int lasts = 0; lasts < 2; lasts++) {
+        struct bench b;
+        open_described(&b, 4, NAME);
+        execute(&b, 1, 3, 1, TC_EXEC_EXECUTED);
+        send_view_change(&b, 1);
+        for (uint64_t sequence = 1; lasts && sequence <= 3; sequence++)
+            bench_round(&b, 1, sequence, 'x');
+        restart(&b, 1);
+        bench_link_up(&b, 1, 0);
+        send_prepare(&b, 0, 6);
+        assert_int_equal(bench_verdict(&b, NAME), lasts ? TC_VIOLATED : TC_HOLDS);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -263,6 +281,7 @@ int main(void)
         cmocka_unit_test(a_vote_below_the_requested_view_is_a_breach),
         cmocka_unit_test(a_vote_that_was_lost_before_the_crash_is_sent_again),
         cmocka_unit_test(bytes_from_before_the_restart_hold),
+        cmocka_unit_test(described_rounds_may_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

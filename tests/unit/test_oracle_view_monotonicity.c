@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "oracle_described.h"
 
 #define NAME "view-monotonicity"
 
@@ -95,6 +96,58 @@ static void a_traitor_may_return_to_a_lower_view(void **state)
     bench_close(&b);
 }
 
+/* Every fifth height needs a second round; or each of ten does, as under a leader that is down. */
+static void described_rounds_may_restart(void **state)
+{
+    for (int variant = 0; variant < 3; variant++) {
+        struct bench b;
+        open_described(&b, 4, NAME);
+        for (uint64_t height = 1; height <= 20; height++) {
+            const bool is_late = variant == 0 ? height % 5 == 0 : height > 5 && height <= 15;
+            if (is_late && variant == 2)
+                send_vote(&b, TOY_VIEW_CHANGE, 1 + (height == 6), 0, 0);
+            bench_round(&b, is_late, height, 'a');
+        }
+        assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+    }
+}
+
+static void a_described_return_within_a_height_is_a_breach(void **state)
+{
+    struct bench b;
+    open_described(&b, 4, NAME);
+    send_vote(&b, TOY_COMMIT, 2, 9, 'a');
+    send_vote(&b, TOY_COMMIT, 0, 10, 'a');
+    send_vote(&b, TOY_COMMIT, 2, 10, 'a');
+    send_vote(&b, TOY_COMMIT, 1, 10, 'b');
+    const struct tc_judgement *j = bench_finish(&b, NAME);
+    assert_int_equal(j->finding_total, 1);
+    assert_int_equal(j->findings[0].view, 1);
+    bench_close(&b);
+}
+
+/* One replica returns; or all do, where view changes are described. */
+static void a_return_is_a_breach_where_described_views_last(void **state)
+{
+    for (int all = 0; all < 2; all++) {
+        struct bench b;
+        open_described(&b, 4, NAME);
+        bench_round(&b, 0, 1, 'a');
+        if (all)
+            send_vote(&b, TOY_VIEW_CHANGE, 1, 0, 0);
+        for (uint64_t sequence = 2; sequence <= 4; sequence++)
+            bench_round(&b, 1, sequence, 'a');
+        if (all)
+            bench_round(&b, 0, 5, 'b');
+        else
+            send_vote(&b, TOY_COMMIT, 0, 5, 'b');
+        const struct tc_judgement *j = bench_finish(&b, NAME);
+        assert_int_equal(j->status, TC_VIOLATED);
+        assert_true(j->findings[0].evidence[0].frame.len > 0);
+        bench_close(&b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +155,9 @@ int main(void)
         cmocka_unit_test(a_lower_round_of_a_height_is_a_breach),
         cmocka_unit_test(repeated_and_old_messages_hold),
         cmocka_unit_test(a_traitor_may_return_to_a_lower_view),
+        cmocka_unit_test(described_rounds_may_restart),
+        cmocka_unit_test(a_described_return_within_a_height_is_a_breach),
+        cmocka_unit_test(a_return_is_a_breach_where_described_views_last),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
