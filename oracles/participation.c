@@ -7,6 +7,10 @@
  * below one in a million (Bonferroni over all edges): at least six standard deviations. A replica that votes late, or
  * to no replica, is not named.
  *
+ * Gossip sends a peer only what that peer reports to lack, so it is not judged. A description does not state whether
+ * its protocol gossips. It does if a replica passes on another's vote; otherwise a vote is due only to peers whose own
+ * vote for that sequence number has reached the sender, which leaves out slow and silent ones.
+ *
  * Votes fall due in bursts (after a view change a hundred at once) and are lost in bursts where the queue of a slow
  * machine overflows: that is one loss, not a hundred. So the missing votes of the two worst moments are not counted.
  *
@@ -34,7 +38,9 @@ struct edge {
     uint64_t expected, sent, delivered;
     uint64_t moment_ns, moment_expected, moment_sent; /* start of the present moment, and the counters then */
     uint64_t worst[WORST];                            /* missing votes of the worst past moments, descending */
-    bool up;                                          /* a connection is established */
+    uint64_t heard; /* described protocols: 1 + the highest sequence number of a vote delivered on it */
+    uint64_t due;   /* described protocols: the recent votes that are due on it, by find_vote_bit */
+    bool up;        /* a connection is established */
 };
 
 /* One slot and phase with votes to a collector. */
@@ -51,7 +57,7 @@ struct tc_oracle {
     uint32_t n;
     struct edge *edges; /* [from][to] */
     bool broadcast;     /* the protocol's votes go to all replicas, not to one collector */
-    bool links_told;
+    bool links_told, is_gossip;
     bool is_learning;                 /* `broadcast` is not known yet */
     uint32_t votes_seen, copies_seen; /* while learning: votes, and how many times they were sent */
     uint32_t quorum;
@@ -88,6 +94,7 @@ static bool participation_init(struct tc_oracle *o)
     o->n = env->protocol_env.cluster->n;
     o->broadcast = is_vote_broadcast(env->protocol, o->n);
     o->is_learning = env->protocol->is_described;
+    o->is_gossip = env->protocol->gossips;
     o->first_phase = first_phase(env->protocol);
     o->quorum = tc_protocol_quorum(env->protocol, env->protocol_env.cluster);
     o->edges = calloc((size_t)o->n * o->n, sizeof *o->edges);
@@ -143,14 +150,30 @@ static void begin_moment(struct edge *edge, uint64_t now_ns)
     edge->moment_ns = now_ns / MOMENT_NS * MOMENT_NS;
 }
 
-/* The sender's first copy of a vote: one is due to every replica that is reachable now. */
-static void expect_votes(struct tc_oracle *o, uint16_t from, uint64_t now_ns)
+/* How far the sender of the vote has come. */
+static uint64_t find_position(const struct tc_statement *s)
 {
+    return s->has_sequence ? s->sequence : s->view;
+}
+
+static uint64_t find_vote_bit(const struct tc_statement *s)
+{
+    return UINT64_C(1) << (find_position(s) * 7 + s->phase) % 64;
+}
+
+/* The sender's first copy of a vote: one is due to every replica that is reachable now. */
+static void expect_votes(struct tc_oracle *o, const struct tc_statement *s, uint64_t now_ns)
+{
+    const uint16_t from = s->signer;
     if (tc_nodeset_has(&o->env->faults->down, from))
         return;
     for (uint32_t to = 0; to < o->n; to++) {
         struct edge *edge = find_edge(o, from, to);
         bool reachable = !tc_nodeset_has(&o->env->faults->down, to) && (edge->up || !o->links_told);
+        if (o->env->protocol->is_described) {
+            reachable &= find_edge(o, to, from)->heard > find_position(s);
+            edge->due = reachable ? edge->due | find_vote_bit(s) : edge->due & ~find_vote_bit(s);
+        }
         begin_moment(edge, now_ns);
         edge->expected += to != from && reachable;
     }
@@ -175,11 +198,13 @@ static void close_slot(struct tc_oracle *o, struct collected *c)
 
 static struct collected *open_slot(struct tc_oracle *o, const struct tc_statement *s, enum tc_phase phase)
 {
-    struct collected *c = &o->open[(s->view * TC_PHASE_COUNT + phase) % OPEN_MAX];
+    /* in a described protocol one view may have many sequence numbers, and views may restart */
+    const bool by_sequence = o->env->protocol->is_described;
+    struct collected *c = &o->open[((by_sequence ? s->sequence : s->view) * TC_PHASE_COUNT + phase) % OPEN_MAX];
     if (c->used && c->view == s->view && c->sequence == s->sequence && c->phase == phase)
         return c;
-    if (c->used && c->view > s->view) /* its time is over */
-        return NULL;
+    if (c->used && (by_sequence && c->sequence != s->sequence ? c->sequence > s->sequence : c->view > s->view))
+        return NULL; /* its time is over */
     close_slot(o, c);
     *c = (struct collected){
         .used = true, .view = s->view, .sequence = s->sequence, .phase = phase, .collector = TC_NODE_NONE};
@@ -196,8 +221,10 @@ static void record_proposal_offer(struct tc_oracle *o, const struct tc_statement
 static void record_collected_vote(struct tc_oracle *o, const struct tc_statement *s, uint16_t from, uint16_t to)
 {
     struct collected *c = open_slot(o, s, s->phase);
-    if (!c)
+    if (!c) { /* a late vote, which was counted as missing */
+        find_edge(o, from, to)->sent++;
         return;
+    }
     if (c->collector == TC_NODE_NONE)
         c->collector = to;
     c->astray |= c->collector != to;
@@ -242,22 +269,40 @@ static void observe_broadcast(struct tc_oracle *o, const struct tc_observation *
         m->from >= o->n || m->to >= o->n || m->statements[0].signer != m->from)
         return;
     struct edge *edge = find_edge(o, m->from, m->to);
-    edge->delivered += observation->message.delivered;
-    if (!observation->message.sent)
+    const struct tc_statement *s = m->statements;
+    if (observation->message.delivered && find_position(s) >= edge->heard)
+        edge->heard = find_position(s) + 1;
+    if (observation->message.sent) {
+        size_t count;
+        const struct tc_vote *votes = tc_votes_current(o->env->votes, &count);
+        const bool is_first = count > 0 && votes[0].statement == 0 && (votes[0].flags & TC_VOTE_SPOKEN);
+        if (learn_receivers(o, is_first))
+            return;
+        if (is_first)
+            expect_votes(o, s, observation->time_ns);
+        begin_moment(edge, observation->time_ns);
+    }
+    if (o->env->protocol->is_described && !(edge->due & find_vote_bit(s)))
         return;
-    begin_moment(edge, observation->time_ns);
-    edge->sent++;
-    size_t count;
-    const struct tc_vote *votes = tc_votes_current(o->env->votes, &count);
-    const bool is_first = count > 0 && votes[0].statement == 0 && (votes[0].flags & TC_VOTE_SPOKEN);
-    if (!learn_receivers(o, is_first) && is_first)
-        expect_votes(o, m->from, observation->time_ns);
+    edge->sent += observation->message.sent;
+    edge->delivered += observation->message.delivered;
+}
+
+/* Whether a correct replica of a described protocol passes on the vote of another. */
+static bool is_relayed_vote(const struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const struct tc_message *m = observation->message.message;
+    return o->env->protocol->is_described && observation->message.sent && !m->touched && m->statement_count > 0 &&
+           m->statements[0].kind == TC_KIND_VOTE && m->statements[0].signer != m->from &&
+           tc_oracle_judges(o->env, m->from);
 }
 
 static void participation_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     if (observation->kind == TC_OBS_MESSAGE) {
-        observe_broadcast(o, observation);
+        o->is_gossip |= is_relayed_vote(o, observation);
+        if (!o->is_gossip)
+            observe_broadcast(o, observation);
         return;
     }
     if (observation->kind == TC_OBS_VIEW) {
@@ -280,6 +325,17 @@ static bool is_suspicious(const struct edge *edge)
     for (size_t i = 0; i < WORST; i++)
         sent += (double)edge->worst[i];
     return edge->expected >= EXPECTED_MIN && sent < expected * SHARE_MIN - DEVIATIONS * deviation;
+}
+
+/* Whether another replica got its share of the sender's votes. */
+static bool serves_another(const struct tc_oracle *o, uint32_t from)
+{
+    for (uint32_t to = 0; to < o->n; to++) {
+        const struct edge *edge = find_edge(o, from, to);
+        if (edge->sent > 0 && (double)edge->sent >= (double)edge->expected * SHARE_MIN)
+            return true;
+    }
+    return false;
 }
 
 static void report_edge(struct tc_oracle *o, uint64_t now_ns, uint16_t from, uint16_t to)
@@ -308,6 +364,12 @@ static void participation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         tc_oracle_not_judged(result, o->env->has_messages ? "traffic bypasses the proxy" : "messages are not seen");
         return;
     }
+    if (o->is_gossip) {
+        tc_oracle_not_judged(result,
+                             "votes are gossiped: a replica owes a peer only those that the peer reports to lack");
+        result->foreign = true;
+        return;
+    }
     uint64_t expected = 0;
     uint64_t sent = 0;
     uint64_t delivered = 0;
@@ -322,7 +384,7 @@ static void participation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
             sent += edge->sent;
             delivered += edge->delivered;
             result->compared += edge->expected >= EXPECTED_MIN;
-            if (is_suspicious(edge))
+            if (is_suspicious(edge) && serves_another(o, from))
                 report_edge(o, now_ns, (uint16_t)from, (uint16_t)to);
         }
     }

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "oracle_described.h"
 
 #define NAME "participation"
 
@@ -224,13 +225,62 @@ static void the_receivers_of_votes_are_learned(void **state)
         assert_int_equal(bench_finish(&b, NAME)->finding_total, manner == NEVER);
         bench_close(&b);
     }
-    described = toy_protocol;
-    described.is_described = true;
-    described.cost = no_cost;
+}
+
+enum peer { LEVEL, BEHIND, SILENT, RELAYING };
+
+/* Replica 1 sends replica 3 every second vote. */
+static void described_votes_are_due_to_peers_that_keep_up(void **state)
+{
+    static const enum tc_status expected[] = {TC_VIOLATED, TC_HOLDS, TC_HOLDS, TC_NOT_JUDGED};
+    for (enum peer peer = LEVEL; peer <= RELAYING; peer++) {
+        struct bench b;
+        open_described(&b, 4, NAME);
+        for (uint64_t sequence = 2; sequence <= 400; sequence++) {
+            struct toy s = {.type = TOY_PREPARE, .sequence = sequence, .value = 'a', .signer = 2};
+            bench_wait(&b, 2000000);
+            bench_broadcast(&b, s);
+            if (peer == RELAYING)
+                bench_message(&b, 0, 3, &s, 1);
+            const struct toy own = {
+                .type = TOY_PREPARE, .sequence = sequence - (peer == BEHIND), .value = 'a', .signer = 3};
+            if (peer != SILENT)
+                bench_broadcast(&b, own);
+            s.signer = 1;
+            for (uint16_t to = 0; to < 3 + sequence % 2; to++)
+                if (to != 1)
+                    bench_message(&b, 1, to, &s, 1);
+        }
+        assert_int_equal(bench_verdict(&b, NAME), expected[peer]);
+    }
+}
+
+static void gossip_is_not_judged(void **state)
+{
+    struct bench b;
+    struct tc_protocol gossip = toy_protocol;
+    gossip.gossips = true;
+    const struct tc_judge_config config = {.protocol = &gossip, .has_messages = true, .links_complete = true};
     bench_open_config(&b, 4, 1, NAME, config);
     send_votes(&b, 2, true);
-    assert_int_equal(bench_finish(&b, NAME)->finding_total, 1);
-    bench_close(&b);
+    assert_int_equal(bench_verdict(&b, NAME), TC_NOT_JUDGED);
+}
+
+/* One view, one collector, and replica 3 votes three proposals late. */
+static void a_late_voter_is_not_reported(void **state)
+{
+    struct bench b;
+    open_described(&b, 4, NAME);
+    for (uint64_t sequence = 4; sequence <= 600; sequence++) {
+        struct toy s = {.type = TOY_PROPOSE, .sequence = sequence, .value = 'a'};
+        bench_broadcast(&b, s);
+        s.type = TOY_PREPARE;
+        for (s.signer = 1; s.signer < 4; s.signer++) {
+            s.sequence -= s.signer == 3 ? 3 : 0;
+            bench_message(&b, s.signer, 0, &s, 1);
+        }
+    }
+    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
 }
 
 int main(void)
@@ -246,6 +296,9 @@ int main(void)
         cmocka_unit_test(votes_to_some_leaders_only_are_reported),
         cmocka_unit_test(replicas_without_time_to_vote_are_not_reported),
         cmocka_unit_test(the_receivers_of_votes_are_learned),
+        cmocka_unit_test(described_votes_are_due_to_peers_that_keep_up),
+        cmocka_unit_test(gossip_is_not_judged),
+        cmocka_unit_test(a_late_voter_is_not_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
