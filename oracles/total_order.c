@@ -2,8 +2,11 @@
  *
  * With agreement on values this means: a replica executes sequence numbers one after another without a gap (after a
  * state transfer or a restart it may start elsewhere, but not at an earlier one with other contents), and at equal
- * sequence numbers it executed the same operations in the same order (batches expanded). Where sequence numbers have
- * gaps by design, all replicas must have the same ones. */
+ * sequence numbers it executed the same operations in the same order (batches expanded).
+ *
+ * Where sequence numbers have gaps by design, replicas may report different samples, such as their latest checkpoints.
+ * A decision that a replica leaves out is then a breach only if it was a proposal on the wire, and all but f replicas
+ * left out nothing. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -12,7 +15,8 @@
 #include "oracles/facts/table.h"
 #include "proxy/base/random.h"
 
-#define NONE UINT64_MAX
+#define NONE         UINT64_MAX
+#define SEARCHES_MAX 64 /* of the vote store, for a decision that was left out */
 
 struct row {
     struct tc_value value; /* of the batch; if it differs already, agreement reports it */
@@ -30,6 +34,12 @@ struct log_end {
     bool known; /* false until its first line, and again after a restart */
 };
 
+/* `node` executed `sequence` directly after `before`, and `witness` executed `omitted` in between. */
+struct omission {
+    uint64_t time_ns, sequence, before, omitted;
+    uint16_t node, witness;
+};
+
 struct tc_oracle {
     const struct tc_oracle_env *env;
     struct tc_table *rows;
@@ -37,6 +47,10 @@ struct tc_oracle {
     uint64_t compared;
     bool forked; /* agreement is breached: from that sequence number on there is no single order to compare with */
     uint64_t forked_from;
+    uint64_t omissions;
+    struct tc_nodeset omitters;
+    struct omission proven; /* the first of a proposal, if has_proven */
+    bool has_proven;
 };
 
 static bool total_order_init(struct tc_oracle *o)
@@ -114,6 +128,41 @@ static void check_order(struct tc_oracle *o, const struct tc_observation *observ
                             .known = true};
 }
 
+static bool was_proposed(const struct tc_oracle *o, uint64_t sequence)
+{
+    const struct row *row = tc_table_find(o->rows, sequence);
+    const struct tc_statement proposal = {.kind = TC_KIND_PROPOSE};
+    const uint8_t column = tc_votes_column(o->env->votes, &proposal);
+    const struct tc_slot *slot;
+    for (uint32_t i = 0; row && column != TC_NO_COLUMN && (slot = tc_votes_slot_at(o->env->votes, i)) != NULL; i++) {
+        const int value = slot->has_sequence && slot->sequence == sequence ? tc_votes_value(slot, &row->value) : -1;
+        if (value < 0)
+            continue;
+        const struct tc_nodeset proposers = tc_votes_signers(o->env->votes, slot, column, (uint8_t)value, false);
+        if (!tc_nodeset_empty(&proposers))
+            return true;
+    }
+    return false;
+}
+
+static void report_omission(struct tc_oracle *o, const struct omission *omission)
+{
+    struct tc_finding f;
+    tc_finding_begin(&f, &tc_oracle_total_order, omission->time_ns);
+    f.has_sequence = true;
+    f.sequence = omission->sequence;
+    tc_nodeset_add(&f.suspects, omission->node);
+    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    tc_text_who(&t, omission->node);
+    tc_text_add(&t, " executed sequence %" PRIu64 " directly after %" PRIu64 ", and ", omission->sequence,
+                omission->before);
+    tc_text_who(&t, omission->witness);
+    tc_text_add(&t, " executed %" PRIu64 " in between", omission->omitted);
+    t = tc_finding_fact(&f, omission->time_ns, omission->node);
+    tc_text_add(&t, "execution line of sequence %" PRIu64, omission->sequence);
+    o->env->report(o->env->judge, &f);
+}
+
 /* Of two replicas that executed something else before the same sequence number, one left something out. */
 static void check_gap(struct tc_oracle *o, const struct tc_observation *observation, struct row *row)
 {
@@ -126,20 +175,17 @@ static void check_gap(struct tc_oracle *o, const struct tc_observation *observat
         return;
     }
     const bool is_here = before < row->before;
-    struct tc_finding f;
-    row->breached = true;
-    begin_order_finding(&f, observation);
-    f.suspects = (struct tc_nodeset){0};
-    tc_nodeset_add(&f.suspects, is_here ? observation->node : row->node);
-    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, is_here ? observation->node : row->node);
-    tc_text_add(&t, " executed sequence %" PRIu64 " directly after %" PRIu64 ", and ", observation->executed.sequence,
-                is_here ? before : row->before);
-    tc_text_who(&t, is_here ? row->node : observation->node);
-    tc_text_add(&t, " executed %" PRIu64 " in between", is_here ? row->before : before);
-    t = tc_finding_fact(&f, observation->time_ns, observation->node);
-    tc_text_add(&t, "execution line of sequence %" PRIu64, observation->executed.sequence);
-    o->env->report(o->env->judge, &f);
+    const struct omission omission = {.time_ns = observation->time_ns,
+                                      .sequence = observation->executed.sequence,
+                                      .before = is_here ? before : row->before,
+                                      .omitted = is_here ? row->before : before,
+                                      .node = is_here ? observation->node : row->node,
+                                      .witness = is_here ? row->node : observation->node};
+    tc_nodeset_add(&o->omitters, omission.node);
+    if (o->omissions++ < SEARCHES_MAX && !o->has_proven && was_proposed(o, omission.omitted)) {
+        o->proven = omission;
+        o->has_proven = true;
+    }
 }
 
 static uint64_t hash_operations(const struct tc_observation *observation)
@@ -168,7 +214,8 @@ static void check_contents(struct tc_oracle *o, const struct tc_observation *obs
                             .before = o->ends[observation->node].before};
         return;
     }
-    if (!tc_values_equal(&row->value, &observation->executed.value)) {
+    const bool has_values = row->value.state != TC_VALUE_ABSENT && observation->executed.value.state != TC_VALUE_ABSENT;
+    if (has_values && !tc_values_equal(&row->value, &observation->executed.value)) {
         if (!o->forked || observation->executed.sequence < o->forked_from)
             o->forked_from = observation->executed.sequence;
         o->forked = true;
@@ -176,7 +223,7 @@ static void check_contents(struct tc_oracle *o, const struct tc_observation *obs
     }
     if (o->forked && observation->executed.sequence >= o->forked_from)
         return;
-    o->compared++;
+    o->compared += row->node != observation->node && (has_values || row->count > 0);
     check_gap(o, observation, row);
     if (row->operations != hash && !row->breached) {
         row->breached = true;
@@ -217,6 +264,10 @@ static void total_order_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     }
     tc_text_number(&t, o->compared);
     tc_text_add(&t, " executions compared with another replica's");
+    if (o->has_proven && tc_nodeset_count(&o->omitters) <= tc_protocol_bearable(o->env->protocol_env.cluster))
+        report_omission(o, &o->proven);
+    else if (o->omissions > 0)
+        tc_text_add(&t, "; not every replica reported every decision");
 }
 
 const struct tc_oracle_class tc_oracle_total_order = {

@@ -1,26 +1,31 @@
 /* Agreement: no two replicas outside the Byzantine set execute different values at one sequence number. Values are
- * compared, not views. Tentative executions are not compared. */
+ * compared, not views. Tentative executions are not compared. Executions may come in any order.
+ *
+ * It holds only if the comparisons connect the replicas (overlap.h). */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "agreement.h"
+#include "overlap.h"
 #include "proofs.h"
 #include "table.h"
 
 /* The first execution at a sequence number. */
 struct row {
     struct tc_execution_fact fact;
-    uint32_t nodes; /* executions compared with it, itself included */
-    bool breached;  /* reported already */
+    uint64_t nodes[TC_REPLICAS_MAX / 64]; /* the replicas that executed the sequence number */
+    bool is_shared;                       /* they are two or more */
+    bool breached;                        /* reported already */
 };
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
     struct tc_table *rows;
-    uint64_t sequences;  /* sequence numbers that two or more replicas executed */
-    uint64_t last, late; /* highest of them; executions too far behind it to be compared */
-    struct tc_nodeset executed;
+    uint64_t sequences;                    /* sequence numbers that two or more replicas executed */
+    uint64_t last, late;                   /* highest of them; executions too far behind it to be compared */
+    struct tc_nodeset executed, valueless; /* replicas that reported an execution with a value; without one */
 };
 
 static bool agreement_init(struct tc_oracle *o)
@@ -77,9 +82,13 @@ static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, 
 static void agreement_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     const struct tc_value *value = &observation->executed.value;
-    if (!tc_oracle_judges(o->env, observation->node) || observation->executed.origin == TC_EXEC_TENTATIVE ||
-        value->state == TC_VALUE_ABSENT)
+    if (!tc_oracle_judges(o->env, observation->node) || observation->executed.origin == TC_EXEC_TENTATIVE)
         return;
+    if (value->state == TC_VALUE_ABSENT) {
+        if (observation->executed.origin == TC_EXEC_EXECUTED)
+            tc_nodeset_add(&o->valueless, observation->node);
+        return;
+    }
     struct tc_execution_fact fact = {.time_ns = observation->time_ns,
                                      .node = observation->node,
                                      .view = observation->executed.view,
@@ -91,16 +100,67 @@ static void agreement_observe(struct tc_oracle *o, const struct tc_observation *
     o->late += fresh && fact.sequence + TC_SEQUENCES_COMPARED <= o->last;
     if (fresh || tc_nodeset_has(&o->env->faults->signed_for, row->fact.node)) {
         /* an execution by a replica that became Byzantine later is not compared */
-        *row = (struct row){.fact = fact, .nodes = 1};
-        return;
+        *row = (struct row){.fact = fact};
     }
-    o->sequences += row->nodes == 1;
-    o->last = fact.sequence > o->last ? fact.sequence : o->last;
-    row->nodes++;
+    row->nodes[fact.node / 64] |= UINT64_C(1) << fact.node % 64;
+    if (fact.node != row->fact.node) {
+        o->sequences += !row->is_shared;
+        o->last = fact.sequence > o->last ? fact.sequence : o->last;
+        row->is_shared = true;
+    }
     if (!row->breached && !tc_values_equal(&row->fact.value, &fact.value)) {
         row->breached = true;
         report_fork(o, &row->fact, &fact);
     }
+}
+
+/* Writes why the comparisons do not connect the correct replicas. False if they do. */
+static bool describe_split(const struct tc_oracle *o, struct tc_text *t)
+{
+    const struct tc_cluster *cluster = o->env->protocol_env.cluster;
+    size_t count = 0;
+    while (tc_table_row(o->rows, (uint32_t)count))
+        count++;
+    struct tc_decided_by *decisions = calloc(count + 1, sizeof *decisions);
+    if (!decisions) {
+        tc_text_add(t, "memory ran out while the replicas' decisions were compared");
+        return true;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct row *row = tc_table_row(o->rows, (uint32_t)i);
+        decisions[i].sequence = row->fact.sequence;
+        for (size_t k = 0; k < TC_REPLICAS_MAX / 64; k++)
+            decisions[i].replicas.words[k] = row->nodes[k] & ~o->env->faults->signed_for.words[k];
+    }
+    struct tc_split split;
+    const bool is_split =
+        tc_overlap_find_split(decisions, count, tc_protocol_bearable(cluster), o->env->protocol->has_gaps, &split);
+    free(decisions);
+    if (!is_split)
+        return false;
+    tc_text_add(t, "from sequence ");
+    tc_text_number(t, split.from);
+    tc_text_add(t, " on, ");
+    tc_text_whos(t, &split.sides[0]);
+    tc_text_add(t, " and ");
+    tc_text_whos(t, &split.sides[1]);
+    tc_text_add(t, " have no decision in common, so they may have forked; let `decided` report every decision");
+    return true;
+}
+
+/* Names the correct replicas that executed, and never with a value. False if there are none. */
+static bool describe_valueless(const struct tc_oracle *o, struct tc_text *t)
+{
+    struct tc_nodeset unread = {0};
+    for (uint32_t i = 0; i < o->env->protocol_env.cluster->n; i++)
+        if (tc_nodeset_has(&o->valueless, i) && !tc_nodeset_has(&o->executed, i) && tc_oracle_judges(o->env, i))
+            tc_nodeset_add(&unread, i);
+    if (tc_nodeset_empty(&unread))
+        return false;
+    tc_text_add(t, "the decisions of ");
+    tc_text_whos(t, &unread);
+    tc_text_add(t, " have no value to compare; let `decided` return a value");
+    return true;
 }
 
 static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
@@ -113,6 +173,10 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
+    if (describe_valueless(o, &t) || (o->sequences > 0 && describe_split(o, &t))) {
+        result->status = TC_INCONCLUSIVE;
+        return;
+    }
     if (o->sequences == 0) {
         result->status = TC_INCONCLUSIVE;
         tc_text_add(&t, "no sequence number was executed by two correct replicas");

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "oracle_described.h"
 #include "oracles/facts/oracles.h"
 
 #define NAME "agreement"
@@ -191,6 +192,76 @@ static void evidence_shows_the_proposals_of_the_executing_replicas(void **state)
     bench_close(&b);
 }
 
+static void a_replica_is_not_compared_with_itself(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    bench_execute(&b, 0, 0, 1, 'a');
+    bench_execute(&b, 0, 0, 1, 'a');
+    assert_int_equal(bench_verdict(&b, NAME), TC_INCONCLUSIVE);
+}
+
+static void decisions_without_values_show_nothing(void **state)
+{
+    struct bench b;
+    open_described(&b, 4, NAME);
+    for (uint16_t node = 0; node < 4; node++)
+        bench_execute(&b, node, 0, 1, node == 3 ? 0 : 'a');
+    assert_int_equal(bench_verdict(&b, NAME), TC_INCONCLUSIVE);
+}
+
+enum sample { HALVES, HALVES_ONE_DOWN, ONE_APART, HALF_FAR_AHEAD, NEIGHBOURS, HALF_DOWN, ONE_LAGS, LAST_ONES_DIFFER };
+
+static bool is_reported(enum sample sample, uint16_t node, uint64_t sequence)
+{
+    const bool is_early = sequence < 30;
+    switch (sample) {
+    case HALVES:
+        return is_early || sequence % 2 == node / 2;
+    case HALVES_ONE_DOWN:
+        return is_early || (node < 3 && sequence % 2 == node / 2);
+    case ONE_APART:
+        return is_early || sequence % 2 == node / 3;
+    case HALF_FAR_AHEAD:
+        return is_early || sequence / 45 == node / 2;
+    case NEIGHBOURS:
+        return (sequence + node) % 4 < 2;
+    case HALF_DOWN:
+        return is_early || node < 2;
+    case ONE_LAGS:
+        return is_early == (node == 3);
+    default:
+        return sequence < 56 || sequence % 2 == node / 2;
+    }
+}
+
+/* The decisions come replica by replica, newest first. */
+static void sparse_decisions_must_overlap(void **state)
+{
+    for (enum sample sample = HALVES; sample <= LAST_ONES_DIFFER; sample++) {
+        struct bench b;
+        open_described(&b, 4, NAME)->has_gaps = true;
+        for (uint16_t node = 0; node < 4; node++)
+            for (uint64_t sequence = 59; sequence > 0; sequence--)
+                if (is_reported(sample, node, sequence))
+                    bench_execute(&b, node, 0, sequence, 'a');
+        const struct tc_judgement *j = bench_finish(&b, NAME);
+        assert_int_equal(j->status, sample < NEIGHBOURS ? TC_INCONCLUSIVE : TC_HOLDS);
+        assert_true(sample != HALVES ||
+                    strstr(j->result.reason, "from sequence 30 on, replicas 0, 1 and replicas 2, 3"));
+        bench_close(&b);
+    }
+}
+
+static void halves_with_different_ranges_show_nothing(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    for (uint16_t node = 0; node < 4; node++)
+        bench_execute(&b, node, 0, node < 2 ? 1 : 1001, 'a');
+    assert_int_equal(bench_verdict(&b, NAME), TC_INCONCLUSIVE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -203,6 +274,10 @@ int main(void)
         cmocka_unit_test(executions_of_traitors_are_not_compared),
         cmocka_unit_test(a_replayed_line_that_differs_is_a_breach),
         cmocka_unit_test(not_judged_without_lines),
+        cmocka_unit_test(a_replica_is_not_compared_with_itself),
+        cmocka_unit_test(decisions_without_values_show_nothing),
+        cmocka_unit_test(sparse_decisions_must_overlap),
+        cmocka_unit_test(halves_with_different_ranges_show_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

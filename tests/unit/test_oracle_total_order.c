@@ -119,31 +119,55 @@ static void after_a_fork_the_order_is_not_judged(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_VIOLATED);
 }
 
-/* Replicas 0 and 1 execute 1, 4 and 7; replica 2 leaves out 4 if `skips`. */
-static const struct tc_judgement *judge_sparse(struct bench *b, bool skips)
+/* The replicas execute 1, 4 and 7; those from `omitter` on leave out 4. */
+static const struct tc_judgement *judge_sparse(struct bench *b, uint16_t omitter, bool is_proposed)
 {
     static struct tc_protocol sparse;
     sparse = toy_protocol;
     sparse.has_gaps = true;
     bench_open_config(b, 4, 1, NAME,
                       (struct tc_judge_config){.protocol = &sparse, .has_executions = true, .expect = TC_HOLDS});
-    for (uint64_t sequence = 1; sequence <= 7; sequence += 3)
+    for (uint64_t sequence = 1; sequence <= 7; sequence += 3) {
+        if (is_proposed)
+            bench_round(b, 0, sequence, 'a');
         for (uint16_t node = 0; node < 3; node++)
-            if (node < 2 || !skips || sequence != 4)
+            if (node < omitter || sequence != 4)
                 bench_execute(b, node, 0, sequence, 'a');
+    }
     return bench_finish(b, NAME);
 }
 
 static void gaps_by_design_are_the_same_for_all(void **state)
 {
     struct bench b;
-    assert_int_equal(judge_sparse(&b, false)->status, TC_HOLDS);
+    assert_int_equal(judge_sparse(&b, 3, true)->status, TC_HOLDS);
     bench_close(&b);
-    const struct tc_judgement *j = judge_sparse(&b, true);
+    const struct tc_judgement *j = judge_sparse(&b, 2, true);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
     assert_string_equal(j->findings[0].text,
                         "replica 2 executed sequence 7 directly after 1, and replica 0 executed 4 in between");
+    bench_close(&b);
+}
+
+static void replicas_may_report_different_samples(void **state)
+{
+    struct bench b;
+    assert_int_equal(judge_sparse(&b, 2, false)->status, TC_HOLDS);
+    bench_close(&b);
+    assert_int_equal(judge_sparse(&b, 1, true)->status, TC_HOLDS);
+    bench_close(&b);
+}
+
+static void absent_values_are_neither_equal_nor_different(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    for (uint16_t node = 0; node < 3; node++)
+        bench_execute(&b, node, 0, 1, node == 2 ? 'a' : 0);
+    const struct tc_judgement *j = bench_finish(&b, NAME);
+    assert_int_equal(j->result.compared, 0);
+    assert_null(strstr(j->result.reason, "agreement broke"));
     bench_close(&b);
 }
 
@@ -158,6 +182,8 @@ int main(void)
         cmocka_unit_test(executions_of_a_traitor_are_not_judged),
         cmocka_unit_test(after_a_fork_the_order_is_not_judged),
         cmocka_unit_test(gaps_by_design_are_the_same_for_all),
+        cmocka_unit_test(replicas_may_report_different_samples),
+        cmocka_unit_test(absent_values_are_neither_equal_nor_different),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,27 @@
+/* Finds groups of replicas whose reported decisions do not overlap, so that nothing shows that they agree. Pure.
+ *
+ * Replicas are in one group if a chain of common decisions connects them. A replica that is behind or down has no
+ * decisions of its own, and so splits nothing. */
+#ifndef TC_OVERLAP_H
+#define TC_OVERLAP_H
+
+#include "proxy/base/types.h"
+
+/* A sequence number, and the correct replicas that reported it. */
+struct tc_decided_by {
+    uint64_t sequence;
+    struct tc_nodeset replicas;
+};
+
+/* Two groups without a common decision from sequence number `from` on. */
+struct tc_split {
+    struct tc_nodeset sides[2];
+    uint64_t from;
+};
+
+/* True if two groups of more than f replicas each have nothing in common. If `is_sparse`, also if from some sequence
+ * number on two groups of any size have several decisions each and none in common; `decisions` is then sorted. */
+bool tc_overlap_find_split(struct tc_decided_by *decisions, size_t count, uint32_t f, bool is_sparse,
+                           struct tc_split *out);
+
+#endif
