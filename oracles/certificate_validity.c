@@ -2,7 +2,8 @@
  * valid signatures.
  *
  * Acting on a certificate is: sending a message that carries it (a view change, a new view, a proposal), or entering a
- * view for which every new view that was offered to the replica is flawed. A flawed certificate that a correct replica
+ * view for which every new view that was offered to the replica is flawed. Where no justifier checks them, it
+ * is also a vote or an execution without other grounds (facts/offers.h). A flawed certificate that a correct replica
  * receives and ignores is no breach.
  *
  * Where votes have weights, a message that seems flawed is kept until the end of the run: replicas may report the
@@ -12,8 +13,13 @@
 #include <string.h>
 
 #include "oracles/facts/certificate.h"
+#include "oracles/facts/offers.h"
 #include "oracles/facts/table.h"
 #include "proxy/base/random.h"
+
+#define CARRIERS                                                                                                       \
+    (TC_KIND_BIT(TC_KIND_CERTIFICATE) | TC_KIND_BIT(TC_KIND_NEW_VIEW) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) |             \
+     TC_KIND_BIT(TC_KIND_SYNC))
 
 #define OFFERS 1024 /* (replica, view) pairs remembered */
 #define KEPT   8    /* flawed messages kept until the end */
@@ -46,8 +52,11 @@ struct tc_oracle {
     const struct tc_oracle_env *env;
     struct tc_table *offers, *judged;
     struct tc_frames *frames;
+    struct tc_offers *delivered; /* NULL: votes and executions are left to the justifier */
     uint64_t certificates, flawed, undecided;
-    uint64_t untold; /* certificates at sequence numbers for which no validator set was reported */
+    uint64_t unsigned_count; /* certificates for which the description gives no signers or signatures */
+    uint64_t unexplained;    /* acts after a bad certificate whose grounds are not known */
+    uint64_t untold;         /* certificates at sequence numbers for which no validator set was reported */
     struct sent kept[KEPT];
     uint32_t kept_count;
 };
@@ -57,7 +66,14 @@ static bool certificate_validity_init(struct tc_oracle *o)
     o->offers = tc_table_new(OFFERS, sizeof(struct offer));
     o->judged = tc_table_new(JUDGED, sizeof(struct judged));
     o->frames = tc_frames_new(2u << 20);
-    return o->offers && o->judged && o->frames;
+    const bool is_justified = o->env->protocol->justifier || o->env->protocol->votes_weigh;
+    o->delivered = is_justified ? NULL : tc_offers_new(o->env);
+    return o->offers && o->judged && o->frames && (o->delivered || is_justified);
+}
+
+static uint32_t certificate_validity_wants(const struct tc_oracle *o)
+{
+    return o->delivered ? UINT32_MAX : CARRIERS;
 }
 
 static void certificate_validity_release(struct tc_oracle *o)
@@ -65,6 +81,7 @@ static void certificate_validity_release(struct tc_oracle *o)
     tc_table_free(o->offers);
     tc_table_free(o->judged);
     tc_frames_free(o->frames);
+    tc_offers_free(o->delivered);
 }
 
 static bool is_power_known(const struct tc_oracle *o, uint64_t sequence)
@@ -80,7 +97,8 @@ static const struct judged *judge_message(struct tc_oracle *o, const struct tc_m
     if (!fresh)
         return judged;
     judged->valid = tc_certificates_valid(o->env, m, &judged->flaw);
-    o->certificates += judged->flaw.checked;
+    o->certificates += judged->flaw.checked - judged->flaw.unsigned_count;
+    o->unsigned_count += judged->flaw.unsigned_count;
     for (uint32_t i = 1; o->env->protocol->votes_weigh && i < m->statement_count; i++)
         if (m->statements[i].kind == TC_KIND_CERTIFICATE)
             o->untold += !is_power_known(o, m->statements[i].sequence);
@@ -197,6 +215,81 @@ static void check_entered_view(struct tc_oracle *o, const struct tc_observation 
     o->env->report(o->env->judge, &f);
 }
 
+/* `act`: the vote that the observed message begins with, or the place and value of the observed execution. */
+static void check_act(struct tc_oracle *o, const struct tc_observation *observation, uint16_t node,
+                      const struct tc_statement *act)
+{
+    struct tc_bad_offer bad;
+    const enum tc_grounds grounds =
+        tc_oracle_judges(o->env, node) ? tc_offers_judge(o->delivered, node, act, &bad) : TC_GROUNDS_GOOD;
+    o->unexplained += grounds == TC_GROUNDS_UNKNOWN;
+    if (grounds != TC_GROUNDS_BAD)
+        return;
+    const struct tc_message *m = observation->kind == TC_OBS_MESSAGE ? observation->message.message : NULL;
+    struct tc_finding f;
+    tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
+    tc_nodeset_add(&f.suspects, node);
+    f.has_view = act->has_view;
+    f.view = act->view;
+    f.has_sequence = act->has_sequence;
+    f.sequence = act->sequence;
+    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    tc_text_who(&t, node);
+    tc_text_add(&t, m ? " voted for " : " executed ");
+    tc_text_value(&t, &act->value);
+    tc_text_add(&t, " on a bad certificate");
+    if (bad.text.len > 0)
+        tc_text_add(&t, ": %.*s", (int)bad.text.len, (const char *)bad.text.data);
+    t = tc_text_begin(f.because, sizeof f.because);
+    tc_text_add(&t, "it was offered no good certificate, no quorum of votes and no transfer in its place");
+    t = tc_finding_message(&f, bad.frame.time_ns, bad.frame.from, node, TC_NODE_NONE, bad.frame.bytes, false);
+    tc_text_add(&t, "the certificate it was offered");
+    if (m) {
+        const bool valid = act->signature.len > 0 && tc_votes_check(o->env->votes, act) == 0;
+        t = tc_finding_message(&f, observation->time_ns, node, m->to, node, m->frame, valid);
+        tc_finding_describe(&t, o->env, act, m->type);
+    } else {
+        t = tc_finding_fact(&f, observation->time_ns, node);
+        tc_text_add(&t, "execution line of sequence %" PRIu64, act->sequence);
+    }
+    o->env->report(o->env->judge, &f);
+}
+
+static void check_execution(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const struct tc_statement act = {
+        .has_sequence = true, .sequence = observation->executed.sequence, .value = observation->executed.value};
+    if (o->delivered && observation->executed.origin == TC_EXEC_EXECUTED)
+        check_act(o, observation, observation->node, &act);
+}
+
+static bool has_certificates(const struct tc_message *m)
+{
+    for (uint32_t i = 0; i < m->statement_count; i++)
+        if (TC_KIND_BIT(m->statements[i].kind) & CARRIERS)
+            return true;
+    return false;
+}
+
+/* Checks a replica's first copy of a vote, and records what correct replicas are offered. */
+static void follow_message(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const struct tc_message *m = observation->message.message;
+    size_t count;
+    const struct tc_vote *votes = tc_votes_current(o->env->votes, &count);
+    if (count > 0 && (votes[0].flags & TC_VOTE_SPOKEN) && m->statements[0].kind == TC_KIND_VOTE)
+        check_act(o, observation, m->from, &m->statements[0]);
+    if (!observation->message.delivered || !tc_oracle_judges(o->env, m->to))
+        return;
+    const struct judged *judged = has_certificates(m) ? judge_message(o, m) : NULL;
+    enum tc_grounds worst = TC_GROUNDS_GOOD;
+    if (judged && !judged->valid)
+        worst = TC_GROUNDS_BAD;
+    else if (judged && (judged->flaw.undecided || judged->flaw.unsigned_count > 0))
+        worst = TC_GROUNDS_UNKNOWN;
+    tc_offers_deliver(o->delivered, observation, worst);
+}
+
 static void certificate_validity_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     if (!o->env->has_messages)
@@ -206,8 +299,14 @@ static void certificate_validity_observe(struct tc_oracle *o, const struct tc_ob
             check_entered_view(o, observation);
         return;
     }
+    if (observation->kind == TC_OBS_EXECUTED) {
+        check_execution(o, observation);
+        return;
+    }
     const struct tc_message *m = observation->message.message;
-    if (m->statement_count == 0)
+    if (o->delivered)
+        follow_message(o, observation);
+    if (!has_certificates(m))
         return;
     enum tc_kind kind = m->statements[0].kind;
     /* A replica that forwards a state does not act on it, but is responsible for the checkpoints that it sends. */
@@ -263,6 +362,10 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
     if (!weigh_kept(o, result))
         return;
     result->compared = o->certificates;
+    if (o->certificates == 0 && o->unsigned_count > 0) {
+        tc_oracle_not_judged(result, "its certificates cannot be verified: give their rows `signers` and `sign`");
+        return;
+    }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     tc_text_number(&t, o->certificates);
     tc_text_add(&t, " certificates checked");
@@ -273,18 +376,32 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
         tc_text_add(&t, ", %" PRIu64 " messages undecided (budget of verifications, or a key is missing)",
                     o->undecided);
     }
+    if (o->unsigned_count)
+        tc_text_add(&t, ", %" PRIu64 " more not verified (their rows lack `signers` or `sign`)", o->unsigned_count);
+    if (o->unexplained) {
+        result->status = TC_INCONCLUSIVE;
+        tc_text_add(&t,
+                    "; %" PRIu64 " votes or executions followed a bad one, and may rest on messages that were not read "
+                    "or verified: describe catch-up with a row `sync`",
+                    o->unexplained);
+    }
+    if (o->delivered && tc_offers_unwatched(o->delivered)) {
+        result->status = TC_INCONCLUSIVE;
+        tc_text_add(
+            &t, "; whether replicas executed on the bad ones is not seen: give `decided`, and their rows a `value`");
+    }
 }
 
 const struct tc_oracle_class tc_oracle_certificate_validity = {
     .name = "certificate-validity",
     .summary = "correct replicas act only on certificates of a quorum of distinct members with valid signatures",
     .property = TC_SAFETY,
-    .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_VIEW),
-    .kinds = TC_KIND_BIT(TC_KIND_CERTIFICATE) | TC_KIND_BIT(TC_KIND_NEW_VIEW) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) |
-             TC_KIND_BIT(TC_KIND_SYNC),
+    .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_VIEW) | TC_OBS_BIT(TC_OBS_EXECUTED),
+    .kinds = TC_KIND_BIT(TC_KIND_COUNT) - 1,
     .needs_links = true,
     .size = sizeof(struct tc_oracle),
     .init = certificate_validity_init,
+    .wants = certificate_validity_wants,
     .observe = certificate_validity_observe,
     .finish = certificate_validity_finish,
     .release = certificate_validity_release,

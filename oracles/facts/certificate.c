@@ -1,5 +1,6 @@
 #include "certificate.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -17,9 +18,11 @@ struct counted {
 /* One certificate while it is being counted. */
 struct count {
     const struct tc_oracle_env *env;
-    struct tc_nodeset members; /* distinct members with a valid signature */
-    bool undecided;
-    bool has_strangers; /* a signer is no replica of the cluster file */
+    struct tc_nodeset members;    /* distinct members with a valid signature */
+    struct tc_nodeset unverified; /* members whose statement is neither valid nor invalid */
+    uint32_t nameless;            /* statements of a described protocol whose signer is not known */
+    bool undecided;               /* a key or the budget was missing */
+    bool has_strangers;           /* a signer is no replica of the cluster file */
 };
 
 /* 0 if the signer signed the statement. A vote that its signer sent on its own link, unchanged, needs no
@@ -35,34 +38,47 @@ static int check_statement(struct count *count, const struct tc_statement *s)
     return tc_votes_check(votes, s);
 }
 
-static void count_member(struct count *count, const struct tc_statement *s)
+/* `is_complete`: the statement has all the parts that its certificate names. */
+static void count_member(struct count *count, const struct tc_statement *s, bool is_complete)
 {
+    const bool is_described = count->env->protocol->is_described;
     const bool is_stranger = s->signer >= count->env->protocol_env.cluster->n;
     count->has_strangers |= is_stranger;
+    count->nameless += is_described && s->signer == TC_NODE_NONE;
     if (is_stranger || tc_nodeset_has(&count->members, s->signer))
         return;
-    int status = check_statement(count, s);
-    if (status == 0)
-        tc_nodeset_add(&count->members, s->signer);
-    else if (status != TC_ESIGNATURE)
-        count->undecided = true;
+    if (is_described && (!count->env->protocol->rows[s->type].is_signed || !is_complete)) {
+        tc_nodeset_add(&count->unverified, s->signer);
+        return;
+    }
+    const int status = check_statement(count, s);
+    if (status == TC_ESIGNATURE)
+        return;
+    tc_nodeset_add(status == 0 ? &count->members : &count->unverified, s->signer);
+    count->undecided |= status != 0;
 }
 
 /* Ends one certificate: true unless members are provably missing. */
 static bool has_enough_members(const struct count *count, const struct tc_statement *s, const char *name,
                                struct tc_certificate_flaw *flaw)
 {
+    const struct tc_protocol *protocol = count->env->protocol;
     const struct tc_protocol_env *env = &count->env->protocol_env;
     const struct tc_power_set *powers = env->powers ? tc_powers_at(env->powers, s->sequence) : NULL;
     flaw->checked++;
-    if (tc_is_quorum(count->env->protocol, env, &count->members, s->sequence))
+    if (tc_is_quorum(protocol, env, &count->members, s->sequence))
         return true;
-    if (count->undecided) {
-        flaw->undecided = true;
+    struct tc_nodeset possible = count->members;
+    tc_nodeset_union(&possible, &count->unverified);
+    if (tc_is_quorum(protocol, env, &possible, s->sequence) ||
+        (count->nameless > 0 &&
+         tc_nodeset_count(&possible) + count->nameless >= tc_protocol_quorum(protocol, env->cluster))) {
+        flaw->undecided |= count->undecided;
+        flaw->unsigned_count += !count->undecided;
         return true;
     }
     flaw->what = *s;
-    flaw->members = count->members;
+    flaw->members = possible;
     flaw->has_strangers = count->has_strangers;
     struct tc_text t = tc_text_begin(flaw->text, sizeof flaw->text);
     tc_text_add(&t, "%s", name);
@@ -72,20 +88,32 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
         tc_text_add(&t, "%s sequence ", s->has_view ? "," : " of");
         tc_text_number(&t, s->sequence);
     }
-    tc_text_add(&t, " has %" PRIu32 " distinct members with a valid signature (", tc_nodeset_count(&count->members));
-    tc_text_nodes(&t, &count->members);
+    tc_text_add(&t, " has %" PRIu32 " distinct members%s (", tc_nodeset_count(&possible),
+                tc_nodeset_empty(&count->unverified) ? " with a valid signature" : "");
+    tc_text_nodes(&t, &possible);
     if (powers)
         tc_text_add(&t, ") and %.1f %% of the voting power, more than two thirds are needed",
-                    100.0 * (double)tc_powers_sum(powers, &count->members) / (double)powers->total);
+                    100.0 * (double)tc_powers_sum(powers, &possible) / (double)powers->total);
     else
         tc_text_add(&t, "), %" PRIu32 " are needed", tc_protocol_quorum(count->env->protocol, env->cluster));
     return false;
 }
 
-static bool is_same_vote(const struct tc_statement *a, const struct tc_statement *b)
+/* Counts `s` as a member unless it is for something else than `what`. A part that only one of them has is no
+ * difference in a described protocol, whose file may lack it. */
+static void count_if_same(struct count *count, const struct tc_statement *s, const struct tc_statement *what)
 {
-    return a->epoch == b->epoch && a->view == b->view && a->sequence == b->sequence &&
-           tc_values_equal(&a->value, &b->value);
+    const bool is_described = count->env->protocol->is_described;
+    const bool by_view = s->kind == TC_KIND_VIEW_CHANGE;
+    const bool lacks_view = is_described && s->has_view != what->has_view;
+    const bool lacks_sequence = is_described && !by_view && s->has_sequence != what->has_sequence;
+    const bool lacks_value =
+        is_described && !by_view && (s->value.state == TC_VALUE_ABSENT) != (what->value.state == TC_VALUE_ABSENT);
+    if (!lacks_view && s->view != what->view)
+        return;
+    if (by_view || (s->epoch == what->epoch && (lacks_sequence || s->sequence == what->sequence) &&
+                    (lacks_value || tc_values_equal(&s->value, &what->value))))
+        count_member(count, s, !lacks_view && !lacks_sequence && !lacks_value);
 }
 
 /* Whether every statement directly follows what it is part of, or another such part with all its own parts. */
@@ -108,8 +136,29 @@ static bool is_part_of(const struct counted *c, uint32_t index, uint32_t i)
     return i < c->m->statement_count && !(c->nested && c->m->statements[i].parent < index);
 }
 
-/* Checks a certificate statement by the votes embedded in it or, if it has none, by the signers that it names under its
- * own signature. */
+/* Counts the signers that a certificate names under its own signature. A description may give neither signature
+ * nor names. */
+static void count_named(struct count *count, const struct tc_statement *certificate)
+{
+    const struct tc_oracle_env *env = count->env;
+    const uint32_t n = env->protocol_env.cluster->n;
+    const bool reads_signers = tc_votes_reads_part(env->votes, certificate->type, TC_PART_SIGNERS);
+    int status = TC_ESIGNATURE;
+    if (certificate->signature.len > 0)
+        status = tc_votes_check(env->votes, certificate);
+    else if (!tc_votes_reads_part(env->votes, certificate->type, TC_PART_SIGNATURE))
+        status = env->protocol->rows[certificate->type].is_signed ? TC_EKEY : 0;
+    if (!reads_signers)
+        count->nameless = n;
+    if (status == TC_ESIGNATURE)
+        return;
+    count->undecided |= status != 0;
+    for (uint32_t i = 0; i < n; i++)
+        if (tc_nodeset_has(&certificate->signers, i))
+            tc_nodeset_add(status == 0 && certificate->signature.len > 0 ? &count->members : &count->unverified, i);
+}
+
+/* Checks a certificate statement by the votes embedded in it or, if it has none, by the signers that it names. */
 static bool is_object_valid(const struct counted *c, uint32_t index, struct tc_certificate_flaw *flaw)
 {
     const struct tc_oracle_env *env = c->env;
@@ -121,17 +170,12 @@ static bool is_object_valid(const struct counted *c, uint32_t index, struct tc_c
         const struct tc_statement *s = &m->statements[i];
         if (s->parent != index)
             continue;
-        shows_votes = true;
-        if ((s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE) && is_same_vote(s, certificate))
-            count_member(&count, s);
+        shows_votes |= !env->protocol->is_described || s->kind == TC_KIND_VOTE;
+        if (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE)
+            count_if_same(&count, s, certificate);
     }
-    if (!shows_votes) {
-        int status = certificate->signature.len > 0 ? tc_votes_check(env->votes, certificate) : TC_ESIGNATURE;
-        count.undecided = status != 0 && status != TC_ESIGNATURE;
-        for (uint32_t i = 0; status == 0 && i < env->protocol_env.cluster->n; i++)
-            if (tc_nodeset_has(&certificate->signers, i))
-                tc_nodeset_add(&count.members, i);
-    }
+    if (!shows_votes)
+        count_named(&count, certificate);
     return has_enough_members(&count, certificate, "the certificate", flaw);
 }
 
@@ -149,9 +193,7 @@ static bool are_children_valid(const struct counted *c, uint32_t index, enum tc_
             continue;
         if (!first)
             first = s;
-        bool agrees = kind == TC_KIND_VIEW_CHANGE ? s->view == m->statements[index].view : is_same_vote(s, first);
-        if (agrees)
-            count_member(&count, s);
+        count_if_same(&count, s, kind == TC_KIND_VIEW_CHANGE ? &m->statements[index] : first);
     }
     if (!first)
         return true;
@@ -177,4 +219,13 @@ bool tc_certificates_valid(const struct tc_oracle_env *env, const struct tc_mess
             return false;
     }
     return true;
+}
+
+bool tc_certificate_valid(const struct tc_oracle_env *env, const struct tc_message *m, uint32_t index,
+                          struct tc_certificate_flaw *flaw)
+{
+    assert(index < m->statement_count && m->statements[index].kind == TC_KIND_CERTIFICATE);
+    const struct counted c = {.env = env, .m = m};
+    memset(flaw, 0, sizeof *flaw);
+    return is_object_valid(&c, index, flaw);
 }

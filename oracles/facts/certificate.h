@@ -1,5 +1,5 @@
 /* Checks whether a certificate in a message is valid: enough distinct members, each with a valid signature, for one
- * value. */
+ * value. It is flawed if it has too few even with all that cannot be verified, and otherwise undecided. */
 #ifndef TC_CERTIFICATE_H
 #define TC_CERTIFICATE_H
 
@@ -10,8 +10,9 @@ struct tc_certificate_flaw {
     char text[256];            /* "the prepared certificate for view 0, sequence 7 has 2 valid signers, 3 are needed" */
     uint64_t checked;          /* certificates checked */
     bool undecided;            /* a signature could not be checked (budget, missing key): not reported as a flaw */
+    uint64_t unsigned_count;   /* of those checked: undecided, because the description gives no signers or signatures */
     struct tc_statement what;  /* the flawed statement */
-    struct tc_nodeset members; /* its distinct members with a valid signature */
+    struct tc_nodeset members; /* its distinct members, but for those with a wrong signature */
     bool has_strangers;        /* some signers are no replicas of the cluster file; their signatures are unchecked */
 };
 
@@ -23,5 +24,9 @@ struct tc_certificate_flaw {
  * verification. */
 bool tc_certificates_valid(const struct tc_oracle_env *env, const struct tc_message *m,
                            struct tc_certificate_flaw *flaw);
+
+/* The same for the one statement of the kind certificate at `index`. */
+bool tc_certificate_valid(const struct tc_oracle_env *env, const struct tc_message *m, uint32_t index,
+                          struct tc_certificate_flaw *flaw);
 
 #endif

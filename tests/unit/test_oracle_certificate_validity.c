@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "oracle_described.h"
 
 #define NAME "certificate-validity"
 
@@ -166,6 +167,112 @@ static void checkpoints_of_a_state_need_a_quorum(void **state)
     }
 }
 
+/* ---- votes and executions ---- */
+
+/* Writes a certificate for 'a' at sequence 5 with a vote of each digit in `signers`, from out[at] on; returns its end.
+ */
+static size_t write_certificate(struct toy *out, uint16_t at, const char *signers)
+{
+    size_t count = at;
+    out[count++] = (struct toy){.type = TOY_CERTIFICATE, .sequence = 5, .value = 'a', .signer = TC_NODE_NONE};
+    for (; *signers; signers++)
+        out[count++] = (struct toy){
+            .type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = (uint16_t)(*signers - '0'), .parent = at};
+    return count;
+}
+
+static void offer_certificate(struct bench *b, uint16_t to, const char *signers)
+{
+    struct toy s[8];
+    bench_message(b, 0, to, s, write_certificate(s, 0, signers));
+}
+
+enum extra { NOTHING, GOOD_ELSEWHERE, GOOD, VOTES, SHORT, TRANSFER, UNREAD };
+
+static void offer_extra(struct bench *b, enum extra extra)
+{
+    if (extra == GOOD || extra == GOOD_ELSEWHERE)
+        offer_certificate(b, extra == GOOD ? 2 : 3, "013");
+    if (extra == SHORT) /* together with the padded one and its own vote */
+        offer_certificate(b, 2, "3");
+    if (extra == VOTES)
+        bench_broadcast(b, (struct toy){.type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = 3});
+    if (extra == TRANSFER || extra == UNREAD)
+        bench_message(b, 3, 2, &(struct toy){.type = extra == UNREAD ? TOY_STEP : TOY_SYNC, .signer = 3}, 1);
+}
+
+static void acting_on_a_bad_certificate_needs_other_grounds(void **state)
+{
+    for (int votes = 0; votes < 2; votes++) {
+        for (enum extra extra = NOTHING; extra <= UNREAD; extra++) {
+            struct bench b;
+            open_described(&b, 4, NAME);
+            bench_traitor(&b, 0);
+            offer_certificate(&b, 2, "111");
+            offer_extra(&b, extra);
+            if (votes)
+                bench_broadcast(&b, (struct toy){.type = TOY_COMMIT, .sequence = 5, .value = 'a', .signer = 2});
+            else
+                bench_execute(&b, 2, 0, 5, 'a');
+            assert_int_equal(bench_verdict(&b, NAME), extra < GOOD      ? TC_VIOLATED
+                                                      : extra == UNREAD ? TC_INCONCLUSIVE
+                                                                        : TC_HOLDS);
+        }
+    }
+}
+
+static void other_acts_after_a_bad_certificate_hold(void **state)
+{
+    struct bench b;
+    open_described(&b, 4, NAME);
+    bench_traitor(&b, 0);
+    offer_certificate(&b, 2, "111");
+    bench_broadcast(&b, (struct toy){.type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = 2});
+    bench_broadcast(&b, (struct toy){.type = TOY_COMMIT, .view = 1, .sequence = 5, .value = 'a', .signer = 2});
+    bench_execute(&b, 2, 0, 5, 'b');
+    bench_execute(&b, 2, 0, 6, 'a');
+    bench_execute(&b, 3, 0, 5, 'a');
+    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+}
+
+static void a_vote_for_a_proposal_with_a_bad_certificate_is_a_breach(void **state)
+{
+    for (int is_bad = 0; is_bad < 2; is_bad++) {
+        struct bench b;
+        struct toy s[8] = {{.type = TOY_PROPOSE, .view = 1, .sequence = 6, .value = 'b'}};
+        open_described(&b, 4, NAME);
+        bench_traitor(&b, 0);
+        bench_message(&b, 0, 2, s, write_certificate(s, 1, is_bad ? "111" : "013"));
+        bench_broadcast(&b, (struct toy){.type = TOY_PREPARE, .view = 1, .sequence = 6, .value = 'b', .signer = 2});
+        assert_int_equal(bench_verdict(&b, NAME), is_bad ? TC_VIOLATED : TC_HOLDS);
+    }
+}
+
+/* Without keys; and with a description that gives no signatures. */
+static void unverified_certificates_are_bad_only_by_their_names(void **state)
+{
+    static const struct {
+        const char *signers;
+        bool is_signed;
+        enum tc_status status;
+    } cases[] = {{"013", true, TC_INCONCLUSIVE},
+                 {"111", true, TC_VIOLATED},
+                 {"013", false, TC_NOT_JUDGED},
+                 {"111", false, TC_VIOLATED},
+                 {"", false, TC_NOT_JUDGED}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bench b;
+        struct tc_message_row rows[TOY_TYPE_COUNT];
+        struct tc_protocol *protocol = open_described(&b, 4, NAME);
+        memcpy(rows, protocol->rows, sizeof rows);
+        rows[TOY_PREPARE].is_signed = cases[i].is_signed;
+        protocol->rows = rows;
+        protocol->verify = verify_without_key;
+        offer_certificate(&b, 2, cases[i].signers);
+        assert_int_equal(bench_verdict(&b, NAME), cases[i].status);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +284,10 @@ int main(void)
         cmocka_unit_test(an_invalid_certificate_in_a_new_view_is_a_breach),
         cmocka_unit_test(ignoring_an_invalid_certificate_holds),
         cmocka_unit_test(checkpoints_of_a_state_need_a_quorum),
+        cmocka_unit_test(acting_on_a_bad_certificate_needs_other_grounds),
+        cmocka_unit_test(other_acts_after_a_bad_certificate_hold),
+        cmocka_unit_test(a_vote_for_a_proposal_with_a_bad_certificate_is_a_breach),
+        cmocka_unit_test(unverified_certificates_are_bad_only_by_their_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
