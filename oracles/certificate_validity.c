@@ -55,7 +55,7 @@ struct tc_oracle {
     struct tc_offers *delivered; /* NULL: votes and executions are left to the justifier */
     uint64_t certificates, flawed, undecided;
     uint64_t unsigned_count; /* certificates for which the description gives no signers or signatures */
-    uint64_t unexplained;    /* acts after a bad certificate whose grounds are not known */
+    uint64_t unexplained;    /* acts on unknown grounds after a bad certificate */
     uint64_t untold;         /* certificates at sequence numbers for which no validator set was reported */
     struct sent kept[KEPT];
     uint32_t kept_count;

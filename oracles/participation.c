@@ -8,8 +8,8 @@
  * to no replica, is not named.
  *
  * Gossip sends a peer only what that peer reports to lack, so it is not judged. A description does not state whether
- * its protocol gossips. It does if a replica passes on another's vote; otherwise a vote is due only to peers whose own
- * vote for that sequence number has reached the sender, which leaves out slow and silent ones.
+ * its protocol gossips. It does if a replica passes on another's vote; otherwise a vote is due only once the peer's
+ * own vote for that sequence number has reached the sender, which leaves out slow and silent peers.
  *
  * Votes fall due in bursts (after a view change a hundred at once) and are lost in bursts where the queue of a slow
  * machine overflows: that is one loss, not a hundred. So the missing votes of the two worst moments are not counted.

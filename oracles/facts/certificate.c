@@ -19,8 +19,8 @@ struct counted {
 struct count {
     const struct tc_oracle_env *env;
     struct tc_nodeset members;    /* distinct members with a valid signature */
-    struct tc_nodeset unverified; /* members whose statement is neither valid nor invalid */
-    uint32_t nameless;            /* statements of a described protocol whose signer is not known */
+    struct tc_nodeset unverified; /* members with a statement that is neither valid nor invalid */
+    uint32_t nameless;            /* statements of a described protocol without a known signer */
     bool undecided;               /* a key or the budget was missing */
     bool has_strangers;           /* a signer is no replica of the cluster file */
 };
@@ -100,7 +100,7 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
 }
 
 /* Counts `s` as a member unless it is for something else than `what`. A part that only one of them has is no
- * difference in a described protocol, whose file may lack it. */
+ * difference in a described protocol: its file may lack it. */
 static void count_if_same(struct count *count, const struct tc_statement *s, const struct tc_statement *what)
 {
     const bool is_described = count->env->protocol->is_described;

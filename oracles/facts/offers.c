@@ -163,15 +163,16 @@ static bool is_unread(const struct tc_statement *s)
 
 void tc_offers_deliver(struct tc_offers *offers, const struct tc_observation *observation, enum tc_grounds worst)
 {
+    static const struct tc_statement undecoded = {.kind = TC_KIND_OTHER};
     const struct tc_message *m = observation->message.message;
     assert(m->to < TC_REPLICAS_MAX);
     struct replica *replica = &offers->replicas[m->to];
-    const struct tc_statement *first = m->statement_count > 0 ? &m->statements[0] : NULL;
-    if (first && first->kind == TC_KIND_SYNC && worst != TC_GROUNDS_BAD)
+    const struct tc_statement *first = m->statement_count > 0 ? &m->statements[0] : &undecoded;
+    if (first->kind == TC_KIND_SYNC && worst != TC_GROUNDS_BAD)
         replica->sync_ns = observation->time_ns;
-    else if (worst != TC_GROUNDS_BAD && m->from < TC_REPLICAS_MAX && (!first || is_unread(first)))
+    else if (worst != TC_GROUNDS_BAD && m->from < TC_REPLICAS_MAX && is_unread(first))
         replica->unread_ns = observation->time_ns;
-    if (first && first->kind == TC_KIND_PROPOSE && worst != TC_GROUNDS_BAD)
+    if (first->kind == TC_KIND_PROPOSE && worst != TC_GROUNDS_BAD)
         put_row(offers, m->to, first)->is_clean = true;
     for (uint32_t i = 0; i < m->statement_count; i++)
         if (m->statements[i].kind == TC_KIND_CERTIFICATE)
@@ -180,7 +181,7 @@ void tc_offers_deliver(struct tc_offers *offers, const struct tc_observation *ob
 
 /* ---- acts ---- */
 
-/* Adds the signers whose vote in the column the replica was offered. */
+/* Adds the signers of the votes in the column that the replica was offered. */
 static void add_offered(const struct tc_offers *offers, struct tc_slot *slot, uint8_t column, uint8_t value,
                         uint16_t replica, struct tc_nodeset *voters)
 {

@@ -1,4 +1,4 @@
-/* Finds groups of replicas whose reported decisions do not overlap, so that nothing shows that they agree. Pure.
+/* Finds groups of replicas that reported no decision in common, so that nothing shows that they agree. Pure.
  *
  * Replicas are in one group if a chain of common decisions connects them. A replica that is behind or down has no
  * decisions of its own, and so splits nothing. */
