@@ -92,6 +92,15 @@ static bool find_apart(const struct groups *groups, const struct tc_decided_by *
     return false;
 }
 
+/* For groups of all decisions. */
+static bool are_apart(const struct group *a, const struct group *b, uint32_t f)
+{
+    if (tc_nodeset_count(&a->replicas) > f && tc_nodeset_count(&b->replicas) > f)
+        return true;
+    return a->decisions >= APART_MIN && b->decisions >= APART_MIN && !is_lagging(a, b, NULL, 0, f) &&
+           !is_lagging(b, a, NULL, 0, f);
+}
+
 bool tc_overlap_find_split(struct tc_decided_by *decisions, size_t count, uint32_t f, bool is_sparse,
                            struct tc_split *out)
 {
@@ -106,13 +115,9 @@ bool tc_overlap_find_split(struct tc_decided_by *decisions, size_t count, uint32
         if (is_sparse && groups.count > 1)
             is_split |= find_apart(&groups, decisions + i + 1, count - i - 1, f, &lagging, out);
     }
-    const struct group *large = NULL;
-    for (uint32_t i = 0; !is_split && i < groups.count; i++) {
-        if (tc_nodeset_count(&groups.of[i].replicas) <= f)
-            continue;
-        if (large)
-            return set_split(large, &groups.of[i], out);
-        large = &groups.of[i];
-    }
+    for (uint32_t i = 0; !is_split && i < groups.count; i++)
+        for (uint32_t k = 0; k < i; k++)
+            if (are_apart(&groups.of[k], &groups.of[i], f))
+                return set_split(&groups.of[k], &groups.of[i], out);
     return is_split;
 }

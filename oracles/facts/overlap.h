@@ -19,8 +19,8 @@ struct tc_split {
     uint64_t from;
 };
 
-/* True if two groups of more than f replicas each have nothing in common. If `is_sparse`, also if from some sequence
- * number on two groups of any size have several decisions each and none in common; `decisions` is then sorted. */
+/* True if two groups have nothing in common, and each has more than f replicas or several decisions; but not if one is
+ * a minority that lags. If `is_sparse`, also if that is so from some sequence number on; `decisions` is then sorted. */
 bool tc_overlap_find_split(struct tc_decided_by *decisions, size_t count, uint32_t f, bool is_sparse,
                            struct tc_split *out);
 

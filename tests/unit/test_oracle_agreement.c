@@ -260,6 +260,13 @@ static void halves_with_different_ranges_show_nothing(void **state)
     for (uint16_t node = 0; node < 4; node++)
         bench_execute(&b, node, 0, node < 2 ? 1 : 1001, 'a');
     assert_int_equal(bench_verdict(&b, NAME), TC_INCONCLUSIVE);
+    for (int is_ahead = 0; is_ahead < 2; is_ahead++) { /* one replica alone */
+        bench_open(&b, 4, 1, NAME);
+        for (uint16_t node = 0; node < 4; node++)
+            for (uint64_t sequence = 1; sequence <= 10; sequence++)
+                bench_execute(&b, node, 0, sequence + ((node == 3) == is_ahead ? 1000 : 0), 'a');
+        assert_int_equal(bench_verdict(&b, NAME), is_ahead ? TC_INCONCLUSIVE : TC_HOLDS);
+    }
 }
 
 int main(void)
