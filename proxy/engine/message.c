@@ -233,6 +233,16 @@ static void update_view(struct tc_engine *e, const struct tc_message *m)
     tc_engine_call(e, TC_CALL_VIEW, NULL, &entered, 0);
 }
 
+/* An unsigned statement is its link's owner's, and that was not known when the first frame was decoded. */
+static void attribute_first_frame(struct tc_message *m)
+{
+    if (m->statement_count == 0 || m->statements[0].signer != TC_NODE_NONE ||
+        (m->sender != m->from && m->sender != TC_NODE_NONE))
+        return;
+    m->sender = m->statements[0].signer = m->from;
+    m->statements[0].origin = TC_ORIGIN_DIRECT;
+}
+
 /* The first frame of a lane may identify the connecting node. It is forwarded unchanged, whatever the script's verdict
  * would be. True: the frame was a hello, or the pair was closed, and needs no further handling. */
 static bool handle_first_frame(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_message *m)
@@ -255,6 +265,8 @@ static bool handle_first_frame(struct tc_engine *e, uint32_t conn, struct tc_lan
             if (!tc_engine_name_pair(e, conn, node))
                 return true;
             m->from = node;
+            if (e->protocol->is_described)
+                attribute_first_frame(m);
             tc_engine_report_gap(e, lane);
         } else if (!lane->gap_unreported) {
             struct tc_pair *pair = tc_engine_pair(e, conn);
