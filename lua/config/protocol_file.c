@@ -115,7 +115,8 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     struct tc_description *d = &file->description;
     static const char *const losses[] = {"retransmitted", "resynchronised", "final"};
     static const enum tc_loss loss_of[] = {TC_LOSS_RETRANSMITTED, TC_LOSS_RESYNCHRONISED, TC_LOSS_FINAL};
-    int loss = 2;
+    static const char *const paces[] = {"on request", "always"};
+    int loss = 2, pace = 0;
     if (lua_getfield(r->L, table, "leader") == LUA_TSTRING)
         d->leader_proposes = strcmp(lua_tostring(r->L, -1), "who proposes") == 0;
     lua_settop(r->L, table + 1);
@@ -124,6 +125,8 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     d->second = read_function(r, file, table, "second");
     tc_read_choice(r, table, "", "loss", losses, 3, &loss);
     d->loss = loss_of[loss];
+    tc_read_choice(r, table, "", "decides", paces, 2, &pace);
+    d->declares_always = pace == 1;
     lua_getfield(r->L, table, "sparse");
     d->is_sparse = lua_toboolean(r->L, -1);
     lua_settop(r->L, table + 1);

@@ -203,7 +203,8 @@ struct tc_description {
     bool leader_proposes;                    /* the proposer of a view is its leader */
     const char *endpoint;                    /* `decided` reads the answer to this HTTP path instead; NULL: lines */
     bool decided_by_reply;
-    bool is_sparse; /* sequence numbers have gaps */
+    bool declares_always; /* decides = "always": replicas decide also without requests */
+    bool is_sparse;       /* sequence numbers have gaps */
     enum tc_loss loss;
     const struct tc_transport_class *transport;
     struct tc_http_options http;
