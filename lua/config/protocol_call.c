@@ -136,8 +136,7 @@ static int context_proposal(lua_State *L)
 {
     const struct tc_protocol_file *file = file_of(L);
     struct tc_value wanted;
-    const struct tc_field_value value = tc_value_field(check_bytes(L, 2));
-    tc_value_read(&value, &wanted);
+    tc_value_read_bytes(check_bytes(L, 2), &wanted);
     return push_proposal(
         L, file->asked ? tc_seen_find(file->asked->seen, (struct tc_slice){wanted.bytes, TC_VALUE_SIZE}) : NULL);
 }
@@ -252,12 +251,48 @@ static bool take_number(lua_State *L, int table, const char *key, uint64_t *to)
     const int type = lua_getfield(L, table, key);
     int exact = 0;
     lua_Integer number = lua_tointegerx(L, -1, &exact);
-    if (type == LUA_TNUMBER && exact)
+    if (exact) /* also a text of digits */
         *to = (uint64_t)number;
     else if (type != LUA_TNIL)
         luaL_error(L, "%s: expected a whole number, found %s", key, tc_lua_found(L, -1));
     lua_pop(L, 1);
-    return type == LUA_TNUMBER;
+    return exact;
+}
+
+/* A list field whose elements are bytes, signed or not. */
+static struct tc_slice take_list(lua_State *L, int list, struct tc_arena *arena)
+{
+    const lua_Integer count = luaL_len(L, list);
+    uint8_t *bytes = tc_arena_alloc(arena, (size_t)count + 1);
+    tc_sandbox_charge(L, (uint64_t)count);
+    for (lua_Integer i = 0; i < count; i++) {
+        const lua_Integer byte = lua_geti(L, list, i + 1) == LUA_TNUMBER ? lua_tointeger(L, -1) : INT16_MAX;
+        if (!bytes || byte < INT8_MIN || byte > UINT8_MAX)
+            luaL_error(L, "expected a list of bytes, found %s in it", tc_lua_found(L, -1));
+        bytes[i] = (uint8_t)byte;
+        lua_pop(L, 1);
+    }
+    return (struct tc_slice){bytes, (size_t)count};
+}
+
+/* A value as fields have them: bytes, a list of bytes, a message, or a whole number. False: it is none of these. */
+static bool take_value(lua_State *L, int index, struct tc_arena *arena, struct tc_answer *out)
+{
+    if (lua_type(L, index) == LUA_TSTRING) {
+        out->bytes = take_bytes(L, index, arena);
+    } else if (luaL_testudata(L, index, TC_META_LIST)) {
+        out->bytes = take_list(L, index, arena);
+    } else if (luaL_testudata(L, index, TC_META_FIELDS)) {
+        out->fields = tc_lua_check_fields(L, index);
+    } else if (lua_isinteger(L, index)) {
+        struct tc_value value;
+        tc_value_read(&(struct tc_field_value){.type = TC_FIELD_INT, .int_value = lua_tointeger(L, index)}, &value);
+        lua_pushlstring(L, (const char *)value.bytes, TC_VALUE_SIZE);
+        out->bytes = take_bytes(L, -1, arena);
+    } else {
+        return false;
+    }
+    return true;
 }
 
 /* { sequence = …, view = …, value = … } of a decision. */
@@ -272,9 +307,8 @@ static void take_decision(lua_State *L, int table, struct tc_arena *arena, struc
         out->is_prefix = true;
         lua_getfield(L, -1, "prefix");
     }
-    if (lua_type(L, -1) != LUA_TSTRING)
+    if (!take_value(L, lua_gettop(L), arena, out))
         luaL_error(L, "value: expected the bytes of a digest, found %s", tc_lua_found(L, -1));
-    out->bytes = take_bytes(L, -1, arena);
 }
 
 /* A decision, or a list of them. */
@@ -297,14 +331,13 @@ static void take_decisions(lua_State *L, int table, struct tc_arena *arena, stru
 
 static void take_answer(lua_State *L, struct tc_arena *arena, struct tc_answer *out)
 {
+    int is_whole = 0;
     switch (lua_type(L, -2)) {
     case LUA_TNUMBER:
         out->kind = TC_ANSWER_NUMBER;
-        out->number = (uint64_t)lua_tointeger(L, -2);
-        break;
-    case LUA_TSTRING:
-        out->kind = TC_ANSWER_BYTES;
-        out->bytes = take_bytes(L, -2, arena);
+        out->number = (uint64_t)lua_tointegerx(L, -2, &is_whole);
+        if (!is_whole)
+            luaL_error(L, "expected a whole number, found %s", tc_lua_found(L, -2));
         break;
     case LUA_TTABLE:
         take_decisions(L, lua_gettop(L) - 1, arena, out);
@@ -315,7 +348,9 @@ static void take_answer(lua_State *L, struct tc_arena *arena, struct tc_answer *
             out->bytes = take_bytes(L, -1, arena);
         break;
     default:
-        luaL_error(L, "expected a number, bytes or a table, found %s", tc_lua_found(L, -2));
+        if (!take_value(L, lua_gettop(L) - 1, arena, out))
+            luaL_error(L, "expected a number, bytes or a table, found %s", tc_lua_found(L, -2));
+        out->kind = out->fields.base ? TC_ANSWER_FIELDS : TC_ANSWER_BYTES;
     }
 }
 

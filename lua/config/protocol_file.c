@@ -11,6 +11,17 @@
 #define MEMORY_MAX ((size_t)64 << 20)
 #define TEXTS_MAX  ((size_t)4 << 20)
 
+/* The string on top, which may be a key with zero bytes in it. */
+static struct tc_slice copy_name(struct tc_reader *r, struct tc_protocol_file *file)
+{
+    size_t len;
+    const char *name = lua_tolstring(r->L, -1, &len);
+    const struct tc_slice copy = tc_arena_copy(&file->texts, (struct tc_slice){(const uint8_t *)name, len + 1});
+    if (!copy.data)
+        tc_read_fail(r, "node", "the file holds too much text");
+    return (struct tc_slice){copy.data, copy.data ? len : 0};
+}
+
 /* What the replicas are called on the wire: a list, or a function that is asked once for each. */
 static void read_names(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
@@ -36,7 +47,7 @@ static void read_names(struct tc_reader *r, struct tc_protocol_file *file, int t
         if (lua_type(L, -1) == LUA_TNUMBER)
             d->name_numbers[node] = (uint64_t)lua_tointeger(L, -1);
         else if (lua_type(L, -1) == LUA_TSTRING)
-            d->name_texts[node] = tc_protocol_text(r, file, lua_tostring(L, -1));
+            d->name_texts[node] = copy_name(r, file);
         lua_settop(L, names);
     }
     lua_settop(L, table + 1);

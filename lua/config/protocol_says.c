@@ -97,6 +97,7 @@ static const char *read_step(struct tc_reader *r, struct tc_protocol_file *file,
     snprintf(name, sizeof name, "%.*s", (int)len, text);
     *step = (struct tc_path_step){.name = tc_protocol_text(r, file, name)};
     text += len;
+    step->has_element = *text == '[';
     if (strncmp(text, by_place, sizeof by_place - 1) == 0) {
         step->element = TC_PATH_EVERY;
         path->is_list = path->by_place = true;

@@ -232,7 +232,7 @@ static void test_values(void **state)
     check_digest(read_value(p, "v", "258"), "00000000");
     assert_int_equal(read_value(p, "v", "258").bytes[6], 1);
     assert_int_equal(read_value(p, "v", "\"\"").state, TC_VALUE_NIL);
-    assert_int_equal(read_value(p, "v", "null").state, TC_VALUE_ABSENT);
+    assert_int_equal(read_value(p, "v", "null").state, TC_VALUE_NIL);
     check_digest(read_value(p, "f", "\"abc\""), "ba7816bf"); /* FIPS 180-2, B.1 */
 }
 

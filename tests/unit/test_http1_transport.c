@@ -132,6 +132,7 @@ static void test_upgrade(void **state)
     say(0, "\x81\x01y");
     expect_got(0, "HTTP/1.1 101 Switching Protocols\r\n\r\n\x81\x01x");
     expect_got(1, "GET /ws HTTP/1.1\r\nUpgrade: websocket\r\n\r\n\x81\x01y");
+    assert_non_null(strchr(l.trace, '<')); /* the engine is told */
     close_link(&l);
 }
 

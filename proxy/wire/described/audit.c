@@ -1,5 +1,6 @@
 /* Holds a description against the messages that it describes. */
 #include "parts.h"
+#include "reference/protocol/base.h"
 
 #include <string.h>
 
@@ -37,6 +38,7 @@ void tc_described_audit(struct tc_described *protocol, const struct tc_protocol_
     for (uint32_t i = 0; i < m->statement_count; i++) {
         const struct tc_statement *s = &m->statements[i];
         struct tc_audit *audit = &protocol->audits[s->type];
+        audit->disowned += s->parent == TC_PARENT_NONE && s->signer == TC_NODE_NONE && m->from != TC_NODE_NONE;
         if (audit->messages++ >= protocol->audit_max)
             continue;
         audit_signature(protocol, env, s, audit);

@@ -74,8 +74,8 @@ static int set_signer(const struct change *c, const struct tc_term *term, uint16
     struct tc_field_value present, name;
     if (term->kind != TC_TERM_PATH || tc_path_get(&term->path, c->parts, c->message, &present) != 0)
         return 0;
-    tc_described_name(c->p->description, node, &present, &name);
-    return tc_path_set(&term->path, c->parts, c->message, &name, c->arena);
+    const int rc = tc_described_name(c->p->description, node, &present, c->arena, &name);
+    return rc != 0 ? rc : tc_path_set(&term->path, c->parts, c->message, &name, c->arena);
 }
 
 /* The bytes that the statement's signature covers. */
@@ -135,10 +135,30 @@ int tc_described_sign(const struct tc_protocol *self, const struct tc_protocol_e
     return rc != 0 ? rc : close_change(&c, m, out);
 }
 
+/* Whether the row names a field for the item that no message had so far. */
+static bool is_misnamed(const struct tc_described *p, uint32_t row, enum tc_item item)
+{
+    const struct tc_reading *reading = &p->audits[row].items[item];
+    return reading->absent + reading->unknown > 0 && reading->read == 0;
+}
+
+/* An unsigned message is proved by its link. Nothing proves what it says of others: the statements in it, and the
+ * signers that a certificate names. */
+static bool is_verifiable(const struct tc_described *p, const struct tc_statement *s)
+{
+    const struct tc_saying *says = s->type > 0 ? &p->description->says[s->type - 1] : NULL;
+    if (!says || !says->signing.given)
+        return s->parent == TC_PARENT_NONE && (!says || says->signers.count == 0);
+    return !is_misnamed(p, s->type, TC_ITEM_INTO) && !is_misnamed(p, s->type, TC_ITEM_OVER) &&
+           !is_misnamed(p, s->type, TC_ITEM_SIGNERS);
+}
+
 int tc_described_verify(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_statement *s)
 {
     struct tc_described *p = (struct tc_described *)(uintptr_t)self;
     struct tc_slice bytes, signature = s->signature;
+    if (!is_verifiable(p, s))
+        return TC_EKEY;
     if (!tc_described_is_signed(p->description, s))
         return 0;
     const struct tc_saying *says = &p->description->says[s->type - 1];
@@ -188,6 +208,46 @@ int tc_described_perturb(const struct tc_protocol *self, const struct tc_protoco
     return 0;
 }
 
+/* Writes a digest into a list of bytes, signed ones if the present ones are. */
+static int set_listed(const struct change *c, const struct tc_value *value)
+{
+    struct tc_field_value element;
+    struct tc_path at = c->says->value.path;
+    struct tc_path_step *last = &at.steps[at.count - 1];
+    uint32_t count = 0;
+    bool is_signed = false;
+    for (last->element = 0; count <= TC_VALUE_SIZE && tc_path_get(&at, c->parts, c->message, &element) == 0;
+         last->element = ++count)
+        is_signed |= element.type == TC_FIELD_INT && element.int_value < 0;
+    int rc = count <= TC_VALUE_SIZE && tc_value_is_digest_size(count) ? 0 : TC_EUNSUPPORTED;
+    for (last->element = 0; rc == 0 && last->element < count; last->element++) {
+        const uint8_t byte = value->bytes[last->element];
+        element = (struct tc_field_value){
+            .type = TC_FIELD_INT, .uint_value = byte, .int_value = is_signed && byte > 127 ? byte - 256 : byte};
+        rc = tc_path_set(&at, c->parts, c->message, &element, c->arena);
+    }
+    return rc;
+}
+
+/* The proposal's own field, for a value that is no digest. A message is decoded anew with the type that the vote has.
+ */
+static int copy_value(const struct change *c, const struct tc_message *proposal, const struct tc_field_value *present,
+                      struct tc_field_value *out)
+{
+    const struct tc_description *d = c->p->description;
+    const struct tc_statement *s = &proposal->statements[0];
+    const struct tc_term *term = s->type > 0 ? &d->says[s->type - 1].value : NULL;
+    struct tc_slice bytes;
+    if (!term || term->kind != TC_TERM_PATH || !proposal->parts ||
+        tc_path_get(&term->path, proposal->parts, s->fields, out) != 0 || out->type != present->type)
+        return TC_EUNSUPPORTED;
+    if (out->type != TC_FIELD_MESSAGE)
+        return 0;
+    const int rc = d->codec->encode(d->schema, out->message, (struct tc_slice){NULL, 0}, c->arena, &bytes);
+    return rc != 0 ? rc
+                   : d->codec->decode(d->schema, present->message.descriptor, bytes, c->arena, &out->message, NULL);
+}
+
 int tc_described_vote_for(const struct tc_protocol *self, const struct tc_message *vote,
                           const struct tc_message *proposal, struct tc_arena *arena, struct tc_message *out)
 {
@@ -201,8 +261,13 @@ int tc_described_vote_for(const struct tc_protocol *self, const struct tc_messag
     if (c.says->value.kind != TC_TERM_PATH)
         return TC_EUNSUPPORTED;
     rc = tc_path_get(&c.says->value.path, c.parts, c.message, &present);
+    const bool is_number = rc == 0 && (present.type == TC_FIELD_INT || present.type == TC_FIELD_UINT);
+    if (is_number && set_listed(&c, &proposal->statements[0].value) == 0)
+        return close_change(&c, vote, out);
     if (rc == 0)
         rc = tc_value_write(&proposal->statements[0].value, &present, arena, &value);
+    if (rc == TC_EUNSUPPORTED)
+        rc = copy_value(&c, proposal, &present, &value);
     if (rc == 0)
         rc = tc_path_set(&c.says->value.path, c.parts, c.message, &value, arena);
     return rc != 0 ? rc : close_change(&c, vote, out);

@@ -5,17 +5,54 @@
 #include <stdlib.h>
 
 #define ANSWER_MAX  ((size_t)1 << 20)
-#define SCRATCH_MAX ((size_t)8 << 20)
+#define SCRATCH_MAX ((size_t)16 << 20)
+#define TOLD_KEPT   1024 /* decisions of an endpoint that are remembered */
+#define HOLE_ROUNDS 10   /* answers in which a missing sequence number is awaited */
 
 /* A decided value that shows only its first bytes is that of the proposal that begins with them. */
 static void set_decided_value(const struct tc_described *p, const struct tc_answer *answer, struct tc_value *value)
 {
+    const struct tc_slice kept = {answer->bytes.data,
+                                  answer->bytes.len < TC_VALUE_KEPT ? answer->bytes.len : TC_VALUE_KEPT};
     const struct tc_seen_proposal *proposal = answer->is_prefix ? tc_seen_find(p->seen, answer->bytes) : NULL;
-    const struct tc_field_value bytes = tc_value_field(answer->bytes);
+    if (answer->is_prefix && !proposal) /* of a long digest */
+        proposal = tc_seen_find(p->seen, kept);
     if (proposal)
         *value = proposal->value;
+    else if (answer->fields.base)
+        tc_value_read_message(answer->fields, value);
     else
-        tc_value_read(&bytes, value);
+        tc_value_read_bytes(answer->bytes, value);
+}
+
+/* Calls `decided`, and keeps its first error. */
+static int ask_decided(struct tc_described *p, const struct tc_scope *scope, struct tc_arena *arena,
+                       struct tc_answer *out, struct tc_error *err)
+{
+    const struct tc_functions *functions = &p->description->functions;
+    *out = (struct tc_answer){0};
+    const int rc = functions->call(functions->self, p, p->description->decided, scope, arena, out, err);
+    if (rc != 0 && p->decided_error.code == 0)
+        p->decided_error = *err;
+    if (rc != 0 && p->error.code == 0)
+        p->error = *err;
+    return rc;
+}
+
+/* The line without a CR at its end and without the escape sequences that set colours; itself if it has neither. */
+static struct tc_slice strip_line(struct tc_slice line, struct tc_arena *arena)
+{
+    line.len -= line.len > 0 && line.data[line.len - 1] == '\r';
+    uint8_t *plain = line.len > 0 && memchr(line.data, '\033', line.len) ? tc_arena_alloc(arena, line.len) : NULL;
+    size_t len = 0;
+    for (size_t i = 0; plain && i < line.len; i++) {
+        if (line.data[i] != '\033' || i + 1 == line.len || line.data[i + 1] != '[')
+            plain[len++] = line.data[i];
+        else
+            for (i += 2; i < line.len && line.data[i] < '@';)
+                i++;
+    }
+    return plain ? (struct tc_slice){plain, len} : line;
 }
 
 static void fill_execution(const struct tc_described *p, const struct tc_answer *answer, struct tc_observation *out)
@@ -31,14 +68,16 @@ int tc_described_line(struct tc_described *protocol, struct tc_slice line, struc
                       struct tc_observation *out, struct tc_error *err)
 {
     struct tc_answer answer;
-    const struct tc_scope scope = {.text = line, .node = TC_NODE_NONE};
+    struct tc_scope scope = {.text = strip_line(line, arena), .node = TC_NODE_NONE};
     if (protocol->description->decided < 0 || protocol->description->endpoint)
         return 0;
-    const int rc = tc_described_ask(protocol, protocol->description->decided, &scope, arena, &answer);
-    if (rc != 0) {
-        *err = protocol->error;
-        return rc;
+    int rc = ask_decided(protocol, &scope, arena, &answer, err);
+    if (rc == 0 && answer.kind != TC_ANSWER_DECISION && scope.text.len < line.len) {
+        scope.text = line; /* the pattern may name what was stripped */
+        rc = ask_decided(protocol, &scope, arena, &answer, err);
     }
+    if (rc != 0)
+        return rc;
     if (answer.kind != TC_ANSWER_DECISION)
         return 0;
     fill_execution(protocol, &answer, out);
@@ -69,7 +108,9 @@ struct tc_rpc {
     struct tc_described *protocol;
     struct tc_arena arena;
     struct tc_rpc_identity identity;
-    uint64_t told; /* 1 + the last sequence number that was reported */
+    uint64_t next;            /* 1 + the highest sequence number that was reported; 0: none */
+    uint64_t told[TOLD_KEPT]; /* 1 + a sequence number that was reported, at its remainder */
+    uint32_t waited;          /* answers in a row that lacked `next` between other decisions */
     uint16_t node;
     bool has_asked, from_start, has_answered;
 };
@@ -99,24 +140,75 @@ static size_t get_answer_max(const struct tc_rpc *rpc)
     return ANSWER_MAX;
 }
 
+static int compare_decisions(const void *a, const void *b)
+{
+    const struct tc_answer *x = a, *y = b;
+    return (x->sequence > y->sequence) - (x->sequence < y->sequence);
+}
+
+/* The decisions of an answer by their sequence numbers. NULL: the arena is full. */
+static struct tc_answer *sort_decisions(const struct tc_answer *first, struct tc_arena *arena, size_t *count)
+{
+    *count = 0;
+    for (const struct tc_answer *a = first; a; a = a->next)
+        ++*count;
+    struct tc_answer *all = tc_arena_alloc(arena, *count * sizeof *all), *at = all;
+    if (!all)
+        return NULL;
+    for (const struct tc_answer *a = first; a; a = a->next)
+        *at++ = *a;
+    qsort(all, *count, sizeof *all, compare_decisions);
+    return all;
+}
+
+/* Reports the decisions that are new. One that is missing between others is awaited, as it may be listed late. Those
+ * between two answers were not shown, which is no gap in the replica's log: a transfer without a value stands for them.
+ */
+static void tell_decisions(struct tc_rpc *rpc, const struct tc_answer *all, size_t count, tc_rpc_tell_fn *tell,
+                           void *self)
+{
+    const bool reports = rpc->has_answered || rpc->from_start; /* else these decisions are older than the run */
+    for (size_t i = 0; i < count; i++) {
+        const uint64_t sequence = all[i].sequence;
+        const bool skips = rpc->next > 0 && sequence > rpc->next;
+        struct tc_observation o;
+        if (rpc->told[sequence % TOLD_KEPT] > sequence || sequence == UINT64_MAX)
+            continue;
+        if (reports && skips && i > 0 && !rpc->protocol->description->is_sparse && rpc->waited++ < HOLE_ROUNDS)
+            return;
+        if (reports && skips && i == 0) {
+            o = (struct tc_observation){.kind = TC_OBS_EXECUTED, .node = rpc->node, .text = ""};
+            o.executed.sequence = sequence - 1;
+            o.executed.origin = TC_EXEC_TRANSFERRED;
+            tell(self, &o);
+        }
+        fill_execution(rpc->protocol, &all[i], &o);
+        o.node = rpc->node;
+        rpc->told[sequence % TOLD_KEPT] = sequence + 1;
+        if (sequence < rpc->next) {
+            o.executed.origin = TC_EXEC_REPLAYED;
+        } else {
+            rpc->next = sequence + 1;
+            rpc->waited = skips ? rpc->waited : 0;
+        }
+        if (reports)
+            tell(self, &o);
+    }
+}
+
 static int answer(struct tc_rpc *rpc, struct tc_slice body, tc_rpc_tell_fn *tell, void *self, struct tc_error *err)
 {
     struct tc_answer first;
-    struct tc_observation o;
+    size_t count;
     const struct tc_scope scope = {.text = body, .node = rpc->node};
     tc_arena_reset(&rpc->arena);
-    const int rc = tc_described_ask(rpc->protocol, rpc->protocol->description->decided, &scope, &rpc->arena, &first);
-    if (rc != 0)
+    if (tc_described_ask(rpc->protocol, rpc->protocol->description->decided, &scope, &rpc->arena, &first) != 0)
         return tc_error_set(err, TC_EMALFORMED, "%s", rpc->protocol->error.text);
-    const bool reports = rpc->has_answered || rpc->from_start; /* else these decisions are older than the run */
-    for (const struct tc_answer *a = first.kind == TC_ANSWER_DECISION ? &first : NULL; a; a = a->next) {
-        if (a->sequence < rpc->told)
-            continue;
-        rpc->told = a->sequence + 1;
-        fill_execution(rpc->protocol, a, &o);
-        o.node = rpc->node;
-        if (reports)
-            tell(self, &o);
+    if (first.kind == TC_ANSWER_DECISION) {
+        const struct tc_answer *all = sort_decisions(&first, &rpc->arena, &count);
+        if (!all)
+            return tc_error_set(err, TC_EMALFORMED, "the answer lists too many decisions: %zu", count);
+        tell_decisions(rpc, all, count, tell, self);
     }
     rpc->has_answered = true;
     return 0;

@@ -5,6 +5,7 @@
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,6 +13,7 @@ struct builder {
     struct tc_described *p;
     struct tc_parts *parts;
     struct tc_statements list;
+    bool counts; /* see struct tc_item_source */
 };
 
 /* ---- names of replicas ---- */
@@ -21,31 +23,37 @@ static uint16_t find_number(const struct tc_description *d, uint64_t number)
     if (!d->has_names)
         return number < TC_NODES_MAX ? (uint16_t)number : TC_NODE_NONE;
     for (uint16_t node = 0; node < TC_REPLICAS_MAX; node++)
-        if (d->name_numbers[node] == number && !d->name_texts[node])
+        if (d->name_numbers[node] == number && !d->name_texts[node].data)
             return node;
     return TC_NODE_NONE;
 }
 
 uint16_t tc_described_node(const struct tc_description *d, const struct tc_field_value *name)
 {
-    if (name->type != TC_FIELD_STRING && name->type != TC_FIELD_BYTES)
-        return find_number(d, name->type == TC_FIELD_INT ? (uint64_t)name->int_value : name->uint_value);
-    for (uint16_t node = 0; d->has_names && node < TC_REPLICAS_MAX; node++) {
-        const char *text = d->name_texts[node];
-        if (text && *text && strlen(text) == name->bytes.len && memcmp(text, name->bytes.data, name->bytes.len) == 0)
+    uint64_t number;
+    for (uint16_t node = 0; d->has_names && name->bytes.len > 0 && node < TC_REPLICAS_MAX; node++) {
+        const struct tc_slice text = d->name_texts[node];
+        if (text.len == name->bytes.len && memcmp(text.data, name->bytes.data, text.len) == 0)
             return node;
     }
-    return TC_NODE_NONE;
+    return tc_number_read(name, &number) ? find_number(d, number) : TC_NODE_NONE;
 }
 
-void tc_described_name(const struct tc_description *d, uint16_t node, const struct tc_field_value *present,
-                       struct tc_field_value *out)
+int tc_described_name(const struct tc_description *d, uint16_t node, const struct tc_field_value *present,
+                      struct tc_arena *arena, struct tc_field_value *out)
 {
-    const char *text = d->has_names && node < TC_REPLICAS_MAX ? d->name_texts[node] : NULL;
-    const uint64_t number = d->has_names && node < TC_REPLICAS_MAX ? d->name_numbers[node] : node;
+    const bool is_named = d->has_names && node < TC_REPLICAS_MAX;
+    const uint64_t number = is_named ? d->name_numbers[node] : node;
+    char digits[24];
     *out = (struct tc_field_value){.type = present->type, .uint_value = number, .int_value = (int64_t)number};
-    if (text)
-        *out = (struct tc_field_value){.type = present->type, .bytes = {(const uint8_t *)text, strlen(text)}};
+    if (is_named && d->name_texts[node].data) {
+        *out = (struct tc_field_value){.type = present->type, .bytes = d->name_texts[node]};
+    } else if (present->type == TC_FIELD_STRING) {
+        const int len = snprintf(digits, sizeof digits, "%" PRIu64, number);
+        out->bytes = tc_arena_copy(arena, (struct tc_slice){(const uint8_t *)digits, (size_t)len});
+        return out->bytes.data ? 0 : TC_ELIMIT;
+    }
+    return 0;
 }
 
 /* ---- functions ---- */
@@ -62,126 +70,62 @@ int tc_described_ask(struct tc_described *p, int function, const struct tc_scope
     return rc;
 }
 
-/* The value of a term; TC_ENOT_FOUND: it has none. */
-static int read_term(struct builder *b, const struct tc_term *term, struct tc_fields message,
-                     struct tc_field_value *out)
-{
-    struct tc_answer answer;
-    if (term->kind == TC_TERM_PATH)
-        return tc_path_get(&term->path, b->parts, message, out);
-    if (term->kind != TC_TERM_FUNCTION)
-        return TC_ENOT_FOUND;
-    const struct tc_scope scope = {.message = message, .node = TC_NODE_NONE};
-    const int rc = tc_described_ask(b->p, term->function, &scope, b->list.arena, &answer);
-    if (rc != 0 || answer.kind == TC_ANSWER_NONE)
-        return rc == TC_ELIMIT ? rc : TC_ENOT_FOUND;
-    *out = answer.kind == TC_ANSWER_BYTES ? tc_value_field(answer.bytes)
-                                          : (struct tc_field_value){.type = TC_FIELD_UINT, .uint_value = answer.number};
-    return 0;
-}
-
 /* ---- statements ---- */
 
-__attribute__((noinline)) static bool compute_number(struct builder *b, const struct tc_term *term,
-                                                     struct tc_fields message, uint64_t *out)
+static struct tc_item_source make_source(const struct builder *b, uint32_t row, struct tc_fields message)
 {
-    struct tc_field_value value;
-    if (term->kind == TC_TERM_NONE || term->kind == TC_TERM_OF_VALUE || read_term(b, term, message, &value) != 0)
-        return false;
-    *out = value.type == TC_FIELD_INT ? (uint64_t)value.int_value : value.uint_value;
-    return value.type != TC_FIELD_STRING && value.type != TC_FIELD_BYTES;
-}
-
-/* Most terms are fields that can be read where they stand; the path of others is never direct. */
-static inline bool read_number(struct builder *b, const struct tc_term *term, struct tc_fields message, uint64_t *out)
-{
-    return tc_path_read_number(&term->path, b->parts, message, out) || compute_number(b, term, message, out);
-}
-
-static void set_value(struct builder *b, const struct tc_saying *says, struct tc_statement *s)
-{
-    struct tc_field_value value;
-    struct tc_slice bytes;
-    if (tc_path_read_bytes(&says->value.path, b->parts, s->fields, &bytes))
-        tc_value_read_bytes(bytes, &s->value);
-    else if (says->value.kind != TC_TERM_NONE && read_term(b, &says->value, s->fields, &value) == 0)
-        tc_value_read(&value, &s->value);
-    if (s->value.state == TC_VALUE_NIL && s->kind != TC_KIND_VOTE)
-        s->value.state = TC_VALUE_ABSENT;
+    return (struct tc_item_source){
+        .p = b->p, .parts = b->parts, .arena = b->list.arena, .message = message, .row = row, .counts = b->counts};
 }
 
 /* View and sequence, where they may be those of the proposal that the statement names. A value without a proposal has
  * the sequence of its view's proposal, so that a vote for it is found to contradict one for that. */
-__attribute__((noinline)) static void set_place_of_value(struct builder *b, const struct tc_saying *says,
-                                                         struct tc_statement *s)
+static void set_place(struct tc_item_source *from, const struct tc_saying *says, struct tc_statement *s)
 {
-    const bool has_value = s->value.state == TC_VALUE_BYTES;
+    const struct tc_seen *seen = from->p->seen;
+    const bool asks = (says->view.kind == TC_TERM_OF_VALUE || says->sequence.kind == TC_TERM_OF_VALUE) &&
+                      s->value.state == TC_VALUE_BYTES;
     const struct tc_seen_proposal *proposal =
-        has_value ? tc_seen_find(b->p->seen, (struct tc_slice){s->value.bytes, TC_VALUE_SIZE}) : NULL;
+        asks ? tc_seen_find(seen, (struct tc_slice){s->value.bytes, TC_VALUE_SIZE}) : NULL;
     if (says->view.kind == TC_TERM_OF_VALUE && proposal) {
         s->has_view = proposal->has_view;
         s->view = proposal->view;
     } else {
-        s->has_view = read_number(b, &says->view, s->fields, &s->view);
+        s->has_view = tc_item_number(from, TC_ITEM_VIEW, &s->view);
     }
-    if (!proposal && s->has_view && has_value && tc_seen_once_a_view(b->p->seen))
-        proposal = tc_seen_in_view(b->p->seen, s->view);
+    if (!proposal && s->has_view && asks && tc_seen_once_a_view(seen))
+        proposal = tc_seen_in_view(seen, s->view);
     if (says->sequence.kind == TC_TERM_OF_VALUE && proposal) {
         s->has_sequence = proposal->has_sequence;
         s->sequence = proposal->sequence;
+        from->is_unknown |= proposal->is_unplaced;
     } else {
-        s->has_sequence = read_number(b, &says->sequence, s->fields, &s->sequence);
+        s->has_sequence = tc_item_number(from, TC_ITEM_SEQUENCE, &s->sequence);
     }
 }
 
-static void set_place(struct builder *b, const struct tc_saying *says, struct tc_statement *s)
+/* The claimed signer, and the signature. Those of certificates belong to the statements in them. */
+static void set_signature(struct tc_item_source *from, const struct tc_saying *says, struct tc_statement *s)
 {
-    if (says->view.kind == TC_TERM_OF_VALUE || says->sequence.kind == TC_TERM_OF_VALUE) {
-        set_place_of_value(b, says, s);
-    } else {
-        s->has_view = read_number(b, &says->view, s->fields, &s->view);
-        s->has_sequence = read_number(b, &says->sequence, s->fields, &s->sequence);
-    }
-    if (s->has_view || s->has_sequence)
-        tc_statement_set_place(s);
-}
-
-static uint16_t read_node(struct builder *b, const struct tc_term *term, struct tc_fields message)
-{
-    const struct tc_description *d = b->p->description;
-    struct tc_field_value value;
-    uint64_t number;
-    if (tc_path_read_number(&term->path, b->parts, message, &number))
-        return find_number(d, number);
-    return read_term(b, term, message, &value) == 0 ? tc_described_node(d, &value) : TC_NODE_NONE;
-}
-
-/* Those of certificates belong to the statements in them. */
-static inline void read_signature(struct builder *b, const struct tc_signing *signing, struct tc_statement *s)
-{
-    struct tc_slice signature;
-    if (!signing->given || signing->into.is_list)
-        return;
-    if (signing->into_s.count == 0 && tc_path_read_bytes(&signing->into, b->parts, s->fields, &s->signature))
-        return;
-    if (tc_signature_get(signing, b->parts, s->fields, 0, b->list.arena, &signature) == 0)
-        s->signature = signature;
-}
-
-/* The claimed signer, and the signature. */
-static void set_signature(struct builder *b, const struct tc_saying *says, struct tc_statement *s)
-{
+    const struct tc_signing *signing = &says->signing;
     const bool has_signer = says->signer.kind != TC_TERM_NONE;
     struct tc_slice bytes;
     if (has_signer || s->parent == TC_PARENT_NONE)
-        s->signer = read_node(b, has_signer ? &says->signer : &says->sender, s->fields);
-    read_signature(b, &says->signing, s);
-    if (says->signing.over.kind == TC_TERM_PATH &&
-        tc_path_get_bytes(&says->signing.over.path, b->parts, s->fields, &bytes) == 0)
-        s->body = bytes;
+        s->signer = tc_item_node(from, has_signer ? TC_ITEM_SIGNER : TC_ITEM_SENDER);
+    if (signing->given && !signing->into.is_list) {
+        const int rc = tc_signature_get(signing, from->parts, s->fields, 0, from->arena, &bytes);
+        tc_item_count(from, TC_ITEM_INTO, rc != TC_ENOT_FOUND);
+        s->signature = rc == 0 ? bytes : s->signature;
+    }
+    if (signing->over.kind == TC_TERM_PATH) {
+        const int rc = tc_path_get_bytes(&signing->over.path, from->parts, s->fields, &bytes);
+        tc_item_count(from, TC_ITEM_OVER, rc == 0);
+        s->body = rc == 0 ? bytes : s->body;
+    }
 }
 
-/* `says` is the row's; NULL: row 0, "other". */
+/* `says` is the row's; NULL: row 0, "other". A statement of which something is unknown has no slot, so that it neither
+ * contradicts nor confirms another. */
 static int add_statement(struct builder *b, uint32_t row, const struct tc_saying *says, struct tc_fields message,
                          uint32_t parent)
 {
@@ -197,9 +141,14 @@ static int add_statement(struct builder *b, uint32_t row, const struct tc_saying
     s->body = b->parts->layer_count > 0 ? b->parts->layers[b->parts->layer_count - 1].bytes : b->parts->payload;
     if (!says)
         return index;
-    set_value(b, says, s);
-    set_place(b, says, s);
-    set_signature(b, says, s);
+    struct tc_item_source from = make_source(b, row, message);
+    tc_item_value(&from, &s->value);
+    if (s->value.state == TC_VALUE_NIL && s->kind != TC_KIND_VOTE)
+        s->value.state = TC_VALUE_ABSENT;
+    set_place(&from, says, s);
+    set_signature(&from, says, s);
+    if ((s->has_view || s->has_sequence) && !from.is_unknown)
+        tc_statement_set_place(s);
     return index;
 }
 
@@ -245,6 +194,22 @@ static void read_signatures(struct builder *b, const struct tc_saying *says, str
             list->elements[i].signature = (struct tc_slice){NULL, 0};
 }
 
+static void count_signers(const struct tc_item_source *from, const struct tc_saying *says,
+                          const struct signed_list *list)
+{
+    bool has_replica = false, has_signature = false;
+    for (uint32_t i = 0; i < list->count; i++) {
+        has_replica |= list->elements[i].node != TC_NODE_NONE;
+        has_signature |= list->elements[i].signature.len > 0;
+    }
+    if (says->signers.count > 0 && list->count > 0 && !has_replica)
+        from->p->audits[from->row].items[TC_ITEM_SIGNERS].unknown += from->counts;
+    else if (says->signers.count > 0)
+        tc_item_count(from, TC_ITEM_SIGNERS, has_replica);
+    if (says->signing.given && says->signing.into.is_list)
+        tc_item_count(from, TC_ITEM_INTO, has_signature);
+}
+
 /* What one signer of a certificate says. */
 static enum tc_kind find_signed_kind(enum tc_kind certificate)
 {
@@ -274,8 +239,6 @@ static int add_signed(struct builder *b, uint32_t certificate, const struct sign
         s->origin = origin;
         s->signer = element->node;
         s->signature = element->signature;
-        if (s->has_view || s->has_sequence)
-            tc_statement_set_place(s);
     }
     return 0;
 }
@@ -287,10 +250,12 @@ __attribute__((noinline)) static int add_certificate(struct builder *b, uint32_t
 {
     const struct tc_saying *says = &b->p->description->says[row - 1];
     struct signed_list list;
+    struct tc_item_source from = make_source(b, row, message);
     uint64_t view;
     *index = -1;
     read_signatures(b, says, message, &list);
-    if (list.count == 0 && read_number(b, &says->view, message, &view) && view == 0)
+    count_signers(&from, says, &list);
+    if (list.count == 0 && tc_item_number(&from, TC_ITEM_VIEW, &view) && view == 0)
         return 0;
     const int added = add_statement(b, row, says, message, parent);
     if (added < 0)
@@ -377,6 +342,8 @@ static int add_statements(struct builder *b)
     struct tc_parts *parts = b->parts;
     struct tc_fields last = parts->layer_count > 0 ? parts->layers[parts->layer_count - 1].fields : parts->head;
     uint32_t parent = TC_PARENT_NONE;
+    const struct tc_item_source from = make_source(b, parts->row, last);
+    tc_item_count_type(&from);
     if (parts->row > 0) {
         int index;
         const int rc = add_row(b, parts->row, last, parent, &index);
@@ -402,7 +369,8 @@ int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, s
 {
     struct tc_described *p = (struct tc_described *)(uintptr_t)self;
     struct tc_parts *parts = tc_arena_alloc(arena, sizeof *parts);
-    struct builder b = {p, parts, {.arena = arena, .items = parts ? &parts->first : NULL, .room = parts ? 1 : 0}};
+    struct builder b = {
+        p, parts, {.arena = arena, .items = parts ? &parts->first : NULL, .room = parts ? 1 : 0}, !m->touched};
     int rc = !parts ? TC_ELIMIT : p->description->frame.kind == TC_FRAME_RAW ? TC_EMALFORMED : 0;
     if (rc == 0)
         rc = tc_parts_read(p, frame, arena, parts);
@@ -450,6 +418,7 @@ void tc_described_attribute(const struct tc_protocol *self, const struct tc_prot
             tc_seen_add(p->seen, &(struct tc_seen_proposal){.value = s->value,
                                                             .has_view = s->has_view,
                                                             .has_sequence = s->has_sequence,
+                                                            .is_unplaced = s->slot == 0,
                                                             .view = s->view,
                                                             .sequence = s->sequence,
                                                             .signer = s->signer,

@@ -180,7 +180,9 @@ void tc_described_reset(struct tc_described *protocol, uint64_t audit_max)
 {
     tc_seen_clear(protocol->seen);
     memset(protocol->audits, 0, sizeof protocol->audits);
-    protocol->error = (struct tc_error){0};
+    protocol->type = (struct tc_reading){0};
+    protocol->strays[0] = '\0';
+    protocol->error = protocol->decided_error = (struct tc_error){0};
     protocol->audit_max = audit_max;
 }
 

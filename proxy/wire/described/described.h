@@ -53,6 +53,7 @@ struct tc_path {
     struct tc_path_step {
         const char *name;         /* owned by the description */
         uint32_t element;         /* of a repeated field, from 0; TC_PATH_EVERY */
+        bool has_element;         /* it is written with [ ] */
         const void *type, *field; /* where tc_path_resolve found it; NULL: it is found by its name */
     } steps[TC_PATH_STEPS_MAX];
 };
@@ -150,9 +151,10 @@ struct tc_scope {
 
 /* What it returned. */
 struct tc_answer {
-    enum { TC_ANSWER_NONE = 0, TC_ANSWER_NUMBER, TC_ANSWER_BYTES, TC_ANSWER_TRUE, TC_ANSWER_DECISION } kind;
+    enum { TC_ANSWER_NONE = 0, TC_ANSWER_NUMBER, TC_ANSWER_BYTES, TC_ANSWER_FIELDS, TC_ANSWER_DECISION } kind;
     uint64_t number;
-    struct tc_slice bytes; /* in the arena of the call; of TC_ANSWER_NONE: the reason, perhaps empty */
+    struct tc_fields fields; /* a message; of a decision, its value if `base` is set */
+    struct tc_slice bytes;   /* in the arena of the call; of TC_ANSWER_NONE: the reason, perhaps empty */
     bool has_view, has_sequence, is_prefix;
     uint64_t view, sequence; /* of a decision */
     struct tc_answer *next;  /* another decision; NULL: no more */
@@ -197,11 +199,11 @@ struct tc_description {
     /* What replicas are called on the wire: a number or a text for each; none: their own numbers. */
     bool has_names;
     uint64_t name_numbers[TC_REPLICAS_MAX];
-    const char *name_texts[TC_REPLICAS_MAX]; /* NULL: the number */
-    int leader, quorum, second;              /* functions; -1: none */
-    int decided;                             /* reads a decision from a line of output; -1: none */
-    bool leader_proposes;                    /* the proposer of a view is its leader */
-    const char *endpoint;                    /* `decided` reads the answer to this HTTP path instead; NULL: lines */
+    struct tc_slice name_texts[TC_REPLICAS_MAX]; /* data NULL: the number */
+    int leader, quorum, second;                  /* functions; -1: none */
+    int decided;                                 /* reads a decision from a line of output; -1: none */
+    bool leader_proposes;                        /* the proposer of a view is its leader */
+    const char *endpoint;                        /* `decided` reads the answer to this HTTP path instead; NULL: lines */
     bool decided_by_reply;
     bool declares_always; /* decides = "always": replicas decide also without requests */
     bool is_sparse;       /* sequence numbers have gaps */
@@ -215,6 +217,31 @@ struct tc_description {
     void (*free)(struct tc_description *description); /* of a clone */
 };
 
+/* What a row reads from its messages. */
+enum tc_item {
+    TC_ITEM_VIEW = 0,
+    TC_ITEM_SEQUENCE,
+    TC_ITEM_VALUE,
+    TC_ITEM_SIGNER,
+    TC_ITEM_SENDER,
+    TC_ITEM_SIGNERS,
+    TC_ITEM_OVER,
+    TC_ITEM_INTO,
+    TC_ITEM_COUNT
+};
+
+#define TC_NAMES_SIZE 256 /* bytes of a list of names, each followed by a newline; with the NUL */
+
+/* How often one item was found. A message counts each time that it is decoded, unless an attack made it. */
+struct tc_reading {
+    uint64_t read, absent;
+    uint64_t unknown;          /* in a form that is not read; or absent, where that cannot be taken for 0 */
+    bool has_rival;            /* of a view that no message had: another field might be the view */
+    uint8_t step;              /* of the path, that the first message without it lacked */
+    char names[TC_NAMES_SIZE]; /* the fields that it had there */
+    char sample[48];           /* the first form that was not read; "": none */
+};
+
 /* What was found out about the description by the messages of one row: see tc_described_audit. */
 struct tc_audit {
     uint64_t messages;                   /* statements of this row */
@@ -222,6 +249,9 @@ struct tc_audit {
     uint64_t verified, refused, unknown; /* signatures: right, wrong, without a key */
     uint8_t wrong[24];                   /* the first bytes of the first message that came out otherwise */
     uint32_t wrong_len;
+    struct tc_reading items[TC_ITEM_COUNT];
+    uint64_t disowned; /* unsigned messages that name another signer than their link's owner */
+    char stray[48];    /* while the row has no message: a type without a row that has its fields; "": none */
 };
 
 #define TC_SHAPE_BUCKETS  64
@@ -239,6 +269,9 @@ struct tc_described {
     struct tc_error error;                     /* the last one of a function; code 0: none */
     struct tc_audit audits[TC_SAYS_MAX + 1];   /* by row; 0: messages that no row describes */
     uint64_t audit_max;                        /* messages of a row that are audited; 0: none */
+    struct tc_reading type;                    /* of the field that chooses the row */
+    char strays[TC_NAMES_SIZE];                /* its values that have no row */
+    struct tc_error decided_error;             /* the first one of `decided` for a line; code 0: none */
     uint64_t quorum_n, quorum_f;
     uint32_t quorum_votes;
 };
@@ -257,6 +290,27 @@ struct tc_described *tc_described_of(const struct tc_protocol *protocol);
 /* Examines a message that was just decoded: is it the same when it is encoded again, are its signatures right? A
  * description that fails here must be mended before a replica is accused. */
 void tc_described_audit(struct tc_described *protocol, const struct tc_protocol_env *env, const struct tc_message *m);
+
+/* The term with which a row reads an item; of kind TC_TERM_NONE if it has none. */
+struct tc_term tc_described_term(const struct tc_saying *says, enum tc_item item);
+
+/* Whether a message of this row had the item, or one of another row that names the same field for it. */
+bool tc_described_has_read(const struct tc_described *protocol, uint32_t row, enum tc_item item);
+
+/* What can be said of a frame that does not decode. */
+struct tc_undecoded {
+    enum { TC_UNDECODED_OTHER = 0, TC_UNDECODED_PACKED, TC_UNDECODED_LONG, TC_UNDECODED_TUNNEL } cause;
+    bool is_left_out;        /* by its path, or as an answer, it is no proposal, vote or certificate */
+    uint32_t row;            /* that its path names; 0: none, or not known */
+    struct tc_slice payload; /* borrowed from the frame */
+};
+struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, struct tc_slice frame);
+
+/* Whether safety is judged by messages of this kind. */
+static inline bool tc_described_is_vital(enum tc_kind kind)
+{
+    return kind == TC_KIND_PROPOSE || kind == TC_KIND_VOTE || kind == TC_KIND_CERTIFICATE;
+}
 
 /* Asks replicas over HTTP what they decided (tc_description.endpoint). */
 extern const struct tc_rpc_class tc_described_endpoint;

@@ -1,5 +1,6 @@
 /* A payload as messages, each of which holds the bytes of the next one. */
 #include "parts.h"
+#include "proxy/wire/schema/json.h"
 #include "reference/protocol/fields.h"
 
 #include <string.h>
@@ -69,18 +70,25 @@ uint32_t tc_described_row(const struct tc_description *d, const struct tc_field_
     return 0;
 }
 
-/* The row for the value of the type field, which stands in the last layer so far, or for the remote method. */
-static uint32_t find_row(const struct tc_described *p, const struct tc_parts *parts, struct tc_fields outer)
+uint32_t tc_parts_row(const struct tc_described *p, const struct tc_parts *parts, struct tc_fields outer)
 {
     const struct tc_description *d = p->description;
-    const struct tc_term *by = d->type.kind == TC_TERM_NONE ? &d->call_method : &d->type;
+    const struct tc_term *by = tc_described_chooser(d);
     const bool is_answer = parts->call.part == TC_CALL_ANSWER;
     struct tc_field_value value;
     uint64_t number;
     if (tc_path_read_number(&by->path, parts, outer, &number) && number < TC_ROWS_BY_NUMBER && !is_answer)
         return p->rows_by_number[number];
-    if (by->kind != TC_TERM_PATH || tc_path_get(&by->path, parts, outer, &value) != 0)
+    if (by->kind != TC_TERM_PATH)
         return 0;
+    if (tc_path_get(&by->path, parts, outer, &value) != 0) /* a number that others have is left out where it is 0 */
+        return d->codec == &tc_json_codec && p->type.read > 0 && !is_answer ? p->rows_by_number[0] : 0;
+    const uint32_t row = tc_described_row(d, &value, is_answer);
+    const bool is_path = row == 0 && by->path.root == TC_PATH_CALL && value.bytes.len > 0;
+    const uint8_t *query = is_path ? memchr(value.bytes.data, '?', value.bytes.len) : NULL;
+    if (!query)
+        return row;
+    value.bytes.len = (size_t)(query - value.bytes.data);
     return tc_described_row(d, &value, is_answer);
 }
 
@@ -91,7 +99,7 @@ static int read_body(const struct tc_described *p, struct tc_arena *arena, struc
     const uint32_t count = parts->layer_count;
     struct tc_layer *body = &parts->layers[count];
     const struct tc_fields outer = count > 0 ? parts->layers[count - 1].fields : parts->head;
-    parts->row = find_row(p, parts, outer);
+    parts->row = tc_parts_row(p, parts, outer);
     const void *type = parts->row > 0 ? d->says[parts->row - 1].body : NULL;
     if (!type || count == 0 || tc_path_get_bytes(&d->layers[count - 1].next, parts, outer, &body->bytes) != 0)
         return 0;
@@ -136,6 +144,8 @@ int tc_parts_read(const struct tc_described *p, struct tc_slice frame, struct tc
     memset(parts, 0, offsetof(struct tc_parts, frame));
     int rc = tc_parts_open(d, frame, arena, parts);
     struct tc_slice bytes = parts->payload;
+    if (parts->call.status == TC_CALL_TUNNEL || tc_call_is_long(&parts->call))
+        return TC_EMALFORMED;
     if (rc == 0 && d->prefix_type)
         rc = read_prefix(d, arena, parts, &bytes);
     if (rc == 0)
@@ -199,4 +209,47 @@ int tc_parts_write(const struct tc_described *p, const struct tc_parts *parts, s
     }
     const int rc = d->prefix_type ? join_prefix(d, parts, arena, &bytes) : 0;
     return rc != 0 ? rc : tc_parts_close(d, parts, bytes, arena, frame);
+}
+
+/* ---- frames that do not decode ---- */
+
+/* Whether it begins as data of gzip, zlib, Zstandard, LZ4 or framed Snappy do. */
+static bool is_packed(struct tc_slice bytes)
+{
+    static const char *const magics[] = {"\x1f\x8b\x08", "\x78\x01",         "\x78\x5e",         "\x78\x9c",
+                                         "\x78\xda",     "\x28\xb5\x2f\xfd", "\x04\x22\x4d\x18", "\xff\x06"};
+    for (size_t i = 0; i < sizeof magics / sizeof *magics; i++)
+        if (bytes.len > 8 && memcmp(bytes.data, magics[i], strlen(magics[i])) == 0)
+            return true;
+    return false;
+}
+
+static bool has_vital_answers(const struct tc_description *d)
+{
+    for (uint32_t i = 0; i < d->says_count; i++)
+        if (tc_described_is_vital(d->rows[i + 1].kind) && (d->says[i].is_answer || d->says[i].type))
+            return true;
+    return false;
+}
+
+struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, struct tc_slice frame)
+{
+    const struct tc_description *d = protocol->description;
+    struct tc_parts parts = {.payload = frame};
+    struct tc_arena arena;
+    tc_arena_init(&arena, TC_FRAME_MAX);
+    (void)tc_parts_open(d, frame, &arena, &parts); /* its head may be what does not decode */
+    tc_arena_free(&arena);
+    struct tc_undecoded out = {.payload = parts.payload};
+    if (parts.call.status == TC_CALL_TUNNEL)
+        return (struct tc_undecoded){.cause = TC_UNDECODED_TUNNEL};
+    out.cause = tc_call_is_long(&parts.call) ? TC_UNDECODED_LONG
+                : is_packed(parts.payload)   ? TC_UNDECODED_PACKED
+                                             : TC_UNDECODED_OTHER;
+    if (tc_described_chooser(d)->path.root == TC_PATH_CALL && !protocol->has_typed_rows) {
+        out.row = tc_parts_row(protocol, &parts, (struct tc_fields){0});
+        out.is_left_out = !tc_described_is_vital(d->rows[out.row].kind);
+    }
+    out.is_left_out |= parts.call.part == TC_CALL_ANSWER && !has_vital_answers(d);
+    return out;
 }

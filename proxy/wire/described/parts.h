@@ -55,6 +55,14 @@ int tc_parts_close(const struct tc_description *d, const struct tc_parts *parts,
 /* The row for the value of the type field, or for the remote method; 0: none. */
 uint32_t tc_described_row(const struct tc_description *d, const struct tc_field_value *value, bool is_answer);
 
+/* The row for the value of the type field in these parts; 0: none. A query is no part of an HTTP path. */
+uint32_t tc_parts_row(const struct tc_described *p, const struct tc_parts *parts, struct tc_fields outer);
+/* The term that chooses the row. */
+static inline const struct tc_term *tc_described_chooser(const struct tc_description *d)
+{
+    return d->type.kind == TC_TERM_NONE ? &d->call_method : &d->type;
+}
+
 int tc_parts_read(const struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts);
 int tc_parts_write(const struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena,
                    struct tc_slice *frame);
@@ -143,6 +151,9 @@ void tc_path_each(const struct tc_path *path, const struct tc_parts *parts, stru
 int tc_path_set(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
                 const struct tc_field_value *value, struct tc_arena *arena);
 
+/* Whether the path passes a list without naming one element of it. */
+bool tc_path_has_list(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message);
+
 /* The path with `element` in place of TC_PATH_EVERY. */
 struct tc_path tc_path_at(const struct tc_path *path, uint32_t element);
 
@@ -175,13 +186,12 @@ const struct tc_shape *tc_shape_find(struct tc_described *p, const void *type);
 
 /* ---- value.c: digests, which protocols write in many ways ---- */
 
-/* The neutral value of a field: bytes as they are, text in hexadecimal digits or base64 decoded, other text hashed if
- * it is long. Longer digests are cut to TC_VALUE_SIZE bytes, shorter ones end with zeros. */
+/* The neutral value of a field. Bytes and text are read alike, see tc_value_read_bytes; a message is hashed. */
 void tc_value_read(const struct tc_field_value *field, struct tc_value *out);
-/* The same for a field of bytes; `out` must be zero. */
+/* A digest in hexadecimal digits or base64 is decoded. What is shorter than TC_VALUE_SIZE then ends with zeros, and
+ * what is longer is hashed: a digest keeps its first TC_VALUE_KEPT bytes. Nothing is NIL. */
 void tc_value_read_bytes(struct tc_slice bytes, struct tc_value *out);
-/* What a function returned, as a field: text if it is a digest in hexadecimal digits or base64, else bytes. */
-struct tc_field_value tc_value_field(struct tc_slice returned);
+#define TC_VALUE_KEPT 16
 /* The value in the form of the present field. TC_EUNSUPPORTED: the field's form loses it. */
 int tc_value_write(const struct tc_value *value, const struct tc_field_value *present, struct tc_arena *arena,
                    struct tc_field_value *out);
@@ -189,6 +199,43 @@ int tc_value_write(const struct tc_value *value, const struct tc_field_value *pr
 /* Bytes as text and back: base64, or hexadecimal digits. TC_EMALFORMED, TC_ELIMIT. */
 int tc_text_encode(struct tc_slice bytes, bool in_hex, struct tc_arena *arena, struct tc_slice *text);
 int tc_text_decode(struct tc_slice text, bool in_hex, struct tc_arena *arena, struct tc_slice *bytes);
+
+/* A whole number, also as text: "12", "0xc", 12.0. False: it is none. */
+bool tc_number_read(const struct tc_field_value *field, uint64_t *out);
+
+/* ---- nested.c: values that are lists or messages ---- */
+
+/* The digest of all fields of a message, whatever their order on the wire. */
+void tc_value_read_message(struct tc_fields message, struct tc_value *out);
+/* The value at the end of a path, with every element of the lists on the way for which it names none. A list of as many
+ * bytes as a digest has is that digest, an empty one is NIL. TC_ENOT_FOUND. */
+int tc_value_read_path(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
+                       struct tc_value *out);
+bool tc_value_is_digest_size(size_t size);
+
+/* ---- items.c: what a row reads from a message, and what is unknown ---- */
+
+/* A message and its row. */
+struct tc_item_source {
+    struct tc_described *p;
+    const struct tc_parts *parts;
+    struct tc_arena *arena;
+    struct tc_fields message;
+    uint32_t row;
+    bool counts;     /* in struct tc_reading: no attack made the message */
+    bool is_unknown; /* set when an item that the row names could not be read */
+};
+
+/* A view or sequence number. False: the row names none, or it is unknown. */
+bool tc_item_number(struct tc_item_source *from, enum tc_item item, uint64_t *out);
+/* The value; it stays absent if the row names none, or it is unknown. */
+void tc_item_value(struct tc_item_source *from, struct tc_value *out);
+/* The signer or sender; TC_NODE_NONE: the message names none. */
+uint16_t tc_item_node(struct tc_item_source *from, enum tc_item item);
+/* Counts whether the field of an item was found. */
+void tc_item_count(const struct tc_item_source *from, enum tc_item item, bool is_found);
+/* Counts the type field of a message. Without a row (0), keeps its value and finds the rows that would fit. */
+void tc_item_count_type(const struct tc_item_source *from);
 
 /* ---- decode.c ---- */
 
@@ -204,10 +251,10 @@ int tc_described_ask(struct tc_described *p, int function, const struct tc_scope
  * to the statements in it. */
 bool tc_described_is_signed(const struct tc_description *d, const struct tc_statement *s);
 
-/* The node with this name on the wire, or TC_NODE_NONE; and its name. */
+/* The node with this name on the wire, or TC_NODE_NONE; and its name in the form of the present one (TC_ELIMIT). */
 uint16_t tc_described_node(const struct tc_description *d, const struct tc_field_value *name);
-void tc_described_name(const struct tc_description *d, uint16_t node, const struct tc_field_value *present,
-                       struct tc_field_value *out);
+int tc_described_name(const struct tc_description *d, uint16_t node, const struct tc_field_value *present,
+                      struct tc_arena *arena, struct tc_field_value *out);
 
 /* ---- change.c: new messages ---- */
 
@@ -233,6 +280,7 @@ struct tc_seen;
 struct tc_seen_proposal {
     struct tc_value value;
     bool has_view, has_sequence;
+    bool is_unplaced; /* it has no slot */
     uint64_t view, sequence;
     uint16_t signer;
     struct tc_slice frame; /* a copy; empty: it was too long to keep */

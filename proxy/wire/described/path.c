@@ -91,6 +91,20 @@ int tc_path_get(const struct tc_path *path, const struct tc_parts *parts, struct
     return rc == 0 && out->type == TC_FIELD_MESSAGE && !message.base ? TC_ENOT_FOUND : rc;
 }
 
+bool tc_path_has_list(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message)
+{
+    struct tc_field_value value;
+    message = tc_path_root(path, parts, message);
+    for (uint8_t i = 0; i < path->count; i++, message = value.message) {
+        const struct tc_path_step *step = &path->steps[i];
+        if (tc_fields_repeated(message, step->name) && (!step->has_element || step->element == TC_PATH_EVERY))
+            return true;
+        if (tc_fields_get(message, step->name, step->element, &value) != 0)
+            return false;
+    }
+    return false;
+}
+
 struct tc_path tc_path_at(const struct tc_path *path, uint32_t element)
 {
     struct tc_path at = *path;
@@ -98,6 +112,13 @@ struct tc_path tc_path_at(const struct tc_path *path, uint32_t element)
         if (at.steps[i].element == TC_PATH_EVERY)
             at.steps[i].element = element;
     return at;
+}
+
+/* A number that other objects of the same JSON list have is 0 where it is left out. */
+static bool is_omitted_zero(const struct tc_path_step *step, struct tc_fields message, struct tc_field_value *value)
+{
+    *value = (struct tc_field_value){.type = tc_fields_type(message, step->name)};
+    return !step->type && (value->type == TC_FIELD_INT || value->type == TC_FIELD_UINT);
 }
 
 static void each_from(const struct tc_path *path, uint8_t at, struct tc_field_value value, uint32_t element,
@@ -113,7 +134,7 @@ static void each_from(const struct tc_path *path, uint8_t at, struct tc_field_va
                     each_from(path, (uint8_t)(at + 1), value, (uint32_t)i, each, self);
             return;
         }
-        if (take_step(step, step->element, message, &value) != 0)
+        if (take_step(step, step->element, message, &value) != 0 && !is_omitted_zero(step, message, &value))
             return;
     }
     each(self, element, &value);

@@ -1,11 +1,13 @@
-/* Digests, which protocols write as bytes, hexadecimal digits or base64. */
+/* Digests and numbers, which protocols write in many ways. */
 #include "parts.h"
 #include "reference/protocol/crypto.h"
 #include "reference/protocol/fields.h"
 
 #include <string.h>
 
-enum form { FORM_BYTES, FORM_HEX, FORM_BASE64, FORM_TEXT };
+#define DIGEST_MAX 64 /* bytes */
+
+enum form { FORM_PLAIN, FORM_HEX, FORM_BASE64 };
 
 static int read_hex(uint8_t c)
 {
@@ -27,20 +29,28 @@ static int read_base64(uint8_t c)
 }
 
 /* Digests have one of these sizes; a shorter text could be a word that looks like one. */
-static bool is_digest_size(size_t size)
+bool tc_value_is_digest_size(size_t size)
 {
     return size == 16 || size == 20 || size == 28 || size == 32 || size == 48 || size == 64;
 }
 
+static struct tc_slice skip_0x(struct tc_slice text)
+{
+    const bool has_0x = text.len > 2 && text.data[0] == '0' && (text.data[1] | 0x20) == 'x';
+    return has_0x ? (struct tc_slice){text.data + 2, text.len - 2} : text;
+}
+
 static bool is_hex(struct tc_slice text)
 {
+    text = skip_0x(text);
     for (size_t i = 0; i < text.len; i++)
         if (read_hex(text.data[i]) < 0)
             return false;
-    return text.len % 2 == 0 && is_digest_size(text.len / 2);
+    return text.len % 2 == 0 && tc_value_is_digest_size(text.len / 2);
 }
 
-/* The number of bytes that base64 text stands for; 0: it is none. */
+/* The number of bytes that base64 text stands for; 0: it is none. Bits that are left over must be 0, or two texts would
+ * be one value. */
 static size_t count_base64(struct tc_slice text)
 {
     size_t len = text.len;
@@ -49,14 +59,14 @@ static size_t count_base64(struct tc_slice text)
     for (size_t i = 0; i < len; i++)
         if (read_base64(text.data[i]) < 0)
             return 0;
-    return is_digest_size(len * 3 / 4) && text.len - len <= 2 ? len * 3 / 4 : 0;
+    if (!tc_value_is_digest_size(len * 3 / 4) || text.len - len > 2 || len % 4 == 1)
+        return 0;
+    return (unsigned)read_base64(text.data[len - 1]) % (1u << (len * 6 % 8)) == 0 ? len * 3 / 4 : 0;
 }
 
-static enum form find_form(const struct tc_field_value *field)
+static enum form find_form(struct tc_slice bytes)
 {
-    if (field->type != TC_FIELD_STRING)
-        return FORM_BYTES;
-    return is_hex(field->bytes) ? FORM_HEX : count_base64(field->bytes) > 0 ? FORM_BASE64 : FORM_TEXT;
+    return is_hex(bytes) ? FORM_HEX : count_base64(bytes) > 0 ? FORM_BASE64 : FORM_PLAIN;
 }
 
 /* The first bytes, `size` at most, of base64 text. */
@@ -83,39 +93,75 @@ static size_t decode_hex(struct tc_slice text, uint8_t *out, size_t size)
     return made;
 }
 
+/* Whether it could be UTF-8 without control characters other than white space. */
+static bool is_text(struct tc_slice bytes)
+{
+    for (size_t i = 0; i < bytes.len; i++) {
+        const uint8_t c = bytes.data[i];
+        const bool is_stray = (c & 0xc0) == 0x80 && (i == 0 || bytes.data[i - 1] < 0x80);
+        if (is_stray || c > 0xf4 || (c < ' ' && (c < '\t' || c > '\r')))
+            return false;
+    }
+    return true;
+}
+
 void tc_value_read_bytes(struct tc_slice bytes, struct tc_value *out)
 {
-    out->state = bytes.len > 0 ? TC_VALUE_BYTES : TC_VALUE_NIL;
-    if (bytes.len >= TC_VALUE_SIZE)
-        memcpy(out->bytes, bytes.data, TC_VALUE_SIZE);
-    else if (bytes.len > 0)
+    uint8_t digest[DIGEST_MAX];
+    const enum form form = find_form(bytes);
+    if (form == FORM_HEX)
+        bytes = (struct tc_slice){digest, decode_hex(skip_0x(bytes), digest, sizeof digest)};
+    else if (form == FORM_BASE64)
+        bytes = (struct tc_slice){digest, decode_base64(bytes, digest, sizeof digest)};
+    *out = (struct tc_value){.state = bytes.len > 0 ? TC_VALUE_BYTES : TC_VALUE_NIL};
+    if (bytes.len > TC_VALUE_SIZE) {
+        tc_digest_sha256(bytes, out->bytes);
+        if (bytes.len <= DIGEST_MAX && !is_text(bytes)) /* logs show the beginning of a digest */
+            memcpy(out->bytes, bytes.data, TC_VALUE_KEPT);
+    } else if (bytes.len > 0) {
         memcpy(out->bytes, bytes.data, bytes.len);
+    }
 }
 
 void tc_value_read(const struct tc_field_value *field, struct tc_value *out)
 {
-    *out = (struct tc_value){.state = TC_VALUE_BYTES};
-    if (field->type != TC_FIELD_STRING && field->type != TC_FIELD_BYTES) {
+    if (field->type == TC_FIELD_STRING || field->type == TC_FIELD_BYTES) {
+        tc_value_read_bytes(field->bytes, out);
+    } else if (field->type == TC_FIELD_MESSAGE) {
+        tc_value_read_message(field->message, out);
+    } else {
         const uint64_t number = field->type == TC_FIELD_INT ? (uint64_t)field->int_value : field->uint_value;
+        *out = (struct tc_value){.state = TC_VALUE_BYTES};
         for (size_t i = 0; i < 8; i++)
             out->bytes[i] = (uint8_t)(number >> (56 - 8 * i));
-        return;
     }
-    const enum form form = find_form(field);
-    if (form == FORM_HEX)
-        decode_hex(field->bytes, out->bytes, TC_VALUE_SIZE);
-    else if (form == FORM_BASE64)
-        decode_base64(field->bytes, out->bytes, TC_VALUE_SIZE);
-    else if (form == FORM_TEXT && field->bytes.len > TC_VALUE_SIZE)
-        tc_digest_sha256(field->bytes, out->bytes);
-    else
-        tc_value_read_bytes(field->bytes, out);
 }
 
-struct tc_field_value tc_value_field(struct tc_slice returned)
+static bool read_number_text(struct tc_slice text, uint64_t *out)
 {
-    const bool is_text = is_hex(returned) || (returned.len > TC_VALUE_SIZE && count_base64(returned) > 0);
-    return (struct tc_field_value){.type = is_text ? TC_FIELD_STRING : TC_FIELD_BYTES, .bytes = returned};
+    const struct tc_slice digits = skip_0x(text);
+    const unsigned base = digits.len < text.len ? 16 : 10;
+    uint64_t number = 0;
+    size_t at = 0;
+    for (; at < digits.len && digits.data[at] != '.'; at++) {
+        const unsigned digit = (unsigned)read_hex(digits.data[at]);
+        if (digit >= base || number > (UINT64_MAX - digit) / base)
+            return false;
+        number = number * base + digit;
+    }
+    for (size_t i = at + 1; i < digits.len; i++)
+        if (digits.data[i] != '0')
+            return false;
+    *out = number;
+    return at > 0;
+}
+
+bool tc_number_read(const struct tc_field_value *field, uint64_t *out)
+{
+    if (field->type == TC_FIELD_STRING || field->type == TC_FIELD_BYTES)
+        return read_number_text(field->bytes, out);
+    *out = field->type == TC_FIELD_INT ? (uint64_t)field->int_value : field->uint_value;
+    return field->type == TC_FIELD_INT || field->type == TC_FIELD_UINT;
 }
 
 static void encode_base64(const uint8_t *bytes, size_t count, uint8_t *out)
@@ -149,24 +195,36 @@ static bool has_upper(struct tc_slice text)
     return false;
 }
 
+/* Changes base64 to the alphabet for URLs if `present` has that, or has no padding and no letter of the other one. */
+static void adapt_base64(struct tc_slice present, uint8_t *text)
+{
+    const bool is_usual = memchr(present.data, '+', present.len) || memchr(present.data, '/', present.len);
+    const bool is_url = memchr(present.data, '-', present.len) || memchr(present.data, '_', present.len);
+    for (size_t i = 0; (is_url || (!is_usual && present.len % 4 != 0)) && i < present.len; i++)
+        text[i] = text[i] == '+' ? '-' : text[i] == '/' ? '_' : text[i];
+}
+
 int tc_value_write(const struct tc_value *value, const struct tc_field_value *present, struct tc_arena *arena,
                    struct tc_field_value *out)
 {
-    const enum form form = find_form(present);
-    const size_t size = form == FORM_HEX      ? present->bytes.len / 2
+    const enum form form = find_form(present->bytes);
+    const struct tc_slice digits = skip_0x(present->bytes);
+    const size_t size = form == FORM_HEX      ? digits.len / 2
                         : form == FORM_BASE64 ? count_base64(present->bytes)
                                               : (present->bytes.len ? present->bytes.len : TC_VALUE_SIZE);
-    if ((present->type != TC_FIELD_STRING && present->type != TC_FIELD_BYTES) || form == FORM_TEXT ||
-        size > TC_VALUE_SIZE)
+    if ((present->type != TC_FIELD_BYTES && form == FORM_PLAIN) || size > TC_VALUE_SIZE)
         return TC_EUNSUPPORTED;
-    uint8_t *bytes = tc_arena_alloc(arena, 2 * TC_VALUE_SIZE);
+    uint8_t *bytes = tc_arena_zalloc(arena, 2 * TC_VALUE_SIZE + 2);
     if (!bytes)
         return TC_ELIMIT;
     *out = (struct tc_field_value){.type = present->type, .bytes = {bytes, present->bytes.len}};
     if (form == FORM_HEX) {
-        encode_hex(value->bytes, size, has_upper(present->bytes), bytes);
+        const size_t front = present->bytes.len - digits.len;
+        memcpy(bytes, present->bytes.data, front);
+        encode_hex(value->bytes, size, has_upper(digits), bytes + front);
     } else if (form == FORM_BASE64) {
         encode_base64(value->bytes, size, bytes);
+        adapt_base64(present->bytes, bytes);
     } else {
         memcpy(bytes, value->bytes, size);
         out->bytes.len = size;
@@ -199,6 +257,8 @@ static bool is_text_of_bytes(struct tc_slice text, bool in_hex)
 int tc_text_decode(struct tc_slice text, bool in_hex, struct tc_arena *arena, struct tc_slice *bytes)
 {
     uint8_t *out = tc_arena_alloc(arena, text.len + 1);
+    if (in_hex)
+        text = skip_0x(text);
     if (!out || !is_text_of_bytes(text, in_hex))
         return out ? TC_EMALFORMED : TC_ELIMIT;
     *bytes = (struct tc_slice){out, in_hex ? decode_hex(text, out, text.len) : decode_base64(text, out, text.len)};

@@ -78,6 +78,8 @@ int tc_call_append(struct tc_http_call call, struct tc_bytes *frames, bool *is_l
     *is_long = tc_call_size(&call) > TC_FRAME_MAX;
     if (*is_long)
         call.body = (struct tc_slice){NULL, 0};
+    if (*is_long && call.part == TC_CALL_REQUEST)
+        call.status = TC_CALL_LONG;
     const size_t size = tc_call_size(&call);
     uint8_t *at = tc_bytes_reserve(frames, size);
     if (!at)

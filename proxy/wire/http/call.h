@@ -9,7 +9,7 @@
  *
  * length: bytes after it. stream: the call that request and answer belong to, unique in its connection pair; 0 in a
  * frame that a script made: a call of its own, whose answer is swallowed, or a message of an open gRPC stream (http.h).
- * status: of an answer; 0 in requests. path: of the request, also in its answers ("/prepare",
+ * status: of an answer; 0 in most requests. path: of the request, also in its answers ("/prepare",
  * "/ordering.Gorums/NodeStream"). body: of HTTP/1.1 the whole body; of gRPC one message, without its prefix of five
  * bytes. */
 #ifndef TC_CALL_H
@@ -19,6 +19,9 @@
 
 #define TC_CALL_HEAD 13
 
+#define TC_CALL_TUNNEL 101 /* status of the answer after which a connection passes unread */
+#define TC_CALL_LONG   413 /* status of a request whose frame lacks the body, which is too long */
+
 enum tc_call_part { TC_CALL_REQUEST = 1, TC_CALL_ANSWER = 2 };
 
 struct tc_http_call {
@@ -27,6 +30,11 @@ struct tc_http_call {
     uint16_t status;
     struct tc_slice path, body; /* borrowed from the frame */
 };
+
+static inline bool tc_call_is_long(const struct tc_http_call *call)
+{
+    return call->part == TC_CALL_REQUEST && call->status == TC_CALL_LONG;
+}
 
 /* tc_protocol.frame for these frames. */
 int64_t tc_call_frame(struct tc_slice in);

@@ -198,13 +198,16 @@ static int pass_unasked(struct tc_transport *t, struct tc_transport_io *io)
     return status;
 }
 
-/* Status 101: the connection speaks another protocol from here on. */
+/* Status 101: the connection speaks another protocol from here on. The answer is written at once; its frame only tells
+ * the engine's observers that what follows is not read. */
 static int begin_tunnel(struct tc_transport *t, struct tc_transport_io *io)
 {
     t->is_tunnel = true;
     const int status = tc_bytes_append(&io->wire[0], tc_bytes_slice(&t->in[1].raw));
+    const struct tc_http_call answer = {.part = TC_CALL_ANSWER, .stream = UINT32_MAX, .status = TC_CALL_TUNNEL};
+    bool is_long;
     tc_http1_free(&t->in[1]);
-    return status;
+    return status ? status : tc_call_append(answer, &io->frames[1], &is_long);
 }
 
 static int handle_message(struct tc_transport *t, unsigned side, struct tc_transport_io *io)
@@ -381,6 +384,8 @@ static int http1_send(struct tc_transport *t, unsigned side, struct tc_slice fra
     struct tc_http_call call;
     if (tc_call_read(frame, &call))
         return TC_EMALFORMED;
+    if (t->is_tunnel && call.status == TC_CALL_TUNNEL)
+        return 0;
     if ((call.part == TC_CALL_REQUEST) != (side == 1) || t->is_tunnel)
         return TC_EUNSUPPORTED; /* the target cannot ask anything on this connection */
     return side == 1 ? send_request(t, &call) : send_answer(t, &call);
