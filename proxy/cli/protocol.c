@@ -8,6 +8,7 @@
 #include "proxy/capture/calls.h"
 #include "proxy/capture/read.h"
 #include "proxy/cluster/open.h"
+#include "proxy/diagnose/unread.h"
 #include "proxy/wire/described/described.h"
 #include "proxy/wire/schema/proto.h"
 #include "reference/protocol/fields.h"
@@ -196,6 +197,7 @@ static bool print_audits(const struct trace *t)
     const struct tc_description *d = p->description;
     bool is_right = t->undecoded == 0 && t->unframed == 0;
     uint64_t matched = 0;
+    char unread[TC_UNREAD_SIZE];
     printf("%-28s %-14s %9s  %-12s %s\n", "row", "says", "messages", "encoded", "signatures");
     for (uint32_t i = 1; i <= d->says_count; i++) {
         const struct tc_audit *audit = &p->audits[i];
@@ -212,7 +214,10 @@ static bool print_audits(const struct trace *t)
     }
     if (p->error.code)
         printf("\nerror     %s\n", p->error.text);
-    return is_right && matched > 0 && p->error.code == 0;
+    const bool has_unread = tc_run_described_unread(p, unread) != NULL;
+    if (has_unread)
+        printf("\nnot read  %s\n", unread);
+    return is_right && !has_unread && matched > 0 && p->error.code == 0;
 }
 
 static int examine_trace(struct trace *t, const char *path, struct tc_error *err)

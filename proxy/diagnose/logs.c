@@ -1,9 +1,14 @@
-/* Messages of the live world about the nodes' logs: printed at once, and passed to the judge. */
+/* Messages of the live world about the nodes' logs: printed at once, and passed to the judge. At the end, finds the
+ * replicas of which no decision was read. */
 #include "follow.h"
 
 #include "proxy/base/nodeset.h"
+#include "proxy/live/log.h"
+#include "proxy/wire/described/described.h"
 
 #include <stdio.h>
+
+#define MISSED_MIN 3 /* sequence numbers by which a replica may lag at the end of a short run */
 
 static void print_message(void *self, const char *text)
 {
@@ -35,4 +40,72 @@ void tc_run_logs_configure(struct tc_run_checks *checks, struct tc_live_config *
     config->plan.decides_always =
         checks->session->protocol->decides_always && !checks->session->cluster.waits_for_work && !checks->pass_through;
     config->plan.decision_wait_ns = checks->session->cluster.decision_wait_ns;
+}
+
+void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observation *observation)
+{
+    struct tc_run_unread *u = &checks->reading;
+    const struct tc_message *m = observation->kind == TC_OBS_MESSAGE ? observation->message.message : NULL;
+    const struct tc_statement *s = m && !m->touched && m->statement_count > 0 ? &m->statements[0] : NULL;
+    if (s && s->kind == TC_KIND_VOTE && s->has_sequence && s->sequence >= u->voted) {
+        u->voted = s->sequence + 1;
+        u->voted_count++;
+    }
+    if (observation->kind != TC_OBS_EXECUTED || observation->node >= TC_REPLICAS_MAX ||
+        observation->executed.value.state == TC_VALUE_ABSENT)
+        return;
+    tc_nodeset_add(&u->deciders, observation->node);
+    if (observation->executed.sequence < u->decided)
+        return;
+    u->decided = observation->executed.sequence + 1;
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+        u->missed[node] += !tc_nodeset_has(&u->faults.liveness, node);
+}
+
+/* Why no decision of the replica was read; NULL: none is expected. */
+static const char *find_cause(const struct tc_run_checks *checks, uint16_t node, char text[static TC_LIVE_CAUSE_SIZE])
+{
+    const struct tc_described *p = tc_described_of(checks->session->protocol);
+    const struct tc_description *d = p ? p->description : NULL;
+    const struct tc_cluster_node *given = &checks->scenario->cluster.nodes[node];
+    const bool has_others = tc_nodeset_count(&checks->reading.deciders) > 0;
+    const char *cause = checks->nodes->live ? tc_live_log_cause(checks->nodes->live, node, text) : NULL;
+    if (d && d->decided_by_reply)
+        return has_others ? "it sent no reply with a sequence number and a value" : NULL;
+    if (d ? d->decided < 0 : !given->log[0] && !given->rpc[0])
+        return NULL;
+    if (cause)
+        return cause;
+    if (given->rpc[0] && checks->nodes->driver->rpc)
+        return "its `rpc` address lists no new one: check the address, and what it answers";
+    if (!has_others)
+        return NULL; /* the cluster is judged by its messages */
+    return d && d->endpoint ? "give its `rpc` address in the cluster file" : "give its `log` in the cluster file";
+}
+
+const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
+{
+    const struct tc_run_unread *u = &checks->reading;
+    const struct tc_described *p = tc_described_of(checks->session->protocol);
+    const bool has_none = tc_nodeset_count(&u->deciders) == 0;
+    char buffer[TC_LIVE_CAUSE_SIZE];
+    if (!checks->nodes->world->has_processes || checks->scenario->cluster.start)
+        return NULL;
+    if (p && p->decided_error.code) {
+        snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.220s", p->decided_error.text);
+        return text;
+    }
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
+        /* Without any decision, rising votes show that there were some. */
+        const uint64_t missed = has_none ? u->voted_count : u->missed[node];
+        if (tc_nodeset_has(&u->deciders, node) || tc_nodeset_has(&u->faults.signed_for, node) || missed < MISSED_MIN)
+            continue;
+        const char *cause = find_cause(checks, node, buffer);
+        if (!cause)
+            continue;
+        snprintf(text, TC_UNREAD_SIZE, "no decision of replica %u%s was read: %s", node,
+                 has_none ? ", or of any other," : "", cause);
+        return text;
+    }
+    return NULL;
 }

@@ -1,6 +1,8 @@
 /* Checks that the logs of external nodes can be parsed. Otherwise a halted node or a fork would go unnoticed, so each
  * unusable log is reported before the attack begins. */
 #define _GNU_SOURCE
+#include "log.h"
+
 #include "internal.h"
 #include "proxy/base/nodeset.h"
 
@@ -99,6 +101,33 @@ static const char *find_log_fault(const struct tc_live_source *source, char text
         return "stays empty, though the node decides: is it the log of this node?";
     snprintf(text, 320, "tells no decisions, though the node makes some: is its log level lower than info?%s%s",
              log->broken[0] ? " One line has " : "", log->broken);
+    return text;
+}
+
+const char *tc_live_log_cause(const struct tc_live *live, uint16_t node, char text[static TC_LIVE_CAUSE_SIZE])
+{
+    const struct tc_live_source *source = live->config.parse_line ? live->sources : NULL;
+    while (source && (source->node != node || !source->path != !live->config.log_paths[node]))
+        source = source->next;
+    if (!source)
+        return NULL;
+    const struct tc_live_log *log = &source->log;
+    if (log->trouble)
+        snprintf(text, TC_LIVE_CAUSE_SIZE, "its log cannot be read: %s", strerror(log->trouble));
+    else if (log->is_shared)
+        return "its log is that of another replica as well: each needs a file of its own";
+    else if (log->valueless > 0)
+        return "its log tells no block hashes: give its `rpc` address in the cluster file";
+    else if (log->lines == 0 && source->path)
+        return "its log stays empty: is it the right file, and is each line flushed?";
+    else if (log->lines == 0)
+        return "it prints nothing. If its output goes to a file, name that as its `log` in the cluster file; if the "
+               "output is buffered, flush each line (stdbuf -oL, python -u)";
+    else
+        snprintf(text, TC_LIVE_CAUSE_SIZE,
+                 "none of the %" PRIu64 " lines of its %s is a decision. Check the pattern and the log level%s",
+                 log->lines, source->path ? "log" : "output",
+                 source->path ? "" : "; flush each line; if decisions go to a file, name that as its `log`");
     return text;
 }
 

@@ -1,0 +1,137 @@
+/* Messages between the replicas of a described protocol that could not be read, and might be proposals or votes. */
+#include "checks.h"
+
+#include "proxy/base/nodeset.h"
+#include "proxy/base/random.h"
+#include "proxy/wire/described/described.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define PAYLOAD_MIN     16 /* bytes: shorter messages that do not decode are acknowledgements and the like */
+#define UNDECODED_MIN   8  /* messages */
+#define UNDECODED_SHARE 20 /* one in so many */
+
+/* The protocol, if its description has rows by which safety is judged; else NULL. */
+static const struct tc_described *find_judged(const struct tc_run_checks *checks)
+{
+    const struct tc_described *p = tc_described_of(checks->session->protocol);
+    for (uint32_t i = 1; p && i <= p->description->says_count; i++)
+        if (tc_described_is_vital(p->description->rows[i].kind))
+            return p;
+    return NULL;
+}
+
+/* Whether a correct replica sent it to another one, on a link whose bytes the attack left alone. */
+static bool is_genuine(const struct tc_run_checks *checks, uint16_t from, uint16_t to)
+{
+    const struct tc_run_unread *u = &checks->reading;
+    const uint32_t n = checks->session->cluster.n;
+    return from < n && to < n && !tc_nodeset_has(&u->faults.signed_for, from) && !tc_links_has(&u->changed, from, to);
+}
+
+/* An acknowledgement is short, or the same again and again. */
+static bool is_new_content(struct tc_run_unread *u, struct tc_slice payload)
+{
+    const uint64_t hash = tc_random_fold_bytes(1, payload);
+    for (size_t i = 0; i < TC_UNREAD_RECENT; i++)
+        if (u->recent[i] == hash)
+            return false;
+    u->recent[u->recent_next++ % TC_UNREAD_RECENT] = hash;
+    return payload.len >= PAYLOAD_MIN;
+}
+
+static void check_message(struct tc_run_checks *checks, const struct tc_described *p, const struct tc_message *m)
+{
+    static const char *const causes[] = {
+        [TC_UNDECODED_PACKED] = "compressed messages, which are not read: turn compression off in the replicas",
+        [TC_UNDECODED_LONG] = "a message of more than 4 MiB, which is not read: make batches smaller",
+        [TC_UNDECODED_TUNNEL] = "status 101 (as for WebSocket), after which their connection is not read: let the "
+                                "replicas use plain HTTP or TCP"};
+    struct tc_run_unread *u = &checks->reading;
+    const uint32_t before = p->description->frame.before;
+    const struct tc_slice front = {m->frame.data, before < m->frame.len ? before : 0};
+    const size_t bucket = front.len > 0 ? tc_random_fold_bytes(1, front) % TC_UNREAD_BUCKETS : 0;
+    if (m->decoded) {
+        u->buckets[bucket].decoded += m->statement_count > 0 && m->statements[0].type > 0;
+        return;
+    }
+    const struct tc_undecoded found = tc_described_undecoded(p, m->frame);
+    if (found.is_left_out || u->why[0])
+        return;
+    if (found.cause != TC_UNDECODED_OTHER)
+        snprintf(u->why, sizeof u->why, "replica %u sent replica %u %s", m->from, m->to, causes[found.cause]);
+    else if (found.row > 0 && found.payload.len > 0)
+        snprintf(u->why, sizeof u->why,
+                 "replica %u sent a %s message that does not decode: check `schema` with 'turncoat protocol --trace'",
+                 m->from, p->description->rows[found.row].name);
+    else
+        u->buckets[bucket].undecoded += is_new_content(u, found.payload);
+}
+
+void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observation *observation)
+{
+    struct tc_run_unread *u = &checks->reading;
+    const struct tc_message *m = observation->kind == TC_OBS_MESSAGE ? observation->message.message : NULL;
+    if (observation->kind == TC_OBS_FAULTS)
+        u->faults = observation->faults;
+    tc_run_logs_observe(checks, observation);
+    const struct tc_described *p = m || observation->kind == TC_OBS_SPLICED ? find_judged(checks) : NULL;
+    if (!p)
+        return;
+    if (m && m->touched && !m->decoded) {
+        tc_links_add(&u->changed, m->from, m->to); /* in both directions: the receiver may answer with an error */
+    } else if (m && !m->touched && observation->message.sent && is_genuine(checks, m->from, m->to)) {
+        check_message(checks, p, m);
+    } else if (!m && !observation->is_gap && !u->why[0] && is_genuine(checks, observation->node, observation->peer)) {
+        snprintf(u->why, sizeof u->why,
+                 "what replica %u sends to replica %u is not read since %.1f s: a message is longer than 4 MiB, or "
+                 "`frame` does not fit its bytes ('turncoat protocol --trace' shows them)",
+                 observation->node, observation->peer, (double)observation->time_ns / 1e9);
+    }
+}
+
+/* The name of a row of votes or proposals without any message; NULL: all have some. */
+static const char *find_empty_row(const struct tc_described *p)
+{
+    for (uint32_t i = 1; i <= p->description->says_count; i++)
+        if (tc_described_is_vital(p->description->rows[i].kind) && p->audits[i].messages == 0)
+            return p->description->rows[i].name;
+    return NULL;
+}
+
+const char *tc_run_unread_messages(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
+{
+    const struct tc_run_unread *u = &checks->reading;
+    const struct tc_described *p = find_judged(checks);
+    const char *empty = p ? find_empty_row(p) : NULL;
+    uint64_t decoded = 0, undecoded = 0;
+    if (u->why[0]) {
+        snprintf(text, TC_UNREAD_SIZE, "%s", u->why);
+        return text;
+    }
+    for (size_t i = 0; i < TC_UNREAD_BUCKETS; i++) {
+        decoded += u->buckets[i].decoded;
+        /* A type of which nothing decodes is left out on purpose, unless a row lacks its messages. */
+        undecoded += u->buckets[i].decoded > 0 || empty ? u->buckets[i].undecoded : 0;
+    }
+    if (undecoded < UNDECODED_MIN || undecoded * UNDECODED_SHARE < decoded)
+        return NULL;
+    snprintf(text, TC_UNREAD_SIZE,
+             "%" PRIu64 " different messages between replicas do not decode%s%.60s, and may be votes: add their types "
+             "to `schema` ('turncoat protocol --trace' shows their first bytes)",
+             undecoded, empty ? ", none is a " : "", empty ? empty : "");
+    return text;
+}
+
+const char *tc_run_unread_end(struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
+{
+    const struct tc_described *p = tc_described_of(checks->session->protocol);
+    if (checks->pass_through || !checks->session->judge)
+        return NULL;
+    if (tc_run_unread_messages(checks, text) || (p && tc_run_described_unread(p, text)))
+        tc_judge_unread(checks->session->judge, text);
+    if (tc_run_unread_decisions(checks, text))
+        tc_judge_unread(checks->session->judge, text);
+    return tc_run_omitted_view(checks, text);
+}
