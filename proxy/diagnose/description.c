@@ -138,7 +138,10 @@ static const char *find_unmatched_row(const struct tc_described *p, uint32_t row
     if (audit->messages > 0 || !audit->stray[0])
         return NULL;
     const struct hint hint = make_hint(key, p->strays);
-    if (hint.is_near)
+    if (p->description->says[row - 1].type)
+        snprintf(text, TC_UNREAD_SIZE, "message: no frame is a %.60s, but those of the kind %s have no type", key,
+                 audit->stray);
+    else if (hint.is_near)
         snprintf(text, TC_UNREAD_SIZE, "says: no message is a '%.60s': %s", key, hint.text);
     else
         snprintf(text, TC_UNREAD_SIZE,
@@ -167,6 +170,25 @@ static const char *find_no_match(const struct tc_described *p, char text[static 
     return text;
 }
 
+/* Proposals were read, but no vote, while many messages have no row: the rows of votes name other types. */
+static const char *find_no_votes(const struct tc_described *p, char text[static TC_UNREAD_SIZE])
+{
+    const char *name = NULL;
+    uint64_t proposals = 0;
+    for (uint32_t row = 1; row <= p->description->says_count; row++) {
+        const struct tc_message_row *r = &p->description->rows[row];
+        if (r->kind == TC_KIND_VOTE && p->audits[row].messages > 0)
+            return NULL;
+        name = r->kind == TC_KIND_VOTE ? r->name : name;
+        proposals += r->kind == TC_KIND_PROPOSE ? p->audits[row].messages : 0;
+    }
+    if (!name || proposals < UNDESCRIBED_MIN || p->audits[0].messages < UNDESCRIBED_MIN)
+        return NULL;
+    snprintf(text, TC_UNREAD_SIZE, "says: no message is a '%.60s' or another vote, while many have no row: %s", name,
+             make_hint(name, p->strays).text);
+    return text;
+}
+
 static const char *find_unread(const struct tc_described *p, bool is_early, char text[static TC_UNREAD_SIZE])
 {
     if (find_no_match(p, text))
@@ -178,7 +200,7 @@ static const char *find_unread(const struct tc_described *p, bool is_early, char
             if (find_wrong_item(p, row, (enum tc_item)item, is_early, text))
                 return text;
     }
-    return NULL;
+    return is_early ? NULL : find_no_votes(p, text);
 }
 
 const char *tc_run_described_unread(const struct tc_described *protocol, char text[static TC_UNREAD_SIZE])

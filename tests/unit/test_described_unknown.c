@@ -206,6 +206,26 @@ static void test_misspelt_names_are_reported(void **state)
     }
 }
 
+static void test_votes_of_another_type_are_reported(void **state)
+{
+    static const char *const cases[][2] = {{"[3] = 'V'", "no frame is a V, but those of the kind 2 have no type"},
+                                           {"[2] = 'W'", "no message is a 'V' or another vote"},
+                                           {"[2] = 'V'", NULL}};
+    for (size_t i = 0; i < 3; i++) {
+        char text[512];
+        snprintf(text, sizeof text,
+                 "return protocol 'kinds-%zu' { frame = length { bytes = 1, head = 'kind: u8' },"
+                 "schema = layout('borsh', 'struct P { n: u8 } struct V { n: u8 } struct W { n: u8 }'),"
+                 "message = { by = 'frame.kind', [1] = 'P', %s }, says = { P = propose {}, V = vote('commit', {}) } }",
+                 i, cases[i][0]);
+        struct tc_described *p = tc_described_of(describe(text, NULL));
+        tc_described_reset(p, 1);
+        for (int k = 0; k < 60; k++)
+            decode_from(&p->base, read_hex(k % 3 == 0 ? "020107" : k % 3 == 1 ? "020207" : "020907"), 1);
+        expect_unread(p, cases[i][1]);
+    }
+}
+
 static void test_zero_may_be_left_out(void **state)
 {
     struct tc_described *p = describe_json("vote = vote('commit', { " SLOT ", signer = 'node' })", "");
@@ -292,6 +312,7 @@ int main(void)
         cmocka_unit_test(test_the_beginning_of_a_long_digest_names_it),
         cmocka_unit_test(test_numbers_are_read_or_unknown),
         cmocka_unit_test(test_misspelt_names_are_reported),
+        cmocka_unit_test(test_votes_of_another_type_are_reported),
         cmocka_unit_test(test_zero_may_be_left_out),
         cmocka_unit_test(test_signers_without_signatures_cannot_be_verified),
         cmocka_unit_test(test_names_may_have_zero_bytes),

@@ -284,6 +284,21 @@ static bool has_fields_of(const struct tc_item_source *from, const struct tc_say
     return true;
 }
 
+/* A frame whose head names no type of `message = { by = … }` may be meant for any row of these types. */
+static void count_untyped(const struct tc_item_source *from)
+{
+    const struct tc_description *d = from->p->description;
+    struct tc_field_value value;
+    if (tc_path_get(&d->message_by.path, from->parts, from->parts->head, &value) != 0)
+        return;
+    for (uint32_t row = 1; row <= d->says_count; row++) {
+        struct tc_audit *audit = &from->p->audits[row];
+        for (uint32_t i = 0; audit->messages == 0 && !audit->stray[0] && i < d->message_count; i++)
+            if (d->messages[i].type == d->says[row - 1].type)
+                format_value(&value, audit->stray);
+    }
+}
+
 void tc_item_count_type(const struct tc_item_source *from)
 {
     struct tc_described *p = from->p;
@@ -292,6 +307,8 @@ void tc_item_count_type(const struct tc_item_source *from)
     const bool is_answer = from->parts->call.part == TC_CALL_ANSWER;
     struct tc_field_value value;
     char name[48];
+    if (from->counts && d->message_by.kind == TC_TERM_PATH && from->parts->layer_count == 0)
+        count_untyped(from);
     if (!from->counts || by->kind != TC_TERM_PATH || !from->message.base)
         return;
     const bool is_found = from->row > 0 || tc_path_get(&by->path, from->parts, from->message, &value) == 0;
