@@ -259,7 +259,7 @@ static bool take_number(lua_State *L, int table, const char *key, uint64_t *to)
     return exact;
 }
 
-/* A list field whose elements are bytes, signed or not. */
+/* A list field of bytes, signed or not. */
 static struct tc_slice take_list(lua_State *L, int list, struct tc_arena *arena)
 {
     const lua_Integer count = luaL_len(L, list);

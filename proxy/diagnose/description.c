@@ -67,8 +67,8 @@ static const char *get_missing_name(const struct tc_path *path, const struct tc_
 static const char *const item_keys[TC_ITEM_COUNT] = {"view",   "sequence", "value",     "signer",
                                                      "sender", "signers",  "sign.over", "sign.into"};
 
-/* Whether it is a mistake that no message of the row had the item. Beside votes and proposals there are messages whose
- * fields are optional; replica 0, view 0 and a signature for all rows may be left out of some rows. */
+/* Whether it is a mistake that no message of the row had the item. Beside votes and proposals there are messages with
+ * optional fields; replica 0, view 0 and a signature for all rows may be left out of some rows. */
 static bool is_needed(const struct tc_described *p, uint32_t row, enum tc_item item, const struct tc_term *term,
                       bool has_near_name)
 {

@@ -22,7 +22,7 @@ static const struct tc_described *find_judged(const struct tc_run_checks *checks
     return NULL;
 }
 
-/* Whether a correct replica sent it to another one, on a link whose bytes the attack left alone. */
+/* Whether a correct replica sent it to another one, on a link that the attack did not damage. */
 static bool is_genuine(const struct tc_run_checks *checks, uint16_t from, uint16_t to)
 {
     const struct tc_run_unread *u = &checks->reading;

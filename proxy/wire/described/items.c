@@ -24,17 +24,25 @@ static bool is_json(const struct tc_item_source *from)
     return from->p->description->codec == &tc_json_codec;
 }
 
-static struct tc_term make_term(const struct tc_path *path)
-{
-    return (struct tc_term){.kind = path->count > 0 ? TC_TERM_PATH : TC_TERM_NONE, .path = *path};
-}
-
 struct tc_term tc_described_term(const struct tc_saying *says, enum tc_item item)
 {
-    const struct tc_term *const terms[TC_ITEM_COUNT] = {
-        [TC_ITEM_VIEW] = &says->view,     [TC_ITEM_SEQUENCE] = &says->sequence, [TC_ITEM_VALUE] = &says->value,
-        [TC_ITEM_SIGNER] = &says->signer, [TC_ITEM_SENDER] = &says->sender,     [TC_ITEM_OVER] = &says->signing.over};
-    return terms[item] ? *terms[item] : make_term(item == TC_ITEM_SIGNERS ? &says->signers : &says->signing.into);
+    const struct tc_path *list = item == TC_ITEM_SIGNERS ? &says->signers : &says->signing.into;
+    switch (item) {
+    case TC_ITEM_VIEW:
+        return says->view;
+    case TC_ITEM_SEQUENCE:
+        return says->sequence;
+    case TC_ITEM_VALUE:
+        return says->value;
+    case TC_ITEM_SIGNER:
+        return says->signer;
+    case TC_ITEM_SENDER:
+        return says->sender;
+    case TC_ITEM_OVER:
+        return says->signing.over;
+    default:
+        return (struct tc_term){.kind = list->count > 0 ? TC_TERM_PATH : TC_TERM_NONE, .path = *list};
+    }
 }
 
 static const char *get_last_name(const struct tc_term *term)
@@ -284,7 +292,7 @@ static bool has_fields_of(const struct tc_item_source *from, const struct tc_say
     return true;
 }
 
-/* A frame whose head names no type of `message = { by = … }` may be meant for any row of these types. */
+/* A frame of a kind without a type in `message = { by = … }` may be meant for any row of these types. */
 static void count_untyped(const struct tc_item_source *from)
 {
     const struct tc_description *d = from->p->description;

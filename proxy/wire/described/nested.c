@@ -94,7 +94,9 @@ static bool add_path(struct sum *sum, const struct tc_path *path, uint8_t at, st
     const ProtobufCFieldDescriptor *field = tc_fields_find(message, step->name);
     const size_t length = tc_fields_length(message, step->name);
     const bool is_one = step->has_element && step->element != TC_PATH_EVERY;
-    bool is_found = field && field->label == PROTOBUF_C_LABEL_REPEATED && length == 0 && !is_one;
+    if (!field)
+        return false;
+    bool is_found = field->label == PROTOBUF_C_LABEL_REPEATED && length == 0 && !is_one;
     for (size_t i = is_one ? step->element : 0; i < length && (!is_one || i == step->element); i++) {
         struct tc_field_value value;
         (void)tc_fields_read(message, field, i, &value); /* floating point has no type */

@@ -104,7 +104,7 @@ static inline bool tc_path_read_number(const struct tc_path *path, const struct 
 {
     int32_t word;
     message = tc_path_root(path, parts, message);
-    if (message.descriptor != path->direct_in || path->direct < TC_DIRECT_NUMBER)
+    if (!message.base || message.descriptor != path->direct_in || path->direct < TC_DIRECT_NUMBER)
         return false;
     const uint8_t *at = (const uint8_t *)message.base + path->direct_offset;
     if (path->direct == TC_DIRECT_NUMBER) {
@@ -122,7 +122,7 @@ static inline bool tc_path_read_bytes(const struct tc_path *path, const struct t
 {
     ProtobufCBinaryData bytes;
     message = tc_path_root(path, parts, message);
-    if (message.descriptor != path->direct_in || path->direct != TC_DIRECT_BYTES)
+    if (!message.base || message.descriptor != path->direct_in || path->direct != TC_DIRECT_BYTES)
         return false;
     memcpy(&bytes, (const uint8_t *)message.base + path->direct_offset, sizeof bytes);
     *out = (struct tc_slice){bytes.data, bytes.len};

@@ -20,7 +20,7 @@
 #define TC_CALL_HEAD 13
 
 #define TC_CALL_TUNNEL 101 /* status of the answer after which a connection passes unread */
-#define TC_CALL_LONG   413 /* status of a request whose frame lacks the body, which is too long */
+#define TC_CALL_LONG   413 /* status of a request that lacks its body, which is too long */
 
 enum tc_call_part { TC_CALL_REQUEST = 1, TC_CALL_ANSWER = 2 };
 
