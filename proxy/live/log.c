@@ -106,9 +106,11 @@ static const char *find_log_fault(const struct tc_live_source *source, char text
 
 const char *tc_live_log_cause(const struct tc_live *live, uint16_t node, char text[static TC_LIVE_CAUSE_SIZE])
 {
-    const struct tc_live_source *source = live->config.parse_line ? live->sources : NULL;
-    while (source && (source->node != node || !source->path != !live->config.log_paths[node]))
-        source = source->next;
+    const struct tc_live_source *source = NULL; /* of a process's two pipes, the one with more lines */
+    for (const struct tc_live_source *at = live->config.parse_line ? live->sources : NULL; at; at = at->next)
+        if (at->node == node && !at->path == !live->config.log_paths[node] &&
+            (!source || at->log.lines > source->log.lines))
+            source = at;
     if (!source)
         return NULL;
     const struct tc_live_log *log = &source->log;
@@ -142,7 +144,8 @@ static void report_log_fault(struct tc_live_source *source, const char *fault)
                  source->path, fault);
     else
         snprintf(text, sizeof text, "the output of replica %u %s", (unsigned)source->node, fault);
-    source->log.reported = true;
+    for (struct tc_live_source *other = live->sources; other; other = other->next)
+        other->log.reported |= other->node == source->node && !other->path == !source->path;
     if (config->unread)
         config->unread(config->unread_self, source->node, text);
     const struct tc_observation observation = {.kind = source->log.valueless > 0 ? TC_OBS_NOTE : TC_OBS_UNREAD,
