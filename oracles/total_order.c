@@ -122,10 +122,12 @@ static void check_order(struct tc_oracle *o, const struct tc_observation *observ
         report_gap(o, observation, end->sequence);
     if (same_life && observation->executed.origin == TC_EXEC_REPLAYED && sequence < end->sequence)
         return;
+    const bool is_unshown = /* decisions between two answers of an endpoint */
+        o->env->protocol->has_gaps && observation->executed.value.state == TC_VALUE_ABSENT;
     *end = (struct log_end){.sequence = sequence,
                             .before = same_life ? end->sequence : NONE,
                             .incarnation = observation->incarnation,
-                            .known = true};
+                            .known = !is_unshown};
 }
 
 static bool was_proposed(const struct tc_oracle *o, uint64_t sequence)

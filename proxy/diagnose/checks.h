@@ -6,6 +6,7 @@
 
 #include "proxy/attach/nodes.h"
 #include "silence.h"
+#include "unread.h"
 
 #include "injectors/network.h"
 
@@ -38,6 +39,7 @@ struct tc_run_checks {
     uint8_t keys_wrong[TC_NODES_MAX]; /* capture: messages of each node that did not verify */
     struct tc_run_first_sender first_senders[TC_REPLICAS_MAX];
     struct tc_run_silence silence;
+    struct tc_run_unread reading;
     unsigned unlisted_votes;      /* votes with keys that are not in the cluster file */
     struct tc_run_links *links;   /* state of each encrypted link; NULL: links are not encrypted */
     bool past_known;              /* earlier_decisions.c: whether the cluster decided before turncoat saw a message */

@@ -162,7 +162,7 @@ void tc_run_index(const char *out_dir)
 
 void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, struct tc_run_result *result)
 {
-    static char report_path[600], partial[TC_RUN_PARTIAL_MAX];
+    static char report_path[600], partial[TC_RUN_PARTIAL_MAX], unread[TC_UNREAD_SIZE];
     static struct tc_report_input input;
     static struct tc_verdict_summary summary;
     static struct tc_run_info info;
@@ -171,6 +171,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     memset(&input, 0, sizeof input);
     memset(&summary, 0, sizeof summary);
     uint64_t now_ns = run->world->now_ns(run);
+    const char *assumed = tc_run_unread_end(&run->checks, unread);
     tc_judge_finish(run->session.judge, now_ns);
     tc_metrics_finish(run->session.metrics, now_ns);
     int threshold_error = judge_thresholds(run, &input, &missed, &err);
@@ -188,6 +189,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
         add_partial(run->world->source, info.partial, &summary);
     info.exit_code = result->exit_code = choose_exit_code(ended, &summary);
     add_notes(run, &summary, &info);
+    tc_run_add_note(&info, assumed);
     input.info = &info;
     input.drop_logs = run->request->drop_logs && info.exit_code == 0;
     input.judge = run->session.judge;

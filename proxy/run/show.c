@@ -215,6 +215,7 @@ static void pass_on(struct tc_run *run, const struct tc_observation *observation
         tc_judge_observe(run->session.judge, observation);
     if (run->session.judge && tc_judge_violations(run->session.judge) > 0)
         tc_recorder_mark(run->recorder, observation->time_ns);
+    tc_run_unread_observe(&run->checks, observation);
     tc_metrics_observe(run->session.metrics, observation);
     tc_recorder_observe(run->recorder, observation);
 }

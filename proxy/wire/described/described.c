@@ -135,7 +135,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .has_gaps = description->is_sparse,
         .is_described = true,
         .foreign_keys = is_anything_signed(description),
-        /* Under a steady load; where decisions cannot be seen, none is awaited. */
+        /* While it has work (oracles/facts/work.h); where decisions cannot be seen, none is awaited. */
         .decides_always = description->decided >= 0 || description->decided_by_reply || has_votes(description),
         .is_undecoded = description->frame.kind == TC_FRAME_RAW,
         .is_whole_connection = description->frame.kind == TC_FRAME_CONNECTION,
