@@ -72,7 +72,9 @@ struct tc_metrics {
     uint64_t messages[TC_RUN_PHASE_COUNT][TC_KIND_COUNT], bytes[TC_RUN_PHASE_COUNT][TC_KIND_COUNT];
     uint64_t view, view_changes[TC_RUN_PHASE_COUNT], timeout_max_ns;
     uint64_t wire_view; /* the highest view with a proposal of its leader */
+    uint64_t wire_view_changes[TC_RUN_PHASE_COUNT];
     bool wire_view_known;
+    bool has_timeouts;   /* a replica reported its view timer */
     uint64_t timeout_ns; /* the longest view timer in force */
     uint64_t sequence;   /* highest sequence number executed */
     uint64_t common;     /* highest sequence number that more than f replicas executed */
@@ -112,6 +114,9 @@ void tc_metrics_add_latency(struct tc_metrics *m, struct decisions *decisions, u
 
 /* The counters of execution lines if there were any, else those of votes. */
 const struct decisions *tc_metrics_decisions(const struct tc_metrics *m);
+
+/* The view changes of each phase: those that replicas reported if they report views, else those seen in proposals. */
+const uint64_t *tc_metrics_changes(const struct tc_metrics *m);
 
 /* Length of a phase so far. */
 uint64_t tc_metrics_phase_ns(const struct tc_metrics *m, enum tc_run_phase phase);

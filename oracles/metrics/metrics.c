@@ -101,6 +101,11 @@ const struct decisions *tc_metrics_decisions(const struct tc_metrics *m)
     return m->lines.first_ns != TC_NEVER_NS ? &m->lines : &m->wire;
 }
 
+const uint64_t *tc_metrics_changes(const struct tc_metrics *m)
+{
+    return m->view_count > 0 || m->protocol->views_restart ? m->view_changes : m->wire_view_changes;
+}
+
 /* The least length of a pause between decisions: the view timer or, where decisions are rarer than that (a chain that
  * waits between its blocks), twice their mean distance before the attack. */
 static uint64_t pause_min_ns(const struct tc_metrics *m, const struct decisions *decisions)
@@ -234,6 +239,7 @@ static void measure_view(struct tc_metrics *m, const struct tc_observation *obse
         m->view = observation->view.view;
         tc_metrics_view_changed(m, observation->time_ns);
     }
+    m->has_timeouts |= observation->view.timeout_ns > 0;
     if (observation->view.timeout_ns > m->timeout_max_ns)
         m->timeout_max_ns = observation->view.timeout_ns;
     tc_metrics_add_step(m, &(struct tc_metrics_view_step){.time_ns = observation->time_ns,

@@ -82,7 +82,7 @@ static void add_phase(struct tc_metrics *m, enum tc_run_phase phase)
     add_metric(m, "decisions", tags, "rate", per_second(decisions->count[phase], duration_ns), "1/s");
     add_metric(m, "throughput", tags, "count", (double)m->operations[phase], "");
     add_metric(m, "throughput", tags, "rate", per_second(m->operations[phase], duration_ns), "1/s");
-    add_metric(m, "view_changes", tags, "count", (double)m->view_changes[phase], "");
+    add_metric(m, "view_changes", tags, "count", (double)tc_metrics_changes(m)[phase], "");
     add_metric(m, "client_failures", tags, "count", (double)m->client_failures[phase], "");
     add_growth(m, &m->growth_phase[phase], tags);
     add_message_counts(m, phase, tags);
@@ -114,7 +114,7 @@ static void add_whole(struct tc_metrics *m)
     for (int phase = 0; phase < TC_RUN_ENDED; phase++) {
         count += decisions->count[phase];
         operations += m->operations[phase];
-        changes += m->view_changes[phase];
+        changes += tc_metrics_changes(m)[phase];
         failures += m->client_failures[phase];
         duration_ns += tc_metrics_phase_ns(m, phase);
     }
@@ -124,7 +124,7 @@ static void add_whole(struct tc_metrics *m)
     add_metric(m, "throughput", "", "rate", per_second(operations, duration_ns), "1/s");
     add_metric(m, "view_changes", "", "count", (double)changes, "");
     add_metric(m, "client_failures", "", "count", (double)failures, "");
-    add_metric(m, "view", "", "value", (double)m->view, "");
+    add_metric(m, "view", "", "value", (double)(m->view_count > 0 ? m->view : m->wire_view), "");
     if (m->env.cluster->view_timeout_ns)
         add_metric(m, "timer_growth", "", "value", (double)m->timeout_max_ns / (double)m->env.cluster->view_timeout_ns,
                    "");

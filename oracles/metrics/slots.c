@@ -92,6 +92,7 @@ static void record_leader(struct tc_metrics *m, const struct tc_statement *s)
     if (m->protocol->views_restart || !s->has_view || (m->wire_view_known && s->view <= m->wire_view) ||
         s->signer != tc_protocol_leader(m->protocol, &m->env, s->view))
         return;
+    m->wire_view_changes[m->phase] += m->wire_view_known;
     m->wire_view = s->view;
     m->wire_view_known = true;
 }

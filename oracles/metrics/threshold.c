@@ -4,8 +4,8 @@
  *   throughput{phase:during}        rate>=100
  *   view_changes                    count<=3
  *
- * A metric, tag or statistic that does not exist is an error and never a pass; a metric without samples misses its
- * threshold. */
+ * A metric, tag or statistic that does not exist is an error and never a pass. A metric for which the run has no data
+ * misses its threshold: a count of 0 is a measurement only if such events could be seen. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -217,12 +217,14 @@ static int gather_histogram(const struct tc_metrics *m, const struct selector *s
 {
     if (strcmp(s->name, "quorum_time") == 0) {
         int phase = strncmp(s->tags, "vote:", 5) == 0 ? tc_phase_parse(s->tags + 5) : -1;
-        if (phase <= 0)
+        if (phase <= 0 && s->tags[0])
             return tc_error_set(err, TC_EUSAGE,
-                                "threshold metric quorum_time{%s}: expected {vote:prepare}, {vote:commit} or another "
-                                "phase of the protocol",
+                                "threshold metric quorum_time{%s}: expected {vote:prepare}, {vote:commit}, another "
+                                "phase of the protocol, or no tag",
                                 s->tags);
-        tc_histogram_merge(out, &m->quorum_time[phase]);
+        for (int i = 0; i < TC_PHASE_COUNT; i++)
+            if (!s->tags[0] || phase == i)
+                tc_histogram_merge(out, &m->quorum_time[i]);
         return 0;
     }
     int phase = find_run_phase(s->tags);
@@ -261,8 +263,16 @@ static int histogram_statistic(const struct tc_histogram *h, const struct select
     return 0;
 }
 
-static int histogram_threshold(const struct tc_metrics *m, const struct selector *s, const struct condition *c,
-                               bool *met, double *value, struct tc_error *err)
+/* Whether any part of the run has a sample of the selector's metric. `scratch` is overwritten. */
+static bool has_samples(const struct tc_metrics *m, const struct selector *s, struct tc_histogram *scratch)
+{
+    struct selector whole = *s;
+    whole.tags[0] = '\0';
+    return gather_histogram(m, &whole, scratch, NULL) == 0 && scratch->count > 0;
+}
+
+static int measure_histogram(const struct tc_metrics *m, const struct selector *s, const struct condition *c,
+                             double *value, struct tc_error *err)
 {
     struct tc_histogram *h = calloc(1, sizeof *h);
     if (!h)
@@ -271,92 +281,169 @@ static int histogram_threshold(const struct tc_metrics *m, const struct selector
     if (status == 0)
         status = histogram_statistic(h, s, c, value, err);
     bool counts = c->kind == STAT_NAMED && strcmp(c->statistic, "count") == 0;
-    if (status == 0)
-        *met = (h->count > 0 || counts) && compare_value(*value, c->op, c->bound);
-    if (status == 0 && h->count == 0 && !counts)
+    if (status == 0 && h->count == 0 && !(counts && has_samples(m, s, h)))
         *value = NAN;
     free(h);
     return status;
 }
 
-/* ---- all others: from the list ---- */
+/* ---- all others ---- */
 
-/* Metrics that are not in the list if nothing of the kind happened in the run, with their statistic. */
-static const struct {
+/* What a run must have seen for a metric to have a value. */
+enum source { FROM_DECISIONS, FROM_OPERATIONS, FROM_VIEWS, FROM_TIMERS, FROM_REPLIES, FROM_MESSAGES };
+
+static const struct scalar {
     const char *name, *statistic;
-    bool is_time;
-} known[] = {
-    {"decisions", "count", false},     {"decisions", "rate", false},
-    {"throughput", "count", false},    {"throughput", "rate", false},
-    {"view_changes", "count", false},  {"client_failures", "count", false},
-    {"messages", "count", false},      {"messages_per_decision", "value", false},
-    {"view", "value", false},          {"bytes_per_decision", "value", false},
-    {"timer_growth", "value", false},  {"recovery_time", "value", true},
-    {"recovery_pause", "value", true}, {"chain_growth", "value", false},
-    {"chain_quality", "value", false},
+    enum source source;
+    bool has_phases, is_time; /* those from messages take a kind, too */
+} scalars[] = {
+    {"decisions", "count", FROM_DECISIONS, true, false},
+    {"decisions", "rate", FROM_DECISIONS, true, false},
+    {"throughput", "count", FROM_OPERATIONS, true, false},
+    {"throughput", "rate", FROM_OPERATIONS, true, false},
+    {"view_changes", "count", FROM_VIEWS, true, false},
+    {"client_failures", "count", FROM_REPLIES, true, false},
+    {"messages", "count", FROM_MESSAGES, true, false},
+    {"messages_per_decision", "value", FROM_MESSAGES, true, false},
+    {"bytes_per_decision", "value", FROM_MESSAGES, true, false},
+    {"view", "value", FROM_VIEWS, false, false},
+    {"timer_growth", "value", FROM_TIMERS, false, false},
+    {"recovery_time", "value", FROM_DECISIONS, false, true},
+    {"recovery_pause", "value", FROM_DECISIONS, false, true},
+    {"chain_growth", "value", FROM_DECISIONS, true, false},
+    {"chain_quality", "value", FROM_DECISIONS, true, false},
 };
 
-static int check_unit(const struct selector *s, const struct condition *c, bool is_time, struct tc_error *err)
+/* The phases `first` to `last`, and a kind of message or -1 for all. */
+struct part {
+    int first, last, kind;
+};
+
+static int parse_part(const struct scalar *scalar, const struct selector *s, struct part *out, struct tc_error *err)
 {
-    if (is_time == c->is_time)
-        return 0;
-    return tc_error_set(err, TC_EUSAGE,
-                        is_time ? "threshold on %s: a time needs a unit, e.g. value<2s"
-                                : "threshold on %s: it is no time and takes no unit",
-                        s->name);
+    const bool has_kinds = scalar->source == FROM_MESSAGES;
+    *out = (struct part){.last = TC_RUN_ENDED - 1, .kind = -1};
+    for (const char *at = s->tags; *at;) {
+        char tag[sizeof s->tags];
+        const size_t len = strcspn(at, ",");
+        memcpy(tag, at, len);
+        tag[len] = '\0';
+        at += len + (at[len] == ',');
+        const int phase = len > 0 && scalar->has_phases && out->first != out->last ? find_run_phase(tag) : -1;
+        const int kind = has_kinds && out->kind < 0 && strncmp(tag, "kind:", 5) == 0 ? tc_kind_parse(tag + 5) : -1;
+        if (phase < 0 && kind < 0)
+            return tc_error_set(err, TC_EUSAGE, "threshold metric %s{%s}: expected %sno tag", s->name, s->tags,
+                                has_kinds            ? "{phase:after}, {kind:vote}, both, or "
+                                : scalar->has_phases ? "{phase:after}, another phase, or "
+                                                     : "");
+        if (phase >= 0)
+            out->first = out->last = phase;
+        else
+            out->kind = kind;
+    }
+    return 0;
 }
 
-/* Whether each tag is a known phase or kind, in the order phase, kind. */
-static bool are_tags_known(const char *tags)
+static uint64_t sum_phases(const uint64_t counts[static TC_RUN_PHASE_COUNT], const struct part *part)
 {
-    char phase[96];
-    size_t len = strcspn(tags, ",");
-    memcpy(phase, tags, len);
-    phase[len] = '\0';
-    if (find_run_phase(phase) < 0)
+    uint64_t sum = 0;
+    for (int phase = part->first; phase <= part->last; phase++)
+        sum += counts[phase];
+    return sum;
+}
+
+static uint64_t sum_kinds(const uint64_t (*counts)[TC_KIND_COUNT], const struct part *part)
+{
+    uint64_t sum = 0;
+    for (int phase = part->first; phase <= part->last; phase++)
+        for (int kind = 0; kind < TC_KIND_COUNT; kind++)
+            sum += part->kind < 0 || part->kind == kind ? counts[phase][kind] : 0;
+    return sum;
+}
+
+/* Whether the protocol's messages of this kind can be recognised; -1: any. */
+static bool has_kind(const struct tc_protocol *protocol, int kind)
+{
+    for (size_t i = 0; i < protocol->row_count; i++)
+        if ((int)protocol->rows[i].kind == kind)
+            return true;
+    return kind < 0 || kind == TC_KIND_OTHER;
+}
+
+static bool has_data(const struct tc_metrics *m, enum source source, const struct part *part)
+{
+    const struct part whole = {.last = TC_RUN_ENDED - 1, .kind = -1};
+    const bool has_views = m->view_count > 0 || m->wire_view_known || m->rounds.known;
+    uint64_t duration_ns = 0, replies = sum_phases(m->client_failures, part);
+    for (int phase = part->first; phase <= part->last; phase++) {
+        duration_ns += tc_metrics_phase_ns(m, phase);
+        replies += m->client_latency[phase].count;
+    }
+    if (duration_ns == 0)
         return false;
-    if (tags[len] == '\0')
-        return true;
-    return strncmp(tags + len, ",kind:", 6) == 0 && tc_kind_parse(tags + len + 6) >= 0;
+    switch (source) {
+    case FROM_DECISIONS:
+        return tc_metrics_decisions(m)->first_ns != TC_NEVER_NS;
+    case FROM_OPERATIONS:
+        return sum_phases(m->operations, &whole) > 0;
+    case FROM_VIEWS:
+        return has_views;
+    case FROM_TIMERS: /* a timer grows only with a change of view */
+        return m->has_timeouts || (has_views && sum_phases(tc_metrics_changes(m), &whole) == 0);
+    case FROM_REPLIES:
+        return replies > 0;
+    default:
+        return sum_kinds(m->messages, &whole) > 0 && has_kind(m->protocol, part->kind);
+    }
 }
 
-static int scalar_unknown(const struct selector *s, const struct condition *c, struct tc_error *err)
+/* The list has the messages of single phases only. */
+static double measure_messages(const struct tc_metrics *m, const char *name, const struct part *part)
 {
-    bool name_known = false;
-    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-        if (strcmp(known[i].name, s->name) != 0)
+    const double sum = (double)sum_kinds(strcmp(name, "bytes_per_decision") == 0 ? m->bytes : m->messages, part);
+    const uint64_t decisions = sum_phases(tc_metrics_decisions(m)->count, part);
+    if (strcmp(name, "messages") == 0)
+        return sum;
+    return decisions > 0 ? sum / (double)decisions : (double)NAN;
+}
+
+static double find_listed(const struct tc_metrics *m, const struct selector *s, const char *statistic)
+{
+    for (size_t i = 0; i < m->list_count; i++)
+        if (strcmp(m->list[i].name, s->name) == 0 && strcmp(m->list[i].tags, s->tags) == 0 &&
+            strcmp(m->list[i].statistic, statistic) == 0)
+            return m->list[i].value;
+    return NAN;
+}
+
+static int measure_scalar(const struct tc_metrics *m, const struct selector *s, const struct condition *c,
+                          double *value, struct tc_error *err)
+{
+    const struct scalar *named = NULL, *scalar = NULL;
+    struct part part;
+    for (size_t i = 0; i < sizeof scalars / sizeof *scalars; i++) {
+        if (strcmp(scalars[i].name, s->name) != 0)
             continue;
-        name_known = true;
-        if (c->kind == STAT_NAMED && strcmp(known[i].statistic, c->statistic) == 0 && are_tags_known(s->tags))
-            return check_unit(s, c, known[i].is_time, err);
+        named = &scalars[i];
+        if (c->kind == STAT_NAMED && strcmp(named->statistic, c->statistic) == 0)
+            scalar = named;
     }
-    if (!name_known)
+    if (!named)
         return tc_error_set(err, TC_EUSAGE, "threshold metric \"%s\" does not exist; there are: %s", s->name, NAMES);
-    if (!are_tags_known(s->tags))
+    if (!scalar)
+        return tc_error_set(err, TC_EUSAGE, "threshold on %s: it has no statistic \"%s\"; use %s", s->name,
+                            c->kind == STAT_NAMED ? c->statistic : "p(N)", named->statistic);
+    if (parse_part(scalar, s, &part, err) < 0)
+        return TC_EUSAGE;
+    if (scalar->is_time != c->is_time)
         return tc_error_set(err, TC_EUSAGE,
-                            "threshold metric %s{%s}: expected {phase:after} or {phase:after,kind:vote} or no tag",
-                            s->name, s->tags);
-    return tc_error_set(err, TC_EUSAGE, "threshold on %s: it has no statistic \"%s\" (count, rate or value)", s->name,
-                        c->kind == STAT_NAMED ? c->statistic : "p(N)");
-}
-
-static int scalar_threshold(const struct tc_metrics *m, const struct selector *s, const struct condition *c, bool *met,
-                            double *value, struct tc_error *err)
-{
-    for (size_t i = 0; i < m->list_count; i++) {
-        const struct tc_metric *metric = &m->list[i];
-        if (c->kind != STAT_NAMED || strcmp(metric->name, s->name) != 0 || strcmp(metric->tags, s->tags) != 0 ||
-            strcmp(metric->statistic, c->statistic) != 0)
-            continue;
-        if (check_unit(s, c, strcmp(metric->unit, "ns") == 0, err) != 0)
-            return TC_EUSAGE;
-        *value = metric->value;
-        *met = compare_value(metric->value, c->op, c->bound);
-        return 0;
-    }
-    *met = false;
-    *value = 0;
-    return scalar_unknown(s, c, err);
+                            scalar->is_time ? "threshold on %s: a time needs a unit, e.g. value<2s"
+                                            : "threshold on %s: it is no time and takes no unit",
+                            s->name);
+    *value = !has_data(m, scalar->source, &part) ? (double)NAN
+             : scalar->source == FROM_MESSAGES   ? measure_messages(m, s->name, &part)
+                                                 : find_listed(m, s, scalar->statistic);
+    return 0;
 }
 
 int tc_metrics_threshold(const struct tc_metrics *m, const char *metric, const char *condition, bool *met,
@@ -371,7 +458,8 @@ int tc_metrics_threshold(const struct tc_metrics *m, const char *metric, const c
         status = parse_condition(condition, &parsed, err);
     if (status != 0)
         return status;
-    if (is_histogram(selector.name))
-        return histogram_threshold(m, &selector, &parsed, met, value, err);
-    return scalar_threshold(m, &selector, &parsed, met, value, err);
+    status = is_histogram(selector.name) ? measure_histogram(m, &selector, &parsed, value, err)
+                                         : measure_scalar(m, &selector, &parsed, value, err);
+    *met = status == 0 && !isnan(*value) && compare_value(*value, parsed.op, parsed.bound);
+    return status;
 }

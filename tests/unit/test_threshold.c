@@ -71,17 +71,25 @@ static void valid_thresholds_are_evaluated(void **state)
         {"client_latency{phase:during}", "p(99)<10s", false, NAN}, /* no sample is no pass */
         {"client_latency{phase:during}", "count==0", true, 0},
         {"decision_latency", "p(99)<10s", false, NAN},
-        {"chain_growth", "value>0.5", false, 0}, /* the protocol has no chain */
-        {"chain_quality{phase:during}", "value>0.5", false, 0},
+        {"chain_growth", "value>0.5", false, NAN}, /* the protocol has no chain */
+        {"chain_quality{phase:during}", "value>0.5", false, NAN},
         {"decisions", "count>=10", true, 10},
         {"decisions{phase:before}", "rate>20", false, 9.99},
         {"decisions{phase:before}", "rate>5", true, 9.99},
         {"decisions{phase:during}", "count>0", false, 0},
-        {"view_changes", "count<=3", true, 0},
-        {"timer_growth", "value<2", true, 1},
-        {"messages_per_decision{phase:before,kind:vote}", "value<100", false, 0}, /* none was seen */
+        {"decisions{phase:after}", "count<1", false, NAN}, /* the phase never began */
+        {"view_changes", "count<=3", false, NAN},          /* no view was seen */
+        {"view", "value<9", false, NAN},
+        {"timer_growth", "value<2", false, NAN},
+        {"throughput", "count<9", false, NAN}, /* the decisions name no operations */
+        {"client_failures", "count<1", true, 0},
+        {"client_failures{phase:during}", "count<1", false, NAN}, /* no client was answered */
+        {"decision_latency", "count<1", false, NAN},
+        {"messages", "count<1", false, NAN},
+        {"quorum_time", "p(99)<1s", false, NAN},
+        {"messages_per_decision{phase:before,kind:vote}", "value<100", false, NAN}, /* none was seen */
         {"quorum_time{vote:commit}", "p(99)<1s", false, NAN},
-        {"recovery_time", "value<2s", false, 0}, /* it stood still to the end */
+        {"recovery_time", "value<2s", false, NAN}, /* it stood still to the end */
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         bool met = !rows[i].met;
@@ -144,7 +152,9 @@ static void invalid_thresholds_are_errors(void **state)
         {"decisions{kind:vote}", "count<3", "expected {phase:after}"},
         {"recovery_time", "value<2", "needs a unit"},
         {"view", "value<2s", "is no time"},
-        {"quorum_time", "p(99)<1s", "expected {vote:prepare}"},
+        {"view{phase:after}", "value<2", "expected no tag"},
+        {"messages{phase:after,phase:before}", "count<2", "both, or no tag"},
+        {"messages{kind:votes}", "count<2", "{kind:vote}"},
         {"quorum_time{vote:later}", "p(99)<1s", "expected {vote:prepare}"},
     };
     struct tc_metrics *before_run = tc_metrics_new(&toy_protocol, &env, 100 * MS);
