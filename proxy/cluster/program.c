@@ -1,83 +1,391 @@
+/* Finds the replica's program in its command. No shell is asked, so whatever is not clear is refused: a wrong guess
+ * would run one build under the name of another. */
 #define _GNU_SOURCE
 #include "program.h"
 
 #include "proxy/base/shell.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <wordexp.h>
 
-/* The length of the shell's word at the start of the text, with its quotes. */
+#define WORDS_MAX 256
+
+/* Lists of names, each between spaces. Wrappers run the command that follows them; utilities are never a replica. */
+#define WRAPPERS                                                                                                       \
+    " exec env command nice nohup stdbuf unbuffer taskset timeout time setsid ionice chrt prlimit if then elif else "  \
+    "while until do ! { "
+#define UTILITIES                                                                                                      \
+    " ulimit umask cd export unset set trap wait exit . source : [ test true false for fi done } mkdir rm cp mv ln "   \
+    "touch chmod sleep echo printf cat tee sed grep "
+#define INTERPRETERS " python pypy node nodejs ruby perl php lua luajit java dotnet sh bash dash zsh "
+
+struct word {
+    const char *at; /* in the command */
+    size_t len;
+    bool is_first; /* of a simple command */
+};
+
+struct command {
+    const struct tc_cluster_spec *spec;
+    const struct tc_start_spec *start;
+    const char *wanted; /* the file name of the other program; "": there is none */
+    bool is_line;       /* for /bin/sh -c */
+    struct word words[WORDS_MAX];
+    size_t count;
+    char directory[PATH_MAX]; /* in which the word that is being read would run */
+};
+
+/* The program of a simple command. */
+struct choice {
+    struct word word;
+    bool is_script;      /* an interpreter reads it */
+    bool is_unclear;     /* the word is a wrapper or an interpreter with arguments that are not understood */
+    char path[PATH_MAX]; /* of its file; "": not found */
+};
+
+/* ---- words ---- */
+
+/* The length of the shell's word at the start of the text, with its quotes and substitutions. */
 static size_t measure_word(const char *text)
 {
-    size_t len = 0;
+    size_t len = 0, depth = 0;
     char quote = 0;
-    for (; text[len] && (quote || !strchr(" \t\n;&|<>()", text[len])); len++) {
-        if (text[len] == '\\' && quote != '\'' && text[len + 1])
+    for (; text[len] && (quote || depth > 0 || !strchr(" \t\n;&|<>()", text[len])); len++) {
+        if (text[len] == '\\' && quote != '\'' && text[len + 1]) {
             len++;
-        else if (quote ? text[len] == quote : text[len] == '\'' || text[len] == '"')
-            quote = quote ? 0 : text[len];
+        } else if (quote ? text[len] == quote : strchr("'\"`", text[len]) != NULL) {
+            quote = (char)(quote ? 0 : text[len]);
+        } else if (!quote && text[len] == '$' && text[len + 1] == '(') {
+            depth++;
+            len++;
+        } else if (!quote && depth > 0) {
+            depth += text[len] == '(';
+            depth -= text[len] == ')';
+        }
     }
     return len;
 }
 
-/* Where the program stands in a line for the shell: behind variables and `exec`. */
-static const char *find_program(const char *line)
+/* Leaves out comments and redirections. */
+static void split_line(struct command *c, const char *at)
 {
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
-    for (;;) {
-        line += strspn(line, " \t\n");
-        const size_t len = measure_word(line), name = strspn(line, letters);
-        if (len == 0 || !((name > 0 && line[name] == '=') || (len == 4 && strncmp(line, "exec", 4) == 0)))
-            return line;
-        line += len;
+    bool is_first = true, is_target = false;
+    while (*at && c->count < WORDS_MAX) {
+        const size_t len = *at == '#' ? strcspn(at, "\n") : measure_word(at);
+        const bool is_descriptor = len == 1 && (at[1] == '<' || at[1] == '>');
+        if (len == 0) {
+            is_target |= *at == '<' || *at == '>';
+            is_first |= !is_target && *at != ' ' && *at != '\t';
+        } else if (is_target) {
+            is_target = false;
+        } else if (*at != '#' && !is_descriptor && !(len == 2 && strncmp(at, "\\\n", 2) == 0)) {
+            c->words[c->count++] = (struct word){at, len, is_first};
+            is_first = false;
+        }
+        at += len > 0 ? len : 1;
     }
 }
 
-/* Replaces the program of a command, which is the first text in its row, or a word in a line for /bin/sh -c. */
-static int replace_program(struct tc_start_spec *start, const char *program, struct tc_error *err)
+static void split_command(struct command *c)
 {
     static const char shell[] = "/bin/sh\0-c";
-    char command[TC_COMMAND_MAX], word[TC_SHELL_LINE_MAX] = "";
-    const bool is_line = start->argument_count == 3 && memcmp(start->command, shell, sizeof shell) == 0;
-    const char *old = is_line ? find_program(start->command + sizeof shell) : start->command;
-    const char *rest = old + (is_line ? measure_word(old) : strlen(old)), *end = start->command;
-    if (start->argument_count == 0)
+    const char *at = c->start->command;
+    c->is_line = c->start->argument_count == 3 && memcmp(at, shell, sizeof shell) == 0;
+    if (c->is_line)
+        split_line(c, at + sizeof shell);
+    for (; !c->is_line && c->count < c->start->argument_count && c->count < WORDS_MAX; at += strlen(at) + 1) {
+        c->words[c->count] = (struct word){at, strlen(at), c->count == 0};
+        c->count++;
+    }
+}
+
+/* The word as the program receives it; as it is written if that depends on a command or an unknown variable. */
+static void expand_word(const struct command *c, const struct word *word, char text[static PATH_MAX])
+{
+    wordexp_t expanded;
+    (void)snprintf(text, PATH_MAX, "%.*s", (int)word->len, word->at);
+    if (!c->is_line || strstr(text, "$(") || wordexp(text, &expanded, WRDE_NOCMD | WRDE_UNDEF) != 0)
+        return;
+    if (expanded.we_wordc == 1)
+        (void)snprintf(text, PATH_MAX, "%s", expanded.we_wordv[0]);
+    wordfree(&expanded);
+}
+
+static const char *get_file_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash ? slash + 1 : path;
+}
+
+static bool is_listed(const char *list, const char *name, size_t len)
+{
+    char spaced[32];
+    return len > 0 && snprintf(spaced, sizeof spaced, " %.*s ", (int)len, name) < (int)sizeof spaced &&
+           strstr(list, spaced);
+}
+
+/* Whether it is a tool of the list, and no program of the user's with that name, such as ./node. A tool is found by
+ * $PATH, or lies in /bin or /usr/bin. */
+static bool is_tool(const char *list, const char *text)
+{
+    const char *name = get_file_name(text);
+    return (name == text || strncmp(text, "/bin/", 5) == 0 || strncmp(text, "/usr/bin/", 9) == 0) &&
+           is_listed(list, name, strlen(name));
+}
+
+/* Also with a version, and in a virtual environment. Many replicas are called "node", so that counts only as a tool. */
+static bool is_interpreter(const char *text)
+{
+    const char *name = get_file_name(text);
+    size_t len = strlen(name);
+    while (len > 0 && strchr("0123456789.", name[len - 1]))
+        len--;
+    return is_listed(" node ", name, len) ? is_tool(INTERPRETERS, text) : is_listed(INTERPRETERS, name, len);
+}
+
+static bool is_assignment(const char *text)
+{
+    const size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    return len > 0 && text[len] == '=';
+}
+
+/* ---- files ---- */
+
+static void change_directory(struct command *c, const char *to)
+{
+    const size_t used = to[0] == '/' ? 0 : strlen(c->directory);
+    (void)snprintf(c->directory + used, sizeof c->directory - used, "%s%s", used > 0 ? "/" : "", to);
+}
+
+/* Writes the absolute path of a regular file, or "". */
+static bool find_file(const char *directory, size_t len, const char *name, char path[static PATH_MAX])
+{
+    char joined[2 * PATH_MAX + 1];
+    struct stat info;
+    (void)snprintf(joined, sizeof joined, "%.*s/%s", name[0] == '/' ? 0 : (int)len, directory, name);
+    if (realpath(joined, path) && stat(path, &info) == 0 && S_ISREG(info.st_mode))
+        return true;
+    path[0] = '\0';
+    return false;
+}
+
+static bool find_here(const struct command *c, const char *name, char path[static PATH_MAX])
+{
+    return find_file(c->directory, strlen(c->directory), name, path);
+}
+
+static void find_executable(const struct command *c, const char *name, char path[static PATH_MAX])
+{
+    path[0] = '\0';
+    if (strchr(name, '/')) {
+        (void)find_here(c, name, path);
+        return;
+    }
+    for (const char *at = getenv("PATH"); at && *at; at += strspn(at, ":")) {
+        const size_t len = strcspn(at, ":");
+        if (find_file(at, len, name, path))
+            return;
+        at += len;
+    }
+}
+
+static bool is_binary(const char *path)
+{
+    char magic[4] = "";
+    FILE *file = fopen(path, "rbe");
+    const bool is = file && fread(magic, 1, sizeof magic, file) == sizeof magic && memcmp(magic, "\177ELF", 4) == 0;
+    if (file)
+        (void)fclose(file);
+    return is;
+}
+
+/* ---- the program ---- */
+
+/* The words `from` to `end` are the arguments of an interpreter. */
+static void choose_script(const struct command *c, size_t from, size_t end, struct choice *out)
+{
+    char text[PATH_MAX], path[PATH_MAX];
+    out->is_unclear = true;
+    for (size_t i = from; i < end; i++) {
+        expand_word(c, &c->words[i], text);
+        if (strncmp(text, "--", 2) == 0 || is_listed(" -c -e -m -r -cp -classpath ", text, strlen(text)))
+            return;
+        if (text[0] == '-')
+            continue;
+        if (find_here(c, text, path) || strpbrk(text, "./")) {
+            *out = (struct choice){.word = c->words[i], .is_script = true};
+            memcpy(out->path, path, strlen(path) + 1);
+        }
+        return;
+    }
+}
+
+/* Whether one of the words `from` to `end` is the path of a program. */
+static bool has_program(const struct command *c, size_t from, size_t end)
+{
+    char text[PATH_MAX], path[PATH_MAX];
+    for (size_t i = from; i < end; i++) {
+        expand_word(c, &c->words[i], text);
+        if (is_interpreter(text) || (strchr(text, '/') && find_here(c, text, path) && access(path, X_OK) == 0))
+            return true;
+    }
+    return false;
+}
+
+/* Reads the simple command of the words `from` to `end`. False: it has no program, or only a utility. */
+static bool read_simple(struct command *c, size_t from, size_t end, struct choice *out)
+{
+    char text[PATH_MAX];
+    bool is_wrapped = false;
+    for (; from < end; from++) {
+        expand_word(c, &c->words[from], text);
+        const bool is_option = is_wrapped && text[0] && strchr("-0123456789", text[0]);
+        if (!is_assignment(text) && !is_option && !is_tool(WRAPPERS, text))
+            break;
+        is_wrapped |= !is_assignment(text);
+    }
+    if (from + 1 < end && strcmp(text, "cd") == 0) {
+        expand_word(c, &c->words[from + 1], text);
+        change_directory(c, text);
+        return false;
+    }
+    if (from == end || is_tool(UTILITIES, text))
+        return false;
+    *out = (struct choice){.word = c->words[from]};
+    find_executable(c, text, out->path);
+    if (strcmp(get_file_name(text), c->wanted) == 0 && (!is_interpreter(text) || is_binary(out->path)))
+        return true;
+    if (is_interpreter(text))
+        choose_script(c, from + 1, end, out);
+    else
+        out->is_unclear = (text[0] == '/' || !strchr(text, '/')) && has_program(c, from + 1, end);
+    return true;
+}
+
+static bool is_same_word(const struct word *a, const struct word *b)
+{
+    return a->len == b->len && memcmp(a->at, b->at, a->len) == 0;
+}
+
+static bool has_wanted_name(const struct command *c, const struct word *word)
+{
+    char text[PATH_MAX];
+    expand_word(c, word, text);
+    return strcmp(get_file_name(text), c->wanted) == 0;
+}
+
+/* Of several programs, the one with the name of the other build counts. It may run more than once, as in "./node init
+ * && ./node start": `places` are its words, in order. */
+static int choose_program(struct command *c, struct choice *out, struct word places[static WORDS_MAX], size_t *count,
+                          struct tc_error *err)
+{
+    static struct choice next;
+    bool is_named = false, is_single = true;
+    const char *slash = strrchr(c->spec->path, '/');
+    (void)snprintf(c->directory, sizeof c->directory, "%.*s.", slash ? (int)(slash - c->spec->path) + 1 : 0,
+                   c->spec->path);
+    change_directory(c, c->start->directory);
+    split_command(c);
+    *count = 0;
+    for (size_t from = 0, end = 1; from < c->count; from = end++) {
+        while (end < c->count && !c->words[end].is_first)
+            end++;
+        if (!read_simple(c, from, end, &next))
+            continue;
+        const bool has_name = has_wanted_name(c, &next.word);
+        if (*count == 0 || (has_name && !is_named)) {
+            *out = next;
+            *count = 0;
+            is_named = has_name;
+            is_single = true;
+        }
+        if (is_same_word(&next.word, &out->word)) {
+            places[(*count)++] = next.word;
+            is_single &= !next.is_unclear;
+        } else if (has_name || !is_named) {
+            is_single = false;
+        }
+    }
+    if (*count > 0 && is_single && c->count < WORDS_MAX)
         return 0;
+    return tc_error_set(err, TC_EUSAGE,
+                        "%s:%u: start: cannot tell which word is the replica's program; begin the command with it, "
+                        "and put the rest into 'environment', 'directory' or a script",
+                        c->spec->path, c->start->line);
+}
+
+static int replace_word(struct tc_start_spec *start, const struct word *old, const char *word, struct tc_error *err)
+{
+    const char *end = start->command;
     for (uint32_t i = 0; i < start->argument_count; i++)
         end += strlen(end) + 1;
-    if (is_line)
-        tc_shell_add(word, sizeof word, program);
-    else
-        snprintf(word, sizeof word, "%s", program);
-    const size_t before = (size_t)(old - start->command), len = strlen(word), after = (size_t)(end - rest);
-    if (before + len + after > sizeof command)
-        return tc_error_set(err, TC_EUSAGE, "--program %s: the command becomes longer than %d bytes", program,
-                            TC_COMMAND_MAX - 1);
-    memcpy(command, rest, after);
-    memcpy(start->command + before, word, len);
-    memcpy(start->command + before + len, command, after);
+    const size_t before = (size_t)(old->at - start->command), len = strlen(word);
+    const size_t after = (size_t)(end - old->at) - old->len;
+    if (before + len + after > sizeof start->command)
+        return tc_error_set(err, TC_EUSAGE, "the command becomes longer than %d bytes", TC_COMMAND_MAX - 1);
+    memmove(start->command + before + len, old->at + old->len, after);
+    memcpy(start->command + before, word, len); /* NOLINT(bugprone-not-null-terminated-result): the rest follows */
     return 0;
+}
+
+/* `named` is the other program as the user wrote it, spec->program its file. */
+static int replace_program(struct tc_cluster_spec *spec, struct tc_start_spec *start, const char *named,
+                           struct tc_error *err)
+{
+    static struct choice choice;
+    struct command c = {.spec = spec, .start = start, .wanted = get_file_name(named)};
+    struct word places[WORDS_MAX];
+    char quoted[TC_SHELL_LINE_MAX] = "";
+    size_t count;
+    int status = choose_program(&c, &choice, places, &count, err);
+    if (status < 0)
+        return status;
+    if (choice.is_script && is_binary(spec->program))
+        return tc_error_set(err, TC_EUSAGE, "expected a script in place of %.*s, which an interpreter reads",
+                            (int)choice.word.len, choice.word.at);
+    if (!choice.is_script && access(spec->program, X_OK) != 0)
+        return tc_error_set(err, TC_EUSAGE, "expected an executable file");
+    tc_shell_add(quoted, sizeof quoted, spec->program);
+    while (status == 0 && count > 0) /* from the end, so that the other places stay valid */
+        status = replace_word(start, &places[--count], c.is_line ? quoted : spec->program, err);
+    return status;
 }
 
 int tc_cluster_program(struct tc_cluster_spec *spec, const char *program, struct tc_error *err)
 {
     char path[PATH_MAX];
-    struct stat info;
     int status = 0;
     if (!spec->start && !spec->commands)
         return tc_error_set(err, TC_EUSAGE,
                             "--program expects a cluster that turncoat starts: this one runs already, or its cluster "
                             "file has no 'start'");
-    if (!realpath(program, path) || stat(path, &info) != 0 || !S_ISREG(info.st_mode) || access(path, X_OK) != 0)
+    if (!find_file(".", 1, program, path) || (!spec->commands && access(path, X_OK) != 0))
         return tc_error_set(err, TC_EUSAGE, "--program %s: expected an executable file", program);
     if (strlen(path) >= sizeof spec->program)
         return tc_error_set(err, TC_EUSAGE, "--program %s: the path is too long", program);
     memcpy(spec->program, path, strlen(path) + 1);
     for (uint32_t i = 0; status == 0 && spec->commands && i < spec->cluster.n; i++)
-        status = replace_program(&spec->nodes[i].start, path, err);
-    return status;
+        if (spec->nodes[i].start.argument_count > 0)
+            status = replace_program(spec, &spec->nodes[i].start, program, err);
+    return status < 0 ? tc_error_wrap(err, "--program %s", program) : 0;
+}
+
+int tc_cluster_find_program(const struct tc_cluster_spec *spec, uint32_t replica, const char *program,
+                            char path[static PATH_MAX], struct tc_error *err)
+{
+    static struct choice choice;
+    struct command c = {.spec = spec, .start = &spec->nodes[replica].start, .wanted = get_file_name(program)};
+    struct word places[WORDS_MAX];
+    size_t count;
+    if (choose_program(&c, &choice, places, &count, err) < 0)
+        return TC_EUSAGE;
+    if (!choice.path[0])
+        return tc_error_set(err, TC_EUSAGE, "%s:%u: start: cannot find the file of %.*s; write its path", spec->path,
+                            c.start->line, (int)choice.word.len, choice.word.at);
+    memcpy(path, choice.path, strlen(choice.path) + 1);
+    return 0;
 }

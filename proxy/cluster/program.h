@@ -4,9 +4,18 @@
 
 #include "lua/config/scenario.h"
 
+#include <limits.h>
+
 /* Makes turncoat start the replicas with `program`: in a reference cluster in place of the usual program, in one with
- * commands in place of the first word of each. The clients stay the same, so that both builds get the same load.
- * TC_EUSAGE: it is no executable file, or turncoat does not start this cluster. */
+ * commands in place of the program of each: the word behind variables, wrappers such as `env`, and commands that
+ * prepare, such as `mkdir`; behind an interpreter, its script. The clients stay the same, so that both builds get the
+ * same load. TC_EUSAGE: `program` is no such file, a command has no single program, or turncoat does not start this
+ * cluster. */
 int tc_cluster_program(struct tc_cluster_spec *spec, const char *program, struct tc_error *err);
+
+/* Finds the file that `program` would replace in the command of a replica, and writes its absolute path. For "" it is
+ * the command's program. TC_EUSAGE: the command has no single program, or its file is not found. */
+int tc_cluster_find_program(const struct tc_cluster_spec *spec, uint32_t replica, const char *program,
+                            char path[static PATH_MAX], struct tc_error *err);
 
 #endif

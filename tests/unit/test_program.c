@@ -1,9 +1,13 @@
 /* Another build of the replicas' program: what it replaces, and what is refused. */
+#define _GNU_SOURCE
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -43,21 +47,34 @@ static void first_word_is_replaced(void **state)
 }
 
 /* A line for the shell, as `start` has it if it is a text. */
-static void replace_in_line(const char *line, const char *wanted)
+static const char *set_line(const char *line)
 {
     static const char shell[] = "/bin/sh\0-c";
-    struct tc_error err = {0};
-    char expected[TC_COMMAND_MAX];
     memset(&spec, 0, sizeof spec);
     spec.commands = true;
     spec.cluster.n = 1;
     spec.nodes[0].start.argument_count = 3;
     memcpy(spec.nodes[0].start.command, shell, sizeof shell);
-    strcpy(spec.nodes[0].start.command + sizeof shell, line);
-    assert_int_equal(tc_cluster_program(&spec, SHELL, &err), 0);
-    snprintf(expected, sizeof expected, wanted, spec.program);
-    assert_memory_equal(spec.nodes[0].start.command, shell, sizeof shell);
-    assert_string_equal(spec.nodes[0].start.command + sizeof shell, expected);
+    return strcpy(spec.nodes[0].start.command + sizeof shell, line);
+}
+
+/* `wanted` has up to two places for the program; NULL: it is refused. */
+static void replace_by(const char *program, const char *line, const char *wanted)
+{
+    struct tc_error err = {0};
+    char expected[TC_COMMAND_MAX];
+    const char *changed = set_line(line);
+    if (tc_cluster_program(&spec, program, &err) != (wanted ? 0 : TC_EUSAGE))
+        fail_msg("%s: %s%s", line, changed, err.text);
+    if (!wanted)
+        return;
+    snprintf(expected, sizeof expected, wanted, spec.program, spec.program);
+    assert_string_equal(changed, expected);
+}
+
+static void replace_in_line(const char *line, const char *wanted)
+{
+    replace_by(SHELL, line, wanted);
 }
 
 static void program_of_a_line_is_replaced(void **state)
@@ -67,6 +84,55 @@ static void program_of_a_line_is_replaced(void **state)
     replace_in_line("'my programs'/a\\ node\" \" start; echo", "%s start; echo");
     replace_in_line("./node", "%s");
     replace_in_line("executor x", "%s x");
+}
+
+static void preparations_and_wrappers_stay(void **state)
+{
+    replace_in_line("ulimit -c 0; ./node 1", "ulimit -c 0; %s 1");
+    replace_in_line("mkdir -p data/node && cd data && ../node 2>&1 | tee log",
+                    "mkdir -p data/node && cd data && %s 2>&1 | tee log");
+    replace_in_line("exec env -i A=1 nice -n 5 stdbuf -oL ./node", "exec env -i A=1 nice -n 5 stdbuf -oL %s");
+    replace_in_line("[ $(ls a | wc -l) -gt 1 ] || export A=2; >log ./node",
+                    "[ $(ls a | wc -l) -gt 1 ] || export A=2; >log %s");
+    replace_in_line("if [ ! -d d ]; then ./node init; fi\n./node start", "if [ ! -d d ]; then %s init; fi\n%s start");
+    replace_in_line("./prepare; old/env 1; ./clean", "./prepare; %s 1; ./clean"); /* by its name */
+}
+
+static void unclear_commands_are_refused(void **state)
+{
+    replace_in_line("./prepare && ./node", NULL);
+    replace_in_line("strace -f /usr/bin/true", NULL);
+    replace_in_line("sleep 9", NULL);
+    replace_in_line("python3 -m node", NULL);
+    replace_in_line("sh -c './node 1'", NULL);
+    replace_in_line("python3 node.py", NULL); /* the other program is no script */
+}
+
+static void the_script_of_an_interpreter_is_replaced(void **state)
+{
+    char script[] = "/tmp/tc-script-XXXXXX";
+    const int fd = mkstemp(script);
+    assert_true(fd >= 0 && close(fd) == 0);
+    replace_by(script, "python3 node.py 1", "python3 %s 1");
+    replace_by(script, "A=1 .venv/bin/python3.11 -u src/node.py", "A=1 .venv/bin/python3.11 -u %s");
+    replace_by(script, "java -Xmx1g -jar node.jar", "java -Xmx1g -jar %s");
+    replace_by(script, "./node a.js", NULL); /* it cannot be executed */
+    assert_int_equal(chmod(script, 0700), 0);
+    replace_by(script, "./node a.js", "%s a.js");
+    unlink(script);
+}
+
+static void the_file_of_the_program_is_found(void **state)
+{
+    char path[PATH_MAX], expected[PATH_MAX];
+    struct tc_error err = {0};
+    set_line("cd bin && exec './id' -u");
+    strcpy(spec.path, "/usr/cluster.lua");
+    assert_int_equal(tc_cluster_find_program(&spec, 0, "", path, &err), 0);
+    assert_string_equal(path, realpath("/usr/bin/id", expected));
+    set_line("$NO_SUCH_VARIABLE/node");
+    assert_int_equal(tc_cluster_find_program(&spec, 0, "", path, &err), TC_EUSAGE);
+    assert_non_null(strstr(err.text, "cannot find the file of $NO_SUCH_VARIABLE/node"));
 }
 
 static void reference_clusters_take_it(void **state)
@@ -87,6 +153,7 @@ static void refused_programs(void **state)
     assert_non_null(strstr(err.text, "this one runs already"));
     spec.commands = true;
     spec.cluster.n = 1;
+    set_command(&spec.nodes[0].start, "./node", 7, 1);
     assert_int_equal(tc_cluster_program(&spec, "/no/such/program", &err), TC_EUSAGE);
     assert_int_equal(tc_cluster_program(&spec, "/usr", &err), TC_EUSAGE);
     assert_int_equal(tc_cluster_program(&spec, "/etc/passwd", &err), TC_EUSAGE);
@@ -103,6 +170,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_word_is_replaced),
         cmocka_unit_test(program_of_a_line_is_replaced),
+        cmocka_unit_test(preparations_and_wrappers_stay),
+        cmocka_unit_test(unclear_commands_are_refused),
+        cmocka_unit_test(the_script_of_an_interpreter_is_replaced),
+        cmocka_unit_test(the_file_of_the_program_is_found),
         cmocka_unit_test(reference_clusters_take_it),
         cmocka_unit_test(refused_programs),
     };
