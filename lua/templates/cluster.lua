@@ -2,7 +2,7 @@
 --
 --   turncoat run silent-leader --cluster FILE     attacks the cluster
 --
--- As it stands, it is a cluster of turncoat's own replicas. For yours, fill in the table `own` and return it at the end.
+-- As it stands, it is a cluster of turncoat's own replicas. For yours, fill in the table `own`: see the last lines.
 -- If the cluster runs on this machine, 'turncoat discover --write FILE' writes its file by itself; of CometBFT, a directory
 -- that 'cometbft testnet' made can be used in place of a file. 'turncoat help cluster' explains all entries.
 local own = cluster {
@@ -21,4 +21,8 @@ local own = cluster {
   -- log   = function(id) return "node" .. id .. ".log" end,
 }
 
-return reference { protocol = own.protocol, n = 4, clients = 4 } -- return own
+-- Set this to true if your replicas run already, and the table has only their addresses.
+local running = false
+
+if running or own.start or own.key or own.log or own.replicas then return own end
+return reference { protocol = own.protocol, n = 4, clients = 4 }

@@ -17,6 +17,10 @@ return suite "NAME" {
   -- Your replicas in place of turncoat's own ('turncoat new cluster mycluster'): live, one run at a time.
   -- cluster = "mycluster.lua",
 
+  -- Oracles that must have been judged, and claims that may stay open. The gate names what is waived.
+  -- require = { "agreement" },
+  -- waive   = { "clients" },
+
   -- Seconds that all of it may take. What did not run by then fails the gate.
   budget = 600,
 }

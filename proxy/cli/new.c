@@ -35,6 +35,8 @@ static int read_place(const char *operand, struct place *out, struct tc_error *e
     if ((size_t)snprintf(out->path, sizeof out->path, "%.*s%s.lua", (int)(name - operand), operand, out->name) >=
         sizeof out->path)
         return tc_error_set(err, TC_EUSAGE, "%.100s…: the path is too long", operand);
+    for (char *at = out->name; *at; at++) /* a declaration takes no capitals */
+        *at = (char)tolower((unsigned char)*at);
     out->word[0] = 0;
     tc_shell_add(out->word, sizeof out->word, out->path);
     return 0;
