@@ -6,6 +6,8 @@
 #include "reports/out.h"
 
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 static void add_field(struct tc_buf *t, const char *name, const char *text)
@@ -109,6 +111,37 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
     tc_buf_add(t, "}\n");
 }
 
+/* Writes DIR/protocol/NAME, unless the name leads out of that folder. */
+static int write_copy(const char *dir, const char *name, struct tc_slice bytes, struct tc_error *err)
+{
+    char folder[PATH_MAX];
+    struct tc_buf text = {0};
+    if (name[0] == '/' || name[0] == '~' || strstr(name, "..") ||
+        snprintf(folder, sizeof folder, "%s/protocol/%s", dir, name) >= (int)sizeof folder)
+        return 0;
+    char *slash = strrchr(folder, '/');
+    *slash = '\0';
+    tc_buf_bytes(&text, (const char *)bytes.data, bytes.len);
+    int result = tc_out_path(folder, err);
+    if (result == 0)
+        result = tc_out_file(folder, slash + 1, &text, err);
+    tc_buf_free(&text);
+    return result;
+}
+
+/* Keeps the protocol file and its schemas, so that the directory can be judged on another machine. */
+static int copy_protocol(const char *dir, const struct tc_description *d, struct tc_error *err)
+{
+    struct tc_buf text = {0};
+    int result = tc_out_read("", d->path + 1, TC_BUF_MAX, &text, err);
+    if (result == 0)
+        result = write_copy(dir, strrchr(d->path, '/') + 1, (struct tc_slice){(uint8_t *)text.data, text.len}, err);
+    tc_buf_free(&text);
+    for (uint32_t i = 0; result == 0 && i < d->schema_file_count; i++)
+        result = write_copy(dir, d->schema_files[i].name, d->schema_files[i].text, err);
+    return result;
+}
+
 int tc_run_describe_cluster(struct tc_run *run, struct tc_error *err)
 {
     struct tc_buf text = {0};
@@ -118,5 +151,6 @@ int tc_run_describe_cluster(struct tc_run *run, struct tc_error *err)
     add_cluster(&text, run);
     int result = tc_out_file(run->dir, "cluster.lua", &text, err);
     tc_buf_free(&text);
-    return result;
+    const struct tc_described *described = tc_described_of(run->session.protocol);
+    return result == 0 && described ? copy_protocol(run->dir, described->description, err) : result;
 }
