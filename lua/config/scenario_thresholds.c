@@ -4,6 +4,20 @@
 #include <stdio.h>
 #include <string.h>
 
+void tc_read_list(struct tc_reader *r, int table, const char *path)
+{
+    const size_t count = tc_lua_keys(r->L, table);
+    for (size_t i = 1; i <= count && !r->code; i++) {
+        lua_rawgeti(r->L, -1, (lua_Integer)i);
+        if (!lua_isinteger(r->L, -1))
+            tc_read_fail(r, path, "%s: expected a list, found a key, %s", path, tc_lua_found(r->L, -1));
+        else if (lua_tointeger(r->L, -1) != (lua_Integer)i)
+            tc_read_fail(r, path, "%s: expected a list, found nil in place %zu", path, i);
+        lua_pop(r->L, 1);
+    }
+    lua_pop(r->L, 1);
+}
+
 /* Adds the condition at stack index `condition`. */
 static void add_threshold(struct tc_reader *r, const char *prefix, const char *metric, int condition,
                           struct tc_threshold_spec *list, uint32_t *count)
@@ -39,7 +53,6 @@ void tc_thresholds_read(struct tc_reader *r, int from, const char *path, struct 
     snprintf(prefix, sizeof prefix, "%s%sthresholds", path, *path ? "." : "");
     int table = lua_gettop(L);
     size_t keys = tc_lua_keys(L, table);
-    *count = 0;
     for (size_t i = 1; i <= keys && !r->code; i++) {
         lua_rawgeti(L, table + 1, (lua_Integer)i);
         if (lua_type(L, -1) != LUA_TSTRING) {
@@ -49,6 +62,9 @@ void tc_thresholds_read(struct tc_reader *r, int from, const char *path, struct 
         const char *metric = lua_tostring(L, -1);
         if (lua_getfield(L, table, metric) == LUA_TTABLE) {
             size_t conditions = lua_rawlen(L, -1);
+            tc_read_list(r, lua_gettop(L), prefix);
+            if (conditions == 0)
+                tc_read_fail(r, prefix, "thresholds: %s: expected a condition, found an empty list", metric);
             for (size_t k = 1; k <= conditions && !r->code; k++) {
                 lua_rawgeti(L, -1, (lua_Integer)k);
                 add_threshold(r, prefix, metric, lua_gettop(L), list, count);

@@ -4,19 +4,18 @@
 
 #include "scenario_read.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <limits.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define SUITE_THRESHOLDS_MAX 16
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define REPEATS_DEFAULT 2
-#define BUDGET_MAX_S    (7 * 86400)
+#define SUITE_THRESHOLDS_MAX 16
+#define TIME_MAX_S           86400
+#define REPEATS_DEFAULT      2
+#define BUDGET_MAX_S         (7 * 86400)
 
 /* The arguments of the protected reading. */
 struct job {
@@ -24,6 +23,29 @@ struct job {
     const char *lua_dir;
     struct tc_suite *suite;
 };
+
+void tc_suite_note(struct tc_suite *suite, const char *format, ...)
+{
+    va_list arguments;
+    if (suite->note_count == TC_SUITE_NOTES_MAX) {
+        snprintf(suite->notes[TC_SUITE_NOTES_MAX - 1], sizeof suite->notes[0], "more parts of the suite do not run");
+        return;
+    }
+    va_start(arguments, format);
+    vsnprintf(suite->notes[suite->note_count++], sizeof suite->notes[0], format, arguments);
+    va_end(arguments);
+}
+
+bool tc_suite_add_name(struct tc_suite_names *list, const char *name)
+{
+    for (uint32_t i = 0; i < list->count; i++)
+        if (strcmp(list->names[i], name) == 0)
+            return true;
+    if (list->count == TC_SUITE_NAMES_MAX || strlen(name) >= TC_NAME_MAX)
+        return false;
+    snprintf(list->names[list->count++], TC_NAME_MAX, "%s", name);
+    return true;
+}
 
 /* Makes a path that is relative to the suite's file relative to the current directory, and checks that it leads to
  * something. `key` is the word that gives it. */
@@ -61,6 +83,8 @@ static void read_texts(struct tc_reader *r, int table, const char *key, uint32_t
     snprintf(expected, sizeof expected, "a list of 1 to %u names", max);
     const int type = lua_getfield(L, table, key);
     const lua_Unsigned many = type == LUA_TTABLE ? lua_rawlen(L, -1) : type == LUA_TSTRING;
+    if (type == LUA_TTABLE)
+        tc_read_list(r, lua_gettop(L), key);
     if (type != LUA_TNIL && (many < 1 || many > max))
         tc_read_mistake(r, key, expected, -1);
     if (type != LUA_TNIL)
@@ -111,7 +135,9 @@ static void read_args(struct tc_reader *r, int entry, struct tc_suite_entry *e)
             break;
         }
         const char *name = lua_tostring(L, -1);
-        if (lua_getfield(L, table, name) != LUA_TTABLE)
+        if (lua_getfield(L, table, name) == LUA_TTABLE)
+            tc_read_list(r, lua_gettop(L), "args");
+        if (!lua_istable(L, -1))
             add_arg(r, name, lua_gettop(L), e);
         else if (lua_rawlen(L, -1) == 0)
             tc_read_fail(r, "args", "args.%s: expected a value or a list of values, found an empty list", name);
@@ -139,6 +165,7 @@ static void read_seeds(struct tc_reader *r, int entry, struct tc_suite_entry *e)
         return;
     }
     count = lua_rawlen(L, -1);
+    tc_read_list(r, lua_gettop(L), "seeds");
     if (count < 1 || count > TC_SUITE_LISTED_MAX)
         tc_read_fail(r, "seeds", "seeds: expected a number, or a list of 1 to %d seeds", TC_SUITE_LISTED_MAX);
     for (uint64_t i = 0; i < count && !r->code; i++) {
@@ -166,7 +193,35 @@ static void read_world(struct tc_reader *r, int table, struct tc_suite_entry *e)
         e->world = tc_world_of(names[chosen]);
 }
 
-/* Reads what the table says of its scenarios; what it does not say stays as it is. */
+/* Adds the names under `key`, which may be an empty list. */
+static void add_names(struct tc_reader *r, int table, const char *key, struct tc_suite_names *list)
+{
+    struct tc_suite_names read = {0};
+    const int top = lua_gettop(r->L);
+    const bool is_empty = lua_getfield(r->L, table, key) == LUA_TTABLE && tc_lua_keys(r->L, top + 1) == 0;
+    lua_settop(r->L, top);
+    if (!is_empty)
+        read_texts(r, table, key, TC_SUITE_NAMES_MAX, read.names[0], sizeof read.names[0], &read.count);
+    for (uint32_t i = 0; i < read.count; i++)
+        if (!tc_suite_add_name(list, read.names[i]))
+            tc_read_fail(r, key, "%s: expected at most %d names in suite and entry", key, TC_SUITE_NAMES_MAX);
+}
+
+static void read_times(struct tc_reader *r, int table, struct tc_suite_entry *e)
+{
+    static const char *const known[TC_RUN_ENDED] = {"before", "during", "after"};
+    e->max_wait.is_given |= tc_read_seconds(r, table, "", "max_wait", 0, TIME_MAX_S, &e->max_wait.ns);
+    if (!tc_read_table(r, table, "", "phases", "a table like { before = 2, during = 5, after = 2 } (seconds)"))
+        return;
+    const int phases = lua_gettop(r->L);
+    tc_read_keys(r, phases, "phases", "phases", known, TC_RUN_ENDED);
+    for (int i = 0; i < TC_RUN_ENDED; i++)
+        e->phases[i].is_given |= tc_read_seconds(r, phases, "phases", known[i], 0, TIME_MAX_S, &e->phases[i].ns);
+    lua_pop(r->L, 1);
+}
+
+/* Reads what the table says of its scenarios. Thresholds, `require` and `waive` are added to those that `e` has; other
+ * words replace its own. */
 static void read_common(struct tc_reader *r, int table, const char *suite, struct tc_suite_entry *e)
 {
     read_texts(r, table, "protocols", TC_SUITE_PROTOCOL_MAX, e->protocols[0], sizeof e->protocols[0],
@@ -186,6 +241,9 @@ static void read_common(struct tc_reader *r, int table, const char *suite, struc
     read_world(r, table, e);
     if (tc_read_string(r, table, "", "cluster", e->cluster, sizeof e->cluster))
         resolve_path(r, suite, "cluster", e->cluster);
+    read_times(r, table, e);
+    add_names(r, table, "require", &e->require);
+    add_names(r, table, "waive", &e->waive);
     tc_thresholds_read(r, table, "", e->thresholds, &e->threshold_count);
     if (e->threshold_count > SUITE_THRESHOLDS_MAX) /* a run's command line has no room for more */
         tc_read_fail(r, "thresholds", "thresholds: expected at most %d, found %u", SUITE_THRESHOLDS_MAX,
@@ -235,6 +293,27 @@ static void read_entry(struct tc_reader *r, struct tc_suite *s)
     lua_settop(L, entry);
 }
 
+/* An entry's own attacks and arguments replace the suite's. */
+static void note_replaced(struct tc_suite *s, const struct tc_suite_entry *common, const struct tc_suite_entry *e)
+{
+    for (uint32_t i = 0; i < common->attack_count; i++) {
+        uint32_t at = 0;
+        while (at < e->attack_count && strcmp(e->attacks[at], common->attacks[i]) != 0)
+            at++;
+        if (at == e->attack_count)
+            tc_suite_note(s, "%s:%u: %s has its own attacks, and does not run the suite's %s", s->path, e->line,
+                          e->scenario, common->attacks[i]);
+    }
+    for (uint32_t i = 0; i < common->arg_count; i++) {
+        uint32_t at = 0;
+        while (at < e->arg_count && strncmp(e->args[at], common->args[i], strcspn(common->args[i], "=") + 1) != 0)
+            at++;
+        if (at == e->arg_count)
+            tc_suite_note(s, "%s:%u: %s has its own args, and does not get the suite's %s", s->path, e->line,
+                          e->scenario, common->args[i]);
+    }
+}
+
 static void check_suite_keys(struct tc_reader *r)
 {
     const char *known[64];
@@ -250,7 +329,7 @@ static int read_suite(lua_State *L)
     struct tc_reader *r = &job->reader;
     struct tc_suite *s = job->suite;
     static struct tc_suite_entry common;
-    uint64_t repeats = REPEATS_DEFAULT;
+    uint64_t repeats = s->repeats;
     r->L = L;
     r->source = tc_declared_source(L, 1, &r->line);
     check_suite_keys(r);
@@ -269,6 +348,7 @@ static int read_suite(lua_State *L)
         tc_read_mistake(r, "scenarios", "a list like { \"correct\", \"slow-leader\" }", lua_isnil(L, -1) ? 0 : -1);
         return 0;
     }
+    tc_read_list(r, lua_gettop(L), "scenarios");
     s->entries = calloc(count, sizeof *s->entries);
     if (!s->entries)
         r->code = tc_error_set(r->err, TC_EMEMORY, "out of memory");
@@ -276,6 +356,7 @@ static int read_suite(lua_State *L)
         s->entries[s->entry_count++] = common;
         lua_rawgeti(L, -1, (lua_Integer)i + 1);
         read_entry(r, s);
+        note_replaced(s, &common, &s->entries[i]);
         lua_pop(L, 1);
     }
     /* Their lines are found by the names as they stand in the file, so paths are resolved last. */
@@ -306,67 +387,11 @@ static int load_suite_file(const char *lua_dir, struct tc_suite *s, struct tc_er
     return rc;
 }
 
-/* ---- a directory of scenarios ---- */
-
-/* 1 if the file declares a scenario, 0 if something else. */
-static int is_scenario(const char *lua_dir, const char *path, struct tc_error *err)
-{
-    struct tc_sandbox box = {0};
-    struct tc_source source;
-    const int rc = tc_config_run(&box, &source, lua_dir, path, err);
-    const char *kind = rc ? NULL : tc_declared_kind(box.L, -1);
-    const bool is = kind && strcmp(kind, "scenario") == 0;
-    tc_sandbox_close(&box);
-    tc_source_free(&source);
-    return rc ? rc : is;
-}
-
-static int is_lua_file(const struct dirent *entry)
-{
-    const size_t len = strlen(entry->d_name);
-    return len > 4 && entry->d_name[0] != '.' && strcmp(entry->d_name + len - 4, ".lua") == 0;
-}
-
-static int add_scenario_file(const char *lua_dir, const char *name, struct tc_suite *s, struct tc_error *err)
-{
-    struct tc_suite_entry *e = &s->entries[s->entry_count];
-    *e = (struct tc_suite_entry){.seed_count = 1, .line = 1};
-    if (snprintf(e->scenario, sizeof e->scenario, "%s/%s", s->path, name) >= (int)sizeof e->scenario)
-        return tc_error_set(err, TC_EUSAGE, "%s/%s: path longer than %zu bytes", s->path, name, sizeof e->scenario - 1);
-    const int is = is_scenario(lua_dir, e->scenario, err);
-    s->entry_count += is > 0;
-    return is < 0 ? is : 0;
-}
-
-static int load_directory(const char *lua_dir, struct tc_suite *s, struct tc_error *err)
-{
-    struct dirent **files;
-    char full[PATH_MAX];
-    const int count = scandir(s->path, &files, is_lua_file, alphasort);
-    if (count < 0)
-        return tc_error_set(err, TC_ENOT_FOUND, "%s: %s", s->path, strerror(errno));
-    const char *last = realpath(s->path, full) ? strrchr(full, '/') + 1 : s->path;
-    snprintf(s->name, sizeof s->name, "%.*s", (int)sizeof s->name - 1, *last ? last : "suite");
-    s->repeats = REPEATS_DEFAULT;
-    s->entries = calloc((size_t)count + 1, sizeof *s->entries);
-    int rc = s->entries ? 0 : tc_error_set(err, TC_EMEMORY, "out of memory");
-    if (!rc && count > TC_SUITE_ENTRIES_MAX)
-        rc = tc_error_set(err, TC_EUSAGE, "%s: expected at most %d files", s->path, TC_SUITE_ENTRIES_MAX);
-    for (int i = 0; i < count; i++) {
-        if (!rc)
-            rc = add_scenario_file(lua_dir, files[i]->d_name, s, err);
-        free(files[i]);
-    }
-    free(files);
-    if (!rc && s->entry_count == 0)
-        rc = tc_error_set(err, TC_EUSAGE, "%s: expected a directory with scenario files, found none", s->path);
-    return rc;
-}
-
 int tc_suite_load(const char *lua_dir, const char *name, struct tc_suite *out, struct tc_error *err)
 {
     struct stat status;
     memset(out, 0, sizeof *out);
+    out->repeats = REPEATS_DEFAULT;
     const bool is_directory = stat(name, &status) == 0 && S_ISDIR(status.st_mode);
     /* A name means a suite of the library, also if there is a directory of that name. */
     int rc = is_directory && tc_script_is_path(name) ? TC_ENOT_FOUND
@@ -377,7 +402,7 @@ int tc_suite_load(const char *lua_dir, const char *name, struct tc_suite *out, s
         return tc_error_set(err, TC_EUSAGE, "%.100s…: path longer than %zu bytes", name, sizeof out->path - 1);
     for (size_t len = strlen(out->path); len > 1 && out->path[len - 1] == '/';)
         out->path[--len] = 0;
-    return load_directory(lua_dir, out, err);
+    return tc_suite_load_directory(lua_dir, out, err);
 }
 
 void tc_suite_free(struct tc_suite *suite)

@@ -21,13 +21,27 @@
 #define TC_SUITE_ATTACKS_MAX  16
 #define TC_SUITE_REPEATS_MAX  10
 #define TC_SUITE_CASE_MAX     256 /* bytes of a case's name */
+#define TC_SUITE_NAMES_MAX    16
+#define TC_SUITE_NOTES_MAX    32
 #define TC_QUARANTINE_MAX     200
 #define TC_SUITE_PROTOCOL_MAX (TC_SCENARIO_OTHERS_MAX + 1)
+
+/* Names of claims and oracles, each once. */
+struct tc_suite_names {
+    char names[TC_SUITE_NAMES_MAX][TC_NAME_MAX];
+    uint32_t count;
+};
+
+/* A time that replaces the scenario's own if it is given. */
+struct tc_suite_time {
+    bool is_given;
+    uint64_t ns;
+};
 
 /* One of the suite's scenarios. */
 struct tc_suite_entry {
     char scenario[TC_PATH_MAX]; /* name, or path from the current directory */
-    uint32_t line;
+    uint32_t line;              /* 0: the suite is a directory */
     char protocols[TC_SUITE_PROTOCOL_MAX][TC_NAME_MAX];
     uint32_t protocol_count; /* 0: the scenario's own */
     char attacks[TC_SUITE_ATTACKS_MAX][TC_PATH_MAX];
@@ -41,6 +55,8 @@ struct tc_suite_entry {
     char cluster[TC_PATH_MAX];    /* cluster file; "" = the scenario's */
     struct tc_threshold_spec thresholds[TC_THRESHOLDS_MAX];
     uint32_t threshold_count;
+    struct tc_suite_names require, waive;
+    struct tc_suite_time max_wait, phases[TC_RUN_ENDED];
 };
 
 struct tc_suite {
@@ -50,14 +66,26 @@ struct tc_suite {
     struct tc_suite_entry *entries;
     uint32_t entry_count;
     uint64_t budget_ns; /* 0 = no limit */
-    uint32_t repeats;   /* of an inconclusive run */
+    uint32_t repeats;   /* of a run that missed its premise */
     char quarantine[TC_PATH_MAX];
+    bool is_overridden;                  /* an option replaced the world or cluster of all entries */
+    char notes[TC_SUITE_NOTES_MAX][512]; /* the parts of the suite that do not run, and why */
+    uint32_t note_count;
 };
 
 /* Reads a suite: `name` is a suite of the library, a file, or a directory, of which every scenario counts. Errors as
  * tc_scenario_load. Free with tc_suite_free in every case. */
 int tc_suite_load(const char *lua_dir, const char *name, struct tc_suite *out, struct tc_error *err);
 void tc_suite_free(struct tc_suite *suite);
+
+/* The part of tc_suite_load for the directory suite->path. */
+int tc_suite_load_directory(const char *lua_dir, struct tc_suite *suite, struct tc_error *err);
+
+/* Adds a note. If there is no room, the last one says that there are more. */
+void tc_suite_note(struct tc_suite *suite, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Adds a name unless it is there. False: the name is too long, or the list is full. */
+bool tc_suite_add_name(struct tc_suite_names *list, const char *name);
 
 /* ---- cases ---- */
 
@@ -74,8 +102,9 @@ struct tc_suite_case {
 };
 
 /* Lists the suite's cases; *cases is malloc'ed, borrows from the suite, and is freed by the caller. TC_EUSAGE: names
- * file and line of an entry whose scenario, attack or argument does not exist or cannot run like this. */
-int tc_suite_cases(const struct tc_suite *suite, const char *lua_dir, struct tc_suite_case **cases, uint32_t *count,
+ * file and line of an entry whose scenario, attack or argument does not exist or cannot run like this. Adds notes to
+ * the suite. */
+int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_case **cases, uint32_t *count,
                    struct tc_error *err);
 
 /* ---- quarantine ---- */

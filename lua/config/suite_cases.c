@@ -8,7 +8,7 @@
 #include <string.h>
 
 struct list {
-    const struct tc_suite *suite;
+    struct tc_suite *suite;
     const char *lua_dir;
     struct tc_suite_case *cases;
     uint32_t count, room;
@@ -54,6 +54,11 @@ static int check_attack(const struct list *l, const struct tc_suite_case *c, con
     char path[512];
     struct tc_script *script = NULL;
     const char *attack = c->attack ? c->attack : scenario->attack;
+    if (!*attack && strncmp(scenario->name, "hunt-", strlen("hunt-")) == 0)
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s has no attack of its own, and a gate does not hunt: use 'turncoat hunt', or give the "
+                            "entry attacks",
+                            c->entry->scenario);
     if (strcmp(attack, "none") == 0 || !*attack)
         return c->arg_count == 0 ? 0
                                  : tc_error_set(err, TC_EUSAGE, "%s: args, but there is no attack that takes them",
@@ -81,7 +86,7 @@ static void write_case_name(struct tc_suite_case *c, const char *scenario)
         used += snprintf(c->name + used, sizeof c->name - (size_t)used, " %s", c->args[i]);
 }
 
-/* Adds a copy of `made` with its name. TC_EUSAGE if there is a case of that name. */
+/* Adds a copy of `made` with its name. */
 static int add_case(struct list *l, const struct tc_suite_case *made, const struct tc_scenario *scenario,
                     struct tc_error *err)
 {
@@ -98,12 +103,6 @@ static int add_case(struct list *l, const struct tc_suite_case *made, const stru
     struct tc_suite_case *c = &l->cases[l->count];
     *c = *made;
     write_case_name(c, scenario->name);
-    for (uint32_t i = 0; i < l->count; i++)
-        if (strcmp(l->cases[i].name, c->name) == 0)
-            return tc_error_set(err, TC_EUSAGE,
-                                "there are two cases with the name '%s'; leave one out, or give it a scenario file "
-                                "with another name",
-                                c->name);
     l->count++;
     return 0;
 }
@@ -165,8 +164,11 @@ static int add_entry(struct list *l, const struct tc_suite_entry *e, struct tc_e
     for (uint32_t i = 0; rc == 0 && i < e->protocol_count; i++) {
         const bool own = strcmp(scenario.cluster.protocol, e->protocols[i]) == 0;
         chosen = scenario;
-        if (!tc_scenario_choose(&chosen, e->protocols[i]))
+        if (!tc_scenario_choose(&chosen, e->protocols[i])) {
+            tc_suite_note(l->suite, "%s:%u: %s does not run on %s: its file does not list that protocol",
+                          l->suite->path, e->line, e->scenario, e->protocols[i]);
             continue;
+        }
         found++;
         snprintf(operand, sizeof operand, "%s", e->scenario);
         if (!own)
@@ -179,7 +181,82 @@ static int add_entry(struct list *l, const struct tc_suite_entry *e, struct tc_e
     return rc;
 }
 
-int tc_suite_cases(const struct tc_suite *suite, const char *lua_dir, struct tc_suite_case **cases, uint32_t *count,
+/* ---- cases of one name ---- */
+
+static const char *get_cluster(const struct tc_suite_case *c)
+{
+    return c->entry->cluster;
+}
+
+static const char *get_world(const struct tc_suite_case *c)
+{
+    return c->world->name;
+}
+
+static const char *get_file(const struct tc_suite_case *c)
+{
+    return c->entry->scenario;
+}
+
+static const char *get_attack(const struct tc_suite_case *c)
+{
+    return c->attack ? c->attack : "";
+}
+
+/* A path as the suite names it, so that a name does not depend on the current directory. */
+static const char *shorten_path(const struct tc_suite *suite, const struct tc_suite_entry *e, const char *path)
+{
+    const char *slash = strrchr(suite->path, '/');
+    const size_t len = e->line == 0 ? strlen(suite->path) : slash ? (size_t)(slash - suite->path) : 0;
+    return len > 0 && strncmp(path, suite->path, len) == 0 && path[len] == '/' ? path + len + 1 : path;
+}
+
+/* Adds " key=value" to the names of the cases that have the name of case `first`, if their values differ. */
+static void add_difference(struct list *l, uint32_t first, const char *key,
+                           const char *(*get)(const struct tc_suite_case *))
+{
+    char name[TC_SUITE_CASE_MAX];
+    bool differs = false;
+    memcpy(name, l->cases[first].name, sizeof name);
+    for (uint32_t i = first + 1; i < l->count; i++)
+        differs |= strcmp(l->cases[i].name, name) == 0 && strcmp(get(&l->cases[i]), get(&l->cases[first])) != 0;
+    for (uint32_t i = first; differs && i < l->count; i++) {
+        struct tc_suite_case *c = &l->cases[i];
+        if (strcmp(c->name, name) == 0 && *get(c))
+            snprintf(c->name + strlen(name), sizeof name - strlen(name), " %s=%s", key,
+                     shorten_path(l->suite, c->entry, get(c)));
+    }
+}
+
+/* Tells cases of one name apart. Those that an option made equal are numbered; others that are equal are a mistake. */
+static int make_names_unique(struct list *l, struct tc_error *err)
+{
+    for (uint32_t first = 0; first < l->count; first++) {
+        uint32_t number = 1;
+        add_difference(l, first, "cluster", get_cluster);
+        add_difference(l, first, "world", get_world);
+        add_difference(l, first, "file", get_file);
+        add_difference(l, first, "script", get_attack);
+        for (uint32_t i = first + 1; i < l->count; i++) {
+            struct tc_suite_case *c = &l->cases[i];
+            const size_t len = strlen(c->name);
+            if (strcmp(c->name, l->cases[first].name) != 0)
+                continue;
+            if (l->suite->is_overridden && len + 8 < sizeof c->name) {
+                snprintf(c->name + len, sizeof c->name - len, " #%u", ++number);
+                continue;
+            }
+            tc_error_set(err, TC_EUSAGE,
+                         "there are two cases with the name '%s'; leave one out, or give it a scenario file with "
+                         "another name",
+                         c->name);
+            return report_entry(l, c->entry, err);
+        }
+    }
+    return 0;
+}
+
+int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_case **cases, uint32_t *count,
                    struct tc_error *err)
 {
     struct list l = {.suite = suite, .lua_dir = lua_dir};
@@ -189,6 +266,8 @@ int tc_suite_cases(const struct tc_suite *suite, const char *lua_dir, struct tc_
         if (rc)
             rc = report_entry(&l, &suite->entries[i], err);
     }
+    if (rc == 0)
+        rc = make_names_unique(&l, err);
     if (rc) {
         free(l.cases);
         l = (struct list){0};

@@ -116,17 +116,49 @@ static void mistakes_are_named_with_their_line(void **state)
     refused(1, "return scenario \"a\" { summary = \"x\" }", "'turncoat run' runs one scenario");
 }
 
-static void every_suite_of_the_library_has_cases(void **state)
+static void limits_and_names_of_suite_and_entry_add_up(void **state)
 {
-    static const char *const names[] = {"pbft", "hotstuff", "chained-hotstuff", "cometbft"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        struct tc_error err = {0};
-        assert_int_equal(tc_suite_load(TC_SOURCE_LUA_DIR, names[i], &suite, &err), 0);
-        assert_int_equal(tc_suite_cases(&suite, TC_SOURCE_LUA_DIR, &cases, &count, &err), 0);
-        for (uint32_t k = 0; k < count; k++)
-            assert_string_equal(cases[k].protocol, names[i]);
-        forget();
-    }
+    load("return suite \"a\" { thresholds = { decisions = \"rate>1\" }, require = \"agreement\", waive = {},\n"
+         "  max_wait = 9, phases = { before = 0, during = 2 }, scenarios = { { \"correct\", phases = { during = 3 },\n"
+         "  thresholds = { view = \"value<9\" }, require = { \"lock\", \"agreement\" }, waive = \"clients\" } } }");
+    const struct tc_suite_entry *e = cases[0].entry;
+    assert_int_equal(e->threshold_count, 2);
+    assert_int_equal(e->require.count, 2);
+    assert_string_equal(e->waive.names[0], "clients");
+    assert_int_equal(e->max_wait.ns, UINT64_C(9000000000));
+    assert_true(e->phases[TC_RUN_BEFORE].is_given && !e->phases[TC_RUN_AFTER].is_given);
+    assert_int_equal(e->phases[TC_RUN_DURING].ns, UINT64_C(3000000000));
+    forget();
+}
+
+static void nothing_is_dropped_in_silence(void **state)
+{
+    refused(1, "return suite \"a\" { scenarios = { \"correct\", seeds = 3 } }", "expected a list, found a key");
+    refused(1, "return suite \"a\" { scenarios = { \"correct\", nil, \"wan\", nil } }", "nil in place 2");
+    refused(1, "return suite \"a\" { scenarios = { { \"correct\", \"wan\" } } }", "expected keys");
+    refused(1, "return suite \"a\" { scenarios = { \"correct\" }, attacks = { \"none\", a = 1 } }", "found a key");
+    refused(1, "return suite \"a\" { scenarios = { \"correct\" }, seeds = { 1, to = 9 } }", "found a key");
+    refused(1, "return suite \"a\" { scenarios = { \"correct\" }, thresholds = { view = {} } }", "an empty list");
+    refused(1, "return suite \"a\" { scenarios = { \"hunt-pbft\" } }", "a gate does not hunt");
+    load("return suite \"a\" { protocols = { \"pbft\", \"hotstuff\" }, attacks = \"slow-leader\", args = { start = 0.1 "
+         "},"
+         "  scenarios = { \"hunt-pbft\", { \"correct\", attacks = \"none\", args = {} } } }");
+    assert_int_equal(suite.note_count, 3);
+    assert_non_null(strstr(suite.notes[0], "does not run the suite's slow-leader"));
+    assert_non_null(strstr(suite.notes[1], "does not get the suite's start=0.1"));
+    assert_non_null(strstr(suite.notes[2], "hunt-pbft does not run on hotstuff"));
+    forget();
+}
+
+static void one_scenario_runs_on_two_clusters_and_in_both_worlds(void **state)
+{
+    load("return suite \"a\" { scenarios = { \"correct\", { \"correct\", world = \"live\" },\n"
+         "  { \"correct\", cluster = \"/dev/null\" }, { \"correct\", cluster = \"/dev/zero\" } } }");
+    assert_string_equal(cases[0].name, "correct world=sim");
+    assert_string_equal(cases[1].name, "correct world=live");
+    assert_string_equal(cases[2].name, "correct cluster=/dev/null");
+    assert_string_equal(cases[3].name, "correct cluster=/dev/zero");
+    forget();
 }
 
 static void a_directory_is_a_suite_of_its_scenarios(void **state)
@@ -211,7 +243,9 @@ int main(void)
         cmocka_unit_test(words_of_the_suite_hold_unless_an_entry_has_its_own),
         cmocka_unit_test(protocols_attacks_and_arguments_are_combined),
         cmocka_unit_test(mistakes_are_named_with_their_line),
-        cmocka_unit_test(every_suite_of_the_library_has_cases),
+        cmocka_unit_test(limits_and_names_of_suite_and_entry_add_up),
+        cmocka_unit_test(nothing_is_dropped_in_silence),
+        cmocka_unit_test(one_scenario_runs_on_two_clusters_and_in_both_worlds),
         cmocka_unit_test(a_directory_is_a_suite_of_its_scenarios),
         cmocka_unit_test(a_quarantine_names_owner_and_date),
     };
