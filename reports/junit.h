@@ -3,11 +3,16 @@
 #define TC_JUNIT_H
 
 #include "buf.h"
+#include "proxy/base/error.h"
 
 struct tc_junit_sums {
     unsigned tests, failures, errors, skipped;
     double seconds;
 };
+
+/* Makes the folder of the file that --junit names (NULL: none), so that a mistake shows before the first run.
+ * TC_EUSAGE: the file could not be written; TC_EIO. */
+int tc_junit_prepare(const char *path, struct tc_error *err);
 
 /* Adds ` name="value"`. */
 void tc_junit_attribute(struct tc_buf *out, const char *name, const char *value);

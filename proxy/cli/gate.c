@@ -16,6 +16,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#define BASELINE_SEEDS 6 /* with fewer, no test can tell live runs from stored ones */
+
 /* Everything that a gate needs, too large for the stack. */
 struct parts {
     struct tc_suite suite;
@@ -43,6 +45,7 @@ static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *su
         if (cluster)
             snprintf(e->cluster, sizeof e->cluster, "%s", cluster);
     }
+    suite->is_overridden = world || cluster;
     if (quarantine)
         snprintf(suite->quarantine, sizeof suite->quarantine, "%s", quarantine);
     return 0;
@@ -70,6 +73,7 @@ static int read_gate_options(const struct tc_arguments *a, struct parts *p, stru
     request->jobs = (uint32_t)jobs;
     request->bug = bug;
     request->lua_dir = a->values[TC_OPTION_LUA_DIR];
+    request->library = tc_command_lua_dir(a);
     request->out_dir = tc_arguments_text(a, TC_OPTION_OUT, "out");
     request->terminal = isatty(STDOUT_FILENO);
     request->quiet = tc_arguments_has(a, TC_OPTION_QUIET);
@@ -111,6 +115,13 @@ static void print_gate_head(const struct parts *p)
         if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
             printf(" · %u %s", runs_in[i], tc_worlds[i].label);
     printf("\n");
+    for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {
+        if (p->cases[i].world->can_repeat || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
+            continue;
+        printf("warning   --baseline needs %d or more runs of a live case: give the suite seeds = %d\n", BASELINE_SEEDS,
+               BASELINE_SEEDS);
+        break;
+    }
     fflush(stdout);
 }
 
@@ -143,8 +154,6 @@ static int add_comparisons(const struct tc_arguments *a, struct parts *p, const 
     int status = tc_arguments_u64(a, TC_OPTION_RUNS, 0, &runs, err);
     request->against = a->values[TC_OPTION_AGAINST];
     request->baseline = a->values[TC_OPTION_BASELINE];
-    if (status == 0 && request->against && access(request->against, X_OK) != 0)
-        status = tc_error_set(err, TC_EUSAGE, "--against %s: expected an executable file", request->against);
     return status < 0 ? status : tc_gate_add_compared(request, lua_dir, runs, &p->cases, err);
 }
 
@@ -163,9 +172,9 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
     if (status == 0)
         status = tc_suite_cases(&p->suite, lua_dir, &p->cases, &request->case_count, err);
     if (status == 0)
-        status = add_comparisons(a, p, lua_dir, err);
-    if (status == 0)
         status = tc_command_program(p->program, err);
+    if (status == 0)
+        status = add_comparisons(a, p, lua_dir, err);
     if (status < 0)
         return status;
     request->cases = p->cases;

@@ -78,6 +78,7 @@ int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, u
     int status = 0;
     request->first_compared = request->case_count;
     for (uint32_t i = 0; request->against && status == 0 && i < request->first_compared; i++) {
+        bool is_identical = false;
         if (has_attack(&(*cases)[i], lua_dir))
             continue;
         if (request->case_count - request->first_compared == TC_GATE_COMPARED_MAX)
@@ -86,7 +87,10 @@ int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, u
                                 "split the suite",
                                 TC_GATE_COMPARED_MAX);
         snprintf(name, sizeof name, "timings of %.240s", (*cases)[i].name);
-        status = add_copy(request, cases, i, name, err);
+        status = tc_gate_check_against(request, &(*cases)[i], &is_identical, err);
+        request->identical |= (uint32_t)is_identical << (request->case_count - request->first_compared);
+        if (status == 0)
+            status = add_copy(request, cases, i, name, err);
     }
     if (status == 0 && request->against)
         status = choose_runs(request, runs, err);
@@ -106,8 +110,9 @@ static bool is_baseline(const struct tc_gate_request *request, uint32_t at)
 uint32_t tc_gate_count_planned(const struct tc_gate_request *request, uint32_t at)
 {
     return at < request->first_compared ? request->cases[at].entry->seed_count
-           : is_baseline(request, at)   ? 0
-                                        : 2 * request->runs_compared;
+           : is_baseline(request, at) || request->identical >> (at - request->first_compared) & 1
+               ? 0
+               : 2 * request->runs_compared;
 }
 
 int tc_gate_plan_compared(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result,

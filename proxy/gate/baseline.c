@@ -15,11 +15,14 @@ struct baseline {
     uint32_t *live_cases, live_count;
     uint32_t compared;
     struct tc_buf left_out; /* the other cases, and why */
+    bool lacks_runs;        /* a live case has stored runs, but too few of them or of its own */
+    struct tc_buf worse;    /* the cases that are worse, and not in quarantine */
 };
 
 static void leave_out(struct baseline *b, uint32_t at, const char *why)
 {
     tc_buf_format(&b->left_out, "%s%s (%s)", b->left_out.len > 0 ? ", " : "", b->result->cases[at].name, why);
+    tc_gate_remark(&b->result->cases[at].remarks, TC_GATE_UNCOMPARED, TC_GATE_BASELINE, "with the baseline: %s", why);
 }
 
 /* The stored runs of the case of this result. NULL if none can be compared; `why` is then the reason. */
@@ -43,9 +46,14 @@ static struct tc_runs *find_stored(struct baseline *b, const json_t *result, cha
 static int report_case(struct baseline *b, uint32_t at, const struct tc_comparison *c, struct tc_error *err)
 {
     b->compared++;
-    for (size_t i = 0; i < c->count; i++)
-        if (c->list[i].is_worse)
-            return tc_gate_report_comparison(b->request, b->result, at, c, TC_GATE_BASELINE, err);
+    for (size_t i = 0; i < c->count; i++) {
+        if (!c->list[i].is_worse)
+            continue;
+        const int status = tc_gate_report_comparison(b->request, b->result, at, c, TC_GATE_BASELINE, err);
+        if (status == 0 && b->result->runs[b->result->run_count - 1].verdict == TC_GATE_THRESHOLD)
+            tc_buf_format(&b->worse, "%s%s", b->worse.len > 0 ? ", " : "worse in ", b->result->cases[at].name);
+        return status;
+    }
     return 0;
 }
 
@@ -56,6 +64,8 @@ static int compare_case(struct baseline *b, uint32_t at, struct tc_error *err)
     struct tc_runs *own = &b->runs[at][1];
     struct tc_comparison *c = &b->live[b->live_count];
     int status = tc_gate_read_runs(b->result, at, b->runs[at], err);
+    if (status == 0 && own->count == 0)
+        leave_out(b, at, "no run has a result");
     if (status < 0 || own->count == 0)
         return status;
     const bool can_repeat = tc_world_of(tc_json_string(own->first, "world"))->can_repeat;
@@ -95,6 +105,7 @@ static int compare_live(struct baseline *b, struct tc_error *err)
         snprintf(why, sizeof why, "%zu stored and %zu new live runs, %zu of each are needed", c->a->count, c->b->count,
                  c->runs_needed);
         leave_out(b, b->live_cases[i], why);
+        b->lacks_runs = true;
     }
     return status;
 }
@@ -103,7 +114,10 @@ static int compare_live(struct baseline *b, struct tc_error *err)
 static int sum_up(struct baseline *b, struct tc_error *err)
 {
     const uint32_t at = b->request->case_count - 1;
-    if (b->compared == 0)
+    if (b->worse.len > 0)
+        return tc_gate_add_finding(b->result, at, TC_GATE_THRESHOLD, TC_GATE_BASELINE, tc_buf_get(&b->worse), NULL,
+                                   err);
+    if (b->compared == 0 || b->lacks_runs)
         return tc_gate_add_finding(b->result, at, TC_GATE_INCONCLUSIVE, TC_GATE_BASELINE, tc_buf_get(&b->left_out),
                                    NULL, err);
     tc_gate_note(b->result, "%s: %u case%s compared%s%s", b->result->cases[at].name, b->compared,
@@ -132,6 +146,7 @@ int tc_gate_compare_baseline(const struct tc_gate_request *request, struct tc_ga
     }
     tc_archive_free(&b.archive);
     tc_buf_free(&b.left_out);
+    tc_buf_free(&b.worse);
     free(b.runs);
     free(b.live);
     free(b.live_cases);

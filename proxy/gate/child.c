@@ -4,6 +4,7 @@
 
 #include "proxy/net/loop.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,20 +17,20 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WORDS_MAX  (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 32)
+#define WORDS_MAX  (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX + 2 * TC_SUITE_NAMES_MAX) + 48)
 #define OUTPUT_MAX ((size_t)64 << 10) /* bytes of its end that are searched for the last line */
 
 /* The command line of a run. Texts are borrowed, or in `texts`. */
 struct line {
     char *words[WORDS_MAX];
     size_t count;
-    char seed[24], texts[TC_THRESHOLDS_MAX][260];
+    char seed[24], times[TC_RUN_ENDED + 1][32], texts[TC_THRESHOLDS_MAX][260];
 };
 
 static void add_word(struct line *line, const char *word)
 {
-    if (line->count + 1 < WORDS_MAX)
-        line->words[line->count++] = (char *)(uintptr_t)word; /* exec takes char *, and leaves it alone */
+    assert(line->count + 1 < WORDS_MAX);
+    line->words[line->count++] = (char *)(uintptr_t)word; /* exec takes char *, and leaves it alone */
 }
 
 static void add_option(struct line *line, const char *name, const char *value)
@@ -40,10 +41,23 @@ static void add_option(struct line *line, const char *name, const char *value)
     add_word(line, value);
 }
 
+static void add_time(struct line *line, const char *name, const struct tc_suite_time *time, char text[static 32])
+{
+    if (!time->is_given)
+        return;
+    int len = snprintf(text, 31, "%.9f", (double)time->ns / 1e9);
+    while (text[len - 1] == '0')
+        len--;
+    len -= text[len - 1] == '.';
+    memcpy(text + len, "s", 2);
+    add_option(line, name, text);
+}
+
 /* The command as a user would type it, to repeat the run. */
 static void write_command(const struct tc_gate_request *request, const struct tc_suite_case *c, uint64_t seed,
                           struct line *line)
 {
+    static const char *const phases[TC_RUN_ENDED] = {"--before", "--during", "--after"};
     const struct tc_suite_entry *e = c->entry;
     *line = (struct line){0};
     add_word(line, "turncoat");
@@ -59,6 +73,13 @@ static void write_command(const struct tc_gate_request *request, const struct tc
         snprintf(line->texts[i], sizeof line->texts[i], "%s=%s", e->thresholds[i].metric, e->thresholds[i].condition);
         add_option(line, "--threshold", line->texts[i]);
     }
+    for (int i = 0; i < TC_RUN_ENDED; i++)
+        add_time(line, phases[i], &e->phases[i], line->times[i]);
+    add_time(line, "--max-wait", &e->max_wait, line->times[TC_RUN_ENDED]);
+    for (uint32_t i = 0; i < e->require.count; i++)
+        add_option(line, "--require", e->require.names[i]);
+    for (uint32_t i = 0; i < e->waive.count; i++)
+        add_option(line, "--waive", e->waive.names[i]);
     add_option(line, "--lua-dir", request->lua_dir);
     snprintf(line->seed, sizeof line->seed, "0x%" PRIx64, seed);
     add_option(line, "--seed", line->seed);

@@ -122,6 +122,13 @@ static int compare_timings(const struct tc_gate_request *request, struct tc_gate
     for (uint32_t i = 0; status == 0 && i < t->count; i++) {
         struct tc_error why = {0};
         const uint32_t at = request->first_compared + i;
+        if (request->identical >> i & 1) {
+            snprintf(why.text, sizeof why.text,
+                     "%.300s is identical to the program of this build, byte for byte: there is nothing to compare",
+                     request->against);
+            status = tc_gate_add_finding(result, at, TC_GATE_INCONCLUSIVE, TC_GATE_TIMINGS, why.text, NULL, err);
+            continue;
+        }
         status = tc_gate_read_runs(result, at, t->runs[i], err);
         if (status == 0 && t->runs[i][0].count > 0 && t->runs[i][1].count > 0)
             tc_runs_match_seeds(&t->runs[i][0], &t->runs[i][1]); /* a round has two seeds */

@@ -1,5 +1,5 @@
-/* Makes the runs of a gate: simulated ones in parallel, live ones alone, inconclusive ones again, until the time is
- * over. */
+/* Makes the runs of a gate: simulated ones in parallel, live ones alone, those that missed their premise again,
+ * until the time is over. */
 #define _GNU_SOURCE
 #include "gate.h"
 
@@ -69,11 +69,12 @@ static int start_next(struct gate *g, struct tc_error *err)
 
 /* ---- ending ---- */
 
-/* Plans an inconclusive run again. The simulation would repeat it to the byte, so it gets another seed. */
+/* Plans a run that missed its premise again. The simulation would repeat it to the byte, so it gets another seed. */
 static int repeat_run(struct gate *g, uint32_t at, struct tc_error *err)
 {
     const struct tc_gate_run old = g->result->runs[at];
-    if (old.verdict != TC_GATE_INCONCLUSIVE || old.attempt == g->request->suite->repeats || g->stopped_ns)
+    if (old.verdict != TC_GATE_INCONCLUSIVE || !old.can_repeat || old.attempt == g->request->suite->repeats ||
+        g->stopped_ns)
         return 0;
     struct tc_gate_run *run = tc_gate_add_run(g->result);
     if (!run)

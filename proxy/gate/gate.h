@@ -19,6 +19,7 @@ struct tc_gate_request {
     struct tc_quarantine *quarantine; /* its entries are marked as used */
     const char *program, *out_dir;
     const char *lua_dir; /* for --lua-dir of each run; NULL: not given */
+    const char *library; /* the directory that the runs use, given or not */
     const char *bug;     /* for --bug of each run; NULL: none */
     uint64_t first_seed; /* of the cases that do not list theirs */
     uint64_t budget_ns;  /* 0: no limit */
@@ -30,6 +31,7 @@ struct tc_gate_request {
     const char *baseline;    /* a directory with its runs; NULL: none */
     uint32_t first_compared; /* the cases from this one on only compare timings */
     uint32_t runs_compared;  /* of each build in such a case */
+    uint32_t identical;      /* bit set of such cases, from the first: both programs are the same, so nothing runs */
 };
 
 /* Checks thresholds and quarantine, so that a mistake ends the gate before its first run. TC_EUSAGE with file and line:
@@ -45,6 +47,16 @@ int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result
 
 /* Adds the cases and their runs to the result: the simulated ones first. TC_EMEMORY. */
 int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err);
+
+/* ---- replicas.c ---- */
+
+/* Says whose replicas a case runs, and how they are started. */
+void tc_gate_describe_replicas(const struct tc_gate_request *request, const struct tc_suite_case *what, char *text,
+                               size_t size);
+/* Finds out whether request->against has the same bytes as the program of each of the case's replicas. TC_EUSAGE: it
+ * cannot take the place of that program, or the program's file is not found; errors of loading the cluster. */
+int tc_gate_check_against(const struct tc_gate_request *request, const struct tc_suite_case *what, bool *is_identical,
+                          struct tc_error *err);
 
 /* ---- child.c: one run ---- */
 

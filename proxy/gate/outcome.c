@@ -13,14 +13,40 @@ struct findings {
     const struct tc_gate_request *request;
     const char *name; /* of the case */
     const json_t *result;
-    const json_t *oracle, *threshold;              /* the first that count; NULL: none */
+    const json_t *oracle, *threshold, *check; /* the first that count; NULL: none. A check is a claim of the script */
     const struct tc_quarantine_entry *quarantined; /* of the first that does not count */
 };
+
+static bool has_outcome(const json_t *claim, const char *outcome)
+{
+    return strcmp(tc_json_string(claim, "outcome"), outcome) == 0;
+}
+
+/* Whether the claim is open or broken, and counts. */
+static bool is_unmet(const json_t *claim)
+{
+    return !has_outcome(claim, "shown") && !tc_json_true(claim, "waived");
+}
+
+/* The object with this name in a list of the result; NULL if there is none. */
+static const json_t *find_named(const json_t *result, const char *list, const char *name)
+{
+    const json_t *item;
+    size_t i;
+    json_array_foreach(json_object_get(result, list), i, item)
+    {
+        if (strcmp(tc_json_string(item, "name"), name) == 0)
+            return item;
+    }
+    return NULL;
+}
 
 static bool is_breach(const struct findings *f, const json_t *oracle)
 {
     const char *status = tc_json_string(oracle, "status");
+    const json_t *claim = find_named(f->result, "claims", tc_json_string(oracle, "name"));
     return !tc_json_true(f->result, "as_expected") &&
+           !(tc_json_true(claim, "waived") && has_outcome(claim, "broken")) &&
            (strcmp(status, "violated") == 0 || (tc_json_beyond(f->result) && strcmp(status, "expected") == 0));
 }
 
@@ -33,10 +59,26 @@ static bool is_held(struct findings *f, const char *finding)
     return entry != NULL;
 }
 
+/* Whether the claim is one of the script. Others are broken by the findings of oracles, which may be in quarantine. */
+static bool is_check(const struct findings *f, const json_t *claim)
+{
+    static const char *const of_oracles[] = {"safety", "progress", "replicas", "clients", "evidence"};
+    const char *name = tc_json_string(claim, "name");
+    for (size_t i = 0; i < sizeof of_oracles / sizeof *of_oracles; i++)
+        if (strcmp(name, of_oracles[i]) == 0)
+            return false;
+    return !find_named(f->result, "oracles", name);
+}
+
 static void find_breaches(struct findings *f)
 {
     const json_t *item;
     size_t i;
+    json_array_foreach(json_object_get(f->result, "claims"), i, item)
+    {
+        if (!f->check && is_unmet(item) && has_outcome(item, "broken") && is_check(f, item))
+            f->check = item;
+    }
     json_array_foreach(json_object_get(f->result, "oracles"), i, item)
     {
         if (is_breach(f, item) && !is_held(f, tc_json_string(item, "name")) && !f->oracle)
@@ -65,6 +107,13 @@ static void describe_breach(const struct findings *f, struct tc_gate_run *run)
     tc_gate_set_text(&run->first_bad, tc_json_string(json_object_get(f->result, "first_bad_decision"), "text"));
 }
 
+static void describe_check(const struct findings *f, struct tc_gate_run *run)
+{
+    run->verdict = TC_GATE_VIOLATED;
+    tc_gate_set_text(&run->finding, tc_json_string(f->check, "name"));
+    tc_gate_set_text(&run->text, tc_json_string(f->check, "text"));
+}
+
 static void describe_threshold(const struct findings *f, struct tc_gate_run *run)
 {
     struct tc_buf text = {0};
@@ -83,6 +132,13 @@ static const char *find_doubt(const json_t *result, struct tc_buf *text)
     const json_t *oracle;
     size_t i;
     bool is_judged = false;
+    json_array_foreach(json_object_get(result, "claims"), i, oracle)
+    {
+        if (!is_unmet(oracle) || !has_outcome(oracle, "open"))
+            continue;
+        tc_buf_format(text, "the claim %s is open", tc_json_string(oracle, "name"));
+        return tc_buf_get(text);
+    }
     if (*tc_json_string(result, "doubt"))
         return tc_json_string(result, "doubt");
     if (*tc_json_string(result, "attack") && tc_json_integer(json_object_get(result, "faults"), "bitten") == 0)
@@ -128,6 +184,66 @@ static void judge_exit(const char *text, struct tc_gate_run *run)
         tc_gate_set_text(&run->text, text);
 }
 
+/* Another seed can help only an attack that found no opening. Evidence of an attack is open as long as its premise is.
+ */
+static bool has_only_missed_premise(const json_t *claims)
+{
+    const json_t *claim;
+    size_t i;
+    bool is_missed = false;
+    json_array_foreach(claims, i, claim)
+    {
+        const char *name = tc_json_string(claim, "name");
+        if (!is_unmet(claim) || strcmp(name, "evidence") == 0)
+            continue;
+        if (strcmp(name, "premise") != 0 || !has_outcome(claim, "open"))
+            return false;
+        is_missed = true;
+    }
+    return is_missed;
+}
+
+static void read_claims(const json_t *result, struct tc_gate_run *run)
+{
+    const json_t *item;
+    size_t i;
+    run->claims = json_incref(json_object_get(result, "claims"));
+    run->can_repeat = has_only_missed_premise(run->claims);
+    json_array_foreach(run->claims, i, item)
+    {
+        const char *name = tc_json_string(item, "name");
+        const bool is_open = has_outcome(item, "open");
+        const char *kind = tc_json_true(item, "waived") ? (is_open ? TC_GATE_WAIVED : TC_GATE_SET_ASIDE)
+                           : is_open                    ? TC_GATE_OPEN
+                                                        : TC_GATE_BROKEN;
+        if (!has_outcome(item, "shown"))
+            tc_gate_remark(&run->remarks, kind, name, "%s: %s", name, tc_json_string(item, "text"));
+    }
+    json_array_foreach(json_object_get(result, "notes"), i, item)
+    {
+        if (json_is_string(item))
+            tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_string_value(item));
+    }
+}
+
+static void count_oracles(const json_t *result, struct tc_gate_run *run)
+{
+    struct tc_buf names = {0};
+    const json_t *oracle;
+    size_t i;
+    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
+    {
+        const char *status = tc_json_string(oracle, "status");
+        run->oracles++;
+        if (strcmp(status, "not judged") == 0 || strcmp(status, "inconclusive") == 0)
+            tc_buf_format(&names, "%s%s", names.len > 0 ? ", " : "", tc_json_string(oracle, "name"));
+        else
+            run->judged++;
+    }
+    tc_gate_set_text(&run->unjudged, tc_buf_get(&names));
+    tc_buf_free(&names);
+}
+
 void tc_gate_read_outcome(const struct tc_gate_request *request, const char *last_line, struct tc_gate_result *result,
                           uint32_t at)
 {
@@ -151,10 +267,14 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
         snprintf(what->protocol, sizeof what->protocol, "%s", tc_json_string(json, "protocol"));
     const char *repeat = json_string_value(json_array_get(json_object_get(json, "repeat"), 0));
     tc_gate_set_text(&run->repeat, repeat ? repeat : run->repeat);
+    read_claims(json, run);
+    count_oracles(json, run);
     if (run->exit_code != 0)
         find_breaches(&f);
     if (f.oracle)
         describe_breach(&f, run);
+    else if (f.check && run->exit_code == 1)
+        describe_check(&f, run);
     else if (f.threshold)
         describe_threshold(&f, run);
     else if (f.quarantined && run->exit_code <= 2)

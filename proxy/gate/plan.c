@@ -37,7 +37,13 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
         const struct tc_suite_case *c = &request->cases[i];
         result->cases[i] = (struct tc_gate_case){.name = c->name, .scenario = c->run_name, .world = c->world->name};
         snprintf(result->cases[i].protocol, sizeof result->cases[i].protocol, "%s", c->protocol);
+        if (tc_gate_count_planned(request, i) == 0)
+            continue;
+        result->cases[i].file = tc_script_is_path(c->entry->scenario) ? c->entry->scenario : NULL;
+        tc_gate_describe_replicas(request, c, result->cases[i].whose, sizeof result->cases[i].whose);
     }
+    for (uint32_t i = 0; i < request->suite->note_count; i++)
+        tc_gate_note(result, "%s", request->suite->notes[i]);
     for (int real_time = 0; real_time < 2; real_time++)
         for (uint32_t i = 0; status == 0 && i < request->case_count; i++)
             if (request->cases[i].world->has_virtual_time == !real_time)

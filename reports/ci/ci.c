@@ -28,13 +28,18 @@ enum tc_ci_weight tc_ci_weight(const json_t *item)
     return (enum tc_ci_weight)tc_json_integer(item, "weight");
 }
 
+static int rank_case(const json_t *item)
+{
+    return 2 * (int)tc_ci_weight(item) + (strcmp(tc_json_string(item, "verdict"), "violated") == 0);
+}
+
 const json_t *tc_ci_worst(const struct tc_ci *ci)
 {
     const json_t *item, *worst = NULL;
     size_t i;
     json_array_foreach(ci->cases, i, item)
     {
-        if (!worst || tc_ci_weight(item) > tc_ci_weight(worst))
+        if (!worst || rank_case(item) > rank_case(worst))
             worst = item;
     }
     return worst;
@@ -175,7 +180,8 @@ void tc_ci_write(struct tc_ci *ci, const char *command, const char *name)
     tc_buf_free(&annotations);
     tc_buf_free(&summary);
     json_decref(ci->cases);
-    ci->cases = NULL;
+    json_decref(ci->remarks);
+    ci->cases = ci->remarks = NULL;
 }
 
 void tc_ci_show_run(const char *command, const char *name, const char *dir)

@@ -1,7 +1,7 @@
 /* What continuous integration shows of a command. GitHub and GitLab are recognised by the variables that they set;
  * without them nothing here does anything.
  *
- *   GitHub  annotations at the commit, and a summary of the step: a table, and the first violation with its messages
+ *   GitHub  annotations at the commit, and a summary of the step: a table, and the worst case with its messages
  *   GitLab  the messages of the first violation as a collapsed section of the log; its tests come from junit.xml */
 #ifndef TC_CI_H
 #define TC_CI_H
@@ -21,6 +21,9 @@ struct tc_ci {
      * equal ones share an annotation), `text` (the same in a sentence), `because`, `first_bad`, `repeat` (a command
      * line), `dir` (run directory), `file` (of the scenario), `time` (how long it took). And `weight`, see below. */
     json_t *cases;
+    /* Of a gate, else NULL: objects with `kind`, `text` and perhaps `cases`; and its verdict, which is static. */
+    json_t *remarks;
+    const char *verdict;
 };
 
 enum tc_ci_weight {

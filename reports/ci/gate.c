@@ -27,10 +27,35 @@ static void set_time(json_t *item, const struct tc_gate_result *gate, uint32_t a
     tc_buf_free(&time);
 }
 
+/* The open and broken claims of each case, the other remarks, and the notes. */
+static json_t *list_remarks(const struct tc_gate_result *gate)
+{
+    json_t *all = json_array(), *groups = tc_gate_group_remarks(gate), *remark;
+    size_t k;
+    for (uint32_t i = 0; i < gate->case_count; i++) {
+        const struct tc_gate_case *c = &gate->cases[tc_gate_nth(gate, i)];
+        json_array_foreach(c->remarks, k, remark)
+        {
+            json_t *copy = tc_gate_is_reason(remark) ? json_copy(remark) : NULL;
+            if (copy) {
+                set_text(copy, "cases", c->name);
+                json_array_append_new(all, copy);
+            }
+        }
+    }
+    json_array_extend(all, groups);
+    json_decref(groups);
+    for (uint32_t i = 0; i < gate->note_count; i++)
+        tc_gate_remark(&all, TC_GATE_NOTE, NULL, "%s", gate->notes[i]);
+    return all;
+}
+
 void tc_ci_show_gate(const struct tc_gate_result *gate)
 {
-    struct tc_ci ci = {0};
-    for (uint32_t i = 0; i < gate->case_count; i++) {
+    struct tc_ci ci = {.remarks = list_remarks(gate),
+                       .verdict = gate->interrupted ? "interrupted" : tc_gate_verdict_name(tc_gate_total(gate))};
+    for (uint32_t nth = 0; nth < gate->case_count; nth++) {
+        const uint32_t i = tc_gate_nth(gate, nth);
         const struct tc_gate_case *c = &gate->cases[i];
         const struct tc_gate_run *run = tc_gate_decisive(gate, i);
         json_t *item = tc_ci_add(&ci, choose_weight(c->verdict));
@@ -40,6 +65,7 @@ void tc_ci_show_gate(const struct tc_gate_result *gate)
         set_text(item, "protocol", c->protocol);
         set_text(item, "world", c->world);
         set_text(item, "verdict", tc_gate_verdict_name(c->verdict));
+        set_text(item, "file", c->file);
         set_time(item, gate, i);
         if (!run || c->verdict == TC_GATE_PASSED)
             continue;

@@ -97,6 +97,25 @@ static void add_tables(const struct tc_ci *ci, struct tc_buf *out)
                       shown - TC_CI_ROWS_MAX);
 }
 
+static void add_remarks(const struct tc_ci *ci, struct tc_buf *out)
+{
+    const json_t *remark;
+    size_t i;
+    tc_buf_add(out, json_array_size(ci->remarks) > 0 ? "\n" : "");
+    json_array_foreach(ci->remarks, i, remark)
+    {
+        if (i == TC_CI_ROWS_MAX) {
+            tc_buf_add(out, "- The page of the gate has more remarks.\n");
+            break;
+        }
+        tc_buf_format(out, "- **%s** ", tc_json_string(remark, "kind"));
+        add_text(out, tc_json_string(remark, "text"));
+        tc_buf_add(out, *tc_json_string(remark, "cases") ? " · " : "");
+        add_text(out, tc_json_string(remark, "cases"));
+        tc_buf_add(out, "\n");
+    }
+}
+
 static void add_worst(const json_t *item, struct tc_buf *out)
 {
     const char *dir = tc_json_string(item, "dir"), *finding = tc_json_string(item, "finding");
@@ -128,9 +147,10 @@ void tc_ci_markdown(const struct tc_ci *ci, const char *command, const char *nam
     tc_buf_format(out, "## turncoat %s ", command);
     add_text(out, name);
     tc_buf_add(out, ": ");
-    add_text(out, tc_json_string(worst, "verdict"));
+    add_text(out, ci->verdict ? ci->verdict : tc_json_string(worst, "verdict"));
     tc_buf_add(out, "\n");
     add_tables(ci, out);
+    add_remarks(ci, out);
     if (tc_ci_weight(worst) != TC_CI_PASSED)
         add_worst(worst, out);
     tc_buf_add(out, "\n");

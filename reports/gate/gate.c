@@ -5,6 +5,7 @@
 #include "reports/json.h"
 #include "reports/out.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,15 +14,22 @@
 
 static void free_texts(struct tc_gate_run *run)
 {
-    char *const texts[] = {run->dir, run->finding, run->text, run->because, run->evidence, run->first_bad, run->repeat};
+    char *const texts[] = {run->dir,      run->finding,   run->text,   run->because,
+                           run->evidence, run->first_bad, run->repeat, run->unjudged};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         free(texts[i]);
+    json_decref(run->claims);
+    json_decref(run->remarks);
 }
 
 void tc_gate_result_free(struct tc_gate_result *r)
 {
     for (uint32_t i = 0; i < r->run_count; i++)
         free_texts(&r->runs[i]);
+    for (uint32_t i = 0; i < r->case_count; i++)
+        json_decref(r->cases[i].remarks);
+    free(r->order);
+    r->order = NULL;
     free(r->runs);
     free(r->cases);
     r->runs = NULL;
@@ -53,8 +61,10 @@ void tc_gate_set_text(char **to, const char *text)
 void tc_gate_note(struct tc_gate_result *r, const char *format, ...)
 {
     va_list arguments;
-    if (r->note_count == TC_GATE_NOTES_MAX)
+    if (r->note_count == TC_GATE_NOTES_MAX) {
+        snprintf(r->notes[TC_GATE_NOTES_MAX - 1], sizeof r->notes[0], "there are more notes than can be shown");
         return;
+    }
     va_start(arguments, format);
     vsnprintf(r->notes[r->note_count++], sizeof r->notes[0], format, arguments);
     va_end(arguments);
@@ -71,6 +81,20 @@ void tc_gate_judge(struct tc_gate_result *r)
         if (!run->is_repeated && run->verdict > r->cases[run->at].verdict)
             r->cases[run->at].verdict = run->verdict;
     }
+    uint32_t placed = 0;
+    free(r->order);
+    r->order = calloc(r->case_count + 1, sizeof *r->order);
+    for (int verdict = TC_GATE_VERDICTS - 1; r->order && verdict >= 0; verdict--)
+        for (uint32_t i = 0; i < r->case_count; i++)
+            if ((int)r->cases[i].verdict == verdict)
+                r->order[placed++] = i;
+    tc_gate_collect_remarks(r);
+}
+
+uint32_t tc_gate_nth(const struct tc_gate_result *r, uint32_t nth)
+{
+    assert(nth < r->case_count);
+    return r->order ? r->order[nth] : nth;
 }
 
 uint32_t tc_gate_count(const struct tc_gate_result *r, enum tc_gate_verdict verdict)

@@ -15,7 +15,7 @@
 enum tc_gate_verdict {
     TC_GATE_PASSED = 0,
     TC_GATE_QUARANTINED,  /* all that was found is in quarantine: counts as passed */
-    TC_GATE_INCONCLUSIVE, /* after all repeats */
+    TC_GATE_INCONCLUSIVE, /* also after repetitions, if it missed its premise */
     TC_GATE_NOT_RUN,      /* the time was over, or the gate was interrupted */
     TC_GATE_THRESHOLD,
     TC_GATE_ERROR, /* the run ended by an error, or could not begin */
@@ -28,25 +28,33 @@ struct tc_gate_run {
     uint32_t at; /* its case's index */
     uint64_t seed;
     enum tc_gate_verdict verdict;
-    int exit_code;    /* of `turncoat run`; -1: it did not run */
-    bool is_repeated; /* inconclusive, and replaced by a later run of its case: does not count */
-    bool is_other;    /* of the build with which this one is compared: its findings do not count */
-    uint32_t attempt; /* 0, or the number of this repetition */
-    double seconds;   /* of real time */
-    char *dir;        /* run directory, from the current directory */
-    char *finding;    /* what failed the run: an oracle, or the metric of a threshold */
-    char *text;       /* the same in a sentence; of a run without a verdict the error */
-    char *because;    /* the rule that was broken */
-    char *evidence;   /* file of the run directory */
-    char *first_bad;  /* the fault that began the violation */
-    char *repeat;     /* command line */
+    int exit_code;            /* of `turncoat run`; -1: it did not run */
+    bool can_repeat;          /* it missed its attack's premise, and nothing else is wrong with it */
+    bool is_repeated;         /* such a run that was replaced by a later one of its case: does not count */
+    bool is_other;            /* of the build with which this one is compared: its findings do not count */
+    uint32_t attempt;         /* 0, or the number of this repetition */
+    double seconds;           /* of real time */
+    char *dir;                /* run directory, from the current directory */
+    char *finding;            /* what failed the run: an oracle, or the metric of a threshold */
+    char *text;               /* the same in a sentence; of a run without a verdict the error */
+    char *because;            /* the rule that was broken */
+    char *evidence;           /* file of the run directory */
+    char *first_bad;          /* the fault that began the violation */
+    char *repeat;             /* command line */
+    json_t *claims;           /* as in its result.json; NULL: it has none */
+    json_t *remarks;          /* see tc_gate_remark; NULL: none */
+    uint32_t judged, oracles; /* how many oracles were judged, and how many there are; 0: it has no result */
+    char *unjudged;           /* the names of the others */
 };
 
 struct tc_gate_case {
     const char *name; /* without a seed. Borrowed, like the others */
     const char *scenario, *world;
     char protocol[TC_NAME_MAX]; /* that of its runs, once there is one: a cluster file may have another */
+    const char *file;           /* of its scenario; NULL: not known */
+    char whose[640];            /* whose replicas run; "": the case has none */
     enum tc_gate_verdict verdict;
+    json_t *remarks; /* see tc_gate_remark; NULL: none */
 };
 
 struct tc_gate_result {
@@ -56,11 +64,12 @@ struct tc_gate_result {
     const char *command;    /* as typed. Borrowed */
     struct tc_gate_case *cases;
     struct tc_gate_run *runs; /* in the order in which they were planned; repetitions at the end */
+    uint32_t *order;          /* of the cases, the worst first: see tc_gate_nth */
     uint32_t case_count, run_count, run_room;
     double seconds;
     bool interrupted;
     char missing[96];                   /* why some runs did not take place; "": all did */
-    char notes[TC_GATE_NOTES_MAX][640]; /* of the quarantine file: expired and unused entries */
+    char notes[TC_GATE_NOTES_MAX][640]; /* of the suite, the quarantine file and comparisons */
     uint32_t note_count;
 };
 
@@ -72,8 +81,34 @@ struct tc_gate_run *tc_gate_add_run(struct tc_gate_result *result);
 void tc_gate_set_text(char **to, const char *text);
 void tc_gate_note(struct tc_gate_result *result, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Gives each case the heaviest verdict of its runs. Call it when the runs have ended, before a report is made. */
+/* Remarks are what every report says about a case beside its verdict: a list of objects with the texts `kind` and
+ * `text`. Appends one, and makes the list if it is NULL. Of remarks with the same kind and `name`, only the first is
+ * kept; a `name` of NULL stands for the text. */
+void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+#define TC_GATE_BROKEN     "broken"       /* a claim */
+#define TC_GATE_OPEN       "open"         /* a claim */
+#define TC_GATE_WAIVED     "waived"       /* an open claim */
+#define TC_GATE_SET_ASIDE  "set aside"    /* the findings of an oracle */
+#define TC_GATE_REPEATED   "repeated"     /* an earlier try */
+#define TC_GATE_UNCOMPARED "not compared" /* with the baseline */
+#define TC_GATE_NOTE       "note"         /* of a run */
+#define TC_GATE_REPLICAS   "replicas"     /* whose they are */
+#define TC_GATE_JUDGED     "judged"       /* how many oracles */
+
+/* Whether a remark says why its case fails. Others also stand by cases that pass. */
+bool tc_gate_is_reason(const json_t *remark);
+/* The other remarks of all cases, each once and the weightiest kind first, as objects with `kind`, `text`, and `cases`:
+ * the names of the cases that have it, in one text. Released by the caller. */
+json_t *tc_gate_group_remarks(const struct tc_gate_result *result);
+/* The part of tc_gate_judge that gives each case the remarks of its runs. */
+void tc_gate_collect_remarks(struct tc_gate_result *result);
+
+/* Gives each case the heaviest verdict of its runs, and their remarks. Call it when the runs have ended, before a
+ * report is made. */
 void tc_gate_judge(struct tc_gate_result *result);
+/* The index of the nth case in reports: the worst first, equal ones in the suite's order. */
+uint32_t tc_gate_nth(const struct tc_gate_result *result, uint32_t nth);
 /* How many cases have this verdict. */
 uint32_t tc_gate_count(const struct tc_gate_result *result, enum tc_gate_verdict verdict);
 /* The verdict of all cases. A gate without a case that passed has proved nothing: it is inconclusive. */

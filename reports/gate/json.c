@@ -36,6 +36,12 @@ static json_t *make_run(const struct tc_gate_run *run)
     set_text(o, "file", run->evidence);
     set_text(o, "first_bad", run->first_bad);
     set_text(o, "repeat", run->repeat);
+    if (run->claims)
+        json_object_set(o, "claims", run->claims);
+    if (run->oracles > 0) {
+        tc_json_set(o, "oracles_judged", json_integer(run->judged));
+        tc_json_set(o, "oracles_total", json_integer(run->oracles));
+    }
     return o;
 }
 
@@ -48,6 +54,7 @@ static json_t *make_case(const struct tc_gate_result *r, uint32_t at)
     tc_json_set(o, "protocol", tc_json_text(c->protocol));
     tc_json_set(o, "world", tc_json_text(c->world));
     tc_json_set(o, "verdict", tc_json_text(tc_gate_verdict_name(c->verdict)));
+    tc_json_set(o, "remarks", c->remarks ? json_incref(c->remarks) : json_array());
     for (uint32_t i = 0; i < r->run_count; i++)
         if (r->runs[i].at == at)
             json_array_append_new(runs, make_run(&r->runs[i]));
@@ -70,7 +77,7 @@ json_t *tc_gate_json(const struct tc_gate_result *r)
     tc_json_set(o, "exit", json_integer(tc_gate_exit_code(r)));
     tc_json_set(o, "seconds", json_real(r->seconds));
     for (uint32_t i = 0; i < r->case_count; i++)
-        json_array_append_new(cases, make_case(r, i));
+        json_array_append_new(cases, make_case(r, tc_gate_nth(r, i)));
     tc_json_set(o, "cases", cases);
     for (uint32_t i = 0; i < r->note_count; i++)
         json_array_append_new(notes, tc_json_text(r->notes[i]));

@@ -1,5 +1,7 @@
-/* The gate's table: what failed in full, what passed in one line. */
+/* The gate's table: what failed in full, the worst first; what passed in one line; then the remarks. */
 #include "gate.h"
+
+#include "reports/json.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -45,12 +47,19 @@ static void add_labelled(struct table *t, const char *label, const char *folder,
     tc_buf_add(t->out, "\n");
 }
 
-static void add_run(struct table *t, const struct tc_gate_run *run)
+static void add_run(struct table *t, uint32_t at, const struct tc_gate_run *run)
 {
+    const json_t *remark;
+    size_t i;
     const char *dir = run->dir ? run->dir : "";
     add_labelled(t, run->finding ? run->finding : "", "", run->text);
     add_labelled(t, "because", "", run->because);
     add_labelled(t, "first bad", "", run->first_bad);
+    json_array_foreach(t->result->cases[at].remarks, i, remark)
+    {
+        if (tc_gate_is_reason(remark))
+            add_labelled(t, tc_json_string(remark, "kind"), "", tc_json_string(remark, "text"));
+    }
     add_labelled(t, "evidence", dir, run->evidence);
     add_labelled(t, "report", dir, run->dir ? "report.html" : NULL);
     add_labelled(t, "repeat", "", run->repeat);
@@ -89,7 +98,7 @@ static void add_case(struct table *t, uint32_t at)
     tc_buf_add(t->out, "\n");
     if (!run)
         return;
-    add_run(t, run);
+    add_run(t, at, run);
     add_other_seeds(t, at, run);
 }
 
@@ -116,6 +125,22 @@ static void add_names(struct table *t, enum tc_gate_verdict verdict, const char 
     tc_buf_add(t->out, "\n");
 }
 
+static void add_remarks(struct table *t)
+{
+    json_t *groups = tc_gate_group_remarks(t->result);
+    const json_t *group;
+    size_t i;
+    json_array_foreach(groups, i, group)
+    {
+        tc_buf_format(t->out, "  %-13s", tc_json_string(group, "kind"));
+        tc_buf_escape(t->out, TC_ESCAPE_TERMINAL, tc_json_string(group, "text"));
+        tc_buf_add(t->out, " · ");
+        tc_buf_escape(t->out, TC_ESCAPE_TERMINAL, tc_json_string(group, "cases"));
+        tc_buf_add(t->out, "\n");
+    }
+    json_decref(groups);
+}
+
 /* "14 cases: 1 violated, 13 passed" */
 static void add_sums(struct table *t)
 {
@@ -135,13 +160,15 @@ void tc_gate_terminal(const struct tc_gate_result *r, bool color, struct tc_buf 
     struct table t = {.result = r, .out = out, .color = color};
     const int exit_code = tc_gate_exit_code(r);
     tc_buf_add(out, "\n");
-    add_names(&t, TC_GATE_PASSED, NULL);
-    add_names(&t, TC_GATE_NOT_RUN, r->missing);
-    /* The heaviest comes last, next to the verdict, where a reader of a long log begins. */
-    for (int verdict = TC_GATE_QUARANTINED; verdict < TC_GATE_VERDICTS; verdict++)
+    for (int verdict = TC_GATE_VERDICTS - 1; verdict > TC_GATE_PASSED; verdict--) {
+        if (verdict == TC_GATE_NOT_RUN)
+            add_names(&t, TC_GATE_NOT_RUN, r->missing);
         for (uint32_t i = 0; i < r->case_count; i++)
             if ((int)r->cases[i].verdict == verdict && verdict != TC_GATE_NOT_RUN)
                 add_case(&t, i);
+    }
+    add_names(&t, TC_GATE_PASSED, NULL);
+    add_remarks(&t);
     for (uint32_t i = 0; i < r->note_count; i++) {
         tc_buf_add(out, "  note         ");
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, r->notes[i]);

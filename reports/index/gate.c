@@ -1,4 +1,4 @@
-/* report.html of a gate: what failed in full, then all cases with a link to each run. */
+/* report.html of a gate: what failed in full, the worst first; the remarks; then all cases with a link to each run. */
 #include "index.h"
 
 #include "proxy/base/worlds.h"
@@ -50,6 +50,8 @@ static void add_head(struct tc_html *h, const struct tc_gate_result *r)
     tc_buf_duration(h->out, (uint64_t)(r->seconds * 1e9));
     if (tc_gate_why(r))
         tc_buf_add(h->out, "</span></p>\n<h1>Nothing passed</h1>\n");
+    else if (good == 1 && r->case_count == 1)
+        tc_buf_add(h->out, "</span></p>\n<h1>The case passed</h1>\n");
     else if (good == r->case_count)
         tc_buf_format(h->out, "</span></p>\n<h1>All %u cases passed</h1>\n", r->case_count);
     else
@@ -67,6 +69,8 @@ static void add_head(struct tc_html *h, const struct tc_gate_result *r)
 static void add_failed(struct tc_html *h, const struct tc_gate_result *r, uint32_t at)
 {
     const struct tc_gate_run *run = tc_gate_decisive(r, at);
+    const json_t *remark;
+    size_t i;
     tc_buf_format(h->out, "<section><h2>");
     tc_html_text(h, r->cases[at].name);
     tc_buf_format(h->out, " <span class=\"pill %s\">%s</span></h2>\n<dl class=\"why\">",
@@ -76,6 +80,12 @@ static void add_failed(struct tc_html *h, const struct tc_gate_result *r, uint32
         tc_html_pair(h, "Because", run->because ? run->because : "");
         tc_html_pair(h, "First bad decision", run->first_bad ? run->first_bad : "");
         tc_html_pair(h, "Found by", run->finding ? run->finding : "");
+    }
+    json_array_foreach(r->cases[at].remarks, i, remark)
+    {
+        if (tc_gate_is_reason(remark))
+            tc_html_pair(h, strcmp(tc_json_string(remark, "kind"), TC_GATE_OPEN) == 0 ? "Open claim" : "Broken claim",
+                         tc_json_string(remark, "text"));
     }
     if (run && run->dir) {
         tc_buf_add(h->out, "<dt>Run</dt><dd>");
@@ -89,6 +99,28 @@ static void add_failed(struct tc_html *h, const struct tc_gate_result *r, uint32
         tc_buf_add(h->out, "</div>");
     }
     tc_buf_add(h->out, "</section>\n");
+}
+
+static void add_remarks(struct tc_html *h, const struct tc_gate_result *r)
+{
+    static const char *const names[] = {"remark", "what", "cases"};
+    json_t *groups = tc_gate_group_remarks(r);
+    const json_t *group;
+    size_t i;
+    if (json_array_size(groups) > 0) {
+        tc_buf_add(h->out, "<section><h2>What ran, and what was left out</h2>\n");
+        tc_cell_header(h, names, sizeof names / sizeof *names, sizeof names / sizeof *names);
+        json_array_foreach(groups, i, group)
+        {
+            tc_buf_add(h->out, "<tr>");
+            tc_cell_text(h, names[0], tc_json_string(group, "kind"));
+            tc_cell_text(h, names[1], tc_json_string(group, "text"));
+            tc_cell_text(h, names[2], tc_json_string(group, "cases"));
+            tc_buf_add(h->out, "</tr>\n");
+        }
+        tc_buf_add(h->out, "</tbody></table></section>\n");
+    }
+    json_decref(groups);
 }
 
 static void add_case(struct tc_html *h, const struct tc_gate_result *r, uint32_t at)
@@ -109,6 +141,8 @@ static void add_case(struct tc_html *h, const struct tc_gate_result *r, uint32_t
         if (run->at != at)
             continue;
         snprintf(seed, sizeof seed, "%llu", (unsigned long long)run->seed);
+        if (run->is_repeated)
+            snprintf(seed, sizeof seed, "%llu, repeated", (unsigned long long)run->seed);
         if (!run->repeat && run->finding) /* a comparison of the runs */
             snprintf(seed, sizeof seed, "%.30s", run->finding);
         tc_buf_format(h->out, "<span class=\"pill %s\">", choose_tone(run->verdict));
@@ -126,12 +160,13 @@ int tc_index_gate(const struct tc_gate_result *r, struct tc_error *err)
     uint32_t shown = 0;
     add_head(&h, r);
     for (uint32_t i = 0; i < r->case_count; i++)
-        if (tc_gate_fails(r->cases[i].verdict) && shown++ < FAILED_SHOWN)
-            add_failed(&h, r, i);
+        if (r->cases[tc_gate_nth(r, i)].verdict != TC_GATE_PASSED && shown++ < FAILED_SHOWN)
+            add_failed(&h, r, tc_gate_nth(r, i));
+    add_remarks(&h, r);
     tc_buf_add(&out, "<section><h2>Cases</h2>\n");
     tc_cell_header(&h, names, sizeof names / sizeof *names, sizeof names / sizeof *names);
     for (uint32_t i = 0; i < r->case_count; i++)
-        add_case(&h, r, i);
+        add_case(&h, r, tc_gate_nth(r, i));
     tc_buf_add(&out, "</tbody></table></section>\n</main>\n<footer>Made by turncoat " TC_VERSION
                      ". Beside this page: <a href=\"result.json\">result.json</a>, <a "
                      "href=\"junit.xml\">junit.xml</a>.</footer>\n");

@@ -20,6 +20,12 @@
     "], \"thresholds\": [" thresholds "]}"
 #define MISSED "{\"metric\": \"decisions\", \"condition\": \"rate>5\", \"met\": false, \"value\": 1.5}"
 
+#define CLAIM(name, outcome, waived)                                                                                   \
+    "{\"name\": \"" name "\", \"outcome\": \"" outcome "\", \"text\": \"why\", \"waived\": " waived "}"
+#define CLAIMED(claims, oracles, thresholds)                                                                           \
+    "{\"sentence\": \"s\", \"claims\": [" claims "], \"oracles\": [" oracles "], \"thresholds\": [" thresholds "]}"
+#define PREMISE CLAIM("premise", "open", "false")
+
 static char out[] = "/tmp/tc-gate-XXXXXX", dir[64]; /* dir: OUT/a/1, the run directory */
 static struct tc_gate_result result;
 static struct tc_quarantine quarantine;
@@ -132,6 +138,75 @@ static void quarantine_does_not_make_a_pass_of_a_run_that_proves_nothing(void **
     assert_int_equal(read_run(2, RESULT("threshold", "1", ORACLE("agreement", "holds"), MISSED)), TC_GATE_QUARANTINED);
 }
 
+static void only_a_missed_premise_is_repeated(void **state)
+{
+    static const struct {
+        const char *result;
+        bool can_repeat;
+    } rows[] = {
+        {CLAIMED(PREMISE "," CLAIM("safety", "shown", "false"), "", ""), true},
+        {CLAIMED(PREMISE "," CLAIM("evidence", "open", "false"), "", ""), true},
+        {CLAIMED(PREMISE "," CLAIM("clients", "open", "true"), "", ""), true},
+        {CLAIMED(PREMISE "," CLAIM("progress", "open", "false"), "", ""), false},
+        {CLAIMED(CLAIM("progress", "open", "false"), "", ""), false},
+        {CLAIMED(CLAIM("evidence", "open", "false"), "", ""), false},
+        {CLAIMED(CLAIM("premise", "broken", "false"), "", ""), false},
+        {CLAIMED("", "", ""), false},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_int_equal(read_run(3, rows[i].result), TC_GATE_INCONCLUSIVE);
+        assert_int_equal(result.runs[0].can_repeat, rows[i].can_repeat);
+    }
+}
+
+static void claims_decide_which_findings_count(void **state)
+{
+    assert_int_equal(read_run(2, CLAIMED(CLAIM("lock", "broken", "true"), ORACLE("lock", "violated"), MISSED)),
+                     TC_GATE_THRESHOLD);
+    assert_int_equal(read_run(1, CLAIMED(CLAIM("mine", "broken", "false"), ORACLE("lock", "holds"), MISSED)),
+                     TC_GATE_VIOLATED);
+    hold("lasso", "2999-12-31");
+#define HALTS ORACLE("agreement", "holds") "," ORACLE("lasso", "violated")
+    assert_int_equal(read_run(1, CLAIMED(CLAIM("progress", "broken", "false"), HALTS, "")), TC_GATE_QUARANTINED);
+    assert_int_equal(read_run(1, CLAIMED(CLAIM("safety", "open", "false"), HALTS, "")), TC_GATE_INCONCLUSIVE);
+    assert_int_equal(read_run(1, CLAIMED(CLAIM("mine", "broken", "false"), HALTS, "")), TC_GATE_VIOLATED);
+    assert_string_equal(result.runs[0].finding, "mine");
+}
+
+/* A first try misses its premise; the second passes with a waiver and a finding that is set aside. */
+static void every_report_says_what_a_pass_leaves_out(void **state)
+{
+    static const char *const parts[] = {"seed 0x00000000 missed its premise: why", "clients: why", "lock: why",
+                                        "yours, of c.lua", "1 of 2 oracles; not agreement"};
+    const struct tc_gate_request request = {.quarantine = &quarantine};
+    struct tc_buf junit = {0}, terminal = {0};
+    read_run(3, CLAIMED(PREMISE, "", ""));
+    result.runs[0].is_repeated = true;
+    write_result(CLAIMED(CLAIM("clients", "open", "true") "," CLAIM("lock", "broken", "true"),
+                         ORACLE("lock", "violated") "," ORACLE("agreement", "not judged"), ""));
+    struct tc_gate_run *run = tc_gate_add_run(&result);
+    run->exit_code = 0;
+    tc_gate_set_text(&run->dir, dir);
+    tc_gate_read_outcome(&request, "", &result, 1);
+    strcpy(result.cases[0].whose, "yours, of c.lua");
+    tc_gate_judge(&result);
+    assert_int_equal(tc_gate_exit_code(&result), 0);
+    tc_gate_junit(&result, &junit);
+    tc_gate_terminal(&result, false, &terminal);
+    json_t *json = tc_gate_json(&result);
+    char *dumped = json_dumps(json, 0);
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        assert_non_null(strstr(tc_buf_get(&junit), parts[i]));
+        assert_non_null(strstr(tc_buf_get(&terminal), parts[i]));
+        assert_non_null(strstr(dumped, parts[i]));
+    }
+    assert_non_null(strstr(tc_buf_get(&junit), "name=\"a: lock set aside\"><skipped"));
+    free(dumped);
+    json_decref(json);
+    tc_buf_free(&junit);
+    tc_buf_free(&terminal);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -140,6 +215,9 @@ int main(void)
         cmocka_unit_test_setup(an_interrupt_does_not_hide_a_violation, set_up),
         cmocka_unit_test_setup(quarantine_holds_its_finding_and_no_other, set_up),
         cmocka_unit_test_setup(quarantine_does_not_make_a_pass_of_a_run_that_proves_nothing, set_up),
+        cmocka_unit_test_setup(only_a_missed_premise_is_repeated, set_up),
+        cmocka_unit_test_setup(claims_decide_which_findings_count, set_up),
+        cmocka_unit_test_setup(every_report_says_what_a_pass_leaves_out, set_up),
     };
     if (!mkdtemp(out))
         return 1;

@@ -64,6 +64,18 @@ static void a_repeated_run_does_not_count(void **state)
     tc_gate_result_free(&result);
 }
 
+static void the_worst_case_comes_first(void **state)
+{
+    struct tc_buf terminal = {0};
+    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_THRESHOLD, TC_GATE_VIOLATED, TC_GATE_THRESHOLD}, 4);
+    for (uint32_t i = 0; i < 4; i++)
+        assert_int_equal(tc_gate_nth(&result, i), ((uint32_t[]){2, 1, 3, 0})[i]);
+    tc_gate_terminal(&result, false, &terminal);
+    assert_memory_equal(tc_buf_get(&terminal), "\n  violated", strlen("\n  violated"));
+    tc_buf_free(&terminal);
+    tc_gate_result_free(&result);
+}
+
 static void text_stays_text(void **state)
 {
     static const enum tc_gate_verdict verdicts[] = {TC_GATE_VIOLATED, TC_GATE_ERROR, TC_GATE_PASSED,
@@ -91,6 +103,7 @@ int main(void)
         cmocka_unit_test(the_heaviest_verdict_counts),
         cmocka_unit_test(a_gate_that_proved_nothing_is_not_green),
         cmocka_unit_test(a_repeated_run_does_not_count),
+        cmocka_unit_test(the_worst_case_comes_first),
         cmocka_unit_test(text_stays_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
