@@ -36,17 +36,6 @@ void tc_suite_note(struct tc_suite *suite, const char *format, ...)
     va_end(arguments);
 }
 
-bool tc_suite_add_name(struct tc_suite_names *list, const char *name)
-{
-    for (uint32_t i = 0; i < list->count; i++)
-        if (strcmp(list->names[i], name) == 0)
-            return true;
-    if (list->count == TC_SUITE_NAMES_MAX || strlen(name) >= TC_NAME_MAX)
-        return false;
-    snprintf(list->names[list->count++], TC_NAME_MAX, "%s", name);
-    return true;
-}
-
 /* Makes a path that is relative to the suite's file relative to the current directory, and checks that it leads to
  * something. `key` is the word that gives it. */
 static void resolve_path(struct tc_reader *r, const char *suite, const char *key, char path[static TC_PATH_MAX])
@@ -193,20 +182,6 @@ static void read_world(struct tc_reader *r, int table, struct tc_suite_entry *e)
         e->world = tc_world_of(names[chosen]);
 }
 
-/* Adds the names under `key`, which may be an empty list. */
-static void add_names(struct tc_reader *r, int table, const char *key, struct tc_suite_names *list)
-{
-    struct tc_suite_names read = {0};
-    const int top = lua_gettop(r->L);
-    const bool is_empty = lua_getfield(r->L, table, key) == LUA_TTABLE && tc_lua_keys(r->L, top + 1) == 0;
-    lua_settop(r->L, top);
-    if (!is_empty)
-        read_texts(r, table, key, TC_SUITE_NAMES_MAX, read.names[0], sizeof read.names[0], &read.count);
-    for (uint32_t i = 0; i < read.count; i++)
-        if (!tc_suite_add_name(list, read.names[i]))
-            tc_read_fail(r, key, "%s: expected at most %d names in suite and entry", key, TC_SUITE_NAMES_MAX);
-}
-
 static void read_times(struct tc_reader *r, int table, struct tc_suite_entry *e)
 {
     static const char *const known[TC_RUN_ENDED] = {"before", "during", "after"};
@@ -242,8 +217,8 @@ static void read_common(struct tc_reader *r, int table, const char *suite, struc
     if (tc_read_string(r, table, "", "cluster", e->cluster, sizeof e->cluster))
         resolve_path(r, suite, "cluster", e->cluster);
     read_times(r, table, e);
-    add_names(r, table, "require", &e->require);
-    add_names(r, table, "waive", &e->waive);
+    tc_claim_names_read(r, table, "", "require", e->require);
+    tc_claim_names_read(r, table, "", "waive", e->waive);
     tc_thresholds_read(r, table, "", e->thresholds, &e->threshold_count);
     if (e->threshold_count > SUITE_THRESHOLDS_MAX) /* a run's command line has no room for more */
         tc_read_fail(r, "thresholds", "thresholds: expected at most %d, found %u", SUITE_THRESHOLDS_MAX,

@@ -21,16 +21,9 @@
 #define TC_SUITE_ATTACKS_MAX  16
 #define TC_SUITE_REPEATS_MAX  10
 #define TC_SUITE_CASE_MAX     256 /* bytes of a case's name */
-#define TC_SUITE_NAMES_MAX    16
 #define TC_SUITE_NOTES_MAX    32
 #define TC_QUARANTINE_MAX     200
 #define TC_SUITE_PROTOCOL_MAX (TC_SCENARIO_OTHERS_MAX + 1)
-
-/* Names of claims and oracles, each once. */
-struct tc_suite_names {
-    char names[TC_SUITE_NAMES_MAX][TC_NAME_MAX];
-    uint32_t count;
-};
 
 /* A time that replaces the scenario's own if it is given. */
 struct tc_suite_time {
@@ -55,7 +48,7 @@ struct tc_suite_entry {
     char cluster[TC_PATH_MAX];    /* cluster file; "" = the scenario's */
     struct tc_threshold_spec thresholds[TC_THRESHOLDS_MAX];
     uint32_t threshold_count;
-    struct tc_suite_names require, waive;
+    char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */
     struct tc_suite_time max_wait, phases[TC_RUN_ENDED];
 };
 
@@ -83,9 +76,6 @@ int tc_suite_load_directory(const char *lua_dir, struct tc_suite *suite, struct 
 
 /* Adds a note. If there is no room, the last one says that there are more. */
 void tc_suite_note(struct tc_suite *suite, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* Adds a name unless it is there. False: the name is too long, or the list is full. */
-bool tc_suite_add_name(struct tc_suite_names *list, const char *name);
 
 /* ---- cases ---- */
 

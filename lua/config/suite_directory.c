@@ -39,7 +39,8 @@ static int add_file(const char *lua_dir, const char *path, struct tc_suite *s, s
     int rc = tc_config_run(&box, &source, lua_dir, path, &why);
     const char *kind = rc ? NULL : tc_declared_kind(box.L, -1);
     if (rc && source.text && !memmem(source.text, source.len, "scenario", strlen("scenario"))) {
-        tc_suite_note(s, "%s is not run: it does not load as a scenario: %s", path, why.text);
+        tc_suite_note(s, "%s is not run: it does not load as a scenario: %.*s", path, (int)strcspn(why.text, "\n"),
+                      why.text);
         rc = 0;
     } else if (rc) {
         rc = tc_error_set(err, rc, "%s", why.text);
@@ -49,7 +50,7 @@ static int add_file(const char *lua_dir, const char *path, struct tc_suite *s, s
         rc = tc_error_set(err, TC_EUSAGE, "%s:%u: the scenario is not returned: write 'return scenario \"%s\" { … }'",
                           path, box.declared_line, box.declared_name);
     } else {
-        tc_suite_note(s, "%s is not run: it returns no scenario, but %s", path, kind ? kind : luaL_typename(box.L, -1));
+        tc_suite_note(s, "%s is not run: expected a scenario, found %s", path, kind ? kind : luaL_typename(box.L, -1));
     }
     tc_sandbox_close(&box);
     tc_source_free(&source);
@@ -61,7 +62,7 @@ static int is_visible(const struct dirent *entry)
     return entry->d_name[0] != '.';
 }
 
-/* The directory of a run has Lua files, but no scenarios. */
+/* The --out of earlier runs has Lua files, but no scenarios. */
 static bool is_output(const char *path)
 {
     char file[TC_PATH_MAX + 32];

@@ -28,13 +28,15 @@ struct parts {
     char program[512];
 };
 
-/* Replaces what the suite says of its scenarios by options of the command line. */
+/* Applies options of the command line to all entries: names of claims are added, other values replace the suite's. */
 static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *suite, struct tc_error *err)
 {
     const char *cluster = a->values[TC_OPTION_CLUSTER], *name = a->values[TC_OPTION_WORLD];
     const char *quarantine = a->values[TC_OPTION_QUARANTINE];
     const struct tc_world *world = NULL;
-    if (name && tc_world_parse(name, &world, err) < 0)
+    uint64_t max_wait_ns;
+    if ((name && tc_world_parse(name, &world, err) < 0) ||
+        tc_arguments_time_ns(a, TC_OPTION_MAX_WAIT, 0, &max_wait_ns, err) < 0)
         return TC_EUSAGE;
     if ((cluster && strlen(cluster) >= TC_PATH_MAX) || (quarantine && strlen(quarantine) >= TC_PATH_MAX))
         return tc_error_set(err, TC_EUSAGE, "a path is longer than %d bytes", TC_PATH_MAX - 1);
@@ -44,6 +46,11 @@ static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *su
             e->world = world;
         if (cluster)
             snprintf(e->cluster, sizeof e->cluster, "%s", cluster);
+        if (tc_arguments_has(a, TC_OPTION_MAX_WAIT))
+            e->max_wait = (struct tc_suite_time){.is_given = true, .ns = max_wait_ns};
+        if (!tc_claim_names_add(e->require, tc_arguments_text(a, TC_OPTION_REQUIRE, "")) ||
+            !tc_claim_names_add(e->waive, tc_arguments_text(a, TC_OPTION_WAIVE, "")))
+            return tc_error_set(err, TC_EUSAGE, "--require, --waive: too many names, with those of the suite");
     }
     suite->is_overridden = world || cluster;
     if (quarantine)

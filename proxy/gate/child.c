@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WORDS_MAX  (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX + 2 * TC_SUITE_NAMES_MAX) + 48)
+#define WORDS_MAX  (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 48)
 #define OUTPUT_MAX ((size_t)64 << 10) /* bytes of its end that are searched for the last line */
 
 /* The command line of a run. Texts are borrowed, or in `texts`. */
@@ -76,10 +76,8 @@ static void write_command(const struct tc_gate_request *request, const struct tc
     for (int i = 0; i < TC_RUN_ENDED; i++)
         add_time(line, phases[i], &e->phases[i], line->times[i]);
     add_time(line, "--max-wait", &e->max_wait, line->times[TC_RUN_ENDED]);
-    for (uint32_t i = 0; i < e->require.count; i++)
-        add_option(line, "--require", e->require.names[i]);
-    for (uint32_t i = 0; i < e->waive.count; i++)
-        add_option(line, "--waive", e->waive.names[i]);
+    add_option(line, "--require", e->require);
+    add_option(line, "--waive", e->waive);
     add_option(line, "--lua-dir", request->lua_dir);
     snprintf(line->seed, sizeof line->seed, "0x%" PRIx64, seed);
     add_option(line, "--seed", line->seed);

@@ -13,7 +13,7 @@ struct findings {
     const struct tc_gate_request *request;
     const char *name; /* of the case */
     const json_t *result;
-    const json_t *oracle, *threshold, *check; /* the first that count; NULL: none. A check is a claim of the script */
+    const json_t *oracle, *threshold;              /* the first that count; NULL: none */
     const struct tc_quarantine_entry *quarantined; /* of the first that does not count */
 };
 
@@ -28,25 +28,10 @@ static bool is_unmet(const json_t *claim)
     return !has_outcome(claim, "shown") && !tc_json_true(claim, "waived");
 }
 
-/* The object with this name in a list of the result; NULL if there is none. */
-static const json_t *find_named(const json_t *result, const char *list, const char *name)
-{
-    const json_t *item;
-    size_t i;
-    json_array_foreach(json_object_get(result, list), i, item)
-    {
-        if (strcmp(tc_json_string(item, "name"), name) == 0)
-            return item;
-    }
-    return NULL;
-}
-
 static bool is_breach(const struct findings *f, const json_t *oracle)
 {
     const char *status = tc_json_string(oracle, "status");
-    const json_t *claim = find_named(f->result, "claims", tc_json_string(oracle, "name"));
     return !tc_json_true(f->result, "as_expected") &&
-           !(tc_json_true(claim, "waived") && has_outcome(claim, "broken")) &&
            (strcmp(status, "violated") == 0 || (tc_json_beyond(f->result) && strcmp(status, "expected") == 0));
 }
 
@@ -59,26 +44,10 @@ static bool is_held(struct findings *f, const char *finding)
     return entry != NULL;
 }
 
-/* Whether the claim is one of the script. Others are broken by the findings of oracles, which may be in quarantine. */
-static bool is_check(const struct findings *f, const json_t *claim)
-{
-    static const char *const of_oracles[] = {"safety", "progress", "replicas", "clients", "evidence"};
-    const char *name = tc_json_string(claim, "name");
-    for (size_t i = 0; i < sizeof of_oracles / sizeof *of_oracles; i++)
-        if (strcmp(name, of_oracles[i]) == 0)
-            return false;
-    return !find_named(f->result, "oracles", name);
-}
-
 static void find_breaches(struct findings *f)
 {
     const json_t *item;
     size_t i;
-    json_array_foreach(json_object_get(f->result, "claims"), i, item)
-    {
-        if (!f->check && is_unmet(item) && has_outcome(item, "broken") && is_check(f, item))
-            f->check = item;
-    }
     json_array_foreach(json_object_get(f->result, "oracles"), i, item)
     {
         if (is_breach(f, item) && !is_held(f, tc_json_string(item, "name")) && !f->oracle)
@@ -105,13 +74,6 @@ static void describe_breach(const struct findings *f, struct tc_gate_run *run)
     tc_gate_set_text(&run->because, tc_json_string(first, "because"));
     tc_gate_set_text(&run->evidence, tc_json_string(first, "file"));
     tc_gate_set_text(&run->first_bad, tc_json_string(json_object_get(f->result, "first_bad_decision"), "text"));
-}
-
-static void describe_check(const struct findings *f, struct tc_gate_run *run)
-{
-    run->verdict = TC_GATE_VIOLATED;
-    tc_gate_set_text(&run->finding, tc_json_string(f->check, "name"));
-    tc_gate_set_text(&run->text, tc_json_string(f->check, "text"));
 }
 
 static void describe_threshold(const struct findings *f, struct tc_gate_run *run)
@@ -211,13 +173,14 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
     run->can_repeat = has_only_missed_premise(run->claims);
     json_array_foreach(run->claims, i, item)
     {
-        const char *name = tc_json_string(item, "name");
+        const char *name = tc_json_string(item, "name"), *waiver = tc_json_string(item, "waiver");
         const bool is_open = has_outcome(item, "open");
         const char *kind = tc_json_true(item, "waived") ? (is_open ? TC_GATE_WAIVED : TC_GATE_SET_ASIDE)
                            : is_open                    ? TC_GATE_OPEN
                                                         : TC_GATE_BROKEN;
         if (!has_outcome(item, "shown"))
-            tc_gate_remark(&run->remarks, kind, name, "%s: %s", name, tc_json_string(item, "text"));
+            tc_gate_remark(&run->remarks, kind, name, "%s: %s%s%s", name, tc_json_string(item, "text"),
+                           *waiver ? "; to accept that: " : "", waiver);
     }
     json_array_foreach(json_object_get(result, "notes"), i, item)
     {
@@ -273,8 +236,6 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
         find_breaches(&f);
     if (f.oracle)
         describe_breach(&f, run);
-    else if (f.check && run->exit_code == 1)
-        describe_check(&f, run);
     else if (f.threshold)
         describe_threshold(&f, run);
     else if (f.quarantined && run->exit_code <= 2)

@@ -159,18 +159,12 @@ static void only_a_missed_premise_is_repeated(void **state)
     }
 }
 
-static void claims_decide_which_findings_count(void **state)
+static void quarantine_does_not_hide_an_open_claim(void **state)
 {
-    assert_int_equal(read_run(2, CLAIMED(CLAIM("lock", "broken", "true"), ORACLE("lock", "violated"), MISSED)),
-                     TC_GATE_THRESHOLD);
-    assert_int_equal(read_run(1, CLAIMED(CLAIM("mine", "broken", "false"), ORACLE("lock", "holds"), MISSED)),
-                     TC_GATE_VIOLATED);
     hold("lasso", "2999-12-31");
 #define HALTS ORACLE("agreement", "holds") "," ORACLE("lasso", "violated")
     assert_int_equal(read_run(1, CLAIMED(CLAIM("progress", "broken", "false"), HALTS, "")), TC_GATE_QUARANTINED);
     assert_int_equal(read_run(1, CLAIMED(CLAIM("safety", "open", "false"), HALTS, "")), TC_GATE_INCONCLUSIVE);
-    assert_int_equal(read_run(1, CLAIMED(CLAIM("mine", "broken", "false"), HALTS, "")), TC_GATE_VIOLATED);
-    assert_string_equal(result.runs[0].finding, "mine");
 }
 
 /* A first try misses its premise; the second passes with a waiver and a finding that is set aside. */
@@ -183,7 +177,7 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
     read_run(3, CLAIMED(PREMISE, "", ""));
     result.runs[0].is_repeated = true;
     write_result(CLAIMED(CLAIM("clients", "open", "true") "," CLAIM("lock", "broken", "true"),
-                         ORACLE("lock", "violated") "," ORACLE("agreement", "not judged"), ""));
+                         ORACLE("lock", "holds") "," ORACLE("agreement", "not judged"), ""));
     struct tc_gate_run *run = tc_gate_add_run(&result);
     run->exit_code = 0;
     tc_gate_set_text(&run->dir, dir);
@@ -216,7 +210,7 @@ int main(void)
         cmocka_unit_test_setup(quarantine_holds_its_finding_and_no_other, set_up),
         cmocka_unit_test_setup(quarantine_does_not_make_a_pass_of_a_run_that_proves_nothing, set_up),
         cmocka_unit_test_setup(only_a_missed_premise_is_repeated, set_up),
-        cmocka_unit_test_setup(claims_decide_which_findings_count, set_up),
+        cmocka_unit_test_setup(quarantine_does_not_hide_an_open_claim, set_up),
         cmocka_unit_test_setup(every_report_says_what_a_pass_leaves_out, set_up),
     };
     if (!mkdtemp(out))

@@ -284,6 +284,24 @@ static void without_lines_the_leaders_proposals_give_the_view(void **state)
 }
 
 /* The late executions of a lagging replica are not new decisions. */
+static void without_lines_view_changes_miss_their_threshold(void **state)
+{
+    static const char *const missed[][2] = {
+        {"view_changes", "count<1"}, {"view", "value<1"}, {"timer_growth", "value<9"}, {"messages", "count<2"}};
+    struct tc_error err = {0};
+    double value;
+    bool met;
+    send_message(1 * MS, TC_KIND_PROPOSE, TC_PHASE_NONE, 0, 0, 1);
+    send_message(2 * MS, TC_KIND_PROPOSE, TC_PHASE_NONE, 1, 1, 2);
+    tc_metrics_finish(m, 3 * MS);
+    for (size_t i = 0; i < sizeof missed / sizeof *missed; i++) {
+        assert_int_equal(tc_metrics_threshold(m, missed[i][0], missed[i][1], &met, &value, &err), 0);
+        assert_false(met);
+    }
+    assert_int_equal(tc_metrics_threshold(m, "view_changes", "count==1", &met, &value, &err), 0);
+    assert_true(met);
+}
+
 static void decisions_count_once(void **state)
 {
     begin_phase(0, TC_RUN_BEFORE);
@@ -341,6 +359,7 @@ int main(void)
         TEST(without_a_pause_recovery_takes_no_time),
         TEST(progress_numbers),
         TEST(without_lines_the_leaders_proposals_give_the_view),
+        TEST(without_lines_view_changes_miss_their_threshold),
         TEST(decisions_count_once),
         TEST(client_latencies_and_failures),
         TEST(a_long_run_has_a_bounded_series),

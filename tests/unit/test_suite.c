@@ -118,13 +118,13 @@ static void mistakes_are_named_with_their_line(void **state)
 
 static void limits_and_names_of_suite_and_entry_add_up(void **state)
 {
-    load("return suite \"a\" { thresholds = { decisions = \"rate>1\" }, require = \"agreement\", waive = {},\n"
+    load("return suite \"a\" { thresholds = { decisions = \"rate>1\" }, require = { \"agreement\" }, waive = {},\n"
          "  max_wait = 9, phases = { before = 0, during = 2 }, scenarios = { { \"correct\", phases = { during = 3 },\n"
-         "  thresholds = { view = \"value<9\" }, require = { \"lock\", \"agreement\" }, waive = \"clients\" } } }");
+         "  thresholds = { view = \"value<9\" }, require = { \"lock\" }, waive = { \"clients\" } } } }");
     const struct tc_suite_entry *e = cases[0].entry;
     assert_int_equal(e->threshold_count, 2);
-    assert_int_equal(e->require.count, 2);
-    assert_string_equal(e->waive.names[0], "clients");
+    assert_string_equal(e->require, "agreement,lock");
+    assert_string_equal(e->waive, "clients");
     assert_int_equal(e->max_wait.ns, UINT64_C(9000000000));
     assert_true(e->phases[TC_RUN_BEFORE].is_given && !e->phases[TC_RUN_AFTER].is_given);
     assert_int_equal(e->phases[TC_RUN_DURING].ns, UINT64_C(3000000000));
