@@ -1,7 +1,13 @@
 return suite "cometbft" {
-  summary   = "Stock CometBFT validators, attacked and judged. They are real processes: one run at a time.",
+  summary   = "Stock CometBFT validators under every attack of the library that fits them. They are real processes: one run at a time.",
   scenarios = {
     "cometbft-correct", "cometbft-equivocate-half", "cometbft-double-prevote", "cometbft-conflicting-proposals",
     "cometbft-silent-leader", "cometbft-partition-and-heal", "cometbft-crash-restart",
+    "cometbft-split-prevote", "cometbft-invalid-precommit", "cometbft-oversized-part-set", "cometbft-auth-bad",
+    "cometbft-corrupt-bytes", "cometbft-kill", "cometbft-slow-leader", "cometbft-starve-replica",
+    { "cometbft-correct",
+      attacks = { "amnesia", "conflicting-votes", "few-votes", "late-delivery", "leap-sequence", "relabel",
+                  "reorder-and-duplicate", "replay-old-view", "slow-replica", "three-generals", "timer-desync",
+                  "withheld-votes" } },
   },
 }

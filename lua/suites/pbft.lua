@@ -1,8 +1,20 @@
+-- The cases that find most seeded bugs for their cost come first, so that a short budget finds them too.
+-- With `mask`, forge-prepared signs nothing that a detector could convict it by.
+-- Not here: silence, whose traitor is a backup that never leads in PBFT.
 return suite "pbft" {
-  summary   = "PBFT under every attack of the library that a correct cluster withstands.",
+  summary   = "PBFT under every attack of the library that takes effect on it.",
+  protocols = "pbft",
   scenarios = {
-    "correct", "equivocate-half", "conflicting-votes", "few-votes", "silent-leader", "slow-leader", "starve-replica",
-    "forge-new-view", "forge-prepared", "hidden-commit", "cut-view-change", "replay-old-view", "partition-and-heal",
-    "crash-restart", "reorder-and-duplicate", "corrupt-bytes",
+    "leap-sequence", { "leap-sequence", args = { by = 1099511627776 } },
+    "forge-prepared", { "small-window", attacks = "forge-prepared", args = { mask = true }, waive = { "evidence" } },
+    { "small-window", attacks = "padded-certificate" }, { "cut-view-change", phases = { during = 12 } },
+    "six-replicas", "amnesia", "late-delivery", "replay-old-view", "equivocate-half", "forge-new-view", "hidden-commit",
+    "few-votes", { "few-votes", args = { what = { "commit", "prepare", "view_change" } } },
+    { "equivocate-half", args = { share = 1/3, omit_requests = true } },
+    "correct", "conflicting-votes", "silent-leader", "slow-leader", "slow-replica", "starve-replica", "big-mac",
+    "partition-and-heal", "crash-restart", "reorder-and-duplicate", "corrupt-bytes",
+    { "small-window", attacks = { "conflicting-proposals", "perturb-node", "poison-state", "relabel", "three-generals",
+                                  "timer-desync", "withheld-votes" } },
+    "slow-disk", "five-regions", "wan",
   },
 }

@@ -1,9 +1,11 @@
 return suite "tendermint" {
-  summary   = "Tendermint under every attack of the library that a correct cluster withstands.",
+  summary   = "Tendermint under every attack of the library that takes effect on it.",
   protocols = "tendermint",
   scenarios = {
-    "correct", "equivocate-half", "conflicting-votes", "few-votes", "amnesia", "silent-leader", "slow-leader",
-    "slow-replica", "starve-replica", "replay-old-view", "late-delivery", "leap-sequence", "tendermint-double-vote",
-    "partition-and-heal", "crash-restart", "reorder-and-duplicate", "corrupt-bytes",
+    "six-replicas", "correct", "equivocate-half", "conflicting-votes", "few-votes", "amnesia", "silent-leader",
+    "slow-leader", "slow-replica", "starve-replica", "replay-old-view", "late-delivery", "leap-sequence",
+    "tendermint-double-vote", "partition-and-heal", "crash-restart", "reorder-and-duplicate", "corrupt-bytes",
+    { "small-window", attacks = { "conflicting-proposals", "invalid-precommit", "perturb-node", "poison-state", "relabel",
+                                  "split-vote", "three-generals", "timer-desync", "withheld-votes" } },
   },
 }
