@@ -50,7 +50,7 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
 
 /* ---- replicas.c ---- */
 
-/* Says whose replicas a case runs, and how they are started. */
+/* Describes the replicas that a case runs, and how they are started. */
 void tc_gate_describe_replicas(const struct tc_gate_request *request, const struct tc_suite_case *what, char *text,
                                size_t size);
 /* Finds out whether request->against has the same bytes as the program of each of the case's replicas. TC_EUSAGE: it

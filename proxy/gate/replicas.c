@@ -1,4 +1,4 @@
-/* Whose replicas a case runs, and whether the program of --against is another one. */
+/* The replicas that a case runs, and whether the program of --against is another one. */
 #define _GNU_SOURCE
 #include "gate.h"
 

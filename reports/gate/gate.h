@@ -52,7 +52,7 @@ struct tc_gate_case {
     const char *scenario, *world;
     char protocol[TC_NAME_MAX]; /* that of its runs, once there is one: a cluster file may have another */
     const char *file;           /* of its scenario; NULL: not known */
-    char whose[640];            /* whose replicas run; "": the case has none */
+    char whose[640];            /* which replicas run; "": the case has none */
     enum tc_gate_verdict verdict;
     json_t *remarks; /* see tc_gate_remark; NULL: none */
 };
@@ -93,7 +93,7 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
 #define TC_GATE_REPEATED   "repeated"     /* an earlier try */
 #define TC_GATE_UNCOMPARED "not compared" /* with the baseline */
 #define TC_GATE_NOTE       "note"         /* of a run */
-#define TC_GATE_REPLICAS   "replicas"     /* whose they are */
+#define TC_GATE_REPLICAS   "replicas"     /* which ones ran */
 #define TC_GATE_JUDGED     "judged"       /* how many oracles */
 
 /* Whether a remark says why its case fails. Others also stand by cases that pass. */

@@ -55,7 +55,7 @@ static void read_suite(const char *name)
     tc_suite_free(&suite);
 }
 
-/* Attacks whose kinds of messages the protocol has, but that find nothing to do. */
+/* Attacks that fit the protocol by their kinds of messages, but find nothing to do. */
 static bool has_no_effect(const char *attack)
 {
     static const char *const pairs[][2] = {{"pbft", "silence"},
