@@ -171,7 +171,7 @@ tc_folder(proxy/attach USES proxy/wire/keys proxy/session proxy/cluster proxy/la
 tc_folder(proxy/diagnose USES proxy/attach)
 tc_folder(proxy/run USES proxy/diagnose reports/index)
 tc_folder(proxy/hunt USES proxy/run reports/hunt)
-tc_folder(proxy/gate USES lua/config proxy/net reports/record reports/gate reports/compare LIBS PkgConfig::JANSSON)
+tc_folder(proxy/gate USES lua/config proxy/cluster proxy/net reports/record reports/gate reports/compare LIBS PkgConfig::JANSSON)
 tc_folder(proxy/cli USES proxy/hunt proxy/gate proxy/discover reports/ci reports/compare LIBS PkgConfig::SODIUM)
 
 add_executable(turncoat proxy/cli/main.c)

@@ -108,7 +108,8 @@ void tc_json_threshold_value(const json_t *threshold, struct tc_buf *out)
     const char *metric = tc_json_string(threshold, "metric");
     const char *condition = tc_json_string(threshold, "condition");
     /* The number of samples is a count whatever was measured. */
-    bool time = (strstr(metric, "latency") || strstr(metric, "time")) && strncmp(condition, "count", 5) != 0;
+    bool time = (strstr(metric, "_latency") || strstr(metric, "_time") || strstr(metric, "_pause")) &&
+                strncmp(condition, "count", 5) != 0;
     if (tc_json_has(threshold, "value"))
         tc_buf_value(out, tc_json_number(threshold, "value"), time ? "ns" : "");
     else

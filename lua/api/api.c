@@ -27,7 +27,8 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
         [TC_API_CLOCK] = "an entry of clocks, in a scenario (simulation only)",
         [TC_API_SWEEP] = "sweep, in a scenario (simulation only)",
         [TC_API_SUITE] = "a suite file, for 'turncoat gate': return suite \"name\" { … }",
-        [TC_API_ENTRY] = "a table in a suite's scenarios; in the suite itself these words hold for all of them",
+        [TC_API_ENTRY] =
+            "a table in a suite's scenarios; in the suite itself they hold for each entry that does not say otherwise",
         [TC_API_QUARANTINE] = "an entry of a quarantine file: return quarantine { { … }, … }",
         [TC_API_PROTOCOL] = "a protocol file: return protocol \"name\" { … }",
         [TC_API_SAYING] = "a row of a protocol's says: propose { … }, vote(\"prepare\", { … }), …",

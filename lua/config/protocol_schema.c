@@ -74,6 +74,16 @@ static int read_beside(struct tc_protocol_file *file, const char *name, struct t
     return rc;
 }
 
+/* Lists a file that was read, so that a run can keep a copy. */
+static void list_schema_file(struct tc_protocol_file *file, const char *name, struct tc_slice text)
+{
+    struct tc_description *d = &file->description;
+    const struct tc_slice copy =
+        tc_arena_copy(&file->texts, (struct tc_slice){(const uint8_t *)name, strlen(name) + 1});
+    if (copy.data && d->schema_file_count < sizeof d->schema_files / sizeof *d->schema_files)
+        d->schema_files[d->schema_file_count++] = (struct tc_schema_file){(const char *)copy.data, text};
+}
+
 /* The folders in which .proto files are looked for. */
 struct search {
     struct tc_protocol_file *file;
@@ -89,7 +99,11 @@ static int read_proto(void *self, const char *name, struct tc_slice *text)
     for (size_t i = 0; rc == TC_ENOT_FOUND && i < search->count; i++)
         if (find_path(search->file, search->folders[i], name, path))
             rc = read_text(search->file, path, text);
-    return rc == TC_ENOT_FOUND ? read_beside(search->file, name, text) : rc;
+    if (rc == TC_ENOT_FOUND)
+        rc = read_beside(search->file, name, text);
+    if (rc == 0)
+        list_schema_file(search->file, name, *text);
+    return rc;
 }
 
 /* ---- schema ---- */
@@ -151,6 +165,8 @@ static void read_layout_schema(struct tc_reader *r, struct tc_protocol_file *fil
         tc_read_fail(r, "schema", "schema: cannot read %s", words[1]);
     else if (tc_layout_load(encoding, words[1], text, &file->schema, &err) != 0)
         tc_read_fail(r, "schema", "schema: %s", err.text);
+    else if (text.data != (const uint8_t *)words[1])
+        list_schema_file(file, words[1], text);
 }
 
 void tc_protocol_schema(struct tc_reader *r, struct tc_protocol_file *file, int table)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define MILLISECOND UINT64_C(1000000)
 
@@ -20,6 +21,17 @@ void tc_scenario_cluster_defaults(struct tc_cluster_spec *spec, struct tc_load *
     if (load)
         *load =
             (struct tc_load){.mode = TC_LOAD_CLOSED, .clients = 4, .rate_per_s = 1000, .value_bytes = 64, .keys = 64};
+}
+
+/* The cluster file of a run names its protocol file and schemas by absolute paths. If such a path leads nowhere, as on
+ * another machine, it is replaced by that of the copy `name` in the run directory. */
+static void use_copy(const char *cluster, const char *name, char path[static 2 * TC_PATH_MAX])
+{
+    char copy[2 * TC_PATH_MAX];
+    const char *slash = strrchr(cluster, '/');
+    snprintf(copy, sizeof copy, "%.*sprotocol%s", slash ? (int)(slash - cluster) + 1 : 0, cluster, name);
+    if (access(path, F_OK) != 0 && access(copy, F_OK) == 0)
+        memcpy(path, copy, sizeof copy);
 }
 
 /* A protocol file: its path, relative to the file that names it, or its name in the library. False: there is none. */
@@ -40,6 +52,10 @@ static bool load_protocol(struct tc_reader *r, const char *key, const char *name
         snprintf(path, sizeof path, "%.*s%s", folder, r->source->path, name);
     else
         snprintf(path, sizeof path, "%s/protocols/%s.lua", lua_dir, name);
+    if (name[0] == '/') {
+        use_copy(r->source->path, strrchr(name, '/'), path);
+        use_copy(r->source->path, "", beside);
+    }
     const int rc = tc_protocol_file_load(lua_dir, path, beside, &protocol, &err);
     if (rc == TC_ENOT_FOUND && !tc_script_is_path(name))
         return false;

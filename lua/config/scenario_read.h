@@ -102,9 +102,12 @@ void tc_regions_read(struct tc_reader *r, int table, const char *path, struct tc
  * the replicas and clients of `cluster`. */
 void tc_models_read(struct tc_reader *r, int table, const struct tc_cluster *cluster, struct tc_world_spec *world);
 
-/* scenario_thresholds.c: reads `thresholds` of the table `from` into `list`, in place of what it holds. */
+/* scenario_thresholds.c: reads `thresholds` of the table `from` and adds them to `list`. */
 void tc_thresholds_read(struct tc_reader *r, int from, const char *path, struct tc_threshold_spec *list,
                         uint32_t *count);
+
+/* scenario_thresholds.c: records an error unless the table at `table` has exactly the keys 1 to N. */
+void tc_read_list(struct tc_reader *r, int table, const char *path);
 
 /* scenario_sweep.c: reads the scenario's sweep, if there is one. */
 void tc_sweep_read(struct tc_reader *r, int table, struct tc_sweep_spec *sweep);

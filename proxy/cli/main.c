@@ -4,6 +4,7 @@
 #include "commit.h"
 
 #include "reports/ci/ci.h"
+#include "reports/junit.h"
 #include "reports/screen.h"
 
 #include <sodium.h>
@@ -104,6 +105,8 @@ int main(int argc, char **argv)
         tc_help_command(arguments.command);
         return 0;
     }
+    if (result == 0)
+        result = tc_junit_prepare(arguments.values[TC_OPTION_JUNIT], &err);
     if (result == 0 && tc_arguments_has(&arguments, TC_OPTION_INTERCEPT))
         tc_command_survive();
     if (result == 0)

@@ -134,7 +134,7 @@ static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, stru
                             tc_bug_protocols(bug, protocols), scenario->cluster.protocol);
     if (*bug && !scenario->cluster.start)
         return tc_error_set(err, TC_EUSAGE,
-                            "--bug expects a scenario that starts its own cluster; this one is running already");
+                            "--bug expects turncoat's own reference replicas; this cluster has other programs");
     if (*bug)
         snprintf(scenario->cluster.bug, sizeof scenario->cluster.bug, "%s", bug);
     return tc_arguments_has(a, TC_OPTION_PROGRAM)

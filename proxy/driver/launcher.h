@@ -13,6 +13,9 @@ struct tc_launched; /* a prepared cluster; opaque, per class */
 
 /* Starts a cluster of programs other than turncoat. */
 struct tc_launcher_class {
+    /* Writes the path of the program in this version ("": its default); `path` has room for PATH_MAX bytes.
+     * TC_EUNREACHABLE: it is not installed. */
+    int (*find_program)(const char *version, char *path, struct tc_error *err);
     /* Finds the program, derives keys from `seed`, reserves ports, and does whatever else is possible before the
      * proxy's addresses are known. Node files are written below `data_dir`. TC_EUNREACHABLE: the program is not
      * installed (the error tells how to install it); TC_EIO, TC_EUSAGE, TC_EMEMORY. */

@@ -8,7 +8,7 @@ static int derive_keys(struct tc_run *run, struct tc_error *err)
 {
     if (!run->scenario->cluster.start)
         return tc_error_set(err, TC_EUSAGE,
-                            "--world sim simulates the replicas itself: it cannot use a cluster that runs already");
+                            "--world sim simulates the replicas itself: it cannot use the processes of a cluster file");
     return tc_session_derive_keys(NULL, &run->session, err);
 }
 

@@ -234,7 +234,9 @@ static int check_thresholds(const struct tc_session *s, struct tc_error *err)
         double value;
         if (tc_metrics_threshold(s->metrics, scenario->thresholds[i].metric, scenario->thresholds[i].condition, &met,
                                  &value, err) < 0)
-            return tc_error_wrap(err, "%s:%u: thresholds", scenario->path, scenario->thresholds[i].line);
+            return scenario->thresholds[i].line
+                       ? tc_error_wrap(err, "%s:%u: thresholds", scenario->path, scenario->thresholds[i].line)
+                       : tc_error_wrap(err, "--threshold");
     }
     return 0;
 }

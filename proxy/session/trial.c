@@ -68,7 +68,7 @@ static int open_trial(struct tc_trial *trial, struct tc_error *err)
 {
     const struct tc_trial_setup *setup = &trial->setup;
     if (!setup->scenario->cluster.start)
-        return tc_error_set(err, TC_EUSAGE, "%s: a cluster that runs already cannot be simulated",
+        return tc_error_set(err, TC_EUSAGE, "%s: the processes of a cluster file cannot be simulated",
                             setup->scenario->path);
     const struct tc_session_config config = {.scenario = setup->scenario,
                                              .lua_dir = setup->lua_dir,

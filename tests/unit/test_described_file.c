@@ -193,11 +193,37 @@ static void test_schemas_of_two_clusters(void **state)
     remove_in("b", "shared.proto");
 }
 
+/* The cluster file of a run, with its protocol file and schemas on another machine. */
+static void test_copies_in_a_run_directory(void **state)
+{
+    static struct tc_cluster_spec spec;
+    struct tc_error err = {0};
+    char path[128];
+    write_in("protocol", "moved.lua",
+             "return protocol \"moved\" { schema = proto { path = \"../api\", \"moved.proto\" }, frame = length { }, "
+             "layers = { \"Vote\" } }");
+    write_in("protocol", "moved.proto", "syntax = \"proto3\"; message Vote { uint64 view = 1; }");
+    write_text("cluster.lua",
+               "return cluster { protocol = \"/nowhere/moved.lua\", schemas = \"/nowhere\", n = 4,\n"
+               "  address = function(id) return \"localhost:\" .. 7000 + id end }",
+               path);
+    if (tc_cluster_load(TC_SOURCE_LUA_DIR, path, &spec, &err) != 0)
+        fail_msg("%s", err.text);
+    const struct tc_description *d = tc_described_of(tc_protocol_find("moved"))->description;
+    assert_int_equal(d->schema_file_count, 1);
+    assert_string_equal(d->schema_files[0].name, "moved.proto");
+    unlink(path);
+    snprintf(path, sizeof path, "%s/protocol/moved.lua", described_folder);
+    unlink(path);
+    remove_in("protocol", "moved.proto");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_mistakes),
         cmocka_unit_test(test_absent_file),
+        cmocka_unit_test(test_copies_in_a_run_directory),
         cmocka_unit_test(test_schemas_of_two_clusters),
     };
     return cmocka_run_group_tests(tests, open_folder, close_folder);

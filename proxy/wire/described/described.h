@@ -174,6 +174,11 @@ struct tc_description {
     const char *name, *summary;
     const char *path;    /* of the file, from the root */
     const char *schemas; /* another folder with its schemas; "": none */
+    struct tc_schema_file {
+        const char *name; /* as the protocol file or an import names it */
+        struct tc_slice text;
+    } schema_files[64]; /* the first that were read */
+    uint32_t schema_file_count;
     const struct tc_codec_class *codec;
     const struct tc_schema *schema;
     const struct tc_codec_class *head_codec; /* NULL: no fields in front of the payload */

@@ -329,6 +329,7 @@ static int testnet_start(struct tc_launched *net, struct tc_supervisor *supervis
 }
 
 const struct tc_launcher_class tc_testnet_launcher = {
+    .find_program = tc_cometbft_program,
     .prepare = testnet_prepare,
     .address = testnet_address,
     .rpc = testnet_rpc,
