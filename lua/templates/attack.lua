@@ -16,7 +16,7 @@ return attack "NAME" {
     share = { 1.0, "share of the proposals that are lost, 0 to 1", min = 0, max = 1 },
   },
 
-  -- What a correct cluster makes of it, for readers; a scenario's `expect` decides the verdict.
+  -- What a run claims, and a PASS needs to see: 'turncoat help claims'.
   expect = { safety = true, liveness = true },
 
   -- Who lies: asked once, when the attack begins. At most f replicas.
@@ -29,11 +29,12 @@ return attack "NAME" {
     if not c:is_traitor(m.from) then return end
     local victim = c:backups(m.view)[1]
     if m.to == victim and c:random(m) < a.share then
+      c:check("premise", true, "a proposal was kept from replica " .. victim) -- the run has tested something
       return drop("kept from replica " .. victim)
     end
     -- return delay(0.1)                                 it arrives 0.1 s later
     -- return replace(m:perturb():sign(m.signer))        another proposal, signed by the traitor
   end,
 
-  -- Also: on_start, on_decide, on_view, on_timer, on_end, and c:partition, c:kill, c:after, c:note …
+  -- Also: on_start, on_decide, on_view, on_timer, on_end, and c:partition, c:kill, c:after, c:note, c:finish …
 }

@@ -58,7 +58,7 @@ static void clear_plan(struct tc_plan *plan)
     plan->op_count = 0;
 }
 
-/* Calls the script and prints its verdict, notes and operations. */
+/* Calls the script and prints its verdict, notes, checks and operations. */
 static int call_script(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     struct test *t = self;
@@ -70,6 +70,11 @@ static int call_script(void *self, const struct tc_call *call, struct tc_plan *p
         return result;
     for (uint32_t i = 0; i < plan->note_count; i++)
         printf("%9.6f  note      %s\n", (double)call->now_ns / 1e9, plan->notes[i]);
+    for (uint32_t i = 0; i < plan->check_count; i++)
+        printf("%9.6f  %-9s %s: %s\n", (double)call->now_ns / 1e9, tc_outcome_name(plan->checks[i].outcome),
+               plan->checks[i].name, plan->checks[i].why);
+    if (plan->finish)
+        printf("%9.6f  finish\n", (double)call->now_ns / 1e9);
     for (uint32_t i = 0; i < plan->op_count; i++)
         printf("%9.6f  %s\n", (double)call->now_ns / 1e9, tc_verb_name(plan->ops[i].verb));
     t->notes += plan->note_count;
