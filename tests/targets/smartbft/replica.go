@@ -42,22 +42,23 @@ func runReplica(o *options, data string) error {
 	last := ledger.last()
 	r := &replica{options: o, ledger: ledger, started: make(chan struct{})}
 	r.consensus = &consensus.Consensus{
-		Config:            configuration(o.id),
-		Application:       r,
-		Assembler:         r,
-		Comm:              r,
-		Signer:            r,
-		Verifier:          r,
-		RequestInspector:  r,
-		Synchronizer:      r,
-		WAL:               writeAheadLog,
-		WALInitialContent: entries,
-		Metadata:          metadata(last),
-		LastProposal:      last.Proposal,
-		LastSignatures:    last.Signatures,
-		Logger:            logger,
-		Scheduler:         time.Tick(100 * time.Millisecond),
-		ViewChangerTicker: time.Tick(100 * time.Millisecond),
+		Config:             configuration(o.id),
+		Application:        r,
+		Assembler:          r,
+		Comm:               r,
+		Signer:             r,
+		Verifier:           r,
+		RequestInspector:   r,
+		Synchronizer:       r,
+		MembershipNotifier: r,
+		WAL:                writeAheadLog,
+		WALInitialContent:  entries,
+		Metadata:           metadata(last),
+		LastProposal:       last.Proposal,
+		LastSignatures:     last.Signatures,
+		Logger:             logger,
+		Scheduler:          time.Tick(100 * time.Millisecond),
+		ViewChangerTicker:  time.Tick(100 * time.Millisecond),
 	}
 	r.dialPeers()
 	failed := make(chan error)
@@ -152,6 +153,9 @@ func (r *replica) VerifyProposal(proposal types.Proposal) ([]types.RequestInfo, 
 
 // VerificationSequence would grow with each change of the rules above.
 func (r *replica) VerificationSequence() uint64 { return 0 }
+
+// MembershipChange is false: the replicas are always those of --peers.
+func (r *replica) MembershipChange() bool { return false }
 
 func (r *replica) Sign(message []byte) []byte {
 	signature, err := r.keys.sign(message)
