@@ -153,6 +153,11 @@ const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node)
     return node < lab->n ? lab->rpc[node] : "";
 }
 
+const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint16_t node)
+{
+    return &lab->endpoints[node];
+}
+
 /* ---- turncoat's sockets ---- */
 
 static size_t find_member(const struct tc_run_lab *lab, uint16_t node)
@@ -216,6 +221,11 @@ int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *addre
 {
     const struct tc_run_nodes *nodes = self;
     return tc_lab_socket(nodes->lab->lab, node, address);
+}
+
+bool tc_run_lab_failed_dial(struct tc_run_lab *lab, uint16_t node, struct tc_lab_dial *dial)
+{
+    return tc_lab_failed_dial(lab->lab, node, dial);
 }
 
 /* ---- processes ---- */

@@ -32,6 +32,7 @@ int tc_run_lab_listen_for(struct tc_run_nodes *nodes, uint16_t from, struct tc_e
 /* The address of a replica, and of its RPC ("": none), as numbers. */
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node);
 const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node);
+const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint16_t node);
 
 /* Opens a listener for each dialler and destination, and one for each replica on this machine's loopback, for clients.
  * `listeners` has room for n * (n + 1). Errors as tc_listen_open. */
@@ -58,6 +59,26 @@ int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err);
 
 /* The clients' command follows when all are ready: ready.c. {0} for a cluster without commands. */
 struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes);
+
+/* A set of TCP ports. */
+struct tc_run_ports {
+    uint8_t bits[8192];
+};
+
+static inline bool tc_run_ports_has(const struct tc_run_ports *ports, uint16_t port)
+{
+    return ports->bits[port / 8] >> port % 8 & 1;
+}
+
+/* The ports on which something listens in the network of a replica that runs. Takes milliseconds. */
+void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports);
+
+/* Of the processes of a replica's command, the one with the most sockets: the node rather than its shell or its
+ * application. 0: none has any, or no command was started. */
+pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node);
+
+/* As tc_lab_failed_dial, for a replica in a laboratory that turncoat made. */
+bool tc_run_lab_failed_dial(struct tc_run_lab *lab, uint16_t node, struct tc_lab_dial *dial);
 
 /* Starts the clients' command, if there is one. `nodes` is a struct tc_run_nodes. */
 int tc_run_lab_start_clients(void *nodes, struct tc_error *err);

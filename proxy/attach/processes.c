@@ -5,6 +5,7 @@
 
 #include "proxy/base/names.h"
 #include "proxy/net/loop.h"
+#include "settings.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -114,7 +115,7 @@ int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
     const int result = tc_adopted_open(&processes->adopted, err);
     if (result == 0)
         find_all(nodes, processes);
-    return result;
+    return result < 0 ? result : tc_run_settings(nodes, err);
 }
 
 int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)

@@ -23,7 +23,7 @@ int tc_run_locate(const struct tc_run_nodes *nodes, const struct tc_survey *surv
 
 /* ---- processes.c ---- */
 
-/* Finds them. Call it before threads start. TC_EIO, TC_EMEMORY. */
+/* Finds them, and reads their settings. Call it before threads start. TC_EIO, TC_EMEMORY, TC_EUSAGE. */
 int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err);
 /* Call it once the session has begun. TC_EUNSUPPORTED, TC_EPERMISSION: the attack acts on processes in a way that is
  * not possible here; the error names the replica and the remedy. */

@@ -2,14 +2,18 @@
  * printed a text. */
 #define _GNU_SOURCE
 #include "lab.h"
+#include "proxy/sockets/processes.h"
 
+#include <dirent.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define READY_TIMEOUT_NS UINT64_C(30000000000)
 #define LISTENING        10 /* the state in /proc/PID/net/tcp, 0A there */
+#define GROUP_MAX        64 /* processes of one command that are looked at */
 
 /* There is one run at a time. */
 static struct watch {
@@ -35,25 +39,49 @@ static void check_line(void *self, uint16_t node, struct tc_slice line)
 
 /* ---- a port ---- */
 
-/* Reads the kernel's table of the process's network: no connection disturbs the replica. Adds the other ports on which
- * somebody listens there to `others`. */
-static bool is_listening(int pid, const char *table, unsigned port, char others[static 64])
+/* Reads the kernel's table of the process's network: no connection disturbs the replica. */
+static void add_ports(int pid, const char *table, struct tc_run_ports *ports)
 {
     char path[64], line[256];
-    bool found = false;
     snprintf(path, sizeof path, "/proc/%d/net/%s", pid, table);
     FILE *file = fopen(path, "re");
-    while (file && !found && fgets(line, sizeof line, file)) {
+    while (file && fgets(line, sizeof line, file)) {
         unsigned local, state;
-        if (sscanf(line, " %*d: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x", &local, &state) != 2 || state != LISTENING)
-            continue;
-        found = local == port;
-        const size_t len = strlen(others);
-        snprintf(others + len, 64 - len, "%s %u", len ? "," : " but on", local);
+        if (sscanf(line, " %*d: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x", &local, &state) == 2 && state == LISTENING)
+            ports->bits[(uint16_t)local / 8] |= (uint8_t)(1u << local % 8);
     }
     if (file)
         fclose(file);
-    return found;
+}
+
+void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports)
+{
+    *ports = (struct tc_run_ports){0};
+    add_ports(watches[node].pid, "tcp", ports);
+    add_ports(watches[node].pid, "tcp6", ports);
+}
+
+/* ---- the process ---- */
+
+pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    pid_t group[GROUP_MAX];
+    size_t count = 0, sockets[GROUP_MAX] = {0}, most = 0;
+    struct tc_processes processes = {0};
+    DIR *all = nodes->lab && nodes->live && watches[node].pid ? opendir("/proc") : NULL;
+    for (const struct dirent *entry; all && count < GROUP_MAX && (entry = readdir(all));) {
+        group[count] = (pid_t)strtol(entry->d_name, NULL, 10);
+        count += group[count] > 0 && getpgid(group[count]) == watches[node].pid;
+    }
+    if (all)
+        closedir(all);
+    const bool is_read = count > 0 && tc_processes_read(&processes, group, count, NULL) == 0;
+    for (size_t i = 0; is_read && i < processes.holder_count; i++)
+        if (++sockets[processes.holders[i].process] > sockets[most])
+            most = processes.holders[i].process;
+    const pid_t pid = sockets[most] > 0 ? processes.list[most].pid : 0;
+    tc_processes_free(&processes);
+    return pid;
 }
 
 /* ---- HTTP ---- */
@@ -113,12 +141,18 @@ static bool check_replica(struct tc_run_nodes *nodes, uint16_t node, char text[s
         snprintf(text, 200, "it did not print \"%.150s\"", start->ready);
         return false;
     }
-    char others[64] = "";
-    const bool is_ready =
-        is_listening(watches[node].pid, "tcp", port, others) || is_listening(watches[node].pid, "tcp6", port, others);
+    struct tc_run_ports ports;
+    tc_run_lab_ports(node, &ports);
+    int len = snprintf(text, 200, "it does not listen on port %u", port);
+    const char *before = " but on";
     /* In this machine's network others listen, too. */
-    snprintf(text, 200, "it does not listen on port %u%s", port, tc_run_lab_is_made(nodes->lab) ? others : "");
-    return is_ready;
+    for (unsigned other = 0; tc_run_lab_is_made(nodes->lab) && other <= UINT16_MAX && len < 90; other++) {
+        if (!tc_run_ports_has(&ports, (uint16_t)other))
+            continue;
+        len += snprintf(text + len, (size_t)(200 - len), "%s %u", before, other);
+        before = ",";
+    }
+    return tc_run_ports_has(&ports, (uint16_t)port);
 }
 
 static bool check_all(void *self, uint16_t *node, char text[static 200])

@@ -1,6 +1,11 @@
-/* Reads timers, packet size and idling from the nodes' own configuration files. */
+/* Reads timers, packet size and idling from the nodes' own settings. */
 #define _GNU_SOURCE
 #include "settings.h"
+
+#include "lab.h"
+#include "processes.h"
+#include "proxy/base/nodeset.h"
+#include "proxy/driver/homes.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,10 +15,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILE_SIZE_MAX    ((size_t)1 << 20)  /* CometBFT writes 25 KB, most of it comments */
 #define GENESIS_SIZE_MAX ((size_t)16 << 20) /* may include the application's initial state */
 
-static struct tc_settings settings[TC_REPLICAS_MAX]; /* of each node; zeroed if its file was not read */
+static struct tc_settings settings[TC_REPLICAS_MAX]; /* of each node; zeroed if they are not known */
+static struct tc_nodeset confirmed;                  /* nodes whose settings are those of their process */
 
 uint32_t tc_run_packet_bytes(uint16_t node)
 {
@@ -55,26 +60,17 @@ static void build_path(const struct tc_run_nodes *nodes, uint16_t node, const ch
     snprintf(path, TC_PATH_MAX + 64, "%s/%s", home, file);
 }
 
-/* A missing or unreadable configuration file is no error: a run needs only the keys of a home. */
-static int read_settings(const struct tc_run_nodes *nodes, uint16_t node, bool *is_read, struct tc_error *err)
+/* 1: settings[node] is known, from the node's process if possible; 0: it is not. */
+static int read_settings(const struct tc_run_nodes *nodes, uint16_t node, pid_t pid, struct tc_error *err)
 {
-    static uint8_t text[FILE_SIZE_MAX + 1];
-    char path[TC_PATH_MAX + 64];
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
-    const struct tc_settings_class *class = nodes->driver->settings;
-    *is_read = false;
-    if (!spec->nodes[node].home[0])
-        return 0;
-    build_path(nodes, node, class->file, path);
-    const ssize_t len = read_file(path, text, sizeof text);
-    if (len < 0)
-        return 0;
-    if ((size_t)len > FILE_SIZE_MAX)
-        return tc_error_set(err, TC_EUSAGE, "%s: expected at most %zu KiB, as a configuration has", path,
-                            FILE_SIZE_MAX >> 10);
-    const int rc = class->parse((struct tc_slice){text, (size_t)len}, &settings[node], err);
-    *is_read = rc == 0;
-    return rc < 0 ? tc_error_wrap(err, "%s: home of replica %u: %s", spec->path, node, path) : 0;
+    const struct tc_homes_class *homes = nodes->driver->homes;
+    if (pid > 0 && homes->process_settings(pid, &settings[node]))
+        tc_nodeset_add(&confirmed, node);
+    if (tc_nodeset_has(&confirmed, node))
+        return 1;
+    const int rc = homes->settings(spec, node, &settings[node], err);
+    return rc < 0 ? tc_error_wrap(err, "%s: home of replica %u", spec->path, node) : rc;
 }
 
 static void merge_slower(struct tc_settings *all, const struct tc_settings *one)
@@ -93,11 +89,11 @@ static int read_all(const struct tc_run_nodes *nodes, struct tc_settings *all, s
 {
     uint32_t known = 0, waiting = 0;
     for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
-        bool is_read;
-        const int rc = read_settings(nodes, node, &is_read, err);
+        const pid_t pid = nodes->processes ? tc_run_process(nodes, node)->pid : tc_run_lab_process(nodes, node);
+        const int rc = read_settings(nodes, node, pid, err);
         if (rc < 0)
             return rc;
-        if (!is_read)
+        if (rc == 0)
             continue;
         if (known++ == 0)
             *all = settings[node];
@@ -114,6 +110,7 @@ int tc_run_settings(struct tc_run_nodes *nodes, struct tc_error *err)
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     const struct tc_settings_class *class = nodes->driver->settings;
     memset(settings, 0, sizeof settings);
+    confirmed = (struct tc_nodeset){0};
     if (!class || !nodes->world->has_wire)
         return 0;
     struct tc_settings all;
@@ -133,6 +130,16 @@ int tc_run_settings(struct tc_run_nodes *nodes, struct tc_error *err)
     if (!spec->idles_given)
         cluster->waits_for_work = all.waits_for_work;
     return 0;
+}
+
+/* As in read_all, more than f must wait for work before the cluster does. */
+bool tc_run_may_idle(const struct tc_run_nodes *nodes)
+{
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    uint32_t waiting = 0;
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
+        waiting += !tc_nodeset_has(&confirmed, node) || settings[node].waits_for_work;
+    return nodes->driver->settings && !spec->start && !spec->idles_given && waiting > nodes->session->cluster.f;
 }
 
 /* All nodes of a chain have the same genesis file, so the first readable one is used. */

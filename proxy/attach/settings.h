@@ -1,12 +1,16 @@
-/* What the nodes' own configuration files say. It is kept in static storage: there is one run at a time. */
+/* What the nodes' own settings are. They are kept in static storage: there is one run at a time. */
 #ifndef TC_ATTACH_SETTINGS_H
 #define TC_ATTACH_SETTINGS_H
 
 #include "nodes.h"
 
-/* Reads timers, packet size and idling from the nodes' configuration files into session->cluster;
- * values of the cluster file take precedence. TC_EUSAGE with the file and the mistake. */
+/* Reads timers, packet size and idling into session->cluster; values of the cluster file take precedence. A node's
+ * settings are those of its process, or else of its home and its command: call it again once processes are known.
+ * TC_EUSAGE with the file and the mistake; TC_EMEMORY. */
 int tc_run_settings(struct tc_run_nodes *nodes, struct tc_error *err);
+
+/* True if the cluster may wait for work whatever its files say: flags and variables of its nodes could not be read. */
+bool tc_run_may_idle(const struct tc_run_nodes *nodes);
 
 /* Largest payload of a packet that this node accepts; 0: unknown. */
 uint32_t tc_run_packet_bytes(uint16_t node);

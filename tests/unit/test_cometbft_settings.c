@@ -101,11 +101,31 @@ static void files_saved_by_editors_and_tools_are_read(void **state)
         "x = \"\"\"\n[other]\n\"\"\"\n[consensus]\ntimeout_commit = \"7s\"\n",
         "[consensus]\ny = '''\ntimeout_commit = \"9s\"\n'''\ntimeout_commit = \"7s\"\n",
         "[rpc]\norigins = [\n  \"a\", # [x]\n]\n[consensus]\n#timeout_commit = \"9s\"\ntimeout_commit = \"7s\"\n",
+        "[consensus]\ntimeout_commit = 7_000_000_000\n",
+        "[consensus]\ntimeout_commit = 0x1A13B8600\n",
+        "[consensus]\ntimeout_commit = \"\"\"\n7s\"\"\"\n",
+        "consensus = { x = { timeout_commit = \"9s\" }, y = \"}\", timeout_commit = '7s' }\n",
+        "[consensus]\nx = [\n[1, 2],\n[\"]\"], { timeout_commit = \"9s\" },\n]\ntimeout_commit = \"7s\"\n",
+        "[consensus]\n\"a=b\" = \"\"\"\"\\\"\"\"\"\"\"\ntimeout_commit = \"7s\"\n",
         "moniker = \"a # b\"\n[consensus]\ntimeout_commit = \"7s\"\n",
     };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         if (parsed(texts[i]).decision_wait_ns != 7000 * MS)
             fail_msg("%s", texts[i]);
+}
+
+static void a_list_of_peers_may_have_several_lines(void **state)
+{
+    static const char text[] =
+        "[p2p]\npersistent_peers = \"\"\"\na@h:1,\\\n    b@\\\r\n  h:2\"\"\"\nseeds = '''c@h:3'''\n";
+    static struct tc_cometbft_places places;
+    struct tc_settings settings;
+    const struct tc_slice whole = {(const uint8_t *)text, sizeof text - 1};
+    assert_int_equal(tc_cometbft_config_parse(whole, NULL, &settings, &places, NULL), 0);
+    assert_int_equal(places.persistent_peers.len, 11);
+    assert_memory_equal(places.persistent_peers.data, "a@h:1,b@h:2", 11);
+    assert_int_equal(places.seeds.len, 5);
+    assert_int_equal(parse("[p2p]\nseeds = \"c\\u0040h:3\"\n", &settings, NULL), TC_EUSAGE);
 }
 
 /* One setting for both kinds of votes. */
@@ -190,6 +210,7 @@ int main(void)
         cmocka_unit_test(ports_are_those_of_the_listeners),
         cmocka_unit_test(an_interval_of_empty_blocks_limits_idle_time),
         cmocka_unit_test(files_saved_by_editors_and_tools_are_read),
+        cmocka_unit_test(a_list_of_peers_may_have_several_lines),
         cmocka_unit_test(version_two_has_other_names),
         cmocka_unit_test(durations_have_the_syntax_of_go),
         cmocka_unit_test(a_wrong_value_is_an_error_with_its_line),

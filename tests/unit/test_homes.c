@@ -3,6 +3,7 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/cluster/open.h"
 #include "proxy/driver/launch_files.h"
+#include "reference/cometbft/driver/homes.h"
 #include "reference/cometbft/node/address.h"
 #include "reference/cometbft/node/home.h"
 
@@ -187,6 +188,82 @@ static void addresses_have_an_order(void **state)
     assert_string_equal(spec.nodes[2].rpc, "seed:5");
 }
 
+#define NO_BLOCKS "consensus.create_empty_blocks"
+#define VARIABLE  "_CONSENSUS_CREATE_EMPTY_BLOCKS"
+
+static struct tc_settings read_settings(const char *entries)
+{
+    struct tc_settings settings;
+    assert_int_equal(open_cluster(entries), 0);
+    assert_int_equal(tc_cometbft_homes_settings(&spec, 0, &settings, &err), 1);
+    return settings;
+}
+
+static void flags_override_variables_and_both_the_file(void **state)
+{
+    static const struct {
+        const char *entries;
+        bool waits;
+    } cases[] = {
+        {"start = 'node start'", false},
+        {"start = 'node start --" NO_BLOCKS "=false'", true},
+        {"start = { 'node', 'start', '--" NO_BLOCKS "=F' }", true},
+        {"start = [[app & exec node start \"--" NO_BLOCKS "\"='0'>log]]", true},
+        {"start = { 'bash', '-ec', 'sh -c \"node start --" NO_BLOCKS "=false\"' }", true},
+        {"start = 'node start --" NO_BLOCKS " false'", false}, /* a switch takes no next word */
+        {"start = 'node start --" NO_BLOCKS "=false --" NO_BLOCKS "'", false},
+        {"start = 'node start # --" NO_BLOCKS "=false'", false},
+        {"start = 'node start --" NO_BLOCKS "=false --" NO_BLOCKS "_interval 5s'", false},
+        {"start = 'node start $MORE', environment = { MORE = '--x --" NO_BLOCKS "=false' }", true},
+        {"start = 'NO=false; node start --" NO_BLOCKS "=${NO}'", true},
+        {"start = 'node start --p2p.seeds $(cat seeds) --" NO_BLOCKS "=false'", true},
+        {"start = 'CMT" VARIABLE "=false node start'", true},
+        {"start = 'CMTCONSENSUS_CREATE_EMPTY_BLOCKS=false node start'", true},
+        {"start = 'node start', environment = { CMT" VARIABLE " = 'false' }", true},
+        {"start = 'env CMT" VARIABLE "=true node start', environment = { CMT" VARIABLE " = 'false' }", false},
+        {"start = 'CMT" VARIABLE "=false node start --" NO_BLOCKS "'", false},
+        {"start = 'TM" VARIABLE "=false NODE" VARIABLE "=false node start'", false},
+        {"start = 'TM" VARIABLE "=false bin/tendermint start'", true},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        if (read_settings(cases[i].entries).waits_for_work != cases[i].waits)
+            fail_msg("%s", cases[i].entries);
+    setenv("CMT" VARIABLE, "false", 1);
+    assert_true(read_settings("start = 'node start'").waits_for_work);
+    assert_false(read_settings("").waits_for_work); /* nodes that run already inherit nothing */
+    unsetenv("CMT" VARIABLE);
+}
+
+static void a_variable_needs_a_key_that_the_node_knows(void **state)
+{
+    static const char entries[] = "start = 'CMT_CONSENSUS_TIMEOUT_COMMIT=7s node start'";
+    assert_int_equal(read_settings(entries).decision_wait_ns, 1000000000);
+    write_config(0, "[consensus]\ntimeout_commit = \"2s\"\n");
+    assert_int_equal(read_settings(entries).decision_wait_ns, 7000000000);
+}
+
+static void the_variables_of_a_chain_begin_with_its_program(void **state)
+{
+    write_text("net/node0/config/app.toml", "");
+    assert_true(read_settings("start = 'MY_SIMD" VARIABLE "=false bin/my-simd start'").waits_for_work);
+    assert_false(read_settings("start = 'CMT" VARIABLE "=false bin/my-simd start'").waits_for_work);
+}
+
+static void flags_and_variables_give_addresses(void **state)
+{
+    char entries[256];
+    for (int i = 0; i < NODES; i++)
+        write_config(i, "[p2p]\n");
+    snprintf(entries, sizeof entries,
+             "start = 'CMT_RPC_LADDR=tcp://0.0.0.0:5 node start --p2p.persistent_peers %s@val1:7 --p2p.laddr=:7'",
+             nodes[1].id);
+    assert_int_equal(open_cluster(entries), 0);
+    assert_string_equal(spec.nodes[0].address, "replica-0:7");
+    assert_string_equal(spec.nodes[1].address, "val1:7");
+    assert_string_equal(spec.nodes[1].rpc, "127.0.0.1:5");
+    assert_true(tc_nodeset_has(&spec.nodes[0].peers, 1));
+}
+
 /* Its own address in place of a node is not the node's. */
 static void turncoats_addresses_are_left_out(void **state)
 {
@@ -314,6 +391,10 @@ int main(void)
         cmocka_unit_test(an_address_without_a_host_gets_one),
         cmocka_unit_test_setup_teardown(homes_say_what_the_file_leaves_out, setup, teardown),
         cmocka_unit_test_setup_teardown(addresses_have_an_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(flags_override_variables_and_both_the_file, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_variable_needs_a_key_that_the_node_knows, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_variables_of_a_chain_begin_with_its_program, setup, teardown),
+        cmocka_unit_test_setup_teardown(flags_and_variables_give_addresses, setup, teardown),
         cmocka_unit_test_setup_teardown(turncoats_addresses_are_left_out, setup, teardown),
         cmocka_unit_test_setup_teardown(contradictions_are_named, setup, teardown),
         cmocka_unit_test_setup_teardown(missing_files_are_named, setup, teardown),

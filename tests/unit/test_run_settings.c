@@ -4,21 +4,19 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "checks_fixture.h"
-#include "proxy/attach/settings.c" /* the program's own part, in no library */
+#include "proxy/attach/settings.h"
 #include "reference/cometbft/protocol.h"
 
 #define MS UINT64_C(1000000)
-
-void tc_run_resolve_path(const char *file, const char *path, char out[static TC_PATH_MAX])
-{
-    snprintf(out, TC_PATH_MAX, "%s", path);
-}
 
 struct world {
     struct tc_scenario scenario;
@@ -137,7 +135,7 @@ static void started_nodes_have_turncoats_settings(void **state)
 static void a_cluster_is_idle_if_too_many_nodes_wait(void **state)
 {
     static const char waits[] = "[consensus]\ncreate_empty_blocks = false\n";
-    static const char *const one[] = {waits, "", "", ""}, *const two[] = {waits, waits, "", ""},
+    static const char *const one[] = {waits, "\n", "\n", "\n"}, *const two[] = {waits, waits, "\n", "\n"},
                              *const known[] = {waits, "-", "-", "-"};
     const char *const *const worlds[] = {one, two, known};
     for (int i = 0; i < 3; i++) {
@@ -146,6 +144,37 @@ static void a_cluster_is_idle_if_too_many_nodes_wait(void **state)
         assert_int_equal(w->run.session.cluster.waits_for_work, i > 0);
         close_world(w);
     }
+}
+
+static void observe_sent(struct world *w, enum tc_kind kind, uint64_t sequence)
+{
+    struct tc_statement statement = {.kind = kind, .has_sequence = true, .sequence = sequence};
+    const struct tc_message m = {.statements = &statement, .statement_count = 1};
+    tc_run_idling_observe(&w->run.checks,
+                          &(struct tc_observation){.kind = TC_OBS_MESSAGE, .message = {.message = &m, .sent = true}});
+}
+
+/* Nodes whose processes cannot be read may have a flag that their files do not show. */
+static void only_blocks_without_requests_show_that_unknown_nodes_do_not_wait(void **state)
+{
+    static const char *const texts[] = {"\n", "\n", "\n", "\n"};
+    struct world *w = open_world(texts);
+    read_world(w);
+    for (uint64_t sequence = 1; sequence <= 9; sequence++) {
+        observe_sent(w, TC_KIND_PROPOSE, sequence);
+        observe_sent(w, sequence % 3 == 0 ? TC_KIND_REQUEST : TC_KIND_PROPOSE, sequence);
+        tc_run_idling_observe(&w->run.checks, &(struct tc_observation){.kind = TC_OBS_PHASE});
+        assert_true(w->run.session.cluster.waits_for_work);
+    }
+    for (uint64_t sequence = 10; sequence <= 13; sequence++)
+        observe_sent(w, TC_KIND_PROPOSE, sequence);
+    assert_false(w->run.session.cluster.waits_for_work);
+    close_world(w);
+    w = open_world(texts);
+    w->scenario.cluster.idles_given = true; /* as false */
+    observe_sent(w, TC_KIND_PROPOSE, 1);
+    assert_false(w->run.session.cluster.waits_for_work);
+    close_world(w);
 }
 
 static void an_invalid_file_is_an_error(void **state)
@@ -167,6 +196,7 @@ int main(void)
         cmocka_unit_test(without_homes_the_defaults_apply),
         cmocka_unit_test(started_nodes_have_turncoats_settings),
         cmocka_unit_test(a_cluster_is_idle_if_too_many_nodes_wait),
+        cmocka_unit_test(only_blocks_without_requests_show_that_unknown_nodes_do_not_wait),
         cmocka_unit_test(an_invalid_file_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -130,6 +130,7 @@ static int choose_commands(struct tc_cluster_spec *spec, struct tc_error *err)
 {
     char program[PATH_MAX], version[32];
     int status = 0;
+    spec->commands = true; /* first, as they inherit turncoat's environment, which may name the application */
     for (uint32_t i = 0; status == 0 && i < spec->cluster.n; i++) {
         struct tc_home home = {0};
         status = tc_home_open(spec, i, &home, err);
@@ -141,7 +142,6 @@ static int choose_commands(struct tc_cluster_spec *spec, struct tc_error *err)
             status = choose_command(spec, i, &home, program, err);
         tc_home_close(&home);
     }
-    spec->commands = true;
     return status;
 }
 
@@ -212,6 +212,6 @@ int tc_cometbft_directory_read(const char *path, bool intercepts, struct tc_clus
     }
     if (runs || intercepts)
         return intercepts ? 0 : check_running(spec, err);
-    return has_file(spec, spec->nodes[0].home, "config/app.toml") ? refuse_chain(spec, err)
-                                                                  : choose_commands(spec, err);
+    return has_file(spec, spec->nodes[0].home, TC_COMETBFT_CHAIN_FILE) ? refuse_chain(spec, err)
+                                                                       : choose_commands(spec, err);
 }

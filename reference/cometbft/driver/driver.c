@@ -21,6 +21,8 @@ static const struct tc_homes_class homes = {
     .complete = tc_cometbft_homes_complete,
     .read_directory = tc_cometbft_directory_read,
     .recognise = tc_cometbft_recognise,
+    .settings = tc_cometbft_homes_settings,
+    .process_settings = tc_cometbft_process_settings,
 };
 
 const struct tc_driver tc_cometbft_driver = {

@@ -73,19 +73,66 @@ static int read_id(struct tc_home *home, struct tc_error *err)
     return status;
 }
 
+int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain,
+                  struct tc_settings *settings, struct tc_cometbft_places *places, struct tc_error *err)
+{
+    const bool is_tendermint = strcmp(invocation->program, "tendermint") == 0; /* CometBFT's name until v0.34.24 */
+    const struct tc_cometbft_start start = {
+        {(const uint8_t *)invocation->arguments.texts, invocation->arguments.len},
+        {(const uint8_t *)invocation->environment.texts, invocation->environment.len},
+        is_chain        ? invocation->program
+        : is_tendermint ? "TM"
+                        : NULL};
+    return tc_cometbft_config_parse(config, &start, settings, places, err);
+}
+
+/* Parses home->config, which may be empty. */
+static int parse_home(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
+{
+    const pid_t pid = (pid_t)spec->nodes[node].pid;
+    char path[sizeof home->path + 64];
+    home->invocation = calloc(1, sizeof *home->invocation);
+    if (!home->invocation)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the command of a node");
+    if (!(pid && tc_invocation_of_process(pid, home->invocation)) && spec->commands)
+        tc_invocation_of_command(&spec->nodes[node].start, home->invocation);
+    snprintf(path, sizeof path, "%s/%s", home->path, TC_COMETBFT_CHAIN_FILE);
+    if (tc_home_parse(home->config, home->invocation, access(path, F_OK) == 0, &home->settings, &home->places, err) < 0)
+        return tc_error_wrap(err, "%s/%s", home->path, tc_cometbft_settings.file);
+    return 0;
+}
+
 int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
 {
-    const char *name = tc_cometbft_settings.file;
     find_home(spec, node, home);
-    int status = map_file(home, name, &home->config, err);
-    if (status == 0 && tc_cometbft_places_parse(home->config, &home->places, err) < 0)
-        status = tc_error_wrap(err, "%s/%s", home->path, name);
-    return status;
+    const int status = map_file(home, tc_cometbft_settings.file, &home->config, err);
+    return status < 0 ? status : parse_home(spec, node, home, err);
 }
 
 void tc_home_close(struct tc_home *home)
 {
     unmap_file(&home->config);
+    free(home->invocation);
+    home->invocation = NULL;
+}
+
+/* A missing or unreadable file is no error: a run needs only the keys of a home. */
+int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
+                               struct tc_error *err)
+{
+    struct tc_home home = {0};
+    find_home(spec, node, &home);
+    const bool has_file =
+        spec->nodes[node].home[0] && map_file(&home, tc_cometbft_settings.file, &home.config, NULL) == 0;
+    if (!has_file && !spec->commands)
+        return 0;
+    const int status = parse_home(spec, node, &home, err);
+    if (status == 0)
+        *settings = home.settings;
+    if (!has_file) /* unknown */
+        settings->packet_bytes_max = 0;
+    tc_home_close(&home);
+    return status < 0 ? status : 1;
 }
 
 /* ---- what they say ---- */

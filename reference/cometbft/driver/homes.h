@@ -3,21 +3,35 @@
 #ifndef TC_HOMES_H
 #define TC_HOMES_H
 
-#include "lua/config/scenario.h"
+#include "invocation.h"
 #include "reference/cometbft/node/settings.h"
 #include "reference/protocol/identity.h"
+
+#define TC_COMETBFT_CHAIN_FILE "config/app.toml" /* only the nodes of a Cosmos SDK chain have it */
 
 /* One node's home. */
 struct tc_home {
     char path[2 * TC_PATH_MAX];       /* from the working directory */
     char id[TC_IDENTITY_ID_SIZE];     /* as its peers know it; "": not read */
     struct tc_slice config;           /* config.toml; empty: not read */
-    struct tc_cometbft_places places; /* parts of it */
+    struct tc_cometbft_places places; /* parts of it, or of the invocation */
+    struct tc_settings settings;
+    struct tc_invocation *invocation; /* owned */
 };
 
-/* Reads config.toml of the node's home. TC_EUSAGE with file and reason. Call tc_home_close after errors, too. */
+/* Reads config.toml of the node's home, and what overrides it: the node's process if the cluster file has its pid, else
+ * its command. TC_EUSAGE with file and reason; TC_EMEMORY. Call tc_home_close after errors, too. */
 int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err);
 void tc_home_close(struct tc_home *home);
+
+/* Parses the text of config.toml with what the invocation overrides. `is_chain`: the home has TC_COMETBFT_CHAIN_FILE.
+ */
+int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain,
+                  struct tc_settings *settings, struct tc_cometbft_places *places, struct tc_error *err);
+
+/* As tc_homes_class.settings. */
+int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
+                               struct tc_error *err);
 
 /* True if the node is configured to dial turncoat in place of its peers. */
 bool tc_home_dials_turncoat(const struct tc_home *home);

@@ -1,8 +1,8 @@
 #define _GNU_SOURCE
 #include "recognise.h"
 
+#include "homes.h"
 #include "proxy/sockets/processes.h"
-#include "reference/cometbft/node/settings.h"
 #include "reference/cometbft/protocol.h"
 
 #include <dirent.h>
@@ -46,21 +46,46 @@ static bool read_chain_id(pid_t pid, const char *home, char id[static TC_NAME_MA
     return found;
 }
 
+/* The files are read as the process sees them: a script may have changed them in a laboratory or a container. */
+static bool read_settings(pid_t pid, const char *home, const struct tc_invocation *invocation,
+                          struct tc_settings *settings)
+{
+    char path[TC_PATH_MAX + 32];
+    struct tc_cometbft_places places;
+    size_t size;
+    snprintf(path, sizeof path, "%s/%s", home, TC_COMETBFT_CHAIN_FILE);
+    char *chain = tc_inspect_file(pid, path, 0, &size);
+    snprintf(path, sizeof path, "%s/%s", home, tc_cometbft_settings.file);
+    char *text = tc_inspect_file(pid, path, TC_INSPECT_CONFIG_MAX, &size);
+    const bool is_read = text && tc_home_parse((struct tc_slice){(const uint8_t *)text, size}, invocation,
+                                               chain != NULL, settings, &places, NULL) == 0;
+    free(chain);
+    free(text);
+    return is_read;
+}
+
+bool tc_cometbft_process_settings(pid_t pid, struct tc_settings *settings)
+{
+    char home[TC_PATH_MAX];
+    struct tc_invocation *invocation = calloc(1, sizeof *invocation);
+    const bool is_read = invocation && tc_invocation_of_process(pid, invocation) &&
+                         find_home(pid, invocation->arguments.texts, invocation->arguments.len, home) &&
+                         read_settings(pid, home, invocation, settings);
+    free(invocation);
+    return is_read;
+}
+
 bool tc_cometbft_recognise(pid_t pid, const char *arguments, size_t len, struct tc_program *program)
 {
-    char home[TC_PATH_MAX], path[TC_PATH_MAX + 32];
+    char home[TC_PATH_MAX];
     struct tc_settings settings;
-    size_t size;
     if (!find_home(pid, arguments, len, home) || !read_chain_id(pid, home, program->id))
         return false;
     snprintf(program->protocol, sizeof program->protocol, "%s", tc_cometbft.name);
     snprintf(program->home, sizeof program->home, "%s", home);
-    snprintf(path, sizeof path, "%s/%s", home, tc_cometbft_settings.file);
-    char *text = tc_inspect_file(pid, path, TC_INSPECT_CONFIG_MAX, &size);
-    if (text && tc_cometbft_settings.parse((struct tc_slice){(const uint8_t *)text, size}, &settings, NULL) == 0) {
+    if (tc_cometbft_process_settings(pid, &settings)) {
         program->peer_port = settings.peer_port;
         program->rpc_port = settings.rpc_port;
     }
-    free(text);
     return true;
 }

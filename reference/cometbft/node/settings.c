@@ -1,15 +1,15 @@
-/* Reads the keys of config.toml that a run needs.
- *
- * Supports the TOML that such files contain: [section], key = value, comments, strings of both kinds; multi-line values
- * are skipped. Like the node's own parser (viper), ignores the case of keys; Tendermint v0.35 wrote them with hyphens.
- * Unsupported syntax is skipped, because the node has accepted the file. */
+/* Reads the settings that a run needs: from config.toml, then from the environment, then from flags, as the node's own
+ * reader (viper) does. Like it, ignores the case of keys; Tendermint v0.35 wrote them with hyphens. Syntax that is no
+ * TOML is skipped, because the node has accepted the file. */
 #include "settings.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define SECOND_NS UINT64_C(1000000000)
 #define DAY_NS    (86400 * SECOND_NS)
 #define NAME_MAX  64 /* largest name of a section or key */
+#define DEPTH_MAX 64 /* of nested lists and tables */
 
 #define LITERAL(text)                                                                                                  \
     {                                                                                                                  \
@@ -23,7 +23,9 @@ struct values {
     uint64_t propose, prevote, precommit, vote, commit, interval;
     uint64_t propose_delta, prevote_delta, precommit_delta, vote_delta;
     uint64_t empty_blocks, pex, packet;
-    struct tc_cometbft_places places;
+    struct tc_cometbft_places *places;
+    uint32_t in_file; /* bit i: the file has keys[i] */
+    size_t decoded;   /* bytes of places->decoded that are used */
 };
 
 static const struct values defaults = {
@@ -37,42 +39,46 @@ static const struct values defaults = {
     .empty_blocks = true,
     .pex = true,
     .packet = 1024,
-    .places = {.listen = LITERAL("tcp://0.0.0.0:26656"),
-               .rpc = LITERAL("tcp://127.0.0.1:26657"),
-               .application = LITERAL(TC_COMETBFT_APPLICATION)},
 };
 
-#define KEY(section, name, kind, member)                                                                               \
+#define KEY(name, kind, member, is_flag)                                                                               \
     {                                                                                                                  \
-        section "." name, kind, offsetof(struct values, member)                                                        \
+        name, kind, is_flag, offsetof(struct values, member)                                                           \
+    }
+#define PLACE(name, member, is_flag)                                                                                   \
+    {                                                                                                                  \
+        name, TEXT, is_flag, offsetof(struct tc_cometbft_places, member)                                               \
     }
 
-static const struct {
+static const struct key {
     const char *name;
     enum kind kind;
+    bool is_flag; /* of the stock program's command `start` */
     size_t offset;
 } keys[] = {
-    KEY("consensus", "timeout_propose", DURATION, propose),
-    KEY("consensus", "timeout_propose_delta", DURATION, propose_delta),
-    KEY("consensus", "timeout_prevote", DURATION, prevote),
-    KEY("consensus", "timeout_prevote_delta", DURATION, prevote_delta),
-    KEY("consensus", "timeout_precommit", DURATION, precommit),
-    KEY("consensus", "timeout_precommit_delta", DURATION, precommit_delta),
-    KEY("consensus", "timeout_vote", DURATION, vote),
-    KEY("consensus", "timeout_vote_delta", DURATION, vote_delta),
-    KEY("consensus", "timeout_commit", DURATION, commit),
-    KEY("consensus", "create_empty_blocks", SWITCH, empty_blocks),
-    KEY("consensus", "create_empty_blocks_interval", DURATION, interval),
-    KEY("p2p", "pex", SWITCH, pex),
-    KEY("p2p", "max_packet_msg_payload_size", SIZE, packet),
-    KEY("p2p", "laddr", TEXT, places.listen),
-    KEY("p2p", "external_address", TEXT, places.external),
-    KEY("p2p", "persistent_peers", TEXT, places.persistent_peers),
-    KEY("p2p", "seeds", TEXT, places.seeds),
-    KEY("rpc", "laddr", TEXT, places.rpc),
-    {"proxy_app", TEXT, offsetof(struct values, places.application)},
-    {"version", TEXT, offsetof(struct values, places.version)},
+    KEY("consensus.timeout_propose", DURATION, propose, false),
+    KEY("consensus.timeout_propose_delta", DURATION, propose_delta, false),
+    KEY("consensus.timeout_prevote", DURATION, prevote, false),
+    KEY("consensus.timeout_prevote_delta", DURATION, prevote_delta, false),
+    KEY("consensus.timeout_precommit", DURATION, precommit, false),
+    KEY("consensus.timeout_precommit_delta", DURATION, precommit_delta, false),
+    KEY("consensus.timeout_vote", DURATION, vote, false),
+    KEY("consensus.timeout_vote_delta", DURATION, vote_delta, false),
+    KEY("consensus.timeout_commit", DURATION, commit, false),
+    KEY("consensus.create_empty_blocks", SWITCH, empty_blocks, true),
+    KEY("consensus.create_empty_blocks_interval", DURATION, interval, true),
+    KEY("p2p.pex", SWITCH, pex, true),
+    KEY("p2p.max_packet_msg_payload_size", SIZE, packet, false),
+    PLACE("p2p.laddr", listen, true),
+    PLACE("p2p.external_address", external, false),
+    PLACE("p2p.persistent_peers", persistent_peers, true),
+    PLACE("p2p.seeds", seeds, true),
+    PLACE("rpc.laddr", rpc, true),
+    PLACE("proxy_app", application, true),
+    PLACE("version", version, false),
 };
+
+#define KEY_COUNT (sizeof keys / sizeof *keys)
 
 /* ---- text ---- */
 
@@ -106,31 +112,12 @@ static bool is_word(struct tc_slice text, const char *word)
     return text.len == strlen(word) && has_prefix(text, word);
 }
 
-/* Removes the optional quotation marks of keys, sections and values. */
-static struct tc_slice remove_quotes(struct tc_slice text)
+static bool is_any_word(struct tc_slice text, const char *const words[static 6])
 {
-    text = trim(text);
-    if (text.len >= 2 && (text.data[0] == '"' || text.data[0] == '\'') && text.data[text.len - 1] == text.data[0])
-        return (struct tc_slice){text.data + 1, text.len - 2};
-    return text;
-}
-
-/* Removes a comment, which starts with a # outside of strings. */
-static struct tc_slice remove_comment(struct tc_slice line)
-{
-    uint8_t quote = 0;
-    for (size_t i = 0; i < line.len; i++) {
-        const uint8_t byte = line.data[i];
-        if (quote == '"' && byte == '\\')
-            i++;
-        else if (quote)
-            quote = byte == quote ? 0 : quote;
-        else if (byte == '#')
-            line.len = i;
-        else if (byte == '"' || byte == '\'')
-            quote = byte;
-    }
-    return trim(line);
+    bool found = false;
+    for (size_t i = 0; i < 6; i++)
+        found |= is_word(text, words[i]);
+    return found;
 }
 
 /* Appends a name in lower case, with underscores for hyphens and without quotation marks. Longer names are cut and then
@@ -220,19 +207,22 @@ bool tc_cometbft_duration(struct tc_slice text, uint64_t *ns)
     return true;
 }
 
-/* TOML writes 10240, +10240 or 10_240. */
-static bool read_size(struct tc_slice text, uint64_t *value)
+/* TOML writes 10240, +10240, 10_240 or 0x2800, and also in the bases 8 and 2. Limited to a day of nanoseconds. */
+static bool read_integer(struct tc_slice text, uint64_t *value)
 {
+    static const char digits[] = "0123456789abcdef";
+    const size_t base = has_prefix(text, "0x") ? 16 : has_prefix(text, "0o") ? 8 : has_prefix(text, "0b") ? 2 : 10;
+    const size_t first = base == 10 ? has_prefix(text, "+") : 2;
     *value = 0;
-    for (size_t i = has_prefix(text, "+"); i < text.len; i++) {
-        const uint8_t byte = text.data[i];
-        if (byte == '_')
-            continue;
-        if (byte < '0' || byte > '9' || *value > UINT32_MAX)
+    for (size_t i = first; i < text.len; i++) {
+        const char *digit = memchr(digits, tolower(text.data[i]), base);
+        if (!digit && text.data[i] != '_')
             return false;
-        *value = *value * 10 + (byte - '0');
+        if (digit)
+            *value = *value * base + (uint64_t)(digit - digits);
+        *value = *value > DAY_NS ? DAY_NS : *value;
     }
-    return *value > 0 && *value <= UINT32_MAX;
+    return text.len > first;
 }
 
 /* The port of "tcp://0.0.0.0:26656"; 0 if there is none, as in "" or the path of a local socket. */
@@ -246,99 +236,271 @@ static uint64_t read_port(struct tc_slice text)
     return at > 0 && read_digits(&digits, &port) > 0 && digits.len == 0 && port <= 65535 ? port : 0;
 }
 
-static bool read_value(enum kind kind, struct tc_slice text, uint64_t *value)
+/* False: the node would reject the value; the setting stays as it was. */
+static bool set_value(struct values *values, const struct key *key, struct tc_slice text)
 {
-    switch (kind) {
+    static const char *const yes[] = {"true", "True", "TRUE", "t", "T", "1"};
+    static const char *const no[] = {"false", "False", "FALSE", "f", "F", "0"};
+    uint64_t value = 0;
+    bool is_valid = false;
+    switch (key->kind) {
     case DURATION:
-        return tc_cometbft_duration(text, value);
+        is_valid = read_integer(text, &value) || tc_cometbft_duration(text, &value);
+        break;
     case SWITCH:
-        *value = is_word(text, "true") || is_word(text, "1");
-        return *value || is_word(text, "false") || is_word(text, "0");
-    default:
-        return read_size(text, value);
+        value = is_any_word(text, yes);
+        is_valid = value || is_any_word(text, no);
+        break;
+    case SIZE:
+        is_valid = read_integer(text, &value) && value > 0 && value <= UINT32_MAX;
+        break;
+    case TEXT:
+        memcpy((char *)values->places + key->offset, &text, sizeof text);
+        return true;
     }
+    if (is_valid)
+        memcpy((char *)values + key->offset, &value, sizeof value);
+    return is_valid;
 }
 
-/* ---- lines ---- */
+static const struct key *find_key(const char *name)
+{
+    for (size_t i = 0; i < KEY_COUNT; i++)
+        if (strcmp(name, keys[i].name) == 0)
+            return &keys[i];
+    return NULL;
+}
+
+/* ---- the file ---- */
 
 struct reader {
     struct tc_slice rest;
     uint32_t line;
-    char section[2 * NAME_MAX];
+    struct values *values;
+    struct tc_error *err;
 };
 
-static struct tc_slice next_line(struct reader *r)
+static void advance(struct reader *r, size_t len)
 {
-    const uint8_t *end = memchr(r->rest.data, '\n', r->rest.len);
-    const struct tc_slice line = {r->rest.data, end ? (size_t)(end - r->rest.data) : r->rest.len};
-    const size_t taken = end ? line.len + 1 : line.len;
-    r->rest = drop_bytes(r->rest, taken);
-    r->line++;
-    return line;
-}
-
-/* Skips the lines of a string between triple quotation marks. */
-static void skip_long_string(struct reader *r, struct tc_slice value)
-{
-    const char *const marks = has_prefix(value, "\"\"\"") ? "\"\"\"" : has_prefix(value, "'''") ? "'''" : NULL;
-    if (!marks)
-        return;
-    struct tc_slice at = drop_bytes(value, 3);
-    for (;; at = next_line(r)) {
-        for (; at.len >= 3; at = drop_bytes(at, 1))
-            if (has_prefix(at, marks))
-                return;
-        if (r->rest.len == 0)
-            return;
+    for (; len > 0 && r->rest.len > 0; len--) {
+        r->line += r->rest.data[0] == '\n';
+        r->rest = drop_bytes(r->rest, 1);
     }
 }
 
-static int read_key(const struct reader *r, struct tc_slice key, struct tc_slice text, struct values *values,
-                    struct tc_error *err)
+static bool take(struct reader *r, const char *word)
+{
+    const bool found = has_prefix(r->rest, word);
+    advance(r, found ? strlen(word) : 0);
+    return found;
+}
+
+static bool is_at_any(const struct reader *r, const char *bytes)
+{
+    return r->rest.len > 0 && r->rest.data[0] != '\0' && strchr(bytes, r->rest.data[0]);
+}
+
+/* Takes the text before the next of these bytes. */
+static struct tc_slice take_until(struct reader *r, const char *ends)
+{
+    const struct tc_slice begin = r->rest;
+    while (r->rest.len > 0 && !is_at_any(r, ends))
+        advance(r, 1);
+    return trim((struct tc_slice){begin.data, begin.len - r->rest.len});
+}
+
+/* Skips what stands between values: blanks, line breaks, commas and comments. False: the text has ended. */
+static bool skip_gaps(struct reader *r)
+{
+    while (is_at_any(r, " \t\r\n,#"))
+        if (take(r, "#"))
+            take_until(r, "\n");
+        else
+            advance(r, 1);
+    return r->rest.len > 0;
+}
+
+/* Takes a string of any of the four kinds. Returns what stands between its quotation marks. */
+static struct tc_slice take_string(struct reader *r)
+{
+    const bool has_escapes = has_prefix(r->rest, "\"");
+    const char *const three = has_escapes ? "\"\"\"" : "'''";
+    const bool is_long = has_prefix(r->rest, three);
+    const char *const marks = is_long ? three : three + 2;
+    take(r, marks);
+    if (is_long && !take(r, "\r\n"))
+        take(r, "\n");
+    const struct tc_slice begin = r->rest;
+    while (r->rest.len > 0 && !has_prefix(r->rest, marks) && (is_long || !is_at_any(r, "\n")))
+        advance(r, has_escapes && is_at_any(r, "\\") ? 2 : 1);
+    const struct tc_slice text = {begin.data, begin.len - r->rest.len};
+    while (is_at_any(r, three)) /* the text may end with marks of its own */
+        advance(r, 1);
+    return text;
+}
+
+/* Takes a name, parts of which may be strings, and appends it to `name`. */
+static void take_name(struct reader *r, char name[static 2 * NAME_MAX])
+{
+    append_name(name, take_until(r, "\"'=]}#\n"));
+    while (is_at_any(r, "\"'")) {
+        append_name(name, take_string(r));
+        append_name(name, take_until(r, "\"'=]}#\n"));
+    }
+}
+
+/* Joins the lines of a string that end with a backslash. False: it has another escape, which no address needs, or there
+ * is no room. */
+static bool join_lines(struct values *values, struct tc_slice *text)
+{
+    struct reader r = {.rest = *text};
+    uint8_t *const room = values->places->decoded;
+    const size_t begin = values->decoded;
+    while (r.rest.len > 0) {
+        if (take(&r, "\\") && !is_at_any(&r, " \t\r\n"))
+            return false;
+        while (is_at_any(&r, " \t\r\n"))
+            advance(&r, 1);
+        for (; r.rest.len > 0 && !is_at_any(&r, "\\"); advance(&r, 1)) {
+            if (values->decoded == sizeof values->places->decoded)
+                return false;
+            room[values->decoded++] = r.rest.data[0];
+        }
+    }
+    *text = (struct tc_slice){room + begin, values->decoded - begin};
+    return true;
+}
+
+static int read_scalar(struct reader *r, const char *name)
+{
+    static const char *const expected[] = {"a duration like \"1m30s\"", "true or false", "a number of bytes",
+                                           "a text of at most 16 KiB without escapes"};
+    const struct reader before = *r;
+    struct tc_slice text = is_at_any(r, "\"'") ? take_string(r) : take_until(r, ",]}#\n");
+    const struct tc_slice written = trim((struct tc_slice){before.rest.data, before.rest.len - r->rest.len});
+    const struct key *key = find_key(name);
+    if (!key)
+        return 0;
+    r->values->in_file |= 1u << (key - keys);
+    const bool has_escapes = has_prefix(written, "\"") && text.len > 0 && memchr(text.data, '\\', text.len);
+    if ((!has_escapes || join_lines(r->values, &text)) && set_value(r->values, key, text))
+        return 0;
+    return tc_error_set(r->err, TC_EUSAGE, "line %u: %s: expected %s, found %.*s", before.line, name,
+                        expected[key->kind], (int)(written.len < 64 ? written.len : 64), (const char *)written.data);
+}
+
+static int read_entry(struct reader *r, const char *table, uint32_t depth);
+
+/* What stands in a list matches no key. */
+static int read_value(struct reader *r, const char *name, uint32_t depth)
+{
+    int rc = 0;
+    const bool is_table = take(r, "{");
+    if (!is_table && !take(r, "["))
+        return read_scalar(r, name);
+    if (depth == DEPTH_MAX)
+        return tc_error_set(r->err, TC_EUSAGE, "line %u: expected at most %d nested values", r->line, DEPTH_MAX);
+    while (rc == 0 && skip_gaps(r) && !is_at_any(r, "]}"))
+        rc = is_table ? read_entry(r, name, depth + 1) : read_value(r, "[", depth + 1);
+    advance(r, 1);
+    return rc;
+}
+
+/* Reads `key = value` of a table; "": the file's own. */
+static int read_entry(struct reader *r, const char *table, uint32_t depth)
 {
     char name[2 * NAME_MAX] = "";
-    static const char *const expected[] = {"a duration like \"1m30s\"", "true or false", "a number of bytes"};
-    memcpy(name, r->section, sizeof name);
-    append_name(name, key);
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        uint64_t value;
-        if (strcmp(name, keys[i].name) != 0)
-            continue;
-        if (keys[i].kind == TEXT) {
-            const struct tc_slice unquoted = remove_quotes(text);
-            memcpy((char *)values + keys[i].offset, &unquoted, sizeof unquoted);
-            return 0;
-        }
-        if (!read_value(keys[i].kind, remove_quotes(text), &value))
-            return tc_error_set(err, TC_EUSAGE, "line %u: %s: expected %s, found %.*s", r->line, name,
-                                expected[keys[i].kind], (int)(text.len < 64 ? text.len : 64), (const char *)text.data);
-        memcpy((char *)values + keys[i].offset, &value, sizeof value);
+    append_name(name, (struct tc_slice){(const uint8_t *)table, strlen(table)});
+    append_name(name, (struct tc_slice){(const uint8_t *)".", *table != '\0'});
+    take_name(r, name);
+    if (!take(r, "="))
         return 0;
-    }
-    return 0;
+    while (is_at_any(r, " \t"))
+        advance(r, 1);
+    return read_value(r, name, depth);
 }
 
-static int read_line(struct reader *r, struct values *values, struct tc_error *err)
+static int read_file(struct tc_slice text, struct values *values, struct tc_error *err)
 {
-    const struct tc_slice whole = next_line(r), line = remove_comment(whole);
-    if (has_prefix(line, "[")) {
-        r->section[0] = '\0';
-        if (line.data[line.len - 1] == ']' && !has_prefix(line, "[[")) {
-            append_name(r->section, (struct tc_slice){line.data + 1, line.len - 2});
-            append_name(r->section, (struct tc_slice){(const uint8_t *)".", 1});
+    struct reader r = {text, 1, values, err};
+    char table[2 * NAME_MAX] = "";
+    int rc = 0;
+    take(&r, "\xef\xbb\xbf"); /* a byte-order mark */
+    while (rc == 0 && skip_gaps(&r)) {
+        if (take(&r, "[")) {
+            table[0] = '\0';
+            take_name(&r, table); /* that of a list of tables keeps its second [, and matches no key */
         } else {
-            append_name(r->section, (struct tc_slice){(const uint8_t *)"[.", 2}); /* a list of tables: matches no key */
+            rc = read_entry(&r, table, 0);
         }
-        return 0;
+        take_until(&r, "\n");
     }
-    const uint8_t *equals = line.len ? memchr(line.data, '=', line.len) : NULL;
-    if (!equals)
-        return 0;
-    const size_t key_len = (size_t)(equals - line.data);
-    const struct tc_slice value = trim((struct tc_slice){equals + 1, line.len - key_len - 1});
-    const int rc = read_key(r, (struct tc_slice){line.data, key_len}, value, values, err);
-    skip_long_string(r, value);
     return rc;
+}
+
+/* ---- environment and flags ---- */
+
+static struct tc_slice take_text(struct tc_slice *row)
+{
+    const uint8_t *end = row->len ? memchr(row->data, '\0', row->len) : NULL;
+    const struct tc_slice text = {row->data, end ? (size_t)(end - row->data) : row->len};
+    if (row->len > 0)
+        *row = drop_bytes(*row, text.len + (end != NULL));
+    return text;
+}
+
+/* Removes `name` from the beginning of the text, if it stands there as in the name of a variable. */
+static bool take_variable_part(struct tc_slice *text, const char *name)
+{
+    size_t i = 0;
+    for (; name[i]; i++)
+        if (i == text->len || text->data[i] != (strchr(".-", name[i]) ? '_' : toupper((uint8_t)name[i])))
+            return false;
+    *text = drop_bytes(*text, i);
+    return true;
+}
+
+/* The value of the last variable for this key; empty: none. The stock program also takes CMTP2P_PEX, and prefers it. */
+static struct tc_slice find_variable(const struct tc_cometbft_start *start, const struct key *key)
+{
+    struct tc_slice usual = {0}, joined = {0};
+    for (struct tc_slice row = start->environment; row.len > 0;) {
+        struct tc_slice text = take_text(&row);
+        if (!take_variable_part(&text, start->program ? start->program : "CMT"))
+            continue;
+        const bool is_usual = take_variable_part(&text, "_");
+        if (take_variable_part(&text, key->name) && take_variable_part(&text, "="))
+            *(is_usual ? &usual : &joined) = text;
+    }
+    return joined.len > 0 && !start->program ? joined : usual;
+}
+
+/* The node looks only for the variables of keys that it knows from the file or as flags. A value that it rejects is
+ * ignored here and in flags: the node ends with a message of its own. */
+static void read_environment(const struct tc_cometbft_start *start, struct values *values)
+{
+    for (size_t i = 0; i < KEY_COUNT; i++) {
+        const struct tc_slice text = find_variable(start, &keys[i]);
+        if (text.len > 0 && (keys[i].is_flag || (values->in_file & 1u << i)))
+            (void)set_value(values, &keys[i], text);
+    }
+}
+
+/* Chains add flags of their own, so any key may be one. A switch takes a value only after =. */
+static void read_flags(struct tc_slice row, struct values *values)
+{
+    while (row.len > 0) {
+        char name[2 * NAME_MAX] = "";
+        struct reader r = {.rest = take_text(&row)};
+        if (take(&r, "--"))
+            append_name(name, take_until(&r, "="));
+        const struct key *key = find_key(name);
+        if (!key)
+            continue;
+        if (!take(&r, "="))
+            r.rest = key->kind == SWITCH ? (struct tc_slice)LITERAL("true") : take_text(&row);
+        (void)set_value(values, key, r.rest);
+    }
 }
 
 /* ---- settings ---- */
@@ -354,44 +516,47 @@ static struct tc_settings make_settings(const struct values *v)
         .waits_for_work = !v->empty_blocks && v->interval == 0,
         .finds_peers = v->pex,
         .packet_bytes_max = (uint32_t)v->packet,
-        .peer_port = (uint16_t)read_port(v->places.listen),
-        .rpc_port = (uint16_t)read_port(v->places.rpc),
+        .peer_port = (uint16_t)read_port(v->places->listen),
+        .rpc_port = (uint16_t)read_port(v->places->rpc),
     };
 }
 
-static int parse_values(struct tc_slice text, struct values *values, struct tc_error *err)
+static struct values make_defaults(struct tc_cometbft_places *places)
 {
-    struct reader r = {.rest = text};
-    int rc = 0;
-    *values = defaults;
-    if (has_prefix(text, "\xef\xbb\xbf")) /* a byte-order mark */
-        r.rest = drop_bytes(text, 3);
-    while (rc == 0 && r.rest.len > 0)
-        rc = read_line(&r, values, err);
-    return rc;
+    struct values values = defaults;
+    *places = (struct tc_cometbft_places){.listen = LITERAL("tcp://0.0.0.0:26656"),
+                                          .rpc = LITERAL("tcp://127.0.0.1:26657"),
+                                          .application = LITERAL(TC_COMETBFT_APPLICATION)};
+    values.places = places;
+    return values;
+}
+
+int tc_cometbft_config_parse(struct tc_slice text, const struct tc_cometbft_start *start, struct tc_settings *settings,
+                             struct tc_cometbft_places *places, struct tc_error *err)
+{
+    struct values values = make_defaults(places);
+    const int rc = read_file(text, &values, err);
+    if (rc < 0)
+        return rc;
+    if (start) {
+        read_environment(start, &values);
+        read_flags(start->arguments, &values);
+    }
+    *settings = make_settings(&values);
+    return 0;
 }
 
 static int parse_settings(struct tc_slice text, struct tc_settings *settings, struct tc_error *err)
 {
-    struct values values;
-    const int rc = parse_values(text, &values, err);
-    if (rc == 0)
-        *settings = make_settings(&values);
-    return rc;
-}
-
-int tc_cometbft_places_parse(struct tc_slice text, struct tc_cometbft_places *places, struct tc_error *err)
-{
-    struct values values;
-    const int rc = parse_values(text, &values, err);
-    *places = values.places;
-    return rc;
+    struct tc_cometbft_places places;
+    return tc_cometbft_config_parse(text, NULL, settings, &places, err);
 }
 
 /* The settings that home.c writes. */
 static void make_own_settings(uint64_t view_timeout_ns, struct tc_settings *settings)
 {
-    struct values values = defaults;
+    struct tc_cometbft_places places;
+    struct values values = make_defaults(&places);
     values.propose = view_timeout_ns;
     values.prevote = values.precommit = view_timeout_ns * 3 / 10;
     values.commit = view_timeout_ns / 5;
