@@ -6,7 +6,7 @@
 #include "lab.h"
 
 enum tc_lab_request_kind {
-    TC_LAB_SOCKETS,   /* `count` TCP sockets of `family` */
+    TC_LAB_SOCKETS,   /* `count` TCP sockets of `family`, or packet sockets */
     TC_LAB_DIVERT,    /* nothing: members that run already are led to their gates from now on, for these `pairs` */
     TC_LAB_NAMESPACES /* the member's network namespace, then the user namespace, if there is one */
 };

@@ -13,7 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SOCKETS_AHEAD 16 /* sockets that are kept ready for the next connections to a member */
+#define SOCKETS_AHEAD 16   /* sockets that are kept ready for the next connections to a member */
+#define PACKETS_MAX   1024 /* that are read in one call */
 #define RESTORE_MS    5000
 
 /* Sockets of one family. */
@@ -27,6 +28,7 @@ struct member {
     struct tc_endpoint address;
     struct pool pools[2]; /* of its own namespace, of its gate */
     int user_fd, net_fd;  /* -1: not asked for yet */
+    int dials_fd;         /* a packet socket in its own namespace; -1: none */
 };
 
 struct tc_lab {
@@ -145,7 +147,30 @@ int tc_lab_namespaces(struct tc_lab *lab, size_t member, int *user_fd, int *net_
     return 0;
 }
 
+bool tc_lab_failed_dial(struct tc_lab *lab, size_t member, struct tc_lab_dial *dial)
+{
+    assert(member < lab->count);
+    const int fd = lab->members[member].dials_fd;
+    for (int i = 0; fd >= 0 && i < PACKETS_MAX && tc_dials_next(fd, dial); i++) {
+        bool is_answered = false;
+        for (size_t other = 0; dial->kind == TC_DIAL_HOST && other < lab->count; other++)
+            is_answered |= tc_endpoint_same_host(&dial->address, &lab->members[other].address);
+        if (!is_answered)
+            return true;
+    }
+    return false;
+}
+
 /* ---- opening and closing ---- */
+
+/* A laboratory works without the socket; it only cannot name the dials that failed. */
+static void watch_dials(struct tc_lab *lab, size_t member)
+{
+    const struct tc_lab_request request = {
+        .kind = TC_LAB_SOCKETS, .member = (uint16_t)member, .count = 1, .family = AF_PACKET};
+    if (ask(lab, &request, &lab->members[member].dials_fd, 1) > 0)
+        (void)tc_dials_watch(lab->members[member].dials_fd);
+}
 
 static int start_helper(struct tc_lab *lab, const struct tc_lab_member *members, struct tc_error *err)
 {
@@ -178,12 +203,15 @@ int tc_lab_open(const struct tc_lab_member *members, size_t count, struct tc_lab
     lab->fd = -1;
     lab->count = count;
     for (size_t i = 0; i < count; i++)
-        lab->members[i] = (struct member){.address = members[i].address, .user_fd = -1, .net_fd = -1};
+        lab->members[i] = (struct member){.address = members[i].address, .user_fd = -1, .net_fd = -1, .dials_fd = -1};
     const int status = start_helper(lab, members, err);
     if (status < 0) {
         tc_lab_close(lab);
         return status;
     }
+    for (size_t i = 0; i < count; i++)
+        if (!members[i].pid)
+            watch_dials(lab, i);
     *out = lab;
     return 0;
 }
@@ -200,6 +228,8 @@ void tc_lab_close(struct tc_lab *lab)
             close(m->user_fd);
         if (m->net_fd >= 0)
             close(m->net_fd);
+        if (m->dials_fd >= 0)
+            close(m->dials_fd);
     }
     if (lab->fd >= 0)
         close(lab->fd); /* the helper then exits */

@@ -22,7 +22,7 @@
 #ifndef TC_LAB_H
 #define TC_LAB_H
 
-#include "proxy/net/listen.h"
+#include "dials.h"
 #include <sys/types.h>
 
 #define TC_LAB_MEMBERS_MAX 129 /* replicas, and one for the clients */
@@ -64,6 +64,10 @@ int tc_lab_connect(struct tc_lab *lab, size_t member, size_t from, const struct 
 
 /* A non-blocking TCP socket with which turncoat can reach `address` of `member`; -1 with errno. The caller owns it. */
 int tc_lab_socket(struct tc_lab *lab, size_t member, const struct tc_endpoint *address);
+
+/* Takes the next dial that the member made since the last call and that may have failed. The kernel keeps some hundred.
+ * False: there is none, the member ran already, or the kernel has no packet sockets. */
+bool tc_lab_failed_dial(struct tc_lab *lab, size_t member, struct tc_lab_dial *dial);
 
 /* The namespaces that a process of the member must enter; borrowed. *user_fd is -1 if it needs no user namespace.
  * TC_EIO: the helper has ended. */

@@ -1,0 +1,177 @@
+/* Programs also dial what they do not need, such as a collector of metrics. So a failed dial counts only if it was for
+ * a replica's port, or if a link is missing. */
+#include "checks.h"
+
+#include "injectors/reach.h"
+#include "proxy/attach/lab.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define INTERVAL_NS UINT64_C(200000000)
+#define EACH_MAX    8   /* dials of one replica that are kept */
+#define READ_MAX    256 /* that are read at once */
+#define WHY_MAX     256
+
+static bool is_same(const struct tc_lab_dial *a, const struct tc_lab_dial *b)
+{
+    return a->kind == b->kind && strcmp(a->name, b->name) == 0 &&
+           memcmp(&a->address.address, &b->address.address, a->address.length) == 0;
+}
+
+static void add_dial(struct tc_run_dials *dials, uint16_t from, const struct tc_lab_dial *dial)
+{
+    size_t own = 0;
+    for (size_t i = 0; i < dials->count; i++) {
+        if (dials->list[i].from == from && is_same(&dials->list[i].dial, dial))
+            return;
+        own += dials->list[i].from == from;
+    }
+    if (own < EACH_MAX && dials->count < TC_RUN_DIALS_MAX)
+        dials->list[dials->count++] = (struct tc_run_dial){*dial, from, TC_NODE_NONE, false};
+}
+
+static void collect_dials(struct tc_run_checks *checks)
+{
+    struct tc_lab_dial dial;
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+        for (int i = 0; i < READ_MAX && tc_run_lab_failed_dial(checks->nodes->lab, node, &dial); i++)
+            add_dial(&checks->dials, node, &dial);
+}
+
+/* Finds the dials that were for a port of this replica. It must run. */
+static void find_dials_to(struct tc_run_checks *checks, uint16_t node)
+{
+    const struct tc_endpoint *its = tc_run_lab_endpoint(checks->nodes->lab, node);
+    struct tc_run_ports ports;
+    bool has_ports = false;
+    for (size_t i = checks->dials.examined; i < checks->dials.count; i++) {
+        struct tc_run_dial *d = &checks->dials.list[i];
+        const bool is_refused = d->dial.kind == TC_DIAL_REFUSED,
+                   is_loopback = tc_endpoint_is_loopback(&d->dial.address);
+        const bool is_there = is_loopback ? node == d->from || tc_endpoint_is_loopback(its)
+                                          : tc_endpoint_same_host(&d->dial.address, its);
+        if ((!is_refused && d->dial.kind != TC_DIAL_DATAGRAM) || d->is_harmless || !is_there)
+            continue;
+        const uint16_t port = tc_endpoint_port(&d->dial.address);
+        const bool is_link = port == tc_endpoint_port(its);
+        if (is_refused && !is_link && !has_ports) {
+            tc_run_lab_ports(node, &ports);
+            has_ports = true;
+        }
+        if (!is_link && (is_refused ? !tc_run_ports_has(&ports, port) : is_loopback))
+            continue;
+        /* For "localhost" programs try ::1 before 127.0.0.1, where turncoat listens. */
+        d->is_harmless = node == d->from || (is_refused && is_link);
+        d->to = node;
+    }
+}
+
+static void describe_dial(const struct tc_run_dial *d, uint16_t peer_port, char why[static WHY_MAX])
+{
+    char address[TC_ENDPOINT_TEXT_MAX];
+    tc_endpoint_text(&d->dial.address, address);
+    const char *host = d->dial.kind == TC_DIAL_NAME ? d->dial.name : address;
+    const int len = d->dial.kind == TC_DIAL_NAME ? 60 : (int)(strrchr(address, ':') - address);
+    const uint16_t port = d->dial.kind == TC_DIAL_REFUSED ? tc_endpoint_port(&d->dial.address) : peer_port;
+    if (d->dial.kind == TC_DIAL_DATAGRAM)
+        snprintf(why, WHY_MAX, "replica %u sent UDP to %s, but a laboratory carries only TCP", d->from, address);
+    else if (d->to != TC_NODE_NONE)
+        snprintf(
+            why, WHY_MAX,
+            "replica %u could not dial %s: the laboratory does not carry this port of replica %u; add ports = { %u } "
+            "to the cluster file",
+            d->from, address, d->to, port);
+    else
+        snprintf(why, WHY_MAX,
+                 "replica %u could not dial %.*s, which the laboratory does not know; give the replica that it means "
+                 "address = \"%.*s:%u\" in the cluster file",
+                 d->from, d->dial.kind == TC_DIAL_REFUSED ? TC_ENDPOINT_TEXT_MAX : len, host, len, host, port);
+}
+
+/* A replica to which `from` has no way; TC_NODE_NONE: it has one to each. `apart`: those outside of the largest group
+ * that links connect. */
+static uint16_t find_missed(const struct tc_run_checks *checks, const struct tc_nodeset *apart, uint16_t from)
+{
+    for (uint16_t to = 0; to < checks->session->cluster.n; to++)
+        if (to != from && !tc_nodeset_has(&checks->dials.reached[from], to) &&
+            (!checks->session->protocol->gossips || tc_nodeset_has(apart, from) || tc_nodeset_has(apart, to)))
+            return to;
+    return TC_NODE_NONE;
+}
+
+/* Describes the first dial that counts; one for a replica's port comes before the others. False: none does. */
+static bool explain_dials(const struct tc_run_checks *checks, const struct tc_nodeset *apart, char why[static WHY_MAX])
+{
+    bool found = false;
+    for (size_t i = 0; i < checks->dials.count; i++) {
+        const struct tc_run_dial *d = &checks->dials.list[i];
+        const uint16_t missed = d->to != TC_NODE_NONE ? d->to : find_missed(checks, apart, d->from);
+        if (d->is_harmless || missed == TC_NODE_NONE || (found && d->to == TC_NODE_NONE))
+            continue;
+        describe_dial(d, tc_endpoint_port(tc_run_lab_endpoint(checks->nodes->lab, missed)), why);
+        if (d->to != TC_NODE_NONE)
+            return true;
+        found = true;
+    }
+    return found;
+}
+
+/* Links may still come up during the attack, so before the end only a cluster without any is given up. */
+static void judge_dials(struct tc_run_checks *checks, bool has_ended)
+{
+    char why[WHY_MAX];
+    struct tc_nodeset apart = {0};
+    const struct tc_links *linked = &checks->dials.linked;
+    if (!has_ended && !tc_links_empty(linked))
+        return;
+    tc_links_unreachable(linked, (const struct tc_links *const[]){NULL}, checks->session->cluster.n, NULL, &apart);
+    if (explain_dials(checks, &apart, why)) {
+        tc_judge_excuse(checks->session->judge, why);
+        if (!tc_nodeset_empty(&apart))
+            tc_judge_unsure(checks->session->judge, why);
+    } else if (has_ended && !tc_nodeset_empty(&apart)) {
+        uint16_t node = 0;
+        while (!tc_nodeset_has(&apart, node))
+            node++;
+        snprintf(
+            why, sizeof why,
+            "no connection ever joined replica %u and the rest of the cluster: `address` in the cluster file must be "
+            "what each replica's peers dial",
+            node);
+        tc_judge_excuse(checks->session->judge, why);
+    }
+}
+
+void tc_run_dials_observe(struct tc_run_checks *checks, const struct tc_observation *o)
+{
+    struct tc_run_dials *dials = &checks->dials;
+    const uint32_t n = checks->session->cluster.n;
+    if (!tc_run_lab_is_made(checks->nodes->lab) || !checks->session->judge)
+        return;
+    if (o->kind == TC_OBS_LINK_UP && o->node < n && o->peer < n) {
+        tc_links_add(&dials->linked, o->node, o->peer);
+        tc_nodeset_add(&dials->reached[o->node], o->peer);
+    }
+    if (o->kind == TC_OBS_MESSAGE && o->message.sent && o->message.message->from < n && o->message.message->to < n)
+        tc_nodeset_add(&dials->reached[o->message.message->from], o->message.message->to);
+    if (o->kind != TC_OBS_PHASE && o->time_ns < dials->due_ns)
+        return;
+    dials->due_ns = o->time_ns + INTERVAL_NS;
+    collect_dials(checks);
+    if (o->kind != TC_OBS_PHASE)
+        return;
+    for (uint16_t node = 0; node < n; node++) /* all are ready by now */
+        find_dials_to(checks, node);
+    dials->examined = dials->count;
+    if (o->phase.phase == TC_RUN_DURING)
+        judge_dials(checks, false);
+}
+
+void tc_run_dials_end(struct tc_run_checks *checks)
+{
+    if (!tc_run_lab_is_made(checks->nodes->lab) || !checks->session->judge)
+        return;
+    collect_dials(checks);
+    judge_dials(checks, true);
+}
