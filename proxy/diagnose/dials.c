@@ -34,7 +34,8 @@ static void add_dial(struct tc_run_dials *dials, uint16_t from, const struct tc_
 static void collect_dials(struct tc_run_checks *checks)
 {
     struct tc_lab_dial dial;
-    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+    const uint16_t n = (uint16_t)checks->session->cluster.n;
+    for (uint16_t node = 0; node < n; node++)
         for (int i = 0; i < READ_MAX && tc_run_lab_failed_dial(checks->nodes->lab, node, &dial); i++)
             add_dial(&checks->dials, node, &dial);
 }
@@ -93,7 +94,8 @@ static void describe_dial(const struct tc_run_dial *d, uint16_t peer_port, char 
  * that links connect. */
 static uint16_t find_missed(const struct tc_run_checks *checks, const struct tc_nodeset *apart, uint16_t from)
 {
-    for (uint16_t to = 0; to < checks->session->cluster.n; to++)
+    const uint16_t n = (uint16_t)checks->session->cluster.n;
+    for (uint16_t to = 0; to < n; to++)
         if (to != from && !tc_nodeset_has(&checks->dials.reached[from], to) &&
             (!checks->session->protocol->gossips || tc_nodeset_has(apart, from) || tc_nodeset_has(apart, to)))
             return to;
@@ -146,7 +148,7 @@ static void judge_dials(struct tc_run_checks *checks, bool has_ended)
 void tc_run_dials_observe(struct tc_run_checks *checks, const struct tc_observation *o)
 {
     struct tc_run_dials *dials = &checks->dials;
-    const uint32_t n = checks->session->cluster.n;
+    const uint16_t n = (uint16_t)checks->session->cluster.n;
     if (!tc_run_lab_is_made(checks->nodes->lab) || !checks->session->judge)
         return;
     if (o->kind == TC_OBS_LINK_UP && o->node < n && o->peer < n) {
