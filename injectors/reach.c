@@ -17,11 +17,17 @@ bool tc_links_complete(const struct tc_links *links, uint32_t n)
     return true;
 }
 
-void tc_links_remove_nodes(struct tc_links *links, const struct tc_nodeset *nodes)
+bool tc_links_copy_of(struct tc_links *into, const struct tc_links *links, const struct tc_nodeset *nodes)
 {
-    for (uint32_t a = 0; a < TC_NODES_MAX; a++)
-        for (uint32_t b = 0; tc_nodeset_has(nodes, a) && b < TC_NODES_MAX; b++)
-            tc_links_remove(links, a, b);
+    bool has_any = false;
+    for (uint32_t a = 0; a < TC_REPLICAS_MAX; a++)
+        for (uint32_t b = 0; tc_nodeset_has(nodes, a) && b < TC_REPLICAS_MAX; b++) {
+            if (!tc_links_has(links, a, b))
+                continue;
+            tc_links_add(into, a, b);
+            has_any = true;
+        }
+    return has_any;
 }
 
 static bool is_working(const struct tc_links *links, const struct tc_links *const broken[], uint32_t a, uint32_t b)

@@ -7,8 +7,8 @@
 /* True if the set has a link between each two of the replicas 0 … n-1. */
 bool tc_links_complete(const struct tc_links *links, uint32_t n);
 
-/* Removes all links of these nodes. */
-void tc_links_remove_nodes(struct tc_links *links, const struct tc_nodeset *nodes);
+/* Adds to `into` the links of these nodes that are in `links`. True if they have any. */
+bool tc_links_copy_of(struct tc_links *into, const struct tc_links *links, const struct tc_nodeset *nodes);
 
 /* Adds to `faulty` the replicas outside of the heaviest group that working links connect. A link works if it is in
  * `links` and in none of `broken` (terminated by NULL), and neither end is in `faulty`. `weights` has one number per
