@@ -75,9 +75,11 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
                    bound_ns = o->bound_ns ? o->bound_ns : tc_pace_bound_ns(o->env->pace, o->env);
     const bool is_paused = waited_ns > tc_pace_pause_ns(o->env->pace, o->env);
     const bool is_within = tc_since_ns(now_ns, o->clock_ns) <= bound_ns;
-    if (phase == TC_RUN_DURING) /* the faults stay until the cluster has overcome them once */
+    /* The faults stay until the cluster has overcome them once. The bound may begin after the asked time, if that
+     * ended with more than f faulty. */
+    if (phase == TC_RUN_DURING)
         return o->env->faults->active && is_judged(o) && is_paused && waited_ns > o->survived_ns && is_within &&
-               o->last_decision_ns < asked_ns && now_ns - asked_ns <= bound_ns;
+               o->last_decision_ns < asked_ns && now_ns - asked_ns <= 2 * bound_ns;
     if (!is_recovery_unseen(o) && (!is_paused || (o->last_decision_ns >= asked_ns && waited_ns < o->own_ns / 2)))
         return false;
     if (is_judged(o))

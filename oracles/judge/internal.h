@@ -51,6 +51,7 @@ struct tc_judge {
     uint64_t overflows;
     uint64_t violations; /* over all oracles, kept current because it is read after every observation */
     char overflow[128];  /* the first overflow, a sentence */
+    char excuse[256];    /* the reason given to tc_judge_excuse; "": none */
     char unsure[256];    /* the reason given to tc_judge_unsure; "": none */
     char hidden[192];    /* why links were hidden during the whole run; "": they were not */
     char unread[400];    /* the reason given to tc_judge_unread; "": none */

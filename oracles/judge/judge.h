@@ -98,6 +98,10 @@ void tc_judge_executions_partial(struct tc_judge *judge);
  * call's `why` is copied. */
 void tc_judge_unsure(struct tc_judge *judge, const char *why);
 
+/* The set-up kept replicas from reaching each other: findings about liveness accuse no replica, and make the run
+ * inconclusive for this reason. The first reason stays. */
+void tc_judge_excuse(struct tc_judge *judge, const char *why);
+
 /* Records that facts which safety depends on exist, but could not be read: votes, or a replica's decisions. `why` says
  * what is missing and what to add; that of the first call is copied. */
 void tc_judge_unread(struct tc_judge *judge, const char *why);

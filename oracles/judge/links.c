@@ -106,6 +106,13 @@ void tc_judge_unsure(struct tc_judge *judge, const char *why)
     tc_text_add(&t, "%s", why);
 }
 
+void tc_judge_excuse(struct tc_judge *judge, const char *why)
+{
+    if (!judge->excuse[0])
+        snprintf(judge->excuse, sizeof judge->excuse, "%s", why);
+    tc_judge_recount(judge);
+}
+
 void tc_judge_unread(struct tc_judge *judge, const char *why)
 {
     if (!judge || judge->unread[0])
@@ -119,7 +126,8 @@ void tc_judge_unread(struct tc_judge *judge, const char *why)
 bool tc_judge_is_blameless(const struct tc_judge *judge, const struct subscriber *subscriber)
 {
     enum tc_property property = subscriber->judgement.oracle->property;
-    if (judge->starved && (property == TC_LIVENESS || subscriber->judgement.oracle == &tc_oracle_participation))
+    if ((judge->starved || judge->excuse[0]) &&
+        (property == TC_LIVENESS || subscriber->judgement.oracle == &tc_oracle_participation))
         return true;
     return judge->config.faults_unknown && (property == TC_DETECTOR || property == TC_LIVENESS);
 }
@@ -146,6 +154,10 @@ void tc_judge_settle_blameless(const struct tc_judge *judge, struct subscriber *
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (judge->config.faults_unknown)
         tc_text_add(&t, "the faulty nodes are not known (name them with --traitors); found: %s", found);
-    else
+    else if (judge->starved)
         tc_text_add(&t, "turncoat itself failed to carry a connection; found: %s", found);
+    else {
+        judgement->status = result->status = TC_INCONCLUSIVE;
+        tc_text_add(&t, "%s; found: %s", judge->excuse, found);
+    }
 }

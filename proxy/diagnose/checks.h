@@ -4,6 +4,8 @@
 #ifndef TC_DIAGNOSE_CHECKS_H
 #define TC_DIAGNOSE_CHECKS_H
 
+#include "dials.h"
+#include "idling.h"
 #include "proxy/attach/nodes.h"
 #include "silence.h"
 #include "unread.h"
@@ -40,6 +42,8 @@ struct tc_run_checks {
     struct tc_run_first_sender first_senders[TC_REPLICAS_MAX];
     struct tc_run_silence silence;
     struct tc_run_unread reading;
+    struct tc_run_dials dials;
+    struct tc_run_idling idling;
     unsigned unlisted_votes;      /* votes with keys that are not in the cluster file */
     struct tc_run_links *links;   /* state of each encrypted link; NULL: links are not encrypted */
     bool past_known;              /* earlier_decisions.c: whether the cluster decided before turncoat saw a message */

@@ -5,6 +5,7 @@
 
 #include "inspect.h"
 #include "lua/config/scenario.h"
+#include "reference/protocol/settings.h"
 
 struct tc_homes_class {
     /* Fills in what the cluster file leaves out: the cluster's id, and address and rpc of each node. Each node has an
@@ -17,6 +18,13 @@ struct tc_homes_class {
     /* Fills in `program` if the process has such a home; else returns false. `arguments`: `len` bytes, as of
      * tc_process_arguments. */
     bool (*recognise)(pid_t pid, const char *arguments, size_t len, struct tc_program *program);
+    /* The settings that a node will get from its home, its command and its environment. 1; 0: it has neither a readable
+     * home nor a command; TC_EUSAGE with file and reason; TC_EMEMORY. */
+    int (*settings)(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
+                    struct tc_error *err);
+    /* The settings that a running node got. False, with `settings` unchanged: the process is none, or may not be read.
+     */
+    bool (*process_settings)(pid_t pid, struct tc_settings *settings);
 };
 
 #endif

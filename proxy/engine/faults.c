@@ -1,5 +1,6 @@
 /* Computes the Byzantine set and the faulty or unreachable set (struct tc_faults in proxy/base/types.h), and when the
  * last fault ended. */
+#include "injectors/reach.h"
 #include "internal.h"
 
 /* True if the fault belongs to the signer, not to the link: the message was replaced, and turncoat signed for its
@@ -74,6 +75,23 @@ void tc_engine_heal_client(struct tc_engine *e, const struct tc_message *m)
     e->faults_dirty |= healed;
 }
 
+/* Where replicas pass on what others sent and not every two have a link, as behind sentries, adds those that working
+ * links do not join to the rest. The links of a node that exits must be dialled again, like those that were cut. */
+static void add_unreachable(struct tc_engine *e, uint32_t n)
+{
+    if (!e->protocol->gossips || !e->config.awaits_links || e->phase == TC_RUN_BEFORE ||
+        tc_links_complete(&e->linked, n))
+        return;
+    const struct tc_powers *powers = e->config.env.powers;
+    const struct tc_power_set *set = powers ? tc_powers_at(powers, TC_SEQUENCE_LATEST) : NULL;
+    const struct tc_links *const broken[] = {&e->cut, &e->lossy, &e->away, NULL};
+    if (tc_links_copy_of(&e->away, &e->linked, &e->exited)) {
+        e->away_any = true;
+        tc_engine_quiet_await(e);
+    }
+    tc_links_unreachable(&e->linked, broken, n, set ? set->of : NULL, &e->faults.liveness);
+}
+
 static void compute_faults(struct tc_engine *e)
 {
     /* Faults of links end with the attack, once its last delayed message is delivered; the end of the run heals
@@ -93,6 +111,7 @@ static void compute_faults(struct tc_engine *e)
     if (e->traitors_acted)
         tc_nodeset_union(&f->liveness, &e->traitors);
     uint32_t n = e->config.env.cluster ? e->config.env.cluster->n : 0;
+    add_unreachable(e, n);
     f->away = e->away_any;
     if (e->cut_any || e->lossy_any || e->away_any) {
         const struct tc_powers *powers = e->config.env.powers;

@@ -100,7 +100,7 @@ static void await_links(struct tc_engine *e, const struct tc_links *links)
 
 void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to)
 {
-    tc_links_add(&e->linked, from, to);
+    e->faults_dirty |= tc_links_add(&e->linked, from, to);
     tc_links_remove(&e->unsynced, from, to);
     if (!tc_links_remove(&e->away, from, to))
         return;

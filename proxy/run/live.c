@@ -286,6 +286,8 @@ static int stop_nodes(struct tc_run *run, int ended)
         return ended;
     check_unreachable(run);
     tc_run_links_end(&run->checks);
+    tc_run_dials_end(&run->checks);
+    (void)tc_run_describe_cluster(run, NULL); /* again, with the settings that the nodes' processes got */
     tc_run_first_sender_end(&run->checks);
     /* A run that is complete except for its capture, as with a full disk, has a verdict nevertheless. */
     return stats.only_capture_failed ? 0 : ended;

@@ -238,6 +238,8 @@ static void handle_observation(void *self, const struct tc_observation *original
         update_silence(run, observation);
     tc_session_tell(&run->session, observation);
     tc_run_past_observe(&run->checks, observation);
+    tc_run_dials_observe(&run->checks, observation);
+    tc_run_idling_observe(&run->checks, observation);
     pass_on(run, observation);
     if (observation->kind == TC_OBS_MESSAGE) {
         struct tc_observation decided;

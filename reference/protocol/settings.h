@@ -1,5 +1,5 @@
 /* Settings from a node's own configuration file that matter to a run: timers, idling, packets. Pure:
- * proxy/attach/settings.c reads the file. */
+ * the driver reads the file (proxy/driver/homes.h). */
 #ifndef TC_SETTINGS_H
 #define TC_SETTINGS_H
 
