@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#define QUIET_TIMERS 3 /* view timers after which the engine has restored a link without faults */
+
 static void describe_recovery(const struct tc_oracle *o, struct tc_text *t)
 {
     tc_text_add(t, "longest time without a decision while requests waited ");
@@ -67,6 +69,14 @@ static bool is_recovery_unseen(const struct tc_oracle *o)
     return o->active_ns > 0 && o->after_ns != TC_NEVER_NS && o->last_decision_ns <= o->after_ns;
 }
 
+/* True if replicas are down, within the bound, and the links that make it more than f may yet turn out to be quiet. */
+static bool may_become_quiet(const struct tc_oracle *o, uint64_t added_ns)
+{
+    const struct tc_nodeset *down = &o->env->faults->down;
+    return !tc_nodeset_empty(down) && is_within_bound(o, down) &&
+           added_ns <= QUIET_TIMERS * o->env->protocol_env.cluster->view_timeout_ns;
+}
+
 bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
 {
     if (!has_work(o) || o->reported || find_missing_source(o) || tc_work_has_load_failed(o->work))
@@ -75,11 +85,10 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
                    bound_ns = o->bound_ns ? o->bound_ns : tc_pace_bound_ns(o->env->pace, o->env);
     const bool is_paused = waited_ns > tc_pace_pause_ns(o->env->pace, o->env);
     const bool is_within = tc_since_ns(now_ns, o->clock_ns) <= bound_ns;
-    /* The faults stay until the cluster has overcome them once. The bound may begin after the asked time, if that
-     * ended with more than f faulty. */
+    /* The faults stay until the cluster has overcome them once. The bound may begin after the asked time. */
     if (phase == TC_RUN_DURING)
-        return o->env->faults->active && is_judged(o) && is_paused && waited_ns > o->survived_ns && is_within &&
-               o->last_decision_ns < asked_ns && now_ns - asked_ns <= 2 * bound_ns;
+        return o->env->faults->active && is_paused && waited_ns > o->survived_ns && o->last_decision_ns < asked_ns &&
+               (is_judged(o) ? is_within && now_ns - asked_ns <= 2 * bound_ns : may_become_quiet(o, now_ns - asked_ns));
     if (!is_recovery_unseen(o) && (!is_paused || (o->last_decision_ns >= asked_ns && waited_ns < o->own_ns / 2)))
         return false;
     if (is_judged(o))

@@ -4,8 +4,7 @@
 
 #include <string.h>
 
-#define CALM_DECISIONS 20   /* decisions before the attack from which the machine's speed is known … */
-#define CALM_CLAIMED   8    /* … in a run that waits for its bound, and should not wait three times as long … */
+#define CALM_DECISIONS 8    /* decisions before the attack from which the machine's speed is known … */
 #define CALM_PAUSED    3    /* … and for a chain that pauses between two, because it runs longer for them */
 #define ROUNDS_MAX     1000 /* rounds of one sequence number up to which the timer is taken to grow */
 #define PAUSE_FACTOR   3    /* times the usual wait: longer ones are unusual */
@@ -59,7 +58,7 @@ static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct 
         return TC_NEVER_NS - 1;
     const uint64_t pause_ns = env->protocol_env.cluster->decision_wait_ns;
     const uint64_t calm_ns = pace->calm_ns > pause_ns ? pace->calm_ns - pause_ns : 0;
-    const bool known = decisions >= (pause_ns ? CALM_PAUSED : env->has_claims ? CALM_CLAIMED : CALM_DECISIONS);
+    const bool known = decisions >= (pause_ns ? CALM_PAUSED : CALM_DECISIONS);
     const uint64_t asked = own + own / 4 + ASKS_AGAIN_NS, tight = asked + TC_PACE_WAITS * calm_ns;
     const uint64_t most = own * TC_PACE_GUARD > asked ? own * TC_PACE_GUARD : asked;
     return known && calm_ns < own / TC_PACE_WAITS && tight < most ? tight : most;

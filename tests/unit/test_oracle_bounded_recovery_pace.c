@@ -33,7 +33,7 @@ static void the_time_limit_depends_on_the_runs_pace(void **state)
     assert_int_equal(judge_halt(30, 2000000, 830000000), TC_VIOLATED);
     assert_int_equal(judge_halt(30, 2000000, 810000000), TC_INCONCLUSIVE);
     /* too few decisions to know the machine's pace */
-    assert_int_equal(judge_halt(10, 2000000, 850000000), TC_INCONCLUSIVE);
+    assert_int_equal(judge_halt(7, 2000000, 850000000), TC_INCONCLUSIVE);
     assert_int_equal(judge_halt(30, 10000000, 890000000), TC_INCONCLUSIVE);
     assert_int_equal(judge_halt(30, 10000000, 910000000), TC_VIOLATED);
     /* never more than three times the bound */

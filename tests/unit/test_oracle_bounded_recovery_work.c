@@ -123,6 +123,24 @@ static void a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_ov
     }
 }
 
+static void a_dead_leader_stays_dead_while_a_lossy_link_becomes_quiet(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_begin(&c);
+    tc_nodeset_add(&c.b.faults.liveness, 3);
+    chain_attack(&c, true);
+    bench_down(&c.b, 0);
+    bench_wait(&c.b, 10 * STEP);
+    assert_true(chain_needs_time(&c, TC_RUN_DURING, 4 * STEP));
+    assert_false(chain_needs_time(&c, TC_RUN_DURING, 8 * STEP));
+    tc_nodeset_remove(&c.b.faults.liveness, 3);
+    chain_faults(&c);
+    assert_true(chain_needs_time(&c, TC_RUN_DURING, 8 * STEP));
+    bench_wait(&c.b, LONG_STEPS * STEP);
+    chain_expect(&c, 1, "progress", TC_BROKEN, "no decision for");
+}
+
 static void the_end_waits_for_a_decision_after_the_attack_or_for_the_bound(void **state)
 {
     for (int recovers = 0; recovers < 2; recovers++) {
@@ -150,6 +168,7 @@ int main(void)
         cmocka_unit_test(requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work),
         cmocka_unit_test(a_load_that_ended_before_the_attack_shows_no_progress),
         cmocka_unit_test(a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over),
+        cmocka_unit_test(a_dead_leader_stays_dead_while_a_lossy_link_becomes_quiet),
         cmocka_unit_test(the_end_waits_for_a_decision_after_the_attack_or_for_the_bound),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
