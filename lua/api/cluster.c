@@ -1,6 +1,23 @@
-/* Network and process faults: partition, sever, heal; pause, resume, kill, restart, wipe; broken handshakes. */
+/* Links and processes: peers; partition, sever, heal; pause, resume, kill, restart, wipe; broken handshakes. */
+#include "injectors/network.h"
 #include "internal.h"
 #include "reference/protocol/transport.h"
+
+/* c:peers(replica): the replicas with which it has had a connection; all others where none is known. */
+static int context_peers(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    const uint16_t node = tc_lua_node(L, 2);
+    struct tc_nodeset others = {0}, linked = {0};
+    for (uint32_t peer = 0; peer < script->env.cluster->n; peer++) {
+        if (peer != node)
+            tc_nodeset_add(&others, peer);
+        if (script->call->linked && tc_links_has(script->call->linked, node, peer))
+            tc_nodeset_add(&linked, peer);
+    }
+    tc_lua_push_nodes(L, tc_nodeset_empty(&linked) ? &others : &linked);
+    return 1;
+}
 
 /* c:partition{ {0, 1}, {2, 3} }: nodes of different blocks cannot communicate; nodes that are not listed form one more
  * block. */
@@ -119,7 +136,8 @@ static int context_break_handshake(lua_State *L)
 
 void tc_api_cluster_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"partition", context_partition},
+    static const luaL_Reg methods[] = {{"peers", context_peers},
+                                       {"partition", context_partition},
                                        {"sever", context_sever},
                                        {"heal", context_heal},
                                        {"pause", context_pause},

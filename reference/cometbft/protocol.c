@@ -186,6 +186,13 @@ static int refuse_certificate(const struct tc_protocol *self, const struct tc_me
     return TC_EUNSUPPORTED; /* votes are sent one by one, and a commit is part of a block */
 }
 
+/* The priorities that select it depend on every change of power since genesis, so it is learnt from proposals. */
+static uint16_t find_proposer(const struct tc_protocol *self, const struct tc_protocol_env *env, uint64_t round,
+                              uint64_t height)
+{
+    return TC_NODE_NONE;
+}
+
 const struct tc_protocol tc_cometbft = {
     .name = "cometbft",
     .summary = "CometBFT v0.34 to v1.0 (Tendermint consensus): encrypted peer links, gossip",
@@ -217,6 +224,7 @@ const struct tc_protocol tc_cometbft = {
        failed round passes the turn to the next one. The proposer of round 0 also depends on the height, which is not
        part of a view, so this is the proposer at the first height. */
     .leader = tc_protocol_in_turn,
+    .proposer = find_proposer,
     .quorum = get_quorum,
     .cost = count_messages,
     .recovery_bound_ns = get_recovery_bound_ns,

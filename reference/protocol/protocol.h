@@ -242,6 +242,11 @@ struct tc_protocol {
 
     uint16_t (*leader)(const struct tc_protocol *self, const struct tc_cluster *cluster, uint64_t view);
 
+    /* The leader where it depends on the sequence number too. TC_NODE_NONE: only its proposals tell (leaders.h). NULL:
+     * that of the view. */
+    uint16_t (*proposer)(const struct tc_protocol *self, const struct tc_protocol_env *env, uint64_t view,
+                         uint64_t sequence);
+
     /* Votes that make a certificate for any n and f. */
     uint32_t (*quorum)(const struct tc_protocol *self, const struct tc_cluster *cluster);
 

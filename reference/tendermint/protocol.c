@@ -116,6 +116,7 @@ const struct tc_protocol tc_tendermint = {
     .build = tc_envelope_build,
     .certificate = tc_tendermint_message_certificate,
     .leader = tc_protocol_in_turn,
+    .proposer = tc_tendermint_find_proposer,
     .quorum = get_quorum,
     .cost = cost,
     .recovery_bound_ns = recovery_bound_ns,

@@ -41,6 +41,13 @@ static uint16_t find_proposer(const struct tc_protocol_env *env, const struct tc
     return TC_NODE_NONE;
 }
 
+uint16_t tc_tendermint_find_proposer(const struct tc_protocol *self, const struct tc_protocol_env *env, uint64_t round,
+                                     uint64_t height)
+{
+    height = height > 0 ? height : 1; /* before anything was proposed */
+    return find_proposer(env, env->powers ? tc_powers_at(env->powers, height) : NULL, height, round);
+}
+
 static const struct tc_tendermint_rules rules = {
     .protocol = &tc_tendermint, .locking = TC_TENDERMINT_LOCKS_PAPER, .proposer = find_proposer};
 

@@ -17,6 +17,8 @@ extern const struct tc_justifier_ops tc_tendermint_justifier;
 int tc_tendermint_row(uint32_t wire_type);
 
 /* Documented in struct tc_protocol. */
+uint16_t tc_tendermint_find_proposer(const struct tc_protocol *self, const struct tc_protocol_env *env, uint64_t round,
+                                     uint64_t height);
 int tc_tendermint_message_decode(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
                                  struct tc_message *m);
 int tc_tendermint_message_perturb(const struct tc_protocol *self, const struct tc_protocol_env *env,

@@ -1,5 +1,6 @@
 /* A script's context beside messages: timers, the cluster, state, sent and delivered messages, arguments, traitors; the
  * same in every run. */
+#include "injectors/network.h"
 #include "script_fixture.h"
 
 #include "proxy/base/random.h"
@@ -53,24 +54,28 @@ static void the_context_describes_the_cluster(void **state)
     world_free(w);
 }
 
-/* Replica 2 leads view 5, and no proposal of another view was seen. */
-static uint16_t find_proposer(const struct tc_cluster *cluster, uint64_t view)
-{
-    return view == 5 ? 2 : TC_NODE_NONE;
-}
-
-static void unknown_leaders_are_guessed_in_turn(void **state)
+static void the_leader_is_that_of_the_messages_height(void **state)
 {
     struct world *w = world_new(4);
-    const struct tc_message *m = make_slot(w, "prepare", 2, 3, 0, 1, 1);
-    w->leader = find_proposer;
-    w->view = 5;
-    with_handler(w, "assert(c:leader() == 2 and c:leader(6) == 3 and c:leader(7) == 0 and c:leader(4) == 1)"
-                    " assert(#c:backups(6) == 3)");
+    const struct tc_message *m = make_slot(w, "prepare", 2, 3, 0, 3, 1);
+    w->protocol = "tendermint";
+    with_handler(w,
+                 "assert(c:leader(0) == 2 and c:leader(1) == 3 and c:leader(0, 1) == 0 and c:backups(0, 1)[1] == 1)");
     handles(w, m);
-    w->view = 3; /* nor of this one */
-    with_handler(w, "assert(c:leader() == 3 and c:leader(4) == 0)");
-    handles(w, m);
+    world_free(w);
+}
+
+/* Replica 0 stands behind the sentries 2 and 4. */
+static void a_default_victim_has_a_link(void **state)
+{
+    static struct tc_links linked;
+    struct world *w = world_new(5);
+    const struct tc_message *m = make_slot(w, "prepare", 2, 3, 0, 3, 1);
+    tc_links_add(&linked, 0, 2);
+    tc_links_add(&linked, 4, 0);
+    with_handler(w, "assert(#c:peers(0) == 2 and peer_of(c, 0) == 2 and peer_of(c, 0, 2) == 4 and peer_of(c, 4) == 0)"
+                    " assert(#c:peers(3) == 4 and peer_of(c, 3) == 4 and peer_of(c, 3, 2) == 0)");
+    assert_int_equal(world_call(w, (struct tc_call){.kind = TC_CALL_MESSAGE, .message = m, .linked = &linked}), 0);
     world_free(w);
 }
 
@@ -289,7 +294,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(timers_call_back),
         cmocka_unit_test(the_context_describes_the_cluster),
-        cmocka_unit_test(unknown_leaders_are_guessed_in_turn),
+        cmocka_unit_test(the_leader_is_that_of_the_messages_height),
+        cmocka_unit_test(a_default_victim_has_a_link),
         cmocka_unit_test(state_is_bounded),
         cmocka_unit_test(heard_counts_delivered_messages),
         cmocka_unit_test(arguments_are_typed),

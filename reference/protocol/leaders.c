@@ -1,0 +1,143 @@
+#include "leaders.h"
+
+#include <assert.h>
+
+/* Whether each sequence number begins with view 0, and passes the turn on as a failed view does. */
+static bool has_rounds(const struct tc_leaders *leaders, const struct tc_protocol *protocol)
+{
+    return protocol->views_restart || leaders->rotates;
+}
+
+/* TC_NODE_NONE: the protocol has no rule. */
+static uint16_t ask_protocol(const struct tc_protocol *protocol, const struct tc_protocol_env *env, uint64_t view,
+                             uint64_t sequence)
+{
+    return protocol->proposer ? protocol->proposer(protocol, env, view, sequence)
+                              : tc_protocol_leader(protocol, env, view);
+}
+
+static bool is_at(const struct tc_turn *turn, uint64_t view, uint64_t sequence)
+{
+    return turn->is_set && turn->view == view && turn->sequence == sequence;
+}
+
+/* Moves on to the turn if it is later than all before. True: its view is higher. */
+static bool advance(struct tc_leaders *leaders, const struct tc_protocol *protocol, const struct tc_turn *turn)
+{
+    const struct tc_turn *latest = &leaders->latest;
+    leaders->rotates |= is_at(latest, turn->view, turn->sequence - 1) && latest->leader != turn->leader;
+    const bool restarts = has_rounds(leaders, protocol) && turn->sequence != latest->sequence;
+    const bool is_later =
+        restarts || turn->view == latest->view ? turn->sequence > latest->sequence : turn->view > latest->view;
+    if (latest->is_set && !is_later)
+        return false;
+    const bool rises = turn->view > leaders->view;
+    leaders->latest = *turn;
+    leaders->view = turn->view;
+    if (turn->sequence > leaders->sequence)
+        leaders->sequence = turn->sequence;
+    return rises;
+}
+
+bool tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *protocol,
+                        const struct tc_protocol_env *env, const struct tc_statement *s)
+{
+    if ((s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_NEW_VIEW) || s->signer >= env->cluster->n)
+        return false;
+    const bool proposes = s->kind == TC_KIND_PROPOSE;
+    const uint64_t unnamed = proposes ? 0 : leaders->sequence;
+    const struct tc_turn turn = {.view = s->has_view ? s->view : 0,
+                                 .sequence = s->has_sequence ? s->sequence : unnamed,
+                                 .leader = s->signer,
+                                 .is_set = true};
+    struct tc_turn *kept = &leaders->turns[(turn.view + turn.sequence) % TC_TURNS_KEPT];
+    if (proposes ? is_at(kept, turn.view, turn.sequence) : turn.view <= leaders->view)
+        return false;
+    const uint16_t leader = ask_protocol(protocol, env, turn.view, turn.sequence);
+    if (leader != TC_NODE_NONE && leader != turn.leader)
+        return false;
+    if (proposes)
+        *kept = turn;
+    /* Where each proposal has a view of its own, the next one of the same leader is no view change. */
+    const bool goes_on = proposes && turn.view == leaders->view + 1 &&
+                         turn.leader == (leader == TC_NODE_NONE && leaders->latest.is_set
+                                             ? leaders->latest.leader
+                                             : ask_protocol(protocol, env, leaders->view, turn.sequence));
+    return advance(leaders, protocol, &turn) && !goes_on;
+}
+
+void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, uint64_t sequence)
+{
+    if (sequence < leaders->decided)
+        return;
+    leaders->decided = sequence + 1;
+    if (leaders->decided > leaders->sequence)
+        leaders->sequence = leaders->decided;
+    if (!leaders->latest.is_set)
+        leaders->view = view;
+}
+
+/* ---- leaders that no rule names ---- */
+
+static uint64_t find_divisor(uint64_t a, uint64_t b)
+{
+    while (b > 0) {
+        const uint64_t rest = a % b;
+        a = b;
+        b = rest;
+    }
+    return a;
+}
+
+/* The turns after which each replica has led as often as its power says, so that the order repeats. */
+static uint64_t find_period(const struct tc_power_set *powers, uint32_t n)
+{
+    uint64_t unit = 0;
+    for (uint32_t i = 0; powers && i < n; i++)
+        unit = find_divisor(powers->of[i], unit);
+    return unit > 0 ? powers->total / unit : n;
+}
+
+/* The newest proposal that tells who leads at that place, or NULL. */
+static const struct tc_turn *find_alike(const struct tc_leaders *leaders, bool rounds, uint64_t period, uint64_t view,
+                                        uint64_t sequence)
+{
+    const struct tc_turn *found = NULL;
+    for (const struct tc_turn *t = leaders->turns; t < leaders->turns + TC_TURNS_KEPT; t++) {
+        const bool is_alike = rounds ? (t->view + t->sequence) % period == (view + sequence) % period : t->view == view;
+        if (t->is_set && is_alike && (!found || t->sequence > found->sequence))
+            found = t;
+    }
+    return found;
+}
+
+/* The replica with power that comes so many places after `from`, or after the first one with power from there on. */
+static uint16_t count_on(const struct tc_power_set *powers, uint32_t n, uint32_t from, int64_t places)
+{
+    uint16_t voters[TC_REPLICAS_MAX];
+    int64_t count = 0;
+    for (uint32_t i = 0; i < n; i++)
+        if (!powers || powers->of[(from + i) % n] > 0)
+            voters[count++] = (uint16_t)((from + i) % n);
+    return count > 0 ? voters[(places % count + count) % count] : (uint16_t)from;
+}
+
+uint16_t tc_leaders_find(const struct tc_leaders *leaders, const struct tc_protocol *protocol,
+                         const struct tc_protocol_env *env, uint64_t view, uint64_t sequence)
+{
+    const uint32_t n = env->cluster->n;
+    assert(n > 0 && n <= TC_REPLICAS_MAX);
+    const struct tc_power_set *powers = env->powers ? tc_powers_at(env->powers, sequence) : NULL;
+    const uint16_t leader = ask_protocol(protocol, env, view, sequence);
+    if (leader != TC_NODE_NONE)
+        return powers ? count_on(powers, n, leader, 0) : leader;
+    const bool rounds = has_rounds(leaders, protocol);
+    const struct tc_turn *turn = &leaders->turns[(view + sequence) % TC_TURNS_KEPT];
+    if (!is_at(turn, view, sequence))
+        turn = find_alike(leaders, rounds, find_period(powers, n), view, sequence);
+    if (turn)
+        return turn->leader;
+    turn = &leaders->latest;
+    const uint64_t heights = rounds && turn->is_set ? sequence - turn->sequence : 0;
+    return count_on(powers, n, turn->leader, (int64_t)(view - turn->view + heights));
+}
