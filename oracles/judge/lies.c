@@ -1,0 +1,163 @@
+#include "lies.h"
+
+#include "reference/protocol/fields.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+
+#define SIGNATURE_LEN_MIN 8 /* bytes; shorter ones are flags or names */
+
+/* ---- fields that look like a signature ---- */
+
+/* Whether a word of the name ends at `len` and is one of these. Words begin after a sign or with a capital letter.
+ * Returns where it begins, or -1. */
+static int find_word(const char *name, size_t len, const char *const *words)
+{
+    for (; *words; words++) {
+        const size_t word_len = strlen(*words);
+        if (word_len > len || strncasecmp(name + len - word_len, *words, word_len) != 0)
+            continue;
+        const size_t at = len - word_len;
+        if (at == 0 || !isalpha((unsigned char)name[at - 1]) || isupper((unsigned char)name[at]))
+            return (int)at;
+    }
+    return -1;
+}
+
+/* By the last word, as in leaderSig or signature_bytes. Not "signatures": those are the votes of others. */
+static bool is_signature_name(const char *name)
+{
+    static const char *const forms[] = {"bytes", "hex", "base64", "b64", "data", "share", NULL};
+    static const char *const words[] = {"sig",  "sign", "signature", "mac",           "macs",     "hmac",
+                                        "auth", "seal", "authtag",   "authenticator", "auth_tag", NULL};
+    size_t len = strlen(name);
+    const int form = find_word(name, len, forms);
+    if (form > 0)
+        len = (size_t)form - !isalpha((unsigned char)name[form - 1]);
+    return find_word(name, len, words) >= 0;
+}
+
+static bool is_filled(struct tc_fields fields, const char *name)
+{
+    struct tc_field_value value = {0};
+    if (tc_fields_get(fields, name, 0, &value) != 0)
+        return false;
+    if (value.type == TC_FIELD_MESSAGE)
+        return value.message.base != NULL;
+    if (value.type == TC_FIELD_BYTES || value.type == TC_FIELD_STRING)
+        return value.bytes.len >= SIGNATURE_LEN_MIN;
+    const uint64_t number = value.type == TC_FIELD_INT ? (uint64_t)value.int_value : value.uint_value;
+    return number > UINT16_MAX || tc_fields_length(fields, name) >= SIGNATURE_LEN_MIN;
+}
+
+/* Only at the top: a signature further down may well be that of an embedded request or certificate. NULL: none. */
+static const char *find_signature(struct tc_fields fields)
+{
+    const size_t count = fields.base ? tc_fields_count(fields) : 0;
+    for (size_t i = 0; i < count; i++) {
+        const char *name = tc_fields_name(fields, i);
+        if (is_signature_name(name) && is_filled(fields, name))
+            return name;
+    }
+    return NULL;
+}
+
+/* The field with a signature that the protocol's description cannot make, or NULL. */
+static const char *find_stale_signature(const struct tc_protocol *protocol, const struct tc_message *m)
+{
+    if (!protocol->is_described || m->statement_count == 0 || protocol->rows[m->statements[0].type].is_signed)
+        return NULL;
+    const char *name = find_signature(m->statements[0].fields);
+    return name ? name : find_signature(m->envelope);
+}
+
+/* ---- observations ---- */
+
+static bool is_lie(const struct tc_lies *lies, const struct tc_message *m)
+{
+    bool is_forged = tc_nodeset_has(lies->forged, m->from);
+    for (uint32_t i = 0; i < m->statement_count; i++)
+        is_forged |= m->statements[i].signer < TC_NODES_MAX && tc_nodeset_has(lies->forged, m->statements[i].signer);
+    return is_forged;
+}
+
+static void note_lie(struct tc_lies *lies, const struct tc_protocol *protocol, const struct tc_message *m)
+{
+    lies->delivered++;
+    const char *field = lies->is_taken_up ? NULL : find_stale_signature(protocol, m);
+    if (!field)
+        return;
+    const struct tc_statement *s = m->statements;
+    if (lies->unsigned_count++ == 0) {
+        struct tc_text t = tc_text_begin(lies->unsigned_field, sizeof lies->unsigned_field);
+        tc_text_add(&t, "%s", field);
+        lies->unsigned_type = protocol->rows[s->type].name;
+    }
+    if (s->value.state == TC_VALUE_BYTES)
+        lies->waiting[lies->waiting_count++ % TC_LIES_KEPT] =
+            (struct tc_lie){.value = s->value, .sequence = s->sequence, .has_sequence = s->has_sequence, .to = m->to};
+}
+
+/* A replica voted for the value or decided it. `sequence` NULL: not known. */
+static void note_support(struct tc_lies *lies, uint16_t replica, const struct tc_value *value, const uint64_t *sequence)
+{
+    const uint64_t kept = lies->waiting_count < TC_LIES_KEPT ? lies->waiting_count : TC_LIES_KEPT;
+    for (uint64_t i = 0; i < kept && !lies->is_taken_up && value->state == TC_VALUE_BYTES; i++) {
+        const struct tc_lie *lie = &lies->waiting[i];
+        lies->is_taken_up = lie->to == replica && memcmp(lie->value.bytes, value->bytes, TC_VALUE_SIZE) == 0 &&
+                            (!sequence || !lie->has_sequence || lie->sequence == *sequence);
+    }
+}
+
+static void note_message(struct tc_lies *lies, const struct tc_oracle_env *env, const struct tc_observation *o)
+{
+    const struct tc_message *m = o->message.message;
+    const struct tc_statement *s = m->statements;
+    if (m->touched) {
+        if (o->message.delivered && !tc_nodeset_has(&env->faults->signed_for, m->to) && is_lie(lies, m))
+            note_lie(lies, env->protocol, m);
+    } else if (o->message.sent && m->statement_count > 0 && s->kind == TC_KIND_VOTE) {
+        note_support(lies, s->signer, &s->value, s->has_sequence ? &s->sequence : NULL);
+    }
+}
+
+void tc_lies_observe(struct tc_lies *lies, const struct tc_oracle_env *env, const struct tc_observation *observation)
+{
+    if (!lies->forged || tc_nodeset_empty(lies->forged))
+        return;
+    if (observation->kind == TC_OBS_MESSAGE) {
+        note_message(lies, env, observation);
+    } else if (observation->kind == TC_OBS_EXECUTED) {
+        note_support(lies, observation->node, &observation->executed.value, &observation->executed.sequence);
+    } else if (observation->kind == TC_OBS_NOTE && observation->not_carried && lies->refused++ == 0) {
+        struct tc_text t = tc_text_begin(lies->refusal, sizeof lies->refusal);
+        tc_text_add(&t, "%s", observation->text);
+    }
+}
+
+enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text *t)
+{
+    if (!lies->forged || tc_nodeset_empty(lies->forged))
+        return TC_LIES_NONE;
+    /* A message that its connection refuses is still observed as delivered. */
+    if (lies->delivered <= lies->refused) {
+        tc_text_add(t, "messages were forged for ");
+        tc_text_whos(t, lies->forged);
+        tc_text_add(t, ", but none reached a correct replica");
+        if (lies->refused > 0)
+            tc_text_add(t, " as the attack sent it (%s)", lies->refusal);
+        return TC_LIES_OPEN;
+    }
+    if (lies->unsigned_count > 0 && !lies->is_taken_up) {
+        tc_text_add(t,
+                    "no correct replica took up a forged %s, whose '%s' turncoat cannot make: add to the protocol's "
+                    "file sign = ed25519 { over = …, into = \"%s\" }, with its scheme",
+                    lies->unsigned_type, lies->unsigned_field, lies->unsigned_field);
+        return TC_LIES_OPEN;
+    }
+    const uint64_t count = lies->delivered - lies->refused;
+    tc_text_number(t, count);
+    tc_text_add(t, count == 1 ? " forged message reached a correct node" : " forged messages reached correct nodes");
+    return TC_LIES_SHOWN;
+}
