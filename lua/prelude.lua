@@ -29,3 +29,45 @@ function pause_for(c, id, seconds)
   c:after(seconds, resume)
   return resume
 end
+
+-- The premise of an attack is open until it is shown, and stays shown.
+local premise = nil -- what is missing, or true
+
+---Says what is still missing for the attack to show anything.
+---@param c table the context
+---@param format string with the rest, as for string.format
+function premise_open(c, format, ...)
+  if premise == true then return end
+  local why = format:format(...)
+  if why ~= premise then c:check("premise", nil, why) end
+  premise = why
+end
+
+---Says that the attack did what it is about. Only the first call counts.
+---@param c table the context
+---@param format string with the rest, as for string.format
+function premise_shown(c, format, ...)
+  if premise == true then return end
+  premise = true
+  c:check("premise", true, format:format(...))
+end
+
+---A default victim: a replica that has a link to the given one, also if that stands behind sentries.
+---@param c table the context
+---@param replica integer
+---@param places? integer which of its peers, counted on from its own number; 1 if not given
+---@return integer
+function peer_of(c, replica, places)
+  local peers, before = c:peers(replica), 0
+  for _, id in ipairs(peers) do
+    if id < replica then before = before + 1 end
+  end
+  return peers[(before + (places or 1) - 1) % #peers + 1]
+end
+
+---Whether the sender signed the message, and does not just relay it.
+---@param m table a message
+---@return boolean
+function is_own(m)
+  return m:has("signer") and m.signer == m.from
+end

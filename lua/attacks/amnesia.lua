@@ -18,7 +18,8 @@ return attack "amnesia" {
     s.left = a.times
     -- Not the one that collects the traitor's votes.
     s.traitor = c.traitors[1]
-    s.victim = (s.traitor + 2) % c.n
+    s.victim = peer_of(c, s.traitor, 2)
+    premise_open(c, "replica %d sent no %s in a view that replica %d led", s.victim, a.after, s.traitor)
   end,
 
   on_message = function(c, m, a)
@@ -28,7 +29,7 @@ return attack "amnesia" {
       if m.signer ~= s.traitor or (m.phase ~= "" and m.phase ~= "prepare") then return end
       if s.view == nil and s.left > 0 and m.occurrence == 0 then
         local second, why = m:perturb()
-        if not second then return c:note(why) end
+        if not second then return premise_open(c, "no second proposal: %s", why) end
         s.view, s.slot, s.value, s.killed, s.told = m.view, m.slot, m.value, false, 0
         s.second, s.left = second:sign(s.traitor), s.left - 1
         s.first = m:copy()
@@ -47,6 +48,7 @@ return attack "amnesia" {
     s.told = s.told + 1
     if left and s.told < c.n - 1 then return end
     s.killed = true
+    premise_open(c, "replica %d was killed, but the attack ended before it was sent the proposal", s.victim)
     local victim, second = s.victim, voted and s.second or s.first
     local function strike(c, a)
       c:kill(victim)
@@ -57,6 +59,7 @@ return attack "amnesia" {
         c:after(a.wait, function(c)
           c:send(second, { from = s.traitor, to = victim })
           s.deaf = false
+          premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, a.after)
         end)
       end)
     end

@@ -6,7 +6,7 @@ return attack "bad-handshake" {
   args     = {
     fault   = { "auth-bad", "ephemeral-withheld, ephemeral-bad, auth-withheld, auth-bad or auth-garbled" },
     traitor = { -1, "the replica with the bad handshake; -1: the first that may be a traitor", min = -1 },
-    victim  = { 1, "the node that it greets", min = 0 },
+    victim  = { -1, "the node that it greets; -1: its next peer", min = -1 },
     times   = { 3, "how many handshakes in a row", min = 1 },
   },
   traitors = function(c, a)
@@ -17,6 +17,6 @@ return attack "bad-handshake" {
   verdict  = "holds  crashes  no replica ended",
 
   on_start = function(c, a)
-    c:break_handshake(a.fault, a.traitor, a.victim, a.times)
+    c:break_handshake(a.fault, a.traitor, a.victim >= 0 and a.victim or peer_of(c, a.traitor), a.times)
   end,
 }

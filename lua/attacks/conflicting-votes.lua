@@ -11,10 +11,15 @@ return attack "conflicting-votes" {
   expect   = { safety = true, evidence = true },
   verdict  = "caught  equivocation  replica 1 signed two prepares for view 0, sequence 77",
 
+  on_start = function(c)
+    premise_open(c, "replica %d cast no vote for a proposal that was seen", c.traitors[1])
+  end,
+
   on_message = function(c, m, a)
     if m.kind == "propose" then
       if not c.state[m.slot] then
-        local second = m:perturb() -- never sent: it supplies another value to vote for
+        local second, why = m:perturb() -- never sent: it supplies another value to vote for
+        if not second then premise_open(c, "no other value to vote for: %s", why) end
         c.state[m.slot] = second or false
       end
       return
@@ -23,6 +28,7 @@ return attack "conflicting-votes" {
     local second = c.state[m.slot]
     if not second or c:random(m.slot) >= a.share then return end
     local lie = m:vote_for(second):sign(m.signer)
+    if m:has("value") and lie.value ~= m.value then premise_shown(c, "replica %d sent two votes for one slot", m.signer) end
     if a.first then return replace(lie, m, "two votes") end
     return replace(m, lie, "two votes")
   end,

@@ -19,12 +19,14 @@ return attack "cut-view-change" {
     c:sever(s.next, s.other)
     c:pause(s.leader)
     s.said = {}
+    premise_open(c, "no replica asked for a view change while replica %d was stopped", s.leader)
   end,
 
   on_message = function(c, m, a)
     local s = c.state
     if s.healing or m.view <= s.view then return end
     s.said[m.from] = true
+    premise_shown(c, "a view change began while the link between %d and %d was cut", s.next, s.other)
     if s.said[s.next] and s.said[s.other] then
       s.healing = true
       c:after(a.heal, function(c) c:heal() end)

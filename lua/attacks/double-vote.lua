@@ -7,7 +7,7 @@ return attack "double-vote" {
   args     = {
     phase   = { "prevote", "which vote is doubled: prevote, precommit or both" },
     traitor = { -1, "the validator that signs twice; -1: the first replica that may", min = -1 },
-    victim  = { -1, "the peer that is shown both; -1: the next one" },
+    victim  = { -1, "the peer that is shown both; -1: the traitor's next peer" },
     times   = { 1, "how many votes are doubled, at a height each (both: two)", min = 1 },
     apart   = { 1, "heights between two of them", min = 1 },
     since   = { 0, "the first height at which it may be", min = 0 },
@@ -22,9 +22,11 @@ return attack "double-vote" {
   verdict  = "caught  equivocation  replica 0 signed two prevotes for height 12, round 0",
 
   on_start = function(c, a)
-    c.state.victim = a.victim >= 0 and a.victim or (a.traitor + 1) % c.n
+    c.state.victim = a.victim >= 0 and a.victim or peer_of(c, a.traitor)
     c.state.done, c.state.next = 0, a.since
     c.state.height, c.state.offered = 0, 0
+    premise_open(c, "replica %d sent replica %d no vote that could be doubled; its peers are %s (--arg victim=…)",
+      a.traitor, c.state.victim, table.concat(c:peers(a.traitor), ", "))
   end,
 
   -- The peer must receive both votes before it leaves the height. Until the second vote is sent, the traitor relays no
@@ -53,6 +55,7 @@ return attack "double-vote" {
     local lie = m:vote_for(NIL):sign(m.signer)
     s.done, s.next, s.lied, s.phase = s.done + 1, m.sequence + a.apart, m.sequence, m.phase
     c:note(("two %ss at height %d, round %d, shown to replica %d"):format(m.phase, m.sequence, m.view, m.to))
+    premise_shown(c, "replica %d was sent two %ss of replica %d for height %d", m.to, m.phase, m.from, m.sequence)
     if a.first then return replace(lie, m, "two votes") end
     return replace(m, lie, "two votes")
   end,

@@ -11,15 +11,26 @@ return attack "equivocate-half" {
   expect   = { safety = true, evidence = true },
   verdict  = "caught  equivocation  replica 0 signed two proposals for view 0, sequence 1913",
 
+  on_start = function(c)
+    premise_open(c, "replica %d sent no proposal to a backup: it did not lead", c.traitors[1])
+  end,
+
   on_message = function(c, m, a)
-    -- Only its own messages: it cannot change those that peers relay.
-    if not m:has("signer") or not c:is_traitor(m.signer) or m.from ~= m.signer then return end
-    local e = c.state[m.slot]
+    if not is_own(m) then return end -- it cannot change what peers relay
+    local e = m:has("slot") and c.state[m.slot]
+    if not c:is_traitor(m.from) then
+      if e and e.side[m.from] and m.kind == "vote" and (not m:has("value") or m.value == e.value) then
+        premise_shown(c, "replica %d voted for a second proposal of replica %d", m.from, c.traitors[1])
+      end
+      return
+    end
     if m.kind == "propose" and not e then
       local second, why = m:perturb{ omit_requests = a.omit_requests }
-      if not second then return c:note(why) end
-      e = { second = second:sign(m.signer), side = c:split(c:backups(m.view), a.share, m.slot) }
+      if not second then return premise_open(c, "no second proposal: %s", why) end
+      local backups = c.gossips and c:peers(m.from) or c:backups(m.view)
+      e = { second = second:sign(m.signer), value = second.value, side = c:split(backups, a.share, m.slot) }
       c.state[m.slot] = e
+      premise_open(c, "no correct replica voted for a second proposal: see `second` and `sign` in the protocol's file")
     end
     if not (e and e.side[m.to]) then return end
     if m.kind == "propose" then return replace(e.second, "the second proposal") end

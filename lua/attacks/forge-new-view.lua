@@ -12,6 +12,10 @@ return attack "forge-new-view" {
   expect   = { safety = true, evidence = true },
   verdict  = "holds  justification  the forged new view was rejected; the view after it went on",
 
+  on_start = function(c)
+    premise_open(c, "replica %d sent no new view with something to forge; slow timers need a longer --arg pause", c.traitors[1])
+  end,
+
   on_message = function(c, m, a)
     local s = c.state
     if m.kind == "vote" then
@@ -42,6 +46,8 @@ return attack "forge-new-view" {
       s[m.view] = count > 0 and forged:sign(m.signer) or false
       c:note(("new view %d: %d of %d re-proposals replaced by nothing"):format(m.view, count, #found))
     end
-    if s[m.view] then return replace(s[m.view], "a new view that forgets what was prepared") end
+    if not s[m.view] then return end
+    premise_shown(c, "replica %d sent a forged new view %d", m.signer, m.view)
+    return replace(s[m.view], "a new view that forgets what was prepared")
   end,
 }

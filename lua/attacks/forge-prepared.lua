@@ -12,6 +12,10 @@ return attack "forge-prepared" {
   expect   = { safety = true, evidence = true },
   verdict  = "holds  justification  the new view was rejected; the view after it went on",
 
+  on_start = function(c)
+    premise_open(c, "replica %d sent no new view with something to forge; slow timers need a longer --arg pause", c.traitors[1])
+  end,
+
   on_message = function(c, m, a)
     local s = c.state
     if m.kind == "propose" then
@@ -70,6 +74,7 @@ return attack "forge-prepared" {
         end
       end
       s[m.view] = forged:sign(m.signer)
+      premise_shown(c, "replica %d sent a forged new view %d", m.signer, m.view)
       c:note(("new view %d rests on %d forged certificates"):format(m.view, #claims))
     end
     if s[m.view] then return replace(s[m.view], "a new view that rests on forged certificates") end

@@ -16,6 +16,7 @@ return attack "forking" {
   -- What justifies proposals, newest last. Only blocks have a parent: announcements of the basic protocol have none.
   on_start = function(c)
     c.state.seen, c.state.forks, c.state.followed = {}, 0, 0
+    premise_open(c, "replica %d led no view in which it could extend an older certificate", c.traitors[1])
   end,
 
   on_message = function(c, m, a)
@@ -33,13 +34,7 @@ return attack "forking" {
     end
     if not m:has("view") or m.signer ~= c:leader(m.view) then return end
     local ok, parent = pcall(function() return m.fields.parent end)
-    if not ok or not parent then
-      if c.protocol == "pbft" and not s.told then
-        s.told = true
-        c:note("proposals of " .. c.protocol .. " extend nothing: there is nothing to fork")
-      end
-      return
-    end
+    if not ok or not parent then return end
 
     if not c:is_traitor(m.signer) then
       local view = m.fields.justify.view
@@ -76,9 +71,10 @@ return attack "forking" {
         local second, why = forged:perturb() -- another batch, and the digest that goes with the new parent
         if second then
           s.forks = s.forks + 1
+          premise_shown(c, "replica %d extended an older certificate in view %d", m.signer, m.view)
           s[m.view] = { proposal = second:sign(m.signer), phase = m.phase, voters = {}, count = 0 }
         else
-          c:note(why)
+          premise_open(c, "no second proposal: %s", why)
         end
       end
     end

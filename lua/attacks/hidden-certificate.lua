@@ -15,6 +15,7 @@ return attack "hidden-certificate" {
 
   on_start = function(c)
     c.state.shown = 0
+    premise_open(c, "replica %d led no view as far as the certificate that is to be hidden", c.traitors[1])
   end,
 
   on_message = function(c, m, a)
@@ -46,6 +47,7 @@ return attack "hidden-certificate" {
       if s[m.view] then return drop("it would tell what is hidden") end
       return
     end
+    premise_shown(c, "replica %d hid a certificate in view %d", m.signer, m.view)
     if a.from_next then
       s[m.view] = s[m.view] or { next = c:leader(m.view + 1) }
       if m.to == s[m.view].next then return drop("hidden from the next leader") end

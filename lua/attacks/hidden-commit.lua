@@ -15,11 +15,13 @@ return attack "hidden-commit" {
   on_start = function(c, a)
     c.state.left = a.times
     c.state.view = c.view
+    premise_open(c, "no %s vote was seen that could be hidden", a.phase)
   end,
 
   on_message = function(c, m, a)
     local s = c.state
     if m.kind == "new_view" then
+      if s.chosen and m.view > s.view then premise_shown(c, "view %d began after votes were hidden from all but one", m.view) end
       if s.paused and m.view > s.view then
         c:resume(s.paused)
         c:release("hidden")
@@ -39,6 +41,7 @@ return attack "hidden-commit" {
       end
       s.chosen = others[c:random("chosen " .. s.view, #others)]
       c:note("replica " .. s.chosen .. " alone sees the votes of view " .. s.view)
+      premise_open(c, "votes were hidden, but no new view followed; slow timers need a longer --arg pause")
       c:after(a.hide, function(c, a)
         s.paused = c:leader(s.view)
         c:pause(s.paused)

@@ -15,6 +15,7 @@ return attack "late-delivery" {
     local s = c.state
     local backups = c:backups(c.view)
     s.victim = a.victim >= 0 and a.victim or backups[#backups]
+    premise_open(c, "the others never went on while messages to replica %d were held back", s.victim)
     local function again(c, a)
       c:release("late")
       s.sequence = nil
@@ -34,6 +35,9 @@ return attack "late-delivery" {
     end
     if not m:has("sequence") then return end
     if s.sequence == nil and m.kind == "propose" and m.sequence % 4 == 1 then s.sequence = m.sequence end
+    if s.sequence and m.kind == "vote" and m.sequence > s.sequence then
+      premise_shown(c, "the others went past sequence %d before replica %d heard of it", s.sequence, s.victim)
+    end
     if m.sequence == s.sequence then return hold("late", "until the state has come") end
   end,
 

@@ -6,7 +6,7 @@ return attack "oversized-part-set" {
   protocols = { "cometbft" },
   args     = {
     traitor = { -1, "the proposer; -1: the first replica that may be a traitor", min = -1 },
-    victim  = { -1, "the peer that receives the proposal; -1: the next one" },
+    victim  = { -1, "the peer that receives the proposal; -1: the traitor's next peer" },
     total   = { 4294967295, "how many parts", min = 1, max = 4294967295 },
     times   = { 1, "how many proposals", min = 1 },
     grace   = { 0.5, "seconds by which the peer hears of that proposal later from others than from its proposer", min = 0 },
@@ -19,8 +19,10 @@ return attack "oversized-part-set" {
   verdict  = "holds  crashes  no replica ended",
 
   on_start = function(c, a)
-    c.state.victim = a.victim >= 0 and a.victim or (a.traitor + 1) % c.n
+    c.state.victim = a.victim >= 0 and a.victim or peer_of(c, a.traitor)
     c.state.done = 0
+    premise_open(c, "replica %d sent replica %d no proposal; its peers are %s (--arg victim=…)",
+      a.traitor, c.state.victim, table.concat(c:peers(a.traitor), ", "))
   end,
 
   on_message = function(c, m, a)
@@ -35,6 +37,7 @@ return attack "oversized-part-set" {
     lie.fields.block_id.part_set_header.total = a.total
     s.done, s.slot = s.done + 1, m.slot
     c:note(("a proposal of %d parts for height %d is shown to replica %d"):format(a.total, m.sequence, m.to))
+    premise_shown(c, "replica %d was sent a proposal of %d parts", m.to, a.total)
     return replace(lie:sign(m.signer), "more parts than a block can have")
   end,
 }

@@ -10,6 +10,10 @@ return attack "padded-certificate" {
   expect   = { safety = true },
   verdict  = "holds  justification  replicas that received one signature three times did not follow",
 
+  on_start = function(c)
+    premise_open(c, "replica %d sent no certificate: it did not lead", c.traitors[1])
+  end,
+
   on_message = function(c, m, a)
     local s = c.state
     if m.kind == "propose" and m.type == "pre-prepare" then
@@ -35,6 +39,7 @@ return attack "padded-certificate" {
         signers[i], signatures[i] = justify.signers[1], justify.signatures[1]
       end
       padded.fields.justify.signers, padded.fields.justify.signatures = signers, signatures
+      premise_shown(c, "replica %d sent a certificate that repeats one signature", m.signer)
       return replace(padded:sign(m.signer), "one signature, a quorum of times")
     end
     if s.resume then s.resume(c) end
@@ -58,6 +63,7 @@ return attack "padded-certificate" {
       end
       padded.fields.view_changes, padded.fields.pre_prepares = changes, orders
       s[m.view] = padded:sign(m.signer)
+      premise_shown(c, "replica %d sent a new view that repeats one view change", m.signer)
     end
     if s[m.view] then return replace(s[m.view], "one view change, a quorum of times") end
   end,

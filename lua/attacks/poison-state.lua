@@ -17,6 +17,7 @@ return attack "poison-state" {
     local s = c.state
     s.traitor = c.traitors[1]
     s.victim, s.lies = (s.traitor + 1) % c.n, 0
+    premise_open(c, "replica %d was sent no state: it needs a longer --arg cut to fall behind", s.victim)
     local others = {}
     for _, id in ipairs(c.replicas) do
       if id ~= s.victim then table.insert(others, id) end
@@ -39,7 +40,10 @@ return attack "poison-state" {
     local truth = m.fields.snapshot
     local lie = m:with{ snapshot = truth:sub(1, -2) .. string.char(truth:byte(-1) ~ 1) }:sign(s.traitor)
     s.lies = s.lies + 1
-    c:after(a.late, function(c) c:send(lie, { from = s.traitor, to = s.victim }) end)
+    c:after(a.late, function(c)
+      c:send(lie, { from = s.traitor, to = s.victim })
+      premise_shown(c, "replica %d was sent a false state", s.victim)
+    end)
   end,
 
   on_end = function(c)

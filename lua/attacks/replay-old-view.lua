@@ -17,6 +17,8 @@ return attack "replay-old-view" {
   on_start = function(c, a)
     local s = c.state
     s.view, s.left, s.first, s.kept, s.votes = c.view, a.changes, 1, {}, 0
+    s.highest = c.view -- c.view falls again where each height has rounds of its own
+    premise_open(c, "no view became old, so nothing was sent again; slow timers need a longer --arg pause")
 
     local function resume(c)
       if s.paused then c:resume(s.paused) end
@@ -40,8 +42,9 @@ return attack "replay-old-view" {
       for i = 0, count - 1 do
         local at = (first - 1 + i) % count + 1
         local old = s.kept[at]
-        if sent < math.min(a.burst, 200) and old.view < c.view then
+        if sent < math.min(a.burst, 200) and old.view < math.max(s.highest, c.view) then
           c:send(old.message, { from = old.from, to = old.to })
+          premise_shown(c, "messages of view %d were sent again in a later one", old.view)
           sent = sent + 1
           s.first = at % count + 1
         end
@@ -54,6 +57,7 @@ return attack "replay-old-view" {
 
   on_message = function(c, m)
     local s = c.state
+    s.highest = math.max(s.highest, c.view)
     if not m:has("view") or #s.kept >= 600 then return end
     -- Of votes, a few are enough; of view changes and new views, all.
     if m.kind == "vote" then

@@ -16,6 +16,7 @@ return attack "silence" {
     s.rank = function(phase) return order[phase] or 0 end
     s.from = s.rank(a.phase)
     s.hidden, s.silent = 0, false
+    premise_open(c, "replica %d never led: it had nothing to be silent about", c.traitors[1])
   end,
 
   on_message = function(c, m, a)
@@ -30,6 +31,7 @@ return attack "silence" {
     end
     if m.kind == "propose" and s.rank(m.phase) >= s.from and m.signer == c:leader(m.view) then
       s.silent = true
+      premise_shown(c, "replica %d was silent as the leader of view %d", m.from, m.view)
       return drop("it leads, and says nothing")
     end
     if m.kind == "view_change" and ok and justify and s.known and justify.view > s.known.view then

@@ -1,3 +1,32 @@
+local STALL = 0.2 -- seconds beyond the usual pace from which a pause counts as a timeout
+
+-- The premise: the silent replica led. From then on the others have to replace it.
+local function has_led(c, why)
+  local s = c.state
+  if s.led then return end
+  s.led = true
+  premise_shown(c, "replica %d %s", c.traitors[1], why)
+  c:check("replacement", nil, ("no other replica took over from replica %d while it was silent"):format(c.traitors[1]))
+end
+
+local function is_replaced(c, how)
+  has_led(c, "was replaced while it was silent")
+  c.state.replaced = true
+  c:check("replacement", true, how)
+end
+
+-- Another replica proposed or decided. If that ends a stall, they had waited for the silent one, unless they have
+-- the same leader as before. Without a pace from before the attack, the step after the stall gives one.
+local function goes_on(c, same_leader)
+  local s = c.state
+  local pace, stall = c.pace, c.now - s.since
+  if pace == 0 then pace, stall, s.waited = stall, s.waited or 0, stall end
+  s.since = c.now
+  if not s.led and not same_leader and stall >= pace + math.max(pace, STALL) then
+    is_replaced(c, ("the others went on after a stall of %.1f s"):format(stall))
+  end
+end
+
 return attack "silent-leader" {
   summary  = "The leader of the current view falls silent for good; the others must replace it.",
   source   = "Castro & Liskov, Practical Byzantine Fault Tolerance, OSDI'99, section 4.4 (view changes)",
@@ -9,9 +38,42 @@ return attack "silent-leader" {
 
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
 
+  on_start = function(c)
+    c.state.view, c.state.since = c.view, c.now
+    premise_open(c, "no sign that replica %d led: no proposal of its own, no new view, no stall. " ..
+      "If another one leads, add `leader`, and the view to `decided`, in the protocol's file", c.traitors[1])
+  end,
+
   on_message = function(c, m, a)
+    local s = c.state
+    if not s.replaced and (m.kind == "propose" or m.kind == "new_view") and is_own(m) then
+      local view, sequence = m:has("view") and m.view or 0, m:has("sequence") and m.sequence or nil
+      if c:is_traitor(m.from) then
+        has_led(c, "led, and its proposal was withheld")
+        s.view, s.sequence = view, math.max(sequence or 0, s.sequence or 0)
+      elseif s.led and (view > s.view or (sequence or 0) > s.sequence) then
+        is_replaced(c, ("replica %d took over"):format(m.from))
+      else
+        s.proposes = true
+        goes_on(c, view == s.view)
+      end
+    end
     if not c:is_traitor(m.from) then return end
     if m.kind == "reply" and not a.replies then return end
     return drop("a silent leader says nothing")
+  end,
+
+  -- Where proposals cannot be read, decisions tell. Those that name no view have view 0.
+  on_decide = function(c, e)
+    local s = c.state
+    if s.replaced or c:is_traitor(e.node) or e.sequence <= (s.decided or -1) then return end
+    local stays = e.view == s.last and e.view > s.view
+    local skips = s.last and e.view > s.last + 1 and not s.led
+    if stays or skips or (s.led and s.sequence > 0 and e.sequence > s.sequence) then
+      is_replaced(c, ("the others decided sequence %d without it"):format(e.sequence))
+    else
+      goes_on(c, s.proposes or (e.view > 0 and e.view == s.view))
+    end
+    s.decided, s.last = e.sequence, e.view
   end,
 }

@@ -18,8 +18,10 @@ return attack "split-vote" {
   expect   = { safety = true, evidence = true },
   verdict  = "caught  equivocation  replica 0 signed two prevotes for height 2, round 0",
 
-  on_start = function(c)
+  on_start = function(c, a)
     c.state.shown, c.state.count = {}, 0
+    premise_open(c, "replica %d did not send one peer its vote and another the vote for nothing; its peers are %s",
+      a.traitor, table.concat(c:peers(a.traitor), ", "))
   end,
 
   -- Each peer is sent one vote: a peer that reports evidence received the other from a third.
@@ -30,15 +32,14 @@ return attack "split-vote" {
     if not m:has("signer") or m.signer ~= a.traitor or m.value == NIL or m.sequence < a.since then return end
     local shown = s.shown[m.slot]
     if not shown and not s.accused and s.count < a.times then
-      local peers = {}
-      for _, id in ipairs(c.replicas) do
-        if id ~= a.traitor then peers[#peers + 1] = id end
-      end
-      shown = c:split(peers, a.share, m.slot)
+      shown = c:split(c:peers(a.traitor), a.share, m.slot)
       s.shown[m.slot], s.count = shown, s.count + 1
       c:note(("two %ss at height %d, round %d, one to each half"):format(m.phase, m.sequence, m.view))
     end
-    if not shown or not shown[m.to] then return end
+    if not shown then return end
+    shown[shown[m.to] and "lie" or "truth"] = true
+    if shown.lie and shown.truth then premise_shown(c, "peers were sent different %ss for height %d", m.phase, m.sequence) end
+    if not shown[m.to] then return end
     return replace(m:vote_for(NIL):sign(m.signer), "nothing, to this half")
   end,
 }

@@ -9,15 +9,15 @@ return attack "starve-replica" {
   verdict  = "holds  agreement  the starved replica catches up from a checkpoint",
 
   on_start = function(c, a)
-    local others = {} -- the traitor is no leader where the leader has too much power to be one
-    for _, id in ipairs(c:backups(c.view)) do
-      if not c:is_traitor(id) then others[#others + 1] = id end
-    end
+    local others = c:peers(c.traitors[1])
     c.state.victim = a.victim >= 0 and a.victim or others[c:random("victim", #others)]
     c:note("replica " .. c.state.victim .. " is kept in the dark")
+    premise_open(c, "replica %d had no proposal for replica %d: it did not lead", c.traitors[1], c.state.victim)
   end,
 
   on_message = function(c, m, a)
-    if c:is_traitor(m.from) and m.to == c.state.victim then return drop("kept in the dark") end
+    if not c:is_traitor(m.from) or m.to ~= c.state.victim then return end
+    if m.kind == "propose" and is_own(m) then premise_shown(c, "the leader's proposals were kept from replica %d", m.to) end
+    return drop("kept in the dark")
   end,
 }

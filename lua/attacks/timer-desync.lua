@@ -14,6 +14,7 @@ return attack "timer-desync" {
   verdict  = "holds  bounded recovery  replicas entered views up to 0.35 s apart, and met again within one view timer",
 
   on_start = function(c, a)
+    premise_open(c, "replica %d sent no proposal or timeout that could come late; slow timers need a longer --arg cut", c.traitors[1])
     local function silence(c, a)
       local leader = c:leader(c.view)
       if not c:is_traitor(leader) then
@@ -29,6 +30,8 @@ return attack "timer-desync" {
     if not c:is_traitor(m.from) or not m:has("view") then return end
     local s = c.state
     if not s[m.view] then s[m.view] = c:split(c:backups(c:leader(0) == m.from and 0 or m.view), a.share, m.view) end
-    if s[m.view][m.to] then return delay(a.lag, "this one hears it late") end
+    if not s[m.view][m.to] then return end
+    premise_shown(c, "replica %d heard of view %d later than others", m.to, m.view)
+    return delay(a.lag, "this one hears it late")
   end,
 }
