@@ -30,25 +30,21 @@ function pause_for(c, id, seconds)
   return resume
 end
 
--- The premise of an attack is open until it is shown, and stays shown.
-local premise = nil -- what is missing, or true
+local is_shown = false -- the premise of an attack is open until it is shown, and then stays so
 
 ---Says what is still missing for the attack to show anything.
 ---@param c table the context
 ---@param format string with the rest, as for string.format
 function premise_open(c, format, ...)
-  if premise == true then return end
-  local why = format:format(...)
-  if why ~= premise then c:check("premise", nil, why) end
-  premise = why
+  if not is_shown then c:check("premise", nil, format:format(...)) end
 end
 
 ---Says that the attack did what it is about. Only the first call counts.
 ---@param c table the context
 ---@param format string with the rest, as for string.format
 function premise_shown(c, format, ...)
-  if premise == true then return end
-  premise = true
+  if is_shown then return end
+  is_shown = true
   c:check("premise", true, format:format(...))
 end
 

@@ -10,7 +10,7 @@ return attack "amnesia" {
     times = { 3, "how often", min = 1 },
   },
   traitors = function(c) return { c:leader(c.view) } end,
-  expect   = { safety = true, liveness = true, evidence = true },
+  expect   = { safety = true, liveness = true }, -- after a timeout the traitor signs nothing new
   verdict  = "holds  equivocation  the second proposal had no second vote",
 
   on_start = function(c, a)
