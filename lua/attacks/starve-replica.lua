@@ -2,7 +2,7 @@ return attack "starve-replica" {
   summary  = "The leader sends one backup nothing, and behaves correctly towards all others.",
   source   = "Berger et al., In-dark attacks on BFT state machine replication, SRDS'21",
   tags     = { "liveness", "selective" },
-  kinds    = { "propose", "vote", "new_view", "checkpoint", "sync" },
+  kinds    = { "propose", "vote?", "new_view?", "checkpoint?", "sync?" },
   args     = { victim = { -1, "the backup to starve; -1: chosen by the seed" } },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true, liveness = true },

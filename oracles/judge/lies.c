@@ -2,24 +2,42 @@
 
 #include "reference/protocol/fields.h"
 
-#include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
 #define SIGNATURE_LEN_MIN 8 /* bytes; shorter ones are flags or names */
 
 /* ---- fields that look like a signature ---- */
 
-/* Whether a word of the name ends at `len` and is one of these. Words begin after a sign or with a capital letter.
+static bool is_capital(char c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+static bool is_letter(char c)
+{
+    return is_capital(c) || (c >= 'a' && c <= 'z');
+}
+
+/* Whether the text begins with the word, which is in lower case, in any case. */
+static bool begins_with(const char *text, const char *word)
+{
+    while (*word && *word == (is_capital(*text) ? *text - 'A' + 'a' : *text)) {
+        text++;
+        word++;
+    }
+    return !*word;
+}
+
+/* Whether a word of the name ends at `len` and is one of these. Words begin after a separator or with a capital letter.
  * Returns where it begins, or -1. */
 static int find_word(const char *name, size_t len, const char *const *words)
 {
     for (; *words; words++) {
         const size_t word_len = strlen(*words);
-        if (word_len > len || strncasecmp(name + len - word_len, *words, word_len) != 0)
+        if (word_len > len || !begins_with(name + len - word_len, *words))
             continue;
         const size_t at = len - word_len;
-        if (at == 0 || !isalpha((unsigned char)name[at - 1]) || isupper((unsigned char)name[at]))
+        if (at == 0 || !is_letter(name[at - 1]) || is_capital(name[at]))
             return (int)at;
     }
     return -1;
@@ -34,7 +52,7 @@ static bool is_signature_name(const char *name)
     size_t len = strlen(name);
     const int form = find_word(name, len, forms);
     if (form > 0)
-        len = (size_t)form - !isalpha((unsigned char)name[form - 1]);
+        len = (size_t)form - !is_letter(name[form - 1]);
     return find_word(name, len, words) >= 0;
 }
 

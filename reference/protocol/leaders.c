@@ -98,7 +98,7 @@ static uint64_t find_period(const struct tc_power_set *powers, uint32_t n)
     return unit > 0 ? powers->total / unit : n;
 }
 
-/* The newest proposal that tells who leads at that place, or NULL. */
+/* The newest proposal that names the leader at that place, or NULL. */
 static const struct tc_turn *find_alike(const struct tc_leaders *leaders, bool rounds, uint64_t period, uint64_t view,
                                         uint64_t sequence)
 {

@@ -1,4 +1,4 @@
-/* Where a cluster stands and who leads there, from its proposals and decisions: what scripts know as c.view and
+/* A cluster's view, sequence number and leaders, from its proposals and decisions: what scripts know as c.view and
  * c:leader. Pure; of a fixed size. */
 #ifndef TC_LEADERS_H
 #define TC_LEADERS_H

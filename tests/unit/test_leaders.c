@@ -1,4 +1,4 @@
-/* Who leads, where that depends on the sequence number or is known only from proposals and decisions. */
+/* Leaders that depend on the sequence number, or are known only from proposals and decisions. */
 #include "described_fixture.h"
 #include "reference/protocol/leaders.h"
 
