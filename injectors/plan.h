@@ -94,11 +94,17 @@ enum tc_call_kind {
     TC_CALL_END /* the attack ends (end of `during`) */
 };
 
+struct tc_leaders; /* reference/protocol/leaders.h */
+struct tc_links;   /* network.h */
+
 /* The arguments of a call. Borrowed for the call. */
 struct tc_call {
     enum tc_call_kind kind;
     uint64_t now_ns;
     uint64_t view;                            /* highest view in which its leader has proposed */
+    const struct tc_leaders *leaders;         /* NULL: nothing was seen */
+    const struct tc_links *linked;            /* links that have been up; NULL or empty: not known */
+    uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_message *message;         /* MESSAGE, HEAR */
     const struct tc_observation *observation; /* DECIDE, VIEW */

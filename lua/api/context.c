@@ -3,6 +3,7 @@
 
 #include "proxy/base/names.h"
 #include "proxy/base/random.h"
+#include "reference/protocol/leaders.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +14,7 @@ enum field {
     F_QUORUM,
     F_VIEW,
     F_NOW,
+    F_PACE,
     F_STATE,
     F_ARGS,
     F_TRAITORS,
@@ -30,6 +32,7 @@ static const struct {
               {"quorum", F_QUORUM},
               {"view", F_VIEW},
               {"now", F_NOW},
+              {"pace", F_PACE},
               {"state", F_STATE},
               {"args", F_ARGS},
               {"traitors", F_TRAITORS},
@@ -176,49 +179,46 @@ static int context_split(lua_State *L)
     return 1;
 }
 
-static uint64_t read_view_argument(lua_State *L, struct tc_script *script, int arg)
+static uint64_t read_number_argument(lua_State *L, int arg, uint64_t otherwise, const char *expected)
 {
     if (lua_isnoneornil(L, arg))
-        return script->call ? script->call->view : 0;
-    lua_Integer view = luaL_checkinteger(L, arg);
-    luaL_argcheck(L, view >= 0, arg, "expected a view from 0");
-    return (uint64_t)view;
+        return otherwise;
+    lua_Integer number = luaL_checkinteger(L, arg);
+    luaL_argcheck(L, number >= 0, arg, expected);
+    return (uint64_t)number;
 }
 
-/* Where only proposals name the leader, views without one are taken to follow the script's own view in turn. */
-static uint16_t guess_leader(const struct tc_script *script, uint64_t view)
+/* The sequence number of the message or decision that is being handled, else the cluster's. */
+static uint64_t find_sequence(const struct tc_call *call)
 {
-    const uint32_t n = script->env.cluster->n;
-    const uint64_t now = script->call ? script->call->view : 0;
-    const uint16_t leader = tc_protocol_leader(script->protocol, &script->env, now);
-    return (uint16_t)((leader == TC_NODE_NONE ? view : leader + n - now % n + view) % n);
+    if (call->message && call->message->statement_count > 0 && call->message->statements[0].has_sequence &&
+        call->message->statements[0].kind != TC_KIND_REQUEST)
+        return call->message->statements[0].sequence;
+    if (call->kind == TC_CALL_DECIDE)
+        return call->observation->executed.sequence;
+    return call->leaders ? call->leaders->sequence : 0;
 }
 
-/* Skips replicas without voting power, which never lead. */
-static uint16_t find_leader(const struct tc_script *script, uint64_t view)
+/* Of the arguments ([view [, sequence]]). */
+static uint16_t find_leader(lua_State *L, const struct tc_script *script)
 {
-    const struct tc_powers *powers = script->env.powers;
-    const struct tc_power_set *set = powers ? tc_powers_at(powers, TC_SEQUENCE_LATEST) : NULL;
-    const uint16_t leader = tc_protocol_leader(script->protocol, &script->env, view);
-    if (leader == TC_NODE_NONE)
-        return guess_leader(script, view);
-    for (uint32_t i = 0; set && i < script->env.cluster->n; i++)
-        if (set->of[(leader + i) % script->env.cluster->n] > 0)
-            return (uint16_t)((leader + i) % script->env.cluster->n);
-    return leader;
+    static const struct tc_leaders none;
+    const struct tc_call *call = script->call;
+    const uint64_t view = read_number_argument(L, 2, call->view, "expected a view from 0");
+    const uint64_t sequence = read_number_argument(L, 3, find_sequence(call), "expected a sequence number from 0");
+    return tc_leaders_find(call->leaders ? call->leaders : &none, script->protocol, &script->env, view, sequence);
 }
 
 static int context_leader(lua_State *L)
 {
-    struct tc_script *script = tc_script_running(L);
-    lua_pushinteger(L, find_leader(script, read_view_argument(L, script, 2)));
+    lua_pushinteger(L, find_leader(L, tc_script_running(L)));
     return 1;
 }
 
 static int context_backups(lua_State *L)
 {
     struct tc_script *script = tc_script_running(L);
-    const uint16_t leader = find_leader(script, read_view_argument(L, script, 2));
+    const uint16_t leader = find_leader(L, script);
     struct tc_nodeset set = {0};
     for (uint32_t node = 0; node < script->env.cluster->n; node++)
         if (node != leader)
@@ -294,6 +294,9 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
         break;
     case F_NOW:
         lua_pushnumber(L, (lua_Number)script->call->now_ns / 1e9);
+        break;
+    case F_PACE:
+        lua_pushnumber(L, (lua_Number)script->call->pace_ns / 1e9);
         break;
     case F_STATE:
         tc_lua_push_state(L);

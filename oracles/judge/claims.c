@@ -140,6 +140,10 @@ static bool wants_evidence(const struct tc_judge *judge)
 static bool is_attack_unfinished(const struct tc_judge *judge)
 {
     const char *waive = judge->config.waive;
+    char text[1];
+    struct tc_text discarded = tc_text_begin(text, sizeof text);
+    if (tc_lies_describe(&judge->lies, &discarded) == TC_LIES_OPEN && !is_listed(waive, "premise"))
+        return true;
     for (size_t i = 0; i < judge->check_count; i++)
         if (judge->checks[i].outcome == TC_OPEN && !is_listed(waive, judge->checks[i].name))
             return true;
@@ -193,6 +197,11 @@ static void add_premise_and_checks(struct tc_judge *judge)
                                               [TC_OPEN] = "the attack did not settle its check",
                                               [TC_BROKEN] = "the attack's check failed"};
     const uint64_t effective = judge->faults.effective;
+    char of_lies[sizeof judge->claims[0].text];
+    struct tc_text text = tc_text_begin(of_lies, sizeof of_lies);
+    const enum tc_lies_outcome lies = tc_lies_describe(&judge->lies, &text);
+    if (lies == TC_LIES_OPEN) /* it explains an open premise of the script, and overrules one that is shown */
+        add_text(judge, "premise", TC_OPEN, of_lies);
     for (size_t i = 0; i < judge->check_count; i++) {
         const struct tc_claim *check = &judge->checks[i];
         const bool is_aside = check->outcome == TC_BROKEN && (is_listed(judge->config.waive, check->name) ||
@@ -200,6 +209,8 @@ static void add_premise_and_checks(struct tc_judge *judge)
         if (!is_aside)
             add_text(judge, check->name, check->outcome, check->text[0] ? check->text : unexplained[check->outcome]);
     }
+    if (lies == TC_LIES_SHOWN)
+        add_text(judge, "premise", TC_SHOWN, of_lies);
     if (!judge->config.had_attack)
         return;
     /* A script that only observes and checks needs no fault, if it says that its premise holds. */

@@ -4,6 +4,7 @@
 #define TC_JUDGE_INTERNAL_H
 
 #include "judge.h"
+#include "lies.h"
 #include "oracles/facts/pace.h"
 
 #define SUBSCRIBERS_MAX 32
@@ -56,6 +57,7 @@ struct tc_judge {
     char hidden[192];    /* why links were hidden during the whole run; "": they were not */
     char unread[400];    /* the reason given to tc_judge_unread; "": none */
     struct tc_pace pace;
+    struct tc_lies lies;
     size_t check_count, aside_count, claim_count;
     char discarded[1];
     /* placed last: tc_judge_new does not zero them */

@@ -79,6 +79,7 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
         return NULL;
     memset(judge, 0, offsetof(struct tc_judge, checks));
     judge->config = *config;
+    judge->lies.forged = config->forged;
     judge->n = config->env.cluster->n;
     judge->f = tc_protocol_bearable(config->env.cluster);
     judge->faults.healed_ns = 0;
@@ -234,6 +235,8 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
     if ((unsigned)observation->kind >= TC_OBS_COUNT)
         return;
     judge->order++;
+    if (judge->lies.forged)
+        tc_lies_observe(&judge->lies, &judge->env, observation);
     if (observation->kind == TC_OBS_MESSAGE) {
         feed_message(judge, observation);
         return;

@@ -25,7 +25,9 @@ struct tc_judge_config {
     /* Names with commas between them, valid as long as the judge; NULL: none. Further claims; claims that may stay
      * open, and oracles, rules and checks whose findings are set aside. */
     const char *require, *waive;
-    bool had_attack;             /* a run with an attack of which no fault took effect is inconclusive */
+    bool had_attack; /* a run with an attack of which no fault took effect is inconclusive */
+    /* The identities that a script has signed for so far, valid as long as the judge; NULL: no script. */
+    const struct tc_nodeset *forged;
     enum tc_status expect;       /* HOLDS, VIOLATED or EXPECTED: the outcome that the scenario expects */
     int expect_evidence;         /* 1: a detector must have caught a Byzantine replica; 0 or -1: need not */
     const char *const *disabled; /* names of oracles to leave out, ended by NULL; may be NULL */

@@ -126,11 +126,15 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
 {
     const struct tc_call call = {.kind = kind,
                                  .now_ns = e->now_ns,
-                                 .view = e->view,
+                                 .view = e->leaders.view,
+                                 .leaders = &e->leaders,
+                                 .linked = &e->linked,
+                                 .pace_ns = e->pace_ns ? e->pace_ns : e->longest_ns,
                                  .traitors = &e->traitors,
                                  .message = m,
                                  .observation = observation,
-                                 .first = kind == TC_CALL_DECIDE && observation->executed.sequence >= e->decided,
+                                 .first =
+                                     kind == TC_CALL_DECIDE && observation->executed.sequence >= e->leaders.decided,
                                  .token = token,
                                  .phase = e->phase};
     reset_plan(e);

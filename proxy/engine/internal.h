@@ -7,6 +7,7 @@
 #include "injectors/schedule.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
+#include "reference/protocol/leaders.h"
 
 #define TC_LANE_BUDGET_DEFAULT    ((size_t)4 << 20)
 #define TC_SCHEDULE_ITEMS_DEFAULT ((size_t)1 << 20)
@@ -206,11 +207,12 @@ struct tc_engine {
     /* the script */
     struct tc_plan *plan;
     struct tc_nodeset traitors;
-    bool begun;       /* the BEGIN handler has returned */
-    bool attacking;   /* from DURING to AFTER */
-    bool ended;       /* TC_EV_STOP was received */
-    uint64_t view;    /* tc_call.view */
-    uint64_t decided; /* 1 + largest sequence executed */
+    bool begun;     /* the BEGIN handler has returned */
+    bool attacking; /* from DURING to AFTER */
+    bool ended;     /* TC_EV_STOP was received */
+    struct tc_leaders leaders;
+    uint64_t decided_ns;          /* when the highest sequence number was first executed; 0: none was */
+    uint64_t longest_ns, pace_ns; /* the longest and the second longest time between two of these, before the attack */
     char *rules[TC_RULES_MAX];
     uint32_t rule_count;
     const char *rule;

@@ -215,17 +215,8 @@ uint32_t tc_engine_occurrence(struct tc_engine *e, const struct tc_message *m, u
 static void update_view(struct tc_engine *e, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    if ((s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_NEW_VIEW) || !s->has_view || s->view <= e->view)
-        return;
-    const uint16_t leader = tc_protocol_leader(e->protocol, &e->config.env, s->view);
-    const bool is_first = leader == TC_NODE_NONE && s->kind == TC_KIND_NEW_VIEW; /* it has proposed nothing yet */
-    if (s->signer != leader && !is_first)
-        return;
-    /* Where each proposal has a view of its own, the next one of the same leader is no view change. */
-    const bool goes_on =
-        s->view == e->view + 1 && leader == tc_protocol_leader(e->protocol, &e->config.env, e->view) && !is_first;
-    e->view = s->view;
-    if (goes_on || !e->protocol->is_described || !tc_engine_wants(e, TC_CALL_VIEW))
+    if (!e->config.env.cluster || !tc_leaders_observe(&e->leaders, e->protocol, &e->config.env, s) ||
+        !e->protocol->is_described || !tc_engine_wants(e, TC_CALL_VIEW))
         return;
     struct tc_observation entered = {.kind = TC_OBS_VIEW, .node = s->signer, .time_ns = e->now_ns, .text = ""};
     entered.view.view = s->view;

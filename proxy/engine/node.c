@@ -57,6 +57,17 @@ static void copy_operations(struct tc_engine *e, struct tc_observation *o)
     o->executed.operations = copy;
 }
 
+/* The longest time is kept apart, since it may be that of a cluster that is still starting. */
+static void measure_pace(struct tc_engine *e)
+{
+    const uint64_t gap_ns = e->decided_ns && !e->begun ? e->now_ns - e->decided_ns : 0;
+    if (gap_ns > e->pace_ns)
+        e->pace_ns = gap_ns < e->longest_ns ? gap_ns : e->longest_ns;
+    if (gap_ns > e->longest_ns)
+        e->longest_ns = gap_ns;
+    e->decided_ns = e->now_ns;
+}
+
 /* The observation's memory is valid only during the step, the action until the next one: everything it points to is
  * copied. */
 void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observation)
@@ -83,8 +94,9 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
     if (o->kind == TC_OBS_EXECUTED && o->executed.origin == TC_EXEC_EXECUTED) {
         if (tc_engine_wants(e, TC_CALL_DECIDE))
             tc_engine_call(e, TC_CALL_DECIDE, NULL, o, 0);
-        if (o->executed.sequence >= e->decided)
-            e->decided = o->executed.sequence + 1;
+        if (o->executed.sequence >= e->leaders.decided)
+            measure_pace(e);
+        tc_leaders_decide(&e->leaders, o->executed.view, o->executed.sequence);
     } else if (o->kind == TC_OBS_VIEW && o->view.active && tc_engine_wants(e, TC_CALL_VIEW)) {
         tc_engine_call(e, TC_CALL_VIEW, NULL, o, 0);
     }

@@ -206,12 +206,15 @@ void tc_engine_transport_send(struct tc_engine *e, uint32_t conn, struct tc_pair
         if (status == TC_ELIMIT)
             tc_engine_overflow(e, pair->lanes[~conn & 1].from, pair->lanes[~conn & 1].to,
                                "no room to keep a message until a long one before it has ended: dropped");
-        if (status == TC_ENOT_FOUND)
-            tc_engine_observe(e, TC_OBS_NOTE, pair->lanes[~conn & 1].from, pair->lanes[~conn & 1].to)->text =
-                "a message that is too long to decode can be forwarded once, and not be changed: nothing was sent";
-        if (status == TC_EUNSUPPORTED)
-            tc_engine_observe(e, TC_OBS_NOTE, pair->lanes[~conn & 1].from, pair->lanes[~conn & 1].to)->text =
-                "a connection carries requests from its dialler, and one answer to each: nothing was sent";
+        if (status == TC_ENOT_FOUND || status == TC_EUNSUPPORTED) {
+            struct tc_observation *note =
+                tc_engine_observe(e, TC_OBS_NOTE, pair->lanes[~conn & 1].from, pair->lanes[~conn & 1].to);
+            note->not_carried = true;
+            note->text =
+                status == TC_ENOT_FOUND
+                    ? "a message that is too long to decode can be forwarded once, and not be changed: nothing was sent"
+                    : "a connection carries requests from its dialler, and one answer to each: nothing was sent";
+        }
         show_plaintext(e, conn, frame, false);
         bytes = (struct tc_slice){bytes.data + len, bytes.len - (size_t)len};
     }

@@ -189,6 +189,7 @@ static void set_claims(struct tc_session *s, struct tc_judge_config *config)
     config->has_claims = config->claims_liveness = s->config.has_claims;
     if (!s->config.has_claims)
         return;
+    config->forged = s->config.strategy ? NULL : &s->ledger->signed_for;
     if (!info && s->config.idle && scenario->attack[0] &&
         tc_script_find(s->config.lua_dir, "attacks", scenario->attack, path, &ignored) == 0 &&
         tc_script_describe(s->config.lua_dir, path, &recorded, &is_attack, &ignored) == 0)

@@ -15,10 +15,10 @@ static struct tc_described *open_protocol(const struct tc_protocol *self)
 }
 
 /* Asks a function for a number; `otherwise` without one, or after an error. */
-static uint64_t ask_number(struct tc_described *p, int function, uint64_t a, uint64_t b, uint64_t otherwise)
+static uint64_t ask_number(struct tc_described *p, int function, uint64_t a, uint64_t b, uint64_t c, uint64_t otherwise)
 {
     struct tc_answer answer;
-    const struct tc_scope scope = {.numbers = {a, b}, .number_count = 2, .node = TC_NODE_NONE};
+    const struct tc_scope scope = {.numbers = {a, b, c}, .number_count = 3, .node = TC_NODE_NONE};
     if (function < 0)
         return otherwise;
     tc_arena_reset(&p->scratch);
@@ -27,15 +27,27 @@ static uint64_t ask_number(struct tc_described *p, int function, uint64_t a, uin
                : otherwise;
 }
 
+static uint16_t ask_leader(struct tc_described *p, uint32_t n, uint64_t view, uint64_t sequence)
+{
+    const uint64_t leader = ask_number(p, p->description->leader, view, n, sequence, view % n);
+    return leader < n ? (uint16_t)leader : TC_NODE_NONE;
+}
+
+/* At the sequence number of the view's latest proposal. */
 static uint16_t find_leader(const struct tc_protocol *self, const struct tc_cluster *cluster, uint64_t view)
 {
     struct tc_described *p = open_protocol(self);
-    if (p->description->leader_proposes) {
-        const struct tc_seen_proposal *proposal = tc_seen_in_view(p->seen, view);
+    const struct tc_seen_proposal *proposal = tc_seen_in_view(p->seen, view);
+    if (p->description->leader_proposes)
         return proposal ? proposal->signer : TC_NODE_NONE;
-    }
-    const uint64_t leader = ask_number(p, p->description->leader, view, cluster->n, view % cluster->n);
-    return leader < cluster->n ? (uint16_t)leader : TC_NODE_NONE;
+    return ask_leader(p, cluster->n, view, proposal ? proposal->sequence : 0);
+}
+
+static uint16_t find_proposer(const struct tc_protocol *self, const struct tc_protocol_env *env, uint64_t view,
+                              uint64_t sequence)
+{
+    struct tc_described *p = open_protocol(self);
+    return p->description->leader_proposes ? TC_NODE_NONE : ask_leader(p, env->cluster->n, view, sequence);
 }
 
 /* Asked for every message, so the answer is kept. */
@@ -44,7 +56,7 @@ static uint32_t find_quorum(const struct tc_protocol *self, const struct tc_clus
     struct tc_described *p = open_protocol(self);
     if (p->quorum_votes == 0 || p->quorum_n != cluster->n || p->quorum_f != cluster->f) {
         const uint32_t usual = tc_protocol_majority(self, cluster);
-        const uint64_t votes = ask_number(p, p->description->quorum, cluster->n, cluster->f, usual);
+        const uint64_t votes = ask_number(p, p->description->quorum, cluster->n, cluster->f, 0, usual);
         p->quorum_votes = votes > 0 && votes <= cluster->n ? (uint32_t)votes : usual;
         p->quorum_n = cluster->n;
         p->quorum_f = cluster->f;
@@ -154,6 +166,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .build = refuse_build,
         .certificate = refuse_certificate,
         .leader = find_leader,
+        .proposer = find_proposer,
         .quorum = find_quorum,
         .cost = count_messages,
         .recovery_bound_ns = find_recovery_bound,
