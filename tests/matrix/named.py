@@ -1,0 +1,61 @@
+"""Cases with one right verdict each. They are rows of tests/steps/matrix."""
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from rig import Outcome
+
+
+class Named(NamedTuple):
+    when: str  # as in a step's table
+    switches: str
+    exit: int
+    claim: str  # "NAME OUTCOME"
+    during: str = "1s"  # the attack's length; "": turncoat chooses it
+    says: str = ""  # in the reason of the verdict
+    traitors: list[int] | None = None
+
+
+NAMED = {
+    "correct": Named("ci", "", 0, "safety shown"),
+    "fork": Named("ci", "defect=fork,link=grpc,encoding=protobuf", 1, "safety broken"),
+    "double-vote": Named("ci", "defect=double-vote,link=http,description=messages", 1, "safety broken"),
+    "halted-undecoded": Named("ci", "defect=halt,description=decisions,load=none", 1, "progress broken"),
+    "leader-replaced": Named("ci", "attack=silent-leader", 0, "premise shown", "3s"),
+    "load-died": Named("ci", "load=dies,description=decisions", 3, "progress open", "2s", "load"),
+    "load-ended": Named("long", "load=ends", 0, "progress shown", "2s"),
+    "leader-never-replaced": Named("long", "defect=no-view-change,attack=silent-leader", 1, "progress broken", ""),
+    "leader-from-decisions": Named("long", "variant=third-view,description=decisions,attack=silent-leader", 0, "premise shown", "",
+                                   traitors=[2]),
+    "catches-up": Named("long", "attack=perturb-node", 0, "replicas shown", "3s"),
+    "left-behind": Named("long", "defect=left-behind,attack=perturb-node", 1, "replicas broken", "3s"),
+    "goes-on-after-loss": Named("long", "attack=loss-then-pause,load=none", 0, "progress shown", ""),
+    "halt-after-loss": Named("long", "defect=left-behind,attack=loss-then-pause,load=none", 1, "progress broken", "10s"),
+    "lies-taken-up": Named("long", "attack=equivocate-half", 0, "premise shown", "2s"),
+    "lies-all-refused": Named("long", "defect=short-quorum,variant=sealed,attack=equivocate-half", 3, "premise open", "2s"),
+    "requests-never-decided": Named("long", "defect=deaf", 1, "progress broken"),
+    "starved-client": Named("long", "defect=starved-client", 1, "clients broken"),
+    "mute-replica": Named("long", "defect=one-mute", 1, "replicas broken"),
+    "waits-alone": Named("long", "variant=waits-alone", 0, "replicas shown", "8s"),
+    "no-power": Named("long", "variant=powerless", 0, "replicas shown", "8s"),
+    "catches-up-at-checkpoint": Named("long", "variant=checkpoints,attack=perturb-node", 0, "replicas shown", "3s"),
+    "output-in-a-file": Named("long", "defect=fork,output=file", 3, "safety open", says="replica 2"),
+    "misspelt-field": Named("long", "description=misspelt-field", 3, "safety open", says="seq_number"),
+    "newest-first": Named("long", "output=endpoint", 0, "safety shown"),
+    "newest-first-fork": Named("long", "defect=fork,output=endpoint", 1, "safety broken"),
+    "votes-in-gzip": Named("long", "defect=double-vote,link=http-gzip", 3, "safety open"),
+    "votes-behind-query": Named("long", "defect=double-vote,link=http-query", 3, "safety open"),
+}
+
+
+def find_mistake(named: Named, outcome: Outcome) -> str | None:
+    claim, wanted = named.claim.split()
+    if outcome.exit != named.exit:
+        return f"exit code {outcome.exit}, not {named.exit}"
+    if outcome.claims.get(claim) != wanted:
+        return f"the claim {claim} is {outcome.claims.get(claim, 'missing')}, not {wanted}"
+    if named.says not in outcome.why:
+        return f"the verdict does not say '{named.says}'"
+    if named.traitors not in (None, outcome.traitors):
+        return f"the traitors are {outcome.traitors}, not {named.traitors}"
+    return None

@@ -1,0 +1,142 @@
+"""Writes the protocol and cluster files of a case, runs turncoat on them, and reads what came of it."""
+from __future__ import annotations
+
+import json
+import re
+import shlex
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import NamedTuple, Sequence
+
+import net
+import replica
+from bodies import ENCODINGS
+from links import LINKS
+from space import Case
+
+HERE = Path(__file__).resolve().parent
+HANG_S = 600
+
+SLOT = '{ view = "view", sequence = "seq", value = "digest", signer = "node" }'
+VOTES = {"propose": f"propose {SLOT}", "prepare": f'vote("prepare", {SLOT})', "commit": f'vote("commit", {SLOT})'}
+OTHERS = {
+    "request": 'request { value = "digest" }',
+    "reply": 'reply { value = "digest", signer = "node" }',
+    "view_change": 'view_change { view = "view", signer = "node" }',
+    "status": 'sync { sequence = "seq", signer = "node" }',
+    "history": 'sync { sequence = "seq", value = "digest", signer = "node" }',
+    "checkpoint": 'checkpoint { sequence = "seq", value = "digest", signer = "node" }',
+}
+FROM_LOG = """log("^decided (%d+) (%d+) (%x+)", function(seq, view, digest)
+    return { sequence = tonumber(seq), view = tonumber(view), value = from_hex(digest) }
+  end)"""
+FROM_ENDPOINT = """endpoint("/decisions", function(body)
+    local given, list = from_json(body).decisions, {}
+    for i = 1, #given do list[i] = { sequence = given[i].seq, view = given[i].view, value = from_hex(given[i].digest) } end
+    return list
+  end)"""
+ATTACKS = {
+    "none": ["correct", "--attack", "none"],
+    "perturb-node": ["perturb-node", "--arg", "how=disconnect"],
+    "loss-then-pause": [str(HERE / "loss-then-pause.lua")],
+}
+
+
+class Outcome(NamedTuple):
+    exit: int
+    seconds: float
+    happened: bool  # a replica that was no traitor has recorded its defect
+    forked: bool  # two such replicas have printed different decisions
+    traitors: list[int]
+    claims: dict[str, str]  # name → shown, broken or open; empty where turncoat has no claims
+    why: str  # what is not shown or does not hold
+
+
+def describe(case: Case) -> str:
+    """The protocol file."""
+    link, encoding, description = LINKS[case["link"]], ENCODINGS[case["encoding"]], case["description"]
+    entries = [
+        'summary = "the stand-in of the matrix of verdicts"',
+        f"leader = function(view) return view % {replica.VOTERS} end",
+        f"quorum = function() return {replica.QUORUM} end",
+        f'loss = "{"final" if case["variant"] == "lossy" else "retransmitted"}"',
+    ]
+    if description != "messages":
+        decided = FROM_ENDPOINT if case["output"] == "endpoint" else FROM_LOG
+        entries.append("decided = " + (decided.replace("^decided", "^decidde") if description == "misspelt-log" else decided))
+    if description != "decisions":
+        rows = VOTES if description == "votes" else {**VOTES, **OTHERS}
+        if description == "misspelt-field":
+            rows = {**rows, "prepare": rows["prepare"].replace('"seq"', '"seq_number"')}
+        says = "".join(f'    ["{"/" * link.has_paths}{kind}"] = {row},\n' for kind, row in rows.items())
+        entries += [encoding.schema, link.entries, f'type = "{"path" if link.has_paths else "kind"}"', f"says = {{\n{says}  }}"]
+    if description not in ("decisions", "votes"):
+        entries.append(f'second = function(m) local other = sha256(m.view .. "/" .. m.seq); {encoding.second} end')
+    return 'return protocol "stand-in" {\n' + "".join(f"  {entry},\n" for entry in entries) + "}\n"
+
+
+def command(script: str, words: Sequence[str], case: Case) -> str:
+    return shlex.join([sys.executable, "-S", "-B", str(HERE / script), *words, *(f"{switch}={value}" for switch, value in case.items())])
+
+
+def arrange(case: Case) -> str:
+    """The cluster file."""
+    n, replicas = replica.count_replicas(case), ""
+    for i in range(n):
+        start = command("replica.py", [str(i)], case) + " >decisions" * (case["output"] == "file" and i == replica.ODD_ONE)
+        rpc = f'rpc = "{net.host_of(i)}:{net.ENDPOINT_PORT}", ' * (case["output"] == "endpoint")
+        replicas += f'    {{ address = "{net.host_of(i)}:{net.PORT}", {rpc}start = [[exec {start}]] }},\n'
+    entries = ['protocol = "protocol.lua"', f"view_timeout = {replica.VIEW_TIMEOUT_S}", f"view_timeout_max = {replica.VIEW_TIMEOUT_MAX_S}",
+               f"replicas = {{\n{replicas}  }}"]
+    if n > replica.VOTERS:
+        entries.append("powers = { 1, 1, 1, 1, 0 }")
+    if case["variant"] == "checkpoints":
+        entries.append(f"checkpoint_interval = {replica.CHECKPOINT_INTERVAL}")
+    if case["load"] not in ("none", "idle"):
+        entries.append(f'load = {{ start = [[exec {command("client.py", [], case)}]] }}')
+    if LINKS[case["link"]].is_tls:
+        entries.append('tls = { certificate = "tls.crt", key = "tls.key" }')
+    return "return cluster {\n" + "".join(f"  {entry},\n" for entry in entries) + "}\n"
+
+
+def write_files(case: Case, directory: Path) -> None:
+    directory.mkdir(parents=True)
+    for name, text in {"protocol.lua": describe(case), "cluster.lua": arrange(case), **ENCODINGS[case["encoding"]].files}.items():
+        (directory / name).write_text(text)
+    if LINKS[case["link"]].is_tls:
+        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout tls.key -out tls.crt -days 2 "
+                       "-subj /CN=replica -addext subjectAltName=DNS:replica".split(), cwd=directory, check=True, capture_output=True)
+
+
+def read_logs(logs: Path, traitors: list[int]) -> tuple[bool, bool]:
+    """Whether a defect happened, and whether the log forked. RuntimeError if the stand-in has failed."""
+    happened, decisions = False, set()
+    for file in logs.glob("*.log"):
+        text = file.read_text(errors="replace")
+        if "Traceback" in text:
+            raise RuntimeError(f"the stand-in has failed: see {file}")
+        if file.stem not in (f"node-{traitor}" for traitor in traitors):
+            happened |= bool(re.search(r"^defect ", text, re.M))
+            decisions.update(re.findall(r"^decided (\d+) \d+ (\w{64})$", text, re.M))
+    return happened, len(dict(decisions)) < len(decisions)
+
+
+def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequence[str] = ()) -> Outcome:
+    """Makes `directory`, and leaves in it cluster/, run/ and what turncoat has printed, `said`."""
+    write_files(case, directory / "cluster")
+    began = time.monotonic()
+    with open(directory / "said", "w") as said:
+        code = subprocess.run([str(turncoat), "run", *ATTACKS.get(case["attack"], [case["attack"]]), "--cluster", "cluster/cluster.lua",
+                               "--seed", str(seed), "--run-dir", "run", "--verbose", *options],
+                              cwd=directory, stdin=subprocess.DEVNULL, stdout=said, stderr=said, timeout=HANG_S).returncode
+    file = directory / "run/result.json"
+    result = json.loads(file.read_text()) if file.exists() else {}
+    traitors, claims = result.get("traitors", []), result.get("claims", [])
+    reasons = [f"{o['name']} violated" for o in result.get("oracles", []) if o["status"] == "violated"]
+    reasons += [f"{claim['name']}: {claim['text']}" for claim in claims if claim["outcome"] != "shown"]
+    reasons += re.findall(r"^turncoat: (.*)", (directory / "said").read_text(errors="replace"), re.M)
+    happened, forked = read_logs(directory / "run/logs", traitors)
+    return Outcome(code, round(time.monotonic() - began, 1), happened, forked, traitors,
+                   {claim["name"]: claim["outcome"] for claim in claims}, "; ".join(reasons))

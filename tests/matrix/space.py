@@ -1,0 +1,113 @@
+"""The switches of the matrix, the combinations that make sense, and a pairwise sample of them."""
+from __future__ import annotations
+
+import itertools
+import random
+from typing import Iterator
+
+from bodies import ENCODINGS
+from links import LINKS
+
+Case = dict[str, str]  # a value for each switch
+
+# The first value of a switch is its default.
+SWITCHES: dict[str, tuple[str, ...]] = {
+    "defect": ("none", "fork", "halt", "no-view-change", "one-stuck", "one-mute", "double-vote", "short-quorum", "starved-client"),
+    # Correct replicas that could be taken for faulty ones: one waits alone in the next view; a fifth has no voting power; they
+    # catch up only at checkpoints; they never send a message again.
+    "variant": ("plain", "waits-alone", "powerless", "checkpoints", "lossy"),
+    "link": tuple(LINKS),
+    "encoding": tuple(ENCODINGS),
+    # "votes": decisions, proposals and votes. The misspelt ones are "everything" with one mistake.
+    "description": ("everything", "decisions", "messages", "votes", "misspelt-field", "misspelt-log"),
+    # Without a load the replicas decide by themselves ("none"), or wait ("idle").
+    "load": ("steady", "ends", "dies", "none", "idle"),
+    # A connection for each direction; one for each pair; all through a fifth replica without power.
+    "topology": ("mesh", "pairs", "star"),
+    "attack": ("none", "silent-leader", "equivocate-half", "conflicting-votes", "partition-and-heal", "crash-restart", "perturb-node",
+               "slow-replica"),
+    "output": ("log",),
+}
+# Values that only named cases have.
+RARE: dict[str, tuple[str, ...]] = {
+    "defect": ("left-behind", "deaf"),  # takes no history; never decides
+    "variant": ("sealed", "third-view"),  # messages have a MAC that no description makes; begins in view 2
+    "attack": ("loss-then-pause",),
+    "output": ("endpoint", "file"),  # decisions are asked for, and come newest first; replica 2 prints them into a file
+}
+DEFAULT: Case = {switch: values[0] for switch, values in SWITCHES.items()}
+LYING = ("equivocate-half", "conflicting-votes")
+
+
+def parse(text: str) -> Case:
+    """Reads "switch=value,…". ValueError names what is unknown."""
+    case = dict(DEFAULT)
+    for word in filter(None, text.split(",")):
+        switch, _, value = word.partition("=")
+        if value not in SWITCHES.get(switch, ()) + RARE.get(switch, ()):
+            raise ValueError(f"no such switch or value: {word}")
+        case[switch] = value
+    return case
+
+
+def name_of(case: Case) -> str:
+    return ",".join(f"{switch}={value}" for switch, value in case.items() if value != DEFAULT[switch]) or "defect=none"
+
+
+def is_read(case: Case) -> bool:
+    """False for a wire that turncoat need not understand."""
+    return LINKS[case["link"]].is_read and ENCODINGS[case["encoding"]].is_read
+
+
+def makes_sense(case: Case) -> bool:
+    link, description, attack, defect, load = LINKS[case["link"]], case["description"], case["attack"], case["defect"], case["load"]
+    is_doubtful = description.startswith("misspelt") or not is_read(case)
+    return not (
+        (case["topology"] == "pairs" and not link.is_duplex)
+        # A variant is a matter of the protocol; of the wire, only the order and the loss of messages bear on it.
+        or (case["variant"] != "plain" and (defect != "none" or case["encoding"] != "json" or case["link"] not in ("length", "connection")))
+        or (case["variant"] == "powerless" and case["topology"] == "star")  # which has such a replica anyway
+        # Nothing is decided, so that no defect or habit shows.
+        or (load == "idle" and (defect != "none" or case["variant"] != "plain"))
+        or (load == "none" and defect == "starved-client")
+        # Links that are not decoded are all alike.
+        or (description == "decisions" and (case["encoding"] != "json" or case["link"] not in ("length", "connection", "tls")))
+        # One thing that cannot be read is enough, and it is tried where there is traffic to the end.
+        or (description.startswith("misspelt") and not is_read(case))
+        or (is_doubtful and load not in ("steady", "none"))
+        or (attack in LYING and description in ("decisions", "votes"))  # which have no `second`
+        # A relay shows all the same proposal; a replica that was shown the losing one needs to catch up.
+        or (attack == "equivocate-half" and (case["topology"] == "star" or case["variant"] == "lossy"))
+    )
+
+
+def every_case() -> Iterator[Case]:
+    for name, link in LINKS.items():
+        values = {**SWITCHES, "link": (name,), "encoding": link.encodings}.values()
+        yield from filter(makes_sense, (dict(zip(SWITCHES, chosen)) for chosen in itertools.product(*values)))
+
+
+def sample(seed: int) -> list[Case]:
+    """Cases in which each two values that make sense together meet, chosen greedily. Those with a full description and a steady
+    load are preferred, so that the third law has runs to count."""
+    chance = random.Random(seed)
+    cases = list(every_case())
+    chance.shuffle(cases)
+    holders: dict[tuple[tuple[str, str], tuple[str, str]], list[Case]] = {}
+    for case in cases:
+        for pair in itertools.combinations(case.items(), 2):
+            holders.setdefault(pair, []).append(case)
+    missing, chosen = set(holders), []
+
+    def worth(case: Case) -> float:
+        return len(missing.intersection(itertools.combinations(case.items(), 2))) + 1.5 * is_fully_known(case)
+
+    for pair in sorted(holders, key=lambda pair: len(holders[pair])):
+        if pair in missing:
+            chosen.append(max(holders[pair][:500], key=worth))
+            missing.difference_update(itertools.combinations(chosen[-1].items(), 2))
+    return chosen
+
+
+def is_fully_known(case: Case) -> bool:
+    return case["description"] == "everything" and case["load"] == "steady" and is_read(case)
