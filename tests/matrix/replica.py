@@ -31,7 +31,7 @@ VIEW_TIMEOUT_S, VIEW_TIMEOUT_MAX_S = 0.4, 0.8
 PACE_S = 0.07  # between two decisions without requests
 REPEAT_S = 0.2  # without a decision, until messages are repeated
 TICK_S = 0.05
-CHECKPOINT_INTERVAL = 64
+CHECKPOINT_INTERVAL = 160  # so that the first comes later than a bound after an attack
 AHEAD_MAX = 4096  # sequence numbers for which messages are kept
 
 

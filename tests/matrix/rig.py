@@ -37,8 +37,10 @@ FROM_ENDPOINT = """endpoint("/decisions", function(body)
     for i = 1, #given do list[i] = { sequence = given[i].seq, view = given[i].view, value = from_hex(given[i].digest) } end
     return list
   end)"""
-ATTACKS = {
+ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "none": ["correct", "--attack", "none"],
+    "partition-and-heal": ["partition-and-heal", "--during", "4s"],
+    "crash-restart": ["crash-restart", "--during", "4s"],
     "perturb-node": ["perturb-node", "--arg", "how=disconnect"],
     "loss-then-pause": [str(HERE / "loss-then-pause.lua")],
 }
