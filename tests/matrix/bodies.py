@@ -25,6 +25,7 @@ class Encoding:
     schema = ""  # entries of the protocol file
     files: dict[str, str] = {}  # what these entries name
     second = "m.digest = other"  # Lua: writes the 32 bytes `other` into the message m
+    has_types = False  # each kind of message is a type of the schema; else the field `kind` tells it
     is_read = True  # False: a spelling that turncoat need not understand
 
     def encode(self, message: Message) -> bytes:
@@ -73,32 +74,34 @@ class Protobuf(Encoding):
     """As proto3 has it, a field that is 0 is left out."""
 
     schema = 'schema = proto { "stand-in.proto" }, message = "Message"'
-    files = {"stand-in.proto": f"""syntax = "proto3";
-enum Kind {{ {" ".join(f"{kind} = {number};" for number, kind in enumerate(("unset",) + KINDS))} }}
-message Message {{ Kind kind = 1; uint32 node = 2; uint64 view = 3; uint64 seq = 4; bytes digest = 5; uint64 lock = 6; uint32 mac = 7; }}
-service Replica {{ rpc Talk(stream Message) returns (stream Message); }}
-"""}
+    has_types = True
+    files = {"stand-in.proto": "\n".join([
+        'syntax = "proto3";',
+        *(f"message {kind} {{ uint32 node = 1; uint64 view = 2; uint64 seq = 3; bytes digest = 4; uint64 lock = 5; uint32 mac = 6; }}"
+          for kind in KINDS),
+        "message Message { oneof kind {", *(f"  {kind} as_{kind} = {number};" for number, kind in enumerate(KINDS, 1)), "} }",
+        "service Replica { rpc Talk(stream Message) returns (stream Message); }\n"])}
 
     def encode(self, message: Message) -> bytes:
         out = b""
-        for field, value in enumerate((KINDS.index(message.kind) + 1, *message[1:]), 1):
+        for field, value in enumerate(message[1:], 1):
             if isinstance(value, bytes):
                 out += bytes([field << 3 | 2, len(value)]) + value
             elif isinstance(value, int) and value:
                 out += bytes([field << 3]) + write_varint(value)
-        return out
+        return bytes([(KINDS.index(message.kind) + 1) << 3 | 2]) + write_varint(len(out)) + out
 
     def decode(self, body: bytes) -> Message:
-        fields: list[Any] = [0] * len(Message._fields)
-        at = 0
+        fields: list[Any] = [KINDS[(body[0] >> 3) - 1], 0, 0, 0, b"", 0, 0]
+        _, at = read_varint(body, 1)
         while at < len(body):
             tag = body[at]
             value, at = read_varint(body, at + 1)
             if tag & 7 == 2:
-                fields[(tag >> 3) - 1], at = body[at:at + value], at + value
+                fields[tag >> 3], at = body[at:at + value], at + value
             else:
-                fields[(tag >> 3) - 1] = value
-        return Message(KINDS[fields[0] - 1], *fields[1:])
+                fields[tag >> 3] = value
+        return Message(*fields)
 
 
 class Layout(Encoding):

@@ -28,6 +28,7 @@ ODD_ONE = 2  # has the defects and habits that only one replica has; no attack o
 STOPS_FROM = 20  # the sequence number at which defects of progress begin, and the habit of waiting alone
 LIES_FROM, LIES_FROM_UNDER_ATTACK = 10, 36  # those of safety: turncoat takes a breach before an attack for a wrong description
 VIEW_TIMEOUT_S, VIEW_TIMEOUT_MAX_S = 0.4, 0.8
+FIRST_TIMEOUT_S = 3.0  # of the first start: replicas do not get their links at the same moment
 PACE_S = 0.07  # between two decisions without requests
 REPEAT_S = 0.2  # without a decision, until messages are repeated
 TICK_S = 0.05
@@ -72,7 +73,7 @@ class Replica:
         self.now = self.decided_at = self.repeat_at = time.monotonic()
         self.begin_at = self.now + 10  # earlier once all are up
         self.expires_at: float | None = None
-        self.timeout_s = VIEW_TIMEOUT_S
+        self.timeout_s = FIRST_TIMEOUT_S
 
         self.journal = open(f"journal-{me}", "a+b", buffering=0)
         self.restore()
@@ -131,7 +132,7 @@ class Replica:
         for line in self.journal.read().decode().splitlines():
             kind, view, digest = line.split()
             self.apply(Message(kind, self.me, int(view), self.seq, bytes.fromhex(digest)))
-            self.begin_at = self.now
+            self.begin_at, self.timeout_s = self.now, VIEW_TIMEOUT_S
         if self.log:
             self.print_decision(self.log[-1])  # a kill may have come between the journal and the line
 

@@ -72,8 +72,11 @@ def describe(case: Case) -> str:
         rows = VOTES if description == "votes" else {**VOTES, **OTHERS}
         if description == "misspelt-field":
             rows = {**rows, "prepare": rows["prepare"].replace('"seq"', '"seq_number"')}
-        says = "".join(f'    ["{"/" * link.has_paths}{kind}"] = {row},\n' for kind, row in rows.items())
-        entries += [encoding.schema, link.entries, f'type = "{"path" if link.has_paths else "kind"}"', f"says = {{\n{says}  }}"]
+        by_path = link.has_paths and not encoding.has_types
+        says = "".join(f'    ["{"/" * by_path}{kind}"] = {row},\n' for kind, row in rows.items())
+        entries += [encoding.schema, link.entries, f"says = {{\n{says}  }}"]
+        if not encoding.has_types:
+            entries.append(f'type = "{"path" if by_path else "kind"}"')
     if description not in ("decisions", "votes"):
         entries.append(f'second = function(m) local other = sha256(m.view .. "/" .. m.seq); {encoding.second} end')
     return 'return protocol "stand-in" {\n' + "".join(f"  {entry},\n" for entry in entries) + "}\n"
