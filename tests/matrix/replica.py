@@ -25,7 +25,7 @@ from net import ENDPOINT_PORT, PORT, Connection, Net, Route
 
 VOTERS, QUORUM, RELAY, FIRST_CLIENT = 4, 3, 4, 128
 ODD_ONE = 2  # has the defects and habits that only one replica has; no attack of the matrix picks it in view 0
-STOPS_FROM = 20  # the sequence number at which defects of progress begin, and the habit of waiting alone
+STOPS_FROM = 24  # the sequence number at which defects of progress begin, and the habit of waiting alone
 LIES_FROM, LIES_FROM_UNDER_ATTACK = 10, 36  # those of safety: turncoat takes a breach before an attack for a wrong description
 VIEW_TIMEOUT_S, VIEW_TIMEOUT_MAX_S = 0.4, 0.8
 FIRST_TIMEOUT_S = 3.0  # of the first start: replicas do not get their links at the same moment

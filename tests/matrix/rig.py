@@ -27,8 +27,8 @@ OTHERS = {
     "view_change": 'view_change { view = "view", signer = "node" }',
     "status": 'sync { sequence = "seq", signer = "node" }',
     "history": 'sync { sequence = "seq", value = "digest", signer = "node" }',
-    "checkpoint": 'checkpoint { sequence = "seq", value = "digest", signer = "node" }',
 }
+CHECKPOINT = 'checkpoint { sequence = "seq", value = "digest", signer = "node" }'
 FROM_LOG = """log("^decided (%d+) (%d+) (%x+)", function(seq, view, digest)
     return { sequence = tonumber(seq), view = tonumber(view), value = from_hex(digest) }
   end)"""
@@ -69,9 +69,11 @@ def describe(case: Case) -> str:
         decided = FROM_ENDPOINT if case["output"] == "endpoint" else FROM_LOG
         entries.append("decided = " + (decided.replace("^decided", "^decidde") if description == "misspelt-log" else decided))
     if description != "decisions":
-        rows = VOTES if description == "votes" else {**VOTES, **OTHERS}
+        rows = dict(VOTES) if description == "votes" else {**VOTES, **OTHERS}
+        if description != "votes" and case["variant"] == "checkpoints":
+            rows["checkpoint"] = CHECKPOINT
         if description == "misspelt-field":
-            rows = {**rows, "prepare": rows["prepare"].replace('"seq"', '"seq_number"')}
+            rows["prepare"] = rows["prepare"].replace('"seq"', '"seq_number"')
         by_path = link.has_paths and not encoding.has_types
         says = "".join(f'    ["{"/" * by_path}{kind}"] = {row},\n' for kind, row in rows.items())
         entries += [encoding.schema, link.entries, f"says = {{\n{says}  }}"]
