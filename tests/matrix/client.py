@@ -19,7 +19,7 @@ class Client:
         link = LINKS[switches["link"]]
         self.encoding = ENCODINGS[switches["encoding"]]
         self.routes = [Route(net, replica, link, self.on_body) for replica in range(4)]
-        self.again_s = 0.3 if link.is_duplex else PACE_S / 2  # a replica that cannot speak first has to be asked
+        self.again_s = 0.3 if link.is_duplex else PACE_S * 0.8  # a replica that cannot speak first has to be asked
         self.request = Message("request", node, 0, 0, b"")
         self.answered: set[int] = set()
         self.is_waiting = False

@@ -10,6 +10,8 @@ from links import Link
 
 PORT, ENDPOINT_PORT = 7000, 7001
 REDIAL_S = 0.1
+ANSWER_S = 1.0  # for which a connection that carries one message may hold up the next
+UNANSWERED_MAX, QUEUED_MAX = 4, 512  # messages on a link that answers each
 OUT_MAX = 1 << 20  # bytes that wait for a peer; with more the connection is given up
 
 
@@ -73,28 +75,56 @@ Handler = Callable[[Connection, bytes], None]
 
 
 class Route:
-    """The way to one replica: a connection that is dialled when it is needed, or one that the replica has dialled."""
+    """The way to one replica: a connection that is dialled when it is needed, or one that the replica has dialled.
+
+    Where each message is answered, only a few are under way, and one that is still queued is not queued again. Otherwise
+    repetitions would swamp a slow machine."""
 
     def __init__(self, net: Net, replica: int, link: type[Link], handler: Handler, dials: bool = True) -> None:
         self.net, self.replica, self.link, self.handler, self.dials = net, replica, link, handler, dials
         self.connection: Connection | None = None
-        self.dial_at = 0.0
+        self.dial_at = self.sent_at = 0.0
+        self.queue: dict[bytes, str] = {}  # body → kind, oldest first
+        self.unanswered = 0
+        net.routes.append(self)
 
     def is_down(self) -> bool:
         return not (self.link.is_single or (self.connection and self.connection.is_open))
 
+    def is_busy(self) -> bool:
+        if self.link.is_duplex or not (self.connection and self.connection.is_open):
+            return False
+        if self.link.is_single and time.monotonic() > self.sent_at + ANSWER_S:
+            self.connection.close()
+            return False
+        return self.link.is_single or self.unanswered >= UNANSWERED_MAX
+
+    def on_body(self, connection: Connection, body: bytes) -> None:
+        self.unanswered -= 1
+        self.handler(connection, body)
+
     def send(self, kind: str, body: bytes) -> None:
-        if self.link.is_single or (self.dials and self.is_down() and time.monotonic() >= self.dial_at):
-            self.dial_at = time.monotonic() + REDIAL_S
-            self.connection = Connection(self.net.selector, socket.socket(), self.link(True), self.handler)
-            self.connection.socket.connect_ex((host_of(self.replica), PORT))
-        if self.connection:
-            self.connection.send(kind, body)
+        if len(self.queue) < QUEUED_MAX:
+            self.queue[body] = kind
+        self.flush()
+
+    def flush(self) -> None:
+        while self.queue and not self.is_busy():
+            now, body = time.monotonic(), next(iter(self.queue))
+            if self.link.is_single or (self.dials and self.is_down() and now >= self.dial_at):
+                self.dial_at, self.unanswered = now + REDIAL_S, 0
+                self.connection = Connection(self.net.selector, socket.socket(), self.link(True), self.on_body)
+                self.connection.socket.connect_ex((host_of(self.replica), PORT))
+            kind = self.queue.pop(body)
+            if self.connection:
+                self.connection.send(kind, body)
+                self.sent_at, self.unanswered = now, self.unanswered + 1
 
 
 class Net:
     def __init__(self) -> None:
         self.selector = selectors.DefaultSelector()
+        self.routes: list[Route] = []
 
     def listen(self, port: int, link: type[Link], handler: Handler) -> None:
         server = socket.create_server(("", port), backlog=1024)
@@ -104,3 +134,5 @@ class Net:
         """Waits for at most so long, and hands what has come to the handlers."""
         for key, events in self.selector.select(max(seconds, 0)):
             key.data(events)
+        for route in self.routes:
+            route.flush()

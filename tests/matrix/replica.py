@@ -153,10 +153,10 @@ class Replica:
         return self.encoding.encode(message._replace(mac=compute_mac(message)) if self.variant == "sealed" else message)
 
     def send(self, message: Message, to: int | None = None) -> None:
-        """To one replica, or to all but its author."""
+        """To one replica, if there is a route to it, or to all but its author."""
         body = self.encode(message)
         for peer, route in self.routes.items():
-            if peer != message.node and (to in (None, peer) or to not in self.routes):
+            if peer != message.node and to in (None, peer):
                 route.send(message.kind, body)
 
     def say(self, kind: str, digest: bytes) -> None:
@@ -182,7 +182,7 @@ class Replica:
         self.now = time.monotonic()
         if message.node < FIRST_CLIENT and self.topology == "pairs":
             self.adopt(self.routes[message.node], connection)
-        if message.node < FIRST_CLIENT and self.topology == "star" and self.me == RELAY:
+        if self.topology == "star" and self.me == RELAY and message.kind not in ("request", "history"):
             self.send(message)
         if message.kind == "request":
             self.on_request(connection, message)
@@ -303,7 +303,7 @@ class Replica:
             self.enter(self.view + 1)
 
     def repeat(self) -> None:
-        self.repeat_at = self.now + (REPEAT_S if self.now >= self.begin_at else 0)
+        self.repeat_at = self.now + REPEAT_S
         self.send(self.standing("status"))
         if self.variant == "lossy":
             return
@@ -311,8 +311,9 @@ class Replica:
             self.send(self.standing("view_change"))
         for message in self.said.values():
             self.send(message)
-        for request in self.pending.values():
-            self.send(request._replace(node=self.me))
+        leader = self.view % VOTERS
+        for request in self.pending.values() if leader != self.me else ():
+            self.send(request._replace(node=self.me), leader if leader in self.routes else RELAY)
 
     def tick(self) -> None:
         for peer, route in self.routes.items():
