@@ -45,7 +45,7 @@ NAMED = {
     "newest-first": Named("long", "output=endpoint", 0, "safety shown"),
     "newest-first-fork": Named("long", "defect=fork,output=endpoint", 1, "safety broken"),
     "votes-in-gzip": Named("long", "defect=double-vote,link=http-gzip", 3, "safety open"),
-    "votes-behind-query": Named("long", "defect=double-vote,link=http-query", 3, "safety open"),
+    "votes-behind-query": Named("long", "defect=double-vote,link=http-query", 1, "safety broken"),
 }
 
 
