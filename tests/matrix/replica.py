@@ -27,6 +27,8 @@ VOTERS, QUORUM, RELAY, FIRST_CLIENT = 4, 3, 4, 128
 ODD_ONE = 2  # has the defects and habits that only one replica has; no attack of the matrix picks it in view 0
 STOPS_FROM = 24  # the sequence number at which defects of progress begin, and the habit of waiting alone
 LIES_FROM, LIES_FROM_UNDER_ATTACK = 10, 36  # those of safety: turncoat takes a breach before an attack for a wrong description
+# These have happened once they have lasted: a slow machine may reach STOPS_FROM in the last moment of a run.
+LASTING, LASTING_S = ("halt", "one-stuck", "one-mute", "starved-client"), 1.0
 VIEW_TIMEOUT_S, VIEW_TIMEOUT_MAX_S = 0.4, 0.8
 FIRST_TIMEOUT_S = 3.0  # of the first start: replicas do not get their links at the same moment
 PACE_S = 0.07  # between two decisions without requests
@@ -57,7 +59,7 @@ class Replica:
         self.decides_always = switches["load"] == "none"
         self.quorum = QUORUM - (self.defect == "short-quorum")
         self.lies_from = LIES_FROM if switches["attack"] == "none" else LIES_FROM_UNDER_ATTACK
-        self.has_confessed = False
+        self.struck_at, self.has_confessed = float("inf"), False
 
         # What the journal restores.
         self.log: list[Message] = []
@@ -93,7 +95,8 @@ class Replica:
         """Whether the defect strikes now. Ask last: a yes is recorded."""
         if self.defect != defect or self.seq < from_seq or only not in (None, self.me):
             return False
-        if not self.has_confessed:
+        self.struck_at = min(self.struck_at, self.now)
+        if not self.has_confessed and (defect not in LASTING or self.now > self.struck_at + LASTING_S):
             self.has_confessed = True
             os.write(2, f"defect {defect}\n".encode())
         return True
