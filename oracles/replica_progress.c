@@ -5,8 +5,8 @@
  * not among them. A breach needs several steps of the others, and the bound.
  *
  * A replica owes nothing if it lost messages that its protocol never sends again. If it was faulty or lost messages, it
- * owes nothing before the protocol's next checkpoint, or once the others have no more work. It owes no vote without
- * voting power, while it asks for a later view than the others vote in, or while it catches up. */
+ * owes nothing before the protocol's next checkpoint, for which the run waits, or once the others have no more work. It
+ * owes no vote without voting power, while it asks for a later view than the others vote in, or while it catches up. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -33,8 +33,10 @@ struct replica {
     uint64_t disturbed_ns;     /* last time at which it was faulty or lost messages */
     uint64_t up_ns, start_ns;  /* first start of its process; time from then to its first step */
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
-    uint64_t asked_view;       /* highest view that it has asked for */
-    uint64_t unknown_ns;       /* time of its last message that no row describes */
+    uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
+    uint64_t proposed_view;
+    uint64_t asked_view; /* highest view that it has asked for */
+    uint64_t unknown_ns; /* time of its last message that no row describes */
 };
 
 /* The foremost of the correct replicas. */
@@ -50,13 +52,13 @@ struct tc_oracle {
     struct tc_faults faults; /* in force until the present observation */
     uint64_t view;           /* of the foremost vote */
     uint64_t busy_ns;        /* last time at which the attack was active, or more than f were faulty */
-    uint64_t checkpoint_ns, checkpoint_gap_ns; /* the last checkpoint; longest time between two */
-    uint64_t end_ns;                           /* 0: the run goes on */
+    uint64_t leader_votes;   /* places at which a replica voted beside its own proposal */
+    uint64_t end_ns;         /* 0: the run goes on */
     bool has_checkpoints, has_view_changes;
 };
 
 /* What a track amounts to, from best to worst. */
-enum standing { FOLLOWS, FAULTY, LOST, NO_TRIGGER, NO_WORK, LATER_VIEW, LAGS, UNSETTLED, UNEXPLAINED, STUCK };
+enum standing { FOLLOWS, FAULTY, LOST, NO_WORK, LATER_VIEW, LAGS, UNSETTLED, UNEXPLAINED, STUCK };
 
 static uint32_t count_replicas(const struct tc_oracle *o)
 {
@@ -146,9 +148,6 @@ static enum standing weigh_wait(const struct tc_oracle *o, uint32_t node, enum d
         return t->steps < STEPS_MIN ? FOLLOWS : NO_WORK;
     if (is_alone && duty == VOTING)
         return LATER_VIEW;
-    if (needs_help && o->has_checkpoints && t->trigger_ns == 0 &&
-        waited_ns > tc_later_ns(bound_ns, 2 * o->checkpoint_gap_ns))
-        return NO_TRIGGER;
     const bool is_due = !needs_help || ((!o->has_checkpoints || t->trigger_ns) &&
                                         tc_since_ns(o->fronts[duty].step_ns, clock_ns) > bound_ns);
     if (is_due && waited_ns > bound_ns && t->steps >= STEPS_MIN)
@@ -232,10 +231,6 @@ static void check_track(struct tc_oracle *o, uint32_t node, enum duty duty, uint
 /* A correct replica made a checkpoint at this place; TC_NEVER_NS: at an unknown one. */
 static void record_checkpoint(struct tc_oracle *o, uint64_t place, uint64_t now_ns)
 {
-    if (o->checkpoint_ns && !is_busy(o))
-        o->checkpoint_gap_ns =
-            tc_later_ns(o->checkpoint_gap_ns, tc_since_ns(now_ns, tc_later_ns(o->checkpoint_ns, o->busy_ns)));
-    o->checkpoint_ns = now_ns;
     for (uint32_t node = 0; node < count_replicas(o) && !is_busy(o); node++)
         for (int duty = 0; duty < DUTY_COUNT; duty++) {
             struct track *t = &o->replicas[node].tracks[duty];
@@ -299,11 +294,22 @@ static void record_execution(struct tc_oracle *o, const struct tc_observation *o
         advance_front(o, node, DECIDING, sequence, observation->time_ns);
 }
 
-/* A proposal counts as its signer's vote: many leaders send no other. */
+/* A proposal counts as its signer's vote, unless the run shows that leaders also vote. */
 static void record_vote(struct tc_oracle *o, uint32_t node, const struct tc_statement *s, uint64_t now_ns)
 {
-    struct track *t = &o->replicas[node].tracks[VOTING];
+    struct replica *r = &o->replicas[node];
+    struct track *t = &r->tracks[VOTING];
     const uint64_t place = s->has_sequence ? s->sequence : s->view, view = s->has_view ? s->view : 0;
+    if (s->kind == TC_KIND_PROPOSE) {
+        r->proposed = place + 1;
+        r->proposed_view = view;
+        if (o->leader_votes >= STEPS_MIN)
+            return;
+    } else if (place < r->proposed && view == r->proposed_view && place >= r->voted) {
+        o->leader_votes++;
+    }
+    if (s->kind == TC_KIND_VOTE)
+        r->voted = tc_later_ns(r->voted, place + 1);
     if (!t->has_stepped || place > t->place || view > t->view) {
         record_step(o, node, VOTING, tc_later_ns(place, t->place), now_ns);
         t->view = view;
@@ -400,7 +406,10 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
                           struct tc_text *t)
 {
     describe_track(o, node, duty, t);
-    if (standing == UNSETTLED)
+    const struct track *track = &o->replicas[node].tracks[duty];
+    if (standing == UNSETTLED && o->has_checkpoints && track->is_disturbed && !track->trigger_ns)
+        tc_text_add(t, ", and the run ended before the checkpoint that lets it catch up: raise --max-wait");
+    else if (standing == UNSETTLED)
         tc_text_add(t, ", and the run ended before its bound: raise --max-wait");
     else if (duty == DECIDING)
         tc_text_add(t, "; but its decisions may only be unreported");
@@ -414,7 +423,6 @@ static void describe_shown(const struct tc_oracle *o, const struct tc_nodeset ex
 {
     static const char *const excuses[] = {[FAULTY] = "faulty",
                                           [LOST] = "lost messages that are never sent again",
-                                          [NO_TRIGGER] = "behind, and no checkpoint came",
                                           [NO_WORK] = "behind, and the others have no work",
                                           [LATER_VIEW] = "in a later view"};
     const bool decides = o->fronts[DECIDING].step_ns > 0,

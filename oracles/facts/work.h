@@ -1,6 +1,6 @@
 /* Whether a cluster has work, where its clients' history is not known. The evidence, strongest first: the protocol
  * decides by itself; requests were seen and not decided; a load still runs on a cluster that was deciding steadily. Of
- * a built-in protocol, whose requests waiting.h follows exactly, only the load's fate is used. Pure. */
+ * a built-in protocol only the load's fate is used: waiting.h follows its requests exactly. Pure. */
 #ifndef TC_WORK_H
 #define TC_WORK_H
 

@@ -23,7 +23,7 @@ struct tc_judge_config {
     uint32_t checkpoint_interval;                             /* likewise */
     bool claims_liveness; /* progress of the cluster, of each replica and of each client must be shown */
     /* Names with commas between them, valid as long as the judge; NULL: none. Further claims; claims that may stay
-     * open, and oracles, rules and checks whose findings are set aside. */
+     * open, and oracles, rules and checks with findings to set aside. */
     const char *require, *waive;
     bool had_attack; /* a run with an attack of which no fault took effect is inconclusive */
     /* The identities that a script has signed for so far, valid as long as the judge; NULL: no script. */

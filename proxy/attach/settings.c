@@ -18,7 +18,7 @@
 #define GENESIS_SIZE_MAX ((size_t)16 << 20) /* may include the application's initial state */
 
 static struct tc_settings settings[TC_REPLICAS_MAX]; /* of each node; zeroed if they are not known */
-static struct tc_nodeset confirmed;                  /* nodes whose settings are those of their process */
+static struct tc_nodeset confirmed;                  /* nodes with the settings of their process */
 
 uint32_t tc_run_packet_bytes(uint16_t node)
 {

@@ -4,6 +4,7 @@
 
 #include "lua/config/protocol_file.h"
 #include "lua/sandbox/sandbox.h"
+#include "oracles/facts/text.h"
 #include "proxy/wire/described/described.h"
 
 #include <inttypes.h>
@@ -101,13 +102,14 @@ static const char *find_wrong_item(const struct tc_described *p, uint32_t row, e
     const int len = snprintf(text, TC_UNREAD_SIZE, "says.%.60s.%s: ", name, item_keys[item]);
     char *rest = text + len;
     const size_t size = TC_UNREAD_SIZE - (size_t)len;
+    const bool is_common =
+        tc_described_is_vital(p->description->rows[row].kind) && reading->unknown * UNKNOWN_SHARE > reading->read;
+    if (!is_absent && !is_common)
+        return NULL;
     if (is_absent && term.kind == TC_TERM_PATH)
         snprintf(rest, size, "no such message has a field '%s': %s", field, hint.text);
     else if (is_absent)
         snprintf(rest, size, "the function returned nothing for any message");
-    else if (!tc_described_is_vital(p->description->rows[row].kind) ||
-             reading->unknown * UNKNOWN_SHARE <= reading->read)
-        return NULL;
     else if (item == TC_ITEM_SIGNERS)
         snprintf(rest, size, "these are not the names of replicas: list them as node = { … }");
     else if (reading->sample[0])
@@ -249,13 +251,12 @@ static const char *find_wrong_row(const struct tc_described *p, char text[static
 }
 
 /* Appends " --waive NAME" for each oracle with a finding. */
-static void add_waivers(const struct tc_judge *judge, char text[static TC_RUN_DESCRIPTION_MAX])
+static void add_waivers(const struct tc_judge *judge, struct tc_text *t)
 {
     for (size_t i = 0; i < tc_judge_count(judge); i++) {
         const struct tc_judgement *judgement = tc_judge_get(judge, i);
-        const size_t len = strlen(text);
         if (judgement->finding_total > 0)
-            snprintf(text + len, TC_RUN_DESCRIPTION_MAX - len, " --waive %s", judgement->oracle->name);
+            tc_text_add(t, " --waive %s", judgement->oracle->name);
     }
 }
 
@@ -272,10 +273,11 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
     if (!checks->nodes->world->can_attack || !checks->session->judge ||
         tc_judge_violations(checks->session->judge) == 0)
         return NULL;
-    snprintf(text, TC_RUN_DESCRIPTION_MAX,
-             "correct replicas seem to break rules without any attack. Is the description right? If it is, %s"
-             "the rest can be tested with",
-             checks->session->script ? "--attack none judges the cluster alone, and " : "");
-    add_waivers(checks->session->judge, text);
+    struct tc_text t = tc_text_begin(text, TC_RUN_DESCRIPTION_MAX);
+    tc_text_add(&t,
+                "correct replicas seem to break rules without any attack. Is the description right? If it is, %s"
+                "the rest can be tested with",
+                checks->session->script ? "--attack none judges the cluster alone, and " : "");
+    add_waivers(checks->session->judge, &t);
     return text;
 }

@@ -16,7 +16,7 @@ struct tc_run_dials {
         uint16_t to;          /* the replica that has this address and port; TC_NODE_NONE: none is known to */
         bool is_harmless;     /* the port is open to `from`: only later, or at another address */
     } list[TC_RUN_DIALS_MAX]; /* the first different ones */
-    size_t count, examined;   /* examined: the first ones, whose `to` was looked for */
+    size_t count, examined;   /* examined: the first ones, for which `to` was looked up */
     uint64_t due_ns;          /* when the laboratory is asked next */
     struct tc_links linked;   /* replicas that had a connection */
     struct tc_nodeset reached[TC_REPLICAS_MAX]; /* for each replica, those that it dialled or sent a message to */

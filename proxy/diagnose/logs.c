@@ -58,7 +58,7 @@ void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observati
     if (observation->executed.sequence < u->decided)
         return;
     u->decided = observation->executed.sequence + 1;
-    for (uint16_t node = 0; node < checks->session->cluster.n; node++)
+    for (uint32_t node = 0; node < checks->session->cluster.n; node++)
         u->missed[node] += !tc_nodeset_has(&u->faults.liveness, node);
 }
 
@@ -95,12 +95,12 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
         snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.220s", p->decided_error.text);
         return text;
     }
-    for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
+    for (uint32_t node = 0; node < checks->session->cluster.n; node++) {
         /* Without any decision, rising votes show that there were some. */
         const uint64_t missed = has_none ? u->voted_count : u->missed[node];
         if (tc_nodeset_has(&u->deciders, node) || tc_nodeset_has(&u->faults.signed_for, node) || missed < MISSED_MIN)
             continue;
-        const char *cause = find_cause(checks, node, buffer);
+        const char *cause = find_cause(checks, (uint16_t)node, buffer);
         if (!cause)
             continue;
         snprintf(text, TC_UNREAD_SIZE, "no decision of replica %u%s was read: %s", node,

@@ -11,7 +11,11 @@ void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation)
         return;
     e->incarnation[node] = incarnation;
     tc_nodeset_remove(&e->exited, node);
-    tc_nodeset_remove(&e->killed, node);
+    /* A real process may be reported late: it was killed again after the order that started it. */
+    if (tc_nodeset_has(&e->killed, node) && e->config.awaits_links && !e->config.nodes_untold)
+        tc_nodeset_add(&e->exit_asked, node);
+    else
+        tc_nodeset_remove(&e->killed, node);
     tc_nodeset_remove(&e->paused, node);
     e->faults_dirty = true;
     tc_engine_observe(e, TC_OBS_NODE_UP, node, TC_NODE_NONE);

@@ -36,7 +36,7 @@ void tc_html_write(const char *dir, const json_t *result, const json_t *plots, c
 /* The terminal block, see tc_report_terminal. */
 void tc_terminal_write(const json_t *result, const char *report_path, bool color, bool verbose, struct tc_buf *out);
 
-/* Of an entry of "claims": "shown", "open", "broken", "waived" or "set aside"; the status whose colour it has. */
+/* Of an entry of "claims": "shown", "open", "broken", "waived" or "set aside"; the status with its colour. */
 const char *tc_claim_word(const json_t *claim);
 const char *tc_claim_status(const json_t *claim);
 

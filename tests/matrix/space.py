@@ -76,6 +76,8 @@ def makes_sense(case: Case) -> bool:
         or (description.startswith("misspelt") and not is_read(case))
         or (is_doubtful and load not in ("steady", "none"))
         or (attack in LYING and description in ("decisions", "votes"))  # which have no `second`
+        # `loss = "final"` excuses no halt after a cut: replicas notice that a connection broke, and must repair it.
+        or (case["variant"] == "lossy" and attack in ("partition-and-heal", "crash-restart"))
         # A relay shows all the same proposal; a replica that was shown the losing one needs to catch up.
         or (attack == "equivocate-half" and (case["topology"] == "star" or case["variant"] == "lossy"))
     )

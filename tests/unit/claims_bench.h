@@ -1,4 +1,4 @@
-/* A bench for runs with claims: a described cluster of four that decides every STEP, and whose replicas can be left
+/* A bench for runs with claims: a described cluster of four that decides every STEP, and of which replicas can be left
  * out. */
 #ifndef TC_TEST_CLAIMS_BENCH_H
 #define TC_TEST_CLAIMS_BENCH_H
@@ -113,7 +113,7 @@ static inline const struct tc_claim *chain_claim(const struct chain *c, const ch
     return NULL;
 }
 
-/* Finishes, checks the exit code and one claim, whose text must contain `text`, and closes the bench. */
+/* Finishes, checks the exit code and one claim, the text of which must contain `text`, and closes the bench. */
 static inline void chain_expect(struct chain *c, int exit_code, const char *name, enum tc_outcome outcome,
                                 const char *text)
 {

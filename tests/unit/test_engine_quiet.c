@@ -79,12 +79,31 @@ static void a_link_that_is_never_dialled_again_excuses_no_replica_for_ever(void 
     fixture_end(&f);
 }
 
+static void a_kill_that_overtakes_the_report_of_a_restart_is_no_crash(void **state)
+{
+    struct fixture f;
+    begin_quiet(&f, TC_LOSS_RETRANSMITTED, (struct tc_verdict){0});
+    const enum tc_verb verbs[] = {TC_KILL, TC_RESTART, TC_KILL};
+    for (planned_op_count = 0; planned_op_count < 3; planned_op_count++)
+        planned_ops[planned_op_count] = (struct tc_op){.verb = verbs[planned_op_count], .node = 2};
+    receive(&f, 0, "V001");
+    step(&f, (struct tc_event){.kind = TC_EV_NODE_EXIT, .node = 2, .incarnation = 1, .status = -9});
+    step(&f, (struct tc_event){.kind = TC_EV_NODE_UP, .node = 2, .incarnation = 2});
+    clear_trace(&f);
+    step(&f, (struct tc_event){.kind = TC_EV_NODE_EXIT, .node = 2, .incarnation = 2, .status = -9});
+    assert_non_null(strstr(f.trace, " asked"));
+    enter_phase(&f, TC_RUN_AFTER);
+    assert_non_null(strstr(f.trace, "node 2 restart"));
+    fixture_end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_quiet_link_works_again_unless_its_loss_is_final),
         cmocka_unit_test(a_link_with_a_delayed_message_is_not_quiet),
         cmocka_unit_test(a_link_that_is_never_dialled_again_excuses_no_replica_for_ever),
+        cmocka_unit_test(a_kill_that_overtakes_the_report_of_a_restart_is_no_crash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

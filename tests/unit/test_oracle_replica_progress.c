@@ -72,8 +72,9 @@ static void catching_up_is_owed_only_after_a_checkpoint(void **state)
             bench_broadcast(&c.b,
                             (struct toy){.type = TOY_CHECKPOINT, .sequence = c.height, .value = 's', .signer = 1});
         chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
-        chain_expect(&c, has_checkpoint, "replicas", has_checkpoint ? TC_BROKEN : TC_SHOWN,
-                     has_checkpoint ? "" : "no checkpoint came");
+        assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, STEP), !has_checkpoint);
+        chain_expect(&c, has_checkpoint ? 1 : 3, "replicas", has_checkpoint ? TC_BROKEN : TC_OPEN,
+                     has_checkpoint ? "" : "before the checkpoint");
     }
 }
 
@@ -85,7 +86,7 @@ static void the_cluster_files_interval_tells_where_checkpoints_are(void **state)
         c.b.config.checkpoint_interval = interval;
         cut_and_heal(&c);
         chain_steps(&c, 2 * LONG_STEPS, OTHERS, OTHERS);
-        chain_expect(&c, interval == 100, "replicas", interval == 100 ? TC_BROKEN : TC_SHOWN, "");
+        chain_expect(&c, interval == 100 ? 1 : 3, "replicas", interval == 100 ? TC_BROKEN : TC_OPEN, "");
     }
 }
 
@@ -99,6 +100,21 @@ static void no_vote_is_owed_in_a_later_view_until_the_others_reach_it(void **sta
         c.view = view;
         chain_steps(&c, LONG_STEPS, ALL, OTHERS);
         chain_expect(&c, (int)view, "replicas", view ? TC_BROKEN : TC_SHOWN, view ? "" : "in a later view");
+    }
+}
+
+static void a_leader_owes_votes_only_where_leaders_vote(void **state)
+{
+    for (int votes = 0; votes < 2; votes++) {
+        struct chain c;
+        chain_init(&c);
+        chain_open(&c);
+        for (uint32_t step = 0; step < 2 * LONG_STEPS; step++) {
+            bench_broadcast(&c.b,
+                            (struct toy){.type = TOY_PROPOSE, .sequence = c.height + 1, .value = 'a', .signer = 3});
+            chain_steps(&c, 1, ALL, votes && step < LONG_STEPS ? ALL : OTHERS);
+        }
+        chain_expect(&c, votes, "replicas", votes ? TC_BROKEN : TC_SHOWN, "");
     }
 }
 
@@ -153,6 +169,7 @@ int main(void)
         cmocka_unit_test(catching_up_is_owed_only_after_a_checkpoint),
         cmocka_unit_test(the_cluster_files_interval_tells_where_checkpoints_are),
         cmocka_unit_test(no_vote_is_owed_in_a_later_view_until_the_others_reach_it),
+        cmocka_unit_test(a_leader_owes_votes_only_where_leaders_vote),
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
         cmocka_unit_test(nothing_is_owed_by_a_traitor_or_once_the_work_is_done),

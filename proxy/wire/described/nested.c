@@ -38,7 +38,7 @@ static void add_element(struct sum *sum, struct tc_fields message, const Protobu
         const size_t size = tc_fields_element_size(field);
         const uint8_t *at = tc_fields_at(&message, field->offset);
         if (field->label == PROTOBUF_C_LABEL_REPEATED)
-            memcpy((void *)&at, at, sizeof at);
+            memcpy((void *)&at, tc_fields_at(&message, field->offset), sizeof(void *));
         add_bytes(sum, 'f', (struct tc_slice){at + index * size, size});
     } else if (value.type == TC_FIELD_MESSAGE) {
         add_message(sum, value.message);
