@@ -183,6 +183,7 @@ static void record_decision(struct tc_oracle *o, uint64_t sequence, uint64_t now
     if (o->attack_ns != TC_NEVER_NS && o->after_ns == TC_NEVER_NS)
         o->survived_ns = tc_later_ns(o->survived_ns, tc_since_ns(now_ns, o->gap_ns));
     tc_work_decided(o->work, now_ns);
+    o->abandoned_ns = 0;
     o->env->pace->decisions = ++o->decisions;
     o->env->pace->calm_decisions += o->attack_ns == TC_NEVER_NS;
     o->last_decision_ns = now_ns;
@@ -280,8 +281,7 @@ static bool has_stopped(const struct tc_oracle *o, uint64_t now_ns)
 {
     const uint64_t waited_ns = now_ns > o->gap_ns ? now_ns - o->gap_ns : 0;
     return o->env->protocol->decides_always && o->attack_ns != TC_NEVER_NS && o->env->pace->calm_decisions > 1 &&
-           waited_ns > 2 * tc_pace_timeout_ns(o->env->pace, o->env) &&
-           waited_ns / TC_PACE_WAITS > o->env->pace->calm_ns;
+           is_standstill(o, waited_ns);
 }
 
 void tc_recovery_conclude(struct tc_oracle *o, uint64_t now_ns)
@@ -319,7 +319,11 @@ static void begin_phase(struct tc_oracle *o, uint64_t now_ns)
 static void update_work(struct tc_oracle *o, const struct tc_observation *observation)
 {
     const uint64_t before = tc_waiting_count(o->waiting);
+    const bool was_waiting = observation->kind == TC_OBS_NODE_EXIT && !tc_work_has_load_ended(o->work) && has_work(o);
+    const uint64_t waited_ns = tc_since_ns(observation->time_ns, tc_later_ns(o->gap_ns, o->within_ns));
     tc_work_observe(o->work, observation);
+    if (was_waiting && tc_work_has_load_ended(o->work) && is_judged(o) && is_standstill(o, waited_ns))
+        o->abandoned_ns = waited_ns;
     o->has_begun |= o->decisions > 0 || observation->kind == TC_OBS_PHASE;
     if (!o->env->protocol->is_described || !o->env->protocol->decides_always)
         return;
@@ -387,8 +391,10 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
     default:
         break;
     }
-    if (!o->env->has_client_history && !o->ended)
-        update_work(o, observation);
+    if (o->env->has_client_history || o->ended)
+        return;
+    update_work(o, observation);
+    o->env->pace->is_done = tc_work_has_load_ended(o->work) && !has_work(o);
 }
 
 /* On a chain, rounds and pending work are read from most of its messages. */

@@ -41,9 +41,10 @@ struct tc_oracle {
      * length (0: there was none), its bound, and these replicas. */
     uint64_t stall_ns, stall_bound_ns;
     struct tc_nodeset stalled_by;
-    uint64_t survived_ns; /* longest wait during the attack that ended with a decision */
-    bool beyond;          /* more than f nodes are faulty or unreachable, as of the last observation */
-    bool has_begun;       /* there was a decision or a phase */
+    uint64_t abandoned_ns; /* length of a standstill at the end of the load, if nothing was decided since; else 0 */
+    uint64_t survived_ns;  /* longest wait during the attack that ended with a decision */
+    bool beyond;           /* more than f nodes are faulty or unreachable, as of the last observation */
+    bool has_begun;        /* there was a decision or a phase */
     bool reported, ended, standstill, cut_short;
     /* at the end, links that the attack had cut were still down, and no decision was possible without them */
     bool away;
@@ -75,9 +76,34 @@ static inline bool is_most_of_attack(const struct tc_oracle *o, uint64_t now_ns)
     return o->attack_ns != TC_NEVER_NS && now_ns > o->attack_ns && now_ns - since_ns > (now_ns - o->attack_ns) / 2;
 }
 
+/* The reason why the oracle cannot judge, or NULL. */
+static inline const char *find_missing_source(const struct tc_oracle *o)
+{
+    if (o->env->protocol->is_described && !o->env->protocol->decides_always)
+        return "decisions are not seen: add decided = log(…) to the protocol file";
+    if (!o->env->has_client_history && !o->env->has_messages && !o->env->protocol->decides_always)
+        return "the clients' pending requests are not known";
+    if (!o->env->has_executions && !o->env->has_messages)
+        return "decisions are not seen";
+    if (!o->env->has_client_history && !tc_waiting_any(o->waiting) && !o->env->protocol->decides_always)
+        return "no client's history is known, and no request was seen on the wire";
+    if (!is_wire_hidden(o))
+        return NULL;
+    return o->env->has_messages ? "traffic bypasses the proxy" : "the decisions of some replicas are not seen";
+}
+
+/* True if so long a time without a decision is far beyond the timers and the cluster's pace. */
+static inline bool is_standstill(const struct tc_oracle *o, uint64_t waited_ns)
+{
+    return waited_ns > 2 * tc_pace_timeout_ns(o->env->pace, o->env) &&
+           waited_ns / TC_PACE_WAITS > o->env->pace->calm_ns;
+}
+
 /* True if a decision may be due, but nothing shows it. */
 static inline bool is_work_unknown(const struct tc_oracle *o)
 {
+    if (o->env->has_claims && find_missing_source(o))
+        return o->decisions > 0 && !tc_work_has_load_ended(o->work);
     return o->env->protocol->is_described && tc_work_state(o->work) == TC_WORK_UNKNOWN;
 }
 

@@ -37,27 +37,12 @@ static void describe_recovery(const struct tc_oracle *o, struct tc_text *t)
     }
 }
 
-/* The reason why the oracle cannot judge, or NULL. */
-static const char *find_missing_source(const struct tc_oracle *o)
-{
-    if (o->env->protocol->is_described && !o->env->protocol->decides_always)
-        return "decisions are not seen: add decided = log(…) to the protocol file";
-    if (!o->env->has_client_history && !o->env->has_messages && !o->env->protocol->decides_always)
-        return "the clients' pending requests are not known";
-    if (!o->env->has_executions && !o->env->has_messages)
-        return "decisions are not seen";
-    if (!o->env->has_client_history && !tc_waiting_any(o->waiting) && !o->env->protocol->decides_always)
-        return "no client's history is known, and no request was seen on the wire";
-    if (!is_wire_hidden(o))
-        return NULL;
-    return o->env->has_messages ? "traffic bypasses the proxy" : "the decisions of some replicas are not seen";
-}
-
 /* True if for most of the time since the attack began no decision was due, and either no decision was judged in the
  * rest, or one wait exceeded the protocol's own bound meanwhile; unless the cluster has decided since the attack. */
 static bool is_mostly_unjudged(const struct tc_oracle *o)
 {
-    if (o->after_ns != TC_NEVER_NS && o->last_decision_ns > tc_later_ns(o->after_ns, o->active_ns) && !o->standstill)
+    if (o->env->has_claims && o->after_ns != TC_NEVER_NS && !o->standstill &&
+        o->last_decision_ns > tc_later_ns(o->after_ns, o->active_ns))
         return false;
     return o->attack_ns != TC_NEVER_NS && o->unjudged_ns + o->cut_off_ns > (o->end_ns - o->attack_ns) / 2 &&
            (o->judged_decisions == 0 || o->longest_unjudged_ns > tc_pace_own_ns(o->env->pace, o->env));
@@ -79,12 +64,13 @@ static bool may_become_quiet(const struct tc_oracle *o, uint64_t added_ns)
 
 bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
 {
-    if (!has_work(o) || o->reported || find_missing_source(o) || tc_work_has_load_failed(o->work))
+    if (!has_work(o) || o->reported || (find_missing_source(o) && o->decisions == 0) ||
+        tc_work_has_load_failed(o->work))
         return false;
     const uint64_t waited_ns = tc_since_ns(now_ns, o->gap_ns),
                    bound_ns = o->bound_ns ? o->bound_ns : tc_pace_bound_ns(o->env->pace, o->env);
     const bool is_paused = waited_ns > tc_pace_pause_ns(o->env->pace, o->env);
-    const bool is_within = tc_since_ns(now_ns, o->clock_ns) <= bound_ns;
+    const bool is_within = tc_since_ns(now_ns, tc_later_ns(o->clock_ns, o->gap_ns)) <= bound_ns;
     /* The faults stay until the cluster has overcome them once. The bound may begin after the asked time. */
     if (phase == TC_RUN_DURING)
         return o->env->faults->active && is_paused && waited_ns > o->survived_ns && o->last_decision_ns < asked_ns &&
@@ -101,9 +87,7 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
 /* True if the cluster has stopped deciding, and it is not known whether it should have gone on. */
 static bool is_standstill_unexplained(const struct tc_oracle *o)
 {
-    const uint64_t waited_ns = tc_since_ns(o->end_ns, o->gap_ns);
-    return is_work_unknown(o) && waited_ns > 2 * tc_pace_timeout_ns(o->env->pace, o->env) &&
-           waited_ns / TC_PACE_WAITS > o->env->pace->calm_ns;
+    return is_work_unknown(o) && is_standstill(o, tc_since_ns(o->end_ns, o->gap_ns));
 }
 
 static void describe_no_work(const struct tc_oracle *o, struct tc_text *t)
@@ -125,6 +109,11 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
     const bool is_one_wait = o->cut_short && o->end_ns - o->clock_ns > o->restless_ns / 2;
     if (tc_work_has_load_failed(o->work)) {
         tc_work_describe_load(o->work, t);
+    } else if (o->abandoned_ns > 0 && tc_waiting_count(o->waiting) == 0) {
+        tc_work_describe_load(o->work, t);
+        tc_text_add(t, ", after ");
+        tc_text_duration(t, o->abandoned_ns);
+        tc_text_add(t, " without a decision, and none came later: let it run longer than the bound");
     } else if (o->away) {
         tc_text_add(t, "links that the attack had cut were still down when the run ended (after a long cut nodes retry "
                        "less and less often): raise --max-wait");
@@ -190,17 +179,35 @@ static void describe_shown(const struct tc_oracle *o, struct tc_text *t)
     }
 }
 
+/* Where waits cannot be judged, decisions still show progress. */
+static void settle_by_decisions(const struct tc_oracle *o, struct tc_oracle_result *result)
+{
+    struct tc_text t = tc_text_begin(result->untested, sizeof result->untested);
+    if (is_standstill_unexplained(o)) {
+        tc_text_add(&t, "no decision for the last ");
+        tc_text_duration(&t, o->end_ns - o->gap_ns);
+        tc_text_add(&t, ", but %s", result->reason);
+    } else {
+        describe_untested(o, &t);
+    }
+    t = tc_text_begin(result->shown, sizeof result->shown);
+    tc_text_number(&t, o->decisions);
+    tc_text_add(&t, " decisions; waits were not judged, because %s", result->reason);
+}
+
 void tc_recovery_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     result->status = TC_HOLDS;
     result->compared = o->decisions;
     snprintf(result->unit, sizeof result->unit, "decisions");
     const char *reason = find_missing_source(o);
+    tc_recovery_conclude(o, now_ns);
     if (reason && !tc_work_has_load_failed(o->work)) {
         tc_oracle_not_judged(result, reason);
+        if (o->decisions > 0)
+            settle_by_decisions(o, result);
         return;
     }
-    tc_recovery_conclude(o, now_ns);
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (o->standstill)
         tc_text_add(&t, "stood still with more than f faulty; ");

@@ -14,6 +14,7 @@
 #define REQUESTS_MAX 32768
 #define WATCHES_MAX  256 /* connections that are watched at one time */
 #define OTHERS_MIN   5   /* later requests that must have been served; also further ones of a client that insists */
+#define REPLY_ADVICE "add a row reply { value = … } with that value to the protocol file"
 #define LAG_NS       UINT64_C(250000000)
 
 struct request {
@@ -148,6 +149,10 @@ static void record_request(struct tc_oracle *o, const struct tc_message *m, uint
     struct watch *w = o->watches;
     while (w < o->watches + o->watch_count && w->conn != m->conn)
         w++;
+    if (w < o->watches + o->watch_count && o->served == 0 && key != w->key) { /* the client has gone on */
+        *w = o->watches[--o->watch_count];
+        w = o->watches + o->watch_count;
+    }
     if (w < o->watches + o->watch_count) {
         const struct request *last = tc_table_find(o->requests, w->last_key);
         w->is_skipped |= request->is_served || !last || last->is_served;
@@ -202,11 +207,21 @@ static void client_progress_observe(struct tc_oracle *o, const struct tc_observa
     }
 }
 
+/* The time for which a client must repeat a request before that is a doubt. */
+static uint64_t get_repeating_ns(const struct tc_oracle *o)
+{
+    return 4 * tc_pace_timeout_ns(o->env->pace, o->env) + tc_pace_pause_ns(o->env->pace, o->env);
+}
+
 static bool client_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns,
                                        uint64_t asked_ns)
 {
     for (uint32_t i = 0; phase == TC_RUN_AFTER && i < o->watch_count; i++) {
         const struct watch *w = &o->watches[i];
+        const struct request *request = tc_table_find(o->requests, w->key);
+        if (o->served == 0 && request && request->repeated_ns > w->since_ns && w->since_ns < asked_ns &&
+            now_ns - w->since_ns < get_repeating_ns(o))
+            return true;
         /* Just past the bound, the next request that is served decides. */
         const bool is_near = tc_since_ns(now_ns, w->since_ns) <= tc_pace_single_bound_ns(o->env->pace, o->env) +
                                                                      LAG_NS + tc_pace_pause_ns(o->env->pace, o->env);
@@ -217,19 +232,42 @@ static bool client_progress_needs_time(const struct tc_oracle *o, enum tc_run_ph
     return false;
 }
 
+/* Where it is not seen what is served, a client that keeps repeating one request while others send new ones may starve.
+ */
+static void describe_repeated(const struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
+{
+    const uint64_t long_ns = get_repeating_ns(o);
+    for (uint32_t i = 0; i < o->watch_count; i++) {
+        const struct watch *w = &o->watches[i];
+        const struct request *request = tc_table_find(o->requests, w->key);
+        const uint64_t repeated_ns = request ? tc_since_ns(request->repeated_ns, w->since_ns) : 0;
+        if (o->seen < w->number + OTHERS_MIN || repeated_ns == 0 || tc_since_ns(now_ns, w->since_ns) < long_ns ||
+            repeated_ns < tc_since_ns(now_ns, w->since_ns) / 2)
+            continue;
+        struct tc_text t = tc_text_begin(result->untested, sizeof result->untested);
+        tc_text_add(&t, "a client repeated one request for ");
+        tc_text_duration(&t, repeated_ns);
+        tc_text_add(&t, " while others sent new ones, and it is not seen which are served: " REPLY_ADVICE);
+        return;
+    }
+}
+
 static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     result->status = TC_HOLDS;
     result->compared = o->served;
     snprintf(result->unit, sizeof result->unit, "requests");
     if (o->served == 0) {
-        result->foreign = true;
-        tc_oracle_not_judged(result, o->seen > 0 ? "no request's value was found in a decision, a reply or a proposal"
-                                                 : "no request of a client was seen with its value");
+        result->foreign = o->seen == 0;
+        describe_repeated(o, now_ns, result);
+        tc_oracle_not_judged(result, o->seen > 0
+                                         ? "no decision, reply or proposal names a request's value: " REPLY_ADVICE
+                                         : "no request of a client was seen with its value");
         return;
     }
-    snprintf(result->shown, sizeof result->shown, "%" PRIu64 " requests were served, and none was passed over for long",
-             o->served);
+    struct tc_text shown = tc_text_begin(result->shown, sizeof result->shown);
+    tc_text_number(&shown, o->served);
+    tc_text_add(&shown, " requests were served, and none was passed over for long");
     for (uint32_t i = 0; i < o->watch_count && !result->untested[0]; i++) {
         const struct watch *w = &o->watches[i];
         const enum standing standing = weigh_watch(o, w, now_ns);

@@ -52,8 +52,10 @@ struct tc_oracle {
     struct tc_faults faults; /* in force until the present observation */
     uint64_t view;           /* of the foremost vote */
     uint64_t busy_ns;        /* last time at which the attack was active, or more than f were faulty */
-    uint64_t leader_votes;   /* places at which a replica voted beside its own proposal */
-    uint64_t end_ns;         /* 0: the run goes on */
+    uint64_t proposals;      /* in a row, of `proposer` */
+    uint32_t proposer;
+    uint64_t leader_votes; /* places at which a replica voted beside its own proposal */
+    uint64_t end_ns;       /* 0: the run goes on */
     bool has_checkpoints, has_view_changes;
 };
 
@@ -120,6 +122,12 @@ static bool is_moving(const struct tc_oracle *o, enum duty duty, uint64_t now_ns
     return tc_since_ns(now_ns, o->fronts[duty].step_ns) <= most_ns;
 }
 
+static bool is_far_behind(const struct tc_oracle *o, const struct track *t, uint64_t now_ns)
+{
+    return t->steps >= STEPS_MIN &&
+           tc_since_ns(now_ns, t->since_ns) > 2 * LAG_NS + tc_pace_timeout_ns(o->env->pace, o->env);
+}
+
 static bool waits_in_later_view(const struct tc_oracle *o, const struct replica *r)
 {
     return !o->env->protocol->views_restart && r->asked_view > o->view;
@@ -132,7 +140,11 @@ static bool may_be_hidden(const struct tc_oracle *o, const struct replica *r, en
     const struct track *votes = &r->tracks[VOTING];
     if (duty == DECIDING)
         return !o->env->all_executions && (!votes->has_stepped || votes->steps < STEPS_MIN);
-    return !votes->has_stepped || (!o->has_view_changes && r->unknown_ns > votes->own_ns);
+    if (!votes->has_stepped)
+        return true;
+    /* Where it was cut off, its request for a later view may never have been on the wire. */
+    return o->has_view_changes ? o->env->protocol->is_described && !o->env->protocol->views_restart && votes->has_lost
+                               : r->unknown_ns > votes->own_ns;
 }
 
 /* The standing of a track with steps of the others, of a replica that owes them once the attack is over. */
@@ -152,10 +164,9 @@ static enum standing weigh_wait(const struct tc_oracle *o, uint32_t node, enum d
                                         tc_since_ns(o->fronts[duty].step_ns, clock_ns) > bound_ns);
     if (is_due && waited_ns > bound_ns && t->steps >= STEPS_MIN)
         return may_be_hidden(o, r, duty) ? UNEXPLAINED : STUCK;
-    const uint64_t behind_ns = tc_since_ns(now_ns, t->since_ns);
-    if (t->steps >= STEPS_MIN && behind_ns > 2 * LAG_NS + tc_pace_timeout_ns(o->env->pace, o->env))
+    if (is_far_behind(o, t, now_ns))
         return UNSETTLED;
-    return behind_ns > LAG_NS || t->own_ns < r->disturbed_ns ? LAGS : FOLLOWS;
+    return tc_since_ns(now_ns, t->since_ns) > LAG_NS || t->own_ns < r->disturbed_ns ? LAGS : FOLLOWS;
 }
 
 static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
@@ -294,16 +305,31 @@ static void record_execution(struct tc_oracle *o, const struct tc_observation *o
         advance_front(o, node, DECIDING, sequence, observation->time_ns);
 }
 
-/* A proposal counts as its signer's vote, unless the run shows that leaders also vote. */
+/* Many leaders send no vote, unless the run shows otherwise. Then a proposal makes up for two steps of the others: a
+ * leader that stays owes nothing, and one that takes turns owes its other votes. True if it makes up for all. */
+static bool record_proposal(struct tc_oracle *o, uint32_t node, uint64_t place, uint64_t view)
+{
+    struct replica *r = &o->replicas[node];
+    struct track *t = &r->tracks[VOTING];
+    if (place < r->proposed && view <= r->proposed_view)
+        return false;
+    r->proposed = place + 1;
+    r->proposed_view = view;
+    o->proposals = o->proposer == node ? o->proposals + 1 : 1;
+    o->proposer = node;
+    if (o->leader_votes >= STEPS_MIN)
+        return false;
+    t->steps -= t->steps < 2 ? t->steps : 2;
+    return t->steps == 0 || o->proposals >= STEPS_MIN;
+}
+
 static void record_vote(struct tc_oracle *o, uint32_t node, const struct tc_statement *s, uint64_t now_ns)
 {
     struct replica *r = &o->replicas[node];
     struct track *t = &r->tracks[VOTING];
     const uint64_t place = s->has_sequence ? s->sequence : s->view, view = s->has_view ? s->view : 0;
     if (s->kind == TC_KIND_PROPOSE) {
-        r->proposed = place + 1;
-        r->proposed_view = view;
-        if (o->leader_votes >= STEPS_MIN)
+        if (!record_proposal(o, node, place, view))
             return;
     } else if (place < r->proposed && view == r->proposed_view && place >= r->voted) {
         o->leader_votes++;
@@ -329,6 +355,8 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     if (!observation->message.sent || m->touched || !tc_oracle_judges(o->env, node) || m->to >= TC_CLIENT_FIRST)
         return;
     struct replica *r = &o->replicas[node];
+    if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->is_described)
+        r->asked_view = tc_later_ns(r->asked_view, s->view);
     if (!s || s->kind == TC_KIND_OTHER)
         r->unknown_ns = observation->time_ns;
     else if ((s->kind == TC_KIND_VOTE || s->kind == TC_KIND_PROPOSE) && (s->has_sequence || s->has_view))
@@ -347,10 +375,13 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
     for (uint32_t node = 0; node < count_replicas(o); node++) {
         struct replica *r = &o->replicas[node];
         for (int duty = 0; duty < DUTY_COUNT && is_disturbed(o, node); duty++) {
+            struct track *t = &r->tracks[duty];
             r->disturbed_ns = now_ns;
-            r->tracks[duty].is_disturbed = true;
-            r->tracks[duty].has_lost |= tc_nodeset_has(&o->faults.missing, node);
-            r->tracks[duty].trigger_ns = 0;
+            t->trigger_ns = 0;
+            if (!t->is_disturbed && is_far_behind(o, t, now_ns)) /* the fault does not explain it */
+                continue;
+            t->is_disturbed = true;
+            t->has_lost |= tc_nodeset_has(&o->faults.missing, node);
         }
     }
 }
@@ -416,7 +447,9 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
     else if (!o->replicas[node].tracks[VOTING].has_stepped)
         tc_text_add(t, "; if it is not meant to, give it the power 0 in the cluster file: powers = { … }");
     else
-        tc_text_add(t, "; it may be waiting in a later view: add a row view_change { … } to the protocol file");
+        tc_text_add(t, "; it may be waiting in a later view: in the protocol file, %s",
+                    o->has_view_changes ? "give `view` to the rows of its other messages"
+                                        : "add a row view_change { … }");
 }
 
 static void describe_shown(const struct tc_oracle *o, const struct tc_nodeset excused[], struct tc_text *t)
@@ -483,7 +516,7 @@ const struct tc_oracle_class tc_oracle_replica_progress = {
                     TC_OBS_BIT(TC_OBS_NODE_UP) | TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_FAULTS) |
                     TC_OBS_BIT(TC_OBS_PHASE),
     .kinds = TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) |
-             TC_KIND_BIT(TC_KIND_CHECKPOINT) | TC_KIND_BIT(TC_KIND_OTHER),
+             TC_KIND_BIT(TC_KIND_CHECKPOINT) | TC_KIND_BIT(TC_KIND_SYNC) | TC_KIND_BIT(TC_KIND_OTHER),
     .size = sizeof(struct tc_oracle),
     .init = replica_progress_init,
     .wants = replica_progress_wants,

@@ -91,8 +91,8 @@ static int context_check(lua_State *L)
     struct tc_plan *plan = script->plan;
     size_t len;
     const char *name = luaL_checklstring(L, 2, &len), *why = luaL_optstring(L, 4, "");
-    luaL_argcheck(L, len > 0 && len < TC_NAME_MAX && strcspn(name, ",\n") == len, 2,
-                  "expected a name of 1 to 63 bytes, without a comma");
+    luaL_argcheck(L, len > 0 && len < TC_NAME_MAX && strcspn(name, ",:\n") == len, 2,
+                  "expected a name of 1 to 63 bytes, without a comma or colon");
     luaL_checkany(L, 3);
     enum tc_outcome outcome = read_outcome(L, 3);
     if (outcome == TC_BROKEN && strcmp(name, "premise") == 0) /* a premise that is false accuses no replica */

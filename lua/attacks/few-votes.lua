@@ -25,7 +25,8 @@ return attack "few-votes" {
     -- A quorum less one, less its own vote; of prepares, less the proposal too, which counts as the leader's.
     s.allowed = c.quorum - 2 - (s.phase == "prepare" and 1 or 0)
     c:note(("replica %d is shown %d votes of others (%s)"):format(s.victim, s.allowed, s.phase))
-    premise_open(c, "replica %d was sent no more than %d votes (%s) for anything: none was withheld", s.victim, s.allowed, s.phase)
+    premise_open(c, "replica %d was sent no more than %d votes (%s) for anything: none was withheld; --arg what=… names another phase",
+      s.victim, s.allowed, s.phase)
   end,
 
   on_message = function(c, m, a)

@@ -15,7 +15,7 @@ return attack "hidden-commit" {
   on_start = function(c, a)
     c.state.left = a.times
     c.state.view = c.view
-    premise_open(c, "no %s vote was seen that could be hidden", a.phase)
+    premise_open(c, "no %s vote was seen that could be hidden; --arg phase=… names another phase", a.phase)
   end,
 
   on_message = function(c, m, a)

@@ -40,7 +40,7 @@ return attack "silent-leader" {
 
   on_start = function(c)
     c.state.view, c.state.since = c.view, c.now
-    premise_open(c, "no sign that replica %d led: no proposal of its own, no new view, no stall. " ..
+    premise_open(c, "no sign that replica %d led: no proposal of its own, no new view, no stall that ended. " ..
       "If another one leads, add `leader`, and the view to `decided`, in the protocol's file", c.traitors[1])
   end,
 

@@ -14,7 +14,8 @@ return suite "pbft" {
     "correct", "conflicting-votes", "silent-leader", "slow-leader", "slow-replica", "starve-replica", "big-mac",
     "partition-and-heal", "crash-restart", "reorder-and-duplicate", "corrupt-bytes",
     { "small-window", attacks = { "conflicting-proposals", "perturb-node", "poison-state", "relabel", "three-generals",
-                                  "timer-desync", "withheld-votes" } },
+                                  "withheld-votes" } },
+    { "small-window", attacks = "timer-desync", args = { cut = 1.2 } }, -- longer than a client's retry and the view timer
     "slow-disk", "five-regions", "wan",
   },
 }

@@ -93,7 +93,7 @@ struct tc_oracle_result {
     char unit[48];      /* "sequence numbers" */
     char reason[384];   /* a sentence */
     char untested[384]; /* why a claim of this property is open, also if it HOLDS; "": `status` and `reason` tell */
-    char shown[200];    /* of HOLDS: what shows the claim, in a few words; "": `compared` and `unit` */
+    char shown[200];    /* what shows the claim, also if it is NOT_JUDGED; "": `compared` and `unit` */
     bool foreign;       /* not judged because the protocol has nothing that it judges: shown only with --verbose */
 };
 

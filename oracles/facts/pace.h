@@ -17,6 +17,7 @@ struct tc_pace {
     /* highest round of the sequence number in progress, where views restart with each sequence number */
     uint64_t round;
     bool attacked;
+    bool is_done; /* the load has ended, and no work is left */
 };
 
 /* Whether the message names the sender's own height and round. A relayed message does not. */

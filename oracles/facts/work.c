@@ -5,14 +5,17 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#define WORDS            (TC_REPLICAS_MAX / 64)
 #define REQUESTS_MAX     16384
-#define STEADY_DECISIONS 5                    /* a cluster decides steadily after so many decisions … */
-#define STEADY_NS        UINT64_C(500000000)  /* … over this time */
+#define STEADY_DECISIONS 5                   /* a cluster decides steadily after so many decisions … */
+#define STEADY_NS        UINT64_C(500000000) /* … over this time */
+#define MATCHED_MIN      3 /* requests that must have been found served before the others count as waiting */
+#define INSISTING        3 /* messages with requests since the last decision: the clients still send */
 #define RELAYED_NS       UINT64_C(1000000000) /* a replica may pass a request on this long after its decision */
 
 enum load { LOAD_NONE, LOAD_RUNS, LOAD_ENDED, LOAD_FAILED };
 
-enum reason { DECLARED, BY_ITSELF, REQUESTS, ENDED, ALL_DECIDED, CUT_OFF, LOAD, BOUND, IDLE, UNSTEADY, OUTSIDE };
+enum reason { DECLARED, BY_ITSELF, REQUESTS, ENDED, ALL_DECIDED, LOST, CUT_OFF, LOAD, BOUND, IDLE, UNSTEADY, OUTSIDE };
 
 static const struct {
     enum tc_work_state state;
@@ -22,25 +25,31 @@ static const struct {
     [BY_ITSELF] = {TC_WORK_DUE, "the replicas had been deciding steadily without any client"},
     [REQUESTS] = {TC_WORK_DUE, NULL},
     [ENDED] = {TC_WORK_NONE, NULL},
-    [ALL_DECIDED] = {TC_WORK_NONE, "every request that was seen is decided"},
+    [ALL_DECIDED] = {TC_WORK_NONE, "every request that was seen is decided or answered"},
+    [LOST] = {TC_WORK_UNKNOWN,
+              "the requests that wait reached only faulty replicas, and their clients did not send them to others"},
     [CUT_OFF] = {TC_WORK_NONE, "the load is cut off from the replicas"},
     [LOAD] = {TC_WORK_DUE, "the load runs, and the replicas had been deciding steadily"},
     [BOUND] = {TC_WORK_DUE, "the scenario states a recovery_bound"},
     [IDLE] = {TC_WORK_NONE, "no client sent a request: load = { start = \"…\" } in the cluster file starts one"},
-    [UNSTEADY] = {TC_WORK_UNKNOWN, "the replicas never decided steadily, and no request is known to wait (a row "
-                                   "request { … } in the protocol file shows them)"},
+    [UNSTEADY] = {TC_WORK_UNKNOWN,
+                  "the replicas never decided steadily, and no request is known to wait (in the protocol file, add a "
+                  "row request { … }, or decides = \"always\" if the replicas need none)"},
     [OUTSIDE] = {TC_WORK_UNKNOWN, "it is not known whether clients still send requests (in the protocol file, add a "
                                   "row request { … }, or decides = \"always\" if the replicas need none)"},
 };
 
 struct request {
+    uint64_t holders[WORDS]; /* while it is not decided: replicas that received it, and were not faulty since */
     bool is_seen, is_decided;
 };
 
 struct tc_work {
     const struct tc_oracle_env *env;
     struct tc_table *requests;
-    uint64_t seen, matched;    /* different requests; those of them that are the value of a decision */
+    uint64_t seen, matched;    /* different requests; those of them that are the value of a decision or a reply */
+    uint64_t held;             /* the others, as far as they have holders */
+    uint64_t sent;             /* messages with requests that clients sent since the last decision */
     uint64_t waiting;          /* different requests since the last decision */
     uint64_t newest;           /* key of the last of these */
     struct tc_nodeset holders; /* replicas that received one of these, and were not faulty since */
@@ -80,36 +89,84 @@ uint64_t tc_work_request_key(const struct tc_message *m, const struct tc_stateme
     return s->value.state == TC_VALUE_BYTES ? tc_work_value_key(s->value.bytes) : tc_random_mix_bytes(2, m->frame);
 }
 
+static bool is_held(const struct request *request)
+{
+    uint64_t holders = 0;
+    for (size_t i = 0; i < WORDS; i++)
+        holders |= request->holders[i];
+    return holders != 0 && !request->is_decided;
+}
+
+/* A request that is forgotten for the new one no longer counts as held. */
+static struct request *put_request(struct tc_work *w, uint64_t key, bool *is_fresh)
+{
+    const struct request *oldest = tc_table_row(w->requests, 0);
+    const bool was_held = oldest && is_held(oldest);
+    const uint64_t forgotten = tc_table_forgotten(w->requests);
+    struct request *request = tc_table_put(w->requests, key, is_fresh);
+    w->held -= was_held && tc_table_forgotten(w->requests) > forgotten;
+    return request;
+}
+
+static void record_faults(struct tc_work *w, const struct tc_nodeset *faulty)
+{
+    struct request *request;
+    for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
+        w->holders.words[i] &= ~faulty->words[i];
+    for (uint32_t row = 0; w->held > 0 && (request = tc_table_row(w->requests, row)) != NULL; row++) {
+        w->held -= is_held(request);
+        for (size_t i = 0; i < WORDS; i++)
+            request->holders[i] &= ~faulty->words[i];
+        w->held += is_held(request);
+    }
+}
+
 static void record_request(struct tc_work *w, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
     bool is_fresh;
-    if (m->statement_count == 0 || m->statements[0].kind != TC_KIND_REQUEST || !observation->message.delivered ||
-        m->touched || !tc_oracle_judges(w->env, m->to))
+    w->sent += observation->message.sent && m->from >= TC_CLIENT_FIRST;
+    if (!observation->message.delivered || m->to >= w->env->protocol_env.cluster->n)
         return;
     const uint64_t key = tc_work_request_key(m, m->statements);
-    struct request *request = tc_table_put(w->requests, key, &is_fresh);
+    const bool is_correct = !tc_nodeset_has(&w->env->faults->liveness, m->to);
+    struct request *request = put_request(w, key, &is_fresh);
     const bool may_be_old =
         m->from < TC_CLIENT_FIRST && w->decisions > 0 && observation->time_ns < w->last_ns + RELAYED_NS;
     w->seen += !request->is_seen;
     w->matched += !request->is_seen && request->is_decided;
     request->is_seen = true;
+    w->held -= is_held(request);
+    request->holders[m->to / 64] |= (uint64_t)is_correct << m->to % 64;
+    w->held += is_held(request);
     if (is_fresh && !may_be_old) {
         w->waiting++;
         w->newest = key;
     }
-    if (w->waiting > 0 && key == w->newest && !tc_nodeset_has(&w->env->faults->liveness, m->to))
+    if (w->waiting > 0 && key == w->newest && is_correct)
         tc_nodeset_add(&w->holders, m->to);
 }
 
-static void record_execution(struct tc_work *w, const struct tc_value *value)
+static void record_served(struct tc_work *w, const struct tc_value *value)
 {
     bool is_fresh;
     if (value->state != TC_VALUE_BYTES)
         return;
-    struct request *request = tc_table_put(w->requests, tc_work_value_key(value->bytes), &is_fresh);
+    struct request *request = put_request(w, tc_work_value_key(value->bytes), &is_fresh);
+    w->held -= is_held(request);
     w->matched += request->is_seen && !request->is_decided;
     request->is_decided = true;
+}
+
+static void record_message(struct tc_work *w, const struct tc_observation *observation)
+{
+    const struct tc_message *m = observation->message.message;
+    if (m->statement_count == 0 || m->touched)
+        return;
+    if (m->statements[0].kind == TC_KIND_REQUEST)
+        record_request(w, observation);
+    else if (m->statements[0].kind == TC_KIND_REPLY && observation->message.sent)
+        record_served(w, &m->statements[0].value);
 }
 
 void tc_work_observe(struct tc_work *work, const struct tc_observation *observation)
@@ -122,12 +179,11 @@ void tc_work_observe(struct tc_work *work, const struct tc_observation *observat
         work->load_status = observation->exit.status;
         work->load_end_ns = observation->time_ns;
     } else if (observation->kind == TC_OBS_FAULTS) {
-        for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
-            work->holders.words[i] &= ~observation->faults.liveness.words[i];
+        record_faults(work, &observation->faults.liveness);
     } else if (observation->kind == TC_OBS_MESSAGE && work->requests) {
-        record_request(work, observation);
+        record_message(work, observation);
     } else if (observation->kind == TC_OBS_EXECUTED && work->requests) {
-        record_execution(work, &observation->executed.value);
+        record_served(work, &observation->executed.value);
     }
 }
 
@@ -141,7 +197,7 @@ void tc_work_decided(struct tc_work *work, uint64_t now_ns)
     if (work->decisions++ == 0)
         work->first_ns = now_ns;
     work->last_ns = now_ns > work->last_ns ? now_ns : work->last_ns;
-    work->waiting = 0;
+    work->waiting = work->sent = 0;
     work->holders = (struct tc_nodeset){0};
     work->is_by_itself |=
         work->env->has_no_outside_clients && work->load == LOAD_NONE && work->seen == 0 && is_steady(work);
@@ -160,7 +216,8 @@ static enum reason find_reason(const struct tc_work *w)
         return DECLARED;
     if (w->is_by_itself)
         return BY_ITSELF;
-    if (has_waiting_requests(w))
+    const bool is_exact = w->matched >= MATCHED_MIN && 2 * w->matched >= w->seen;
+    if (has_waiting_requests(w) && (!is_exact || w->held > 0))
         return REQUESTS;
     if (w->load == LOAD_ENDED || w->load == LOAD_FAILED)
         return ENDED;
@@ -168,6 +225,8 @@ static enum reason find_reason(const struct tc_work *w)
         return ALL_DECIDED;
     if (tc_nodeset_has(&w->env->faults->liveness, TC_CLIENT_FIRST))
         return CUT_OFF;
+    if (is_exact && w->held == 0 && w->sent < INSISTING)
+        return LOST;
     if (w->load == LOAD_RUNS)
         return is_steady(w) ? LOAD : UNSTEADY;
     if (w->decisions == 0)

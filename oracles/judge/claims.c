@@ -155,13 +155,14 @@ bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, 
 {
     if (judge->violations > 0 || judge->config.expect == TC_EXPECTED || judge->overflows > 0)
         return false;
-    if (phase == TC_RUN_DURING && judge->config.had_attack && added_ns < tc_pace_bound_ns(&judge->pace, &judge->env) &&
-        is_attack_unfinished(judge))
+    if (phase == TC_RUN_DURING && judge->config.had_attack && !judge->pace.is_done &&
+        added_ns < tc_pace_bound_ns(&judge->pace, &judge->env) && is_attack_unfinished(judge))
         return true;
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         const struct subscriber *subscriber = &judge->subscribers[i];
         const struct tc_oracle_class *oracle = subscriber->judgement.oracle;
-        if (oracle->needs_time && !is_listed(judge->config.waive, oracle->name) &&
+        if (oracle->needs_time && !tc_judge_is_blameless(judge, subscriber) &&
+            !is_listed(judge->config.waive, oracle->name) &&
             oracle->needs_time(subscriber->oracle, phase, now_ns, now_ns - added_ns))
             return true;
     }
@@ -234,7 +235,9 @@ static void add_judgement(struct tc_judge *judge, const char *name, const struct
     const enum tc_status status = judgement->status;
     const bool is_broken = (status == TC_VIOLATED || status == TC_EXPECTED) && judgement->finding_count > 0;
     const bool is_doubt = status == TC_INCONCLUSIVE && judgement->oracle->property != TC_DETECTOR;
-    const bool is_shown = (status == TC_HOLDS || status == TC_CAUGHT) && !result->untested[0];
+    const bool is_shown_anyway = status == TC_NOT_JUDGED && result->shown[0] && judgement->finding_count == 0 &&
+                                 strcmp(name, judgement->oracle->name) != 0;
+    const bool is_shown = (status == TC_HOLDS || status == TC_CAUGHT || is_shown_anyway) && !result->untested[0];
     if (!is_broken && !is_doubt && (!is_made || subscriber->set_aside > 0))
         return;
     const enum tc_outcome outcome = is_broken ? TC_BROKEN : is_shown ? TC_SHOWN : TC_OPEN;
@@ -299,7 +302,9 @@ static bool is_claimed_of(const struct tc_judge *judge, const struct tc_judgemen
     const struct tc_oracle_class *oracle = judgement->oracle;
     if (oracle->property != TC_LIVENESS || oracle == &tc_oracle_livelock)
         return false;
-    return is_listed(judge->config.require, name) || (judge->config.claims_liveness && !judgement->result.foreign);
+    const bool is_unseen =
+        oracle == &tc_oracle_client_progress && judgement->status == TC_NOT_JUDGED && !judgement->result.untested[0];
+    return is_listed(judge->config.require, name) || (judge->config.claims_liveness && !is_unseen);
 }
 
 static void add_evidence(struct tc_judge *judge)

@@ -104,6 +104,7 @@ void tc_judge_unsure(struct tc_judge *judge, const char *why)
         return;
     struct tc_text t = tc_text_begin(judge->unsure, sizeof judge->unsure);
     tc_text_add(&t, "%s", why);
+    tc_judge_recount(judge);
 }
 
 void tc_judge_excuse(struct tc_judge *judge, const char *why)
@@ -126,6 +127,9 @@ void tc_judge_unread(struct tc_judge *judge, const char *why)
 bool tc_judge_is_blameless(const struct tc_judge *judge, const struct subscriber *subscriber)
 {
     enum tc_property property = subscriber->judgement.oracle->property;
+    if (judge->unsure[0] && (subscriber->judgement.oracle == &tc_oracle_replica_progress ||
+                             subscriber->judgement.oracle == &tc_oracle_client_progress))
+        return true; /* what went wrong with the set-up may have left one out */
     if ((judge->starved || judge->excuse[0]) &&
         (property == TC_LIVENESS || subscriber->judgement.oracle == &tc_oracle_participation))
         return true;
@@ -158,6 +162,6 @@ void tc_judge_settle_blameless(const struct tc_judge *judge, struct subscriber *
         tc_text_add(&t, "turncoat itself failed to carry a connection; found: %s", found);
     else {
         judgement->status = result->status = TC_INCONCLUSIVE;
-        tc_text_add(&t, "%s; found: %s", judge->excuse, found);
+        tc_text_add(&t, "%s; found: %s", judge->excuse[0] ? judge->excuse : judge->unsure, found);
     }
 }

@@ -239,7 +239,7 @@ static bool has_program(const struct command *c, size_t from, size_t end)
 /* Reads the simple command of the words `from` to `end`. False: it has no program, or only a utility. */
 static bool read_simple(struct command *c, size_t from, size_t end, struct choice *out)
 {
-    char text[PATH_MAX];
+    char text[PATH_MAX] = "";
     bool is_wrapped = false;
     for (; from < end; from++) {
         expand_word(c, &c->words[from], text);

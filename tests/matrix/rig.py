@@ -25,7 +25,7 @@ OTHERS = {
     "request": 'request { value = "digest" }',
     "reply": 'reply { value = "digest", signer = "node" }',
     "view_change": 'view_change { view = "view", signer = "node" }',
-    "status": 'sync { sequence = "seq", signer = "node" }',
+    "status": 'sync { view = "view", sequence = "seq", signer = "node" }',
     "history": 'sync { sequence = "seq", value = "digest", signer = "node" }',
 }
 CHECKPOINT = 'checkpoint { sequence = "seq", value = "digest", signer = "node" }'

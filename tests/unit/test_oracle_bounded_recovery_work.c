@@ -141,6 +141,56 @@ static void a_dead_leader_stays_dead_while_a_lossy_link_becomes_quiet(void **sta
     chain_expect(&c, 1, "progress", TC_BROKEN, "no decision for");
 }
 
+static void decisions_show_progress_where_requests_bypass_the_proxy(void **state)
+{
+    for (int stops = 0; stops < 2; stops++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.is_described = c.protocol.decides_always = c.b.config.links_complete = false;
+        chain_begin(&c);
+        bench_wait(&c.b, stops ? LONG_STEPS * STEP : 0);
+        chain_expect(&c, stops ? 3 : 0, "progress", stops ? TC_OPEN : TC_SHOWN,
+                     stops ? "no decision for" : "25 decisions");
+    }
+}
+
+static void a_standstill_that_the_loads_end_cuts_off_is_no_pass(void **state)
+{
+    for (int recovers = 0; recovers < 2; recovers++) {
+        struct chain c;
+        chain_init(&c);
+        begin_with_load(&c, ENDS);
+        bench_wait(&c.b, 14 * STEP);
+        end_load(&c, 0);
+        chain_steps(&c, recovers ? 1 : 0, ALL, ALL);
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        chain_expect(&c, recovers ? 0 : 3, "progress", recovers ? TC_SHOWN : TC_OPEN, "the load ended");
+    }
+}
+
+static void replies_tell_whether_a_load_that_runs_still_waits(void **state)
+{
+    enum { ANSWERED, WITH_FAULTY, INSISTS, WITH_CORRECT };
+    static const int exit_codes[] = {0, 3, 1, 1};
+    static const enum tc_outcome outcomes[] = {TC_SHOWN, TC_OPEN, TC_BROKEN, TC_BROKEN};
+    for (int how = ANSWERED; how <= WITH_CORRECT; how++) {
+        struct chain c;
+        chain_init(&c);
+        begin_with_load(&c, RUNS);
+        for (int i = 0; i < 10; i++) {
+            const char value = (char)('A' + i);
+            send_request(&c, 0, value);
+            chain_steps(&c, 1, ALL, ALL);
+            bench_message(&c.b, 0, TC_CLIENT_FIRST, &(struct toy){.type = TOY_REPLY, .value = value}, 1);
+        }
+        bench_down(&c.b, 0);
+        for (int i = 0; i < (how == INSISTS ? 3 : how != ANSWERED); i++)
+            send_request(&c, how == WITH_CORRECT, 'Z');
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        chain_expect(&c, exit_codes[how], "progress", outcomes[how], "");
+    }
+}
+
 static void the_end_waits_for_a_decision_after_the_attack_or_for_the_bound(void **state)
 {
     for (int recovers = 0; recovers < 2; recovers++) {
@@ -169,6 +219,9 @@ int main(void)
         cmocka_unit_test(a_load_that_ended_before_the_attack_shows_no_progress),
         cmocka_unit_test(a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over),
         cmocka_unit_test(a_dead_leader_stays_dead_while_a_lossy_link_becomes_quiet),
+        cmocka_unit_test(decisions_show_progress_where_requests_bypass_the_proxy),
+        cmocka_unit_test(a_standstill_that_the_loads_end_cuts_off_is_no_pass),
+        cmocka_unit_test(replies_tell_whether_a_load_that_runs_still_waits),
         cmocka_unit_test(the_end_waits_for_a_decision_after_the_attack_or_for_the_bound),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

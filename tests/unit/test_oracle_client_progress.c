@@ -66,6 +66,19 @@ static void the_end_waits_for_a_request_that_is_passed_over(void **state)
     chain_expect(&c, 0, "clients", TC_SHOWN, "13 requests");
 }
 
+static void a_repeated_request_is_no_pass_where_it_is_not_seen_what_is_served(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_open(&c);
+    for (int step = 0; step < LONG_STEPS; step++) {
+        send_request(&c, 2, (char)('0' + step));
+        send_request(&c, 4, '!');
+        chain_steps(&c, 1, ALL, ALL);
+    }
+    chain_expect(&c, 3, "clients", TC_OPEN, "add a row reply");
+}
+
 static void requests_that_no_decision_names_are_not_claimed(void **state)
 {
     struct chain c;
@@ -85,6 +98,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_unserved_request_is_judged_by_what_its_client_does),
         cmocka_unit_test(the_end_waits_for_a_request_that_is_passed_over),
+        cmocka_unit_test(a_repeated_request_is_no_pass_where_it_is_not_seen_what_is_served),
         cmocka_unit_test(requests_that_no_decision_names_are_not_claimed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

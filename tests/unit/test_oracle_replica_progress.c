@@ -103,6 +103,47 @@ static void no_vote_is_owed_in_a_later_view_until_the_others_reach_it(void **sta
     }
 }
 
+static void a_replica_that_was_cut_off_may_have_left_its_view_unseen(void **state)
+{
+    for (int tells = 0; tells < 2; tells++) {
+        struct chain c;
+        chain_init(&c);
+        cut_and_heal(&c);
+        if (tells)
+            bench_broadcast(&c.b, (struct toy){.type = TOY_STEP, .view = 1, .sequence = 1, .signer = 3});
+        chain_steps(&c, LONG_STEPS, ALL, OTHERS);
+        chain_expect(&c, tells ? 0 : 3, "replicas", tells ? TC_SHOWN : TC_OPEN, "in a later view");
+    }
+}
+
+static void collectors_that_take_turns_owe_their_other_votes(void **state)
+{
+    for (int is_mute = 0; is_mute < 2; is_mute++) {
+        struct chain c;
+        chain_init(&c);
+        chain_open(&c);
+        for (uint32_t step = 0; step < 2 * LONG_STEPS; step++) {
+            const uint16_t leader = step % 4;
+            bench_broadcast(
+                &c.b, (struct toy){.type = TOY_PROPOSE, .sequence = c.height + 1, .value = 'a', .signer = leader});
+            chain_steps(&c, 1, ALL, (is_mute && step > 10 ? OTHERS : ALL) & ~(1u << leader));
+        }
+        chain_expect(&c, is_mute, "replicas", is_mute ? TC_BROKEN : TC_SHOWN, "");
+    }
+}
+
+static void a_faulty_set_up_accuses_no_replica(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_begin(&c);
+    tc_judge_unsure(c.b.judge, "a link was refused");
+    chain_steps(&c, LONG_STEPS / 3, OTHERS, OTHERS);
+    assert_false(chain_needs_time(&c, TC_RUN_AFTER, 0));
+    chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+    chain_expect(&c, 3, "run", TC_OPEN, "a link was refused");
+}
+
 static void a_leader_owes_votes_only_where_leaders_vote(void **state)
 {
     for (int votes = 0; votes < 2; votes++) {
@@ -169,6 +210,9 @@ int main(void)
         cmocka_unit_test(catching_up_is_owed_only_after_a_checkpoint),
         cmocka_unit_test(the_cluster_files_interval_tells_where_checkpoints_are),
         cmocka_unit_test(no_vote_is_owed_in_a_later_view_until_the_others_reach_it),
+        cmocka_unit_test(a_replica_that_was_cut_off_may_have_left_its_view_unseen),
+        cmocka_unit_test(collectors_that_take_turns_owe_their_other_votes),
+        cmocka_unit_test(a_faulty_set_up_accuses_no_replica),
         cmocka_unit_test(a_leader_owes_votes_only_where_leaders_vote),
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
