@@ -154,6 +154,7 @@ void tc_judge_settle_blameless(const struct tc_judge *judge, struct subscriber *
     bool detector = judgement->oracle->property == TC_DETECTOR;
     memcpy(found, detector ? result->reason : subscriber->findings[0].text, sizeof found);
     found[sizeof found - 1] = 0;
+    result->untested[0] = result->shown[0] = '\0';
     judgement->status = result->status = TC_NOT_JUDGED;
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (judge->config.faults_unknown)

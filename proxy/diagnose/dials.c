@@ -132,7 +132,7 @@ static void judge_dials(struct tc_run_checks *checks, bool has_ended)
         tc_judge_excuse(checks->session->judge, why);
         if (!tc_nodeset_empty(&apart))
             tc_judge_unsure(checks->session->judge, why);
-    } else if (has_ended && !tc_nodeset_empty(&apart)) {
+    } else if (has_ended && !tc_nodeset_empty(&apart) && !checks->dials.has_request) {
         uint16_t node = 0;
         while (!tc_nodeset_has(&apart, node))
             node++;
@@ -157,6 +157,8 @@ void tc_run_dials_observe(struct tc_run_checks *checks, const struct tc_observat
     }
     if (o->kind == TC_OBS_MESSAGE && o->message.sent && o->message.message->from < n && o->message.message->to < n)
         tc_nodeset_add(&dials->reached[o->message.message->from], o->message.message->to);
+    if (o->kind == TC_OBS_MESSAGE && o->message.delivered && o->message.message->statement_count > 0)
+        dials->has_request |= o->message.message->statements[0].kind == TC_KIND_REQUEST;
     if (o->kind != TC_OBS_PHASE && o->time_ns < dials->due_ns)
         return;
     dials->due_ns = o->time_ns + INTERVAL_NS;

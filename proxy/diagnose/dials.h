@@ -16,6 +16,7 @@ struct tc_run_dials {
         uint16_t to;          /* the replica that has this address and port; TC_NODE_NONE: none is known to */
         bool is_harmless;     /* the port is open to `from`: only later, or at another address */
     } list[TC_RUN_DIALS_MAX]; /* the first different ones */
+    bool has_request;         /* one reached a replica: without a failed dial, its silence is not for lack of a way */
     size_t count, examined;   /* examined: the first ones, for which `to` was looked up */
     uint64_t due_ns;          /* when the laboratory is asked next */
     struct tc_links linked;   /* replicas that had a connection */

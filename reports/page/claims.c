@@ -15,6 +15,18 @@ const char *tc_claim_status(const json_t *claim)
     return strcmp(word, "shown") == 0 ? "holds" : strcmp(word, "broken") == 0 ? "violated" : "inconclusive";
 }
 
+bool tc_claims_name_open(const json_t *result, struct tc_buf *out)
+{
+    const json_t *claim;
+    size_t i, count = 0;
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        if (strcmp(tc_claim_word(claim), "open") == 0)
+            tc_buf_format(out, "%s%s", count++ ? ", " : "Not shown: ", tc_json_string(claim, "name"));
+    }
+    return count > 0;
+}
+
 void tc_html_claims(struct tc_html *h)
 {
     const json_t *claims = json_object_get(h->result, "claims"), *claim;

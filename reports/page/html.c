@@ -290,6 +290,8 @@ static struct tc_buf make_headline(const json_t *result, const char *status)
     const char *sentence = tc_json_string(result, "sentence");
     const size_t named = strcspn(sentence, ",:");
     size_t len = strlen(status);
+    if (strcmp(tc_html_heading(result), "inconclusive") == 0 && tc_claims_name_open(result, &head))
+        return head;
     if (!*sentence)
         sentence = status;
     if (tc_json_integer(result, "exit") == 130)

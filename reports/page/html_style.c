@@ -60,7 +60,7 @@ const char tc_html_style[] =
     "td:nth-child(2){width:18%;overflow-wrap:break-word}"
     "@media(max-width:640px){.claims tr{display:block;border-top:1px solid var(--rule);padding:8px 0}"
     ".claims td:nth-child(n){display:inline-block;width:auto;border:0;padding:0 10px 0 0}.claims "
-    "td:last-child{display:block}}"
+    "td:last-child{display:block;text-align:left}}"
     ".pill{display:inline-block;color:var(--tone);font-weight:600;font-size:13px;white-space:nowrap}"
     ".pill::before{content:'';display:inline-block;width:9px;height:9px;border-radius:50%;background:var(--tone);"
     "margin-right:8px}.pill.mute::before{background:none;border:1.5px solid var(--tone)}"

@@ -39,5 +39,7 @@ void tc_terminal_write(const json_t *result, const char *report_path, bool color
 /* Of an entry of "claims": "shown", "open", "broken", "waived" or "set aside"; the status with its colour. */
 const char *tc_claim_word(const json_t *claim);
 const char *tc_claim_status(const json_t *claim);
+/* Appends "Not shown: " and the names of the claims that are open. False: there is none. */
+bool tc_claims_name_open(const json_t *result, struct tc_buf *out);
 
 #endif
