@@ -159,7 +159,7 @@ class Replica:
         """To one replica, if there is a route to it, or to all but its author."""
         body = self.encode(message)
         for peer, route in self.routes.items():
-            if peer != message.node and to in (None, peer):
+            if peer != message.node and to in (None, peer) and self.defect != "deaf":  # which does not even dial
                 route.send(message.kind, body)
 
     def say(self, kind: str, digest: bytes) -> None:
