@@ -35,8 +35,10 @@ struct replica {
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
     uint64_t proposed_view;
-    uint64_t asked_view; /* highest view that it has asked for */
-    uint64_t unknown_ns; /* time of its last message that no row describes */
+    bool is_cut, is_heard; /* it is cut off now; a message of its own has been on a link since */
+    bool was_isolated;     /* since its last vote, it was cut off and none was */
+    uint64_t asked_view;   /* highest view that it has asked for */
+    uint64_t unknown_ns;   /* time of its last message that no row describes */
 };
 
 /* The foremost of the correct replicas. */
@@ -143,7 +145,7 @@ static bool may_be_hidden(const struct tc_oracle *o, const struct replica *r, en
     if (!votes->has_stepped)
         return true;
     /* Where it was cut off, its request for a later view may never have been on the wire. */
-    return o->has_view_changes ? o->env->protocol->is_described && !o->env->protocol->views_restart && votes->has_lost
+    return o->has_view_changes ? o->env->protocol->is_described && !o->env->protocol->views_restart && r->was_isolated
                                : r->unknown_ns > votes->own_ns;
 }
 
@@ -279,6 +281,7 @@ static void record_step(struct tc_oracle *o, uint32_t node, enum duty duty, uint
     struct replica *r = &o->replicas[node];
     struct track *t = &r->tracks[duty];
     const bool is_level = place >= o->fronts[duty].old;
+    r->was_isolated &= duty != VOTING;
     if (!r->start_ns && r->up_ns)
         r->start_ns = tc_since_ns(now_ns, r->up_ns);
     t->place = place;
@@ -355,6 +358,7 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     if (!observation->message.sent || m->touched || !tc_oracle_judges(o->env, node) || m->to >= TC_CLIENT_FIRST)
         return;
     struct replica *r = &o->replicas[node];
+    r->is_heard |= node == m->from;
     if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->is_described)
         r->asked_view = tc_later_ns(r->asked_view, s->view);
     if (!s || s->kind == TC_KIND_OTHER)
@@ -374,6 +378,10 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
         o->busy_ns = now_ns;
     for (uint32_t node = 0; node < count_replicas(o); node++) {
         struct replica *r = &o->replicas[node];
+        const bool is_cut = tc_nodeset_has(&o->faults.liveness, node) && tc_nodeset_has(&o->faults.missing, node);
+        r->was_isolated |= r->is_cut && !is_cut && !r->is_heard;
+        r->is_heard &= r->is_cut;
+        r->is_cut = is_cut;
         for (int duty = 0; duty < DUTY_COUNT && is_disturbed(o, node); duty++) {
             struct track *t = &r->tracks[duty];
             r->disturbed_ns = now_ns;

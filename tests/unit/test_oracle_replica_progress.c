@@ -144,6 +144,21 @@ static void a_faulty_set_up_accuses_no_replica(void **state)
     chain_expect(&c, 3, "run", TC_OPEN, "a link was refused");
 }
 
+static void a_replica_that_kept_a_link_during_a_cut_hid_no_view_change(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_begin(&c);
+    tc_nodeset_add(&c.b.faults.liveness, 3);
+    tc_nodeset_add(&c.b.faults.missing, 3);
+    chain_attack(&c, true);
+    bench_message(&c.b, 3, 2, &(struct toy){.type = TOY_SYNC, .signer = 3}, 1);
+    c.b.faults.liveness = c.b.faults.missing = (struct tc_nodeset){0};
+    chain_attack(&c, false);
+    chain_steps(&c, LONG_STEPS, ALL, OTHERS);
+    chain_expect(&c, 1, "replicas", TC_BROKEN, "has not voted");
+}
+
 static void a_leader_owes_votes_only_where_leaders_vote(void **state)
 {
     for (int votes = 0; votes < 2; votes++) {
@@ -213,6 +228,7 @@ int main(void)
         cmocka_unit_test(a_replica_that_was_cut_off_may_have_left_its_view_unseen),
         cmocka_unit_test(collectors_that_take_turns_owe_their_other_votes),
         cmocka_unit_test(a_faulty_set_up_accuses_no_replica),
+        cmocka_unit_test(a_replica_that_kept_a_link_during_a_cut_hid_no_view_change),
         cmocka_unit_test(a_leader_owes_votes_only_where_leaders_vote),
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
