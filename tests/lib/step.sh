@@ -1,6 +1,15 @@
 # shellcheck shell=bash
 # What every step uses. Source it; tests/README.md says how a step is written.
 
+# A step with "set -e" names the command that ended it.
+[[ $- != *e* ]] || trap 'echo "FAILED: line $LINENO, exit $?: $BASH_COMMAND" >&2' ERR
+
+# COMMAND | has ARGUMENT…: as grep -q, but reads all input. grep -q exits at the first match; the command may then get SIGPIPE,
+# and with pipefail a match would count as a failure.
+has() {
+  grep "$@" >/dev/null
+}
+
 # rows "$@" <TABLE: TABLE has a line "ROW WHEN LANE NEED…" for each row of the step. With the argument --rows it is printed and
 # the step ends; otherwise the argument is the row to run, and `row` is set to it.
 rows() {
