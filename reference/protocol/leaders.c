@@ -79,23 +79,11 @@ void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, uint64_t seque
 
 /* ---- leaders that no rule names ---- */
 
-static uint64_t find_divisor(uint64_t a, uint64_t b)
-{
-    while (b > 0) {
-        const uint64_t rest = a % b;
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
 /* The turns after which each replica has led as often as its power says, so that the order repeats. */
 static uint64_t find_period(const struct tc_power_set *powers, uint32_t n)
 {
-    uint64_t unit = 0;
-    for (uint32_t i = 0; powers && i < n; i++)
-        unit = find_divisor(powers->of[i], unit);
-    return unit > 0 ? powers->total / unit : n;
+    const uint64_t unit = tc_powers_unit(powers, n);
+    return powers && unit > 0 ? powers->total / unit : n;
 }
 
 /* The newest proposal that names the leader at that place, or NULL. */

@@ -162,6 +162,18 @@ uint64_t tc_powers_outside(const struct tc_power_set *set)
     return outside;
 }
 
+uint64_t tc_powers_unit(const struct tc_power_set *set, uint32_t n)
+{
+    uint64_t unit = 0;
+    for (uint32_t i = 0; set && i < n; i++)
+        for (uint64_t other = set->of[i]; other > 0;) {
+            const uint64_t rest = unit % other;
+            unit = other;
+            other = rest;
+        }
+    return set ? unit : 1;
+}
+
 static uint32_t count_replicas(const struct tc_nodeset *nodes, uint32_t n)
 {
     uint32_t count = 0;

@@ -44,6 +44,9 @@ uint64_t tc_powers_sum(const struct tc_power_set *set, const struct tc_nodeset *
 /* The power of members that are not in the cluster file. */
 uint64_t tc_powers_outside(const struct tc_power_set *set);
 
+/* The greatest common divisor of the powers of replicas 0 to n - 1; 0 if none has power. `set` NULL: each has 1. */
+uint64_t tc_powers_unit(const struct tc_power_set *set, uint32_t n);
+
 /* Whether the cluster tolerates these faulty replicas. Within the bound: at most f of them, or less than a third of the
  * power in force at the sequence number. */
 enum tc_bound { TC_BOUND_WITHIN = 0, TC_BOUND_BEYOND, TC_BOUND_UNKNOWN /* the powers are not known */ };

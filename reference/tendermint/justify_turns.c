@@ -7,24 +7,6 @@
  * the first turns after a change of power, which make up for what was before. */
 #include "justify_parts.h"
 
-static uint64_t find_divisor(uint64_t a, uint64_t b)
-{
-    while (b > 0) {
-        const uint64_t rest = a % b;
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
-static uint64_t find_unit(const struct tc_justifier *j, const struct tc_power_set *powers)
-{
-    uint64_t unit = 0;
-    for (uint32_t i = 0; powers && i < j->n; i++)
-        unit = find_divisor(powers->of[i], unit);
-    return powers ? unit : 1;
-}
-
 /* Starts anew if other powers are in force at the height. */
 static void select_powers(struct tc_justifier *j, uint64_t height)
 {
@@ -33,7 +15,7 @@ static void select_powers(struct tc_justifier *j, uint64_t height)
     const uint64_t from = powers ? powers->from : 0, total = powers ? powers->total : j->n;
     if (t->total == total && t->from == from)
         return;
-    const uint64_t unit = find_unit(j, powers);
+    const uint64_t unit = tc_powers_unit(powers, j->n);
     const uint64_t period = unit ? total / unit : 0;
     *t = (struct justify_turns){.from = from, .total = total};
     t->period = period <= JUSTIFY_TURNS_MAX && tc_tendermint_justify_knows_all(j, height) ? (uint32_t)period : 0;
@@ -82,7 +64,7 @@ static uint32_t count_turns(const struct justify_turns *t, uint16_t proposer)
 static bool has_fair_shares(const struct tc_justifier *j, uint64_t height)
 {
     const struct tc_power_set *powers = j->env.powers ? tc_powers_at(j->env.powers, height) : NULL;
-    const uint64_t unit = find_unit(j, powers);
+    const uint64_t unit = tc_powers_unit(powers, j->n);
     bool fair = true;
     for (uint16_t i = 0; i < j->n; i++)
         fair &= count_turns(&j->turns, i) == (powers ? powers->of[i] / unit : 1);
