@@ -135,6 +135,7 @@ struct tc_cluster_spec {
     bool idles_given;                 /* likewise: cluster.waits_for_work is set in the file */
     bool checkpoints_given;           /* cluster.checkpoint_interval is set in the file */
     bool view_timeout_given;          /* set in the file, so the value that nodes report is ignored */
+    uint64_t recovery_bound_ns;       /* if the scenario has none; 0 = the protocol's */
     uint32_t vote_extensions;         /* CometBFT: first height with vote extensions; 0 none */
     char data_dir[TC_PATH_MAX];       /* for replica state; "" = tmpfs if there is one */
     char note[256];                   /* what turncoat chose for a cluster without a cluster file; "" = nothing */
@@ -231,5 +232,11 @@ bool tc_script_is_path(const char *name);
  * file's. Errors as tc_scenario_load. */
 int tc_script_describe(const char *lua_dir, const char *path, struct tc_script_info *out, bool *is_attack,
                        struct tc_error *err);
+
+/* The scenario's recovery_bound, else its cluster's; 0: the protocol's own applies. */
+static inline uint64_t tc_scenario_recovery_bound_ns(const struct tc_scenario *scenario)
+{
+    return scenario->recovery_bound_ns ? scenario->recovery_bound_ns : scenario->cluster.recovery_bound_ns;
+}
 
 #endif

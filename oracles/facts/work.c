@@ -30,7 +30,7 @@ static const struct {
               "the requests that wait reached only faulty replicas, and their clients did not send them to others"},
     [CUT_OFF] = {TC_WORK_NONE, "the load is cut off from the replicas"},
     [LOAD] = {TC_WORK_DUE, "the load runs, and the replicas had been deciding steadily"},
-    [BOUND] = {TC_WORK_DUE, "the scenario states a recovery_bound"},
+    [BOUND] = {TC_WORK_DUE, "a recovery_bound is stated"},
     [IDLE] = {TC_WORK_NONE, "no client sent a request: load = { start = \"…\" } in the cluster file starts one"},
     [UNSTEADY] = {TC_WORK_UNKNOWN,
                   "the replicas never decided steadily, and no request is known to wait (in the protocol file, add a "

@@ -100,6 +100,8 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
     tc_buf_format(t, "  view_timeout = %.9g, view_timeout_max = %.9g, authentication = \"%s\",\n",
                   (double)c->view_timeout_ns / 1e9, (double)c->view_timeout_max_ns / 1e9,
                   c->request_authentication == TC_AUTH_MAC ? "mac" : "signature");
+    if (tc_scenario_recovery_bound_ns(run->scenario))
+        tc_buf_format(t, "  recovery_bound = %.9g,\n", (double)tc_scenario_recovery_bound_ns(run->scenario) / 1e9);
     if (c->waits_for_work)
         tc_buf_add(t, "  idles = true,\n");
     add_powers(t, c);

@@ -207,7 +207,7 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
     const struct tc_scenario *scenario = s->config.scenario;
     struct tc_judge_config config = {.protocol = s->protocol,
                                      .env = s->env,
-                                     .recovery_bound_ns = scenario->recovery_bound_ns,
+                                     .recovery_bound_ns = tc_scenario_recovery_bound_ns(scenario),
                                      .has_executions = true,
                                      .has_client_history = true,
                                      .has_messages = !s->protocol->is_undecoded,
