@@ -115,8 +115,10 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
         tc_text_duration(t, o->abandoned_ns);
         tc_text_add(t, " without a decision, and none came later: let it run longer than the bound");
     } else if (o->away) {
-        tc_text_add(t, "links that the attack had cut were still down when the run ended (after a long cut nodes retry "
-                       "less and less often): raise --max-wait");
+        tc_text_add(t,
+                    "links that the attack had cut were still down when the run ended (after a long cut nodes retry "
+                    "less and less often)%s",
+                    o->env->wait_advice);
     } else if (is_standstill_unexplained(o)) {
         tc_text_add(t, "no decision for the last ");
         tc_text_duration(t, o->end_ns - o->gap_ns);
@@ -131,7 +133,7 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
     } else if (o->cut_short) {
         tc_text_add(t, "the run ended in the middle of a long wait, ");
         tc_text_duration(t, o->bound_ns - (o->end_ns - o->clock_ns));
-        tc_text_add(t, " before its bound%s", o->env->has_claims ? ": raise --max-wait" : "");
+        tc_text_add(t, " before its bound%s", o->env->wait_advice);
     } else {
         return false;
     }
@@ -154,7 +156,7 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
     } else if (o->decisions == 0) {
         tc_text_add(t, "nothing was decided");
     } else if (has_work(o) && is_recovery_unseen(o)) {
-        tc_text_add(t, "nothing was decided after the attack: raise --max-wait");
+        tc_text_add(t, "nothing was decided after the attack%s", o->env->wait_advice);
     } else if (o->active_ns > 0 && o->attack_ns != TC_NEVER_NS && o->last_decision_ns <= tested_ns &&
                o->last_decision_ns <= o->after_ns) {
         tc_text_add(t, "nothing was decided under the attack or after it");

@@ -276,9 +276,10 @@ static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct 
             continue;
         struct tc_text t = tc_text_begin(result->untested, sizeof result->untested);
         describe_watch(w, now_ns, &t);
-        tc_text_add(&t, standing == WAITS
-                            ? ", and the run ended before the bound: raise --max-wait"
-                            : "; it may have been invalid, as the client did not insist for the whole bound");
+        if (standing == WAITS)
+            tc_text_add(&t, ", and the run ended before the bound%s", o->env->wait_advice);
+        else
+            tc_text_add(&t, "; it may have been invalid, as the client did not insist for the whole bound");
         tc_oracle_not_judged(result, result->untested);
     }
 }

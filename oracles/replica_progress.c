@@ -447,9 +447,9 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
     describe_track(o, node, duty, t);
     const struct track *track = &o->replicas[node].tracks[duty];
     if (standing == UNSETTLED && o->has_checkpoints && track->is_disturbed && !track->trigger_ns)
-        tc_text_add(t, ", and the run ended before the checkpoint that lets it catch up: raise --max-wait");
+        tc_text_add(t, ", and the run ended before the checkpoint that lets it catch up%s", o->env->wait_advice);
     else if (standing == UNSETTLED)
-        tc_text_add(t, ", and the run ended before its bound: raise --max-wait");
+        tc_text_add(t, ", and the run ended before its bound%s", o->env->wait_advice);
     else if (duty == DECIDING)
         tc_text_add(t, "; but its decisions may only be unreported");
     else if (!o->replicas[node].tracks[VOTING].has_stepped)

@@ -94,6 +94,7 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
                                         .has_messages = config->has_messages,
                                         .links_complete = config->links_complete,
                                         .has_claims = config->has_claims,
+                                        .wait_advice = "",
                                         .declares_always = config->declares_always,
                                         .has_no_outside_clients = config->has_no_outside_clients,
                                         .checkpoint_interval = config->checkpoint_interval,
@@ -257,6 +258,9 @@ void tc_judge_effective(struct tc_judge *judge, uint64_t effective)
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns)
 {
     assert(!judge->finished);
+    judge->env.wait_advice = !judge->env.has_claims  ? ""
+                             : judge->violations > 0 ? " (a violated run does not wait)"
+                                                     : ": raise --max-wait";
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         struct subscriber *subscriber = &judge->subscribers[i];
         subscriber->judgement.oracle->finish(subscriber->oracle, now_ns, &subscriber->judgement.result);

@@ -119,6 +119,10 @@ void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns);
  * some moment. NULL: all were read. Call after tc_judge_finish. */
 const char *tc_judge_partial(const struct tc_judge *judge, char text[static 240]);
 
+/* Returns `text`, with a sentence on the waivers that name nothing in this run, as misspelt ones do; "" if there are
+ * none. Call after tc_judge_finish. */
+const char *tc_judge_unknown_waivers(const struct tc_judge *judge, char text[static 240]);
+
 /* The number of oracles that are not left out, and the outcome of each in the order of the table; NULL past the end.
  * Borrowed until free. */
 size_t tc_judge_count(const struct tc_judge *judge);

@@ -115,7 +115,7 @@ static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char t
 /* Adds the report's notes. Their texts are valid until the next run. */
 static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summary, struct tc_run_info *info)
 {
-    static char unused[200], added[200], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
+    static char unused[200], added[200], waivers[240], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
         description[TC_RUN_DESCRIPTION_MAX];
     const struct tc_run_request *request = run->request;
     for (size_t i = 0; i < sizeof request->notes / sizeof *request->notes; i++)
@@ -124,6 +124,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
         info->repeat[info->repeat_count++] = request->repeats[i];
     if (summary->status == TC_EXPECTED)
         tc_run_add_note(info, run->scenario->summary);
+    tc_run_add_note(info, tc_judge_unknown_waivers(run->session.judge, waivers));
     tc_run_add_note(info, tc_run_length_note(run, added));
     if (run->world->describe_trace)
         tc_run_add_note(info, run->world->describe_trace(run));
