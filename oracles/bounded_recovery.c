@@ -320,9 +320,10 @@ static void update_work(struct tc_oracle *o, const struct tc_observation *observ
 {
     const uint64_t before = tc_waiting_count(o->waiting);
     const bool was_waiting = observation->kind == TC_OBS_NODE_EXIT && !tc_work_has_load_ended(o->work) && has_work(o);
-    const uint64_t waited_ns = tc_since_ns(observation->time_ns, tc_later_ns(o->gap_ns, o->within_ns));
+    const uint64_t waited_ns = tc_since_ns(observation->time_ns, o->gap_ns);
     tc_work_observe(o->work, observation);
-    if (was_waiting && tc_work_has_load_ended(o->work) && is_judged(o) && is_standstill(o, waited_ns))
+    /* Also if more than f faulty explain the standstill: the recovery from it remains to be seen. */
+    if (was_waiting && tc_work_has_load_ended(o->work) && is_standstill(o, waited_ns))
         o->abandoned_ns = waited_ns;
     o->has_begun |= o->decisions > 0 || observation->kind == TC_OBS_PHASE;
     if (!o->env->protocol->is_described || !o->env->protocol->decides_always)

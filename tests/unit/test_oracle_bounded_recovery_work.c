@@ -156,11 +156,17 @@ static void decisions_show_progress_where_requests_bypass_the_proxy(void **state
 
 static void a_standstill_that_the_loads_end_cuts_off_is_no_pass(void **state)
 {
-    for (int recovers = 0; recovers < 2; recovers++) {
+    for (int i = 0; i < 4; i++) {
+        const bool recovers = i % 2, is_partitioned = i / 2;
         struct chain c;
         chain_init(&c);
         begin_with_load(&c, ENDS);
+        for (uint16_t node = 0; is_partitioned && node < 2; node++)
+            tc_nodeset_add(&c.b.faults.liveness, node);
+        chain_faults(&c);
         bench_wait(&c.b, 14 * STEP);
+        c.b.faults.liveness = (struct tc_nodeset){0};
+        chain_faults(&c);
         end_load(&c, 0);
         chain_steps(&c, recovers ? 1 : 0, ALL, ALL);
         bench_wait(&c.b, LONG_STEPS * STEP);
