@@ -20,8 +20,10 @@ return attack "hidden-commit" {
 
   on_message = function(c, m, a)
     local s = c.state
+    if s.chosen and m:has("view") and m.view > s.view then
+      premise_shown(c, "view %d began after votes were hidden from all but one", m.view)
+    end
     if m.kind == "new_view" then
-      if s.chosen and m.view > s.view then premise_shown(c, "view %d began after votes were hidden from all but one", m.view) end
       if s.paused and m.view > s.view then
         c:resume(s.paused)
         c:release("hidden")
@@ -32,6 +34,8 @@ return attack "hidden-commit" {
       end
       return
     end
+    -- Where each block has a view of its own, the votes of the current one may have passed.
+    if not s.chosen and s.view >= 0 and m.phase == a.phase and m.view > s.view then s.view = m.view end
     if s.left == 0 or m.phase ~= a.phase or m.view ~= s.view then return end
     if not s.chosen then
       -- Neither the leader, which is about to stop, nor the next one, which is to forget.

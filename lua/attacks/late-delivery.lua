@@ -26,6 +26,10 @@ return attack "late-delivery" {
 
   on_message = function(c, m, a)
     local s = c.state
+    -- On any link: gossip sends a peer that is behind no later votes.
+    if s.sequence and m.kind == "vote" and m:has("sequence") and m.sequence > s.sequence then
+      premise_shown(c, "the others went past sequence %d before replica %d heard of it", s.sequence, s.victim)
+    end
     if m.to ~= s.victim then return end
     if m.kind == "sync" then
       if m.type == "state" and s.sequence and m:has("sequence") and m.sequence >= s.sequence then
@@ -35,9 +39,6 @@ return attack "late-delivery" {
     end
     if not m:has("sequence") then return end
     if s.sequence == nil and m.kind == "propose" and m.sequence % 4 == 1 then s.sequence = m.sequence end
-    if s.sequence and m.kind == "vote" and m.sequence > s.sequence then
-      premise_shown(c, "the others went past sequence %d before replica %d heard of it", s.sequence, s.victim)
-    end
     if m.sequence == s.sequence then return hold("late", "until the state has come") end
   end,
 
