@@ -13,8 +13,9 @@ return suite "chained-hotstuff" {
     "hotstuff-slow-leader", "starve-replica", "chained-hotstuff-silence", "hotstuff-forking",
     "hotstuff-hidden-certificate", "hotstuff-timer-desync", "hotstuff-withheld-votes", "replay-old-view",
     "partition-and-heal", "crash-restart", "reorder-and-duplicate", "corrupt-bytes",
-    { "small-window", attacks = { "big-mac", "conflicting-proposals", "cut-view-change", "perturb-node", "poison-state",
-                                  "slow-replica", "three-generals" } },
+    { "small-window", attacks = { "big-mac", "conflicting-proposals", "cut-view-change", "perturb-node", "slow-replica",
+                                  "three-generals" } },
+    { "small-window", attacks = "poison-state", args = { cut = 10, every = 15 } }, -- long enough to need a state
     { "small-window", attacks = "hidden-commit", args = { phase = "" } }, "loss-before-gst",
   },
 }

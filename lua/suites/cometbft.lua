@@ -1,3 +1,5 @@
+-- Not here: conflicting-votes, which halts the kvstore as cometbft-double-evidence does; relabel, which cannot change
+-- CometBFT's votes; amnesia, because a restarted node is connected again only after the height has passed.
 return suite "cometbft" {
   summary   = "Stock CometBFT validators under every attack of the library that fits them. They are real processes: one run at a time.",
   scenarios = {
@@ -5,9 +7,9 @@ return suite "cometbft" {
     "cometbft-silent-leader", "cometbft-partition-and-heal", "cometbft-crash-restart",
     "cometbft-split-prevote", "cometbft-invalid-precommit", "cometbft-oversized-part-set", "cometbft-auth-bad",
     "cometbft-corrupt-bytes", "cometbft-kill", "cometbft-slow-leader", "cometbft-starve-replica",
+    { "cometbft-correct", attacks = "late-delivery", args = { every = 8 } },
     { "cometbft-correct",
-      attacks = { "amnesia", "conflicting-votes", "few-votes", "late-delivery", "leap-sequence", "relabel",
-                  "reorder-and-duplicate", "replay-old-view", "slow-replica", "three-generals", "timer-desync",
-                  "withheld-votes" } },
+      attacks = { "few-votes", "leap-sequence", "reorder-and-duplicate", "replay-old-view", "slow-replica",
+                  "three-generals", "timer-desync", "withheld-votes" } },
   },
 }
