@@ -101,9 +101,12 @@ struct tc_links;   /* network.h */
 struct tc_call {
     enum tc_call_kind kind;
     uint64_t now_ns;
-    uint64_t view;                            /* highest view in which its leader has proposed */
-    const struct tc_leaders *leaders;         /* NULL: nothing was seen */
-    const struct tc_links *linked;            /* links that have been up; NULL or empty: not known */
+    uint64_t view;                    /* highest view in which its leader has proposed */
+    const struct tc_leaders *leaders; /* NULL: nothing was seen */
+    const struct tc_links *linked;    /* links that have been up; NULL or empty: not known */
+    /* Whether a message that is sent now would reach `to` on the link from `from`. NULL: every link is connected. */
+    bool (*is_connected)(void *engine, uint16_t from, uint16_t to);
+    void *engine;
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_message *message;         /* MESSAGE, HEAR */

@@ -243,6 +243,17 @@ static int context_is_traitor(lua_State *L)
     return 1;
 }
 
+static int context_is_connected(lua_State *L)
+{
+    const struct tc_script *script = tc_script_of(L);
+    const lua_Integer from = luaL_checkinteger(L, 2), to = luaL_checkinteger(L, 3);
+    const struct tc_call *call = script ? script->call : NULL;
+    const bool are_nodes = from >= 0 && from < TC_NODES_MAX && to >= 0 && to < TC_NODES_MAX;
+    lua_pushboolean(L, call && are_nodes &&
+                           (!call->is_connected || call->is_connected(call->engine, (uint16_t)from, (uint16_t)to)));
+    return 1;
+}
+
 /* Whether the replica votes, and the cluster tolerates it as Byzantine. */
 static bool can_be_traitor(const struct tc_power_set *set, uint32_t node)
 {
@@ -371,6 +382,7 @@ void tc_api_context_open(lua_State *L)
                                        {"split", context_split},
                                        {"leader", context_leader},
                                        {"backups", context_backups},
+                                       {"is_connected", context_is_connected},
                                        {"is_traitor", context_is_traitor},
                                        {"traitor", context_traitor},
                                        {NULL, NULL}};

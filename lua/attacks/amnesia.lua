@@ -6,7 +6,7 @@ return attack "amnesia" {
   args     = {
     after = { "vote", "what it is killed after: its \"vote\", or its \"timeout\" in the traitor's view" },
     down  = { 0.02, "seconds that it is down", min = 0 },
-    wait  = { 0.08, "seconds between its restart and the second proposal", min = 0 },
+    wait  = { 0.08, "seconds between its restart and the second proposal, which also waits for its link", min = 0 },
     times = { 3, "how often", min = 1 },
   },
   traitors = function(c) return { c:leader(c.view) } end,
@@ -24,10 +24,14 @@ return attack "amnesia" {
 
   on_message = function(c, m, a)
     local s = c.state
-    if s.deaf and m.to == s.victim then return delay(a.wait + 0.02, "later than the traitor's word") end
+    if s.deaf and m.to == s.victim then return hold("deaf", "later than the traitor's word") end
     if m.kind == "propose" then
+      -- With a vote of a later view on its disk it could not vote in this one, whatever else it forgot.
+      if a.after == "timeout" and s.view and m.view > s.view and m.to == s.victim and (s.is_away or not s.killed) then
+        return drop("it is to be killed before it votes again")
+      end
       if m.signer ~= s.traitor or (m.phase ~= "" and m.phase ~= "prepare") then return end
-      if s.view == nil and s.left > 0 and m.occurrence == 0 then
+      if s.view == nil and not s.is_away and s.left > 0 and m.occurrence == 0 then
         local second, why = m:perturb()
         if not second then return premise_open(c, "no second proposal: %s", why) end
         s.view, s.slot, s.value, s.killed, s.told = m.view, m.slot, m.value, false, 0
@@ -48,21 +52,26 @@ return attack "amnesia" {
     s.told = s.told + 1
     if left and s.told < c.n - 1 then return end
     s.killed = true
-    premise_open(c, "replica %d was killed, but the attack ended before it was sent the proposal", s.victim)
+    premise_open(c, "replica %d was killed, and not connected with the traitor again before the attack ended", s.victim)
     local victim, second = s.victim, voted and s.second or s.first
-    local function strike(c, a)
-      c:kill(victim)
-      c:after(a.down, function(c, a)
-        c:restart(victim)
-        -- The traitor's message must arrive first, not those of replicas that are further.
-        s.deaf = true
-        c:after(a.wait, function(c)
-          c:send(second, { from = s.traitor, to = victim })
-          s.deaf = false
-          premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, a.after)
-        end)
-      end)
+    local function tempt(c, a)
+      if not c:is_connected(s.traitor, victim) then return c:after(0.01, tempt) end
+      c:send(second, { from = s.traitor, to = victim })
+      s.deaf, s.is_away = false, false
+      c:after(0.02, function(c) c:release("deaf") end)
+      premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, a.after)
     end
-    strike(c, a)
+    s.is_away = true
+    c:kill(victim)
+    c:after(a.down, function(c, a)
+      c:restart(victim)
+      -- The traitor's message must arrive first, not those of replicas that are further.
+      s.deaf = true
+      c:after(a.wait, tempt)
+    end)
+  end,
+
+  on_end = function(c)
+    c:release("deaf")
   end,
 }

@@ -1,5 +1,5 @@
 -- Not here: conflicting-votes, which halts the kvstore as cometbft-double-evidence does; relabel, which cannot change
--- CometBFT's votes; amnesia, because a restarted node is connected again only after the height has passed.
+-- CometBFT's votes.
 return suite "cometbft" {
   summary   = "Stock CometBFT validators under every attack of the library that fits them. They are real processes: one run at a time.",
   scenarios = {
@@ -9,7 +9,7 @@ return suite "cometbft" {
     "cometbft-corrupt-bytes", "cometbft-kill", "cometbft-slow-leader", "cometbft-starve-replica",
     { "cometbft-correct", attacks = "late-delivery", args = { every = 8 } },
     { "cometbft-correct",
-      attacks = { "few-votes", "leap-sequence", "reorder-and-duplicate", "replay-old-view", "slow-replica",
+      attacks = { "amnesia", "few-votes", "leap-sequence", "reorder-and-duplicate", "replay-old-view", "slow-replica",
                   "three-generals", "timer-desync", "withheld-votes" } },
   },
 }

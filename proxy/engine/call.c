@@ -121,6 +121,19 @@ static void execute_plan(struct tc_engine *e)
     tc_engine_run_ops(e);
 }
 
+/* The way back on a connection that `to` has dialled counts only once `from` uses it, if nodes dial each other: most
+ * of those read only the connections that they accepted. */
+static bool is_link_connected(void *engine, uint16_t from, uint16_t to)
+{
+    struct tc_engine *e = engine;
+    const uint32_t conn = tc_engine_link_conn(e, from, to);
+    const struct tc_lane *lane = tc_engine_lane(e, conn);
+    /* A receiver that has closed its side has most likely ended. */
+    if (!lane || lane->raw || tc_engine_lane(e, TC_CONN_PEER(conn))->eof)
+        return false;
+    return conn % 2 == 0 || lane->messages > 0 || !e->has_mutual_dials;
+}
+
 bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc_message *m,
                     const struct tc_observation *observation, uint64_t token)
 {
@@ -129,6 +142,8 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .view = e->leaders.view,
                                  .leaders = &e->leaders,
                                  .linked = &e->linked,
+                                 .is_connected = is_link_connected,
+                                 .engine = e,
                                  .pace_ns = e->pace_ns ? e->pace_ns : e->longest_ns,
                                  .traitors = &e->traitors,
                                  .message = m,

@@ -109,6 +109,8 @@ static void mark_link_up(struct tc_engine *e, uint32_t conn, struct tc_pair *pai
     if (pair->up || !pair->dialled || pair->from == TC_NODE_NONE)
         return;
     pair->up = true;
+    const uint32_t back = tc_engine_link_conn(e, pair->to, pair->from);
+    e->has_mutual_dials |= back != NO_CONN && back % 2 == 0;
     register_link(e, conn & ~1u, &pair->lanes[0]);
     register_link(e, conn | 1u, &pair->lanes[1]);
     if (e->config.transport.class) /* it has shown its key: after a restart it may dial all others, and none dial it */

@@ -103,12 +103,36 @@ static void test_a_second_proposal_must_be_voted_for(void **state)
     world_free(w);
 }
 
+static bool get_connected(void *is_connected, uint16_t from, uint16_t to)
+{
+    return *(bool *)is_connected;
+}
+
+static void test_amnesia_waits_for_the_link_of_the_restarted_replica(void **state)
+{
+    struct world *w = begin("amnesia", 0);
+    bool is_connected = false;
+    struct tc_call timer = {.kind = TC_CALL_TIMER, .is_connected = get_connected, .engine = &is_connected};
+    pass(w, make_slot(w, "pre-prepare", 0, 2, 0, 1, 1));
+    pass(w, make_slot(w, "prepare", 2, 0, 0, 1, 1));
+    for (int i = 0; i < 5; i++) { /* the restart, the wait, and three looks at the link */
+        assert_int_equal(premise, TC_OPEN);
+        assert_int_equal(w->plan->timer_count, 1);
+        timer.token = w->plan->timers[0].token;
+        is_connected = i == 4;
+        call(w, timer);
+    }
+    assert_int_equal(premise, TC_SHOWN);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_silent_leader_must_lead_and_be_replaced),
                                        cmocka_unit_test(test_a_silent_backup_shows_nothing),
                                        cmocka_unit_test(test_without_proposals_the_views_of_decisions_tell),
                                        cmocka_unit_test(test_without_views_a_stall_tells),
-                                       cmocka_unit_test(test_a_second_proposal_must_be_voted_for)};
+                                       cmocka_unit_test(test_a_second_proposal_must_be_voted_for),
+                                       cmocka_unit_test(test_amnesia_waits_for_the_link_of_the_restarted_replica)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
