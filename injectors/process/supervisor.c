@@ -20,8 +20,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CONTROL_FD  3
-#define PROCESS_MAX 32768 /* maximum number of processes read from /proc */
+#define CONTROL_FD   3
+#define GROUP_END_MS 10000 /* for a killed process to free its memory */
+#define PROCESS_MAX  32768 /* maximum number of processes read from /proc */
 
 struct supervisor {
     int control_fd, signal_fd;
@@ -207,11 +208,23 @@ static void wipe_data(struct tc_process_child *node)
     mkdir(node->data_dir, 0700);
 }
 
+/* Kills and reaps the rest of a process group whose leader has ended: a shell ends before the program that it started,
+ * which holds its ports and files until then. Gives up on a process that does not end, such as another user's. */
+static void end_group(struct supervisor *supervisor, pid_t group)
+{
+    struct pollfd ended = {.fd = supervisor->signal_fd, .events = POLLIN};
+    struct signalfd_siginfo info;
+    kill(-group, SIGKILL);
+    for (pid_t pid; (pid = waitpid(-group, NULL, WNOHANG)) >= 0;)
+        if (pid == 0 && (poll(&ended, 1, GROUP_END_MS) < 1 || read(ended.fd, &info, sizeof info) < 0))
+            return;
+}
+
 static void handle_exit(struct supervisor *supervisor, uint16_t id, int wait_status)
 {
     struct tc_process_child *node = &supervisor->nodes[id];
     const int status = WIFSIGNALED(wait_status) ? -WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
-    kill(-node->pid, SIGKILL); /* kill the rest of its process group */
+    end_group(supervisor, node->pid);
     node->pid = 0;
     stop_listening(node);
     send_report(supervisor, &(struct tc_process_report){.node = id, .incarnation = node->incarnation, .status = status},

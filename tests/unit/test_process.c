@@ -117,6 +117,21 @@ static void test_an_unknown_node_is_an_error(void **state)
     tc_supervisor_stop(supervisor);
 }
 
+static void test_an_exit_is_reported_when_the_whole_group_has_ended(void **state)
+{
+    struct tc_supervisor *supervisor = supervisor_new();
+    for (int i = 0; i < 50; i++) {
+        spawn_shell(supervisor, 1, "sleep 1000 & echo $!; wait", "", "");
+        const struct tc_process_event event = next_event(supervisor);
+        const long child = read_number(event.stdout_fd);
+        close(event.stdout_fd);
+        assert_int_equal(tc_supervisor_act(supervisor, 1, TC_KILL, NULL), 0);
+        assert_false(next_event(supervisor).up);
+        assert_int_equal(kill((pid_t)child, 0), -1);
+    }
+    tc_supervisor_stop(supervisor);
+}
+
 static void test_kill_and_restart(void **state)
 {
     struct tc_supervisor *supervisor = supervisor_new();
@@ -340,6 +355,7 @@ int main(void)
         cmocka_unit_test(test_errors_have_a_pipe),
         cmocka_unit_test(test_a_missing_program_is_reported),
         cmocka_unit_test(test_an_unknown_node_is_an_error),
+        cmocka_unit_test(test_an_exit_is_reported_when_the_whole_group_has_ended),
         cmocka_unit_test(test_kill_and_restart),
         cmocka_unit_test(test_terminate),
         cmocka_unit_test(test_pause_and_resume),
