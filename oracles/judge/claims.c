@@ -350,8 +350,8 @@ static void add_asides(struct tc_judge *judge)
 
 static bool is_known_name(const struct tc_judge *judge, const char *name)
 {
-    bool is_known = is_listed("safety,progress,replicas,clients,evidence,premise,run", name) ||
-                    is_listed(judge->config.require, name) || find_oracle(judge, name);
+    bool is_known =
+        is_listed("safety,progress,replicas,clients,evidence,premise,run", name) || find_oracle(judge, name);
     for (size_t i = 0; i < judge->check_count; i++)
         is_known |= strcmp(judge->checks[i].name, name) == 0;
     for (size_t i = 0; i < judge->aside_count; i++)
@@ -362,7 +362,7 @@ static bool is_known_name(const struct tc_judge *judge, const char *name)
 const char *tc_judge_unknown_waivers(const struct tc_judge *judge, char text[static 240])
 {
     char name[TC_NAME_MAX];
-    const char *before = "no claim, oracle, check or broken rule of this run has the name of a waiver: ";
+    const char *before = "waivers without effect, misspelt or of a rule that was not broken: ";
     struct tc_text t = tc_text_begin(text, 240);
     for (const char *list = judge->config.waive; take_name(&list, name);)
         if (!is_known_name(judge, name)) {
