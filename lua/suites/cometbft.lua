@@ -1,5 +1,4 @@
--- Not here: conflicting-votes, which halts the kvstore as cometbft-double-evidence does; relabel, which cannot change
--- CometBFT's votes.
+-- Not here: relabel, which cannot change CometBFT's votes.
 return suite "cometbft" {
   summary   = "Stock CometBFT validators under every attack of the library that fits them. They are real processes: one run at a time.",
   scenarios = {
@@ -7,6 +6,7 @@ return suite "cometbft" {
     "cometbft-silent-leader", "cometbft-partition-and-heal", "cometbft-crash-restart",
     "cometbft-split-prevote", "cometbft-invalid-precommit", "cometbft-oversized-part-set", "cometbft-auth-bad",
     "cometbft-corrupt-bytes", "cometbft-kill", "cometbft-slow-leader", "cometbft-starve-replica",
+    { "cometbft-equivocate-half", attacks = "conflicting-votes" }, -- it would halt the kvstore of the others
     { "cometbft-correct", attacks = "late-delivery", args = { every = 8 } },
     { "cometbft-correct",
       attacks = { "amnesia", "few-votes", "leap-sequence", "reorder-and-duplicate", "replay-old-view", "slow-replica",

@@ -62,7 +62,8 @@ static bool has_no_effect(const char *attack)
                                            {"hotstuff", "hidden-commit"},
                                            {"hotstuff", "leap-sequence"},
                                            {"chained-hotstuff", "leap-sequence"},
-                                           {"chained-hotstuff", "relabel"}};
+                                           {"chained-hotstuff", "relabel"},
+                                           {"cometbft", "relabel"}};
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
         if (strcmp(pairs[i][0], protocol) == 0 && strcmp(pairs[i][1], attack) == 0)
             return true;
