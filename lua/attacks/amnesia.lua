@@ -2,7 +2,7 @@ return attack "amnesia" {
   summary  = "A replica is killed just after it voted or gave up its view, and restarted; then the traitor sends it another proposal for the same view.",
   source   = "narwhal issue 488; aptos issue 18298; babylon-node issue 243 (what a restart forgot)",
   tags     = { "safety", "durability", "crash" },
-  kinds    = { "propose", "vote", "view_change?" },
+  kinds    = { "propose", "vote", "view_change?", "sync?", "request?" },
   args     = {
     after = { "vote", "what it is killed after: its \"vote\", or its \"timeout\" in the traitor's view" },
     down  = { 0.02, "seconds that it is down", min = 0 },
@@ -25,6 +25,9 @@ return attack "amnesia" {
   on_message = function(c, m, a)
     local s = c.state
     if s.deaf and m.to == s.victim then return hold("deaf", "later than the traitor's word") end
+    if m.kind == "sync" or m.kind == "request" then return end
+    -- Once it has given up that view by itself, it has no reason to vote in it.
+    if s.deaf and a.after == "vote" and m.from == s.victim and m.kind == "view_change" and m.view > s.first.view then s.is_late = true end
     if m.kind == "propose" then
       -- With a vote of a later view on its disk it could not vote in this one, whatever else it forgot.
       if a.after == "timeout" and s.view and m.view > s.view and m.to == s.victim and (s.is_away or not s.killed) then
@@ -59,9 +62,10 @@ return attack "amnesia" {
       c:send(second, { from = s.traitor, to = victim })
       s.deaf, s.is_away = false, false
       c:after(0.02, function(c) c:release("deaf") end)
+      if s.is_late then return premise_open(c, "replica %d left the view before the traitor was connected with it again", victim) end
       premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, a.after)
     end
-    s.is_away = true
+    s.is_away, s.is_late = true, false
     c:kill(victim)
     c:after(a.down, function(c, a)
       c:restart(victim)

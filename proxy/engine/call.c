@@ -128,8 +128,8 @@ static bool is_link_connected(void *engine, uint16_t from, uint16_t to)
     struct tc_engine *e = engine;
     const uint32_t conn = tc_engine_link_conn(e, from, to);
     const struct tc_lane *lane = tc_engine_lane(e, conn);
-    /* A receiver that has closed its side has most likely ended. */
-    if (!lane || lane->raw || tc_engine_lane(e, TC_CONN_PEER(conn))->eof)
+    /* The connections of a process that ends are closed only later, and at first only from its side. */
+    if (!lane || lane->raw || tc_engine_pair(e, conn)->is_stale || tc_engine_lane(e, TC_CONN_PEER(conn))->eof)
         return false;
     return conn % 2 == 0 || lane->messages > 0 || !e->has_mutual_dials;
 }

@@ -64,6 +64,7 @@ struct tc_lane {
 
 struct tc_pair {
     bool open, dialled, up; /* up: TC_OBS_LINK_UP was reported */
+    bool is_stale;          /* a node at its end was stopped or killed since it came up */
     bool broken;            /* TC_OBS_BROKEN was reported, or the handshake has a deliberate fault */
     uint32_t generation;
     uint16_t from, to;

@@ -184,6 +184,9 @@ static void run_node_op(struct tc_engine *e, const struct tc_op *op)
     if (tc_nodeset_has(&e->traitors, op->node))
         e->traitors_acted = true;
     if (op->verb != TC_PAUSE && op->verb != TC_RESUME) {
+        for (uint32_t i = 0; i < e->pair_count; i++)
+            if (e->pairs[i] && (e->pairs[i]->from == op->node || e->pairs[i]->to == op->node))
+                e->pairs[i]->is_stale = e->pairs[i]->up;
         stop_process(e, op, &d);
         return;
     }
