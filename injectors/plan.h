@@ -106,7 +106,7 @@ struct tc_call {
     const struct tc_links *linked;    /* links that have been up; NULL or empty: not known */
     /* Whether a message that is sent now would reach `to` on the link from `from`. NULL: every link is connected. */
     bool (*is_connected)(void *engine, uint16_t from, uint16_t to);
-    void *engine;
+    void *engine;                             /* its first argument */
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_message *message;         /* MESSAGE, HEAR */

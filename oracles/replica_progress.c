@@ -36,7 +36,7 @@ struct replica {
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
     uint64_t proposed_view;
     bool is_cut, is_heard; /* it is cut off now; a message of its own has been on a link since */
-    bool was_isolated;     /* since its last vote, it was cut off and none was */
+    bool was_isolated;     /* since its last vote, a cut has ended during which it was not heard */
     uint64_t asked_view;   /* highest view that it has asked for */
     uint64_t unknown_ns;   /* time of its last message that no row describes */
 };

@@ -27,14 +27,16 @@ return attack "amnesia" {
     if s.deaf and m.to == s.victim then return hold("deaf", "later than the traitor's word") end
     if m.kind == "sync" or m.kind == "request" then return end
     -- Once it has given up that view by itself, it has no reason to vote in it.
-    if s.deaf and a.after == "vote" and m.from == s.victim and m.kind == "view_change" and m.view > s.first.view then s.is_late = true end
+    if s.deaf and a.after == "vote" and m.from == s.victim and m.kind == "view_change" then
+      s.is_late = s.is_late or (m:has("view") and m.view > s.first.view)
+    end
     if m.kind == "propose" then
       -- With a vote of a later view on its disk it could not vote in this one, whatever else it forgot.
-      if a.after == "timeout" and s.view and m.view > s.view and m.to == s.victim and (s.is_away or not s.killed) then
+      if a.after == "timeout" and s.view and m.view > s.view and m.to == s.victim and (s.is_restarting or not s.killed) then
         return drop("it is to be killed before it votes again")
       end
       if m.signer ~= s.traitor or (m.phase ~= "" and m.phase ~= "prepare") then return end
-      if s.view == nil and not s.is_away and s.left > 0 and m.occurrence == 0 then
+      if s.view == nil and not s.is_restarting and s.left > 0 and m.occurrence == 0 then
         local second, why = m:perturb()
         if not second then return premise_open(c, "no second proposal: %s", why) end
         s.view, s.slot, s.value, s.killed, s.told = m.view, m.slot, m.value, false, 0
@@ -57,21 +59,21 @@ return attack "amnesia" {
     s.killed = true
     premise_open(c, "replica %d was killed, and not connected with the traitor again before the attack ended", s.victim)
     local victim, second = s.victim, voted and s.second or s.first
-    local function tempt(c, a)
-      if not c:is_connected(s.traitor, victim) then return c:after(0.01, tempt) end
+    local function send_second(c, a)
+      if not c:is_connected(s.traitor, victim) then return c:after(0.01, send_second) end
       c:send(second, { from = s.traitor, to = victim })
-      s.deaf, s.is_away = false, false
+      s.deaf, s.is_restarting = false, false
       c:after(0.02, function(c) c:release("deaf") end)
       if s.is_late then return premise_open(c, "replica %d left the view before the traitor was connected with it again", victim) end
       premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, a.after)
     end
-    s.is_away, s.is_late = true, false
+    s.is_restarting, s.is_late = true, false
     c:kill(victim)
     c:after(a.down, function(c, a)
       c:restart(victim)
       -- The traitor's message must arrive first, not those of replicas that are further.
       s.deaf = true
-      c:after(a.wait, tempt)
+      c:after(a.wait, send_second)
     end)
   end,
 
