@@ -10,6 +10,8 @@
  *  - no connection between correct replicas that existed before is down: messages that cannot be sent are not seen as
  *    lost (after a partition heals, connections stay down until a node dials again);
  *  - no proposal or vote was delivered in its second half: the view did not run out of time.
+ * A replica's line about its view and its messages of that view come in any order. So a proposal, vote or certificate
+ * of a later view belongs to that view's step, even if it is seen before the step begins.
  * A rotation is a sequence of such steps in which all n replicas led; a certificate or decision restarts it. Two
  * rotations are reported.
  *
@@ -240,9 +242,10 @@ static void end_spiral_step(struct tc_oracle *o, uint64_t now_ns)
 {
     const uint32_t leader = tc_protocol_leader(o->env->protocol, &o->env->protocol_env, o->view);
     tc_nodeset_add(&o->rotation.leaders, leader);
-    if (is_standstill(o, o->rotation.fair, now_ns))
+    const bool is_certified = o->certified >= o->view;
+    if (!is_certified && is_standstill(o, o->rotation.fair, now_ns))
         complete_return(o, leader, now_ns);
-    else if (o->certified <= o->step_certified || o->waiting == 0)
+    else if ((!is_certified && o->certified <= o->step_certified) || o->waiting == 0)
         restart_spiral(o);
     o->rotation.fair = true;
     o->step_certified = o->certified;
@@ -315,7 +318,7 @@ static void observe_livelock_message(struct tc_oracle *o, const struct tc_observ
         return;
     o->core_sent += observation->message.sent;
     o->core_delivered += observation->message.delivered && o->core_delivered < o->core_sent;
-    if (observation->message.delivered && m->occurrence == 0)
+    if (observation->message.delivered && m->occurrence == 0 && m->statements[0].view <= o->view)
         o->last_core_ns = observation->time_ns;
 }
 

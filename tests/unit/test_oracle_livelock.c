@@ -14,7 +14,7 @@
 #define VIEW_NS 100000000u
 
 /* The disturbance in one of the views. */
-enum amiss { NOTHING, LOST, LATE, DECIDED, CERTIFIED, BUSY, CUT, DOWN };
+enum amiss { NOTHING, LOST, LATE, DECIDED, CERTIFIED, BUSY, CUT, DOWN, NEXT_PROPOSED, NEXT_CERTIFIED };
 
 static void send_message(struct bench *b, enum toy_type type, uint64_t view, uint16_t from, uint16_t to, bool sent,
                          bool delivered)
@@ -34,9 +34,10 @@ static void run_idle_view(struct bench *b, uint64_t view, enum amiss amiss)
     send_message(b, TOY_PREPARE, view, backup, leader, true, amiss != LOST && amiss != LATE);
     if (amiss == DECIDED)
         bench_execute(b, 1, view, view + 1, 'a');
-    if (amiss == CERTIFIED) {
-        const struct toy s[2] = {{.type = TOY_VIEW_CHANGE, .view = view + 1, .signer = backup},
-                                 {.type = TOY_CERTIFICATE, .view = view, .sequence = 1, .value = 'a'}};
+    if (amiss == CERTIFIED || amiss == NEXT_CERTIFIED) {
+        const uint64_t certified = view + (amiss == NEXT_CERTIFIED);
+        const struct toy s[2] = {{.type = TOY_VIEW_CHANGE, .view = certified + 1, .signer = backup},
+                                 {.type = TOY_CERTIFICATE, .view = certified, .sequence = 1, .value = 'a'}};
         bench_message(b, backup, leader, s, 2);
     }
     if (amiss == CUT)
@@ -48,6 +49,8 @@ static void run_idle_view(struct bench *b, uint64_t view, enum amiss amiss)
     bench_wait(b, VIEW_NS);
     if (amiss == BUSY)
         send_message(b, TOY_COMMIT, view, backup, leader, true, true);
+    if (amiss == NEXT_PROPOSED)
+        send_message(b, TOY_PROPOSE, view + 1, backup, leader, true, true);
     for (uint16_t node = 0; node < 4; node++)
         bench_view(b, node, view + 1, false, VIEW_NS);
     if (amiss == LATE)
@@ -100,6 +103,21 @@ static void repeated_rotations_with_new_certificates_are_a_breach(void **state)
                         "views 5 to 17: livelock: the same state returns every 4 views with further certificates that "
                         "never suffice for a decision, while 1 client waited");
     bench_close(&b);
+}
+
+/* The lines that begin a view come after its first messages, or after all of them. */
+static void messages_before_the_lines_of_their_view_belong_to_it(void **state)
+{
+    static const enum amiss rotations[][4] = {{NEXT_PROPOSED, NEXT_PROPOSED, NEXT_PROPOSED, NEXT_PROPOSED},
+                                              {NOTHING, NOTHING, NEXT_PROPOSED, CERTIFIED},
+                                              {NOTHING, NOTHING, NEXT_CERTIFIED, BUSY}};
+    for (size_t i = 0; i < sizeof rotations / sizeof rotations[0]; i++) {
+        struct bench b;
+        begin(&b);
+        for (uint64_t view = 1; view <= 18; view++)
+            run_idle_view(&b, view, rotations[i][view % 4]);
+        assert_int_equal(bench_verdict(&b, NAME), TC_VIOLATED);
+    }
 }
 
 static void a_disturbance_restarts_the_repetition(void **state)
@@ -221,6 +239,7 @@ int main(void)
         cmocka_unit_test(any_progress_restarts_the_rotation),
         cmocka_unit_test(without_a_waiting_client_it_holds),
         cmocka_unit_test(repeated_rotations_with_new_certificates_are_a_breach),
+        cmocka_unit_test(messages_before_the_lines_of_their_view_belong_to_it),
         cmocka_unit_test(a_disturbance_restarts_the_repetition),
         cmocka_unit_test(a_missing_connection_excuses_until_it_is_restored),
         cmocka_unit_test(a_proposing_traitor_excuses_missing_progress),
