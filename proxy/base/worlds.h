@@ -23,6 +23,9 @@ struct tc_world {
     bool can_repeat;     /* a seed, or decisions.jsonl, repeats a run to the byte */
     bool has_models;     /* the scenario's `network`, `disk` and `clocks` apply */
     bool has_keyed_hash; /* the nodes can sign with a keyed hash in place of Ed25519 */
+    /* It owns the machines of real programs (machine.h): attacks can change them, and the time that a program computes
+     * is a model's, which says nothing about the program. */
+    bool has_machines;
 };
 
 /* ROW(name, can_attack as 0 or 1, help for --world, other fields of struct tc_world). The functions of the world NAME
@@ -32,6 +35,9 @@ struct tc_world {
     ROW(live, 1, "real processes (default of run)",                                                                    \
         .label = "live", .measured = "by the proxy, from the messages and the replicas' own reports",                  \
         .has_wire = true, .has_processes = true)                                                                       \
+    ROW(virtual, 1, "the same processes in virtual time, repeats to the byte",                                         \
+        .label = "virtual", .measured = "in virtual time, which is modelled: timers and links set it, processors do not",\
+        .has_wire = true, .has_processes = true, .has_virtual_time = true, .can_repeat = true, .has_machines = true)   \
     ROW(sim, 1, "simulated, repeats to the byte (default of replay)",                                                  \
         .label = "simulated", .measured = "in virtual time, from the messages and the replicas' executions",           \
         .has_virtual_time = true, .can_repeat = true, .has_models = true, .has_keyed_hash = true)                      \

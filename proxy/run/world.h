@@ -27,6 +27,8 @@ struct tc_run_world {
     int (*run)(struct tc_run *run, struct tc_error *err);
     /* Nanoseconds since the run began. Valid from `open` to `close`. */
     uint64_t (*now_ns)(const struct tc_run *run);
+    /* Only if the world has_machines: of that time, the part in which a node waited for its modelled processor. */
+    uint64_t (*computing_ns)(const struct tc_run *run);
     /* May be NULL. Called several times a second during `run`, outside of the engine's steps. */
     void (*poll)(struct tc_run *run, uint64_t now_ns);
     /* Makes `run` return a copy of this error. `run` is a struct tc_run. NULL unless the world has_wire. */
