@@ -8,6 +8,7 @@
 #include "injectors/conditions.h"
 #include "injectors/process/adopted.h"
 #include "injectors/process/process.h"
+#include "proxy/base/machine.h"
 #include "proxy/engine/world.h"
 #include "proxy/net/relay.h"
 #include "proxy/tls/tls.h"
@@ -57,6 +58,8 @@ struct tc_live_config {
     void *node_self;                     /* of all three */
     struct tc_supervisor *supervisor;    /* NULL: turncoat did not start the nodes */
     struct tc_adopted *adopted;          /* then: their processes, as far as they are known; NULL: none is */
+    const struct tc_machines *machines;  /* of the nodes; NULL: they cannot be changed */
+    bool is_clock_exact;                 /* timers are never late, so no deadline is polled for */
     const char *log_paths[TC_NODES_MAX]; /* logs of external nodes, files or FIFOs with JSON lines; NULL: none */
     const char
         *log_where[TC_NODES_MAX]; /* "file:line: " where the log is configured, for error messages; NULL: unknown */

@@ -15,7 +15,8 @@ void tc_live_schedule(struct tc_live *live)
     const uint64_t transit_ns = tc_live_transit_deadline_ns(live);
     const uint64_t other_ns = transit_ns < live->chore_ns ? transit_ns : live->chore_ns;
     if (engine_ns <= other_ns)
-        tc_loop_set_deadline(live->loop, engine_ns + live->epoch_ns, TC_LOOP_EARLY_NS);
+        tc_loop_set_deadline(live->loop, engine_ns + live->epoch_ns,
+                             live->config.is_clock_exact ? 0 : TC_LOOP_EARLY_NS);
     else
         tc_loop_set_deadline(live->loop, other_ns + live->epoch_ns, 0);
 }
