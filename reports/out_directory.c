@@ -1,6 +1,7 @@
 /* Creates the directories of runs, and the links to the newest of them. */
 #define _GNU_SOURCE
 #include "out.h"
+#include "proxy/base/random.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -82,8 +83,8 @@ int tc_out_new_directory(const char *parent, time_t now, uint64_t seed, const ch
 
 int tc_out_link(const char *link, const char *target, struct tc_error *err)
 {
-    char fresh[700];
-    snprintf(fresh, sizeof fresh, "%s.%ld", link, (long)getpid());
+    char fresh[720]; /* runs in virtual time have the same process id */
+    snprintf(fresh, sizeof fresh, "%s.%ld.%" PRIx64, link, (long)getpid(), tc_random_mix_text(0, target));
     unlink(fresh);
     if (symlink(target, fresh) == 0 && rename(fresh, link) == 0)
         return 0;

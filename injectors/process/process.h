@@ -57,6 +57,18 @@ struct tc_process_event {
 
 struct tc_supervisor;
 
+/* For a scheduler under which turncoat and its supervisors run. */
+struct tc_supervisor_observer {
+    void (*starting)(uint16_t node);   /* in the supervisor: its next child is this node's */
+    void (*scratch)(const char *path); /* as tc_supervisor_scratch */
+};
+
+/* Applies to the supervisors that are started later. The observer is borrowed. */
+void tc_supervisor_observe(const struct tc_supervisor_observer *observer);
+
+/* Removes the directory with its contents, as far as possible. Nothing for "" and "/". */
+void tc_process_remove_directory(const char *path);
+
 /* Forks the supervisor. TC_EIO, TC_EMEMORY. */
 int tc_supervisor_start(struct tc_supervisor **out, struct tc_error *err);
 

@@ -31,6 +31,13 @@ struct supervisor {
     char packet[TC_PROCESS_PACKET_MAX] __attribute__((aligned(16)));
 };
 
+static const struct tc_supervisor_observer *observer;
+
+void tc_supervisor_observe(const struct tc_supervisor_observer *by)
+{
+    observer = by;
+}
+
 /* ---- killing ---- */
 
 struct relation {
@@ -114,13 +121,13 @@ static int unlock_directory(const char *path, const struct stat *info, int kind,
     return 0;
 }
 
-static void remove_scratch(const struct supervisor *supervisor)
+void tc_process_remove_directory(const char *path)
 {
-    if (!supervisor->scratch || strcmp(supervisor->scratch, "/") == 0)
+    if (!*path || strcmp(path, "/") == 0)
         return;
-    nftw(supervisor->scratch, unlock_directory, 16, FTW_PHYS | FTW_MOUNT);
-    nftw(supervisor->scratch, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-    rmdir(supervisor->scratch); /* removed already after a normal exit */
+    nftw(path, unlock_directory, 16, FTW_PHYS | FTW_MOUNT);
+    nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    rmdir(path); /* removed already after a normal exit */
 }
 
 /* Kills all descendants and exits. Orphans are reparented to this process (subreaper), so the loop terminates. */
@@ -133,7 +140,7 @@ static _Noreturn void kill_all_and_exit(struct supervisor *supervisor)
         kill_descendants(getpid());
         const pid_t dead = waitpid(-1, NULL, 0);
         if (dead < 0 && errno == ECHILD) {
-            remove_scratch(supervisor);
+            tc_process_remove_directory(supervisor->scratch ? supervisor->scratch : "");
             _exit(0);
         }
     }
@@ -160,6 +167,8 @@ static void start_child(struct supervisor *supervisor, uint16_t id)
     node->start_again = false;
     node->incarnation++;
     pid_t pid = -1;
+    if (observer)
+        observer->starting(id);
     if (pipe2(output, O_CLOEXEC) == 0 && (!has_errors || pipe2(errors, O_CLOEXEC) == 0))
         pid = fork();
     if (pid == 0)
@@ -311,6 +320,8 @@ static void execute_command(struct supervisor *supervisor, const struct tc_proce
             kill_all_and_exit(supervisor); /* a malformed packet, as in receive_command */
         free(supervisor->scratch);
         supervisor->scratch = strdup(command->strings);
+        if (observer)
+            observer->scratch(command->strings);
         break;
     }
 }

@@ -27,6 +27,7 @@ struct tc_run_nodes {
     struct tc_run_tls *tls;       /* certificates of links with TLS; NULL: there are none */
     uint8_t transport_secret[32]; /* ephemeral keys of encrypted connections derive from it; secret */
     struct tc_supervisor *supervisor;
+    const struct tc_machines *machines; /* NULL unless the world has_machines */
     uint64_t processor_ns;              /* processor time of its processes, once it has stopped; 0: not known */
     struct tc_run_processes *processes; /* of a cluster that runs already; NULL: none */
     struct tc_launch *launch;

@@ -44,6 +44,10 @@ int tc_command_apply_attack(const struct tc_arguments *arguments, const char *at
 int tc_command_request(const struct tc_arguments *arguments, const struct tc_scenario *scenario,
                        struct tc_run_request *request, struct tc_error *err);
 
+/* Applies --date and --poll, as tc_command_request does. TC_EUSAGE. */
+int tc_command_apply_virtual(const struct tc_arguments *arguments, struct tc_run_request *request,
+                             struct tc_error *err);
+
 /* Fills in the header of a decisions file: the scenario as it was named, and every option that changes the run. */
 void tc_command_header(const struct tc_arguments *arguments, const char *named, struct tc_decisions_header *out);
 

@@ -2,10 +2,12 @@
 #define _GNU_SOURCE
 #include "command.h"
 #include "proxy/hunt/hunt.h"
+#include "proxy/run/repetition.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -114,11 +116,16 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
         request->world = tc_world_of(h->world);
     request->ed25519 = strcmp(h->signatures, "ed25519") == 0;
     request->seed = h->seed;
+    request->verify_all |= tc_arguments_has(&then, TC_OPTION_VERIFY_ALL);
+    request->is_repetition = true;
     request->header = h;
     request->replay = &decisions->tape;
     request->added_ns = decisions->end.added_ns;
     request->has_claims = h->has_claims;
-    return 0;
+    /* Another build may send other values, for which only the script itself can sign. */
+    if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy)
+        request->replay = NULL;
+    return tc_command_apply_virtual(&then, request, err);
 }
 
 /* ---- comparing the two runs ---- */
@@ -166,6 +173,45 @@ static int check_repetition(const char *path, const struct tc_decisions *recorde
     return 0;
 }
 
+/* Prints how a replay in virtual time compares, and returns the exit code. A pass of the same programs that did not
+ * repeat a failed run shows no fix. */
+static int explain_repetition(const struct tc_arguments *a, const struct tc_decisions *recorded,
+                              const struct tc_run_result *result, const char *changed)
+{
+    char dir[1100];
+    const char *path = a->operands[0], *slash = strrchr(path, '/');
+    struct tc_buf text = {0};
+    snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
+    const struct tc_repetition repetition = {
+        &recorded->end, &result->end, dir, result->dir, tc_arguments_has(a, TC_OPTION_PROGRAM), *changed != '\0'};
+    const bool is_unexplained = tc_repetition_explain(&repetition, &text) == TC_REPETITION_DIFFERENT &&
+                                result->exit_code == 0 && recorded->end.exit_code != 0;
+    printf("%s%s", tc_buf_get(&text),
+           is_unexplained ? "          the programs are the same, so this pass shows no fix\n" : "");
+    tc_buf_free(&text);
+    return is_unexplained ? 3 : result->exit_code;
+}
+
+/* Puts --program among the recorded options, where it replaces an earlier one. TC_EUSAGE. */
+static int replace_program(const struct tc_arguments *a, struct tc_decisions_header *h, struct tc_error *err)
+{
+    const char *program = a->values[TC_OPTION_PROGRAM], *world = tc_arguments_text(a, TC_OPTION_WORLD, h->world);
+    char path[PATH_MAX];
+    uint32_t at = 0;
+    if (!program)
+        return 0;
+    if (!tc_world_of(world)->has_processes)
+        return tc_error_set(err, TC_EUSAGE, "--program expects real processes: the simulation has its own replicas");
+    while (at < h->option_count && strncmp(h->options[at], "program=", strlen("program=")) != 0)
+        at++;
+    if (at == TC_DECISIONS_OPTIONS_MAX ||
+        snprintf(h->options[at], sizeof h->options[at], "program=%s", realpath(program, path) ? path : program) >=
+            (int)sizeof h->options[at])
+        return tc_error_set(err, TC_EUSAGE, "--program %s: the path is too long", program);
+    h->option_count += at == h->option_count;
+    return 0;
+}
+
 int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
 {
     static struct tc_scenario scenario;
@@ -176,23 +222,34 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
     struct tc_run_result result;
     if (a->operand_count != 1)
         return tc_error_set(err, TC_EUSAGE,
-                            "'turncoat replay' needs one file: decisions.jsonl of a simulated run, or "
+                            "'turncoat replay' needs one file: decisions.jsonl of a simulated or virtual run, or "
                             "shrunk.jsonl of a hunt");
     const char *path = a->operands[0];
     int status = tc_decisions_read(path, &decisions, err);
     if (status == 0)
+        status = replace_program(a, &decisions.header, err);
+    if (status == 0)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
     if (status == 0) {
         tc_shell_line(repeat, sizeof repeat, "replay", path);
-        if (!request.world->can_repeat)
+        if (!tc_run_is_in_recorded_world(&request))
             tc_shell_option(repeat, sizeof repeat, "world", request.world->name);
+        if (tc_arguments_has(a, TC_OPTION_PROGRAM))
+            tc_shell_option(repeat, sizeof repeat, "program", a->values[TC_OPTION_PROGRAM]);
         request.repeat = repeat;
         status = tc_run(&request, &result, err);
     }
     if (status == 0)
         tc_ci_show_run("replay", path, result.dir);
-    if (status == 0 && request.world->can_repeat && !decisions.cut && result.exit_code != 130)
+    const bool is_compared =
+        status == 0 && tc_run_is_in_recorded_world(&request) && !decisions.cut && result.exit_code != 130;
+    if (is_compared && decisions.end.virtual_record && result.end.virtual_record)
+        result.exit_code = explain_repetition(a, &decisions, &result, changed);
+    else if (is_compared)
         status = check_repetition(path, &decisions, &result, changed, err);
+    else if (status == 0 && !request.replay)
+        printf("replayed  the attack with the recorded seed%s\n",
+               decisions.cut ? "; the recording is incomplete, so nothing is compared" : "");
     else if (status == 0)
         printf("replayed  %u of %u decisions matched the message that they name%s\n", result.replay_matched,
                result.replay_wanted, decisions.cut ? "; the recording is incomplete, so a pass proves nothing" : "");
@@ -273,6 +330,9 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
                             "'turncoat shrink' needs one file: decisions.jsonl of a simulated run that was violated");
     const char *path = a->operands[0];
     int status = tc_decisions_read(path, &decisions, err);
+    if (status == 0 && tc_world_of(decisions.header.world)->has_processes)
+        status = tc_error_set(err, TC_EUSAGE, "%s: expected decisions of a simulated run, found a %s one", path,
+                              decisions.header.world);
     if (status == 0)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
     if (status == 0)

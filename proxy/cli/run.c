@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define SECOND_NS     UINT64_C(1000000000)
@@ -177,8 +178,8 @@ static const enum tc_option_id repeated_options[] = {
     TC_OPTION_CLUSTER,    TC_OPTION_ATTACK,     TC_OPTION_BUG,       TC_OPTION_REPLICAS, TC_OPTION_CLIENTS,
     TC_OPTION_BEFORE,     TC_OPTION_DURING,     TC_OPTION_AFTER,     TC_OPTION_DURATION, TC_OPTION_WORLD,
     TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM,  TC_OPTION_MAX_WAIT,
-    TC_OPTION_REQUIRE,    TC_OPTION_WAIVE};
-_Static_assert(sizeof repeated_options / sizeof *repeated_options + 1 + TC_SCRIPT_ARGS_MAX + TC_OPTION_THRESHOLDS_MAX <=
+    TC_OPTION_REQUIRE,    TC_OPTION_WAIVE,      TC_OPTION_POLL};
+_Static_assert(sizeof repeated_options / sizeof *repeated_options + 3 + TC_SCRIPT_ARGS_MAX + TC_OPTION_THRESHOLDS_MAX <=
                    TC_DECISIONS_OPTIONS_MAX,
                "options in a header");
 
@@ -237,6 +238,18 @@ void tc_command_header(const struct tc_arguments *a, const char *named, struct t
         snprintf(out->options[out->option_count++], sizeof out->options[0], "threshold=%s", a->thresholds[i]);
 }
 
+int tc_command_apply_virtual(const struct tc_arguments *a, struct tc_run_request *request, struct tc_error *err)
+{
+    const char *date = a->values[TC_OPTION_DATE];
+    request->date_s = tc_virtual_default_date(time(NULL));
+    int result = date ? tc_virtual_parse_date(date, &request->date_s, err) : 0;
+    if (result == 0)
+        result = tc_arguments_time_ns(a, TC_OPTION_POLL, 0, &request->poll_ns, err);
+    if (result == 0 && tc_arguments_has(a, TC_OPTION_POLL) && (request->poll_ns < 1000 || request->poll_ns > SECOND_NS))
+        return tc_error_set(err, TC_EUSAGE, "--poll expects 1us to 1s, found %s", a->values[TC_OPTION_POLL]);
+    return result;
+}
+
 /* Applies --world and --signatures. */
 static int apply_world(const struct tc_arguments *a, struct tc_run_request *request, struct tc_error *err)
 {
@@ -252,7 +265,9 @@ static int apply_world(const struct tc_arguments *a, struct tc_run_request *requ
         return tc_error_set(err, TC_EUSAGE, "--program expects real processes: the simulation has its own replicas");
     if (*signatures && !request->world->has_keyed_hash)
         return tc_error_set(err, TC_EUSAGE, "--signatures expects --world sim: live nodes always sign with Ed25519");
-    return 0;
+    if (!request->world->has_machines && (tc_arguments_has(a, TC_OPTION_DATE) || tc_arguments_has(a, TC_OPTION_POLL)))
+        return tc_error_set(err, TC_EUSAGE, "--date and --poll expect --world virtual");
+    return tc_command_apply_virtual(a, request, err);
 }
 
 int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *scenario, struct tc_run_request *request,
@@ -283,7 +298,10 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .has_claims = a->command != TC_COMMAND_HUNT,
         .notes = {scenario->cluster.note},
     };
+    char date[TC_VIRTUAL_DATE_SIZE];
     int result = apply_world(a, request, err);
+    if (result == 0 && request->world->has_machines)
+        tc_shell_option(repeat_with, sizeof repeat_with, "date", tc_virtual_format_date(request->date_s, date));
     if (result == 0)
         result = tc_command_program(program, err);
     return result == 0 ? tc_command_seed(a, &request->seed, err) : result;

@@ -68,6 +68,12 @@ int tc_run_reload(void *self, const struct tc_handler **handler, struct tc_error
     return 0;
 }
 
+bool tc_run_is_in_recorded_world(const struct tc_run_request *request)
+{
+    const char *recorded = request->header ? request->header->world : "";
+    return request->world->can_repeat && (!*recorded || tc_world_of(recorded) == request->world);
+}
+
 /* A run without an attack recorded no decisions, so its replay needs no handler. */
 static int open_replay(struct tc_run *run, struct tc_error *err)
 {
@@ -76,12 +82,12 @@ static int open_replay(struct tc_run *run, struct tc_error *err)
     const int result = tc_replay_new(run->request->replay, &run->attack.replay);
     if (result < 0)
         return tc_error_set(err, result, "no memory for a replay");
-    if (run->request->world->can_repeat) {
+    if (tc_run_is_in_recorded_world(run->request)) {
         run->session.handler = tc_replay_begin(run->attack.replay, run->request->left_out, run->session.ledger);
         return 0;
     }
     run->session.handler = tc_replay_begin_elsewhere(run->attack.replay, run->request->left_out, run->session.ledger);
-    return tc_run_resign_open(run, err);
+    return tc_world_of(run->request->header->world)->has_processes ? 0 : tc_run_resign_open(run, err);
 }
 
 void tc_run_attack_close(struct tc_run *run)
@@ -135,6 +141,17 @@ static void write_fields(void *self, struct tc_buf *line, const struct tc_decisi
     tc_decisions_more(line, &run->attack.tape, decision);
 }
 
+/* Other worlds repeat without these. The header of a replay in its own world has them. */
+static void add_virtual_options(const struct tc_run_request *request, struct tc_decisions_header *h)
+{
+    char date[TC_VIRTUAL_DATE_SIZE];
+    if (h->option_count < TC_DECISIONS_OPTIONS_MAX)
+        snprintf(h->options[h->option_count++], sizeof h->options[0], "date=%s",
+                 tc_virtual_format_date(request->date_s, date));
+    if (h->option_count < TC_DECISIONS_OPTIONS_MAX && request->verify_all)
+        snprintf(h->options[h->option_count++], sizeof h->options[0], "verify-all=");
+}
+
 static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
 {
     const struct tc_run_request *request = run->request;
@@ -148,6 +165,8 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
     snprintf(h->bug, sizeof h->bug, "%s", request->bug ? request->bug : "");
     if (request->strategy)
         snprintf(h->strategy, sizeof h->strategy, "%s", request->strategy->name);
+    if (request->world->has_machines && tc_world_of(request->header->world) != request->world)
+        add_virtual_options(request, h);
     h->seed = request->seed;
     h->has_claims = request->has_claims;
     snprintf(h->rule, sizeof h->rule, "%s", tc_run_attack_name(run));
@@ -214,8 +233,10 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
     const struct tc_recorder_seen seen = tc_recorder_seen(run->recorder);
     struct tc_decisions_end *end = &run->attack.end;
     struct tc_buf line = {0};
-    *end = (struct tc_decisions_end){
-        .decisions = seen.decisions, .observations = seen.observations, .exit_code = exit_code};
+    *end = (struct tc_decisions_end){.decisions = seen.decisions,
+                                     .observations = seen.observations,
+                                     .exit_code = exit_code,
+                                     .virtual_record = run->virtual_record};
     memcpy(end->added_ns, run->added_ns, sizeof end->added_ns);
     snprintf(end->verdict, sizeof end->verdict, "%s", tc_status_name(summary->status));
     if (summary->first) {

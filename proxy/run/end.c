@@ -211,8 +211,6 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
         fprintf(stderr, "turncoat: %s\n", writing.text);
     bool complete = wrote == 0;
     complete &= tc_run_junit(run->request, run->dir, NULL);
-    if (!run->request->dir)
-        tc_run_index(run->request->out_dir);
     /* A script that reads the requested files must not take old or incomplete ones for a pass. */
     if (!complete && result->exit_code == 0) {
         fprintf(stderr, "turncoat: the verdict is a pass, but exit code 70 reports the incomplete files\n");

@@ -23,6 +23,7 @@ struct tc_run_attack {
 /* Progress on the terminal: show.c. */
 struct tc_run_display {
     uint64_t phase_begin_ns, decisions_at_phase; /* of checks.phase */
+    uint64_t shown_real_ns;                      /* when the progress line was last written, if the world has real_ns */
     char last_note[512];                         /* last note of the attack, printed at the end */
 };
 
@@ -36,9 +37,10 @@ struct tc_run {
     struct tc_run_display display;
     struct tc_recorder *recorder;
     char dir[512];
-    uint64_t added_ns[TC_RUN_PHASE_COUNT]; /* by how much each phase was lengthened: length.c */
-    const struct tc_run_world *world;      /* the functions of request->world */
-    void *world_state;                     /* belongs to them */
+    uint64_t added_ns[TC_RUN_PHASE_COUNT];   /* by how much each phase was lengthened: length.c */
+    const struct tc_run_world *world;        /* the functions of request->world */
+    const struct tc_virtual *virtual_record; /* NULL: the world has none */
+    void *world_state;                       /* belongs to them */
 };
 
 static inline bool tc_run_is_quiet(const struct tc_run *run)
@@ -48,8 +50,12 @@ static inline bool tc_run_is_quiet(const struct tc_run *run)
 
 /* ---- run.c ---- */
 
-/* Sets all fields for a run that has not begun. `request` is borrowed until the run is closed. */
+/* Sets all fields but `world` for a run that has not begun. `request` is borrowed until the run is closed. */
 void tc_run_init(struct tc_run *run, const struct tc_run_request *request);
+
+/* tc_run in this process, with these functions, and without the page of all runs. */
+int tc_run_here(const struct tc_run_request *request, const struct tc_run_world *world, struct tc_run_result *result,
+                struct tc_error *err);
 
 /* Finds protocol and driver, opens the session, resolves the paths of logs and reads the nodes' configuration files.
  * TC_EUSAGE, TC_EMEMORY. */

@@ -107,7 +107,8 @@ static void record_wall_time(const struct tc_run *run)
  * world must not wait for a decision either. */
 static bool has_immediate_attack(const struct tc_run *run)
 {
-    return run->request->replay && run->scenario->phase_ns[TC_RUN_BEFORE] == 0;
+    return run->request->replay && !tc_world_of(run->request->header->world)->has_processes &&
+           run->scenario->phase_ns[TC_RUN_BEFORE] == 0;
 }
 
 static void set_log(const struct tc_run *run, uint32_t node, struct tc_live_config *config)
@@ -161,6 +162,8 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .node_self = &run->nodes,
         .supervisor = run->nodes.supervisor,
         .adopted = tc_run_adopted(&run->nodes),
+        .machines = run->nodes.machines,
+        .is_clock_exact = request->world->has_virtual_time,
         .capture_path = request->capture ? capture_path : NULL,
         .capture_plain = run->session.protocol->transport != NULL,
         .dial_from_link = !run->session.protocol->hello,

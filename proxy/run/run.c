@@ -76,7 +76,7 @@ static void set_judge(void *self, struct tc_judge_config *config)
 /* A strategy may dictate which replica leads: a replay of its decisions needs the same leaders. */
 static const struct tc_adversary_class *find_strategy(const struct tc_run_request *request)
 {
-    if (request->strategy || !request->world->can_repeat || !request->replay || !request->header)
+    if (request->strategy || !tc_run_is_in_recorded_world(request) || !request->replay || !request->header)
         return request->strategy;
     return tc_adversary_find(request->header->strategy);
 }
@@ -87,7 +87,6 @@ void tc_run_init(struct tc_run *run, const struct tc_run_request *request)
     memset(run, 0, sizeof *run);
     run->request = request;
     run->scenario = request->scenario;
-    run->world = tc_run_world_of(request->world);
     run->display.phase_begin_ns = TC_NEVER_NS;
     run->nodes.scenario = run->checks.scenario = request->scenario;
     run->nodes.session = run->checks.session = &run->session;
@@ -99,7 +98,6 @@ void tc_run_init(struct tc_run *run, const struct tc_run_request *request)
     run->checks.silent = request->silent;
     run->checks.verify_all = request->verify_all;
     run->checks.pass_through = request->pass_through;
-    run->checks.abort = run->world->abort;
     run->checks.abort_self = run;
 }
 
@@ -136,7 +134,8 @@ int tc_run_protocol(struct tc_run *run, struct tc_error *err)
 /* A replay has a directory name of its own, so that the scenario's `latest` stays. */
 static const char *format_directory_name(const struct tc_run *run, char buffer[static TC_NAME_MAX + 16])
 {
-    snprintf(buffer, TC_NAME_MAX + 16, "%s%s", run->request->replay ? "replay-" : "", run->scenario->name);
+    snprintf(buffer, TC_NAME_MAX + 16, "%s%s", run->request->replay || run->request->is_repetition ? "replay-" : "",
+             run->scenario->name);
     return buffer;
 }
 
@@ -171,10 +170,13 @@ static void close_run(struct tc_run *run)
     free(run->nodes.listeners);
 }
 
-int tc_run(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+int tc_run_here(const struct tc_run_request *request, const struct tc_run_world *world, struct tc_run_result *result,
+                struct tc_error *err)
 {
     static struct tc_run run; /* large; one run at a time */
     tc_run_init(&run, request);
+    run.world = world;
+    run.checks.abort = world->abort;
     memset(result, 0, sizeof *result);
     int outcome = open_run(&run, err);
     if (outcome == 0) {
@@ -203,4 +205,13 @@ int tc_run(const struct tc_run_request *request, struct tc_run_result *result, s
         tc_recorder_discard(run.recorder);
     close_run(&run);
     return outcome;
+}
+
+int tc_run(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+{
+    const struct tc_run_world *world = tc_run_world_of(request->world);
+    const int status = world->contain ? world->contain(request, result, err) : tc_run_here(request, world, result, err);
+    if (status == 0 && request->judge && !request->dir)
+        tc_run_index(request->out_dir);
+    return status;
 }

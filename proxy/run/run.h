@@ -31,8 +31,12 @@ struct tc_run_request {
     const char *bug;         /* seeded bug of the replicas; "": none */
     const char *repeat_with; /* options other than the seed that a repetition needs, e.g. "--bug X"; "": none */
     uint64_t seed;
-    bool ed25519;   /* Ed25519 signatures also in a world that has the keyed hash */
-    bool intercept; /* the replicas run already, and dial each other */
+    /* For a world that has_machines, as in struct tc_virtual. poll_ns 0: as the protocol's driver says. */
+    int64_t date_s;
+    uint64_t poll_ns;
+    bool is_repetition; /* `turncoat replay`, also if it runs the scenario's attack in place of `replay` */
+    bool ed25519;       /* Ed25519 signatures also in a world that has the keyed hash */
+    bool intercept;     /* the replicas run already, and dial each other */
     bool capture, verify_all, quiet, verbose, color;
     bool terminal;             /* standard output is a terminal: show a progress line */
     bool judge;                /* false: decode and count only (proxy --observe messages) */
@@ -69,6 +73,9 @@ struct tc_run_result {
  * result->exit_code. A negative code means that the run could not begin, and err contains the reason: TC_EUSAGE,
  * TC_EUNREACHABLE, TC_EKEY, TC_ESCRIPT, TC_EIO … */
 int tc_run(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err);
+
+/* False if the request replays a recording in another world than its own, or in one that does not repeat. */
+bool tc_run_is_in_recorded_world(const struct tc_run_request *request);
 
 /* Hash of the scenario's file and its attack's file, as decisions files contain it. TC_EIO, TC_ENOT_FOUND. */
 int tc_run_content(const struct tc_scenario *scenario, const char *lua_dir, uint64_t *hash, struct tc_error *err);

@@ -14,6 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define PROGRESS_NS UINT64_C(50000000) /* real time between two progress lines in virtual time */
+
 const char *tc_run_unused_models(const struct tc_run *run, char text[static 200])
 {
     const struct tc_world_spec *world = &run->scenario->world;
@@ -23,8 +25,8 @@ const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]
     text[0] = 0;
     for (size_t i = 0; i < 3 && !run->request->world->has_models; i++)
         if (names[i])
-            used += (size_t)snprintf(text + used, 200 - used, "%s%s",
-                                     used ? ", " : "this live run had the machine's own ", names[i]);
+            used += (size_t)snprintf(text + used, 200 - used, "%s%s", used ? ", " : "this run had the machine's own ",
+                                     names[i]);
     if (used == 0)
         return NULL;
     snprintf(text + used, 200 - used, ", not the scenario's: add --world sim for that");
@@ -275,11 +277,21 @@ static void show_progress(void *self, uint64_t now_ns)
         return;
     struct tc_metrics_now now;
     char line[256];
+    size_t used = 0;
+    if (run->world->real_ns) {
+        const uint64_t real_ns = run->world->real_ns(run);
+        if (real_ns < run->display.shown_real_ns + PROGRESS_NS)
+            return;
+        run->display.shown_real_ns = real_ns;
+        used = (size_t)snprintf(line, sizeof line, "virtual %.1f s, real %.1f s   ", (double)now_ns / 1e9,
+                                (double)real_ns / 1e9);
+    }
     tc_metrics_now(run->session.metrics, now_ns, &now);
     if (!run->request->world->can_attack && run->checks.phase == TC_RUN_ENDED)
         now.phase = TC_RUN_ENDED;
     tc_report_progress(&now, tc_engine_stats(run->session.engine),
-                       run->session.judge ? tc_judge_violations(run->session.judge) : 0, now_ns, line, sizeof line);
+                       run->session.judge ? tc_judge_violations(run->session.judge) : 0, now_ns, line + used,
+                       sizeof line - used);
     tc_screen_progress(line);
 }
 

@@ -1,4 +1,109 @@
-/* The virtual world. */
+/* The virtual world: the live world's functions, in a process under the scheduler of proxy/warp. */
+#include "reports/virtual.h"
 #include "internal.h"
+#include "proxy/warp/warp.h"
 
-const struct tc_run_world tc_run_virtual_world = {.source = "wire"};
+#include <stdio.h>
+#include <time.h>
+
+#define CAVEAT_MAX 1200
+
+/* What the run in the host hands back. */
+struct outcome {
+    struct tc_run_result result;
+    struct tc_virtual record;
+};
+
+static struct outcome outcome;
+
+/* ---- in the host ---- */
+
+static int prepare(struct tc_run *run, struct tc_error *err)
+{
+    const uint64_t poll_ns = run->request->poll_ns ? run->request->poll_ns : run->nodes.driver->poll_ns;
+    if (poll_ns)
+        tc_warp_set_poll(poll_ns);
+    tc_warp_record_file(run->scenario->cluster.path);
+    run->nodes.machines = &tc_warp_machines;
+    run->virtual_record = tc_warp_record();
+    return tc_run_live_world.prepare(run, err);
+}
+
+static uint64_t get_computing_ns(const struct tc_run *run)
+{
+    return tc_warp_record()->computing_ns;
+}
+
+static uint64_t get_real_ns(const struct tc_run *run)
+{
+    return tc_warp_record()->real_ns;
+}
+
+static int stop_nodes(struct tc_run *run, int ended)
+{
+    tc_warp_end_record();
+    return tc_run_live_world.stop(run, ended);
+}
+
+static void add_notes(const struct tc_run *run, struct tc_run_info *info)
+{
+    static char model[400], caveat[CAVEAT_MAX];
+    const struct tc_virtual *record = tc_warp_record();
+    char date[TC_VIRTUAL_DATE_SIZE];
+    struct tc_buf text = {0};
+    tc_run_live_world.add_notes(run, info);
+    info->virtual_record = record;
+    snprintf(
+        model, sizeof model,
+        "%.1f virtual seconds in %.1f real ones, from %s on, with %u processor%s a node and turns of %u µs. Random "
+        "bytes follow from the seed: never use a key that was made in this run",
+        (double)info->duration_ns / 1e9, (double)record->real_ns / 1e9, tc_virtual_format_date(record->date_s, date),
+        record->processors, record->processors == 1 ? "" : "s", (unsigned)(record->turn_ns / 1000));
+    tc_run_add_note(info, model);
+    tc_virtual_describe_events(record, &text);
+    snprintf(caveat, sizeof caveat, "this run may not repeat: %s", tc_buf_get(&text));
+    tc_buf_free(&text);
+    info->caveat = record->event_count > 0 ? caveat : NULL;
+}
+
+static int run_host(void *request, struct tc_error *err)
+{
+    static const struct tc_supervisor_observer observer = {tc_warp_start_node, tc_warp_set_scratch};
+    struct tc_run_world world = tc_run_live_world;
+    world.prepare = prepare;
+    world.computing_ns = get_computing_ns;
+    world.real_ns = get_real_ns;
+    world.stop = stop_nodes;
+    world.add_notes = add_notes;
+    tc_supervisor_observe(&observer);
+    const int status = tc_run_here(request, &world, &outcome.result, err);
+    outcome.record = *tc_warp_record();
+    return status;
+}
+
+/* ---- in the caller ---- */
+
+static int contain(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+{
+    const struct tc_cluster_spec *cluster = &request->scenario->cluster;
+    struct tc_run_request copy = *request;
+    const struct tc_warp_config config = {request->seed, request->date_s, run_host, &copy, &outcome, sizeof outcome};
+    int status;
+    outcome.result = (struct tc_run_result){.exit_code = -1};
+    tc_recorder_fix_date(time(NULL));
+    if (request->intercept || !(cluster->start || cluster->commands))
+        status = tc_error_set(err, TC_EUSAGE,
+                              "--world virtual expects a cluster that turncoat starts, since it must own the clocks of "
+                              "its processes: %s",
+                              request->intercept ? "leave --intercept out" : "give the cluster file a 'start'");
+    else
+        status = tc_warp_run(&config, err);
+    tc_recorder_fix_date(0);
+    if (status < 0 && outcome.result.exit_code < 0) /* else the host has reported it */
+        (void)tc_run_junit(request, NULL, err->text);
+    *result = outcome.result;
+    result->end.virtual_record = &outcome.record;
+    return status;
+}
+
+const struct tc_run_world tc_run_virtual_world = {.contain = contain};

@@ -10,8 +10,13 @@
 #define TC_RUN_PARTIAL_MAX 240 /* bytes of the text of `describe_partial`, with its NUL */
 
 struct tc_run;
+struct tc_run_request;
+struct tc_run_result;
 
 struct tc_run_world {
+    /* May be NULL. Does what tc_run does, by calling tc_run_here in another process; no other field is then read. */
+    int (*contain)(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err);
+
     /* May be NULL. Called when the protocol is known, before the run has a directory or a thread: it may fork. */
     int (*prepare)(struct tc_run *run, struct tc_error *err);
 
@@ -29,6 +34,8 @@ struct tc_run_world {
     uint64_t (*now_ns)(const struct tc_run *run);
     /* Only if the world has_machines: of that time, the part in which a node waited for its modelled processor. */
     uint64_t (*computing_ns)(const struct tc_run *run);
+    /* May be NULL. The real time that has passed, for the progress line of a world whose time is another. */
+    uint64_t (*real_ns)(const struct tc_run *run);
     /* May be NULL. Called several times a second during `run`, outside of the engine's steps. */
     void (*poll)(struct tc_run *run, uint64_t now_ns);
     /* Makes `run` return a copy of this error. `run` is a struct tc_run. NULL unless the world has_wire. */

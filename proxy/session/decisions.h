@@ -14,6 +14,7 @@
 
 #include "injectors/adversary/adversary.h"
 #include "injectors/replay/replay.h"
+#include "proxy/base/virtual.h"
 #include "reports/buf.h"
 
 #define TC_DECISIONS_OPTIONS_MAX 72
@@ -48,6 +49,7 @@ struct tc_decisions_end {
     uint64_t added_ns[TC_RUN_PHASE_COUNT]; /* by how much the phases were lengthened */
     int exit_code;
     char verdict[32], oracle[TC_NAME_MAX], rule[96]; /* oracle, rule: of the first violation; "": none */
+    const struct tc_virtual *virtual_record;         /* NULL: none */
 };
 
 /* ---- writing ---- */
@@ -65,7 +67,8 @@ struct tc_decisions {
     struct tc_decisions_header header;
     struct tc_decisions_end end;
     struct tc_tape tape;
-    bool cut; /* there is no last line, because the run was killed: `end` is zeroed */
+    struct tc_virtual virtual_record; /* if end.virtual_record points to it */
+    bool cut;                         /* there is no last line, because the run was killed: `end` is zeroed */
 };
 
 /* Reads a file; of an incomplete one, all complete lines. TC_EMALFORMED with file, line and the expected content, also

@@ -6,6 +6,7 @@
 #include "proxy/base/random.h"
 #include "proxy/base/worlds.h"
 #include "reports/json_lines.h"
+#include "reports/virtual.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -74,7 +75,9 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
     if (!tc_world_of(h->world)->can_repeat)
-        tc_decisions_error(r, TC_EMALFORMED, "expected decisions of a simulated run: a live one does not repeat");
+        tc_decisions_error(
+            r, TC_EMALFORMED,
+            "expected decisions of a simulated run, or of one with --world virtual: a live one does not repeat");
 }
 
 static void read_end(struct tc_decisions_reader *r, const json_t *line)
@@ -92,6 +95,10 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     tc_decisions_text(r, line, "verdict", end->verdict, sizeof end->verdict);
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);
+    if (!json_object_get(line, "virtual"))
+        return;
+    tc_virtual_read(json_object_get(line, "virtual"), &r->out->virtual_record);
+    end->virtual_record = &r->out->virtual_record;
 }
 
 /* ---- answers of the attack ---- */

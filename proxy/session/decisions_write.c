@@ -2,8 +2,10 @@
 
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "reports/virtual.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 static const char *const call_names[] = {"begin", "message", "hear", "decide", "view", "timer", "phase", "end"};
 
@@ -100,6 +102,16 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     tc_buf_add(out, "}\n");
 }
 
+static void add_virtual(struct tc_buf *out, const struct tc_virtual *record)
+{
+    json_t *object = tc_virtual_json(record);
+    char *text = json_dumps(object, JSON_COMPACT);
+    out->failed |= !text;
+    tc_buf_format(out, ",\"virtual\":%s", text ? text : "");
+    free(text);
+    json_decref(object);
+}
+
 void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *end)
 {
     tc_buf_add(out, "{\"end\":true");
@@ -114,6 +126,8 @@ void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *en
         add_number(out, "added_during_ns", end->added_ns[TC_RUN_DURING]);
     if (end->added_ns[TC_RUN_AFTER])
         add_number(out, "added_after_ns", end->added_ns[TC_RUN_AFTER]);
+    if (end->virtual_record)
+        add_virtual(out, end->virtual_record);
     tc_buf_add(out, "}\n");
 }
 

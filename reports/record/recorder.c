@@ -24,9 +24,16 @@ bool tc_recorder_is_repair(int verb)
     return verb == TC_HEAL || verb == TC_RESUME || verb == TC_RESTART;
 }
 
+static time_t fixed_date;
+
+void tc_recorder_fix_date(int64_t seconds)
+{
+    fixed_date = (time_t)seconds;
+}
+
 static time_t store_start_time(struct tc_recorder *r)
 {
-    const time_t now = time(NULL);
+    const time_t now = fixed_date ? fixed_date : time(NULL);
     struct tm utc;
     gmtime_r(&now, &utc);
     strftime(r->started, sizeof r->started, "%Y-%m-%dT%H:%M:%SZ", &utc);

@@ -11,6 +11,7 @@
 
 #include "oracles/judge/judge.h"
 #include "oracles/metrics/metrics.h"
+#include "proxy/base/virtual.h"
 #include "proxy/engine/engine.h"
 #include "reports/buf.h"
 
@@ -37,9 +38,13 @@ struct tc_run_info {
     uint64_t duration_ns;
     uint64_t processor_ns; /* processor time of all nodes, with their start; 0: not known */
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
+    const struct tc_virtual *virtual_record; /* NULL: none */
 };
 
 struct tc_recorder;
+
+/* Recorders take this as the time at which they are opened, for a process whose clock is virtual. 0: the clock's. */
+void tc_recorder_fix_date(int64_t seconds);
 
 /* Makes OUT/NAME/TIME-SEED and `latest`, and opens the logs. `path` receives the directory. TC_EIO with path and
  * reason. */

@@ -5,6 +5,7 @@
 #include "proxy/base/shell.h"
 #include "recorder_parts.h"
 #include "reports/json.h"
+#include "reports/virtual.h"
 #include "reports/words.h"
 
 #include <math.h>
@@ -446,6 +447,10 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
     tc_json_set(result, "traffic", make_traffic(r, input->stats));
     tc_json_set(result, "duration_ns", tc_json_time(info->duration_ns));
     tc_json_set(result, "processor_ns", info->processor_ns ? tc_json_time(info->processor_ns) : json_null());
+    if (info->virtual_record) {
+        tc_json_set(result, "virtual", tc_virtual_json(info->virtual_record));
+        tc_json_set(result, "real_ns", tc_json_time(info->virtual_record->real_ns));
+    }
     tc_json_set(result, "cluster", make_cluster(info->cluster, protocol));
     if (info->links && *info->links)
         tc_json_set(result, "links", tc_json_text(info->links));

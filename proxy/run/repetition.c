@@ -1,0 +1,171 @@
+#define _GNU_SOURCE
+#include "repetition.h"
+
+#include "reports/virtual.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LINE_BYTES  4096 /* longer lines are compared in parts */
+#define SHOWN_BYTES 150
+#define SHOWN_FILES 3
+
+/* The first difference of the two observations.jsonl. */
+struct difference {
+    uint64_t line; /* 0: there is none, or a file is missing */
+    char then[LINE_BYTES], now[LINE_BYTES];
+};
+
+static FILE *open_observations(const char *dir)
+{
+    char path[1200];
+    snprintf(path, sizeof path, "%s/observations.jsonl", dir);
+    return fopen(path, "re");
+}
+
+static void find_difference(const struct tc_repetition *r, struct difference *d)
+{
+    FILE *then = open_observations(r->then_dir), *now = open_observations(r->now_dir);
+    d->line = 0;
+    for (uint64_t line = 1; then && now && !d->line; line += strchr(d->then, '\n') != NULL) {
+        d->then[0] = d->now[0] = '\0';
+        const bool has_then = fgets(d->then, sizeof d->then, then), has_now = fgets(d->now, sizeof d->now, now);
+        if (!has_then && !has_now)
+            break;
+        d->line = strcmp(d->then, d->now) != 0 ? line : 0;
+    }
+    if (then)
+        fclose(then);
+    if (now)
+        fclose(now);
+}
+
+/* The line's time; UINT64_MAX: it has none. */
+static uint64_t read_time_ns(const char *line)
+{
+    const char *member = strstr(line, "\"t\":");
+    return member ? strtoull(member + strlen("\"t\":"), NULL, 10) : UINT64_MAX;
+}
+
+static void add_line(struct tc_buf *out, const char *label, const char *line)
+{
+    const size_t len = strcspn(line, "\n");
+    tc_buf_format(out, "          %-9s", label);
+    tc_buf_escape_bytes(out, TC_ESCAPE_TERMINAL, line, len < SHOWN_BYTES ? len : SHOWN_BYTES);
+    tc_buf_add(out, len == 0 ? "(the end)\n" : len > SHOWN_BYTES ? "…\n" : "\n");
+}
+
+/* The marks of a longer run are further apart. */
+static void add_wire_difference(const struct tc_virtual *a, const struct tc_virtual *b, struct tc_buf *out)
+{
+    const struct tc_virtual *coarse = a->mark_ns > b->mark_ns ? a : b, *fine = coarse == a ? b : a;
+    const uint64_t ratio = fine->mark_ns ? coarse->mark_ns / fine->mark_ns : 0;
+    uint64_t equal = 0;
+    while (ratio && ratio <= fine->mark_count && equal < coarse->mark_count &&
+           (equal + 1) * ratio <= fine->mark_count && coarse->marks[equal] == fine->marks[(equal + 1) * ratio - 1])
+        equal++;
+    tc_buf_format(out, "differs   on the wire first between %.1f s and %.1f s\n",
+                  (double)(equal * coarse->mark_ns) / 1e9, (double)((equal + 1) * coarse->mark_ns) / 1e9);
+}
+
+static void add_difference(const struct tc_repetition *r, struct tc_buf *out)
+{
+    static struct difference d;
+    find_difference(r, &d);
+    if (r->then->virtual_record->wire != r->now->virtual_record->wire)
+        add_wire_difference(r->then->virtual_record, r->now->virtual_record, out);
+    else if (!d.line)
+        tc_buf_add(out, "differs   not on the wire, but in what the nodes report or in the verdict\n");
+    if (!d.line)
+        return;
+    const uint64_t then_ns = read_time_ns(d.then), now_ns = read_time_ns(d.now);
+    tc_buf_format(out, "differs   in observations.jsonl first in line %" PRIu64, d.line);
+    if (then_ns != UINT64_MAX || now_ns != UINT64_MAX)
+        tc_buf_format(out, ", at %.6f s", (double)(then_ns < now_ns ? then_ns : now_ns) / 1e9);
+    tc_buf_add(out, "\n");
+    add_line(out, "recorded", d.then);
+    add_line(out, "now", d.now);
+}
+
+/* A program is known by its content, wherever it is; another file also by its path. A file that only one run has read
+ * may be an effect of the difference, and is not counted. */
+static bool is_changed(const struct tc_virtual_file *file, const struct tc_virtual *then)
+{
+    bool is_other = file->is_program;
+    for (const struct tc_virtual_file *old = then->files; old < then->files + then->file_count; old++) {
+        if (old->hash == file->hash)
+            return false;
+        is_other |= strcmp(old->path, file->path) == 0;
+    }
+    return is_other;
+}
+
+static uint32_t add_changed_files(const struct tc_repetition *r, struct tc_buf *out)
+{
+    const struct tc_virtual *now = r->now->virtual_record;
+    uint32_t count = 0;
+    for (const struct tc_virtual_file *file = now->files; file < now->files + now->file_count; file++) {
+        if (!is_changed(file, r->then->virtual_record) || count++ >= SHOWN_FILES)
+            continue;
+        tc_buf_add(out, count == 1 ? "" : ", ");
+        tc_buf_escape(out, TC_ESCAPE_TERMINAL, file->path);
+    }
+    if (count > SHOWN_FILES)
+        tc_buf_format(out, " and %u more", count - SHOWN_FILES);
+    return count;
+}
+
+static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
+{
+    const struct tc_virtual *then = r->then->virtual_record, *now = r->now->virtual_record;
+    struct tc_buf events = {0};
+    tc_virtual_describe_events(then->event_count ? then : now, &events);
+    tc_buf_add(out, "cause     likely ");
+    if (r->is_attack_changed)
+        tc_buf_add(out, "the scenario or its attack, which was changed after the recording");
+    else if (then->machine != now->machine)
+        tc_buf_add(out, "the machine: it has another kernel or processor than that of the recording");
+    else if (events.len > 0) {
+        tc_buf_format(out, "real time: in %s, ", then->event_count ? "the recording" : "this run");
+        tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&events));
+    } else if (then->environment != now->environment)
+        tc_buf_add(out, "the environment variables, which differ from those of the recording");
+    else
+        tc_buf_add(out, "what is not recorded: a library of the system, another build of turncoat, the times of files, "
+                        "or what a program reads in /proc");
+    tc_buf_add(out, "\n");
+    tc_buf_free(&events);
+}
+
+enum tc_repetition_outcome tc_repetition_explain(const struct tc_repetition *r, struct tc_buf *out)
+{
+    const struct tc_decisions_end *then = r->then, *now = r->now;
+    const bool is_identical = then->virtual_record->wire == now->virtual_record->wire && then->hash == now->hash &&
+                              strcmp(then->verdict, now->verdict) == 0;
+    struct tc_buf files = {0};
+    const bool is_other_build = r->is_other_program | (add_changed_files(r, &files) > 0);
+    if (is_other_build)
+        tc_buf_format(out, "replayed  the same faults on another build%s%s\n", files.len ? ": " : "",
+                      tc_buf_get(&files));
+    tc_buf_free(&files);
+    if (is_identical) {
+        tc_buf_format(out,
+                      "repeated  identical: wire %016" PRIx64 ", %" PRIu64 " observations, %" PRIu64
+                      " decisions, %s%s%s as recorded\n",
+                      now->virtual_record->wire, now->observations, now->decisions, now->verdict,
+                      *now->oracle ? " " : "", now->oracle);
+        return TC_REPETITION_IDENTICAL;
+    }
+    if (!is_other_build) {
+        add_difference(r, out);
+        add_cause(r, out);
+    }
+    tc_buf_format(out, "verdict   now %s%s%s, recorded ", now->verdict, *now->oracle ? " " : "", now->oracle);
+    tc_buf_escape(out, TC_ESCAPE_TERMINAL, then->verdict);
+    tc_buf_add(out, *then->oracle ? " " : "");
+    tc_buf_escape(out, TC_ESCAPE_TERMINAL, then->oracle);
+    tc_buf_add(out, "\n");
+    return is_other_build ? TC_REPETITION_OTHER_BUILD : TC_REPETITION_DIFFERENT;
+}

@@ -1,0 +1,184 @@
+/* Waiting for descriptors. The scheduler polls copies of them, and the call enters the kernel only when it will not
+ * block. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define CLOSED_FD INT_MAX /* poll answers POLLNVAL */
+
+static struct pollfd all[WATCHES_MAX]; /* also a thread's own array, while its call is read */
+static uint32_t watch_total;
+
+int tc_warp_borrow(const struct tc_warp_process *p, int fd)
+{
+    const int copy = (int)syscall(SYS_pidfd_getfd, p->pidfd, fd, 0);
+    if (copy >= 0 || errno == EBADF)
+        return copy;
+    if (errno == EMFILE || errno == ENFILE)
+        tc_warp_fail(TC_ELIMIT,
+                     "virtual time needs a descriptor for each one that a thread waits for: raise ulimit -n");
+    if (errno == EPERM || errno == ENOSYS)
+        tc_warp_fail(TC_EPERMISSION, "virtual time needs pidfd_getfd: %s", strerror(errno));
+    tc_warp_count(TC_VIRTUAL_UNEMULATED, p->name, "no first thread");
+    return -1;
+}
+
+void tc_warp_add_watch(struct tc_warp_thread *t, int copy, short events)
+{
+    if (t->watch_count == t->watch_size) {
+        t->watch_size = 2 * t->watch_size + 4;
+        t->watches = realloc(t->watches, t->watch_size * sizeof *t->watches);
+    }
+    if (!t->watches || ++watch_total > WATCHES_MAX)
+        tc_warp_fail(TC_ELIMIT, "%s: in virtual time threads can wait for %d descriptors", t->process->name,
+                     WATCHES_MAX);
+    t->watches[t->watch_count++] = (struct pollfd){copy < 0 ? CLOSED_FD : copy, events, 0};
+}
+
+void tc_warp_close_watches(struct tc_warp_thread *t)
+{
+    for (uint32_t i = 0; i < t->watch_count; i++)
+        close(t->watches[i].fd);
+    watch_total -= t->watch_count;
+    t->watch_count = 0;
+    t->is_ready = false;
+}
+
+/* Polling an epoll set on behalf of another process would take its signalfd off the ready list. */
+static bool is_watched(const struct tc_warp_thread *t)
+{
+    return t->watch_count > 0 && !t->is_signalled && !t->process->is_paused;
+}
+
+void tc_warp_poll_watches(void)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++)
+        for (uint32_t k = 0; k < tc_warp.threads[i]->watch_count && is_watched(tc_warp.threads[i]); k++)
+            all[count++] = tc_warp.threads[i]->watches[k];
+    while (poll(all, count, 0) < 0)
+        if (errno != EINTR)
+            tc_warp_fail(TC_EIO, "virtual time: poll: %s", strerror(errno));
+    count = 0;
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
+        struct tc_warp_thread *t = tc_warp.threads[i];
+        t->is_ready = false;
+        for (uint32_t k = 0; k < t->watch_count && is_watched(t); k++)
+            t->is_ready |= all[count++].revents != 0;
+    }
+}
+
+bool tc_warp_needs_attempt(struct tc_warp_thread *t)
+{
+    if (!t->process->has_blocked_signal || t->is_attempted)
+        return false;
+    t->process->has_blocked_signal = false;
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++)
+        if (tc_warp.threads[i]->process == t->process)
+            (void)tc_warp_check_signals(tc_warp.threads[i]);
+    return t->process->has_blocked_signal;
+}
+
+/* pselect6 has a pointer to the address of its mask. */
+static void read_mask(struct tc_warp_thread *t)
+{
+    uint64_t address = t->call->mask ? t->args[t->call->mask] : 0;
+    if (address && t->call->handle == tc_warp_on_select && !tc_warp_peek(t, address, &address, sizeof address))
+        return;
+    t->has_wait_mask = address && tc_warp_peek(t, address, &t->wait_mask, sizeof t->wait_mask);
+}
+
+/* `watch` adds the call's descriptors; false: the kernel would refuse them. */
+static enum tc_warp_next wait_for_any(struct tc_warp_thread *t, bool (*watch)(struct tc_warp_thread *t))
+{
+    if (tc_warp_read_timeout(t, false) <= 0)
+        return GO_ON;
+    read_mask(t);
+    if (t->has_wait_mask && tc_warp_check_signals(t))
+        return GO_ON;
+    if (tc_warp_needs_attempt(t))
+        return ATTEMPT;
+    if (watch(t))
+        return tc_warp_wait(t, ON_FILES, 0);
+    tc_warp_close_watches(t);
+    return GO_ON;
+}
+
+static bool watch_epoll(struct tc_warp_thread *t)
+{
+    tc_warp_add_watch(t, tc_warp_borrow(t->process, (int)t->args[0]), POLLIN);
+    return (int)t->args[2] > 0;
+}
+
+/* `revents` is cleared now, in case the call times out. */
+static bool watch_poll(struct tc_warp_thread *t)
+{
+    const uint32_t count = (uint32_t)t->args[1];
+    bool has_results = false;
+    if (count > WATCHES_MAX || (count && !tc_warp_peek(t, t->args[0], all, count * sizeof *all)))
+        return false;
+    for (uint32_t i = 0; i < count; i++) {
+        if (all[i].fd >= 0)
+            tc_warp_add_watch(t, tc_warp_borrow(t->process, all[i].fd), all[i].events);
+        has_results |= all[i].revents != 0;
+        all[i].revents = 0;
+    }
+    return !has_results || tc_warp_poke(t, t->args[0], all, count * sizeof *all);
+}
+
+static size_t get_set_size(const struct tc_warp_thread *t)
+{
+    return ((size_t)(uint32_t)t->args[0] + 7) / 8;
+}
+
+static bool watch_select(struct tc_warp_thread *t)
+{
+    static const short events[3] = {POLLIN, POLLOUT, POLLPRI};
+    uint8_t sets[3][WATCHES_MAX / 8];
+    const uint32_t count = (uint32_t)t->args[0];
+    if (count > WATCHES_MAX)
+        return false;
+    for (int i = 0; i < 3; i++) {
+        memset(sets[i], 0, get_set_size(t));
+        if (count && t->args[1 + i] && !tc_warp_peek(t, t->args[1 + i], sets[i], get_set_size(t)))
+            return false;
+    }
+    for (uint32_t fd = 0; fd < count; fd++) {
+        int wanted = 0;
+        for (int i = 0; i < 3; i++)
+            wanted |= sets[i][fd / 8] >> fd % 8 & 1 ? events[i] : 0;
+        if (wanted)
+            tc_warp_add_watch(t, tc_warp_borrow(t->process, (int)fd), (short)wanted);
+    }
+    return true;
+}
+
+void tc_warp_time_out(struct tc_warp_thread *t)
+{
+    static const uint8_t empty[WATCHES_MAX / 8];
+    if (t->call->handle != tc_warp_on_select)
+        return;
+    for (int i = 1; i <= 3; i++)
+        (void)tc_warp_poke(t, t->args[i], empty, get_set_size(t));
+    (void)tc_warp_poke_time(t, t->args[t->call->time], t->call->unit, 0);
+}
+
+enum tc_warp_next tc_warp_on_epoll(struct tc_warp_thread *t)
+{
+    return wait_for_any(t, watch_epoll);
+}
+
+enum tc_warp_next tc_warp_on_poll(struct tc_warp_thread *t)
+{
+    return wait_for_any(t, watch_poll);
+}
+
+enum tc_warp_next tc_warp_on_select(struct tc_warp_thread *t)
+{
+    return wait_for_any(t, watch_select);
+}

@@ -1,0 +1,224 @@
+/* Whose turn it is, and when the clock moves. Each node has one processor, on which a turn takes a time that the seed
+ * chooses; the turn's effects show at its end. The host goes first and takes no time. When no thread can run, the clock
+ * jumps to the next moment at which one can. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include <assert.h>
+#include <unistd.h>
+
+#define SHUFFLE      64  /* a thread may be overtaken by so many later ones of its node */
+#define STALL_ONE_IN 200 /* turns, */
+#define STALL_TURNS  40  /* takes up to so many times as long */
+/* A node that never rests is slowed down, or a virtual second would take minutes: after a burst, each of its turns and
+ * calls takes so long. */
+#define SUSTAINED_TURN_NS INT64_C(400000)
+#define SUSTAINED_CALL_NS INT64_C(20000)
+#define BURST_NS          SECOND_NS
+#define POLL_LEAST_NS     INT64_C(16000) /* grows fourfold with each poll */
+#define POLLS_MAX         12
+#define IDLE_MAX_NS       (10 * MS_NS)
+#define PACE_US           500 /* real */
+
+struct tc_warp tc_warp;
+
+/* ---- parking ---- */
+
+enum tc_warp_next tc_warp_park(struct tc_warp_thread *t, enum tc_warp_state state, int64_t floor_ns)
+{
+    struct tc_warp_node *node = t->process->node;
+    const bool has_deadline = state != READY && state != ON_DISK && (state != SLEEPING || t->deadline.at_ns != NEVER);
+    const int64_t due_ns = has_deadline ? tc_warp_due_ns(node, t->deadline) : 0;
+    t->state = state;
+    t->parked_ns = tc_warp.now_ns;
+    t->floor_ns = floor_ns;
+    t->due_ns = due_ns > floor_ns ? due_ns : floor_ns;
+    t->ticket = node->tickets++ + (node->id == NODE_HOST ? 0 : tc_warp_draw(&node->random) % SHUFFLE);
+    t->is_polling = t->is_signalled = false;
+    return PARKED;
+}
+
+enum tc_warp_next tc_warp_make_ready(struct tc_warp_thread *t)
+{
+    assert(t->watch_count == 0);
+    t->calls_handler = false;
+    return tc_warp_park(t, READY, 0);
+}
+
+enum tc_warp_next tc_warp_wait(struct tc_warp_thread *t, enum tc_warp_state state, long timeout_result)
+{
+    const int64_t most_ns = tc_warp_is_host(t) ? 0 : (int64_t)tc_warp.shared->record.poll_ns;
+    const int64_t least_ns = POLL_LEAST_NS << 2 * (t->polls < POLLS_MAX ? t->polls : POLLS_MAX);
+    tc_warp_answer(t, timeout_result);
+    if (state == SLEEPING && t->deadline.at_ns == NEVER)
+        return tc_warp_park(t, state, NEVER);
+    t->polls += t->deadline.at_ns != NEVER && t->polls < UINT32_MAX;
+    return tc_warp_park(t, state, tc_warp.now_ns + (least_ns < most_ns ? least_ns : most_ns));
+}
+
+enum tc_warp_next tc_warp_idle(struct tc_warp_thread *t, int64_t least_ns)
+{
+    const int64_t quiet_ns = (tc_warp.now_ns - t->process->node->active_ns) / 2;
+    t->deadline = NO_DEADLINE;
+    tc_warp_park(t, SLEEPING, tc_warp.now_ns + least_ns + (quiet_ns < IDLE_MAX_NS ? quiet_ns : IDLE_MAX_NS));
+    t->floor_ns = tc_warp.now_ns + least_ns;
+    t->is_polling = true;
+    return PARKED;
+}
+
+void tc_warp_note_activity(struct tc_warp_thread *t)
+{
+    t->polls = 0;
+    t->process->node->active_ns = tc_warp.now_ns;
+}
+
+/* ---- the choice ---- */
+
+struct choice {
+    struct tc_warp_thread *thread; /* NULL: none can run now */
+    int64_t next_ns;               /* when one can */
+    bool is_computing;             /* a thread that has work waits for its processor */
+};
+
+/* It has woken from a short wait without having read or written: its turn is next to nothing. */
+static bool is_poll(const struct tc_warp_thread *t)
+{
+    return t->state != READY && !t->is_ready && t->polls > 2 &&
+           (t->is_polling || t->due_ns - t->parked_ns <= (int64_t)tc_warp.shared->record.poll_ns);
+}
+
+static int64_t draw_turn_end_ns(struct tc_warp_node *node, bool is_cheap)
+{
+    const int64_t usual_ns = is_cheap ? POLL_LEAST_NS / 2 : (int64_t)tc_warp.shared->record.turn_ns;
+    const uint64_t random = tc_warp_draw(&node->random);
+    int64_t cost_ns = usual_ns / 2 + (int64_t)((random >> 32) % (uint64_t)usual_ns);
+    if (random % STALL_ONE_IN == 0)
+        cost_ns *= 1 + (int64_t)((random >> 16) % STALL_TURNS);
+    const int64_t end_ns = tc_warp.now_ns + cost_ns + (int64_t)node->machine.turn_ns;
+    return end_ns > node->paid_until_ns - BURST_NS ? end_ns : node->paid_until_ns - BURST_NS;
+}
+
+static bool can_run(struct tc_warp_thread *t)
+{
+    const int64_t active_ns = t->process->node->active_ns;
+    if (t->is_polling && active_ns > t->parked_ns && t->due_ns > t->floor_ns)
+        t->due_ns = t->floor_ns;
+    return t->due_ns <= tc_warp.now_ns || t->is_ready || t->is_signalled;
+}
+
+/* The host first; of nodes, the one that has waited longest. */
+static bool goes_before(const struct tc_warp_thread *t, const struct tc_warp_thread *other)
+{
+    const struct tc_warp_node *node = t->process->node, *others = other->process->node;
+    if (node == others)
+        return t->ticket < other->ticket;
+    return node->id == NODE_HOST || (others->id != NODE_HOST && node->turn_at_ns < others->turn_at_ns);
+}
+
+static struct choice choose(int64_t timers_ns)
+{
+    struct choice c = {.next_ns = timers_ns};
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
+        struct tc_warp_thread *t = tc_warp.threads[i];
+        struct tc_warp_node *node = t->process->node;
+        if (t->process->is_paused)
+            continue;
+        int64_t at_ns;
+        if (can_run(t) && node->id != NODE_HOST) {
+            if (node->turn_at_ns == NEVER)
+                node->turn_at_ns = draw_turn_end_ns(node, is_poll(t));
+            c.is_computing |= !is_poll(t) && node->id < TC_NODES_MAX && !node->machine.turn_ns;
+            at_ns = node->turn_at_ns;
+        } else {
+            at_ns = can_run(t) ? tc_warp.now_ns : t->due_ns;
+        }
+        if (at_ns > tc_warp.now_ns)
+            c.next_ns = at_ns < c.next_ns ? at_ns : c.next_ns;
+        else if (!c.thread || goes_before(t, c.thread))
+            c.thread = t;
+    }
+    return c;
+}
+
+static void run_turn(struct tc_warp_thread *t)
+{
+    struct tc_warp_node *node = t->process->node;
+    const bool is_charged = !is_poll(t);
+    t->process->cpu_ns += (int64_t)tc_warp.shared->record.turn_ns;
+    if (node->machine.turn_ns)
+        tc_warp_count_effect(node, TC_MACHINE_PROCESSOR);
+    if (node->machine.offset_ns || node->machine.drift_ppm)
+        tc_warp_count_effect(node, TC_MACHINE_CLOCK);
+    const uint32_t calls = tc_warp_take_turn(t);
+    tc_warp.shared->record.turns += node->id < TC_NODES_MAX && tc_warp.is_recording;
+    node->turn_at_ns = NEVER;
+    node->paid_until_ns = (node->paid_until_ns > tc_warp.now_ns ? node->paid_until_ns : tc_warp.now_ns) +
+                          (is_charged ? SUSTAINED_TURN_NS : 0) + calls * SUSTAINED_CALL_NS;
+}
+
+/* ---- the clock ---- */
+
+/* While the kernel waits to retransmit, the clock runs as fast as real time at most. */
+static int64_t keep_pace(int64_t next_ns, bool is_paced)
+{
+    static int64_t lead_ns = NEVER; /* of virtual over real time, when the pace was set */
+    if (!is_paced || lead_ns == NEVER)
+        lead_ns = is_paced ? tc_warp.now_ns - tc_warp_real_ns() : NEVER;
+    if (!is_paced || next_ns <= tc_warp_real_ns() + lead_ns)
+        return next_ns;
+    usleep(PACE_US);
+    const int64_t allowed_ns = tc_warp_real_ns() + lead_ns;
+    return allowed_ns < next_ns ? allowed_ns : next_ns;
+}
+
+static void move_clock(const struct choice *c, bool is_paced)
+{
+    const int64_t next_ns = keep_pace(c->next_ns, is_paced);
+    if (next_ns == NEVER) { /* only the outside can help */
+        usleep(PACE_US);
+        tc_warp.has_news = true;
+        return;
+    }
+    assert(next_ns >= tc_warp.now_ns);
+    tc_warp_record_marks(next_ns);
+    if (c->is_computing && tc_warp.is_recording)
+        tc_warp.shared->record.computing_ns += (uint64_t)(next_ns - tc_warp.now_ns);
+    tc_warp.now_ns = next_ns;
+}
+
+static void pass_signals_on(void)
+{
+    const uint64_t signals = __atomic_exchange_n(&tc_warp.shared->signals, 0, __ATOMIC_SEQ_CST);
+    for (int number = 1; number < 32; number++)
+        if (signals & BIT(number))
+            kill(tc_warp.host_pid, number);
+    tc_warp.has_news = true;
+}
+
+void tc_warp_schedule(void)
+{
+    bool is_stale = true, is_settled = true; /* is_stale: descriptors may have changed since they were polled */
+    for (;;) {
+        int64_t timers_ns;
+        if (tc_warp.shared->signals)
+            pass_signals_on();
+        tc_warp_settle_kernel_calls();
+        is_stale |= tc_warp_fire_timers(&timers_ns) | tc_warp.has_news;
+        if (tc_warp.has_news)
+            tc_warp_notice();
+        if (tc_warp.host_status >= 0)
+            return;
+        if (is_stale || !is_settled) {
+            is_settled = tc_warp_settle_flows();
+            tc_warp_poll_watches();
+        }
+        const struct choice c = choose(timers_ns);
+        is_stale = c.thread != NULL;
+        if (c.thread && tc_warp_is_host(c.thread))
+            tc_warp.shared->record.real_ns = (uint64_t)(tc_warp_real_ns() - tc_warp.began_real_ns);
+        if (c.thread)
+            run_turn(c.thread);
+        else
+            move_clock(&c, !is_settled);
+    }
+}

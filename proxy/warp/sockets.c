@@ -1,0 +1,206 @@
+/* Ports from the seed, and TCP without its timers, which run in real time: 40 ms for a delayed acknowledgement may be
+ * minutes of virtual time. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <netlink/route/route.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PORT_FIRST     32768
+#define PORT_COUNT     28232
+#define NAMESPACES_MAX 1024
+
+union address {
+    struct sockaddr any;
+    struct sockaddr_in v4; /* the port is at the same place in both */
+    struct sockaddr_in6 v6;
+};
+
+/* ---- network namespaces ---- */
+
+/* Buffers have one size, since the kernel would tune them by real time. A setting that a kernel lacks is left out. */
+static void write_settings(void)
+{
+    static const char *const settings[][2] = {
+        {"tcp_rmem", "4096 2097152 2097152"}, {"tcp_wmem", "4096 2097152 2097152"}, {"tcp_moderate_rcvbuf", "0"},
+        {"tcp_congestion_control", "reno"}, /* others pace their packets */
+        {"tcp_slow_start_after_idle", "0"},   {"tcp_no_metrics_save", "1"},         {"tcp_autocorking", "0"},
+        {"tcp_early_retrans", "0"},           {"tcp_max_tw_buckets", "0"},          {"icmp_ratemask", "0"},
+    };
+    for (size_t i = 0; i < COUNT(settings); i++) {
+        char path[80];
+        snprintf(path, sizeof path, "/proc/sys/net/ipv4/%s", settings[i][0]);
+        FILE *file = fopen(path, "we");
+        if (!file)
+            continue;
+        fputs(settings[i][1], file);
+        fclose(file);
+    }
+}
+
+static void set_quick_acknowledgements(struct nl_object *object, void *netlink)
+{
+    struct rtnl_route *route = (struct rtnl_route *)object;
+    if (rtnl_route_get_type(route) != RTN_UNICAST && rtnl_route_get_type(route) != RTN_LOCAL)
+        return;
+    if (rtnl_route_set_metric(route, RTAX_QUICKACK, 1) == 0)
+        (void)rtnl_route_add(netlink, route, NLM_F_REPLACE);
+}
+
+/* Where it fails, and for IPv6, flows.c waits for the acknowledgements. */
+static void change_routes(void)
+{
+    struct nl_sock *netlink = nl_socket_alloc();
+    struct nl_cache *routes = NULL;
+    if (netlink && nl_connect(netlink, NETLINK_ROUTE) == 0 && rtnl_route_alloc_cache(netlink, AF_INET, 0, &routes) == 0)
+        nl_cache_foreach(routes, set_quick_acknowledgements, netlink);
+    nl_cache_free(routes);
+    nl_socket_free(netlink);
+}
+
+/* A namespace is prepared before its first TCP socket is made. */
+enum tc_warp_next tc_warp_on_socket(struct tc_warp_thread *t)
+{
+    static ino_t prepared[NAMESPACES_MAX];
+    static size_t prepared_count;
+    char path[64];
+    struct stat space;
+    snprintf(path, sizeof path, "/proc/%d/ns/net", (int)t->tid);
+    if ((t->args[0] != AF_INET && t->args[0] != AF_INET6) || stat(path, &space))
+        return GO_ON;
+    for (size_t i = 0; i < prepared_count; i++)
+        if (prepared[i] == space.st_ino)
+            return GO_ON;
+    if (prepared_count == NAMESPACES_MAX)
+        tc_warp_fail(TC_ELIMIT, "virtual time has room for %d network namespaces", NAMESPACES_MAX);
+    prepared[prepared_count++] = space.st_ino;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || setns(fd, CLONE_NEWNET)) /* the scheduler has no network of its own to return to */
+        tc_warp_fail(TC_EPERMISSION, "virtual time cannot enter the network of %s: %s", t->process->name,
+                     strerror(errno));
+    close(fd);
+    write_settings();
+    change_routes();
+    tc_warp_follow_namespace();
+    return GO_ON;
+}
+
+/* ---- ports ---- */
+
+int tc_warp_protocol(int copy)
+{
+    int protocol = -1;
+    getsockopt(copy, SOL_SOCKET, SO_PROTOCOL, &protocol, &(socklen_t){sizeof protocol});
+    return protocol;
+}
+
+static bool is_internet(const union address *address)
+{
+    return address->any.sa_family == AF_INET || address->any.sa_family == AF_INET6;
+}
+
+/* Ports are taken in turn in all namespaces, from one that the seed chooses. 0 or a negative errno. */
+static long bind_next_port(int copy, union address *address, socklen_t size)
+{
+    static uint64_t taken;
+    for (int tries = 0; tries < PORT_COUNT; tries++) {
+        address->v4.sin_port = htons((uint16_t)(PORT_FIRST + (tc_warp.seed % PORT_COUNT + taken++) % PORT_COUNT));
+        if (bind(copy, &address->any, size) == 0)
+            return 0;
+        if (errno != EADDRINUSE)
+            break;
+    }
+    return -errno;
+}
+
+void tc_warp_give_port(int copy)
+{
+    union address address = {0};
+    socklen_t size = sizeof address;
+    if (getsockname(copy, &address.any, &size) == 0 && is_internet(&address) && address.v4.sin_port == 0)
+        (void)bind_next_port(copy, &address, size);
+}
+
+static bool peek_address(const struct tc_warp_thread *t, union address *address)
+{
+    const uint32_t size = (uint32_t)t->args[2];
+    *address = (union address){0};
+    return tc_warp_peek(t, t->args[1], address, size < sizeof *address ? size : sizeof *address);
+}
+
+static socklen_t get_size(const union address *address)
+{
+    return address->any.sa_family == AF_INET ? sizeof address->v4 : sizeof address->v6;
+}
+
+enum tc_warp_next tc_warp_on_bind(struct tc_warp_thread *t)
+{
+    union address address;
+    if (!peek_address(t, &address) || !is_internet(&address) || address.v4.sin_port)
+        return GO_ON;
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+    tc_warp_answer(t, bind_next_port(copy, &address, get_size(&address)));
+    close(copy);
+    return GO_ON;
+}
+
+/* Accepted connections inherit the option. */
+static void prepare_socket(int copy)
+{
+    tc_warp_give_port(copy);
+    setsockopt(copy, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+}
+
+enum tc_warp_next tc_warp_on_listen(struct tc_warp_thread *t)
+{
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+    prepare_socket(copy);
+    close(copy);
+    return GO_ON;
+}
+
+/* Options that would make TCP wait are accepted and not set. */
+enum tc_warp_next tc_warp_on_tcp_option(struct tc_warp_thread *t)
+{
+    const int option = (int)t->args[2];
+    const bool waits = option == TCP_CORK || option == TCP_CONGESTION || option == TCP_DEFER_ACCEPT ||
+                       option == TCP_QUICKACK || option == TCP_USER_TIMEOUT || option == TCP_FASTOPEN_CONNECT;
+    int value = 0;
+    if (waits || (option == TCP_NODELAY && tc_warp_peek(t, t->args[3], &value, sizeof value) && !value))
+        tc_warp_answer(t, 0);
+    return GO_ON;
+}
+
+/* A blocking socket waits until it is connected; the kernel's connect then returns the result. */
+enum tc_warp_next tc_warp_on_connect(struct tc_warp_thread *t)
+{
+    union address address;
+    t->retry_ns = MS_NS;
+    if (!peek_address(t, &address) || !is_internet(&address))
+        return ATTEMPT;
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+    prepare_socket(copy);
+    tc_warp_note_activity(t);
+    if (tc_warp_protocol(copy) != IPPROTO_TCP) {
+        close(copy);
+        return GO_ON;
+    }
+    const int flags = fcntl(copy, F_GETFL);
+    fcntl(copy, F_SETFL, flags | O_NONBLOCK);
+    const int reason = connect(copy, &address.any, get_size(&address)) ? errno : 0;
+    fcntl(copy, F_SETFL, flags);
+    if (reason == EINPROGRESS)
+        tc_warp_follow(t, copy, &address);
+    if ((reason == EINPROGRESS || reason == EALREADY) && !(flags & O_NONBLOCK))
+        return tc_warp_wait_on(t, copy, POLLOUT, -EINPROGRESS);
+    close(copy);
+    return tc_warp_answer(t, -reason);
+}

@@ -1,0 +1,288 @@
+/* Reading and writing. A call that would block waits in the scheduler. The scheduler itself writes to TCP connections,
+ * and whatever does not fit at once. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#define PIECE_BYTES ((size_t)256 << 10)
+#define PARTS_MAX   1024 /* IOV_MAX */
+
+static uint8_t piece[PIECE_BYTES];
+
+/* The buffers of a call, in the thread's memory. */
+struct buffers {
+    struct iovec parts[PARTS_MAX];
+    size_t count, first;
+    uint64_t size;
+};
+
+static int get_flags(const struct tc_warp_thread *t)
+{
+    return t->call->flags ? (int)t->args[t->call->flags] : 0;
+}
+
+static bool is_blocking(const struct tc_warp_thread *t, int copy)
+{
+    return !(get_flags(t) & MSG_DONTWAIT) && !(fcntl(copy, F_GETFL) & O_NONBLOCK);
+}
+
+static void skip_bytes(struct buffers *b, uint64_t bytes)
+{
+    for (; b->first < b->count && bytes >= b->parts[b->first].iov_len; b->first++)
+        bytes -= b->parts[b->first].iov_len;
+    if (b->first == b->count)
+        return;
+    b->parts[b->first].iov_base = (char *)b->parts[b->first].iov_base + bytes;
+    b->parts[b->first].iov_len -= bytes;
+}
+
+/* Without what is done already. NULL: the kernel would refuse them. Static. */
+static struct buffers *read_buffers(const struct tc_warp_thread *t)
+{
+    static struct buffers b;
+    struct msghdr header = {.msg_iov = (struct iovec *)(uintptr_t)t->args[1], .msg_iovlen = t->args[2]};
+    b.parts[0] = (struct iovec){(void *)(uintptr_t)t->args[1], t->args[2]};
+    b.count = 1, b.first = 0, b.size = 0;
+    if (t->call->buffer == MSGHDR && !tc_warp_peek(t, t->args[1], &header, sizeof header))
+        return NULL;
+    if (t->call->buffer != ONE_BUFFER) {
+        b.count = header.msg_iovlen;
+        if (b.count > PARTS_MAX || !tc_warp_peek(t, (uintptr_t)header.msg_iov, b.parts, b.count * sizeof *b.parts))
+            return NULL;
+    }
+    for (size_t i = 0; i < b.count; i++) {
+        if (b.parts[i].iov_len > SSIZE_MAX / PARTS_MAX)
+            return NULL;
+        b.size += b.parts[i].iov_len;
+    }
+    skip_bytes(&b, t->done);
+    return &b;
+}
+
+enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short events, long timeout_result)
+{
+    struct timeval limit = {0};
+    getsockopt(copy, SOL_SOCKET, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit, &(socklen_t){sizeof limit});
+    const int64_t limit_ns = limit.tv_sec < INT_MAX ? limit.tv_sec * SECOND_NS + limit.tv_usec * 1000 : 0;
+    if (!t->is_repeated && limit_ns)
+        t->deadline = tc_warp_deadline(t->process->node, limit_ns, false);
+    tc_warp_add_watch(t, copy, events);
+    return tc_warp_wait(t, ON_FILES, t->done ? (long)t->done : timeout_result);
+}
+
+static bool is_ready(int copy, short events)
+{
+    return poll(&(struct pollfd){copy, events, 0}, 1, 0) > 0;
+}
+
+static enum tc_warp_next go_on(int copy)
+{
+    close(copy);
+    return GO_ON;
+}
+
+/* ---- reading ---- */
+
+static bool is_random_device(const struct stat *file)
+{
+    return S_ISCHR(file->st_mode) && (file->st_rdev == makedev(1, 8) || file->st_rdev == makedev(1, 9));
+}
+
+static void read_random(struct tc_warp_thread *t)
+{
+    const struct buffers *b = read_buffers(t);
+    if (b && b->first < b->count)
+        tc_warp_answer(t, tc_warp_poke_random(t, (uintptr_t)b->parts[b->first].iov_base, b->parts[b->first].iov_len));
+}
+
+/* MSG_WAITALL */
+static enum tc_warp_next read_all(struct tc_warp_thread *t, int copy)
+{
+    struct buffers *b = read_buffers(t);
+    int reason = b ? 0 : EFAULT;
+    while (b && t->done < b->size) {
+        const uint64_t left = b->size - t->done;
+        if (!is_ready(copy, POLLIN)) {
+            t->calls_handler = true;
+            return tc_warp_wait_on(t, copy, POLLIN, -EAGAIN);
+        }
+        const ssize_t got = recv(copy, piece, left < PIECE_BYTES ? left : PIECE_BYTES, MSG_DONTWAIT);
+        reason = got < 0 ? errno : 0;
+        if (got <= 0 || process_vm_writev(t->tid, &(struct iovec){piece, (size_t)got}, 1, b->parts + b->first,
+                                          b->count - b->first, 0) != got)
+            break;
+        t->done += (uint64_t)got;
+        skip_bytes(b, (uint64_t)got);
+    }
+    tc_warp_answer(t, t->done ? (long)t->done : -reason);
+    return go_on(copy);
+}
+
+static bool is_stream(int copy)
+{
+    int type = SOCK_STREAM; /* a pipe */
+    getsockopt(copy, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type});
+    return type == SOCK_STREAM;
+}
+
+/* Also accept, which waits as a read does. */
+enum tc_warp_next tc_warp_on_read(struct tc_warp_thread *t)
+{
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+    struct stat file;
+    if (fstat(copy, &file) || S_ISREG(file.st_mode))
+        return go_on(copy);
+    if (is_random_device(&file) && !tc_warp_is_host(t))
+        read_random(t);
+    if (S_ISSOCK(file.st_mode))
+        tc_warp_note_activity(t);
+    if (t->is_answered || !is_blocking(t, copy))
+        return go_on(copy);
+    if ((get_flags(t) & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL && is_stream(copy))
+        return read_all(t, copy);
+    if (is_ready(copy, POLLIN))
+        return go_on(copy);
+    if (!tc_warp_needs_attempt(t))
+        return tc_warp_wait_on(t, copy, POLLIN, -EAGAIN);
+    close(copy);
+    return ATTEMPT;
+}
+
+/* ---- the disk ---- */
+
+static bool is_disk_full(const struct tc_warp_thread *t, const struct stat *file)
+{
+    const int fd = (int)t->args[t->call->fd];
+    if (!t->process->node->machine.is_full || !S_ISREG(file->st_mode) || fd == STDOUT_FILENO || fd == STDERR_FILENO)
+        return false;
+    tc_warp_count_effect(t->process->node, TC_MACHINE_DISK);
+    return true;
+}
+
+enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
+{
+    struct stat file;
+    if (!t->process->node->machine.is_full)
+        return GO_ON;
+    const int copy = tc_warp_borrow(t->process, (int)t->args[t->call->fd]);
+    if (fstat(copy, &file) == 0 && is_disk_full(t, &file))
+        tc_warp_answer(t, -ENOSPC);
+    return go_on(copy);
+}
+
+/* The files of a run do not outlast it, so nothing is written to a real disk. */
+enum tc_warp_next tc_warp_on_sync(struct tc_warp_thread *t)
+{
+    const struct tc_warp_node *node = t->process->node;
+    tc_warp_answer(t, node->machine.sync_fails ? -EIO : 0);
+    if (node->machine.sync_fails || node->machine.sync_ns)
+        tc_warp_count_effect(node, TC_MACHINE_DISK);
+    if (node->machine.sync_ns == 0)
+        return GO_ON;
+    return tc_warp_park(t, ON_DISK, tc_warp.now_ns + (int64_t)node->machine.sync_ns);
+}
+
+/* ---- writing ---- */
+
+/* No other thread runs, so none sees the changed flags. */
+static ssize_t write_piece(int copy, size_t size)
+{
+    ssize_t written = send(copy, piece, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (written >= 0 || errno != ENOTSOCK)
+        return written;
+    const int flags = fcntl(copy, F_GETFL);
+    fcntl(copy, F_SETFL, flags | O_NONBLOCK);
+    written = write(copy, piece, size);
+    const int reason = errno;
+    fcntl(copy, F_SETFL, flags);
+    errno = reason;
+    return written;
+}
+
+/* Writes until all is written (0) or no more can be: then the reason. TCP gets a second try once its bytes have
+ * arrived, so that it does not matter how fast the kernel is. */
+static int write_buffers(struct tc_warp_thread *t, int copy, struct buffers *b, bool is_tcp)
+{
+    int queued;
+    for (bool is_settled = false; t->done < b->size;) {
+        const ssize_t size = process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts + b->first,
+                                              b->count - b->first, 0);
+        const ssize_t written = size > 0 ? write_piece(copy, (size_t)size) : -1;
+        if (written < 0 && (errno != EAGAIN || !is_tcp || is_settled))
+            return size > 0 ? errno : EFAULT;
+        is_settled = written < 0;
+        if (written > 0) {
+            t->done += (uint64_t)written;
+            skip_bytes(b, (uint64_t)written);
+        }
+        if (is_tcp && written > 0) {
+            tc_warp_record_bytes(t->process->node, piece, (size_t)written);
+            if (ioctl(copy, TIOCOUTQ, &queued) || queued > 0)
+                tc_warp_follow(t, copy, NULL);
+        }
+        if (is_settled)
+            (void)tc_warp_settle_flows();
+    }
+    return 0;
+}
+
+static enum tc_warp_next write_stream(struct tc_warp_thread *t, int copy, struct buffers *b, bool is_tcp)
+{
+    const int reason = write_buffers(t, copy, b, is_tcp);
+    if (reason == EAGAIN && is_blocking(t, copy)) {
+        t->calls_handler = true;
+        return tc_warp_wait_on(t, copy, POLLOUT, -EAGAIN);
+    }
+    if (t->done || reason != EPIPE) /* else the kernel sends SIGPIPE, too */
+        tc_warp_answer(t, t->done ? (long)t->done : -reason);
+    return go_on(copy);
+}
+
+enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
+{
+    const int fd = (int)t->args[0];
+    struct stat file;
+    if (t->process->pid == tc_warp.host_pid && (fd == STDOUT_FILENO || fd == STDERR_FILENO))
+        return GO_ON; /* the reader is outside: the clock stands still until it has read */
+    const int copy = tc_warp_borrow(t->process, fd);
+    if (fstat(copy, &file))
+        return go_on(copy);
+    if (is_disk_full(t, &file))
+        tc_warp_answer(t, -ENOSPC);
+    if (!S_ISSOCK(file.st_mode) && !S_ISFIFO(file.st_mode))
+        return go_on(copy);
+    const int protocol = S_ISSOCK(file.st_mode) ? tc_warp_protocol(copy) : 0;
+    if (S_ISSOCK(file.st_mode))
+        tc_warp_note_activity(t);
+    if (protocol == IPPROTO_UDP)
+        tc_warp_give_port(copy);
+    if (protocol != IPPROTO_TCP && !is_blocking(t, copy))
+        return go_on(copy);
+    struct buffers *b = read_buffers(t);
+    if (!b || b->size == 0 || get_flags(t) & (MSG_OOB | MSG_FASTOPEN))
+        return go_on(copy);
+    if (protocol == IPPROTO_TCP || (b->size > PIPE_BUF && is_stream(copy) && (t->call->buffer != MSGHDR || t->done)))
+        return write_stream(t, copy, b, protocol == IPPROTO_TCP);
+    return is_ready(copy, POLLOUT) ? go_on(copy) : tc_warp_wait_on(t, copy, POLLOUT, -EAGAIN);
+}
+
+/* sendfile and splice may transfer less than they are asked for. */
+enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
+{
+    const int copy = tc_warp_borrow(t->process, (int)t->args[t->call->fd]);
+    if (tc_warp_protocol(copy) == IPPROTO_TCP)
+        tc_warp_follow(t, copy, NULL);
+    close(copy);
+    t->retry_ns = MS_NS;
+    (void)tc_warp_on_disk_write(t);
+    return t->is_answered ? GO_ON : ATTEMPT;
+}

@@ -1,0 +1,230 @@
+/* One turn: a thread runs until it would wait. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/ptrace.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+
+#define CALLS_MAX    64 /* of one turn */
+#define TICK_US      10000
+#define FAST_TICK_US 1000 /* for a thread that is known to be busy */
+
+/* What the next PTRACE_EVENT_STOP is for. */
+struct turn {
+    struct tc_warp_thread *thread;
+    enum tc_warp_alarm alarm;
+    bool is_attempting, will_repeat;
+    uint32_t calls;
+    int signal; /* to deliver */
+};
+
+static void set_ticks(bool is_fast)
+{
+    static int current_us;
+    const int us = is_fast ? FAST_TICK_US : TICK_US;
+    if (us != current_us)
+        setitimer(ITIMER_REAL, &(struct itimerval){{0, us}, {0, us}}, NULL);
+    current_us = us;
+}
+
+/* A thread that executes a program takes over the id of the process's first thread. */
+static bool is_own_event(const struct tc_warp_thread *t, pid_t from, int status)
+{
+    return from == t->tid || (from == t->process->pid && WIFSTOPPED(status) && status >> 16 == PTRACE_EVENT_EXEC);
+}
+
+/* Lets the thread run to its next stop. False if it has ended. */
+static bool resume(struct turn *turn, int *status)
+{
+    struct tc_warp_thread *t = turn->thread;
+    if (t->is_answered)
+        tc_warp_set_result(t, t->result, true);
+    t->is_answered = false;
+    /* With an interrupt pending, a call either completes at once or comes back to be restarted. */
+    if (turn->is_attempting)
+        ptrace(PTRACE_INTERRUPT, t->tid, 0, 0);
+    ptrace(PTRACE_CONT, t->tid, 0, turn->signal);
+    turn->signal = 0;
+    turn->alarm = NO_ALARM;
+    uint32_t ticks = 0, asleep = 0;
+    for (pid_t from; !is_own_event(t, from = tc_warp_next_event(status), *status);) {
+        if (from > 0 || turn->alarm || turn->is_attempting || (++ticks < 2 && !t->has_looped && !t->was_preempted))
+            continue;
+        turn->alarm = tc_warp_watch(t, &asleep);
+        if (turn->alarm == IS_ZOMBIE) {
+            tc_warp_park(t, ZOMBIE, NEVER);
+            tc_warp_recheck_futexes(t->process);
+            tc_warp.has_news = true;
+            return false;
+        }
+        if (turn->alarm)
+            ptrace(PTRACE_INTERRUPT, t->tid, 0, 0);
+    }
+    return t->state != DEAD;
+}
+
+static void run_handler(struct turn *turn)
+{
+    struct tc_warp_thread *t = turn->thread;
+    t->is_answered = t->calls_handler = t->has_wait_mask = false;
+    t->retry_ns = t->signal_target = 0;
+    const enum tc_warp_next next = t->call && t->call->handle ? t->call->handle(t) : GO_ON;
+    turn->is_attempting = next == ATTEMPT;
+    t->is_attempted = false;
+    turn->calls++;
+}
+
+static void handle_call(struct turn *turn)
+{
+    struct tc_warp_thread *t = turn->thread;
+    const struct tc_warp_call *before = t->call;
+    uint64_t args[COUNT(t->args)];
+    memcpy(args, t->args, sizeof args);
+    t->call = tc_warp_find_call(tc_warp_read_registers(t));
+    t->is_repeated = turn->will_repeat && t->call == before && memcmp(args, t->args, sizeof args) == 0;
+    turn->will_repeat = false;
+    t->began_cpu_ns = t->slices = 0;
+    if (!t->is_repeated) {
+        t->deadline = NO_DEADLINE;
+        t->done = 0;
+        t->is_attempted = false;
+    }
+    /* The turn ends before the call is looked at: by the next turn, it might block. */
+    if (turn->calls >= CALLS_MAX && !tc_warp_is_host(t)) {
+        tc_warp_make_ready(t);
+        t->calls_handler = true;
+        return;
+    }
+    run_handler(turn);
+}
+
+static void finish_attempt(struct turn *turn)
+{
+    struct tc_warp_thread *t = turn->thread;
+    const long timeout_result = t->result;
+    turn->is_attempting = false;
+    if (t->signal_target) {
+        struct tc_warp_thread *target = t->signal_target > 0 ? tc_warp_find_thread(t->signal_target) : NULL;
+        if (target)
+            tc_warp_notice_thread(target);
+        tc_warp.has_news |= !target;
+        tc_warp_make_ready(t);
+        return;
+    }
+    tc_warp_read_registers(t);
+    if (!tc_warp_would_block(t))
+        return;
+    if (t->retry_ns == 0) {
+        turn->will_repeat = t->is_attempted = true;
+    } else if (tc_warp_due_ns(t->process->node, t->deadline) <= tc_warp.now_ns) {
+        tc_warp_answer(t, timeout_result);
+    } else {
+        tc_warp_park(t, ON_KERNEL, 0);
+        if (t->retry_ns != NEVER && t->due_ns > tc_warp.now_ns + t->retry_ns)
+            t->due_ns = tc_warp.now_ns + t->retry_ns;
+        t->is_signalled = tc_warp_check_signals(t);
+    }
+}
+
+static void handle_birth(struct tc_warp_thread *t, int event)
+{
+    unsigned long tid = 0;
+    if (ptrace(PTRACE_GETEVENTMSG, t->tid, 0, &tid))
+        return;
+    struct tc_warp_thread *child = tc_warp_add_thread((pid_t)tid, t);
+    if (event != PTRACE_EVENT_VFORK)
+        return;
+    child->process->vfork_parent = t->tid;
+    t->deadline = NO_DEADLINE;
+    tc_warp_park(t, HELD, NEVER);
+}
+
+/* False if the thread has stopped once more, as *status says. */
+static bool handle_stop(struct turn *turn, int *status)
+{
+    struct tc_warp_thread *t = turn->thread;
+    const enum tc_warp_alarm alarm = turn->alarm;
+    turn->alarm = NO_ALARM;
+    switch (*status >> 16) {
+    case PTRACE_EVENT_SECCOMP:
+        handle_call(turn);
+        break;
+    case PTRACE_EVENT_STOP: /* SIGCONT causes one, too */
+        if (turn->is_attempting)
+            finish_attempt(turn);
+        else if (alarm == IS_BLOCKED)
+            tc_warp_leave_in_kernel(t);
+        else if (alarm == IS_BUSY)
+            return !tc_warp_examine(t, status);
+        break;
+    case PTRACE_EVENT_EXEC:
+        tc_warp_thread_executed(t);
+        tc_warp_prepare_image(t);
+        if (t->state != DEAD)
+            tc_warp_make_ready(t);
+        break;
+    case PTRACE_EVENT_CLONE:
+    case PTRACE_EVENT_FORK:
+    case PTRACE_EVENT_VFORK:
+        handle_birth(t, *status >> 16);
+        break;
+    default:
+        if (WSTOPSIG(*status) != SIGSEGV || !tc_warp_handle_fault(t))
+            turn->signal = WSTOPSIG(*status) == (SIGTRAP | 0x80) ? 0 : WSTOPSIG(*status);
+        else if (t->state != DEAD && tc_warp.page->reads >= tc_warp.page->reads_max)
+            tc_warp_make_ready(t);
+    }
+    return true;
+}
+
+/* Decides what the call returns in which the thread has waited. False if the wait goes on. */
+static bool end_wait(struct turn *turn)
+{
+    struct tc_warp_thread *t = turn->thread;
+    const enum tc_warp_state state = t->state;
+    const bool is_due = t->due_ns <= tc_warp.now_ns, is_ready = t->is_ready, was_signalled = t->is_signalled;
+    const bool is_interrupted = was_signalled && tc_warp_check_signals(t); /* another thread may have taken it */
+    t->is_signalled = false;
+    if ((state == SLEEPING || state == ON_FUTEX) && !is_due && !is_interrupted)
+        return false;
+    t->state = RUNNING;
+    turn->will_repeat = state == ON_KERNEL;
+    if (state == SLEEPING && !is_due)
+        tc_warp_interrupt_sleep(t);
+    if (state == ON_FUTEX && !is_due) { /* without a timeout, the kernel knows whether to restart it */
+        t->result = -EINTR;
+        t->is_answered = t->deadline.at_ns != NEVER;
+    }
+    if (state == READY && t->calls_handler)
+        run_handler(turn);
+    if (state != ON_FILES)
+        return true;
+    tc_warp_close_watches(t);
+    t->is_repeated = true;
+    if (is_interrupted)
+        t->is_answered = t->done > 0;
+    else if (was_signalled || (is_ready && t->calls_handler))
+        run_handler(turn);
+    else if (is_ready)
+        t->is_answered = false;
+    else
+        tc_warp_time_out(t);
+    return true;
+}
+
+uint32_t tc_warp_take_turn(struct tc_warp_thread *t)
+{
+    struct turn turn = {.thread = t};
+    struct tc_warp_node *node = t->process->node;
+    int status = 0;
+    set_ticks(t->has_looped || t->was_preempted);
+    tc_warp_show_clocks(node);
+    bool has_stopped = end_wait(&turn) && t->loop_steps && tc_warp_examine(t, &status);
+    while (t->state == RUNNING && (has_stopped || resume(&turn, &status)))
+        has_stopped = !handle_stop(&turn, &status);
+    tc_warp_hide_clocks(node);
+    return turn.calls;
+}

@@ -1,0 +1,55 @@
+/* Virtual time for unmodified programs (README.md). A function of turncoat, the *host*, runs in a process of its own,
+ * and all that it starts runs under a scheduler: one thread at a time, with clocks, random bytes, ports and process ids
+ * that follow from a seed. The host's own work takes no virtual time and draws nothing from what the others draw, so
+ * what it prints or writes cannot change a run. */
+#ifndef TC_WARP_H
+#define TC_WARP_H
+
+#include "proxy/base/machine.h"
+#include "proxy/base/virtual.h"
+
+struct tc_warp_config {
+    uint64_t seed;
+    int64_t date_s; /* as in struct tc_virtual */
+    /* The host. It has a copy of the caller's memory, and loopback as its only network. Its return ends every process
+     * that is left. */
+    int (*host)(void *self, struct tc_error *err);
+    void *self;
+    void *result; /* `result_size` bytes that are copied from the host's memory to the caller's at the end */
+    size_t result_size;
+};
+
+/* Runs the host and returns its result and error. The caller must have one thread. SIGINT, SIGTERM and SIGHUP are
+ * passed on to the host, and the caller's death ends all. TC_EPERMISSION with the reason: another processor than
+ * x86-64, no namespaces, seccomp or ptrace; TC_EINTERRUPTED: such a signal ended the host; TC_ELIMIT: too many threads,
+ * timers or descriptors; TC_EINTERNAL: the host or the scheduler crashed; TC_EIO, TC_EMEMORY. */
+int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err);
+
+/* ---- for the host, and its forks until they execute a program ---- */
+
+/* The record so far; it changes between the host's turns. NULL outside of a host. */
+const struct tc_virtual *tc_warp_record(void);
+
+/* Changes the record's poll_ns from 1 ms. */
+void tc_warp_set_poll(uint64_t poll_ns);
+
+/* Adds a file to the record, as if a node had read it. */
+void tc_warp_record_file(const char *path);
+
+/* The calling thread's next child process, with its descendants, belongs to this node. */
+void tc_warp_start_node(uint16_t node);
+
+/* Names a directory that is removed with its contents at the end, however the run ends. A later call replaces it. */
+void tc_warp_set_scratch(const char *path);
+
+/* The record is complete: nothing is added from now on. */
+void tc_warp_end_record(void);
+
+extern const struct tc_machines tc_warp_machines;
+
+/* ---- for tests ---- */
+
+/* The name of the i-th system call in the table; NULL past its end. */
+const char *tc_warp_call_name(size_t i);
+
+#endif

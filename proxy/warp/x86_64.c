@@ -1,0 +1,276 @@
+/* All that depends on the processor: registers, the code of the vDSO, and instructions that are emulated. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include <stdlib.h>
+
+#ifdef __x86_64__
+
+#include <asm/prctl.h>
+#include <cpuid.h>
+#include <elf.h>
+#include <errno.h>
+#include <stddef.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/user.h>
+#include <sys/wait.h>
+
+#define NATIVE_SEGMENT 0x33
+#define SYSCALL_CODE   0x050f
+#define TRACE_FLAGS    0x10100 /* TF and RF, which stepping sets */
+#define RED_ZONE       128
+#define STRING(x)      #x
+#define NUMBER(x)      STRING(x)
+
+_Static_assert(sizeof(struct user_regs_struct) <= sizeof((struct tc_warp_thread *)0)->registers, "room for registers");
+_Static_assert(offsetof(struct tc_warp_page, wall_ns) == 8 && offsetof(struct tc_warp_page, reads) == 16 &&
+                   offsetof(struct tc_warp_page, reads_max) == 24 && offsetof(struct tc_warp_page, step_ns) == 32,
+               "the code below reads the page");
+
+/* ---- the vDSO ---- */
+
+/* .Lread: the clock %ecx (0: monotonic, 1: wall) as seconds in %rax and nanoseconds in %rdx, with the carry flag set;
+ * without it the caller makes the system call. So it does for the clocks of processor time. */
+/* clang-format off */
+__asm__(".pushsection .rodata\n"
+        "tc_warp_code:\n"
+        ".Lread: lea tc_warp_code-" NUMBER(CODE_OFFSET) "(%rip), %r8\n"
+        "    mov 16(%r8), %rax; cmp 24(%r8), %rax; jae 1f\n"
+        "    incq 16(%r8); imul 32(%r8), %rax; add (%r8,%rcx,8), %rax\n"
+        "    xor %edx, %edx; mov $1000000000, %ecx; div %rcx; stc\n"
+        "1:  ret\n"
+        "tc_warp_code_clock_gettime:\n"
+        "    cmp $11, %edi; ja 1f\n"
+        "    mov $0x40c, %eax; bt %edi, %eax; jc 1f\n"
+        "    xor %ecx, %ecx; mov $0x921, %eax; bt %edi, %eax; setc %cl\n"
+        "    call .Lread; jnc 1f\n"
+        "    mov %rax, (%rsi); mov %rdx, 8(%rsi); xor %eax, %eax; ret\n"
+        "1:  mov $" NUMBER(SYS_clock_gettime) ", %eax; syscall; ret\n"
+        "tc_warp_code_gettimeofday:\n"
+        "    test %rdi, %rdi; jz 1f; test %rsi, %rsi; jnz 1f\n"
+        "    mov $1, %ecx; call .Lread; jnc 1f\n"
+        "    mov %rax, (%rdi); mov %edx, %eax; xor %edx, %edx; mov $1000, %ecx; div %ecx\n"
+        "    mov %rax, 8(%rdi); xor %eax, %eax; ret\n"
+        "1:  mov $" NUMBER(SYS_gettimeofday) ", %eax; syscall; ret\n"
+        "tc_warp_code_time:\n"
+        "    mov $1, %ecx; call .Lread; jnc 1f\n"
+        "    test %rdi, %rdi; jz 2f; mov %rax, (%rdi)\n"
+        "2:  ret\n"
+        "1:  mov $" NUMBER(SYS_time) ", %eax; syscall; ret\n"
+        "tc_warp_code_getcpu:\n"
+        "    xor %eax, %eax; test %rdi, %rdi; jz 1f; mov %eax, (%rdi)\n"
+        "1:  test %rsi, %rsi; jz 2f; mov %eax, (%rsi)\n"
+        "2:  ret\n"
+        "tc_warp_code_getrandom:\n"
+        "    mov $" NUMBER(SYS_getrandom) ", %eax; syscall; ret\n"
+        "tc_warp_code_end:\n"
+        ".balign 8\n"
+        ".globl tc_warp_code_table; .hidden tc_warp_code_table\n"
+        "tc_warp_code_table:\n"
+        "    .quad tc_warp_code_clock_gettime - tc_warp_code, tc_warp_code_gettimeofday - tc_warp_code\n"
+        "    .quad tc_warp_code_time - tc_warp_code, tc_warp_code_getcpu - tc_warp_code\n"
+        "    .quad tc_warp_code_getrandom - tc_warp_code, tc_warp_code_end - tc_warp_code\n"
+        ".globl tc_warp_code; .hidden tc_warp_code\n"
+        ".popsection");
+/* clang-format on */
+extern const uint8_t tc_warp_code[] __attribute__((visibility("hidden")));
+extern const uint64_t tc_warp_code_table[ENTRY_COUNT + 1] __attribute__((visibility("hidden")));
+
+uint16_t tc_warp_elf_machine(void)
+{
+    return EM_X86_64;
+}
+
+void tc_warp_copy_code(uint8_t *code, size_t entries[static ENTRY_COUNT])
+{
+    memcpy(code, tc_warp_code, tc_warp_code_table[ENTRY_COUNT]);
+    for (size_t i = 0; i < ENTRY_COUNT; i++)
+        entries[i] = tc_warp_code_table[i];
+}
+
+void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target)
+{
+    static const uint8_t jump[12] = {0x48, 0xb8, [10] = 0xff, 0xe0}; /* movabs $target, %rax; jmp *%rax */
+    memcpy(code, jump, sizeof jump);
+    memcpy(code + 2, &target, sizeof target);
+}
+
+/* ---- registers ---- */
+
+static struct user_regs_struct *get_registers(const struct tc_warp_thread *t)
+{
+    return (struct user_regs_struct *)(uintptr_t)t->registers;
+}
+
+long tc_warp_read_registers(struct tc_warp_thread *t)
+{
+    struct user_regs_struct *r = get_registers(t);
+    if (ptrace(PTRACE_GETREGS, t->tid, 0, r))
+        return -1;
+    memcpy(t->args, (uint64_t[]){r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}, sizeof t->args);
+    return (long)r->orig_rax;
+}
+
+uint64_t tc_warp_stack(const struct tc_warp_thread *t)
+{
+    return get_registers(t)->rsp;
+}
+
+bool tc_warp_is_native(const struct tc_warp_thread *t)
+{
+    return get_registers(t)->cs == NATIVE_SEGMENT;
+}
+
+long tc_warp_get_result(const struct tc_warp_thread *t)
+{
+    return (long)get_registers(t)->rax;
+}
+
+void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips)
+{
+    struct user_regs_struct *r = get_registers(t);
+    r->rax = (uint64_t)result;
+    r->orig_rax = skips ? UINT64_MAX : r->orig_rax;
+    ptrace(PTRACE_SETREGS, t->tid, 0, r);
+}
+
+long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[static 4])
+{
+    const struct user_regs_struct *saved = get_registers(t);
+    struct user_regs_struct r = *saved;
+    const long code = ptrace(PTRACE_PEEKTEXT, t->tid, saved->rip, 0);
+    uint64_t mask = 0, all = UINT64_MAX;
+    ptrace(PTRACE_GETSIGMASK, t->tid, sizeof mask, &mask);
+    ptrace(PTRACE_SETSIGMASK, t->tid, sizeof all, &all);
+    ptrace(PTRACE_POKETEXT, t->tid, saved->rip, (long)SYSCALL_CODE);
+    r.rax = (uint64_t)number;
+    r.orig_rax = UINT64_MAX;
+    r.rdi = args[0], r.rsi = args[1], r.rdx = args[2], r.r10 = args[3];
+    ptrace(PTRACE_SETREGS, t->tid, 0, &r);
+    for (int stops = 0, status = 0; stops < 2 && t->state != DEAD && ptrace(PTRACE_SYSCALL, t->tid, 0, 0) == 0;) {
+        while (tc_warp_next_event(&status) != t->tid)
+            ;
+        stops += WIFSTOPPED(status) && WSTOPSIG(status) == (SIGTRAP | 0x80);
+    }
+    const long result = ptrace(PTRACE_GETREGS, t->tid, 0, &r) ? -ESRCH : (long)r.rax;
+    ptrace(PTRACE_POKETEXT, t->tid, saved->rip, code);
+    ptrace(PTRACE_SETREGS, t->tid, 0, saved);
+    ptrace(PTRACE_SETSIGMASK, t->tid, sizeof mask, &mask);
+    return result;
+}
+
+uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply)
+{
+    struct {
+        struct user_regs_struct r;
+        struct user_fpregs_struct vector;
+        uint8_t stack[RED_ZONE + 512];
+    } state = {.r = *get_registers(t)};
+    if ((ptrace(PTRACE_PEEKTEXT, t->tid, state.r.rip, 0) & 0xffff) == SYSCALL_CODE)
+        return 0;
+    state.r.eflags &= ~(uint64_t)TRACE_FLAGS;
+    state.r.orig_rax = 0;
+    if (deeply) {
+        ptrace(PTRACE_GETFPREGS, t->tid, 0, &state.vector);
+        (void)tc_warp_peek(t, state.r.rsp - RED_ZONE, state.stack, sizeof state.stack);
+    }
+    return tc_random_mix_bytes(1, (struct tc_slice){(const uint8_t *)&state, deeply ? sizeof state : sizeof state.r}) |
+           1;
+}
+
+/* ---- rdtsc and cpuid ---- */
+
+void tc_warp_trap_counter(void)
+{
+    prctl(PR_SET_TSC, PR_TSC_SIGSEGV, 0, 0, 0);
+}
+
+/* Some processors cannot: programs then see that rdrand exists. */
+void tc_warp_trap_features(struct tc_warp_thread *t)
+{
+    (void)tc_warp_inject(t, SYS_arch_prctl, (uint64_t[4]){ARCH_SET_CPUID, 0});
+}
+
+/* cpuid without rdrand, rdseed, rdpid and the number of the core. Answers are kept, as a hypervisor takes long. */
+static const uint32_t *read_features(uint32_t leaf, uint32_t subleaf)
+{
+    static struct {
+        uint32_t leaf, subleaf, value[4];
+        bool is_known;
+    } known[256], *entry;
+    entry = &known[tc_random_mix(leaf, subleaf) % COUNT(known)];
+    uint32_t *value = entry->value;
+    if (entry->is_known && entry->leaf == leaf && entry->subleaf == subleaf)
+        return value;
+    entry->is_known = true, entry->leaf = leaf, entry->subleaf = subleaf;
+    __cpuid_count(leaf, subleaf, value[0], value[1], value[2], value[3]);
+    if (leaf == 1)
+        value[1] &= 0x00ffffff, value[2] &= ~(uint32_t)bit_RDRND;
+    if (leaf == 7 && subleaf == 0)
+        value[1] &= ~(uint32_t)bit_RDSEED, value[2] &= ~(uint32_t)bit_RDPID;
+    if (leaf == 0xb || leaf == 0x1f || leaf == 0x80000026)
+        value[3] = 0;
+    if (leaf == 0x8000001e)
+        value[0] = value[2] = 0, value[1] &= 0xff00;
+    return value;
+}
+
+uint64_t tc_warp_hash_processor(void)
+{
+    const uint64_t hash = tc_random_mix_bytes(1, (struct tc_slice){(const uint8_t *)read_features(1, 0), 16});
+    return tc_random_mix_bytes(hash, (struct tc_slice){(const uint8_t *)read_features(7, 0), 16});
+}
+
+/* A counter of 1 GHz. Its steps are uneven, since libraries that gather entropy from it test that. */
+static uint64_t read_counter(struct tc_warp_thread *t)
+{
+    if (tc_warp.page->reads < tc_warp.page->reads_max && tc_warp.page->step_ns)
+        tc_warp.page->reads += 1 + tc_warp_draw(&t->process->random) % 16;
+    return (uint64_t)tc_warp.page->monotonic_ns + tc_warp.page->reads * tc_warp.page->step_ns;
+}
+
+bool tc_warp_emulate_instruction(struct tc_warp_thread *t)
+{
+    struct user_regs_struct *r = get_registers(t);
+    const long code = ptrace(PTRACE_PEEKTEXT, t->tid, r->rip, 0);
+    const bool is_rdtscp = (code & 0xffffff) == 0xf9010f;
+    if ((code & 0xffff) == 0xa20f) {
+        const uint32_t *value = read_features((uint32_t)r->rax, (uint32_t)r->rcx);
+        r->rax = value[0], r->rbx = value[1], r->rcx = value[2], r->rdx = value[3];
+    } else if ((code & 0xffff) == 0x310f || is_rdtscp) {
+        const uint64_t ticks = read_counter(t);
+        r->rax = (uint32_t)ticks, r->rdx = ticks >> 32, r->rcx = is_rdtscp ? 0 : r->rcx;
+    } else {
+        return false;
+    }
+    r->rip += is_rdtscp ? 3 : 2;
+    return ptrace(PTRACE_SETREGS, t->tid, 0, r) == 0;
+}
+
+#else
+
+uint16_t tc_warp_elf_machine(void)
+{
+    return 0;
+}
+
+/* clang-format off */
+void tc_warp_copy_code(uint8_t *code, size_t entries[static ENTRY_COUNT]) { abort(); }
+void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target) { abort(); }
+long tc_warp_read_registers(struct tc_warp_thread *t) { abort(); }
+uint64_t tc_warp_stack(const struct tc_warp_thread *t) { abort(); }
+bool tc_warp_is_native(const struct tc_warp_thread *t) { abort(); }
+long tc_warp_get_result(const struct tc_warp_thread *t) { abort(); }
+void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips) { abort(); }
+long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[static 4]) { abort(); }
+uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply) { abort(); }
+void tc_warp_trap_counter(void) { abort(); }
+void tc_warp_trap_features(struct tc_warp_thread *t) { abort(); }
+uint64_t tc_warp_hash_processor(void) { abort(); }
+bool tc_warp_emulate_instruction(struct tc_warp_thread *t) { abort(); }
+/* clang-format on */
+
+#endif

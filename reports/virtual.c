@@ -1,0 +1,101 @@
+#include "virtual.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MARK_DIGITS 8
+
+static json_t *make_hash(uint64_t hash)
+{
+    return json_sprintf("%016" PRIx64, hash);
+}
+
+static json_t *make_event(const struct tc_virtual_event *e)
+{
+    return json_pack("{s:s,s:o,s:o,s:o,s:o}", "event", tc_virtual_event_name(e->kind), "program",
+                     tc_json_text(e->program), "what", tc_json_text(e->what), "count", tc_json_count(e->count),
+                     "first_ns", tc_json_time(e->first_ns));
+}
+
+json_t *tc_virtual_json(const struct tc_virtual *r)
+{
+    char date[TC_VIRTUAL_DATE_SIZE], marks[TC_VIRTUAL_MARKS_MAX * MARK_DIGITS + 1] = "";
+    json_t *events = json_array(), *files = json_array();
+    for (uint32_t i = 0; i < r->event_count; i++)
+        json_array_append_new(events, make_event(&r->events[i]));
+    for (const struct tc_virtual_file *file = r->files; file < r->files + r->file_count; file++)
+        json_array_append_new(files, json_pack("{s:o,s:o,s:b}", "path", tc_json_text(file->path), "sha256",
+                                               make_hash(file->hash), "program", file->is_program));
+    for (size_t i = 0; i < r->mark_count; i++)
+        snprintf(marks + i * MARK_DIGITS, MARK_DIGITS + 1, "%08" PRIx32, r->marks[i]);
+    return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:s,s:o,s:o}", "date",
+                     tc_virtual_format_date(r->date_s, date), "processors", tc_json_count(r->processors), "turn_ns",
+                     tc_json_time(r->turn_ns), "poll_ns", tc_json_time(r->poll_ns), "turns", tc_json_count(r->turns),
+                     "computing_ns", tc_json_time(r->computing_ns), "environment", make_hash(r->environment), "machine",
+                     make_hash(r->machine), "wire", make_hash(r->wire), "mark_ns", tc_json_time(r->mark_ns), "marks",
+                     marks, "events", events, "files", files);
+}
+
+static uint64_t read_hash(const json_t *object, const char *name)
+{
+    return strtoull(tc_json_string(object, name), NULL, 16);
+}
+
+static void read_event(const json_t *object, struct tc_virtual_event *e)
+{
+    e->kind = TC_VIRTUAL_UNEMULATED;
+    for (enum tc_virtual_event_kind kind = 0; kind < TC_VIRTUAL_EVENT_KINDS; kind++)
+        if (strcmp(tc_json_string(object, "event"), tc_virtual_event_name(kind)) == 0)
+            e->kind = kind;
+    snprintf(e->program, sizeof e->program, "%s", tc_json_string(object, "program"));
+    snprintf(e->what, sizeof e->what, "%s", tc_json_string(object, "what"));
+    e->count = (uint64_t)tc_json_integer(object, "count");
+    e->first_ns = (uint64_t)tc_json_integer(object, "first_ns");
+}
+
+void tc_virtual_read(const json_t *object, struct tc_virtual *r)
+{
+    const json_t *events = json_object_get(object, "events"), *files = json_object_get(object, "files");
+    const char *marks = tc_json_string(object, "marks");
+    memset(r, 0, sizeof *r);
+    (void)tc_virtual_parse_date(tc_json_string(object, "date"), &r->date_s, NULL);
+    r->processors = (uint32_t)tc_json_integer(object, "processors");
+    r->turn_ns = (uint64_t)tc_json_integer(object, "turn_ns");
+    r->poll_ns = (uint64_t)tc_json_integer(object, "poll_ns");
+    r->turns = (uint64_t)tc_json_integer(object, "turns");
+    r->computing_ns = (uint64_t)tc_json_integer(object, "computing_ns");
+    r->mark_ns = (uint64_t)tc_json_integer(object, "mark_ns");
+    r->environment = read_hash(object, "environment");
+    r->machine = read_hash(object, "machine");
+    r->wire = read_hash(object, "wire");
+    for (; r->mark_count < TC_VIRTUAL_MARKS_MAX && strlen(marks) >= MARK_DIGITS; marks += MARK_DIGITS) {
+        char digits[MARK_DIGITS + 1];
+        snprintf(digits, sizeof digits, "%s", marks);
+        r->marks[r->mark_count++] = (uint32_t)strtoul(digits, NULL, 16);
+    }
+    for (; r->event_count < TC_VIRTUAL_EVENTS_MAX && r->event_count < json_array_size(events); r->event_count++)
+        read_event(json_array_get(events, r->event_count), &r->events[r->event_count]);
+    for (; r->file_count < TC_VIRTUAL_FILES_MAX && r->file_count < json_array_size(files); r->file_count++) {
+        const json_t *entry = json_array_get(files, r->file_count);
+        struct tc_virtual_file *file = &r->files[r->file_count];
+        snprintf(file->path, sizeof file->path, "%s", tc_json_string(entry, "path"));
+        file->hash = read_hash(entry, "sha256");
+        file->is_program = tc_json_true(entry, "program");
+    }
+}
+
+void tc_virtual_describe_events(const struct tc_virtual *r, struct tc_buf *out)
+{
+    for (const struct tc_virtual_event *e = r->events; e < r->events + r->event_count; e++) {
+        tc_buf_format(out, "%s%s %s%s%s%s ", e > r->events ? "; " : "", e->program, tc_virtual_event_text(e->kind),
+                      *e->what ? " (" : "", e->what, *e->what ? ")" : "");
+        if (e->count > 1) {
+            tc_buf_count(out, e->count);
+            tc_buf_add(out, " times, first ");
+        }
+        tc_buf_add(out, "at ");
+        tc_buf_duration(out, e->first_ns);
+    }
+}
