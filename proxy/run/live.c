@@ -202,7 +202,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
     int result = tc_run_lab_relays(&run->nodes, &config, err);
     if (result == 0)
         result = tc_live_open(&config, &run->nodes.live, err);
-    if (result == 0 && !tc_run_is_quiet(run))
+    if (result == 0 && !tc_run_is_quiet(run) && !request->world->has_machines) /* else the network is its own */
         tc_run_lab_show(&run->nodes);
     if (result == 0)
         record_wall_time(run);

@@ -12,8 +12,8 @@
 #define STALL_TURNS  40  /* takes up to so many times as long */
 /* A node that never rests is slowed down, or a virtual second would take minutes: after a burst, each of its turns and
  * calls takes so long. */
-#define SUSTAINED_TURN_NS INT64_C(400000)
-#define SUSTAINED_CALL_NS INT64_C(20000)
+#define SUSTAINED_TURN_NS INT64_C(800000)
+#define SUSTAINED_CALL_NS INT64_C(40000)
 #define BURST_NS          SECOND_NS
 #define POLL_LEAST_NS     INT64_C(16000) /* grows fourfold with each poll */
 #define POLLS_MAX         12
