@@ -23,7 +23,9 @@
 #define PROBE_SLICES  256
 #define ASLEEP_TICKS  5
 #define LOOP_STEPS    2000
-#define LOOP_ROUNDS   3 /* a counter in memory shows in the parity flag by then */
+#define LOOP_ROUNDS   3  /* a counter in memory shows in the parity flag by then */
+#define LOOP_CHANGES  64 /* rounds in a row that change the state: then the thread has work */
+#define LOOP_POLL_NS  (4 * MS_NS)
 #define RESTART_LEAST 512
 #define RESTART_MOST  516
 
@@ -54,7 +56,7 @@ enum tc_warp_alarm tc_warp_watch(struct tc_warp_thread *t, uint32_t *asleep)
     const int64_t cpu_ns = read_cpu_ns(t);
     if (!t->began_cpu_ns) {
         t->began_cpu_ns = cpu_ns;
-        t->probe_cpu_ns = t->has_looped ? 0 : FIRST_PROBE_NS;
+        t->probe_cpu_ns = t->has_looped && !t->loop_place ? 0 : FIRST_PROBE_NS;
     }
     const int64_t used_ns = cpu_ns - t->began_cpu_ns;
     const bool is_probed = !tc_warp_is_host(t) && !t->slices && used_ns >= t->probe_cpu_ns;
@@ -87,39 +89,95 @@ static uint64_t step(struct walk *w)
 /* One round of a loop, from the thread's state to the same state. */
 struct round {
     uint32_t steps; /* 0: it does not return within the limit */
-    uint32_t least; /* steps to the state with the least hash */
     uint64_t trace;
+    uint64_t places[LOOP_STEPS]; /* of the instruction after each step */
 };
 
-static struct round go_round(struct walk *w, uint32_t steps_max)
+static void go_round(struct walk *w, uint32_t steps_max, struct round *round)
 {
     const uint64_t first = tc_warp_hash_state(w->thread, false), deep = tc_warp_hash_state(w->thread, true);
-    struct round round = {0};
-    uint64_t least = first, hash = first;
-    for (uint32_t steps = 1; steps <= steps_max && hash; steps++) {
+    uint64_t hash = first;
+    round->steps = 0;
+    round->trace = 0;
+    for (uint32_t i = 0; i < steps_max && hash && !round->steps; i++) {
         hash = step(w);
-        round.trace = tc_random_mix(round.trace, hash);
-        if (hash == first && tc_warp_hash_state(w->thread, true) == deep) {
-            round.steps = steps;
-            break;
-        }
-        if (hash < least)
-            least = hash, round.least = steps;
+        round->trace = tc_random_mix(round->trace, hash);
+        round->places[i] = tc_warp_place(w->thread);
+        if (hash == first && tc_warp_hash_state(w->thread, true) == deep)
+            round->steps = i + 1;
     }
-    return round;
 }
 
-/* The length of the thread's loop, in which it then stands at the fixed place; 0: it is in none. */
-static uint32_t find_loop(struct walk *w)
+/* The lowest place that a round passes once; 0: there is none. */
+static uint64_t choose_place(const struct round *round)
 {
-    const struct round first = go_round(w, LOOP_STEPS);
-    for (int i = 0; i < LOOP_ROUNDS && first.steps; i++)
-        if (go_round(w, first.steps).trace != first.trace || w->is_disturbed)
+    uint64_t lowest = 0;
+    for (uint32_t i = 0; i < round->steps; i++) {
+        uint32_t passes = 0;
+        for (uint32_t k = 0; k < round->steps; k++)
+            passes += round->places[k] == round->places[i];
+        if (passes == 1 && (!lowest || round->places[i] < lowest))
+            lowest = round->places[i];
+    }
+    return lowest;
+}
+
+/* If the thread is in a loop, steps to its fixed place, and returns that; else 0. */
+static uint64_t find_loop(struct walk *w)
+{
+    static struct round first, again;
+    go_round(w, LOOP_STEPS, &first);
+    for (int i = 0; i < LOOP_ROUNDS && first.steps; i++) {
+        go_round(w, first.steps, &again);
+        if (again.trace != first.trace || w->is_disturbed)
             return 0;
-    for (uint32_t i = 0; first.steps && i < first.least; i++)
-        if (!step(w))
+    }
+    const uint64_t place = choose_place(&first);
+    for (uint32_t i = 0; place && tc_warp_place(w->thread) != place; i++)
+        if (i == first.steps || !step(w))
             return 0;
-    return first.steps;
+    return place;
+}
+
+static void park_in_loop(struct tc_warp_thread *t)
+{
+    t->loop_state = tc_warp_hash_state(t, true);
+    t->loop_changes = t->slices = 0;
+    t->began_cpu_ns = 0;
+    tc_warp_idle(t, LOOP_POLL_NS);
+}
+
+/* A step is as slow as a thousand rounds, so a thread that has looped runs with a breakpoint at the loop's place. */
+bool tc_warp_begin_round(struct tc_warp_thread *t, int *status)
+{
+    struct walk w = {t, status, false};
+    if (t->loop_state)
+        (void)step(&w);
+    if (w.is_disturbed)
+        t->loop_state = 0;
+    else if (!(t->has_breakpoint = tc_warp_set_breakpoint(t, t->loop_place, t->loop_code)))
+        t->loop_place = t->loop_state = 0; /* a compiler has replaced the code */
+    return w.is_disturbed;
+}
+
+bool tc_warp_end_round(struct tc_warp_thread *t, int status)
+{
+    t->has_breakpoint = false;
+    if (status >> 16 == PTRACE_EVENT_EXEC) {
+        t->loop_place = t->loop_state = 0;
+        return false;
+    }
+    if (!tc_warp_clear_breakpoint(t, t->loop_place, t->loop_code, status >> 8 == SIGTRAP)) {
+        t->loop_state = t->loop_changes = 0;
+        return false;
+    }
+    const uint64_t state = tc_warp_hash_state(t, true);
+    if (state == t->loop_state)
+        park_in_loop(t);
+    else if (++t->loop_changes > LOOP_CHANGES)
+        t->loop_place = 0;
+    t->loop_state = t->loop_place ? state : 0;
+    return true;
 }
 
 static void preempt(struct tc_warp_thread *t)
@@ -135,20 +193,19 @@ static void preempt(struct tc_warp_thread *t)
 bool tc_warp_examine(struct tc_warp_thread *t, int *status)
 {
     struct walk w = {t, status, false};
-    const bool was_parked = t->loop_steps > 0;
     const bool is_in_call = tc_warp_read_registers(t) >= 0;
+    uint64_t place = 0;
     t->call = NULL;
-    if (was_parked)
-        t->loop_steps = go_round(&w, t->loop_steps).steps;
-    else if (!is_in_call && !tc_warp_is_host(t) && t->slices % PROBE_SLICES == 0)
-        t->loop_steps = find_loop(&w);
-    if (t->loop_steps) {
-        if (!was_parked)
+    if (!is_in_call && !tc_warp_is_host(t) && t->slices % PROBE_SLICES == 0)
+        place = find_loop(&w);
+    if (place) {
+        t->loop_place = place;
+        t->loop_code = ptrace(PTRACE_PEEKTEXT, t->tid, place, 0);
+        if (!t->has_looped)
             tc_warp_count(TC_VIRTUAL_BUSY_LOOP, t->process->name, "");
         t->has_looped = true;
-        t->began_cpu_ns = t->slices = 0;
-        tc_warp_idle(t, MS_NS);
-    } else if (!was_parked && !w.is_disturbed) {
+        park_in_loop(t);
+    } else if (!w.is_disturbed) {
         const int64_t used_ns = read_cpu_ns(t) - t->began_cpu_ns;
         t->probe_cpu_ns = 2 * used_ns;
         if (used_ns >= get_allowance_ns(t))

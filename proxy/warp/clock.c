@@ -15,7 +15,6 @@
 #define HOST_READS_MAX 10000000
 #define TICK_NS        (SECOND_NS / 100) /* the unit of times() */
 #define YIELDS_FREE    3                 /* in a row, before a thread counts as idle */
-#define YIELD_NS       INT64_C(100000)
 
 int64_t tc_warp_real_ns(void)
 {
@@ -182,7 +181,7 @@ void tc_warp_interrupt_sleep(struct tc_warp_thread *t)
 enum tc_warp_next tc_warp_on_yield(struct tc_warp_thread *t)
 {
     tc_warp_answer(t, 0);
-    return t->polls++ < YIELDS_FREE ? tc_warp_make_ready(t) : tc_warp_idle(t, YIELD_NS);
+    return t->yields++ < YIELDS_FREE ? tc_warp_make_ready(t) : tc_warp_idle(t, MS_NS);
 }
 
 enum tc_warp_next tc_warp_on_usage(struct tc_warp_thread *t)

@@ -62,8 +62,9 @@ struct tc_warp_node {
     int64_t corrected_ns;           /* drift that was taken out of the wall clock */
     int64_t shown_ns;               /* the latest monotonic time that a thread has read */
     int64_t turn_at_ns;             /* when its next turn begins; NEVER: no thread has asked for one */
-    int64_t paid_until_ns;          /* limits its sustained rate of turns: turns.c */
+    int64_t paid_until_ns;          /* limits its sustained rate of turns: schedule.c */
     int64_t active_ns;              /* its last input or output */
+    uint32_t handoffs;              /* turns in a row that followed at once on another */
     uint64_t random, tickets, processes;
 };
 
@@ -155,6 +156,7 @@ struct tc_warp_thread {
     bool is_polling;    /* input or output of its node ends the wait */
     bool calls_handler; /* when a watch is ready, in place of the kernel */
     uint32_t polls;     /* short waits since its last input or output */
+    uint32_t yields;    /* in a row */
     uint64_t futex;
     uint32_t futex_value, futex_bits;
     bool is_futex_shared;
@@ -165,7 +167,11 @@ struct tc_warp_thread {
     int64_t began_cpu_ns, probe_cpu_ns; /* real; 0: not measured since the last call */
     uint32_t slices;                    /* forced preemptions since the last call */
     bool was_preempted, has_looped;
-    uint32_t loop_steps; /* the length of the loop in which it is parked; 0: it is not */
+    uint64_t loop_place;   /* the fixed place of the loop in which it was last found; 0: none */
+    long loop_code;        /* the word there */
+    uint64_t loop_state;   /* the hash of its state while it stands at that place; else 0 */
+    uint32_t loop_changes; /* rounds since the state was last the same */
+    bool has_breakpoint;
 };
 
 extern struct tc_warp {
@@ -261,9 +267,13 @@ struct tc_warp_thread *tc_warp_find_thread(pid_t tid);
 enum tc_warp_alarm { NO_ALARM, IS_BLOCKED, IS_BUSY, IS_ZOMBIE };
 /* Called at the ticks of the watchdog while the thread runs. `asleep` counts ticks, from 0. */
 enum tc_warp_alarm tc_warp_watch(struct tc_warp_thread *t, uint32_t *asleep);
-/* For a thread that IS_BUSY and is stopped, or is parked in a loop: parks it, or leaves it RUNNING. True if it has
- * stopped for another reason, which is in *status. */
+/* For a thread that IS_BUSY and is stopped: parks it, or leaves it RUNNING. True if it has stopped for another reason,
+ * which is in *status. */
 bool tc_warp_examine(struct tc_warp_thread *t, int *status);
+/* Before a thread with a loop_place is resumed. True as above. */
+bool tc_warp_begin_round(struct tc_warp_thread *t, int *status);
+/* At the next stop of a thread that has_breakpoint. True if it is back at its place; it may then be parked. */
+bool tc_warp_end_round(struct tc_warp_thread *t, int status);
 /* For a thread that was interrupted in a call: true if the call has not completed. It is then restarted, unless a
  * signal handler runs. */
 bool tc_warp_would_block(struct tc_warp_thread *t);
@@ -407,6 +417,11 @@ void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target);
 long tc_warp_read_registers(struct tc_warp_thread *t);
 /* The rest need the registers as they were last read. */
 uint64_t tc_warp_stack(const struct tc_warp_thread *t);
+uint64_t tc_warp_place(const struct tc_warp_thread *t); /* of its next instruction */
+/* False if the word at that place is no longer `code`. */
+bool tc_warp_set_breakpoint(const struct tc_warp_thread *t, uint64_t place, long code);
+/* Puts the code back. True if the thread has trapped there: it then stands at that place, with its registers read. */
+bool tc_warp_clear_breakpoint(struct tc_warp_thread *t, uint64_t place, long code, bool has_trapped);
 bool tc_warp_is_native(const struct tc_warp_thread *t); /* no 32-bit program */
 long tc_warp_get_result(const struct tc_warp_thread *t);
 /* `skips`: the kernel neither executes nor restarts the call. */

@@ -15,10 +15,14 @@
 #define SUSTAINED_TURN_NS INT64_C(800000)
 #define SUSTAINED_CALL_NS INT64_C(40000)
 #define BURST_NS          SECOND_NS
-#define POLL_LEAST_NS     INT64_C(16000) /* grows fourfold with each poll */
-#define POLLS_MAX         12
-#define IDLE_MAX_NS       (10 * MS_NS)
-#define PACE_US           500 /* real */
+#define POLL_TURN_NS      INT64_C(8000)
+#define POLLS_EXACT       2 /* waits after input or output that are lengthened less: to a sixteenth, a quarter */
+/* A thread that another has woken goes on at once, as on a second core. Else a runtime with a fast timer would find it
+ * expired at each turn, and never rest. */
+#define HANDOFF_NS   INT64_C(1000)
+#define HANDOFFS_MAX 32 /* in a row */
+#define IDLE_MAX_NS  (10 * MS_NS)
+#define PACE_US      500 /* real */
 
 struct tc_warp tc_warp;
 
@@ -48,12 +52,12 @@ enum tc_warp_next tc_warp_make_ready(struct tc_warp_thread *t)
 enum tc_warp_next tc_warp_wait(struct tc_warp_thread *t, enum tc_warp_state state, long timeout_result)
 {
     const int64_t most_ns = tc_warp_is_host(t) ? 0 : (int64_t)tc_warp.shared->record.poll_ns;
-    const int64_t least_ns = POLL_LEAST_NS << 2 * (t->polls < POLLS_MAX ? t->polls : POLLS_MAX);
+    const int64_t least_ns = most_ns >> 2 * (t->polls < POLLS_EXACT ? POLLS_EXACT - t->polls : 0);
     tc_warp_answer(t, timeout_result);
     if (state == SLEEPING && t->deadline.at_ns == NEVER)
         return tc_warp_park(t, state, NEVER);
     t->polls += t->deadline.at_ns != NEVER && t->polls < UINT32_MAX;
-    return tc_warp_park(t, state, tc_warp.now_ns + (least_ns < most_ns ? least_ns : most_ns));
+    return tc_warp_park(t, state, tc_warp.now_ns + least_ns);
 }
 
 enum tc_warp_next tc_warp_idle(struct tc_warp_thread *t, int64_t least_ns)
@@ -83,13 +87,14 @@ struct choice {
 /* It has woken from a short wait without having read or written: its turn is next to nothing. */
 static bool is_poll(const struct tc_warp_thread *t)
 {
-    return t->state != READY && !t->is_ready && t->polls > 2 &&
-           (t->is_polling || t->due_ns - t->parked_ns <= (int64_t)tc_warp.shared->record.poll_ns);
+    return t->state != READY && !t->is_ready &&
+           (t->is_polling ||
+            (t->polls > POLLS_EXACT && t->due_ns - t->parked_ns <= (int64_t)tc_warp.shared->record.poll_ns));
 }
 
 static int64_t draw_turn_end_ns(struct tc_warp_node *node, bool is_cheap)
 {
-    const int64_t usual_ns = is_cheap ? POLL_LEAST_NS / 2 : (int64_t)tc_warp.shared->record.turn_ns;
+    const int64_t usual_ns = is_cheap ? POLL_TURN_NS : (int64_t)tc_warp.shared->record.turn_ns;
     const uint64_t random = tc_warp_draw(&node->random);
     int64_t cost_ns = usual_ns / 2 + (int64_t)((random >> 32) % (uint64_t)usual_ns);
     if (random % STALL_ONE_IN == 0)
@@ -140,10 +145,19 @@ static struct choice choose(int64_t timers_ns)
     return c;
 }
 
+/* Whether the thread's turn has made another one of its node ready. */
+static bool has_handed_off(const struct tc_warp_thread *t, const struct tc_warp_node *node)
+{
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++)
+        if (tc_warp.threads[i]->state == READY && tc_warp.threads[i] != t && tc_warp.threads[i]->process->node == node)
+            return true;
+    return false;
+}
+
 static void run_turn(struct tc_warp_thread *t)
 {
     struct tc_warp_node *node = t->process->node;
-    const bool is_charged = !is_poll(t);
+    const bool is_charged = node->handoffs == 0 && !is_poll(t);
     t->process->cpu_ns += (int64_t)tc_warp.shared->record.turn_ns;
     if (node->machine.turn_ns)
         tc_warp_count_effect(node, TC_MACHINE_PROCESSOR);
@@ -151,7 +165,8 @@ static void run_turn(struct tc_warp_thread *t)
         tc_warp_count_effect(node, TC_MACHINE_CLOCK);
     const uint32_t calls = tc_warp_take_turn(t);
     tc_warp.shared->record.turns += node->id < TC_NODES_MAX && tc_warp.is_recording;
-    node->turn_at_ns = NEVER;
+    node->handoffs = node->handoffs < HANDOFFS_MAX && has_handed_off(t, node) ? node->handoffs + 1 : 0;
+    node->turn_at_ns = node->handoffs ? tc_warp.now_ns + HANDOFF_NS : NEVER;
     node->paid_until_ns = (node->paid_until_ns > tc_warp.now_ns ? node->paid_until_ns : tc_warp.now_ns) +
                           (is_charged ? SUSTAINED_TURN_NS : 0) + calls * SUSTAINED_CALL_NS;
 }

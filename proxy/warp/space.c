@@ -45,6 +45,7 @@ void tc_warp_claim_core(void)
     CPU_ZERO(&cores);
     CPU_SET(core, &cores);
     sched_setaffinity(0, sizeof cores, &cores);
+    sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0}); /* a woken thread lets its waker go to sleep first */
 }
 
 static void write_text(const char *path, const char *text)

@@ -51,7 +51,7 @@ static bool resume(struct turn *turn, int *status)
     turn->alarm = NO_ALARM;
     uint32_t ticks = 0, asleep = 0;
     for (pid_t from; !is_own_event(t, from = tc_warp_next_event(status), *status);) {
-        if (from > 0 || turn->alarm || turn->is_attempting || (++ticks < 2 && !t->has_looped && !t->was_preempted))
+        if (from > 0 || turn->alarm || turn->is_attempting || ++ticks < 2)
             continue;
         turn->alarm = tc_warp_watch(t, &asleep);
         if (turn->alarm == IS_ZOMBIE) {
@@ -77,16 +77,27 @@ static void run_handler(struct turn *turn)
     turn->calls++;
 }
 
+/* Several times as fast as reading the registers. */
+static const struct tc_warp_call *read_call(struct tc_warp_thread *t)
+{
+    struct __ptrace_syscall_info info;
+    if (ptrace(PTRACE_GET_SYSCALL_INFO, t->tid, sizeof info, &info) <= 0)
+        return NULL;
+    memcpy(t->args, info.seccomp.args, sizeof t->args);
+    return tc_warp_find_call((long)info.seccomp.nr);
+}
+
 static void handle_call(struct turn *turn)
 {
     struct tc_warp_thread *t = turn->thread;
     const struct tc_warp_call *before = t->call;
     uint64_t args[COUNT(t->args)];
     memcpy(args, t->args, sizeof args);
-    t->call = tc_warp_find_call(tc_warp_read_registers(t));
+    t->call = read_call(t);
     t->is_repeated = turn->will_repeat && t->call == before && memcmp(args, t->args, sizeof args) == 0;
     turn->will_repeat = false;
     t->began_cpu_ns = t->slices = 0;
+    t->yields = t->call == before ? t->yields : 0;
     if (!t->is_repeated) {
         t->deadline = NO_DEADLINE;
         t->done = 0;
@@ -180,8 +191,8 @@ static bool handle_stop(struct turn *turn, int *status)
     return true;
 }
 
-/* Decides what the call returns in which the thread has waited. False if the wait goes on. */
-static bool end_wait(struct turn *turn)
+/* Decides what the call returns in which the thread has waited, or that the wait goes on. */
+static void end_wait(struct turn *turn)
 {
     struct tc_warp_thread *t = turn->thread;
     const enum tc_warp_state state = t->state;
@@ -189,7 +200,7 @@ static bool end_wait(struct turn *turn)
     const bool is_interrupted = was_signalled && tc_warp_check_signals(t); /* another thread may have taken it */
     t->is_signalled = false;
     if ((state == SLEEPING || state == ON_FUTEX) && !is_due && !is_interrupted)
-        return false;
+        return;
     t->state = RUNNING;
     turn->will_repeat = state == ON_KERNEL;
     if (state == SLEEPING && !is_due)
@@ -201,7 +212,7 @@ static bool end_wait(struct turn *turn)
     if (state == READY && t->calls_handler)
         run_handler(turn);
     if (state != ON_FILES)
-        return true;
+        return;
     tc_warp_close_watches(t);
     t->is_repeated = true;
     if (is_interrupted)
@@ -212,7 +223,6 @@ static bool end_wait(struct turn *turn)
         t->is_answered = false;
     else
         tc_warp_time_out(t);
-    return true;
 }
 
 uint32_t tc_warp_take_turn(struct tc_warp_thread *t)
@@ -220,11 +230,15 @@ uint32_t tc_warp_take_turn(struct tc_warp_thread *t)
     struct turn turn = {.thread = t};
     struct tc_warp_node *node = t->process->node;
     int status = 0;
-    set_ticks(t->has_looped || t->was_preempted);
+    set_ticks((t->has_looped && !t->loop_place) || t->was_preempted);
     tc_warp_show_clocks(node);
-    bool has_stopped = end_wait(&turn) && t->loop_steps && tc_warp_examine(t, &status);
-    while (t->state == RUNNING && (has_stopped || resume(&turn, &status)))
-        has_stopped = !handle_stop(&turn, &status);
+    end_wait(&turn);
+    for (bool has_stopped = false; t->state == RUNNING;) {
+        has_stopped = has_stopped || (t->loop_place && tc_warp_begin_round(t, &status));
+        if (t->state != RUNNING || (!has_stopped && !resume(&turn, &status)))
+            break;
+        has_stopped = !(t->has_breakpoint && tc_warp_end_round(t, status)) && !handle_stop(&turn, &status);
+    }
     tc_warp_hide_clocks(node);
     return turn.calls;
 }

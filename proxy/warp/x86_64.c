@@ -18,12 +18,13 @@
 #include <sys/user.h>
 #include <sys/wait.h>
 
-#define NATIVE_SEGMENT 0x33
-#define SYSCALL_CODE   0x050f
-#define TRACE_FLAGS    0x10100 /* TF and RF, which stepping sets */
-#define RED_ZONE       128
-#define STRING(x)      #x
-#define NUMBER(x)      STRING(x)
+#define NATIVE_SEGMENT  0x33
+#define SYSCALL_CODE    0x050f
+#define BREAKPOINT_CODE 0xcc
+#define TRACE_FLAGS     0x10100 /* TF and RF, which stepping sets */
+#define RED_ZONE        128
+#define STRING(x)       #x
+#define NUMBER(x)       STRING(x)
 
 _Static_assert(sizeof(struct user_regs_struct) <= sizeof((struct tc_warp_thread *)0)->registers, "room for registers");
 _Static_assert(offsetof(struct tc_warp_page, wall_ns) == 8 && offsetof(struct tc_warp_page, reads) == 16 &&
@@ -119,6 +120,27 @@ uint64_t tc_warp_stack(const struct tc_warp_thread *t)
     return get_registers(t)->rsp;
 }
 
+uint64_t tc_warp_place(const struct tc_warp_thread *t)
+{
+    return get_registers(t)->rip;
+}
+
+bool tc_warp_set_breakpoint(const struct tc_warp_thread *t, uint64_t place, long code)
+{
+    return ptrace(PTRACE_PEEKTEXT, t->tid, place, 0) == code &&
+           ptrace(PTRACE_POKETEXT, t->tid, place, (code & ~0xffL) | BREAKPOINT_CODE) == 0;
+}
+
+bool tc_warp_clear_breakpoint(struct tc_warp_thread *t, uint64_t place, long code, bool has_trapped)
+{
+    struct user_regs_struct *r = get_registers(t);
+    ptrace(PTRACE_POKETEXT, t->tid, place, code);
+    if (!has_trapped || ptrace(PTRACE_GETREGS, t->tid, 0, r) || r->rip != place + 1)
+        return false;
+    r->rip = place;
+    return ptrace(PTRACE_POKEUSER, t->tid, offsetof(struct user_regs_struct, rip), place) == 0;
+}
+
 bool tc_warp_is_native(const struct tc_warp_thread *t)
 {
     return get_registers(t)->cs == NATIVE_SEGMENT;
@@ -131,10 +153,10 @@ long tc_warp_get_result(const struct tc_warp_thread *t)
 
 void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips)
 {
-    struct user_regs_struct *r = get_registers(t);
-    r->rax = (uint64_t)result;
-    r->orig_rax = skips ? UINT64_MAX : r->orig_rax;
-    ptrace(PTRACE_SETREGS, t->tid, 0, r);
+    get_registers(t)->rax = (uint64_t)result;
+    ptrace(PTRACE_POKEUSER, t->tid, offsetof(struct user_regs_struct, rax), result);
+    if (skips)
+        ptrace(PTRACE_POKEUSER, t->tid, offsetof(struct user_regs_struct, orig_rax), -1L);
 }
 
 long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[static 4])
@@ -262,6 +284,9 @@ void tc_warp_copy_code(uint8_t *code, size_t entries[static ENTRY_COUNT]) { abor
 void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target) { abort(); }
 long tc_warp_read_registers(struct tc_warp_thread *t) { abort(); }
 uint64_t tc_warp_stack(const struct tc_warp_thread *t) { abort(); }
+uint64_t tc_warp_place(const struct tc_warp_thread *t) { abort(); }
+bool tc_warp_set_breakpoint(const struct tc_warp_thread *t, uint64_t place, long code) { abort(); }
+bool tc_warp_clear_breakpoint(struct tc_warp_thread *t, uint64_t place, long code, bool has_trapped) { abort(); }
 bool tc_warp_is_native(const struct tc_warp_thread *t) { abort(); }
 long tc_warp_get_result(const struct tc_warp_thread *t) { abort(); }
 void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips) { abort(); }
