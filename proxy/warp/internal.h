@@ -235,6 +235,8 @@ enum tc_warp_next tc_warp_wait(struct tc_warp_thread *t, enum tc_warp_state stat
 /* The same for a thread that has nothing to do and names no time. It sleeps at least `least_ns`. */
 enum tc_warp_next tc_warp_idle(struct tc_warp_thread *t, int64_t least_ns);
 enum tc_warp_next tc_warp_make_ready(struct tc_warp_thread *t);
+/* The node has written to a TCP connection. */
+void tc_warp_charge_write(const struct tc_warp_node *node);
 /* The thread reads or writes. */
 void tc_warp_note_activity(struct tc_warp_thread *t);
 

@@ -12,11 +12,15 @@
 #define STALL_TURNS  40  /* takes up to so many times as long */
 /* A node that never rests is slowed down, or a virtual second would take minutes: after a burst, each of its turns and
  * calls takes so long. */
-#define SUSTAINED_TURN_NS INT64_C(800000)
-#define SUSTAINED_CALL_NS INT64_C(40000)
+#define SUSTAINED_TURN_NS INT64_C(200000)
+#define SUSTAINED_CALL_NS INT64_C(10000)
 #define BURST_NS          SECOND_NS
-#define POLL_TURN_NS      INT64_C(8000)
-#define POLLS_EXACT       2 /* waits after input or output that are lengthened less: to a sixteenth, a quarter */
+/* Clients without pauses would keep a cluster at that limit. All clients share a budget, from which a request, that is
+ * a turn with writes, takes so much, and each write a sixteenth more. */
+#define REQUEST_NS      (4 * MS_NS)
+#define CLIENT_BURST_NS (100 * MS_NS)
+#define POLL_TURN_NS    INT64_C(8000)
+#define POLLS_EXACT     2 /* waits after input or output that are lengthened less: to a sixteenth, a quarter */
 /* A thread that another has woken goes on at once, as on a second core. Else a runtime with a fast timer would find it
  * expired at each turn, and never rest. */
 #define HANDOFF_NS   INT64_C(1000)
@@ -25,6 +29,7 @@
 #define PACE_US      500 /* real */
 
 struct tc_warp tc_warp;
+static int64_t clients_paid_until_ns;
 
 /* ---- parking ---- */
 
@@ -76,6 +81,26 @@ void tc_warp_note_activity(struct tc_warp_thread *t)
     t->process->node->active_ns = tc_warp.now_ns;
 }
 
+static int64_t get_later_ns(int64_t a_ns, int64_t b_ns)
+{
+    return a_ns > b_ns ? a_ns : b_ns;
+}
+
+static bool is_client(const struct tc_warp_node *node)
+{
+    return node->id >= TC_CLIENT_FIRST && node->id < TC_NODES_MAX;
+}
+
+void tc_warp_charge_write(const struct tc_warp_node *node)
+{
+    static uint64_t charged_turn;
+    if (!is_client(node))
+        return;
+    clients_paid_until_ns = get_later_ns(clients_paid_until_ns, tc_warp.now_ns) + REQUEST_NS / 16 +
+                            (charged_turn == tc_warp.shared->record.turns ? 0 : REQUEST_NS);
+    charged_turn = tc_warp.shared->record.turns;
+}
+
 /* ---- the choice ---- */
 
 struct choice {
@@ -100,7 +125,8 @@ static int64_t draw_turn_end_ns(struct tc_warp_node *node, bool is_cheap)
     if (random % STALL_ONE_IN == 0)
         cost_ns *= 1 + (int64_t)((random >> 16) % STALL_TURNS);
     const int64_t end_ns = tc_warp.now_ns + cost_ns + (int64_t)node->machine.turn_ns;
-    return end_ns > node->paid_until_ns - BURST_NS ? end_ns : node->paid_until_ns - BURST_NS;
+    return get_later_ns(get_later_ns(end_ns, node->paid_until_ns - BURST_NS),
+                        is_client(node) ? clients_paid_until_ns - CLIENT_BURST_NS : 0);
 }
 
 static bool can_run(struct tc_warp_thread *t)
@@ -167,8 +193,8 @@ static void run_turn(struct tc_warp_thread *t)
     tc_warp.shared->record.turns += node->id < TC_NODES_MAX && tc_warp.is_recording;
     node->handoffs = node->handoffs < HANDOFFS_MAX && has_handed_off(t, node) ? node->handoffs + 1 : 0;
     node->turn_at_ns = node->handoffs ? tc_warp.now_ns + HANDOFF_NS : NEVER;
-    node->paid_until_ns = (node->paid_until_ns > tc_warp.now_ns ? node->paid_until_ns : tc_warp.now_ns) +
-                          (is_charged ? SUSTAINED_TURN_NS : 0) + calls * SUSTAINED_CALL_NS;
+    node->paid_until_ns = get_later_ns(node->paid_until_ns, tc_warp.now_ns) + (is_charged ? SUSTAINED_TURN_NS : 0) +
+                          calls * SUSTAINED_CALL_NS;
 }
 
 /* ---- the clock ---- */

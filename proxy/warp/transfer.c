@@ -225,6 +225,7 @@ static int write_buffers(struct tc_warp_thread *t, int copy, struct buffers *b, 
             skip_bytes(b, (uint64_t)written);
         }
         if (is_tcp && written > 0) {
+            tc_warp_charge_write(t->process->node);
             tc_warp_record_bytes(t->process->node, piece, (size_t)written);
             if (ioctl(copy, TIOCOUTQ, &queued) || queued > 0)
                 tc_warp_follow(t, copy, NULL);
