@@ -16,7 +16,7 @@
 #define SUSTAINED_CALL_NS INT64_C(10000)
 #define BURST_NS          SECOND_NS
 /* Clients without pauses would keep a cluster at that limit. All clients share a budget, from which a request, that is
- * a turn with writes, takes so much, and each write a sixteenth more. */
+ * a turn with writes, takes so much, and each write a sixteenth more; while it is spent, four times as much. */
 #define REQUEST_NS      (4 * MS_NS)
 #define CLIENT_BURST_NS (100 * MS_NS)
 #define POLL_TURN_NS    INT64_C(8000)
@@ -96,8 +96,9 @@ void tc_warp_charge_write(const struct tc_warp_node *node)
     static uint64_t charged_turn;
     if (!is_client(node))
         return;
-    clients_paid_until_ns = get_later_ns(clients_paid_until_ns, tc_warp.now_ns) + REQUEST_NS / 16 +
-                            (charged_turn == tc_warp.shared->record.turns ? 0 : REQUEST_NS);
+    const int64_t cost_ns = REQUEST_NS / 16 + (charged_turn == tc_warp.shared->record.turns ? 0 : REQUEST_NS);
+    const bool is_spent = clients_paid_until_ns >= tc_warp.now_ns + CLIENT_BURST_NS;
+    clients_paid_until_ns = get_later_ns(clients_paid_until_ns, tc_warp.now_ns) + cost_ns * (is_spent ? 4 : 1);
     charged_turn = tc_warp.shared->record.turns;
 }
 
