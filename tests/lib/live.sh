@@ -4,21 +4,31 @@ set -uo pipefail
 turncoat=$(readlink -m "${TURNCOAT:-${TC_BUILD_ROOT:-build-tests}/gcc/turncoat}")
 logs=${TC_ROW_DIR:-}
 out=$logs/out
-problems=0 checks=0
+problems=0 checks=0 virtual_runs=0
 
 fail() {
   echo "FAILED: $*"
   problems=$((problems + 1))
 }
 
+# choose_world USUAL: sets `world` by the end of the row's name, -live or -virtual, which is taken off; else to USUAL.
+choose_world() {
+  world=$1
+  [[ $row =~ ^(.*)-(live|virtual)$ ]] && row=${BASH_REMATCH[1]} world=${BASH_REMATCH[2]}
+  true
+}
+
 # run_scenario NAME EXIT LEAST_BITTEN VERDICT [options…]: runs it and checks exit code, verdict and the number of effective
-# faults. If scenario_file is set, the scenario of this name is read from that file.
+# faults. If scenario_file is set, the scenario of this name is read from that file. In the `world` virtual the runs of a
+# row have the seeds 1, 2, …
 run_scenario() {
   local name=$1 wanted=$2 least=$3 verdict=$4 code found bitten
   shift 4
   checks=$((checks + 1))
+  [ "${world:-live}" = live ] || set -- --world "$world" --seed $((++virtual_runs)) "$@"
   timeout --foreground 600 "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$logs/run-$name.log" 2>&1
   code=$?
+  [ $code != 77 ] || ! has '^turncoat: virtual time' "$logs/run-$name.log" || skip "$(tail -n 1 "$logs/run-$name.log")"
   found=$(tests/lib/json "$out/$name/latest/result.json" verdict)
   bitten=$(tests/lib/json "$out/$name/latest/result.json" bitten)
   if [ "$code" != "$wanted" ] || [ "$found" != "$verdict" ] || [ "${bitten:-0}" -lt "$least" ]; then
