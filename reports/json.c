@@ -103,6 +103,45 @@ const char *tc_json_node_list(const json_t *nodes, char *buffer, size_t size)
     return buffer;
 }
 
+bool tc_json_is_processor_bound(const json_t *item)
+{
+    return strcmp(tc_json_string(item, "basis"), TC_JSON_PROCESSOR_BOUND) == 0;
+}
+
+bool tc_json_is_missed(const json_t *threshold)
+{
+    return !tc_json_true(threshold, "met") && !tc_json_is_processor_bound(threshold);
+}
+
+size_t tc_json_count_unjudged(const json_t *result)
+{
+    const json_t *threshold;
+    size_t i, count = 0;
+    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
+    {
+        count += tc_json_is_processor_bound(threshold);
+    }
+    return count;
+}
+
+const json_t *tc_json_metric(const json_t *result, const char *name, const char *tags, const char *statistic)
+{
+    const json_t *metric;
+    size_t i;
+    json_array_foreach(json_object_get(result, "metrics"), i, metric)
+    {
+        if (strcmp(tc_json_string(metric, "name"), name) == 0 && strcmp(tc_json_string(metric, "tags"), tags) == 0 &&
+            strcmp(tc_json_string(metric, "statistic"), statistic) == 0)
+            return metric;
+    }
+    return NULL;
+}
+
+const char *tc_json_threshold_verb(const json_t *threshold)
+{
+    return tc_json_has(threshold, "basis") ? TC_JSON_MODELLED : "measured";
+}
+
 void tc_json_threshold_value(const json_t *threshold, struct tc_buf *out)
 {
     const char *metric = tc_json_string(threshold, "metric");

@@ -40,6 +40,21 @@ json_t *tc_json_parse(struct tc_slice text, json_error_t *why);
  * TC_EIO, TC_ELIMIT, TC_EMALFORMED, TC_EUSAGE (no UTF-8). */
 json_t *tc_json_load(const char *dir, const char *name, size_t bytes_max, struct tc_error *err);
 
+/* The member `basis` of metrics and thresholds, which only runs with modelled processors have; and why a
+ * processor-bound value is not judged. */
+#define TC_JSON_MODELLED        "modelled"
+#define TC_JSON_PROCESSOR_BOUND "processor-bound"
+#define TC_JSON_UNJUDGED        "depends on the processor, which is only modelled here; a live run judges it (--world live)"
+
+/* Whether the modelled processor set the value of a metric or threshold. Such a threshold is neither met nor missed. */
+bool tc_json_is_processor_bound(const json_t *item);
+bool tc_json_is_missed(const json_t *threshold);
+/* How many thresholds of a result are not judged. */
+size_t tc_json_count_unjudged(const json_t *result);
+/* A metric of a result; NULL if it has none of this name, tags and statistic. Borrowed. */
+const json_t *tc_json_metric(const json_t *result, const char *name, const char *tags, const char *statistic);
+/* "measured" or "modelled", for the value of a threshold. Static. */
+const char *tc_json_threshold_verb(const json_t *threshold);
 /* The measured value of a threshold, in the unit of its metric; "no samples" if there were none. */
 void tc_json_threshold_value(const json_t *threshold, struct tc_buf *out);
 /* "1 traitor of 1 allowed": the nodes that count for the finding that decided the verdict. */

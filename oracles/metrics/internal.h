@@ -44,11 +44,29 @@ struct rounds {
     } nodes[SIGNERS_MAX]; /* highest height and round that each replica reported */
 };
 
+/* How busy the modelled processors were between decisions (basis.c). A window ends with a decision or a phase. */
+struct pace {
+    uint64_t window_ns, window_computing_ns; /* time and computing time at the start of the current window */
+    uint64_t window_count;                   /* its decisions */
+    uint64_t last_computing_ns;              /* computing time at the last decision */
+    uint64_t busy[TC_RUN_PHASE_COUNT];       /* decisions in windows of which computing was no small part */
+};
+
+/* Time in which a node waited for its modelled processor. */
+struct processor {
+    uint64_t (*read_ns)(void *self); /* NULL: the run has none */
+    void *self;
+    uint64_t phase_ns[TC_RUN_PHASE_COUNT], counted_ns; /* in each phase that has ended; their sum */
+    uint64_t recovery_ns, pause_ns;                    /* within recovery_time and recovery_pause */
+    uint64_t recovered_ns;                             /* time of the recovery that these two belong to */
+};
+
 /* Counters that exist once for execution lines and once for votes. Execution lines take precedence. */
 struct decisions {
     uint64_t count[TC_RUN_PHASE_COUNT];
     uint64_t last_ns, first_ns;
     struct tc_histogram latency[TC_RUN_PHASE_COUNT];
+    struct pace pace;
 };
 
 struct tc_metrics {
@@ -88,6 +106,7 @@ struct tc_metrics {
     struct tc_metrics_view_step *views;
     size_t view_count;
     uint64_t recovered_ns, pause_ns;
+    struct processor processor;
 
     struct tc_growth growth, growth_phase[TC_RUN_PHASE_COUNT]; /* of a phase: only the counts */
     struct tc_nodeset liars;                                   /* the Byzantine set, as of the last TC_OBS_FAULTS */
@@ -120,6 +139,13 @@ const uint64_t *tc_metrics_changes(const struct tc_metrics *m);
 
 /* Length of a phase so far. */
 uint64_t tc_metrics_phase_ns(const struct tc_metrics *m, enum tc_run_phase phase);
+
+/* The number of the phase that `tags` name; TC_RUN_PHASE_COUNT for "", which means all; else -1 (threshold.c). */
+int tc_metrics_find_phase(const char *tags);
+
+/* Read the modelled processor, if there is one: after a decision was counted, and before m->phase ends (basis.c). */
+void tc_metrics_pace_decision(struct tc_metrics *m, struct pace *pace, uint64_t now_ns);
+void tc_metrics_pace_phase(struct tc_metrics *m, uint64_t now_ns);
 
 /* Makes the list of scalars (report.c). */
 void tc_metrics_make_list(struct tc_metrics *m);

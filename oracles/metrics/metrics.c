@@ -146,6 +146,7 @@ void tc_metrics_decided(struct tc_metrics *m, struct decisions *decisions, uint6
     decisions->last_ns = now_ns;
     decisions->count[m->phase]++;
     current_bucket(m, now_ns)->decisions++;
+    tc_metrics_pace_decision(m, &decisions->pace, now_ns);
 }
 
 void tc_metrics_add_latency(struct tc_metrics *m, struct decisions *decisions, uint64_t now_ns, uint64_t latency_ns)
@@ -254,6 +255,7 @@ static void measure_phase(struct tc_metrics *m, const struct tc_observation *obs
     enum tc_run_phase phase = observation->phase.phase;
     if ((unsigned)phase >= TC_RUN_PHASE_COUNT)
         return;
+    tc_metrics_pace_phase(m, observation->time_ns);
     if (phase == TC_RUN_BEFORE || m->begin_ns[phase] == TC_NEVER_NS)
         m->begin_ns[phase] = observation->time_ns;
     m->phase = phase;
@@ -336,6 +338,7 @@ void tc_metrics_now(const struct tc_metrics *m, uint64_t now_ns, struct tc_metri
     uint64_t begin_ns = out->phase_begin_ns == TC_NEVER_NS ? 0 : out->phase_begin_ns;
     if (now_ns > begin_ns)
         out->decisions_per_s = (double)out->decisions_phase * 1e9 / (double)(now_ns - begin_ns);
+    out->is_busy = tc_metrics_is_busy(m, m->phase);
     out->latency_p99_ns = tc_histogram_quantile(&decisions->latency[m->phase], 0.99);
 }
 
@@ -343,6 +346,7 @@ void tc_metrics_finish(struct tc_metrics *m, uint64_t now_ns)
 {
     assert(!m->finished);
     settle_bucket(m);
+    tc_metrics_pace_phase(m, now_ns);
     m->end_ns = now_ns;
     m->finished = true;
     tc_metrics_make_list(m);

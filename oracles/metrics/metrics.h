@@ -19,6 +19,13 @@ struct tc_metrics_bucket {
     uint64_t view_changes;
 };
 
+/* What set a value. */
+enum tc_basis {
+    TC_MEASURED = 0,    /* the run has no modelled processor */
+    TC_MODELLED,        /* it has one; the value is a count, or timers and links set it */
+    TC_PROCESSOR_BOUND, /* the modelled processor set it: it says nothing about the program, and is not judged */
+};
+
 /* One scalar with its name, as in metrics.tsv, result.json and thresholds. */
 struct tc_metric {
     const char *name; /* decision_latency, client_latency, throughput, quorum_time, view_changes, chain_growth … */
@@ -26,6 +33,7 @@ struct tc_metric {
     const char *statistic; /* p50, p95, p99, max, count, rate, value */
     double value;          /* in `unit` */
     const char *unit;      /* ns, 1/s, messages, bytes, "" */
+    enum tc_basis basis;
 };
 
 /* A replica's change of view, for the plot. */
@@ -44,6 +52,17 @@ struct tc_metrics *tc_metrics_new(const struct tc_protocol *protocol, const stru
                                   uint64_t bucket_ns);
 void tc_metrics_free(struct tc_metrics *m);
 
+/* Declares that the nodes run on modelled processors; call it before the first observation. `computing_ns` returns the
+ * part of the run's time so far in which a node waited for its processor. It is called at decisions, at phases and by
+ * tc_metrics_finish, and never decreases. */
+void tc_metrics_set_processor(struct tc_metrics *m, uint64_t (*computing_ns)(void *self), void *self);
+
+/* The basis of a value with the fields of struct tc_metric, in a phase that has ended. */
+enum tc_basis tc_metrics_basis(const struct tc_metrics *m, const char *name, const char *tags, const char *unit,
+                               double value);
+/* Whether the modelled processor has set the decision rate of a phase so far. */
+bool tc_metrics_is_busy(const struct tc_metrics *m, enum tc_run_phase phase);
+
 /* Measures every observation of the run, in order, until tc_metrics_finish. */
 void tc_metrics_observe(struct tc_metrics *m, const struct tc_observation *observation);
 
@@ -55,6 +74,7 @@ struct tc_metrics_now {
     uint64_t decisions, decisions_phase;
     double decisions_per_s;
     uint64_t latency_p99_ns;
+    bool is_busy; /* as tc_metrics_is_busy */
     uint64_t view;
     bool view_known;   /* replicas report their views, or a leader sent a proposal */
     uint64_t sequence; /* highest height in progress, where views restart with each; else 0 */
@@ -90,5 +110,9 @@ tc_metrics_quorum_time(const struct tc_metrics *m,
  * what was measured: NaN if the run has no data for it, which is never met. */
 int tc_metrics_threshold(const struct tc_metrics *m, const char *metric, const char *condition, bool *met,
                          double *value, struct tc_error *err);
+/* The basis of the value that tc_metrics_threshold found for a valid threshold. A lack of data is never
+ * TC_PROCESSOR_BOUND. */
+enum tc_basis tc_metrics_threshold_basis(const struct tc_metrics *m, const char *metric, const char *condition,
+                                         double value);
 
 #endif

@@ -11,6 +11,7 @@ static void add_metric(struct tc_metrics *m, const char *name, const char *tags,
         return;
     struct tc_metric *metric = &m->list[m->list_count++];
     *metric = (struct tc_metric){.name = name, .statistic = statistic, .value = value, .unit = unit};
+    metric->basis = tc_metrics_basis(m, name, tags, unit, value);
     snprintf(metric->tags, sizeof metric->tags, "%s", tags);
 }
 

@@ -192,8 +192,7 @@ static bool compare_value(double value, const char *op, double bound)
 
 /* ---- times: any quantile, from the histogram ---- */
 
-/* The number of the phase that `tags` name ("" all of them: `count`), or -1. */
-static int find_run_phase(const char *tags)
+int tc_metrics_find_phase(const char *tags)
 {
     if (tags[0] == '\0')
         return TC_RUN_PHASE_COUNT;
@@ -227,7 +226,7 @@ static int gather_histogram(const struct tc_metrics *m, const struct selector *s
                 tc_histogram_merge(out, &m->quorum_time[i]);
         return 0;
     }
-    int phase = find_run_phase(s->tags);
+    int phase = tc_metrics_find_phase(s->tags);
     if (phase < 0)
         return tc_error_set(err, TC_EUSAGE,
                             "threshold metric %s{%s}: expected {phase:before}, {phase:during}, {phase:after} or no tag",
@@ -329,7 +328,7 @@ static int parse_part(const struct scalar *scalar, const struct selector *s, str
         memcpy(tag, at, len);
         tag[len] = '\0';
         at += len + (at[len] == ',');
-        const int phase = len > 0 && scalar->has_phases && out->first != out->last ? find_run_phase(tag) : -1;
+        const int phase = len > 0 && scalar->has_phases && out->first != out->last ? tc_metrics_find_phase(tag) : -1;
         const int kind = has_kinds && out->kind < 0 && strncmp(tag, "kind:", 5) == 0 ? tc_kind_parse(tag + 5) : -1;
         if (phase < 0 && kind < 0)
             return tc_error_set(err, TC_EUSAGE, "threshold metric %s{%s}: expected %sno tag", s->name, s->tags,
@@ -462,4 +461,17 @@ int tc_metrics_threshold(const struct tc_metrics *m, const char *metric, const c
                                          : measure_scalar(m, &selector, &parsed, value, err);
     *met = status == 0 && !isnan(*value) && compare_value(*value, parsed.op, parsed.bound);
     return status;
+}
+
+enum tc_basis tc_metrics_threshold_basis(const struct tc_metrics *m, const char *metric, const char *condition,
+                                         double value)
+{
+    struct selector selector;
+    struct condition parsed;
+    if (isnan(value) || parse_selector(metric, &selector, NULL) != 0 || parse_condition(condition, &parsed, NULL) != 0)
+        return tc_metrics_basis(m, "", "", "", 0);
+    const char *unit = strcmp(parsed.statistic, "rate") == 0                      ? "1/s"
+                       : parsed.is_time && strcmp(parsed.statistic, "count") != 0 ? "ns"
+                                                                                  : "";
+    return tc_metrics_basis(m, selector.name, selector.tags, unit, value);
 }

@@ -23,10 +23,19 @@ static int judge_thresholds(struct tc_run *run, struct tc_report_input *input, u
                                           &input->thresholds[i].value, err);
         if (result < 0)
             return result;
-        *missed += !input->thresholds[i].met;
+        input->thresholds[i].basis =
+            tc_metrics_threshold_basis(run->session.metrics, scenario->thresholds[i].metric,
+                                       scenario->thresholds[i].condition, input->thresholds[i].value);
+        *missed += !input->thresholds[i].met && input->thresholds[i].basis != TC_PROCESSOR_BOUND;
     }
     input->threshold_count = scenario->threshold_count;
     return 0;
+}
+
+static void finish_judging(struct tc_run *run, uint64_t now_ns)
+{
+    tc_metrics_finish(run->session.metrics, now_ns);
+    tc_judge_finish(run->session.judge, now_ns);
 }
 
 /* The exit code: the verdict's, or the error's if one ended the run. A violation that was found before the error takes
@@ -173,8 +182,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     memset(&summary, 0, sizeof summary);
     uint64_t now_ns = run->world->now_ns(run);
     const char *assumed = tc_run_unread_end(&run->checks, unread);
-    tc_judge_finish(run->session.judge, now_ns);
-    tc_metrics_finish(run->session.metrics, now_ns);
+    finish_judging(run, now_ns);
     int threshold_error = judge_thresholds(run, &input, &missed, &err);
     if (threshold_error < 0 && ended == 0) {
         ended = threshold_error;

@@ -13,9 +13,11 @@ static const char *choose_kind(const json_t *result)
 }
 
 /* The verdict of a result that consists of many runs, by its exit code. */
-static const char *choose_verdict(int64_t exit_code)
+static const char *choose_verdict(const json_t *result)
 {
-    switch (exit_code) {
+    if (strcmp(tc_json_string(result, "verdict"), "skipped") == 0)
+        return "skipped";
+    switch (tc_json_integer(result, "exit")) {
     case 0:
         return "holds";
     case 1:
@@ -123,9 +125,11 @@ static void set_measured(json_t *entry, const json_t *result)
     {
         if (strcmp(tc_json_string(phase, "name"), "during") != 0)
             continue;
-        if (tc_json_integer(phase, "latency_p50_ns") > 0)
+        if (tc_json_integer(phase, "latency_p50_ns") > 0 &&
+            !tc_json_is_processor_bound(tc_json_metric(result, "decision_latency", "phase:during", "p50")))
             tc_json_set(entry, "latency_ns", tc_json_time(tc_json_ns(phase, "latency_p50_ns")));
-        if (tc_json_has(phase, "decisions_per_s"))
+        if (tc_json_has(phase, "decisions_per_s") &&
+            !tc_json_is_processor_bound(tc_json_metric(result, "decisions", "phase:during", "rate")))
             tc_json_set(entry, "rate", json_real(tc_json_number(phase, "decisions_per_s")));
     }
 }
@@ -142,8 +146,7 @@ json_t *tc_index_entry(const json_t *result)
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
         set_text(entry, copied[i], tc_json_string(result, copied[i]));
     set_args(entry, result);
-    tc_json_set(entry, "verdict",
-                tc_json_text(is_run ? tc_html_heading(result) : choose_verdict(tc_json_integer(result, "exit"))));
+    tc_json_set(entry, "verdict", tc_json_text(is_run ? tc_html_heading(result) : choose_verdict(result)));
     tc_json_set(entry, "exit", json_integer(tc_json_integer(result, "exit")));
     if (strcmp(kind, "hunt") == 0)
         set_hunt_text(entry, result);

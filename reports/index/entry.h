@@ -13,7 +13,7 @@
  *   verdict     the heading of its page: "holds", "violated", "beyond f", "interrupted" …
  *   exit        exit code
  *   text        what decided the verdict; left out if the run holds
- *   latency_ns  median time to a decision during the attack; left out if it was not measured
+ *   latency_ns  median time to a decision during the attack; left out if it was not measured or is processor-bound
  *   rate        decisions per second during the attack, likewise
  * The caller releases it. NULL if out of memory. */
 json_t *tc_index_entry(const json_t *result);

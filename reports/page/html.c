@@ -134,6 +134,8 @@ static void add_masthead(struct tc_html *h)
         tc_html_text(h, bug);
         tc_buf_add(h->out, "</span>");
     }
+    if (tc_world_of(tc_json_string(h->result, "world"))->has_machines)
+        tc_buf_add(h->out, "<span>virtual time</span>");
     if (tc_world_of(tc_json_string(h->result, "world"))->can_attack) {
         tc_buf_add(h->out, "<span>seed ");
         tc_html_text(h, tc_json_string(h->result, "seed"));
@@ -377,6 +379,7 @@ static void add_verdict(struct tc_html *h)
     add_judged(h);
     add_because(h);
     tc_html_claims(h);
+    tc_html_unjudged(h);
     json_array_foreach(json_object_get(r, "notes"), i, note)
     {
         const char *text = json_string_value(note);

@@ -52,6 +52,7 @@ void tc_html_phases(struct tc_html *h);
 void tc_html_cost(struct tc_html *h);
 void tc_html_metrics(struct tc_html *h);
 void tc_html_thresholds(struct tc_html *h);
+void tc_html_unjudged(struct tc_html *h); /* a note for each threshold that is not judged */
 void tc_html_members(struct tc_html *h);
 void tc_html_setup(struct tc_html *h);
 

@@ -70,6 +70,32 @@ static uint64_t count_view_changes(const json_t *result, const char *phase)
     return 0;
 }
 
+/* The rates and latencies of a phase: the cell's label, the phase's member, and the metric with the same value. */
+static const struct speed {
+    const char *label, *member, *metric, *statistic;
+} speeds[] = {{"per second", "decisions_per_s", "decisions", "rate"},
+              {"latency p50", "latency_p50_ns", "decision_latency", "p50"},
+              {"latency p95", "latency_p95_ns", "decision_latency", "p95"},
+              {"latency p99", "latency_p99_ns", "decision_latency", "p99"}},
+  operation_speed = {"operations/s", "operations_per_s", "throughput", "rate"};
+
+/* Returns whether the value is left out, because it is processor-bound. */
+static bool add_speed(struct tc_html *h, const json_t *phase, const struct speed *speed)
+{
+    char tags[64];
+    snprintf(tags, sizeof tags, "phase:%s", tc_json_string(phase, "name"));
+    const bool is_bound = tc_json_is_processor_bound(tc_json_metric(h->result, speed->metric, tags, speed->statistic));
+    if (is_bound) {
+        tc_cell_begin(h, speed->label, "num");
+        tc_buf_add(h->out, "<span class=\"fine\">not judged</span></td>");
+    } else if (strcmp(speed->statistic, "rate") == 0) {
+        tc_cell_rate(h, speed->label, phase, speed->member);
+    } else {
+        tc_cell_duration(h, speed->label, phase, speed->member);
+    }
+    return is_bound;
+}
+
 void tc_html_phases(struct tc_html *h)
 {
     const char *names[9] = {"Phase", "Lasted", "Decisions", "Per second", "Latency p50", "p95", "p99"};
@@ -77,6 +103,7 @@ void tc_html_phases(struct tc_html *h)
     const bool operations = has_operations(phases), changes = count_view_changes(h->result, "") > 0;
     struct tc_buf changes_name = {0}, changes_label = {0};
     size_t i, columns = 7;
+    bool has_bound = false;
     tc_words_add(&changes_name, tc_words_protocol(h->result), "View changes");
     tc_words_add(&changes_label, tc_words_protocol(h->result), "view changes");
     if (changes)
@@ -95,28 +122,54 @@ void tc_html_phases(struct tc_html *h)
         tc_buf_duration(h->out, end > begin ? end - begin : 0);
         tc_buf_add(h->out, "</td>");
         tc_cell_count(h, "decisions", phase, "decisions");
-        tc_cell_rate(h, "per second", phase, "decisions_per_s");
-        tc_cell_duration(h, "latency p50", phase, "latency_p50_ns");
-        tc_cell_duration(h, "latency p95", phase, "latency_p95_ns");
-        tc_cell_duration(h, "latency p99", phase, "latency_p99_ns");
+        for (size_t k = 0; k < sizeof speeds / sizeof *speeds; k++)
+            has_bound |= add_speed(h, phase, &speeds[k]);
         if (changes) {
             tc_cell_begin(h, tc_buf_get(&changes_label), "num");
             tc_buf_count(h->out, count_view_changes(h->result, tc_json_string(phase, "name")));
             tc_buf_add(h->out, "</td>");
         }
         if (operations)
-            tc_cell_rate(h, "operations/s", phase, "operations_per_s");
+            has_bound |= add_speed(h, phase, &operation_speed);
         tc_buf_add(h->out, "</tr>\n");
     }
     tc_buf_add(h->out, "</tbody></table>\n");
+    if (has_bound)
+        tc_buf_add(h->out,
+                   "<p class=\"note\">What is not judged depends on the processor, which is only modelled here. "
+                   "The plots of these values show the model's speed, not the program's: a live run measures "
+                   "that.</p>\n");
     tc_buf_free(&changes_name);
     tc_buf_free(&changes_label);
     add_recoveries(h);
 }
 
+static const char *name_values(const struct tc_html *h)
+{
+    return tc_world_of(tc_json_string(h->result, "world"))->has_machines ? "Modelled" : "Measured";
+}
+
+void tc_html_unjudged(struct tc_html *h)
+{
+    const json_t *threshold;
+    size_t i;
+    json_array_foreach(json_object_get(h->result, "thresholds"), i, threshold)
+    {
+        if (!tc_json_is_processor_bound(threshold))
+            continue;
+        tc_buf_add(h->out, "<p class=\"note\"><b>Not judged:</b> the threshold <code>");
+        tc_html_text(h, tc_json_string(threshold, "metric"));
+        tc_buf_add(h->out, " ");
+        tc_html_text(h, tc_json_string(threshold, "condition"));
+        tc_buf_add(h->out, "</code> ");
+        tc_html_text(h, tc_json_string(threshold, "reason"));
+        tc_buf_add(h->out, "</p>\n");
+    }
+}
+
 void tc_html_thresholds(struct tc_html *h)
 {
-    static const char *const names[] = {"Threshold", "Condition", "Met", "Measured"};
+    const char *const names[] = {"Threshold", "Condition", "Met", name_values(h)};
     const json_t *list = json_object_get(h->result, "thresholds"), *threshold;
     size_t i;
     if (json_array_size(list) == 0)
@@ -126,14 +179,22 @@ void tc_html_thresholds(struct tc_html *h)
     json_array_foreach(list, i, threshold)
     {
         bool met = tc_json_true(threshold, "met");
+        const bool is_judged = !tc_json_is_processor_bound(threshold);
         tc_buf_add(h->out, "<tr>");
         tc_cell_text(h, "threshold", tc_json_string(threshold, "metric"));
         tc_cell_text(h, "condition", tc_json_string(threshold, "condition"));
         tc_cell_begin(h, "met", "");
-        tc_buf_format(h->out, "<span class=\"pill %s\">%s</span></td>", met ? "good" : "bad", met ? "met" : "missed");
+        tc_buf_format(h->out, "<span class=\"pill %s\">%s</span></td>",
+                      met         ? "good"
+                      : is_judged ? "bad"
+                                  : "mute",
+                      met         ? "met"
+                      : is_judged ? "missed"
+                                  : "not judged");
         struct tc_buf value = {0};
-        tc_json_threshold_value(threshold, &value);
-        tc_cell_last(h, "measured", &value);
+        if (is_judged)
+            tc_json_threshold_value(threshold, &value);
+        tc_cell_last(h, tc_json_threshold_verb(threshold), &value);
     }
     tc_buf_add(h->out, "</tbody></table></section>\n");
 }
@@ -152,17 +213,10 @@ static const char *const cost_kinds[][2] = {
 /* Messages of a kind for each decision in a phase of the run; below 0 if they were not measured. */
 static double find_measured_cost(const json_t *result, const char *phase, const char *kind)
 {
-    const json_t *metric;
-    size_t i;
     char tags[96];
     snprintf(tags, sizeof tags, "phase:%s,kind:%s", phase, kind);
-    json_array_foreach(json_object_get(result, "metrics"), i, metric)
-    {
-        if (strcmp(tc_json_string(metric, "name"), "messages_per_decision") == 0 && tc_json_has(metric, "value") &&
-            strcmp(tc_json_string(metric, "tags"), tags) == 0)
-            return tc_json_number(metric, "value");
-    }
-    return -1;
+    const json_t *metric = tc_json_metric(result, "messages_per_decision", tags, "value");
+    return tc_json_has(metric, "value") ? tc_json_number(metric, "value") : -1;
 }
 
 /* The formula's share of one kind, which may have several message types. */
@@ -257,7 +311,7 @@ void tc_html_cost(struct tc_html *h)
 
 void tc_html_metrics(struct tc_html *h)
 {
-    static const char *const names[] = {"Metric", "Of", "Statistic", "Measured"};
+    const char *const names[] = {"Metric", "Of", "Statistic", name_values(h)};
     const json_t *list = json_object_get(h->result, "metrics"), *metric;
     size_t i;
     if (json_array_size(list) == 0)
@@ -274,6 +328,7 @@ void tc_html_metrics(struct tc_html *h)
         struct tc_buf value = {0};
         if (tc_json_has(metric, "value"))
             tc_buf_value(&value, tc_json_number(metric, "value"), tc_json_string(metric, "unit"));
+        tc_buf_add(&value, tc_json_is_processor_bound(metric) ? " (" TC_JSON_PROCESSOR_BOUND ")" : "");
         tc_cell_last(h, "measured", &value);
     }
     tc_buf_add(h->out, "</tbody></table></details></section>\n");

@@ -125,8 +125,13 @@ static void add_threshold_case(struct junit *j, const json_t *threshold)
     open_case(j, tc_buf_get(&name), 0);
     if (tc_json_true(threshold, "met")) {
         tc_buf_add(&j->cases, "/>\n");
+    } else if (tc_json_is_processor_bound(threshold)) {
+        tc_buf_format(&message, "not judged: %s", tc_json_string(threshold, "reason"));
+        add_skipped(j, tc_buf_get(&message));
     } else {
-        tc_buf_format(&message, "%s: %s", tc_buf_get(&name), tc_json_has(threshold, "value") ? "measured " : "");
+        tc_buf_format(&message, "%s: ", tc_buf_get(&name));
+        if (tc_json_has(threshold, "value"))
+            tc_buf_format(&message, "%s ", tc_json_threshold_verb(threshold));
         tc_json_threshold_value(threshold, &message);
         j->sums.failures++;
         add_failure(j, "failure", "threshold", tc_buf_get(&message), NULL);

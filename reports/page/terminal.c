@@ -180,15 +180,25 @@ static void add_threshold_lines(struct terminal *t)
     json_array_foreach(json_object_get(t->result, "thresholds"), i, threshold)
     {
         bool met = tc_json_true(threshold, "met");
+        const bool is_judged = !tc_json_is_processor_bound(threshold);
         if (met && !t->verbose)
             continue;
         tc_buf_add(t->out, "  ");
-        add_painted(t, choose_color(met ? "holds" : "threshold"), met ? "met" : "missed", 13);
+        add_painted(t, choose_color(met ? "holds" : "threshold"),
+                    met         ? "met"
+                    : is_judged ? "missed"
+                                : "not judged",
+                    13);
         add_text_line(t, tc_json_string(threshold, "metric"));
         tc_buf_add(t->out, "  ");
         add_text_line(t, tc_json_string(threshold, "condition"));
-        tc_buf_add(t->out, tc_json_has(threshold, "value") ? ", measured " : ", ");
-        tc_json_threshold_value(threshold, t->out);
+        tc_buf_add(t->out, is_judged ? ", " : ": ");
+        if (is_judged && tc_json_has(threshold, "value"))
+            tc_buf_format(t->out, "%s ", tc_json_threshold_verb(threshold));
+        if (is_judged)
+            tc_json_threshold_value(threshold, t->out);
+        else
+            add_text_line(t, tc_json_string(threshold, "reason"));
         tc_buf_add(t->out, "\n");
     }
 }
@@ -276,6 +286,9 @@ static void add_last_line(struct terminal *t, const char *report_path)
     }
     if (exit_code == 0)
         add_waived_names(t);
+    const size_t unjudged = tc_json_count_unjudged(r);
+    if (exit_code == 0 && unjudged > 0)
+        tc_buf_format(t->out, " (%zu threshold%s not judged)", unjudged, unjudged == 1 ? "" : "s");
     tc_buf_add(t->out, "  ");
     tc_buf_duration(t->out, duration == TC_NEVER_NS ? 0 : duration);
     if (exit_code != 0)

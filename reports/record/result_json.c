@@ -191,6 +191,12 @@ static void set_oracles(json_t *result, struct tc_recorder *r, const struct tc_r
     tc_json_set(result, "first_bad_decision", first_bad_decision(r, protocol, decisive));
 }
 
+static void set_basis(json_t *o, enum tc_basis basis)
+{
+    if (basis != TC_MEASURED)
+        tc_json_set(o, "basis", tc_json_text(basis == TC_MODELLED ? TC_JSON_MODELLED : TC_JSON_PROCESSOR_BOUND));
+}
+
 static json_t *make_metrics(const struct tc_metrics *m)
 {
     json_t *list = json_array();
@@ -203,6 +209,7 @@ static json_t *make_metrics(const struct tc_metrics *m)
         tc_json_set(o, "statistic", tc_json_text(all[i].statistic));
         tc_json_set(o, "value", json_real(all[i].value)); /* null if it is not finite */
         tc_json_set(o, "unit", tc_json_text(all[i].unit));
+        set_basis(o, all[i].basis);
         json_array_append_new(list, o);
     }
     return list;
@@ -287,9 +294,14 @@ static json_t *make_thresholds(const struct tc_report_input *input)
         json_t *o = json_object();
         tc_json_set(o, "metric", tc_json_text(input->thresholds[i].metric));
         tc_json_set(o, "condition", tc_json_text(input->thresholds[i].condition));
-        tc_json_set(o, "met", json_boolean(input->thresholds[i].met));
+        const bool is_judged = input->thresholds[i].basis != TC_PROCESSOR_BOUND;
+        if (is_judged)
+            tc_json_set(o, "met", json_boolean(input->thresholds[i].met));
         const double value = input->thresholds[i].value;
         tc_json_set(o, "value", isnan(value) ? json_null() : json_real(value)); /* null: no samples */
+        set_basis(o, input->thresholds[i].basis);
+        if (!is_judged)
+            tc_json_set(o, "reason", tc_json_text(TC_JSON_UNJUDGED));
         json_array_append_new(list, o);
     }
     return list;
