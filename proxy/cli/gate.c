@@ -123,10 +123,10 @@ static void print_gate_head(const struct parts *p)
             printf(" · %u %s", runs_in[i], tc_worlds[i].label);
     printf("\n");
     for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {
-        if (p->cases[i].world->can_repeat || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
+        if (tc_compare_is_exact(p->cases[i].world) || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
             continue;
-        printf("warning   --baseline needs %d or more runs of a live case: give the suite seeds = %d\n", BASELINE_SEEDS,
-               BASELINE_SEEDS);
+        printf("warning   --baseline needs %d or more runs of a %s case: give the suite seeds = %d\n", BASELINE_SEEDS,
+               p->cases[i].world->label, BASELINE_SEEDS);
         break;
     }
     fflush(stdout);

@@ -10,12 +10,12 @@ struct baseline {
     struct tc_gate_result *result;
     struct tc_archive archive;
     struct tc_runs (*runs)[2]; /* of each case */
-    /* The live cases, which are compared together. */
+    /* The cases in which chance has a part, which are compared together. */
     struct tc_comparison *live;
     uint32_t *live_cases, live_count;
     uint32_t compared;
     struct tc_buf left_out; /* the other cases, and why */
-    bool lacks_runs;        /* a live case has stored runs, but too few of them or of its own */
+    bool lacks_runs;        /* such a case has stored runs, but too few of them or of its own */
     struct tc_buf worse;    /* the cases that are worse, and not in quarantine */
 };
 
@@ -45,6 +45,12 @@ static struct tc_runs *find_stored(struct baseline *b, const json_t *result, cha
 
 static int report_case(struct baseline *b, uint32_t at, const struct tc_comparison *c, struct tc_error *err)
 {
+    struct tc_buf bound = {0};
+    tc_compare_list_bound(c, &bound);
+    if (bound.len > 0)
+        tc_gate_remark(&b->result->cases[at].remarks, TC_GATE_UNCOMPARED, "speed", "with the baseline: %s",
+                       tc_buf_get(&bound));
+    tc_buf_free(&bound);
     b->compared++;
     for (size_t i = 0; i < c->count; i++) {
         if (!c->list[i].is_worse)
@@ -68,23 +74,23 @@ static int compare_case(struct baseline *b, uint32_t at, struct tc_error *err)
         leave_out(b, at, "no run has a result");
     if (status < 0 || own->count == 0)
         return status;
-    const bool can_repeat = tc_world_of(tc_json_string(own->first, "world"))->can_repeat;
+    const struct tc_world *world = tc_world_of(tc_json_string(own->first, "world"));
     struct tc_runs *stored = find_stored(b, own->first, why);
-    if (stored && can_repeat)
+    if (stored && world->can_repeat)
         tc_runs_match_seeds(stored, own);
     if (!stored || own->count == 0) {
         leave_out(b, at, stored ? "stored runs have other seeds" : why);
         return 0;
     }
     if (b->live_count == TC_DIFFERENCES_MAX / TC_GAUGES_MAX) {
-        leave_out(b, at, "too many live cases");
+        leave_out(b, at, "too many cases with real processes");
         return 0;
     }
     if (tc_compare(c, stored, own, names, TC_COMPARE_STORED, NULL) < 0) {
         leave_out(b, at, "no values that both have");
         return 0;
     }
-    if (can_repeat) {
+    if (tc_compare_is_exact(world)) {
         tc_compare_find_simulated(c);
         return report_case(b, at, c, err);
     }
@@ -102,8 +108,8 @@ static int compare_live(struct baseline *b, struct tc_error *err)
             status = report_case(b, b->live_cases[i], c, err);
             continue;
         }
-        snprintf(why, sizeof why, "%zu stored and %zu new live runs, %zu of each are needed", c->a->count, c->b->count,
-                 c->runs_needed);
+        snprintf(why, sizeof why, "%zu stored and %zu new %s runs, %zu of each are needed", c->a->count, c->b->count,
+                 tc_world_label(tc_json_string(c->b->first, "world")), c->runs_needed);
         leave_out(b, b->live_cases[i], why);
         b->lacks_runs = true;
     }

@@ -69,6 +69,7 @@ static void write_command(const struct tc_gate_request *request, const struct tc
     add_option(line, "--cluster", e->cluster);
     add_option(line, "--bug", request->bug);
     add_option(line, "--world", c->world->name);
+    add_option(line, "--date", c->world->has_machines ? request->date : NULL);
     for (uint32_t i = 0; i < e->threshold_count; i++) {
         snprintf(line->texts[i], sizeof line->texts[i], "%s=%s", e->thresholds[i].metric, e->thresholds[i].condition);
         add_option(line, "--threshold", line->texts[i]);

@@ -1,4 +1,4 @@
-/* Makes the runs of a gate: simulated ones in parallel, live ones alone, those that missed their premise again,
+/* Makes the runs of a gate: those in virtual time in parallel, live ones alone, those that missed their premise again,
  * until the time is over. */
 #define _GNU_SOURCE
 #include "gate.h"

@@ -21,9 +21,10 @@ struct tc_gate_request {
     const char *lua_dir; /* for --lua-dir of each run; NULL: not given */
     const char *library; /* the directory that the runs use, given or not */
     const char *bug;     /* for --bug of each run; NULL: none */
+    const char *date;    /* for --date of each run in a world that has_machines */
     uint64_t first_seed; /* of the cases that do not list theirs */
     uint64_t budget_ns;  /* 0: no limit */
-    uint32_t jobs;       /* simulated runs at a time */
+    uint32_t jobs;       /* runs in virtual time that take place at once */
     bool quiet;          /* show no progress */
     bool terminal;       /* standard output is a terminal: progress is one line that changes */
     /* Comparisons with another build: compare.h. */
@@ -45,7 +46,7 @@ int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result
 
 /* ---- plan.c ---- */
 
-/* Adds the cases and their runs to the result: the simulated ones first. TC_EMEMORY. */
+/* Adds the cases and their runs to the result: those in virtual time first. TC_EMEMORY. */
 int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err);
 
 /* ---- replicas.c ---- */

@@ -55,7 +55,7 @@ static void find_breaches(struct findings *f)
     }
     json_array_foreach(json_object_get(f->result, "thresholds"), i, item)
     {
-        if (!tc_json_true(item, "met") && !is_held(f, tc_json_string(item, "metric")) && !f->threshold)
+        if (tc_json_is_missed(item) && !is_held(f, tc_json_string(item, "metric")) && !f->threshold)
             f->threshold = item;
     }
 }
@@ -79,7 +79,8 @@ static void describe_breach(const struct findings *f, struct tc_gate_run *run)
 static void describe_threshold(const struct findings *f, struct tc_gate_run *run)
 {
     struct tc_buf text = {0};
-    tc_buf_format(&text, "%s expected, measured ", tc_json_string(f->threshold, "condition"));
+    tc_buf_format(&text, "%s expected, %s ", tc_json_string(f->threshold, "condition"),
+                  tc_json_threshold_verb(f->threshold));
     tc_json_threshold_value(f->threshold, &text);
     run->verdict = TC_GATE_THRESHOLD;
     tc_gate_set_text(&run->finding, tc_json_string(f->threshold, "metric"));
@@ -219,6 +220,8 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
         judge_exit("", run);
         if (run->exit_code <= 3)
             run->verdict = TC_GATE_ERROR;
+        if (run->exit_code == 77 && tc_world_of(result->cases[run->at].world)->has_machines)
+            run->verdict = TC_GATE_SKIPPED;
         tc_gate_set_text(&run->text, *last_line ? last_line : err.text);
         if (run->dir)
             tc_out_forget_directory(run->dir);
@@ -231,6 +234,7 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
     const char *repeat = json_string_value(json_array_get(json_object_get(json, "repeat"), 0));
     tc_gate_set_text(&run->repeat, repeat ? repeat : run->repeat);
     read_claims(json, run);
+    tc_gate_remark_thresholds(&run->remarks, json);
     count_oracles(json, run);
     if (run->exit_code != 0)
         find_breaches(&f);

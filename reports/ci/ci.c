@@ -69,7 +69,7 @@ static const char *find_metric(const json_t *result)
     size_t i;
     json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
     {
-        if (!tc_json_true(threshold, "met"))
+        if (tc_json_is_missed(threshold))
             return tc_json_string(threshold, "metric");
     }
     return "";
@@ -127,6 +127,7 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir)
         copy_text(item, "dir", dir);
         copy_details(item, result);
         copy_found(item, result, dir);
+        tc_gate_remark_thresholds(&ci->remarks, result);
     }
     json_decref(entry);
     json_decref(result);

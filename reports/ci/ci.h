@@ -21,7 +21,7 @@ struct tc_ci {
      * equal ones share an annotation), `text` (the same in a sentence), `because`, `first_bad`, `repeat` (a command
      * line), `dir` (run directory), `file` (of the scenario), `time` (how long it took). And `weight`, see below. */
     json_t *cases;
-    /* Of a gate, else NULL: objects with `kind`, `text` and perhaps `cases`; and its verdict, which is static. */
+    /* Objects with `kind`, `text` and perhaps `cases`, or NULL; and the verdict of a gate, which is static, or NULL. */
     json_t *remarks;
     const char *verdict;
 };

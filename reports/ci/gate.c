@@ -10,9 +10,7 @@ static void set_text(json_t *item, const char *name, const char *text)
 
 static enum tc_ci_weight choose_weight(enum tc_gate_verdict verdict)
 {
-    return !tc_gate_fails(verdict)                                         ? TC_CI_PASSED
-           : verdict == TC_GATE_INCONCLUSIVE || verdict == TC_GATE_NOT_RUN ? TC_CI_UNSURE
-                                                                           : TC_CI_FAILED;
+    return !tc_gate_fails(verdict) ? TC_CI_PASSED : verdict <= TC_GATE_NOT_RUN ? TC_CI_UNSURE : TC_CI_FAILED;
 }
 
 /* The real time of all runs of a case. */

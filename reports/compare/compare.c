@@ -1,8 +1,6 @@
 /* The values of two builds, and what differs. */
 #include "compare.h"
 
-#include "proxy/base/worlds.h"
-
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,9 +19,12 @@ static void list_values(struct tc_comparison *c, unsigned kinds, bool either_way
     const bool has_virtual_time = tc_world_of(tc_json_string(c->a->first, "world"))->has_virtual_time;
     for (size_t i = 0; i < tc_gauge_count; i++) {
         const struct tc_gauge *gauge = &tc_gauges[i];
-        if (!(kinds & (has_virtual_time ? TC_GAUGE_LASTING : gauge->kind)) || !is_measured(c->a, i) ||
-            !is_measured(c->b, i))
+        if (!(kinds & (has_virtual_time ? TC_GAUGE_LASTING : gauge->kind)))
             continue;
+        if (!is_measured(c->a, i) || !is_measured(c->b, i)) {
+            c->bound |= (c->a->bound | c->b->bound) & UINT32_C(1) << i;
+            continue;
+        }
         c->gauges[c->count] = gauge;
         c->list[c->count++] = (struct tc_difference){
             .a = {c->a->values[i], c->a->count},
@@ -99,6 +100,11 @@ int tc_compare_find(struct tc_comparison *list, size_t count, struct tc_error *e
     }
     free(all);
     return 0;
+}
+
+bool tc_compare_is_exact(const struct tc_world *world)
+{
+    return world->can_repeat && !world->has_processes;
 }
 
 void tc_compare_find_simulated(struct tc_comparison *c)

@@ -2,6 +2,7 @@
 #ifndef TC_COMPARE_H
 #define TC_COMPARE_H
 
+#include "proxy/base/worlds.h"
 #include "reports/json.h"
 #include "reports/statistics/statistics.h"
 
@@ -13,7 +14,7 @@
 
 /* The machine decides about timings, such as a latency in a live run: they can only be compared between runs on one
  * machine at one time. The replicas decide about the others, such as messages per decision, and about all values of a
- * simulated run: they can be compared with the runs of last year. */
+ * run in virtual time: they can be compared with the runs of last year. */
 enum tc_gauge_kind { TC_GAUGE_TIMING = 1, TC_GAUGE_LASTING = 2, TC_GAUGE_ANY = 3 };
 
 struct tc_gauge {
@@ -28,8 +29,9 @@ struct tc_gauge {
 extern const struct tc_gauge tc_gauges[];
 extern const size_t tc_gauge_count;
 
-/* The value in a run's result; NaN if it was not measured. */
-double tc_gauge_read(const struct tc_gauge *gauge, const json_t *result);
+/* The value in a run's result; NaN if it was not measured. If it depends on a modelled processor, it is NaN as well,
+ * and *is_bound is true. */
+double tc_gauge_read(const struct tc_gauge *gauge, const json_t *result, bool *is_bound);
 
 /* ---- runs.c: the runs of one build ---- */
 
@@ -38,6 +40,7 @@ struct tc_runs {
     size_t left_out; /* runs that ended before their end, and those beyond TC_SAMPLE_MAX */
     char (*dirs)[TC_RUN_PATH_MAX];
     double (*values)[TC_SAMPLE_MAX]; /* of each gauge, the value of each run; NaN if not measured */
+    uint32_t bound;                  /* bit set of the gauges that are processor-bound in any run */
     uint64_t seeds[TC_SAMPLE_MAX];
     json_t *first;                 /* result.json of the first run */
     char began[TC_SAMPLE_MAX][24]; /* UTC; the runs are in this order */
@@ -87,6 +90,7 @@ struct tc_comparison {
     const struct tc_gauge *gauges[TC_GAUGES_MAX];
     struct tc_difference list[TC_GAUGES_MAX]; /* one for each gauge */
     size_t count;
+    uint32_t bound;     /* bit set of tc_gauges: left out, because they are processor-bound in a run */
     size_t runs_needed; /* of each build; with fewer, no difference can be told from chance */
     bool can_tell;
     bool in_turn;                /* runs of both took place at one time, so that the machine's load was the same */
@@ -110,8 +114,12 @@ int tc_compare(struct tc_comparison *out, const struct tc_runs *a, const struct 
  * TC_EMEMORY. */
 int tc_compare_find(struct tc_comparison *list, size_t count, struct tc_error *err);
 
-/* The same for one comparison of simulated runs with the same seeds: nothing in them is chance, so that the
- * median difference over the seeds counts as it is. */
+/* Whether a run of this world is the same on another day and with another build, except for what the build changes.
+ * Real programs are not: another date or another build gives their threads another order. */
+bool tc_compare_is_exact(const struct tc_world *world);
+
+/* The same as tc_compare_find for one comparison of such runs with the same seeds: nothing in them is chance, so that
+ * the median difference over the seeds counts as it is. */
 void tc_compare_find_simulated(struct tc_comparison *comparison);
 
 /* "worse", "better", "unclear" if the difference may be chance, "" if it does not matter. Static. */
@@ -122,6 +130,9 @@ const char *tc_compare_word(const struct tc_difference *difference);
 void tc_compare_change(const struct tc_difference *difference, const char *unit, char text[static 32]);
 void tc_compare_sum_up(const struct tc_comparison *comparison, struct tc_buf *out);
 const char *tc_compare_caveat(const struct tc_comparison *comparison);
+
+/* Adds the titles of the values that are left out as processor-bound, and the reason; nothing if there are none. */
+void tc_compare_list_bound(const struct tc_comparison *comparison, struct tc_buf *out);
 
 /* The comparison for the terminal. */
 void tc_compare_terminal(const struct tc_comparison *comparison, bool color, struct tc_buf *out);

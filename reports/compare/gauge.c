@@ -24,23 +24,22 @@ const size_t tc_gauge_count = sizeof tc_gauges / sizeof *tc_gauges;
 
 static double find_metric(const json_t *result, const char *name, const char *tags, const char *statistic)
 {
-    const json_t *metric;
-    size_t i;
-    json_array_foreach(json_object_get(result, "metrics"), i, metric)
-    {
-        if (strcmp(tc_json_string(metric, "name"), name) == 0 && strcmp(tc_json_string(metric, "tags"), tags) == 0 &&
-            strcmp(tc_json_string(metric, "statistic"), statistic) == 0 && tc_json_has(metric, "value"))
-            return tc_json_number(metric, "value");
-    }
-    return NAN;
+    const json_t *metric = tc_json_metric(result, name, tags, statistic);
+    return tc_json_has(metric, "value") ? tc_json_number(metric, "value") : NAN;
 }
 
-double tc_gauge_read(const struct tc_gauge *gauge, const json_t *result)
+double tc_gauge_read(const struct tc_gauge *gauge, const json_t *result, bool *is_bound)
 {
     const char *work = find_metric(result, "throughput", "", "count") > 0 ? "throughput" : "decisions";
     const bool is_processor = strcmp(gauge->name, PROCESSOR) == 0;
     const char *counted = is_processor ? gauge->tags : strcmp(gauge->statistic, "rate") == 0 ? gauge->name : work;
-    if (strcmp(counted, work) != 0)
+    const bool applies = strcmp(counted, work) == 0;
+    /* Real processor time under a scheduler of turncoat's is mostly the price of being traced. */
+    *is_bound =
+        applies &&
+        (is_processor ? tc_world_of(tc_json_string(result, "world"))->has_machines
+                      : tc_json_is_processor_bound(tc_json_metric(result, gauge->name, gauge->tags, gauge->statistic)));
+    if (!applies || *is_bound)
         return NAN;
     if (!is_processor)
         return find_metric(result, gauge->name, gauge->tags, gauge->statistic);

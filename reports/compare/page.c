@@ -91,7 +91,7 @@ static void add_build(struct tc_html *h, const struct tc_comparison *c, int side
 
 static void add_head(struct tc_html *h, const struct tc_comparison *c)
 {
-    struct tc_buf title = {0}, sum = {0};
+    struct tc_buf title = {0}, sum = {0}, bound = {0};
     const char *tone = "mute";
     for (size_t i = 0; i < c->count; i++)
         tone = c->list[i].is_worse ? "bad" : c->list[i].is_better && strcmp(tone, "mute") == 0 ? "good" : tone;
@@ -110,6 +110,9 @@ static void add_head(struct tc_html *h, const struct tc_comparison *c)
     add_build(h, c, 0);
     add_build(h, c, 1);
     tc_html_pair(h, "Also differs", c->other);
+    tc_compare_list_bound(c, &bound);
+    tc_html_pair(h, "Not compared", tc_buf_get(&bound));
+    tc_buf_free(&bound);
     tc_buf_add(h->out, "</dl>");
     if (*tc_compare_caveat(c))
         tc_buf_format(h->out, "<p class=\"note\">%s</p>", tc_compare_caveat(c));
@@ -138,7 +141,10 @@ int tc_compare_page(const struct tc_comparison *c, const char *dir, struct tc_er
     if (status == 0) {
         add_head(&h, c);
         add_values(&h, c);
-        tc_html_section(&h, "plots", "Side by side", "");
+        tc_html_section(&h, "plots", "Side by side",
+                        tc_world_of(tc_json_string(h.result, "world"))->has_machines
+                            ? "In virtual time. Values that are not compared show the speed of the modelled processor."
+                            : "");
         tc_html_plot(&h, json_array_get(plots, 0));
         tc_buf_add(&out, "<div class=\"pairs\">\n");
         for (size_t i = 1; i < json_array_size(plots); i++)

@@ -70,8 +70,11 @@ static int add_run(void *self, const char *dir, json_t *result, struct tc_error 
         return status;
     }
     snprintf(runs->dirs[runs->count], sizeof *runs->dirs, "%s", dir);
-    for (size_t i = 0; i < tc_gauge_count; i++)
-        runs->values[i][runs->count] = tc_gauge_read(&tc_gauges[i], result);
+    for (size_t i = 0; i < tc_gauge_count; i++) {
+        bool is_bound;
+        runs->values[i][runs->count] = tc_gauge_read(&tc_gauges[i], result, &is_bound);
+        runs->bound |= (uint32_t)is_bound << i;
+    }
     runs->seeds[runs->count] = strtoull(tc_json_string(result, "seed"), NULL, 0);
     snprintf(runs->began[runs->count], sizeof *runs->began, "%s",
              tc_json_string(json_object_get(result, "environment"), "started"));

@@ -1,6 +1,5 @@
 /* The comparison for the terminal. */
 #include "compare.h"
-#include "proxy/base/worlds.h"
 #include "reports/words.h"
 
 #include <math.h>
@@ -93,6 +92,19 @@ const char *tc_compare_caveat(const struct tc_comparison *c)
                  "'turncoat gate --against' runs two builds in turn.";
 }
 
+void tc_compare_list_bound(const struct tc_comparison *c, struct tc_buf *out)
+{
+    const char *before = "";
+    for (size_t i = 0; i < tc_gauge_count; i++) {
+        if (!(c->bound >> i & 1))
+            continue;
+        tc_buf_add(out, before);
+        tc_words_add(out, tc_words_protocol(c->a->first), tc_gauges[i].title);
+        before = "; ";
+    }
+    tc_buf_add(out, c->bound ? " (the processor is only modelled here; live runs compare what depends on it)" : "");
+}
+
 static void add_build(const struct tc_comparison *c, int side, bool color, struct tc_buf *out)
 {
     const struct tc_runs *runs = side == 0 ? c->a : c->b;
@@ -117,6 +129,8 @@ void tc_compare_terminal(const struct tc_comparison *c, bool color, struct tc_bu
     tc_buf_format(out, "\n%*s%12s%12s%12s\n", 40, "", "A", "B", "change");
     for (size_t i = 0; i < c->count; i++)
         add_row(c, i, color, out);
+    tc_buf_add(out, c->bound ? "\nNot compared: " : "");
+    tc_compare_list_bound(c, out);
     tc_buf_add(out, "\n");
     tc_compare_sum_up(c, out);
     tc_buf_format(out, "\n%s%s", caveat, *caveat ? "\n" : "");

@@ -135,6 +135,8 @@ int tc_gate_exit_code(const struct tc_gate_result *r)
     case TC_GATE_INCONCLUSIVE:
     case TC_GATE_NOT_RUN:
         return 3;
+    case TC_GATE_SKIPPED:
+        return 77;
     default:
         return 0;
     }
@@ -150,9 +152,9 @@ const char *tc_gate_why(const struct tc_gate_result *r)
 const char *tc_gate_verdict_name(enum tc_gate_verdict verdict)
 {
     static const char *const names[TC_GATE_VERDICTS] = {
-        [TC_GATE_PASSED] = "passed",    [TC_GATE_QUARANTINED] = "quarantined", [TC_GATE_INCONCLUSIVE] = "inconclusive",
-        [TC_GATE_NOT_RUN] = "not run",  [TC_GATE_THRESHOLD] = "threshold",     [TC_GATE_ERROR] = "error",
-        [TC_GATE_VIOLATED] = "violated"};
+        [TC_GATE_PASSED] = "passed",     [TC_GATE_QUARANTINED] = "quarantined", [TC_GATE_INCONCLUSIVE] = "inconclusive",
+        [TC_GATE_NOT_RUN] = "not run",   [TC_GATE_THRESHOLD] = "threshold",     [TC_GATE_ERROR] = "error",
+        [TC_GATE_VIOLATED] = "violated", [TC_GATE_SKIPPED] = "skipped"};
     return names[verdict];
 }
 

@@ -15,6 +15,7 @@
 enum tc_gate_verdict {
     TC_GATE_PASSED = 0,
     TC_GATE_QUARANTINED,  /* all that was found is in quarantine: counts as passed */
+    TC_GATE_SKIPPED,      /* its world cannot run on this machine */
     TC_GATE_INCONCLUSIVE, /* also after repetitions, if it missed its premise */
     TC_GATE_NOT_RUN,      /* the time was over, or the gate was interrupted */
     TC_GATE_THRESHOLD,
@@ -61,6 +62,7 @@ struct tc_gate_result {
     char name[TC_NAME_MAX]; /* the suite's */
     char dir[640];          /* the gate's directory */
     char started[32];       /* UTC */
+    char date[32];          /* at which the runs with modelled machines begin; "": there are none */
     const char *command;    /* as typed. Borrowed */
     struct tc_gate_case *cases;
     struct tc_gate_run *runs; /* in the order in which they were planned; repetitions at the end */
@@ -86,16 +88,22 @@ void tc_gate_note(struct tc_gate_result *result, const char *format, ...) __attr
  * kept; a `name` of NULL stands for the text. */
 void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-#define TC_GATE_BROKEN     "broken"       /* a claim */
-#define TC_GATE_OPEN       "open"         /* a claim */
-#define TC_GATE_WAIVED     "waived"       /* an open claim */
-#define TC_GATE_SET_ASIDE  "set aside"    /* the findings of an oracle */
-#define TC_GATE_REPEATED   "repeated"     /* an earlier try */
-#define TC_GATE_UNCOMPARED "not compared" /* with the baseline */
-#define TC_GATE_NOTE       "note"         /* of a run */
-#define TC_GATE_REPLICAS   "replicas"     /* which ones ran */
-#define TC_GATE_JUDGED     "judged"       /* how many oracles */
+#define TC_GATE_BROKEN     "broken"         /* a claim */
+#define TC_GATE_OPEN       "open"           /* a claim */
+#define TC_GATE_WAIVED     "waived"         /* an open claim */
+#define TC_GATE_SET_ASIDE  "set aside"      /* the findings of an oracle */
+#define TC_GATE_REPEATED   "repeated"       /* an earlier try */
+#define TC_GATE_UNCOMPARED "not compared"   /* with the baseline */
+#define TC_GATE_UNJUDGED   "not judged"     /* a threshold */
+#define TC_GATE_UNSTEADY   "may not repeat" /* a run in a world that repeats others */
+#define TC_GATE_NOTE       "note"           /* of a run */
+#define TC_GATE_REPLICAS   "replicas"       /* which ones ran */
+#define TC_GATE_JUDGED     "judged"         /* how many oracles */
 
+/* Adds a remark for each threshold that a run's result.json does not judge. */
+void tc_gate_remark_thresholds(json_t **remarks, const json_t *result);
+/* How many remarks of this kind the cases have. */
+uint32_t tc_gate_count_remarks(const struct tc_gate_result *result, const char *kind);
 /* Whether a remark says why its case fails. Others also stand by cases that pass. */
 bool tc_gate_is_reason(const json_t *remark);
 /* The other remarks of all cases, each once and the weightiest kind first, as objects with `kind`, `text`, and `cases`:
@@ -113,7 +121,8 @@ uint32_t tc_gate_nth(const struct tc_gate_result *result, uint32_t nth);
 uint32_t tc_gate_count(const struct tc_gate_result *result, enum tc_gate_verdict verdict);
 /* The verdict of all cases. A gate without a case that passed has proved nothing: it is inconclusive. */
 enum tc_gate_verdict tc_gate_total(const struct tc_gate_result *result);
-/* 130 interrupted, 1 violated, that of the first run with an error, 2 threshold, 3 inconclusive or not run, else 0. */
+/* 130 interrupted, 1 violated, that of the first run with an error, 2 threshold, 3 inconclusive or not run, 77 skipped,
+ * else 0. */
 int tc_gate_exit_code(const struct tc_gate_result *result);
 /* Why a gate fails in which no case does; NULL for all others. Static. */
 const char *tc_gate_why(const struct tc_gate_result *result);

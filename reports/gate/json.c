@@ -73,6 +73,7 @@ json_t *tc_gate_json(const struct tc_gate_result *r)
     tc_json_set(o, "name", tc_json_text(r->name));
     tc_json_set(o, "command", tc_json_text(r->command));
     tc_json_set(o, "started", tc_json_text(r->started));
+    set_text(o, "date", r->date);
     tc_json_set(o, "verdict", tc_json_text(r->interrupted ? "interrupted" : tc_gate_verdict_name(tc_gate_total(r))));
     tc_json_set(o, "exit", json_integer(tc_gate_exit_code(r)));
     tc_json_set(o, "seconds", json_real(r->seconds));

@@ -68,7 +68,7 @@ static void add_left_out(const struct tc_gate_result *r, uint32_t at, struct tc_
         char name[512];
         const char *kind = tc_json_string(remark, "kind");
         if (strcmp(kind, TC_GATE_WAIVED) != 0 && strcmp(kind, TC_GATE_SET_ASIDE) != 0 &&
-            strcmp(kind, TC_GATE_UNCOMPARED) != 0)
+            strcmp(kind, TC_GATE_UNCOMPARED) != 0 && strcmp(kind, TC_GATE_UNJUDGED) != 0)
             continue;
         snprintf(name, sizeof name, "%s: %s %s", r->cases[at].name, tc_json_string(remark, "name"), kind);
         sums->tests++;

@@ -39,14 +39,60 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
     json_array_append_new(*remarks, remark);
 }
 
+void tc_gate_remark_thresholds(json_t **remarks, const json_t *result)
+{
+    const json_t *threshold;
+    size_t i;
+    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
+    {
+        char name[320];
+        (void)snprintf(name, sizeof name, "threshold %s %s", tc_json_string(threshold, "metric"),
+                       tc_json_string(threshold, "condition"));
+        if (tc_json_is_processor_bound(threshold))
+            tc_gate_remark(remarks, TC_GATE_UNJUDGED, name, "%s: %s", name, tc_json_string(threshold, "reason"));
+    }
+}
+
+uint32_t tc_gate_count_remarks(const struct tc_gate_result *r, const char *kind)
+{
+    const json_t *remark;
+    size_t i;
+    uint32_t count = 0;
+    for (uint32_t at = 0; at < r->case_count; at++)
+        json_array_foreach(r->cases[at].remarks, i, remark) count += has_kind(remark, kind);
+    return count;
+}
+
 bool tc_gate_is_reason(const json_t *remark)
 {
     return has_kind(remark, TC_GATE_BROKEN) || has_kind(remark, TC_GATE_OPEN);
 }
 
-/* A run that was repeated keeps only the claim that it was repeated for, and what was set aside in it. */
-static void add_run(struct tc_gate_case *c, const struct tc_gate_run *run)
+/* The seed decides how fast the modelled processor is, so other runs of the case may have judged the threshold. */
+static void add_unjudged(struct tc_gate_result *r, uint32_t at, const json_t *remark)
 {
+    char share[48] = "";
+    const json_t *other;
+    size_t k;
+    uint32_t runs = 0, unjudged = 0;
+    for (uint32_t i = 0; i < r->run_count; i++) {
+        const struct tc_gate_run *run = &r->runs[i];
+        if (run->at != at || run->is_other || run->is_repeated || run->oracles == 0)
+            continue;
+        runs++;
+        json_array_foreach(run->remarks, k, other) unjudged += json_equal((json_t *)other, (json_t *)remark) != 0;
+    }
+    if (unjudged < runs)
+        (void)snprintf(share, sizeof share, "in %u of %u runs, ", unjudged, runs);
+    if (unjudged > 0)
+        tc_gate_remark(&r->cases[at].remarks, TC_GATE_UNJUDGED, tc_json_string(remark, "name"), "%s%s", share,
+                       tc_json_string(remark, "text"));
+}
+
+/* A run that was repeated keeps only the claim that it was repeated for, and what was set aside in it. */
+static void add_run(struct tc_gate_result *r, const struct tc_gate_run *run)
+{
+    struct tc_gate_case *c = &r->cases[run->at];
     const json_t *remark;
     size_t i;
     json_array_foreach(run->remarks, i, remark)
@@ -59,6 +105,8 @@ static void add_run(struct tc_gate_case *c, const struct tc_gate_run *run)
             else
                 tc_gate_remark(&c->remarks, TC_GATE_REPEATED, NULL, "seed 0x%08llx missed its %s (%s)",
                                (unsigned long long)run->seed, text, run->dir ? run->dir : "");
+        } else if (has_kind(remark, TC_GATE_UNJUDGED)) {
+            add_unjudged(r, run->at, remark);
         } else if (!(run->is_repeated && tc_gate_is_reason(remark)) && (name || !is_full)) {
             tc_gate_remark(&c->remarks, tc_json_string(remark, "kind"), name, "%s", text);
         }
@@ -72,13 +120,13 @@ void tc_gate_collect_remarks(struct tc_gate_result *r)
         const struct tc_gate_run *decisive = tc_gate_decisive(r, at), *least = NULL;
         bool has_run = false;
         if (decisive && !decisive->is_other)
-            add_run(c, decisive);
+            add_run(r, decisive);
         for (uint32_t i = 0; i < r->run_count; i++) {
             const struct tc_gate_run *run = &r->runs[i];
             if (run->at != at || run->is_other)
                 continue;
-            has_run |= run->exit_code >= 0;
-            add_run(c, run);
+            has_run |= run->exit_code >= 0 && run->verdict != TC_GATE_SKIPPED;
+            add_run(r, run);
             if (run->oracles > 0 && !run->is_repeated && (!least || run->judged < least->judged))
                 least = run;
         }
@@ -137,6 +185,8 @@ json_t *tc_gate_group_remarks(const struct tc_gate_result *r)
     json_t *groups = json_array();
     add_groups(r, TC_GATE_SET_ASIDE, SIZE_MAX, groups);
     add_groups(r, TC_GATE_WAIVED, SIZE_MAX, groups);
+    add_groups(r, TC_GATE_UNJUDGED, SIZE_MAX, groups);
+    add_groups(r, TC_GATE_UNSTEADY, SIZE_MAX, groups);
     add_groups(r, TC_GATE_REPEATED, SIZE_MAX, groups);
     add_groups(r, TC_GATE_UNCOMPARED, SIZE_MAX, groups);
     add_groups(r, TC_GATE_REPLICAS, NAMES_SHOWN, groups);

@@ -132,7 +132,7 @@ static void add_remarks(struct table *t)
     size_t i;
     json_array_foreach(groups, i, group)
     {
-        tc_buf_format(t->out, "  %-13s", tc_json_string(group, "kind"));
+        tc_buf_format(t->out, "  %-12s ", tc_json_string(group, "kind"));
         tc_buf_escape(t->out, TC_ESCAPE_TERMINAL, tc_json_string(group, "text"));
         tc_buf_add(t->out, " · ");
         tc_buf_escape(t->out, TC_ESCAPE_TERMINAL, tc_json_string(group, "cases"));
@@ -153,6 +153,9 @@ static void add_sums(struct table *t)
         tc_buf_format(t->out, "%s%u %s", before, count, tc_gate_verdict_name((enum tc_gate_verdict)verdict));
         before = ", ";
     }
+    const uint32_t unjudged = tc_gate_count_remarks(t->result, TC_GATE_UNJUDGED);
+    if (unjudged > 0)
+        tc_buf_format(t->out, "; %u threshold%s not judged", unjudged, unjudged == 1 ? "" : "s");
 }
 
 void tc_gate_terminal(const struct tc_gate_result *r, bool color, struct tc_buf *out)
@@ -177,7 +180,10 @@ void tc_gate_terminal(const struct tc_gate_result *r, bool color, struct tc_buf 
     if (tc_gate_why(r))
         tc_buf_format(out, "  note         %s\n", tc_gate_why(r));
     tc_buf_add(out, "\n");
-    add_painted(&t, exit_code == 0 ? "\033[1;32m" : "\033[1;31m", exit_code == 0 ? "PASS" : "FAIL", 4);
+    if (tc_gate_total(r) == TC_GATE_SKIPPED && !r->interrupted)
+        add_painted(&t, choose_color(TC_GATE_SKIPPED), "SKIPPED", 4);
+    else
+        add_painted(&t, exit_code == 0 ? "\033[1;32m" : "\033[1;31m", exit_code == 0 ? "PASS" : "FAIL", 4);
     tc_buf_format(out, "  %.0f s   ", r->seconds);
     if (exit_code != 0)
         tc_buf_format(out, "exit %d   ", exit_code);

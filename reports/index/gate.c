@@ -57,6 +57,10 @@ static void add_head(struct tc_html *h, const struct tc_gate_result *r)
     else
         tc_buf_format(h->out, "</span></p>\n<h1>%u of %u cases did not pass</h1>\n", r->case_count - good,
                       r->case_count);
+    const uint32_t unjudged = tc_gate_count_remarks(r, TC_GATE_UNJUDGED);
+    if (unjudged > 0)
+        tc_buf_format(h->out, "<p class=\"note\"><b>%u threshold%s not judged</b>: see the remarks below.</p>\n",
+                      unjudged, unjudged == 1 ? " was" : "s were");
     for (uint32_t i = 0; i < r->note_count; i++) {
         tc_buf_add(h->out, "<p class=\"note\">");
         tc_html_text(h, r->notes[i]);
@@ -76,7 +80,7 @@ static void add_failed(struct tc_html *h, const struct tc_gate_result *r, uint32
     tc_buf_format(h->out, " <span class=\"pill %s\">%s</span></h2>\n<dl class=\"why\">",
                   choose_tone(r->cases[at].verdict), tc_gate_verdict_name(r->cases[at].verdict));
     if (run) {
-        tc_html_pair(h, "What differs", run->text ? run->text : "");
+        tc_html_pair(h, run->verdict == TC_GATE_SKIPPED ? "Why" : "What differs", run->text ? run->text : "");
         tc_html_pair(h, "Because", run->because ? run->because : "");
         tc_html_pair(h, "First bad decision", run->first_bad ? run->first_bad : "");
         tc_html_pair(h, "Found by", run->finding ? run->finding : "");

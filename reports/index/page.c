@@ -42,8 +42,8 @@ static void count_choices(const struct tc_index_runs *runs, const char *member, 
 /* Orders verdicts by how much they need attention; other values by name. */
 static int compare_choices(const char *a, const char *b)
 {
-    static const char *const worst[] = {"violated",    "error",        "threshold", "beyond f",
-                                        "interrupted", "inconclusive", "expected",  "holds"};
+    static const char *const worst[] = {"violated",     "error",   "threshold", "beyond f", "interrupted",
+                                        "inconclusive", "skipped", "expected",  "holds"};
     const size_t count = sizeof worst / sizeof *worst;
     size_t x = 0, y = 0;
     while (x < count && strcmp(worst[x], a) != 0)

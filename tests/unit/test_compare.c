@@ -20,9 +20,10 @@ struct made {
     const char *name, *protocol, *error;
     int replicas, seed;
     double latency_ns;
-    int minute; /* of the start */
+    int minute;        /* of the start */
+    const char *basis; /* of the latency, in a virtual run; NULL: the run is live */
 };
-static const struct made usual = {"correct", "pbft", "", 4, 1, 1e7, 0};
+static const struct made usual = {"correct", "pbft", "", 4, 1, 1e7, 0, NULL};
 
 /* Writes TOP/DIR/result.json. */
 static void write_result(const char *dir, struct made made)
@@ -35,13 +36,14 @@ static void write_result(const char *dir, struct made made)
     tc_buf_add(&text, "{\"version\":\"0.1.0\",\"name\":\"");
     tc_buf_escape(&text, TC_ESCAPE_JSON, made.name);
     tc_buf_format(&text,
-                  "\",\"protocol\":\"%s\",\"world\":\"live\",\"seed\":\"0x%x\",\"error\":\"%s\",\"verdict\":\"holds\","
+                  "\",\"protocol\":\"%s\",\"world\":\"%s\",\"seed\":\"0x%x\",\"error\":\"%s\",\"verdict\":\"holds\","
                   "\"exit\":0,\"args\":[],\"attack\":\"\",\"phases\":[],\"cluster\":{\"id\":\"%s\",\"replicas\":%d},"
                   "\"environment\":{\"started\":\"2026-01-01T00:%02d:%02dZ\"},\"metrics\":["
                   "{\"name\":\"decisions\",\"tags\":\"\",\"statistic\":\"count\",\"value\":50,\"unit\":\"\"},"
                   "{\"name\":\"decision_latency\",\"tags\":\"phase:during\",\"statistic\":\"p50\",\"value\":%.0f,"
-                  "\"unit\":\"ns\"}],\"processor_ns\":1000000000}",
-                  made.protocol, made.seed, made.error, dir, made.replicas, made.minute, made.seed, made.latency_ns);
+                  "\"unit\":\"ns\",\"basis\":\"%s\"}],\"processor_ns\":1000000000}",
+                  made.protocol, made.basis ? "virtual" : "live", made.seed, made.error, dir, made.replicas,
+                  made.minute, made.seed, made.latency_ns, made.basis ? made.basis : "");
     assert_int_equal(tc_out_file(path, "result.json", &text, &err), 0);
     tc_buf_free(&text);
 }
@@ -142,6 +144,10 @@ static void other_clusters_are_not_compared(void **state)
     other.replicas = 7;
     assert_int_equal(compare_with(other, &err), TC_EUSAGE);
     assert_non_null(strstr(err.text, "replicas: 4 and 7"));
+    other = usual;
+    other.basis = TC_JSON_MODELLED;
+    assert_int_equal(compare_with(other, &err), TC_EUSAGE);
+    assert_non_null(strstr(err.text, "world: live and virtual"));
 }
 
 /* Both builds have 12 runs; the second one's latency is higher by a fifth. */
@@ -164,6 +170,36 @@ static void what_is_worse(void **state)
     /* A stored baseline is not compared by what the machine decides. */
     assert_int_equal(tc_compare(&c, &a, &b, names, TC_COMPARE_STORED, &err), TC_EUSAGE);
     assert_non_null(strstr(err.text, "no values"));
+    tc_runs_free(&a);
+    tc_runs_free(&b);
+}
+
+static void only_modelled_times_of_virtual_runs_are_compared(void **state)
+{
+    const char *const names[] = {"a", "b"};
+    struct tc_runs a = {0}, b = {0};
+    struct tc_comparison c;
+    struct tc_error err = {0};
+    struct tc_buf terminal = {0};
+    struct made made = usual;
+    made.basis = TC_JSON_MODELLED;
+    write_runs("short", 12, made);
+    made.latency_ns *= 2;
+    write_runs("long", 12, made);
+    assert_int_equal(read_below(&a, "short", &err), 0);
+    assert_int_equal(read_below(&b, "long", &err), 0);
+    assert_int_equal(tc_compare(&c, &a, &b, names, TC_COMPARE_STORED, &err), 0);
+    assert_int_equal(tc_compare_find(&c, 1, &err), 0);
+    assert_true(c.count == 1 && c.list[0].is_worse);
+    tc_compare_terminal(&c, false, &terminal);
+    assert_non_null(strstr(tc_buf_get(&terminal), "Not compared: processor time per decision ("));
+    made.basis = TC_JSON_PROCESSOR_BOUND;
+    write_result("long/one-more", made);
+    tc_runs_free(&b);
+    assert_int_equal(read_below(&b, "long", &err), 0);
+    assert_int_equal(tc_compare(&c, &a, &b, names, TC_COMPARE_SHOWN, &err), TC_EUSAGE);
+    assert_true(tc_compare_is_exact(TC_WORLD(sim)) && !tc_compare_is_exact(TC_WORLD(virtual)));
+    tc_buf_free(&terminal);
     tc_runs_free(&a);
     tc_runs_free(&b);
 }
@@ -251,6 +287,7 @@ int main(void)
         cmocka_unit_test(directories_that_are_refused),
         cmocka_unit_test(other_clusters_are_not_compared),
         cmocka_unit_test(what_is_worse),
+        cmocka_unit_test(only_modelled_times_of_virtual_runs_are_compared),
         cmocka_unit_test(texts_of_users_stay_text),
         cmocka_unit_test(kinds_of_an_archive),
     };

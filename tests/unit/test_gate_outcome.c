@@ -201,6 +201,64 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
     tc_buf_free(&terminal);
 }
 
+#define UNJUDGED                                                                                                       \
+    "{\"metric\": \"throughput\", \"condition\": \"rate>9\", \"value\": 1, \"basis\": "                                \
+    "\"processor-bound\", \"reason\": \"run it live\"}"
+
+/* Adds a run of the same case. */
+static void read_next_run(int exit_code, const char *text)
+{
+    const struct tc_gate_request request = {.quarantine = &quarantine};
+    write_result(text);
+    struct tc_gate_run *run = tc_gate_add_run(&result);
+    run->exit_code = exit_code;
+    tc_gate_set_text(&run->dir, dir);
+    tc_gate_read_outcome(&request, "no ptrace", &result, result.run_count - 1);
+}
+
+/* Judges the gate; its terminal and junit.xml must contain these texts. */
+static void expect_reports(int exit_code, const char *on_terminal, const char *in_junit)
+{
+    struct tc_buf junit = {0}, terminal = {0};
+    tc_gate_judge(&result);
+    assert_int_equal(tc_gate_exit_code(&result), exit_code);
+    tc_gate_junit(&result, &junit);
+    tc_gate_terminal(&result, false, &terminal);
+    if (!strstr(tc_buf_get(&terminal), on_terminal) || !strstr(tc_buf_get(&junit), in_junit))
+        fail_msg("%s%s", tc_buf_get(&terminal), tc_buf_get(&junit));
+    tc_buf_free(&junit);
+    tc_buf_free(&terminal);
+}
+
+static void a_threshold_that_is_not_judged_is_named_and_fails_nothing(void **state)
+{
+    assert_int_equal(read_run(0, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED)), TC_GATE_PASSED);
+    expect_reports(0, "not judged   threshold throughput rate>9: run it live",
+                   "name=\"a: threshold throughput rate&gt;9 not judged\"><skipped");
+    expect_reports(0, "1 passed; 1 threshold not judged", "skipped=\"1\"");
+    read_run(0, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED));
+    read_next_run(0, CLAIMED("", ORACLE("agreement", "holds"), ""));
+    expect_reports(0, "in 1 of 2 runs, threshold throughput", "in 1 of 2 runs");
+    assert_int_equal(read_run(2, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED "," MISSED)), TC_GATE_THRESHOLD);
+    assert_string_equal(result.runs[0].finding, "decisions");
+    assert_int_equal(read_run(3, CLAIMED(PREMISE, "", UNJUDGED)), TC_GATE_INCONCLUSIVE);
+}
+
+static void a_skipped_run_is_no_pass_and_hides_no_failure(void **state)
+{
+    read_run(0, CLAIMED("", ORACLE("agreement", "holds"), ""));
+    result.cases[0].world = TC_WORLD(virtual)->name;
+    read_next_run(77, NULL);
+    assert_int_equal(result.runs[1].verdict, TC_GATE_SKIPPED);
+    expect_reports(77, "no ptrace", "<error type=\"skipped\" message=\"no ptrace\"");
+    expect_reports(77, "\nSKIPPED ", "errors=\"1\"");
+    read_next_run(3, CLAIMED(PREMISE, "", ""));
+    expect_reports(3, "\nFAIL ", "type=\"inconclusive\"");
+    result.cases[0].world = TC_WORLD(live)->name;
+    read_next_run(77, NULL);
+    assert_int_equal(result.runs[3].verdict, TC_GATE_ERROR);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +270,8 @@ int main(void)
         cmocka_unit_test_setup(only_a_missed_premise_is_repeated, set_up),
         cmocka_unit_test_setup(quarantine_does_not_hide_an_open_claim, set_up),
         cmocka_unit_test_setup(every_report_says_what_a_pass_leaves_out, set_up),
+        cmocka_unit_test_setup(a_threshold_that_is_not_judged_is_named_and_fails_nothing, set_up),
+        cmocka_unit_test_setup(a_skipped_run_is_no_pass_and_hides_no_failure, set_up),
     };
     if (!mkdtemp(out))
         return 1;

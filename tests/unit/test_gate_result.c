@@ -13,7 +13,7 @@ static struct tc_gate_result result;
 /* A gate with a case, and a run, of each of these verdicts. */
 static void make(const enum tc_gate_verdict *verdicts, uint32_t count)
 {
-    static const int exits[TC_GATE_VERDICTS] = {0, 1, 3, -1, 2, 69, 1};
+    static const int exits[TC_GATE_VERDICTS] = {0, 1, 77, 3, -1, 2, 69, 1};
     result = (struct tc_gate_result){.name = "<suite>", .dir = "out/gate", .command = "turncoat gate x"};
     result.cases = calloc(count + 1, sizeof *result.cases);
     result.case_count = count;
@@ -40,12 +40,12 @@ static int get_exit(const enum tc_gate_verdict *verdicts, uint32_t count)
 
 static void the_heaviest_verdict_counts(void **state)
 {
-    static const enum tc_gate_verdict list[] = {TC_GATE_VIOLATED, TC_GATE_ERROR,        TC_GATE_THRESHOLD,
-                                                TC_GATE_NOT_RUN,  TC_GATE_INCONCLUSIVE, TC_GATE_QUARANTINED,
-                                                TC_GATE_PASSED};
-    static const int expected[] = {1, 69, 2, 3, 3, 0, 0};
-    for (uint32_t from = 0; from < 7; from++)
-        assert_int_equal(get_exit(list + from, 7 - from), expected[from]);
+    static const enum tc_gate_verdict list[] = {TC_GATE_VIOLATED,    TC_GATE_ERROR,        TC_GATE_THRESHOLD,
+                                                TC_GATE_NOT_RUN,     TC_GATE_INCONCLUSIVE, TC_GATE_SKIPPED,
+                                                TC_GATE_QUARANTINED, TC_GATE_PASSED};
+    static const int expected[] = {1, 69, 2, 3, 3, 77, 0, 0};
+    for (uint32_t from = 0; from < 8; from++)
+        assert_int_equal(get_exit(list + from, 8 - from), expected[from]);
 }
 
 static void a_gate_that_proved_nothing_is_not_green(void **state)
