@@ -23,6 +23,16 @@ static bool is_small(double part, double whole)
     return part * SMALL <= whole;
 }
 
+/* Adds the computing since the last call to the current phase; returns that of the whole run. */
+static uint64_t count_computing(struct tc_metrics *m)
+{
+    const uint64_t computing_ns = m->processor.read_ns(m->processor.self);
+    assert(computing_ns >= m->processor.counted_ns);
+    m->processor.phase_ns[m->phase] += computing_ns - m->processor.counted_ns;
+    m->processor.counted_ns = computing_ns;
+    return computing_ns;
+}
+
 static void close_window(const struct tc_metrics *m, struct pace *pace, uint64_t now_ns, uint64_t computing_ns)
 {
     if (!is_small((double)(computing_ns - pace->window_computing_ns), (double)now_ns - (double)pace->window_ns))
@@ -36,7 +46,7 @@ void tc_metrics_pace_decision(struct tc_metrics *m, struct pace *pace, uint64_t 
 {
     if (!m->processor.read_ns)
         return;
-    const uint64_t computing_ns = m->processor.read_ns(m->processor.self);
+    const uint64_t computing_ns = count_computing(m);
     pace->window_count++;
     if (now_ns >= pace->window_ns + WINDOW_NS)
         close_window(m, pace, now_ns, computing_ns);
@@ -52,10 +62,7 @@ void tc_metrics_pace_phase(struct tc_metrics *m, uint64_t now_ns)
 {
     if (!m->processor.read_ns)
         return;
-    const uint64_t computing_ns = m->processor.read_ns(m->processor.self);
-    assert(computing_ns >= m->processor.counted_ns);
-    m->processor.phase_ns[m->phase] += computing_ns - m->processor.counted_ns;
-    m->processor.counted_ns = computing_ns;
+    const uint64_t computing_ns = count_computing(m);
     close_window(m, &m->lines.pace, now_ns, computing_ns);
     close_window(m, &m->wire.pace, now_ns, computing_ns);
 }
@@ -106,4 +113,12 @@ bool tc_metrics_is_busy(const struct tc_metrics *m, enum tc_run_phase phase)
 {
     const struct work work = sum_work(m, phase);
     return !is_small(work.busy, work.decisions);
+}
+
+bool tc_metrics_is_phase_bound(const struct tc_metrics *m, enum tc_run_phase phase)
+{
+    const struct work work = sum_work(m, phase);
+    const struct tc_histogram *latency = tc_metrics_latency(m, phase);
+    return tc_metrics_is_busy(m, phase) ||
+           (latency->count > 0 && !is_time_modelled(m, "", &work, (double)tc_histogram_quantile(latency, 0.99)));
 }

@@ -56,7 +56,7 @@ struct pace {
 struct processor {
     uint64_t (*read_ns)(void *self); /* NULL: the run has none */
     void *self;
-    uint64_t phase_ns[TC_RUN_PHASE_COUNT], counted_ns; /* in each phase that has ended; their sum */
+    uint64_t phase_ns[TC_RUN_PHASE_COUNT], counted_ns; /* in each phase so far; their sum */
     uint64_t recovery_ns, pause_ns;                    /* within recovery_time and recovery_pause */
     uint64_t recovered_ns;                             /* time of the recovery that these two belong to */
 };

@@ -338,7 +338,7 @@ void tc_metrics_now(const struct tc_metrics *m, uint64_t now_ns, struct tc_metri
     uint64_t begin_ns = out->phase_begin_ns == TC_NEVER_NS ? 0 : out->phase_begin_ns;
     if (now_ns > begin_ns)
         out->decisions_per_s = (double)out->decisions_phase * 1e9 / (double)(now_ns - begin_ns);
-    out->is_busy = tc_metrics_is_busy(m, m->phase);
+    out->is_bound = tc_metrics_is_phase_bound(m, m->phase);
     out->latency_p99_ns = tc_histogram_quantile(&decisions->latency[m->phase], 0.99);
 }
 

@@ -57,11 +57,13 @@ void tc_metrics_free(struct tc_metrics *m);
  * tc_metrics_finish, and never decreases. */
 void tc_metrics_set_processor(struct tc_metrics *m, uint64_t (*computing_ns)(void *self), void *self);
 
-/* The basis of a value with the fields of struct tc_metric, in a phase that has ended. */
+/* The basis of a value with the fields of struct tc_metric. */
 enum tc_basis tc_metrics_basis(const struct tc_metrics *m, const char *name, const char *tags, const char *unit,
                                double value);
 /* Whether the modelled processor has set the decision rate of a phase so far. */
 bool tc_metrics_is_busy(const struct tc_metrics *m, enum tc_run_phase phase);
+/* Whether it has set that rate, or the 99th percentile of the phase's decision latency. */
+bool tc_metrics_is_phase_bound(const struct tc_metrics *m, enum tc_run_phase phase);
 
 /* Measures every observation of the run, in order, until tc_metrics_finish. */
 void tc_metrics_observe(struct tc_metrics *m, const struct tc_observation *observation);
@@ -74,7 +76,7 @@ struct tc_metrics_now {
     uint64_t decisions, decisions_phase;
     double decisions_per_s;
     uint64_t latency_p99_ns;
-    bool is_busy; /* as tc_metrics_is_busy */
+    bool is_bound; /* as tc_metrics_is_phase_bound */
     uint64_t view;
     bool view_known;   /* replicas report their views, or a leader sent a proposal */
     uint64_t sequence; /* highest height in progress, where views restart with each; else 0 */

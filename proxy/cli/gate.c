@@ -3,6 +3,7 @@
 #include "command.h"
 #include "proxy/gate/compare.h"
 
+#include "proxy/base/virtual.h"
 #include "proxy/run/run.h"
 #include "reference/replica/bugs.h"
 #include "reports/ci/ci.h"
@@ -87,6 +88,22 @@ static int read_gate_options(const struct tc_arguments *a, struct parts *p, stru
     return 0;
 }
 
+/* Gives all runs one date, also in a gate that lasts past midnight. */
+static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    const char *given = a->values[TC_OPTION_DATE];
+    int64_t date_s = tc_virtual_default_date(time(NULL));
+    if (given && tc_virtual_parse_date(given, &date_s, err) < 0)
+        return TC_EUSAGE;
+    for (uint32_t i = 0; !p->request.date && i < p->request.case_count; i++)
+        if (p->cases[i].world->has_machines)
+            p->request.date = tc_virtual_format_date(date_s, p->result.date);
+    if (given && !p->request.date)
+        return tc_error_set(err, TC_EUSAGE,
+                            "--date expects virtual runs, and this suite has none: add --world virtual");
+    return 0;
+}
+
 /* Makes OUT/gate-NAME/TIME-SEED, and the link `latest` to it. */
 static int make_gate_dir(const struct tc_gate_request *request, struct tc_gate_result *r, struct tc_error *err)
 {
@@ -121,7 +138,7 @@ static void print_gate_head(const struct parts *p)
     for (size_t i = 0; i < TC_WORLD_COUNT; i++)
         if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
             printf(" · %u %s", runs_in[i], tc_worlds[i].label);
-    printf("\n");
+    printf("%s%s\n", p->request.date ? " · date " : "", p->result.date);
     for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {
         if (tc_compare_is_exact(p->cases[i].world) || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
             continue;
@@ -178,6 +195,8 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
         status = tc_quarantine_load(lua_dir, p->suite.quarantine, &p->quarantine, err);
     if (status == 0)
         status = tc_suite_cases(&p->suite, lua_dir, &p->cases, &request->case_count, err);
+    if (status == 0)
+        status = choose_date(a, p, err);
     if (status == 0)
         status = tc_command_program(p->program, err);
     if (status == 0)

@@ -4,9 +4,13 @@
 #include "reports/json.h"
 #include "reports/out.h"
 #include "reports/result_read.h"
+#include "reports/virtual.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* Part of the note on a virtual run's speed and model. It differs in every run, and would bury the other remarks. */
+#define MODEL_NOTE " virtual seconds in "
 
 /* The findings of a run that count, and one that does not. */
 struct findings {
@@ -185,9 +189,21 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
     }
     json_array_foreach(json_object_get(result, "notes"), i, item)
     {
-        if (json_is_string(item))
+        if (json_is_string(item) && !strstr(json_string_value(item), MODEL_NOTE))
             tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_string_value(item));
     }
+}
+
+static void read_events(const json_t *result, struct tc_gate_run *run)
+{
+    static struct tc_virtual record;
+    struct tc_buf events = {0};
+    tc_virtual_read(json_object_get(result, "virtual"), &record);
+    tc_virtual_describe_events(&record, &events);
+    if (record.event_count > 0)
+        tc_gate_remark(&run->remarks, TC_GATE_UNSTEADY, NULL, "seed 0x%08llx: %s", (unsigned long long)run->seed,
+                       tc_buf_get(&events));
+    tc_buf_free(&events);
 }
 
 static void count_oracles(const json_t *result, struct tc_gate_run *run)
@@ -235,6 +251,7 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
     tc_gate_set_text(&run->repeat, repeat ? repeat : run->repeat);
     read_claims(json, run);
     tc_gate_remark_thresholds(&run->remarks, json);
+    read_events(json, run);
     count_oracles(json, run);
     if (run->exit_code != 0)
         find_breaches(&f);

@@ -78,7 +78,7 @@ const char *tc_report_progress(const struct tc_metrics_now *now, const struct tc
         tc_buf_duration(&t, now->latency_p99_ns);
         tc_buf_add(&t, "  ");
     }
-    tc_buf_add(&t, now->is_busy ? "(" TC_JSON_PROCESSOR_BOUND ")  " : "");
+    tc_buf_add(&t, now->is_bound ? "(" TC_JSON_PROCESSOR_BOUND ")  " : "");
     add_progress_place(&t, now);
     if (passive)
         add_progress_messages(&t, stats, in_phase);
