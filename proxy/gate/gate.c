@@ -186,7 +186,7 @@ static void wait_for_event(struct gate *g, const sigset_t *signals)
                  (double)g->request->budget_ns / 1e9);
         stop_runs(g);
     }
-    if (g->stopped_ns && now_ns - g->stopped_ns > END_NS)
+    if (g->stopped_ns && now_ns > g->stopped_ns + END_NS)
         signal_children(g, SIGKILL);
 }
 
