@@ -26,7 +26,7 @@ struct gate {
     struct tc_gate_result *result;
     struct tc_gate_child children[TC_GATE_JOBS_MAX];
     uint32_t running;  /* children */
-    bool is_exclusive; /* a run in real time takes place, with which nothing else may run */
+    bool is_exclusive; /* a run takes place with which nothing else may run */
     uint32_t next;     /* the first run that has not begun */
     uint64_t began_ns;
     uint64_t logged_ns;  /* last line of progress */
@@ -35,16 +35,16 @@ struct gate {
 
 /* ---- starting ---- */
 
-static bool has_virtual_time(const struct gate *g, uint32_t run)
+static bool needs_machine(const struct gate *g, uint32_t run)
 {
-    return g->request->cases[g->result->runs[run].at].world->has_virtual_time;
+    return g->result->cases[g->result->runs[run].at].is_exclusive;
 }
 
 static bool can_start(const struct gate *g)
 {
     if (g->next == g->result->run_count || g->stopped_ns || g->is_exclusive)
         return false;
-    return g->running == 0 || (has_virtual_time(g, g->next) && g->running < g->request->jobs);
+    return g->running == 0 || (!needs_machine(g, g->next) && g->running < g->request->jobs);
 }
 
 static int start_next(struct gate *g, struct tc_error *err)
@@ -61,9 +61,9 @@ static int start_next(struct gate *g, struct tc_error *err)
     if (status < 0)
         return status;
     tc_gate_set_text(&run->dir, dir);
+    g->is_exclusive = needs_machine(g, g->next);
     child->run = g->next++;
     g->running++;
-    g->is_exclusive = !what->world->has_virtual_time;
     return 0;
 }
 

@@ -54,6 +54,8 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
 /* Describes the replicas that a case runs, and how they are started. */
 void tc_gate_describe_replicas(const struct tc_gate_request *request, const struct tc_suite_case *what, char *text,
                                size_t size);
+/* Whether the case's runs must take place alone: they measure real time, or all keep their state in one `data_dir`. */
+bool tc_gate_is_exclusive(const struct tc_gate_request *request, const struct tc_suite_case *what);
 /* Finds out whether request->against has the same bytes as the program of each of the case's replicas. TC_EUSAGE: it
  * cannot take the place of that program, or the program's file is not found; errors of loading the cluster. */
 int tc_gate_check_against(const struct tc_gate_request *request, const struct tc_suite_case *what, bool *is_identical,

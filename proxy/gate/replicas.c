@@ -79,6 +79,15 @@ void tc_gate_describe_replicas(const struct tc_gate_request *request, const stru
                        spec->protocol, *bug ? " with the seeded bug " : "", bug, what->world->label);
 }
 
+bool tc_gate_is_exclusive(const struct tc_gate_request *request, const struct tc_suite_case *what)
+{
+    struct tc_error ignored = {0}; /* the runs report it */
+    if (!what->world->has_virtual_time)
+        return true;
+    const struct tc_cluster_spec *spec = what->world->has_processes ? load_cluster(request, what, &ignored) : NULL;
+    return spec && spec->data_dir[0];
+}
+
 static int compare_files(const char *one, const char *other, bool *is_same, struct tc_error *err)
 {
     FILE *const files[2] = {fopen(one, "rbe"), fopen(other, "rbe")};

@@ -54,6 +54,7 @@ struct tc_gate_case {
     char protocol[TC_NAME_MAX]; /* that of its runs, once there is one: a cluster file may have another */
     const char *file;           /* of its scenario; NULL: not known */
     char whose[640];            /* which replicas run; "": the case has none */
+    bool is_exclusive;          /* no other run may take place beside one of its own */
     enum tc_gate_verdict verdict;
     json_t *remarks; /* see tc_gate_remark; NULL: none */
 };
