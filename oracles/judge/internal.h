@@ -30,6 +30,7 @@ struct listener {
 };
 
 struct tc_judge {
+    const char *speed_ignored; /* the reason of tc_judge_ignore_speed; NULL: none */
     struct tc_judge_config config;
     struct tc_oracle_env env;
     struct tc_faults faults; /* as of the last TC_OBS_FAULTS; oracles read it through env */

@@ -255,6 +255,11 @@ void tc_judge_effective(struct tc_judge *judge, uint64_t effective)
         judge->faults.effective = effective;
 }
 
+void tc_judge_ignore_speed(struct tc_judge *judge, const char *why)
+{
+    judge->speed_ignored = why;
+}
+
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns)
 {
     assert(!judge->finished);
@@ -264,6 +269,8 @@ void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns)
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         struct subscriber *subscriber = &judge->subscribers[i];
         subscriber->judgement.oracle->finish(subscriber->oracle, now_ns, &subscriber->judgement.result);
+        if (judge->speed_ignored && subscriber->judgement.oracle == &tc_oracle_performance)
+            tc_oracle_not_judged(&subscriber->judgement.result, judge->speed_ignored);
     }
     judge->finished = true;
     tc_judge_settle(judge);

@@ -108,6 +108,10 @@ void tc_judge_excuse(struct tc_judge *judge, const char *why);
  * what is missing and what to add; that of the first call is copied. */
 void tc_judge_unread(struct tc_judge *judge, const char *why);
 
+/* The decision rate says nothing about the replicas: the oracle `performance` is not judged, for this reason. `why` is
+ * borrowed until tc_judge_finish. */
+void tc_judge_ignore_speed(struct tc_judge *judge, const char *why);
+
 /* Whether more time in this phase (`during` or `after`), which has been lengthened by `added_ns`, can settle a claim.
  * An attack is not kept up for more than one bound of liveness for its premise. Call tc_judge_effective first. */
 bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, uint64_t now_ns, uint64_t added_ns);

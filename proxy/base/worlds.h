@@ -36,7 +36,7 @@ struct tc_world {
         .label = "live", .measured = "by the proxy, from the messages and the replicas' own reports",                  \
         .has_wire = true, .has_processes = true)                                                                       \
     ROW(virtual, 1, "the same processes in virtual time, repeats to the byte",                                         \
-        .label = "virtual", .measured = "in virtual time, which is modelled: timers and links set it, processors do not",\
+        .label = "virtual", .measured = "in virtual time, by timers, links and a model of the processors",              \
         .has_wire = true, .has_processes = true, .has_virtual_time = true, .can_repeat = true, .has_machines = true)   \
     ROW(sim, 1, "simulated, repeats to the byte (default of replay)",                                                  \
         .label = "simulated", .measured = "in virtual time, from the messages and the replicas' executions",           \

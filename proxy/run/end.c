@@ -35,6 +35,9 @@ static int judge_thresholds(struct tc_run *run, struct tc_report_input *input, u
 static void finish_judging(struct tc_run *run, uint64_t now_ns)
 {
     tc_metrics_finish(run->session.metrics, now_ns);
+    for (int phase = 0; phase < TC_RUN_ENDED; phase++)
+        if (tc_metrics_is_busy(run->session.metrics, phase))
+            tc_judge_ignore_speed(run->session.judge, TC_JSON_UNJUDGED);
     tc_judge_finish(run->session.judge, now_ns);
 }
 

@@ -143,6 +143,25 @@ static uint64_t get_start_timeout(const struct tc_run *run)
     return run->nodes.driver->identities && !run->scenario->cluster.start ? START_LINKS_NS : START_TIMEOUT_NS;
 }
 
+static int start_nodes(struct tc_run *run, struct tc_error *err)
+{
+    int result = 0;
+    if (!tc_run_is_quiet(run) && !run->request->world->has_machines) /* else no outside client can reach them */
+        tc_run_lab_show(&run->nodes);
+    record_wall_time(run);
+    if (run->nodes.launch)
+        result = tc_launch_start(run->nodes.launch, run->nodes.supervisor, tc_run_dialled, &run->nodes, err);
+    if (result == 0 && tc_run_has_commands(&run->nodes))
+        result = tc_run_lab_start(&run->nodes, err);
+    if (result == 0 && run->request->intercept)
+        result = tc_run_intercept(&run->nodes, err);
+    struct tc_error describing = {0};
+    if (result == 0 && tc_run_describe_cluster(run, &describing) < 0)
+        fprintf(stderr, "turncoat: %s
+", describing.text);
+    return result;
+}
+
 static int open_sockets(struct tc_run *run, struct tc_error *err)
 {
     static char capture_path[600], log_dir[600];
@@ -202,20 +221,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
     int result = tc_run_lab_relays(&run->nodes, &config, err);
     if (result == 0)
         result = tc_live_open(&config, &run->nodes.live, err);
-    if (result == 0 && !tc_run_is_quiet(run) && !request->world->has_machines) /* else the network is its own */
-        tc_run_lab_show(&run->nodes);
-    if (result == 0)
-        record_wall_time(run);
-    if (result == 0 && run->nodes.launch)
-        result = tc_launch_start(run->nodes.launch, run->nodes.supervisor, tc_run_dialled, &run->nodes, err);
-    if (result == 0 && tc_run_has_commands(&run->nodes))
-        result = tc_run_lab_start(&run->nodes, err);
-    if (result == 0 && request->intercept)
-        result = tc_run_intercept(&run->nodes, err);
-    struct tc_error describing = {0};
-    if (result == 0 && tc_run_describe_cluster(run, &describing) < 0)
-        fprintf(stderr, "turncoat: %s\n", describing.text);
-    return result;
+    return result == 0 ? start_nodes(run, err) : result;
 }
 
 static int open_live(struct tc_run *run, struct tc_error *err)

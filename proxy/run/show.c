@@ -126,6 +126,8 @@ static void close_phase(struct tc_run *run, uint64_t now_ns)
            rate > 0 && rate < 9.95 ? 1 : 0, rate);
     if (latency && latency->count)
         printf("   p99 %.1f ms", (double)tc_histogram_quantile(latency, 0.99) / 1e6);
+    if (tc_metrics_is_phase_bound(run->session.metrics, run->checks.phase))
+        printf(" (processor-bound)");
     show_place(run, &now);
     uint64_t effective = 0;
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
@@ -295,8 +297,16 @@ static void show_progress(void *self, uint64_t now_ns)
     tc_screen_progress(line);
 }
 
+static uint64_t read_computing_ns(void *self)
+{
+    const struct tc_run *run = self;
+    return run->world->computing_ns(run);
+}
+
 struct tc_sink tc_run_sink(struct tc_run *run)
 {
+    if (run->request->world->has_machines)
+        tc_metrics_set_processor(run->session.metrics, read_computing_ns, run);
     return (struct tc_sink){run, handle_observation, handle_decision, show_progress};
 }
 

@@ -27,6 +27,7 @@ static void capabilities_are_consistent(void **state)
         const struct tc_world *world = &tc_worlds[i];
         assert_true(!world->has_processes || (world->has_wire && world->can_attack));
         assert_true(!world->can_repeat || (world->has_virtual_time && world->can_attack));
+        assert_true(!world->has_machines || (world->has_processes && world->has_virtual_time));
         assert_true(!world->has_keyed_hash || !world->has_wire);
     }
 }
@@ -35,9 +36,9 @@ static void each_world_has_its_functions(void **state)
 {
     for (size_t i = 0; i < TC_WORLD_COUNT; i++) {
         const struct tc_run_world *functions = tc_run_world_of(&tc_worlds[i]);
-        assert_true(functions->open_cluster && functions->open && functions->run && functions->now_ns &&
-                    functions->close && functions->source);
-        assert_int_equal(functions->abort != NULL, tc_worlds[i].has_wire);
+        assert_true(functions->contain || (functions->open_cluster && functions->open && functions->run &&
+                                           functions->now_ns && functions->close && functions->source));
+        assert_true(functions->contain || (functions->abort != NULL) == tc_worlds[i].has_wire);
         for (size_t other = 0; other < i; other++)
             assert_ptr_not_equal(functions, tc_run_world_of(&tc_worlds[other]));
     }
@@ -59,8 +60,8 @@ static void a_wrong_name_is_answered_with_the_choices(void **state)
     const struct tc_world *chosen = NULL;
     struct tc_error err = {0};
     assert_int_equal(tc_world_parse("simulated", &chosen, &err), TC_EUSAGE);
-    assert_string_equal(err.text, "--world expects live or sim, found 'simulated'");
-    assert_string_equal(TC_WORLD_CHOICES, "live|sim");
+    assert_string_equal(err.text, "--world expects live or virtual or sim, found 'simulated'");
+    assert_string_equal(TC_WORLD_CHOICES, "live|virtual|sim");
 }
 
 /* A later version may have stored the run. */
