@@ -1,0 +1,1 @@
+../small-pbft.lua
