@@ -12,7 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PATH_SIZE 4096
+#define PATH_SIZE   4096
+#define UNMAPPED_ID 65534
 
 static int copy_file(const char *from, const char *to, mode_t mode, struct tc_error *err)
 {
@@ -28,10 +29,21 @@ static int copy_file(const char *from, const char *to, mode_t mode, struct tc_er
     return sent < 0 ? tc_error_set(err, TC_EIO, "%s: cannot be copied to %s: %s", from, to, strerror(reason)) : 0;
 }
 
-static bool is_foreign(const FTSENT *entry)
+/* In a user namespace, as in virtual time, other users and groups show as 65534, which may be this user's own id. */
+static bool are_owners_hidden(void)
+{
+    unsigned long count = 0;
+    FILE *map = geteuid() == UNMAPPED_ID || getegid() == UNMAPPED_ID ? fopen("/proc/self/uid_map", "re") : NULL;
+    const bool is_read = map && fscanf(map, "%*u %*u %lu", &count) == 1;
+    if (map)
+        fclose(map);
+    return is_read && count == 1;
+}
+
+static bool is_foreign(const FTSENT *entry, bool is_hidden)
 {
     const struct stat *st = entry->fts_statp;
-    return (st->st_uid != geteuid() || st->st_gid != getegid()) && access(entry->fts_accpath, W_OK) == 0;
+    return (is_hidden || st->st_uid != geteuid() || st->st_gid != getegid()) && access(entry->fts_accpath, W_OK) == 0;
 }
 
 static int adopt_entry(const FTSENT *entry, const char *to, uint64_t *bytes_left, struct tc_error *err)
@@ -58,11 +70,12 @@ int tc_adopt_files(const char *from, const char *to, uint64_t bytes_max, struct 
     char *const roots[] = {(char *)(uintptr_t)from, NULL};
     char path[PATH_SIZE];
     int status = 0;
+    const bool is_hidden = are_owners_hidden();
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
     if (!walk)
         return tc_error_set(err, TC_EIO, "%s: cannot be read: %s", from, strerror(errno));
     for (FTSENT *entry; status == 0 && (entry = fts_read(walk));) {
-        if ((entry->fts_info != FTS_D && entry->fts_info != FTS_F) || !is_foreign(entry))
+        if ((entry->fts_info != FTS_D && entry->fts_info != FTS_F) || !is_foreign(entry, is_hidden))
             continue;
         snprintf(path, sizeof path, "%s%s", to, entry->fts_path + strlen(from));
         status = adopt_entry(entry, path, &bytes_max, err);
