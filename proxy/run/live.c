@@ -157,8 +157,7 @@ static int start_nodes(struct tc_run *run, struct tc_error *err)
         result = tc_run_intercept(&run->nodes, err);
     struct tc_error describing = {0};
     if (result == 0 && tc_run_describe_cluster(run, &describing) < 0)
-        fprintf(stderr, "turncoat: %s
-", describing.text);
+        fprintf(stderr, "turncoat: %s\n", describing.text);
     return result;
 }
 

@@ -24,6 +24,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--turncoat", type=Path, default="build/turncoat", help="the program to test (default: %(default)s)")
     parser.add_argument("--out", type=Path, default="out/matrix", help="for outcomes, and the files of runs that went wrong")
     parser.add_argument("--seed", type=int, default=1, help="of the sample and of each run")
+    parser.add_argument("--world", choices=("virtual", "live"), default="virtual", help="of each run (default: %(default)s)")
     parser.add_argument("--jobs", type=int, default=8, help="runs at a time (default: %(default)s)")
     parser.add_argument("--shard", metavar="I/N", help="only each Nth case, from the Ith (1 to N); the third law is not applied")
     parser.add_argument("--resume", action="store_true", help="take the outcomes that are in --out, and run only the other cases")
@@ -38,7 +39,7 @@ def read_arguments() -> argparse.Namespace:
 
 def run_anew(arguments: argparse.Namespace, case: space.Case, directory: Path, options: list[str]) -> rig.Outcome:
     shutil.rmtree(directory, ignore_errors=True)
-    outcome = rig.run(arguments.turncoat.resolve(), case, arguments.seed, directory, options)
+    outcome = rig.run(arguments.turncoat.resolve(), case, arguments.seed, directory, ["--world", arguments.world, *options])
     if outcome.exit == laws.SKIPPED:
         print(outcome.why)
         sys.exit(laws.SKIPPED)
@@ -78,7 +79,8 @@ def run_cases(arguments: argparse.Namespace, cases: list[space.Case]) -> bool:
     if not (is_conclusive or arguments.shard):
         breaches += [(case, f"too many runs are inconclusive: {outcome.why}") for case, outcome in runs if laws.is_undecided(case, outcome)]
     for case, breach in breaches:
-        print(f"FAILED: {breach}\n  {sys.argv[0]} --turncoat {arguments.turncoat} --seed {arguments.seed} --case {space.name_of(case)}")
+        print(f"FAILED: {breach}\n  {sys.argv[0]} --turncoat {arguments.turncoat} --world {arguments.world} "
+              f"--seed {arguments.seed} --case {space.name_of(case)}")
     print(counts)
     return not breaches
 
