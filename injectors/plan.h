@@ -12,12 +12,13 @@
  *  - The hello of a connection (protocol->hello) is forwarded unchanged and not passed to the script.
  *  - These took effect: a drop, a replacement with different bytes, a delivered copy, a measured delay, a hold, a
  *    release or send that was written, a cut that closed or refused a connection, a heal of an existing fault, the end
- *    (kill, wipe, restart) or start of the intended process, a pause of a running one. Decisions that were pending on a
- *    connection that was closed, or concerned a link or node that does not exist, had no effect; messages still
- *    withheld at the end of the run count as effective.
+ *    (kill, wipe, restart) or start of the intended process, a pause of a running one, a fault of a machine that
+ * changed what a process did or saw. Decisions that were pending on a connection that was closed, or concerned a link
+ * or node that does not exist, had no effect; messages still withheld at the end of the run count as effective.
  *  - When the attack ends (at the end of phase `during`), END is called; then every cut is healed, paused processes
- *    resume, killed and wiped ones are restarted, held messages are dropped, and timers are cancelled. Delayed messages
- *    are still delivered. At the end of the run nothing is healed. */
+ *    resume, killed and wiped ones are restarted, machines are repaired, replicas that got a disk error are restarted,
+ * held messages are dropped, and timers are cancelled. Delayed messages are still delivered. At the end of the run
+ * nothing is healed. */
 #ifndef TC_PLAN_H
 #define TC_PLAN_H
 
@@ -45,9 +46,9 @@ struct tc_verdict {
 
 /* An action other than a verdict on the current message. */
 struct tc_op {
-    enum tc_verb verb;     /* SEND … HANDSHAKE */
+    enum tc_verb verb;     /* SEND … REPAIR */
     uint16_t from, to;     /* SEND, SEVER, HANDSHAKE (TC_NODE_NONE, TC_NODE_NONE: none) */
-    uint16_t node;         /* PAUSE … WIPE */
+    uint16_t node;         /* PAUSE … WIPE, STOP … REPAIR */
     struct tc_slice frame; /* SEND */
     const char *name;      /* RELEASE: hold name; NULL = all */
     /* PARTITION: nodes in different blocks cannot communicate: connections between them are reset and new ones refused,
@@ -61,6 +62,10 @@ struct tc_op {
      * ends. Takes effect with the first handshake, and never on unencrypted connections. */
     uint8_t handshake;
     uint32_t times;
+    /* Of the replica's machine; the engine keeps them within the limits of proxy/base/machine.h. SKEW: the wall clock's
+     * offset, and the drift; STEP_CLOCK: added to the offset; SLOW_DOWN: added to each turn; SLOW_SYNC: of each sync.
+     */
+    int64_t amount_ns, drift_ppm;
 };
 
 /* A script's answer. Owned by the engine; before the call the verdict is forward and all counts are 0. Entries beyond a

@@ -3,7 +3,10 @@
  * A node that logs that it has halted has crashed, whether its process still runs or not. So has a node in which one
  * component panicked, unless turncoat was stopping it: a request may then find a database closed. Kills and stops by
  * turncoat are no crashes, and neither is an exit after the end of the run. A full disk and a planned upgrade stop any
- * replica: once a node has logged one of them, its exit is not reported. */
+ * replica: once a node has logged one of them, its exit is not reported, but the run shows nothing.
+ *
+ * A replica may end in any way once it has got a disk error that the attack injected: to stop is the safe response.
+ * Only a sanitizer's finding is still reported. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,7 +22,8 @@ struct tc_oracle {
     const char *excuses[TC_REPLICAS_MAX];
     const char *excuse; /* the first of them, and its node in `excused`; NULL none */
     uint16_t excused, unread_node;
-    uint32_t unread; /* replicas without a readable log */
+    uint32_t unread;           /* replicas without a readable log */
+    struct tc_nodeset stopped; /* exited, halted or panicked after an injected disk error */
 };
 
 static void report_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *what)
@@ -110,6 +114,20 @@ static void check_complaint(struct tc_oracle *o, const struct tc_observation *ob
         *excuse = find_excuse(observation->text);
 }
 
+static bool follows_disk_error(const struct tc_oracle *o, const struct tc_observation *observation)
+{
+    return tc_nodeset_has(&o->env->faults->disk_failed, observation->node) &&
+           !(observation->text && strstr(observation->text, "Sanitizer"));
+}
+
+static void record_disk_stop(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    if (observation->kind == TC_OBS_NODE_EXIT && observation->exit.asked)
+        o->asked++;
+    else if (observation->kind != TC_OBS_COMPLAINT)
+        tc_nodeset_add(&o->stopped, observation->node);
+}
+
 static void crashes_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     if (observation->kind == TC_OBS_PHASE) {
@@ -120,10 +138,12 @@ static void crashes_observe(struct tc_oracle *o, const struct tc_observation *ob
         return;
     if (observation->kind == TC_OBS_NODE_UP)
         record_process_start(o, observation);
-    else if (observation->kind == TC_OBS_NODE_EXIT)
-        record_exit(o, observation);
     else if (observation->kind == TC_OBS_UNREAD)
         o->unread_node = o->unread++ ? o->unread_node : observation->node;
+    else if (follows_disk_error(o, observation))
+        record_disk_stop(o, observation);
+    else if (observation->kind == TC_OBS_NODE_EXIT)
+        record_exit(o, observation);
     else if (observation->kind == TC_OBS_COMPLAINT)
         check_complaint(o, observation);
     else if ((observation->kind == TC_OBS_PANICKED && observation->exit.asked) || is_excused(o, observation))
@@ -161,6 +181,11 @@ static void crashes_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracl
     }
     tc_text_add(&t, "%" PRIu64 " process%s started, %" PRIu64 " ended as asked", o->up, o->up == 1 ? "" : "es",
                 o->asked);
+    if (tc_nodeset_empty(&o->stopped))
+        return;
+    tc_text_add(&t, "; ");
+    tc_text_whos(&t, &o->stopped);
+    tc_text_add(&t, " stopped after an injected disk error");
 }
 
 const struct tc_oracle_class tc_oracle_crashes = {

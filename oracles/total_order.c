@@ -116,7 +116,9 @@ static void check_order(struct tc_oracle *o, const struct tc_observation *observ
 {
     struct log_end *end = &o->ends[observation->node];
     uint64_t sequence = observation->executed.sequence;
-    bool same_life = end->known && end->incarnation == observation->incarnation;
+    /* A log on a full disk loses lines. */
+    bool same_life = end->known && end->incarnation == observation->incarnation &&
+                     (sequence <= end->sequence || !tc_nodeset_has(&o->env->faults->disk_failed, observation->node));
     const bool follows = o->env->protocol->has_gaps ? sequence > end->sequence : sequence == end->sequence + 1;
     if (same_life && observation->executed.origin == TC_EXEC_EXECUTED && !follows)
         report_gap(o, observation, end->sequence);

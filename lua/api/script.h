@@ -42,6 +42,7 @@ struct tc_script_info {
     bool needs_second;          /* it asks for second proposals (m:perturb) */
     bool needs_build;           /* it makes messages of its own (c:build, c:certificate) */
     uint32_t processes;         /* what it does to processes with its arguments: bit set of enum tc_verb */
+    bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
 };
 
 struct tc_script_config {

@@ -1,11 +1,12 @@
 /* What an attack does to processes. It is known before the attack begins, because turncoat cannot do everything to
- * processes that it did not start. */
+ * processes that it did not start, and not every world owns their machines. */
 #include "internal.h"
 
 #include "proxy/base/names.h"
 #include <string.h>
 
-static const enum tc_verb verbs[] = {TC_PAUSE, TC_STOP, TC_KILL, TC_RESTART, TC_WIPE};
+static const enum tc_verb verbs[] = {TC_PAUSE,      TC_STOP,      TC_KILL,      TC_RESTART,   TC_WIPE,     TC_SKEW,
+                                     TC_STEP_CLOCK, TC_SLOW_DOWN, TC_SLOW_SYNC, TC_FAIL_SYNC, TC_FILL_DISK};
 
 #define VERB_COUNT (sizeof verbs / sizeof *verbs)
 
@@ -44,7 +45,8 @@ static int read_declared(lua_State *L)
     for (lua_Integer i = 1; lua_istable(L, -1) && lua_rawgeti(L, -1, i) != LUA_TNIL; i++) {
         const uint32_t verb = parse_verb(L);
         if (!verb)
-            return luaL_error(L, "processes: expected names out of pause, stop, kill, restart, wipe");
+            return luaL_error(L, "processes: expected names out of pause, stop, kill, restart, wipe, skew, step_clock, "
+                                 "slow_down, slow_sync, fail_sync, fill_disk");
         *found |= verb;
         lua_pop(L, 1);
     }
@@ -54,5 +56,7 @@ static int read_declared(lua_State *L)
 int tc_script_find_processes(struct tc_script *script, struct tc_error *err)
 {
     script->info.processes = find_calls(&script->source);
-    return tc_sandbox_protect(&script->box, read_declared, &script->info.processes, err);
+    const int result = tc_sandbox_protect(&script->box, read_declared, &script->info.processes, err);
+    script->info.needs_machines = script->info.processes >> TC_SKEW != 0;
+    return result;
 }

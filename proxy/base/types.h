@@ -144,6 +144,14 @@ enum tc_verb {
     TC_WIPE,
     TC_HANDSHAKE, /* makes the next handshakes of an encrypted link fail */
     TC_STOP,      /* asks a process to exit */
+    /* faults of a replica's machine (machine.h), and their end */
+    TC_SKEW,
+    TC_STEP_CLOCK,
+    TC_SLOW_DOWN,
+    TC_SLOW_SYNC,
+    TC_FAIL_SYNC,
+    TC_FILL_DISK,
+    TC_REPAIR,
     TC_VERB_COUNT
 };
 
@@ -194,11 +202,13 @@ struct tc_script_check {
 struct tc_faults {
     struct tc_nodeset
         signed_for; /* the Byzantine set: identities that turncoat signed for, nodes that were twinned or wiped */
-    struct tc_nodeset liveness; /* the faulty or unreachable set: the Byzantine set, nodes down, a minimum vertex cover
-                                   of unhealed links, clients cut off from so many replicas that no reply is due to
-                                   them; all replicas before the global stabilisation time of a simulated network */
-    struct tc_nodeset down;     /* not running, or paused */
-    struct tc_nodeset missing;  /* replicas that lately lost messages sent to them; empty unless the run has claims */
+    struct tc_nodeset
+        liveness; /* the faulty or unreachable set: the Byzantine set, nodes down, replicas with a faulty machine, a
+                     minimum vertex cover of unhealed links, clients cut off from so many replicas that no reply is due
+                     to them; all replicas before the global stabilisation time of a simulated network */
+    struct tc_nodeset down;    /* not running, or paused */
+    struct tc_nodeset missing; /* replicas that lately lost messages sent to them; empty unless the run has claims */
+    struct tc_nodeset disk_failed; /* replicas that got an injected disk error, until they start with a working disk */
     uint64_t healed_ns; /* when the last network or process fault ended; TC_NEVER_NS: one lasts; 0: there was none */
     uint64_t effective; /* number of faults that took effect so far */
     bool active;        /* the attack may still cause faults */

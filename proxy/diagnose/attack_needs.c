@@ -1,4 +1,4 @@
-/* Whether protocol and cluster have what the attack needs. */
+/* Whether protocol, world and cluster have what the attack needs. */
 #include "checks.h"
 
 #include "lua/api/script.h"
@@ -22,6 +22,11 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
         return tc_error_set(err, TC_EUSAGE,
                             "attack '%s' needs %s; 'turncoat list attacks --protocol %s' lists the attacks that work",
                             info->name, lacks, checks->session->protocol->name);
+    if (info->needs_machines && !checks->nodes->world->has_machines)
+        return tc_error_set(err, TC_EUSAGE,
+                            "attack '%s' changes the clock, processor or disk of a replica, which the world '%s' "
+                            "cannot do: run it with --world %s",
+                            info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
     if (!needs_keys(checks))
         return 0;
     for (uint32_t node = 0; node < checks->session->cluster.n; node++)

@@ -24,7 +24,7 @@ struct tc_engine *tc_engine_new(const struct tc_engine_config *config)
     e->protocol = config->protocol;
     e->handler = config->handler;
     e->pending_free = UINT32_MAX;
-    e->sweep_ns = TC_NEVER_NS;
+    e->sweep_ns = e->settle_ns = TC_NEVER_NS;
     e->observations.item_size = TC_POOL_ITEM_SIZE(struct tc_observation);
     e->decisions.item_size = TC_POOL_ITEM_SIZE(struct tc_decision);
     tc_arena_init(&e->arena, TC_STEP_ARENA_MAX);
@@ -87,6 +87,7 @@ void tc_engine_free(struct tc_engine *e)
     for (uint32_t i = 0; i < TC_NODES_MAX; i++)
         free(e->link_conn[i]);
     free(e->sealing);
+    free(e->machines);
     free(e->plan);
     free(e->acts.items);
     free(e->later.items);
@@ -111,7 +112,7 @@ static void end_run(struct tc_engine *e)
 static bool is_fact_event(enum tc_event_kind kind)
 {
     return kind == TC_EV_NODE_UP || kind == TC_EV_NODE_EXIT || kind == TC_EV_OBSERVED || kind == TC_EV_VERIFIED ||
-           kind == TC_EV_PHASE;
+           kind == TC_EV_PHASE || kind == TC_EV_EFFECT;
 }
 
 /* True if the event means that a connection is closed: due messages must not be written to it first. */
@@ -168,6 +169,9 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
         e->asynchronous = !event->ok;
         e->faults_dirty = true;
         break;
+    case TC_EV_EFFECT:
+        tc_engine_machine_effect(e, event->node, event->part);
+        break;
     case TC_EV_GAP:
         tc_engine_gap(e, event->conn, event->text);
         break;
@@ -189,6 +193,7 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
         tc_engine_deliver_due(e);
     if (!e->ended && e->now_ns >= e->sweep_ns)
         tc_engine_quiet_sweep(e);
+    e->faults_dirty |= e->now_ns >= e->settle_ns;
     tc_engine_faults_update(e);
     return tc_engine_output_end(e, out);
 }
@@ -196,7 +201,8 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
 uint64_t tc_engine_deadline_ns(const struct tc_engine *e)
 {
     const uint64_t due_ns = tc_schedule_deadline_ns(e->schedule);
-    return e->ended ? TC_NEVER_NS : due_ns < e->sweep_ns ? due_ns : e->sweep_ns;
+    const uint64_t own_ns = e->sweep_ns < e->settle_ns ? e->sweep_ns : e->settle_ns;
+    return e->ended ? TC_NEVER_NS : due_ns < own_ns ? due_ns : own_ns;
 }
 
 const struct tc_error *tc_engine_error(const struct tc_engine *e)

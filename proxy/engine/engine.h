@@ -13,6 +13,7 @@
 #include "injectors/ledger.h"
 #include "injectors/plan.h"
 #include "proxy/base/error.h"
+#include "proxy/base/machine.h"
 #include "proxy/base/types.h"
 #include "reference/protocol/protocol.h"
 #include "reference/protocol/transport.h"
@@ -41,6 +42,8 @@ enum tc_event_kind {
     TC_EV_STOP,      /* the run ends: pending decisions are resolved, faults are not healed */
     TC_EV_NETWORK, /* ok: from now on the network delivers within its bounds; else it is asynchronous, and nothing has a
                       deadline */
+    TC_EV_EFFECT,  /* node, part: since TC_ACT_MACHINE, a fault of this part has changed what the node did or saw. Once
+                      for each such action, and before the events that follow from it */
     TC_EV_GAP      /* conn, of a capture: bytes are missing before the next ones; text: the reason */
 };
 
@@ -65,6 +68,7 @@ struct tc_event {
     size_t queued_bytes;
     uint64_t token;
     enum tc_run_phase phase;
+    enum tc_machine_part part;
     enum tc_capture_point capture_point;      /* ACCEPTED */
     struct tc_slice bytes;                    /* borrowed until the next step: actions may point to them */
     const struct tc_observation *observation; /* borrowed during the step */
@@ -79,6 +83,8 @@ enum tc_action_kind {
     TC_ACT_STOP_READ,   /* conn */
     TC_ACT_RESUME_READ, /* conn */
     TC_ACT_NODE,        /* node, verb: pause, resume, kill, restart, wipe */
+    TC_ACT_MACHINE,     /* node, machine: replaces the node's machine; token: its faulty parts, a bit set of enum
+                           tc_machine_part */
     TC_ACT_OBSERVE,     /* observation, for oracles and the recorder; follows the writes that it describes */
     TC_ACT_DECISION,    /* decision, complete (effective and measured delay are known) */
     TC_ACT_VERIFY,      /* token, bytes: a frame; a worker verifies the signatures in a copy of it, and its observation;
@@ -98,7 +104,10 @@ struct tc_action {
     uint64_t token;
     struct tc_slice bytes;
     const struct tc_observation *observation;
-    const struct tc_decision *decision;
+    union {
+        const struct tc_decision *decision;
+        const struct tc_machine *machine;
+    };
 };
 
 /* The actions of one step, in the order of execution. Owned by the engine; they and what they point to are valid until

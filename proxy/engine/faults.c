@@ -110,6 +110,7 @@ static void compute_faults(struct tc_engine *e)
     tc_nodeset_union(&f->liveness, &f->down);
     if (e->traitors_acted)
         tc_nodeset_union(&f->liveness, &e->traitors);
+    const bool has_faulty_machine = tc_engine_machine_faults(e);
     uint32_t n = e->config.env.cluster ? e->config.env.cluster->n : 0;
     add_unreachable(e, n);
     f->away = e->away_any;
@@ -123,7 +124,8 @@ static void compute_faults(struct tc_engine *e)
     }
     for (uint32_t node = 0; e->asynchronous && node < n; node++)
         tc_nodeset_add(&f->liveness, node);
-    if (e->cut_any || e->lossy_any || e->away_any || e->asynchronous || tc_nodeset_count(&f->down) > 0) {
+    if (e->cut_any || e->lossy_any || e->away_any || e->asynchronous || has_faulty_machine ||
+        tc_nodeset_count(&f->down) > 0) {
         f->healed_ns = TC_NEVER_NS;
     } else if (f->healed_ns == TC_NEVER_NS) {
         f->healed_ns = e->now_ns;
@@ -145,7 +147,8 @@ void tc_engine_faults_recompute(struct tc_engine *e)
     const struct tc_faults *f = &e->faults, *reported = &e->reported;
     if (tc_nodeset_equal(&f->signed_for, &reported->signed_for) &&
         tc_nodeset_equal(&f->liveness, &reported->liveness) && tc_nodeset_equal(&f->down, &reported->down) &&
-        tc_nodeset_equal(&f->missing, &reported->missing) && f->healed_ns == reported->healed_ns &&
+        tc_nodeset_equal(&f->missing, &reported->missing) &&
+        tc_nodeset_equal(&f->disk_failed, &reported->disk_failed) && f->healed_ns == reported->healed_ns &&
         f->active == reported->active && f->away == reported->away)
         return;
     e->reported = *f;

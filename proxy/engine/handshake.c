@@ -59,7 +59,7 @@ void tc_engine_handshake_fault(struct tc_engine *e, struct tc_transport_config *
             config->fault = entry->fault;
             config->fault_side = side;
             entry->left--;
-            tc_engine_resolve_node_ops(e, TC_WAIT_HANDSHAKE, entry->to);
+            tc_engine_resolve_node_ops(e, TC_WAIT_HANDSHAKE, entry->to, true);
             return;
         }
     }

@@ -94,7 +94,16 @@ struct tc_split {
 
 /* ---- decisions that wait for their effect ---- */
 
-enum tc_wait { TC_WAIT_DELIVERY = 0, TC_WAIT_EXIT, TC_WAIT_UP, TC_WAIT_CUT, TC_WAIT_HANDSHAKE };
+enum tc_wait {
+    TC_WAIT_DELIVERY = 0,
+    TC_WAIT_EXIT,
+    TC_WAIT_UP,
+    TC_WAIT_CUT,
+    TC_WAIT_HANDSHAKE,
+    TC_WAIT_CLOCK, /* TC_EV_EFFECT of each part of a machine */
+    TC_WAIT_PROCESSOR,
+    TC_WAIT_DISK
+};
 
 struct tc_pending {
     struct tc_decision decision; /* its why and bytes point to `why` and `bytes` below */
@@ -232,7 +241,11 @@ struct tc_engine {
     uint32_t incarnation[TC_NODES_MAX];
     struct tc_nodeset paused, exited, killed; /* killed: by turncoat, and not running since */
     struct tc_nodeset exit_asked;
+    struct tc_nodeset restarting; /* a restart was ordered, and the new process is not reported yet */
     struct tc_nodeset wiped;
+    struct tc_engine_machine *machines; /* machine.c: one for each replica; NULL until the attack changes one */
+    uint64_t settle_ns;                 /* when the next repaired machine stops counting as faulty; TC_NEVER_NS: none */
+    struct tc_nodeset restart_due;      /* got a disk error, and no restart was ordered since its disk works again */
     struct tc_faulty_handshake handshake_faults[TC_HANDSHAKE_FAULTS_MAX];
     bool traitors_acted; /* a traitor has caused a fault */
     bool traitors_spoke; /* a traitor's message to a replica was not dropped */
@@ -327,8 +340,8 @@ uint32_t tc_engine_add_pending(struct tc_engine *e, const struct tc_decision *de
 /* Counts one delivery (false: it was dropped). The last one resolves the decision. */
 void tc_engine_count_delivery(struct tc_engine *e, uint32_t pending, bool delivered);
 void tc_engine_resolve_pending(struct tc_engine *e, uint32_t pending, bool effective); /* resolves it now */
-/* Resolves, as effective, all decisions that wait for this event of this node. */
-void tc_engine_resolve_node_ops(struct tc_engine *e, enum tc_wait wait, uint16_t node);
+/* Resolves all decisions that wait for this event of this node. */
+void tc_engine_resolve_node_ops(struct tc_engine *e, enum tc_wait wait, uint16_t node, bool effective);
 /* Resolves cuts that waited for the first refused connection. */
 void tc_engine_resolve_cuts(struct tc_engine *e, bool effective);
 void tc_engine_resolve_all_pending(struct tc_engine *e); /* at the end of the run */
@@ -499,6 +512,20 @@ void tc_engine_run_ops(struct tc_engine *e);  /* executes the actions of e->plan
 void tc_engine_heal_all(struct tc_engine *e); /* ends cuts, pauses and kills after the attack */
 /* A connection between them is up again: the protocol sends lost messages again on it. */
 void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to);
+
+/* Restarts the node without a decision, unless the attack has killed or restarted it already. */
+void tc_engine_restart(struct tc_engine *e, uint16_t node);
+
+/* ---- machine.c: clocks, processors and disks ---- */
+
+void tc_engine_machine_op(struct tc_engine *e, const struct tc_op *op); /* TC_SKEW … TC_REPAIR */
+void tc_engine_machine_effect(struct tc_engine *e, uint16_t node, enum tc_machine_part part); /* TC_EV_EFFECT */
+/* Repairs all machines, and restarts the replicas that got a disk error. */
+void tc_engine_machines_end(struct tc_engine *e);
+bool tc_engine_has_disk_errors(const struct tc_engine *e, uint16_t node); /* its disk is full, or its syncs fail */
+/* Adds the replicas that count as faulty because of their machines to e->faults.liveness, and sets e->settle_ns. False:
+ * there are none. */
+bool tc_engine_machine_faults(struct tc_engine *e);
 
 /* ---- node.c: processes and facts ---- */
 

@@ -17,9 +17,12 @@ void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation)
     else
         tc_nodeset_remove(&e->killed, node);
     tc_nodeset_remove(&e->paused, node);
+    tc_nodeset_remove(&e->restarting, node);
+    if (!tc_nodeset_has(&e->restart_due, node)) /* else it was started before the repair */
+        tc_nodeset_remove(&e->faults.disk_failed, node);
     e->faults_dirty = true;
     tc_engine_observe(e, TC_OBS_NODE_UP, node, TC_NODE_NONE);
-    tc_engine_resolve_node_ops(e, TC_WAIT_UP, node);
+    tc_engine_resolve_node_ops(e, TC_WAIT_UP, node, true);
 }
 
 static const char *copy_observation_text(struct tc_engine *e, const char *text)
@@ -45,7 +48,7 @@ void tc_engine_node_exit(struct tc_engine *e, uint16_t node, uint32_t incarnatio
     tc_nodeset_remove(&e->paused, node);
     tc_nodeset_add(&e->exited, node);
     e->faults_dirty = true;
-    tc_engine_resolve_node_ops(e, TC_WAIT_EXIT, node);
+    tc_engine_resolve_node_ops(e, TC_WAIT_EXIT, node, true);
 }
 
 static void copy_operations(struct tc_engine *e, struct tc_observation *o)

@@ -141,6 +141,28 @@ static void act_on_node(struct tc_engine *e, uint16_t node, enum tc_verb verb)
     action->node = node;
     action->verb = verb;
     e->faults_dirty = true;
+    if (verb == TC_RESTART)
+        tc_nodeset_add(&e->restarting, node);
+    if (verb == TC_RESTART && !tc_engine_has_disk_errors(e, node))
+        tc_nodeset_remove(&e->restart_due, node);
+}
+
+static void mark_stale(struct tc_engine *e, uint16_t node)
+{
+    for (uint32_t i = 0; i < e->pair_count; i++)
+        if (e->pairs[i] && (e->pairs[i]->from == node || e->pairs[i]->to == node))
+            e->pairs[i]->is_stale = e->pairs[i]->up;
+}
+
+void tc_engine_restart(struct tc_engine *e, uint16_t node)
+{
+    tc_nodeset_remove(&e->restart_due, node);
+    if (tc_nodeset_has(&e->restarting, node) || tc_nodeset_has(&e->killed, node))
+        return;
+    if (!tc_nodeset_has(&e->exited, node))
+        tc_nodeset_add(&e->exit_asked, node);
+    mark_stale(e, node);
+    act_on_node(e, node, TC_RESTART);
 }
 
 static void defer_or_resolve(struct tc_engine *e, const struct tc_decision *d, enum tc_wait wait)
@@ -184,9 +206,7 @@ static void run_node_op(struct tc_engine *e, const struct tc_op *op)
     if (tc_nodeset_has(&e->traitors, op->node))
         e->traitors_acted = true;
     if (op->verb != TC_PAUSE && op->verb != TC_RESUME) {
-        for (uint32_t i = 0; i < e->pair_count; i++)
-            if (e->pairs[i] && (e->pairs[i]->from == op->node || e->pairs[i]->to == op->node))
-                e->pairs[i]->is_stale = e->pairs[i]->up;
+        mark_stale(e, op->node);
         stop_process(e, op, &d);
         return;
     }
@@ -241,18 +261,22 @@ void tc_engine_run_ops(struct tc_engine *e)
             tc_engine_handshake_op(e, op, &d);
             break;
         default: /* verdicts are handled in verdict.c */
+            if (op->verb >= TC_SKEW && op->verb <= TC_REPAIR)
+                tc_engine_machine_op(e, op);
             break;
         }
     }
 }
 
-/* Ends all faults of links and processes after the attack. From then on the cluster must recover by itself. */
+/* Ends all faults of links, machines and processes after the attack. From then on the cluster must recover by itself.
+ */
 void tc_engine_heal_all(struct tc_engine *e)
 {
     heal_links(e);
     if (e->config.awaits_links)
         reopen_links(e);
     tc_engine_handshakes_end(e);
+    tc_engine_machines_end(e);
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
         if (tc_nodeset_has(&e->paused, node)) {
             tc_nodeset_remove(&e->paused, node);

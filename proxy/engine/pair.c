@@ -98,7 +98,7 @@ static void mark_reachable(struct tc_engine *e, uint16_t node, bool is_reachable
     if (is_reachable) { /* after a kill, its own service manager started it again */
         tc_nodeset_remove(&e->exited, node);
         tc_nodeset_remove(&e->killed, node);
-        tc_engine_resolve_node_ops(e, TC_WAIT_UP, node);
+        tc_engine_resolve_node_ops(e, TC_WAIT_UP, node, true);
     } else if (!is_connected(e, node))
         tc_nodeset_add(&e->exited, node);
     e->faults_dirty = true;

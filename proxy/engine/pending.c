@@ -120,14 +120,14 @@ void tc_engine_count_delivery(struct tc_engine *e, uint32_t pending, bool delive
         finish_pending(e, p);
 }
 
-void tc_engine_resolve_node_ops(struct tc_engine *e, enum tc_wait wait, uint16_t node)
+void tc_engine_resolve_node_ops(struct tc_engine *e, enum tc_wait wait, uint16_t node, bool effective)
 {
     for (uint32_t i = 0; e->pending_waiting > 0 && i < e->pending_size; i++) {
         struct tc_pending *p = &e->pending[i];
         if (p->outstanding == 0 || p->wait != wait || p->decision.node != node)
             continue;
-        p->decision.measured_ns = e->now_ns - p->decision.time_ns;
-        tc_engine_resolve_pending(e, i + 1, true);
+        p->decision.measured_ns = effective ? e->now_ns - p->decision.time_ns : 0;
+        tc_engine_resolve_pending(e, i + 1, effective);
     }
 }
 

@@ -15,6 +15,7 @@
  *  - pace.c: the rate of decisions, and how it extends phases
  *  - dedup.c: deduplication of executions that both a node's output and a query report
  *  - node.c: processes: events of the supervisor, actions of the engine
+ *  - machine.c: faults of the nodes' machines, and their effects
  *  - verify.c, watch.c: helper threads */
 #ifndef TC_LIVE_PRIVATE_H
 #define TC_LIVE_PRIVATE_H
@@ -154,6 +155,13 @@ struct tc_live_transit; /* transit.c */
 struct tc_live_verify;  /* verify.c */
 struct tc_live_watch;   /* watch.c */
 
+/* Parts are bit sets of enum tc_machine_part. */
+struct tc_live_machine {
+    uint32_t faulty_parts;
+    uint32_t awaited_parts;             /* TC_EV_EFFECT was not sent since their last change */
+    uint64_t effects[TC_MACHINE_PARTS]; /* of awaited parts: the world's count when the wait began */
+};
+
 struct tc_live {
     struct tc_live_config config;
     struct tc_loop *loop;
@@ -196,6 +204,9 @@ struct tc_live {
         uint64_t first, last; /* range of sequence numbers that the replica voted for before the attack began */
     } votes[TC_REPLICAS_MAX];
     struct tc_nodeset printers; /* replicas with a decision in the output of any incarnation */
+
+    struct tc_live_machine machines[TC_REPLICAS_MAX];
+    uint16_t machine_count; /* none from here on was changed */
 
     char panics[TC_REPLICAS_MAX][256]; /* of the present processes, in their own words; "": none */
     struct tc_live_source *sources;
@@ -400,6 +411,13 @@ int tc_live_nodes_open(struct tc_live *live, struct tc_error *err);
 /* TC_ACT_NODE: forwards the action to the supervisor, or to the process that was found; if there is none, or it cannot
  * be done, it only adds a note. */
 void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb);
+
+/* ---- machine.c ---- */
+
+/* TC_ACT_MACHINE. If the world has no machines, it only adds a note. */
+void tc_live_machine_act(struct tc_live *live, const struct tc_action *action);
+/* Fills in the next TC_EV_EFFECT that is due, which the caller must send. False: there is none. */
+bool tc_live_next_effect(struct tc_live *live, struct tc_event *event);
 
 /* ---- verify.c ---- */
 

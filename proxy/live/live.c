@@ -81,6 +81,8 @@ static void run_chores(struct tc_live *live)
         tc_live_dial_check(live);
         tc_live_sources_poll(live);
         check_capture(live);
+        if (live->machine_count > 0) /* a step reports the effects of their faults, also in a silent cluster */
+            tc_live_step(live, &(struct tc_event){.kind = TC_EV_TIMER});
         if (live->config.sink.progress)
             live->config.sink.progress(live->config.sink.self, now_ns);
     }

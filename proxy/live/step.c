@@ -69,6 +69,9 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
     case TC_ACT_NODE:
         tc_live_node_act(live, action->node, action->verb);
         break;
+    case TC_ACT_MACHINE:
+        tc_live_machine_act(live, action);
+        break;
     case TC_ACT_VERIFY:
         tc_live_verify_ask(live, action->token, action->bytes);
         break;
@@ -172,6 +175,9 @@ void tc_live_step(struct tc_live *live, struct tc_event *event)
 {
     assert(!live->stepping);
     live->stepping = true;
+    struct tc_event effect;
+    while (live->machine_count > 0 && tc_live_next_effect(live, &effect))
+        step_engine(live, &effect);
     step_engine(live, event);
     if (live->event_first || live->note_count > 0)
         send_all_events(live);

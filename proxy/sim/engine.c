@@ -53,7 +53,8 @@ static void perform_action(struct tc_sim *sim, const struct tc_action *action)
                                                .ok = is_valid(sim, action->bytes),
                                                .token = action->token});
         break;
-    case TC_ACT_PLAIN: /* nothing here is encrypted */
+    case TC_ACT_MACHINE: /* the scenario's models set clocks and disks */
+    case TC_ACT_PLAIN:   /* nothing here is encrypted */
         break;
     case TC_ACT_END_ATTACK:
         tc_sim_cut_phase(sim);

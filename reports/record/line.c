@@ -91,6 +91,8 @@ static void add_faults_members(struct tc_buf *t, const struct tc_faults *f)
     add_nodes_member(t, "down", &f->down);
     if (!tc_nodeset_empty(&f->missing))
         add_nodes_member(t, "missing", &f->missing);
+    if (!tc_nodeset_empty(&f->disk_failed))
+        add_nodes_member(t, "disk_failed", &f->disk_failed);
     if (f->healed_ns != TC_NEVER_NS)
         add_number_member(t, "healed_ns", f->healed_ns);
     add_number_member(t, "bitten", f->effective);

@@ -161,6 +161,7 @@ static void parse_faults(const json_t *line, struct tc_faults *f)
     parse_nodes(line, "liveness", &f->liveness);
     parse_nodes(line, "down", &f->down);
     parse_nodes(line, "missing", &f->missing);
+    parse_nodes(line, "disk_failed", &f->disk_failed);
     f->healed_ns = json_object_get(line, "healed_ns") ? tc_record_number(line, "healed_ns") : TC_NEVER_NS;
     f->effective = tc_record_number(line, "bitten");
     f->active = json_is_true(json_object_get(line, "active"));

@@ -47,6 +47,7 @@ static inline void drive_op(struct drive *d, struct tc_op *op, struct tc_slice f
     op->to = drive_node(d);
     op->node = drive_node(d);
     op->frame = frame;
+    op->amount_ns = op->drift_ppm = ((int64_t)op->to - 2) * 1000000;
     op->name = op->from & 1 ? "a" : NULL;
     op->block_count = tc_cursor_u8(&d->in) % 3;
     for (uint32_t i = 0; i < op->block_count; i++)

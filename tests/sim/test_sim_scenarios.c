@@ -1,6 +1,7 @@
 /* Every scenario of the library, simulated with several seeds, gives the same verdict as in a live run. */
 #include "sim_run.h"
 
+#include "../lib/machines.h"
 #include "reference/replica/bugs.h"
 
 #include <dirent.h>
@@ -93,7 +94,8 @@ static void test_all_scenarios(void **state)
         static struct tc_scenario scenario;
         struct tc_error err = {0};
         assert_int_equal(tc_scenario_load(TC_SOURCE_LUA_DIR, names[i], &scenario, &err), 0);
-        if (!scenario.cluster.start || scenario.sweep.protocol_count || !tc_replica_find(scenario.cluster.protocol))
+        if (!scenario.cluster.start || scenario.sweep.protocol_count || !tc_replica_find(scenario.cluster.protocol) ||
+            scenario_needs_machines(&scenario))
             continue;
         uint64_t missed = 0;
         for (uint64_t seed = 1; seed <= seeds; seed++)

@@ -188,6 +188,13 @@ static inline void append_nodes(struct fixture *f, const struct tc_nodeset *set)
             say(f, "%u", node);
 }
 
+static inline void append_machine(struct fixture *f, uint16_t node, const struct tc_machine *m)
+{
+    say(f, "machine %u: %lld ms %lld ppm, turn %llu ms, sync %llu ms%s%s\n", node, (long long)m->offset_ns / 1000000,
+        (long long)m->drift_ppm, (unsigned long long)(m->turn_ns / MS), (unsigned long long)(m->sync_ns / MS),
+        m->sync_fails ? " fails" : "", m->is_full ? " full" : "");
+}
+
 static inline void append_observation(struct fixture *f, const struct tc_observation *o)
 {
     char a[8], b[8];
@@ -294,6 +301,9 @@ static inline void append_action(struct fixture *f, const struct tc_action *a)
         say(f, "plain %u %s ", a->conn, a->received ? "received" : "sent");
         append_frames(f, a->bytes);
         say(f, "\n");
+        break;
+    case TC_ACT_MACHINE:
+        append_machine(f, a->node, a->machine);
         break;
     case TC_ACT_END_ATTACK:
         say(f, "end_attack\n");

@@ -58,6 +58,42 @@ static void expected_exits_hold(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_NOT_JUDGED);
 }
 
+static void fail_disk(struct bench *b, uint16_t node)
+{
+    struct tc_observation o = {.kind = TC_OBS_FAULTS, .node = TC_NODE_NONE};
+    if (node != TC_NODE_NONE)
+        tc_nodeset_add(&o.faults.disk_failed, node);
+    bench_observe(b, o);
+}
+
+static void a_stop_after_an_injected_disk_error_holds(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 2});
+    fail_disk(&b, 2);
+    bench_observe(&b, (struct tc_observation){.kind = TC_OBS_COMPLAINT, .node = 2, .text = "No space left on device"});
+    bench_observe(&b, (struct tc_observation){.kind = TC_OBS_HALTED, .node = 2, .text = "no space left on device"});
+    end(&b, 2, -6, false, "Assertion `fsync(fd) == 0' failed");
+    const struct tc_judgement *j = bench_finish(&b, NAME);
+    assert_int_equal(j->status, TC_HOLDS);
+    assert_non_null(strstr(j->result.reason, "; replica 2 stopped after an injected disk error"));
+    bench_close(&b);
+}
+
+static void a_disk_error_excuses_nothing_else(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    fail_disk(&b, 2);
+    end(&b, 1, 1, false, "");
+    end(&b, 2, 1, false, "==7==ERROR: AddressSanitizer: heap-use-after-free");
+    fail_disk(&b, TC_NODE_NONE);
+    end(&b, 2, 1, false, "the log is corrupt");
+    assert_int_equal(bench_finish(&b, NAME)->finding_total, 3);
+    bench_close(&b);
+}
+
 /* The exit that the supervisor reports and the process's own last line belong to one process; after a restart it is
  * another. */
 static void a_process_counts_once(void **state)
@@ -177,6 +213,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unexpected_exits_are_breaches),
         cmocka_unit_test(expected_exits_hold),
+        cmocka_unit_test(a_stop_after_an_injected_disk_error_holds),
+        cmocka_unit_test(a_disk_error_excuses_nothing_else),
         cmocka_unit_test(a_process_counts_once),
         cmocka_unit_test(a_caught_panic_is_a_breach),
         cmocka_unit_test(a_panic_of_a_stopping_node_is_none),

@@ -33,6 +33,22 @@ static void a_step_back_is_a_breach(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_VIOLATED);
 }
 
+static void a_log_on_a_full_disk_may_have_gaps_but_not_go_back(void **state)
+{
+    struct bench b;
+    struct tc_observation faults = {.kind = TC_OBS_FAULTS, .node = TC_NODE_NONE};
+    tc_nodeset_add(&faults.faults.disk_failed, 1);
+    bench_open(&b, 4, 1, NAME);
+    bench_execute(&b, 1, 0, 1, 'a');
+    bench_observe(&b, faults);
+    bench_execute(&b, 1, 0, 3, 'c');
+    bench_execute(&b, 1, 0, 2, 'b');
+    const struct tc_judgement *j = bench_finish(&b, NAME);
+    assert_int_equal(j->finding_total, 1);
+    assert_non_null(strstr(j->findings[0].text, "its log went back"));
+    bench_close(&b);
+}
+
 static void different_operations_are_a_breach(void **state)
 {
     struct bench b;
@@ -176,6 +192,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_gap_is_a_breach),
         cmocka_unit_test(a_step_back_is_a_breach),
+        cmocka_unit_test(a_log_on_a_full_disk_may_have_gaps_but_not_go_back),
         cmocka_unit_test(different_operations_are_a_breach),
         cmocka_unit_test(transfers_and_restarts_may_leave_gaps),
         cmocka_unit_test(late_reports_do_not_change_the_last_height),

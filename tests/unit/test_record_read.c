@@ -247,8 +247,10 @@ static void faults_are_read(void **state)
     struct tc_observation sent = {.kind = TC_OBS_FAULTS, .node = TC_NODE_NONE, .peer = TC_NODE_NONE, .text = ""}, read;
     sent.faults = (struct tc_faults){.healed_ns = TC_NEVER_NS, .effective = 7, .active = true, .away = true};
     tc_nodeset_add(&sent.faults.liveness, 3);
+    tc_nodeset_add(&sent.faults.disk_failed, 2);
     read_back(&sent, &read);
     assert_true(tc_nodeset_equal(&read.faults.liveness, &sent.faults.liveness));
+    assert_true(tc_nodeset_equal(&read.faults.disk_failed, &sent.faults.disk_failed));
     assert_true(read.faults.healed_ns == TC_NEVER_NS);
     assert_int_equal(read.faults.effective, 7);
     assert_true(read.faults.active && read.faults.away);

@@ -2,6 +2,7 @@
  * row gate/bugs. */
 #include "script_fixture.h"
 
+#include "../lib/machines.h"
 #include "lua/config/protocol_file.h"
 #include "lua/config/suite.h"
 #include "reference/replica/replica.h"
@@ -72,7 +73,7 @@ static bool has_no_effect(const char *attack)
 
 static void check_attack(void *self, const struct tc_script_info *info)
 {
-    if (tc_protocol_lacks(tc_protocol_find(protocol), info) || has_no_effect(info->name))
+    if (tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines || has_no_effect(info->name))
         return;
     checked++;
     for (uint32_t i = 0; i < run_count; i++)
@@ -97,7 +98,8 @@ static void check_scenario(void *self, const struct tc_script_info *info)
     assert_int_equal(tc_scenario_load(TC_SOURCE_LUA_DIR, info->name, &scenario, NULL), 0);
     const bool holds = !scenario.expect_verdict[0] || strcmp(scenario.expect_verdict, "holds") == 0;
     const bool is_base = strncmp(info->name, "hunt-", 5) == 0 || strstr(info->name, "small-window");
-    if (strcmp(scenario.cluster.protocol, protocol) != 0 || !holds || is_base || scenario.sweep.protocol_count > 0)
+    if (strcmp(scenario.cluster.protocol, protocol) != 0 || !holds || is_base || scenario.sweep.protocol_count > 0 ||
+        scenario_needs_machines(&scenario))
         return;
     checked++;
     for (uint32_t i = 0; i < run_count; i++)

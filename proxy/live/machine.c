@@ -1,0 +1,43 @@
+/* Machines: forwards the engine's changes to the world that owns them, and tells the engine when a fault has had its
+ * first effect. The world only counts effects, so the counts are compared before each step. */
+#include "internal.h"
+
+#include <assert.h>
+
+void tc_live_machine_act(struct tc_live *live, const struct tc_action *action)
+{
+    const struct tc_machines *machines = live->config.machines;
+    const uint16_t node = action->node;
+    assert(node < TC_REPLICAS_MAX);
+    if (!machines) {
+        if (action->token)
+            tc_live_note(live, TC_OBS_NOTE, node, "the machine of replica %u cannot be changed in this world", node);
+        return;
+    }
+    struct tc_live_machine *m = &live->machines[node];
+    m->faulty_parts = (uint32_t)action->token;
+    for (int part = 0; part < TC_MACHINE_PARTS; part++)
+        if (m->faulty_parts & ~m->awaited_parts & 1u << part)
+            m->effects[part] = machines->count_effects(node, (enum tc_machine_part)part);
+    m->awaited_parts |= m->faulty_parts;
+    machines->set(node, action->machine);
+    if (node >= live->machine_count)
+        live->machine_count = node + 1;
+}
+
+bool tc_live_next_effect(struct tc_live *live, struct tc_event *event)
+{
+    for (uint16_t node = 0; node < live->machine_count; node++) {
+        struct tc_live_machine *m = &live->machines[node];
+        for (enum tc_machine_part part = 0; m->awaited_parts && part < TC_MACHINE_PARTS; part++) {
+            if (!(m->awaited_parts & 1u << part) ||
+                live->config.machines->count_effects(node, part) == m->effects[part])
+                continue;
+            m->awaited_parts &= ~(1u << part);
+            *event = (struct tc_event){.kind = TC_EV_EFFECT, .node = node, .part = part};
+            return true;
+        }
+        m->awaited_parts &= m->faulty_parts; /* a part that was repaired is compared once more */
+    }
+    return false;
+}
