@@ -1,0 +1,8 @@
+return scenario "full-disk" {
+  summary  = "The leader's disk is full: the others go on, and it catches up after a restart. Needs --world virtual.",
+  protocol = { "pbft", "hotstuff", "chained-hotstuff", "tendermint" },
+  cluster  = reference { n = 4, clients = 4 },
+  attack   = "full-disk",
+  phases   = { before = 1, during = 4, after = 2 },
+  expect   = { verdict = "holds" },
+}
