@@ -48,6 +48,18 @@ static void print_verdict(const struct tc_message *m, const struct tc_verdict *v
     printf("\n");
 }
 
+static void print_op(const struct tc_op *op, uint64_t now_ns)
+{
+    printf("%9.6f  %s", (double)now_ns / 1e9, tc_verb_name(op->verb));
+    if (op->verb >= TC_SKEW)
+        printf(" replica %u", op->node);
+    if (op->verb >= TC_SKEW && op->verb <= TC_SLOW_SYNC)
+        printf(" by %.9g s", (double)op->amount_ns / 1e9);
+    if (op->verb == TC_SKEW)
+        printf(", rate %.9g", 1 + (double)op->drift_ppm / 1e6);
+    printf("\n");
+}
+
 /* Discards the script's verdict and operations, because there is no cluster to apply them to. */
 static void clear_plan(struct tc_plan *plan)
 {
@@ -76,7 +88,7 @@ static int call_script(void *self, const struct tc_call *call, struct tc_plan *p
     if (plan->finish)
         printf("%9.6f  finish\n", (double)call->now_ns / 1e9);
     for (uint32_t i = 0; i < plan->op_count; i++)
-        printf("%9.6f  %s\n", (double)call->now_ns / 1e9, tc_verb_name(plan->ops[i].verb));
+        print_op(&plan->ops[i], call->now_ns);
     t->notes += plan->note_count;
     if (call->message && plan->verdict.verb != TC_FORWARD) {
         t->verdicts++;
