@@ -79,9 +79,10 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
         return false;
     if (is_judged(o))
         return is_within;
-    /* With more than f faulty there is no bound. Links that are still to be dialled again will change that. */
-    return o->after_ns != TC_NEVER_NS &&
-           (o->env->faults->away || tc_since_ns(now_ns, tc_later_ns(o->gap_ns, o->after_ns)) <= bound_ns);
+    /* With more than f faulty there is no bound. Links that are still to be dialled again, and machines that settle,
+     * will change that. */
+    return o->after_ns != TC_NEVER_NS && (o->env->faults->away || o->env->faults->is_settling ||
+                                          tc_since_ns(now_ns, tc_later_ns(o->gap_ns, o->after_ns)) <= bound_ns);
 }
 
 /* True if the cluster has stopped deciding, and it is not known whether it should have gone on. */

@@ -176,7 +176,8 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
     const struct tc_oracle_env *env = o->env;
     const struct track *t = &o->replicas[node].tracks[duty];
     const bool is_seen = duty == DECIDING ? t->has_stepped : env->links_complete && has_power(o, node);
-    const bool may_return = o->faults.active || o->faults.away || tc_nodeset_has(&o->faults.down, node);
+    const bool may_return =
+        o->faults.active || o->faults.away || o->faults.is_settling || tc_nodeset_has(&o->faults.down, node);
     if (t->steps == 0 || !is_seen || !tc_oracle_judges(env, node))
         return FOLLOWS;
     if (t->is_reported)

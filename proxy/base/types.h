@@ -213,6 +213,7 @@ struct tc_faults {
     uint64_t effective; /* number of faults that took effect so far */
     bool active;        /* the attack may still cause faults */
     bool away; /* links that the attack cut and healed are still down, because their nodes have not reconnected yet */
+    bool is_settling; /* a replica with a repaired machine is still faulty, but only briefly: the run can wait for it */
 };
 
 /* ---- observations ---- */

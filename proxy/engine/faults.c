@@ -149,7 +149,7 @@ void tc_engine_faults_recompute(struct tc_engine *e)
         tc_nodeset_equal(&f->liveness, &reported->liveness) && tc_nodeset_equal(&f->down, &reported->down) &&
         tc_nodeset_equal(&f->missing, &reported->missing) &&
         tc_nodeset_equal(&f->disk_failed, &reported->disk_failed) && f->healed_ns == reported->healed_ns &&
-        f->active == reported->active && f->away == reported->away)
+        f->active == reported->active && f->away == reported->away && f->is_settling == reported->is_settling)
         return;
     e->reported = *f;
     tc_engine_observe(e, TC_OBS_FAULTS, TC_NODE_NONE, TC_NODE_NONE)->faults = *f;

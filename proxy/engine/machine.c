@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #define MILLION 1000000
+#define SOON_NS UINT64_C(30000000000) /* a run waits for a replica that is correct again within this time */
 
 struct tc_engine_machine {
     struct tc_machine state;
@@ -172,5 +173,6 @@ bool tc_engine_machine_faults(struct tc_engine *e)
             has_any = true;
         }
     }
+    e->faults.is_settling = !e->attacking && e->settle_ns - e->now_ns <= SOON_NS;
     return has_any;
 }

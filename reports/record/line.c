@@ -99,6 +99,8 @@ static void add_faults_members(struct tc_buf *t, const struct tc_faults *f)
     add_bool_member(t, "active", f->active);
     if (f->away)
         add_bool_member(t, "away", true);
+    if (f->is_settling)
+        add_bool_member(t, "settling", true);
 }
 
 /* Writes the first of the two votes only: the second differs in nothing but its value. */

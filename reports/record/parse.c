@@ -166,6 +166,7 @@ static void parse_faults(const json_t *line, struct tc_faults *f)
     f->effective = tc_record_number(line, "bitten");
     f->active = json_is_true(json_object_get(line, "active"));
     f->away = json_is_true(json_object_get(line, "away"));
+    f->is_settling = json_is_true(json_object_get(line, "settling"));
 }
 
 static void parse_member(const json_t *line, struct tc_arena *arena, struct tc_observation *o)

@@ -122,13 +122,14 @@ static void expect_settling(uint64_t length_ns)
 {
     timer_at(f, 4 * SECOND);
     enter_phase(f, TC_RUN_AFTER);
+    assert_int_equal(tc_engine_faults(f->e)->is_settling, length_ns > 0 && length_ns <= 30 * SECOND);
     if (length_ns > 0) {
         assert_int_equal(tc_engine_deadline_ns(f->e), 4 * SECOND + length_ns);
         timer_at(f, 4 * SECOND + length_ns - 1);
         assert_true(is_faulty());
         timer_at(f, 4 * SECOND + length_ns);
     }
-    assert_false(is_faulty());
+    assert_false(is_faulty() || tc_engine_faults(f->e)->is_settling);
     assert_int_equal(tc_engine_faults(f->e)->healed_ns, 4 * SECOND + length_ns);
     assert_true(tc_engine_deadline_ns(f->e) == TC_NEVER_NS);
 }
@@ -145,6 +146,12 @@ static void so_must_one_that_was_set_back_during_the_attack(void **state)
     timer_at(f, SECOND);
     act(TC_STEP_CLOCK, -10 * SECOND, 0);
     expect_settling(7 * SECOND);
+}
+
+static void no_run_waits_for_a_clock_that_was_far_ahead(void **state)
+{
+    act(TC_SKEW, 3600 * SECOND, 0);
+    expect_settling(3600 * SECOND);
 }
 
 static void a_clock_that_was_behind_is_right_at_once(void **state)
@@ -236,6 +243,7 @@ int main(void)
         TEST(a_fault_takes_effect_when_the_world_says_so),
         TEST(a_clock_that_was_ahead_must_pass_its_latest_time),
         TEST(so_must_one_that_was_set_back_during_the_attack),
+        TEST(no_run_waits_for_a_clock_that_was_far_ahead),
         TEST(a_clock_that_was_behind_is_right_at_once),
         TEST(a_slow_turn_and_sync_must_end),
         TEST(a_replica_that_exited_after_a_disk_error_is_restarted),

@@ -46,6 +46,23 @@ static void the_end_waits_for_a_replica_that_was_cut_off(void **state)
     }
 }
 
+static void the_end_waits_for_a_replica_with_a_machine_that_settles(void **state)
+{
+    for (int is_settling = 0; is_settling < 2; is_settling++) {
+        struct chain c;
+        chain_init(&c);
+        chain_begin(&c);
+        tc_nodeset_add(&c.b.faults.liveness, 3);
+        chain_attack(&c, true);
+        c.b.faults.is_settling = is_settling;
+        chain_attack(&c, false);
+        chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+        assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, STEP), is_settling);
+        chain_expect(&c, is_settling ? 3 : 0, "replicas", is_settling ? TC_OPEN : TC_SHOWN,
+                     is_settling ? "--max-wait" : "(faulty)");
+    }
+}
+
 static void a_final_loss_excuses_a_replica_until_it_has_caught_up(void **state)
 {
     for (int catches_up = 0; catches_up < 2; catches_up++) {
@@ -221,6 +238,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_that_stops_deciding_or_voting_breaks_its_claim),
         cmocka_unit_test(the_end_waits_for_a_replica_that_was_cut_off),
+        cmocka_unit_test(the_end_waits_for_a_replica_with_a_machine_that_settles),
         cmocka_unit_test(a_final_loss_excuses_a_replica_until_it_has_caught_up),
         cmocka_unit_test(catching_up_is_owed_only_after_a_checkpoint),
         cmocka_unit_test(the_cluster_files_interval_tells_where_checkpoints_are),

@@ -248,12 +248,13 @@ static void faults_are_read(void **state)
     sent.faults = (struct tc_faults){.healed_ns = TC_NEVER_NS, .effective = 7, .active = true, .away = true};
     tc_nodeset_add(&sent.faults.liveness, 3);
     tc_nodeset_add(&sent.faults.disk_failed, 2);
+    sent.faults.is_settling = true;
     read_back(&sent, &read);
     assert_true(tc_nodeset_equal(&read.faults.liveness, &sent.faults.liveness));
     assert_true(tc_nodeset_equal(&read.faults.disk_failed, &sent.faults.disk_failed));
     assert_true(read.faults.healed_ns == TC_NEVER_NS);
     assert_int_equal(read.faults.effective, 7);
-    assert_true(read.faults.active && read.faults.away);
+    assert_true(read.faults.active && read.faults.away && read.faults.is_settling);
     sent.faults.away = false;
     read_back(&sent, &read);
     assert_false(read.faults.away);
