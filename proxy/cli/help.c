@@ -68,7 +68,8 @@ static void print_attack(const struct tc_script_info *info, const char *run)
         printf("sample    %s\n", info->verdict_sample);
     if (info->source[0])
         printf("source    %s\n", info->source);
-    printf("file      %s\nrun       turncoat run %s\n", info->path, run);
+    printf("file      %s\nrun       turncoat run %s%s\n", info->path, run,
+           info->needs_machines ? " --world virtual" : "");
 }
 
 static void match_attack(void *self, const struct tc_script_info *info)

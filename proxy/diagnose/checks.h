@@ -94,8 +94,8 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
 
 /* ---- attack_needs.c ---- */
 
-/* Call it once the session has a script. TC_EUSAGE: the protocol lacks what the attack needs; TC_EKEY: the attack
- * signs, but no secret key is available. */
+/* Call it once the session has a script. TC_EUSAGE: the protocol or the world lacks what the attack needs; TC_EKEY: the
+ * attack signs, but no secret key is available. */
 int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err);
 /* TC_EKEY if the secret key of a traitor is missing. Call when the traitors are known. */
 int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err);

@@ -186,6 +186,14 @@ static void read_blocks(struct tc_decisions_reader *r, const json_t *line, struc
     op->block_count = (uint32_t)json_array_size(blocks);
 }
 
+static int64_t read_signed(struct tc_decisions_reader *r, const json_t *line, const char *name)
+{
+    const json_t *value = json_object_get(line, name);
+    if (value && !json_is_integer(value))
+        tc_decisions_error(r, TC_EMALFORMED, "expected \"%s\" to be a whole number", name);
+    return json_integer_value(value);
+}
+
 static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_verb verb, struct tc_tape_item *item)
 {
     struct tc_op *op = tc_arena_zalloc(&r->arena, sizeof *op);
@@ -200,6 +208,8 @@ static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_v
     op->from = tc_decisions_node(r, line, "from");
     op->to = tc_decisions_node(r, line, "to");
     op->node = tc_decisions_node(r, line, "node");
+    op->amount_ns = read_signed(r, line, "amount_ns");
+    op->drift_ppm = read_signed(r, line, "drift_ppm");
     if (verb == TC_SEND)
         op->frame = tc_decisions_bytes(r, line);
     if (verb == TC_PARTITION)

@@ -189,6 +189,10 @@ static void add_op(struct tc_buf *out, const struct tc_op *op)
 {
     if (op->verb == TC_RELEASE && op->name)
         add_text(out, "hold", op->name);
+    if (op->verb >= TC_SKEW && op->amount_ns)
+        tc_buf_format(out, ",\"amount_ns\":%" PRId64, op->amount_ns);
+    if (op->verb == TC_SKEW && op->drift_ppm)
+        tc_buf_format(out, ",\"drift_ppm\":%" PRId64, op->drift_ppm);
     if (op->verb != TC_PARTITION)
         return;
     tc_buf_add(out, ",\"blocks\":[");

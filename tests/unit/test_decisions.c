@@ -49,7 +49,9 @@ static void fill_tape(struct tc_tape *tape)
     tc_nodeset_add(&op[0].blocks[0], 0);
     tc_nodeset_add(&op[0].blocks[1], 129);
     op[1] = (struct tc_op){.verb = TC_SEND, .from = 2, .to = 1, .node = TC_NODE_NONE, .frame = {frame, 4}};
-    op[2] = (struct tc_op){.verb = TC_KILL, .from = TC_NODE_NONE, .to = TC_NODE_NONE, .node = 3};
+    op[2] = (struct tc_op){.verb = TC_SKEW, .from = TC_NODE_NONE, .to = TC_NODE_NONE, .node = 3};
+    op[2].amount_ns = -1500000000;
+    op[2].drift_ppm = -100;
     tc_tape_init(tape);
     snprintf(tape->rule, sizeof tape->rule, "made-up");
     tape->kinds = 12;
@@ -183,6 +185,7 @@ static void assert_same_item(const struct tc_tape_item *a, const struct tc_tape_
         assert_int_equal(a->op->verb, b->op->verb);
         assert_int_equal(a->op->node, b->op->node);
         assert_int_equal(a->op->from, b->op->from);
+        assert_true(a->op->amount_ns == b->op->amount_ns && a->op->drift_ppm == b->op->drift_ppm);
         assert_int_equal(a->op->block_count, b->op->block_count);
         assert_int_equal(a->op->frame.len, b->op->frame.len);
         for (uint32_t i = 0; i < a->op->block_count; i++)
@@ -316,7 +319,8 @@ static void edited_files_are_rejected(void **state)
     refuse(&text, "\"world\":\"sim\"", "\"world\":\"live\"", ":1: expected decisions of a simulated run");
     refuse(&text, "{\"turncoat\"", "{\"id\"", ":1: expected the first line of a decisions file");
     refuse(&text, "\"traitors\":[2]", "\"traitors\":[999]", ":2: expected a node's number");
-    refuse(&text, "\"verb\":\"kill\"", "\"verb\":\"slay\"", "expected \"verb\"");
+    refuse(&text, "\"verb\":\"skew\"", "\"verb\":\"slay\"", "expected \"verb\"");
+    refuse(&text, "\"drift_ppm\":-100", "\"drift_ppm\":0.5", "a whole number");
     refuse(&text, "\"call\":\"timer\"", "\"call\":\"tiner\"", "expected \"call\"");
     refuse(&text, "\"frames\":[3,1]", "\"frames\":[3,2]", "expected \"frames\"");
     refuse(&text, "\"frames\":[3,1]", "\"frames\":[3]", "expected \"frames\"");
