@@ -40,10 +40,10 @@ static enum tc_warp_next on_core(struct tc_warp_thread *t)
     return tc_warp_answer(t, 0);
 }
 
-/* Restartable sequences show the real core. The host has registered before, so its threads must, too. */
+/* Restartable sequences show the real core. The host has registered before, so the threads of its copies must, too. */
 static enum tc_warp_next on_sequences(struct tc_warp_thread *t)
 {
-    return tc_warp_is_host(t) ? GO_ON : tc_warp_answer(t, -ENOSYS);
+    return t->process->has_executed ? tc_warp_answer(t, -ENOSYS) : GO_ON;
 }
 
 static enum tc_warp_next ignore(struct tc_warp_thread *t)

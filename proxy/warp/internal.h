@@ -75,6 +75,7 @@ struct tc_warp_process {
     uint32_t threads;
     struct tc_warp_node *node;
     bool is_paused;
+    bool has_executed;                     /* it is no longer a copy of the host */
     bool has_signalfd, has_blocked_signal; /* the latter: perhaps pending */
     uint64_t segv_action[4];               /* the kernel's struct sigaction for SIGSEGV */
     uint64_t random;

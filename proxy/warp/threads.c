@@ -37,6 +37,7 @@ static struct tc_warp_process *add_process(pid_t pid, struct tc_warp_thread *par
     *p = (struct tc_warp_process){.pid = pid, .pidfd = pidfd, .node = &tc_warp.nodes[NODE_HOST], .name = "turncoat"};
     if (parent) {
         p->node = parent->child_node ? parent->child_node : parent->process->node;
+        p->has_executed = parent->process->has_executed;
         p->has_signalfd = parent->process->has_signalfd;
         memcpy(p->name, parent->process->name, sizeof p->name);
         memcpy(p->segv_action, parent->process->segv_action, sizeof p->segv_action);
@@ -84,6 +85,7 @@ void tc_warp_thread_executed(struct tc_warp_thread *t)
         if (tc_warp.threads[i] != t && tc_warp.threads[i]->process == p)
             mark_dead(tc_warp.threads[i]);
     t->tid = p->pid;
+    p->has_executed = true;
     if (p->node->id == NODE_HOST)
         p->node = &tc_warp.nodes[NODE_TOOLS];
     p->has_signalfd = p->has_blocked_signal = false;
