@@ -68,9 +68,9 @@ void tc_warp_set_machine(struct tc_warp_node *node, const struct tc_machine *mac
     node->turn_at_ns = NEVER; /* its next turn is charged anew */
     for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
         struct tc_warp_thread *t = tc_warp.threads[i];
-        if (t->process->node != node || t->deadline.at_ns == NEVER || t->due_ns == NEVER || t->state == ON_KERNEL)
+        if (t->process->node != node || t->deadline.at_ns == NEVER || t->state == READY)
             continue;
-        const int64_t due_ns = tc_warp_due_ns(node, t->deadline);
+        const int64_t due_ns = t->state == ON_KERNEL ? 0 : tc_warp_due_ns(node, t->deadline);
         t->due_ns = due_ns > t->floor_ns ? due_ns : t->floor_ns;
     }
 }
