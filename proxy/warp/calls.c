@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/personality.h>
 #include <sys/random.h>
 #include <sys/wait.h>
 
@@ -267,6 +268,9 @@ int tc_warp_install_filter(struct tc_error *err)
     }
     for (size_t i = 0; result == 0 && i < COUNT(calls); i++)
         result = add_rule(filter, &calls[i]);
+    /* Otherwise select and ppoll would subtract real time from their timeouts. */
+    if (result == 0 && personality((unsigned)personality(ALL) | STICKY_TIMEOUTS) < 0)
+        result = -errno;
     if (result == 0)
         result = seccomp_load(filter);
     seccomp_release(filter);

@@ -332,7 +332,9 @@ void tc_warp_close_watches(struct tc_warp_thread *t);
 void tc_warp_poll_watches(void);
 /* True if the kernel must attempt the call: only the thread itself sees whether a signalfd is ready. */
 bool tc_warp_needs_attempt(struct tc_warp_thread *t);
-/* Writes what a call returns besides its result when it times out. */
+/* Writes the time that is left of the thread's wait, if its call returns that. */
+void tc_warp_write_time_left(struct tc_warp_thread *t);
+/* Writes what else a call returns besides its result when it times out. */
 void tc_warp_time_out(struct tc_warp_thread *t);
 tc_warp_handler tc_warp_on_epoll, tc_warp_on_poll, tc_warp_on_select;
 

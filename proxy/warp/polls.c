@@ -158,6 +158,15 @@ static bool watch_select(struct tc_warp_thread *t)
     return true;
 }
 
+/* The kernel then takes it as the call's timeout, and leaves it unchanged: STICKY_TIMEOUTS. */
+void tc_warp_write_time_left(struct tc_warp_thread *t)
+{
+    const bool is_returned = t->call->handle == tc_warp_on_select || t->call->handle == tc_warp_on_poll;
+    const int64_t left_ns = t->deadline.at_ns - tc_warp_read_clock(t->process->node, false);
+    if (is_returned && t->call->unit != MILLISECONDS && t->deadline.at_ns != NEVER)
+        (void)tc_warp_poke_time(t, t->args[t->call->time], t->call->unit, left_ns > 0 ? left_ns : 0);
+}
+
 void tc_warp_time_out(struct tc_warp_thread *t)
 {
     static const uint8_t empty[WATCHES_MAX / 8];
@@ -165,7 +174,6 @@ void tc_warp_time_out(struct tc_warp_thread *t)
         return;
     for (int i = 1; i <= 3; i++)
         (void)tc_warp_poke(t, t->args[i], empty, get_set_size(t));
-    (void)tc_warp_poke_time(t, t->args[t->call->time], t->call->unit, 0);
 }
 
 enum tc_warp_next tc_warp_on_epoll(struct tc_warp_thread *t)

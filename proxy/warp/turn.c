@@ -214,6 +214,7 @@ static void end_wait(struct turn *turn)
     if (state != ON_FILES)
         return;
     tc_warp_close_watches(t);
+    tc_warp_write_time_left(t);
     t->is_repeated = true;
     if (is_interrupted)
         t->is_answered = t->done > 0;
