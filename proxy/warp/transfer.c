@@ -23,6 +23,7 @@ struct buffers {
     struct iovec parts[PARTS_MAX];
     size_t count, first;
     uint64_t size;
+    bool has_control; /* ancillary data, which only the thread itself can send */
 };
 
 static int get_flags(const struct tc_warp_thread *t)
@@ -64,6 +65,7 @@ static struct buffers *read_buffers(const struct tc_warp_thread *t)
             return NULL;
         b.size += b.parts[i].iov_len;
     }
+    b.has_control = header.msg_controllen > 0;
     skip_bytes(&b, t->done);
     return &b;
 }
@@ -73,7 +75,7 @@ enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short even
     struct timeval limit = {0};
     getsockopt(copy, SOL_SOCKET, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit, &(socklen_t){sizeof limit});
     const int64_t limit_ns = limit.tv_sec < INT_MAX ? limit.tv_sec * SECOND_NS + limit.tv_usec * 1000 : 0;
-    if (!t->is_repeated && limit_ns)
+    if (t->deadline.at_ns == NEVER && limit_ns)
         t->deadline = tc_warp_deadline(t->process->node, limit_ns, false);
     tc_warp_add_watch(t, copy, events);
     return tc_warp_wait(t, ON_FILES, t->done ? (long)t->done : timeout_result);
@@ -104,12 +106,24 @@ static void read_random(struct tc_warp_thread *t)
         tc_warp_answer(t, tc_warp_poke_random(t, (uintptr_t)b->parts[b->first].iov_base, b->parts[b->first].iov_len));
 }
 
-/* MSG_WAITALL */
+/* What recvmsg returns besides the bytes. */
+static void clear_header(const struct tc_warp_thread *t)
+{
+    struct msghdr header;
+    if (t->call->buffer != MSGHDR || !tc_warp_peek(t, t->args[1], &header, sizeof header))
+        return;
+    header.msg_namelen = 0, header.msg_controllen = 0, header.msg_flags = 0;
+    (void)tc_warp_poke(t, t->args[1], &header, sizeof header);
+}
+
+/* MSG_WAITALL. The kernel does it if all has arrived, since only it can pass descriptors. */
 static enum tc_warp_next read_all(struct tc_warp_thread *t, int copy)
 {
     struct buffers *b = read_buffers(t);
-    int reason = b ? 0 : EFAULT;
-    while (b && t->done < b->size) {
+    int reason = 0, queued = 0;
+    if (!b || (!t->done && ioctl(copy, FIONREAD, &queued) == 0 && (uint64_t)queued >= b->size))
+        return go_on(copy);
+    while (t->done < b->size) {
         const uint64_t left = b->size - t->done;
         if (!is_ready(copy, POLLIN)) {
             t->calls_handler = true;
@@ -120,6 +134,8 @@ static enum tc_warp_next read_all(struct tc_warp_thread *t, int copy)
         if (got <= 0 || process_vm_writev(t->tid, &(struct iovec){piece, (size_t)got}, 1, b->parts + b->first,
                                           b->count - b->first, 0) != got)
             break;
+        if (!t->done)
+            clear_header(t);
         t->done += (uint64_t)got;
         skip_bytes(b, (uint64_t)got);
     }
@@ -134,6 +150,15 @@ static bool is_stream(int copy)
     return type == SOCK_STREAM;
 }
 
+/* True if the call returns at once although there is nothing to read. */
+static bool reads_nothing(const struct tc_warp_thread *t, int copy, const struct stat *file)
+{
+    if (S_ISSOCK(file->st_mode))
+        return get_flags(t) & (MSG_OOB | MSG_ERRQUEUE);
+    const struct buffers *b = read_buffers(t);
+    return t->call->flags || !b || b->size == 0 || (fcntl(copy, F_GETFL) & O_ACCMODE) == O_WRONLY;
+}
+
 /* Also accept, which waits as a read does. */
 enum tc_warp_next tc_warp_on_read(struct tc_warp_thread *t)
 {
@@ -145,7 +170,7 @@ enum tc_warp_next tc_warp_on_read(struct tc_warp_thread *t)
         read_random(t);
     if (S_ISSOCK(file.st_mode))
         tc_warp_note_activity(t);
-    if (t->is_answered || !is_blocking(t, copy))
+    if (t->is_answered || !is_blocking(t, copy) || reads_nothing(t, copy, &file))
         return go_on(copy);
     if ((get_flags(t) & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL && is_stream(copy))
         return read_all(t, copy);
@@ -183,6 +208,13 @@ enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
 enum tc_warp_next tc_warp_on_sync(struct tc_warp_thread *t)
 {
     const struct tc_warp_node *node = t->process->node;
+    if (!t->call->only.mask) { /* all but msync have a descriptor, and the kernel refuses one that is no file's */
+        const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+        struct stat file;
+        if (fstat(copy, &file) || !(S_ISREG(file.st_mode) || S_ISDIR(file.st_mode)))
+            return go_on(copy);
+        close(copy);
+    }
     tc_warp_answer(t, node->machine.sync_fails ? -EIO : 0);
     if (node->machine.sync_fails || node->machine.sync_ns)
         tc_warp_count_effect(node, TC_MACHINE_DISK);
@@ -271,19 +303,32 @@ enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
     struct buffers *b = read_buffers(t);
     if (!b || b->size == 0 || get_flags(t) & (MSG_OOB | MSG_FASTOPEN))
         return go_on(copy);
-    if (protocol == IPPROTO_TCP || (b->size > PIPE_BUF && is_stream(copy) && (t->call->buffer != MSGHDR || t->done)))
+    if (protocol == IPPROTO_TCP || (b->size > PIPE_BUF && is_stream(copy) && !b->has_control))
         return write_stream(t, copy, b, protocol == IPPROTO_TCP);
-    return is_ready(copy, POLLOUT) ? go_on(copy) : tc_warp_wait_on(t, copy, POLLOUT, -EAGAIN);
+    if (is_ready(copy, POLLOUT))
+        return go_on(copy);
+    if (t->is_attempted)
+        return tc_warp_wait_on(t, copy, POLLOUT, -EAGAIN);
+    close(copy);
+    return ATTEMPT; /* a Unix socket takes four times as much as poll promises */
 }
 
-/* sendfile and splice may transfer less than they are asked for. */
+/* sendfile and splice may transfer less than they are asked for. If one would block, it waits for the end that is not
+ * ready. */
 enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
 {
     const int copy = tc_warp_borrow(t->process, (int)t->args[t->call->fd]);
+    if (t->is_attempted && !is_ready(copy, POLLOUT)) {
+        t->calls_handler = true;
+        return tc_warp_wait_on(t, copy, POLLOUT, -EAGAIN);
+    }
     if (tc_warp_protocol(copy) == IPPROTO_TCP)
         tc_warp_follow(t, copy, NULL);
     close(copy);
-    t->retry_ns = MS_NS;
+    if (t->is_attempted) {
+        t->calls_handler = true;
+        return tc_warp_wait_on(t, tc_warp_borrow(t->process, (int)t->args[t->call->fd == 0]), POLLIN, -EAGAIN);
+    }
     (void)tc_warp_on_disk_write(t);
     return t->is_answered ? GO_ON : ATTEMPT;
 }
