@@ -143,8 +143,10 @@ struct tc_warp_thread {
     bool is_repeated;  /* the handler has seen this call before: `deadline` and `done` are its own */
     bool is_attempted; /* and the kernel has just found that it would block */
     uint64_t done;     /* bytes that are transferred */
-    /* If an ATTEMPT would block, it is repeated so much later; 0: at once; NEVER: after a signal or an exit. */
+    /* If an ATTEMPT would block, it is repeated so much later, and less often after many `retries`; 0: at once;
+     * NEVER: after a signal or an exit. */
     int64_t retry_ns;
+    uint32_t retries;
     pid_t signal_target; /* the thread to which an ATTEMPT sends a signal; -1: any; 0: it sends none */
 
     /* its wait */

@@ -8,9 +8,11 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 
-#define CALLS_MAX    64 /* of one turn */
-#define TICK_US      10000
-#define FAST_TICK_US 1000 /* for a thread that is known to be busy */
+#define CALLS_MAX     64 /* of one turn */
+#define TICK_US       10000
+#define FAST_TICK_US  1000 /* for a thread that is known to be busy */
+#define RETRIES_ALIKE 64   /* then the pause between them doubles */
+#define DOUBLINGS_MAX 11
 
 /* What the next PTRACE_EVENT_STOP is for. */
 struct turn {
@@ -100,7 +102,7 @@ static void handle_call(struct turn *turn)
     t->yields = t->call == before ? t->yields : 0;
     if (!t->is_repeated) {
         t->deadline = NO_DEADLINE;
-        t->done = 0;
+        t->done = t->retries = 0;
         t->is_attempted = false;
     }
     /* The turn ends before the call is looked at: by the next turn, it might block. */
@@ -134,8 +136,9 @@ static void finish_attempt(struct turn *turn)
         tc_warp_answer(t, timeout_result);
     } else {
         tc_warp_park(t, ON_KERNEL, 0);
-        if (t->retry_ns != NEVER && t->due_ns > tc_warp.now_ns + t->retry_ns)
-            t->due_ns = tc_warp.now_ns + t->retry_ns;
+        t->retries += t->retries < RETRIES_ALIKE * DOUBLINGS_MAX;
+        if (t->retry_ns != NEVER) /* such calls have no timeout */
+            t->due_ns = tc_warp.now_ns + (t->retry_ns << t->retries / RETRIES_ALIKE);
         t->is_signalled = tc_warp_check_signals(t);
     }
 }
