@@ -105,7 +105,8 @@ int64_t tc_warp_peek_time(const struct tc_warp_thread *t, uint64_t address, enum
         return NEVER;
     if (!tc_warp_peek(t, address, parts, sizeof parts) || parts[0] < 0 || parts[1] < 0)
         return -1;
-    if (parts[1] >= SECOND_NS) /* select takes more than a million microseconds */
+    /* select takes more than a million microseconds */
+    if (parts[1] >= (t->call->handle == tc_warp_on_select ? SECOND_NS : SECOND_NS / part_ns))
         return -1;
     return parts[0] > SECONDS_MAX ? NEVER : parts[0] * SECOND_NS + parts[1] * part_ns;
 }
@@ -142,15 +143,16 @@ enum tc_warp_next tc_warp_on_clock(struct tc_warp_thread *t)
     const clockid_t id = t->call->unit == TIMESPEC ? (clockid_t)t->args[0] : CLOCK_REALTIME;
     const bool is_wall =
         id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE || id == CLOCK_REALTIME_ALARM || id == CLOCK_TAI;
+    const uint64_t address = t->args[t->call->time];
     if (id > CLOCK_TAI)
         return GO_ON;
     const int64_t ns = is_processor_clock(id)
                            ? ++t->process->cpu_ns
                            : (is_wall ? page->wall_ns : page->monotonic_ns) + (int64_t)(page->reads++ * page->step_ns);
-    const bool is_written = tc_warp_poke_time(t, t->args[t->call->time], t->call->unit, ns);
+    const bool is_written = tc_warp_poke_time(t, address, t->call->unit, ns) || (!address && t->call->unit != TIMESPEC);
     if (t->call->unit == TIMEVAL)
         (void)tc_warp_poke(t, t->args[1], &(uint64_t){0}, sizeof(uint64_t)); /* the time zone */
-    tc_warp_answer(t, t->call->unit == SECONDS ? ns / SECOND_NS : is_written || t->call->unit == TIMEVAL ? 0 : -EFAULT);
+    tc_warp_answer(t, !is_written ? -EFAULT : t->call->unit == SECONDS ? ns / SECOND_NS : 0);
     if (page->reads < page->reads_max)
         return GO_ON;
     return tc_warp_is_host(t) ? tc_warp_idle(t, MS_NS) : tc_warp_make_ready(t);
@@ -163,7 +165,8 @@ static bool is_absolute_sleep(const struct tc_warp_thread *t)
 
 enum tc_warp_next tc_warp_on_sleep(struct tc_warp_thread *t)
 {
-    if (!t->args[t->call->time] || tc_warp_read_timeout(t, is_absolute_sleep(t)) < 0)
+    const bool has_clock = !t->call->flags || (clockid_t)t->args[0] <= CLOCK_TAI;
+    if (!has_clock || !t->args[t->call->time] || tc_warp_read_timeout(t, is_absolute_sleep(t)) < 0)
         return GO_ON; /* the kernel names the error */
     return tc_warp_wait(t, SLEEPING, 0);
 }
@@ -186,6 +189,8 @@ enum tc_warp_next tc_warp_on_yield(struct tc_warp_thread *t)
 
 enum tc_warp_next tc_warp_on_usage(struct tc_warp_thread *t)
 {
+    if ((int)t->args[0] < RUSAGE_CHILDREN || (int)t->args[0] > RUSAGE_THREAD)
+        return tc_warp_answer(t, -EINVAL);
     const int64_t ns = (int)t->args[0] == RUSAGE_CHILDREN ? 0 : ++t->process->cpu_ns;
     const struct rusage usage = {.ru_utime = {ns / SECOND_NS, ns % SECOND_NS / 1000}, .ru_maxrss = 1 << 16};
     return tc_warp_answer(t, tc_warp_poke(t, t->args[1], &usage, sizeof usage) ? 0 : -EFAULT);

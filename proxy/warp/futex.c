@@ -56,6 +56,7 @@ enum tc_warp_next tc_warp_on_futex(struct tc_warp_thread *t)
     const int operation = (int)t->args[1] & FUTEX_CMD_MASK, most = (int)t->args[2];
     const bool has_bits = operation == FUTEX_WAIT_BITSET || operation == FUTEX_WAKE_BITSET;
     const uint32_t bits = has_bits ? (uint32_t)t->args[5] : UINT32_MAX;
+    uint32_t value;
     switch (operation) {
     case FUTEX_WAIT:
     case FUTEX_WAIT_BITSET:
@@ -67,6 +68,9 @@ enum tc_warp_next tc_warp_on_futex(struct tc_warp_thread *t)
         return tc_warp_is_host(t) && t->result > 0 ? tc_warp_make_ready(t) : GO_ON;
     case FUTEX_REQUEUE:
     case FUTEX_CMP_REQUEUE:
+        if (operation == FUTEX_CMP_REQUEUE &&
+            (!tc_warp_peek(t, t->args[0], &value, sizeof value) || value != (uint32_t)t->args[5]))
+            return GO_ON; /* the kernel names the error */
         return tc_warp_answer(t, wake(t, t->args[0], THREADS_MAX, bits));
     case FUTEX_WAKE_OP: /* the kernel changes the second word */
         (void)wake(t, t->args[0], THREADS_MAX, bits);

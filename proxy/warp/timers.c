@@ -232,7 +232,7 @@ enum tc_warp_next tc_warp_on_timer_create(struct tc_warp_thread *t)
     if ((t->args[1] && !tc_warp_peek(t, t->args[1], &event, sizeof event)) ||
         !tc_warp_poke(t, t->args[2], &id, sizeof id))
         return tc_warp_answer(t, -EFAULT);
-    if (event.sigev_notify != SIGEV_NONE && (event.sigev_signo < 1 || event.sigev_signo > 64))
+    if (clock > CLOCK_TAI || (event.sigev_notify != SIGEV_NONE && (event.sigev_signo < 1 || event.sigev_signo > 64)))
         return tc_warp_answer(t, -EINVAL);
     struct timer *timer = add_timer(t->process, POSIX, id);
     timer->signal = event.sigev_notify == SIGEV_NONE ? 0 : event.sigev_signo;
