@@ -57,7 +57,11 @@ static bool resume(struct turn *turn, int *status)
             continue;
         turn->alarm = tc_warp_watch(t, &asleep);
         if (turn->alarm == IS_ZOMBIE) {
-            tc_warp_park(t, ZOMBIE, NEVER);
+            /* Not parked, which draws from the seed: a tick may also find it here while its whole process exits. */
+            t->state = ZOMBIE;
+            t->deadline = NO_DEADLINE;
+            t->due_ns = NEVER;
+            t->is_polling = false;
             tc_warp_recheck_futexes(t->process);
             tc_warp.has_news = true;
             return false;
