@@ -154,7 +154,7 @@ static const struct tc_warp_call calls[] = {
     {"sendto",             tc_warp_on_write,         .buffer = ONE_BUFFER, .flags = 3},
     {"sendmsg",            tc_warp_on_write,         .buffer = MSGHDR, .flags = 2},
     {"sendfile",           tc_warp_on_splice,        .fd = 0},
-    {"splice",             tc_warp_on_splice,        .fd = 2},
+    {"splice",             tc_warp_on_splice,        .fd = 2, .flags = 5},
     /* sockets */
     {"socket",             tc_warp_on_socket,        .only = {1, 0xf, SOCK_STREAM}},
     {"bind",               tc_warp_on_bind,          .unit = NO_TIME},

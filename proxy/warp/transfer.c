@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -313,22 +314,54 @@ enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
     return ATTEMPT; /* a Unix socket takes four times as much as poll promises */
 }
 
-/* sendfile and splice may transfer less than they are asked for. If one would block, it waits for the end that is not
- * ready. */
+/* ---- sendfile and splice ---- */
+
+/* `ends` are copies of source and target. The number of bytes, or a negative errno. */
+static long splice_once(const struct tc_warp_thread *t, const int ends[static 2])
+{
+    const bool is_splice = t->call->flags;
+    const uint64_t addresses[2] = {t->args[is_splice ? 1 : 2], is_splice ? t->args[3] : 0};
+    const int flags[2] = {fcntl(ends[0], F_GETFL), fcntl(ends[1], F_GETFL)};
+    off_t offsets[2], *given[2] = {addresses[0] ? &offsets[0] : NULL, addresses[1] ? &offsets[1] : NULL};
+    for (int i = 0; i < 2; i++)
+        if (given[i] && !tc_warp_peek(t, addresses[i], given[i], sizeof *offsets))
+            return -EFAULT;
+    for (int i = 0; i < 2; i++)
+        fcntl(ends[i], F_SETFL, flags[i] | O_NONBLOCK);
+    const ssize_t moved =
+        is_splice ? splice(ends[0], given[0], ends[1], given[1], t->args[4], (unsigned)get_flags(t) | SPLICE_F_NONBLOCK)
+                  : sendfile(ends[1], ends[0], given[0], t->args[3]);
+    const long result = moved < 0 ? -errno : moved;
+    for (int i = 0; i < 2; i++) {
+        fcntl(ends[i], F_SETFL, flags[i]);
+        (void)tc_warp_poke(t, addresses[i], &offsets[i], sizeof *offsets);
+    }
+    return result;
+}
+
+/* The scheduler makes the call, since the kernel gives up on an ATTEMPT before it has transferred anything. Both calls
+ * may transfer less than they are asked for. */
 enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
 {
-    const int copy = tc_warp_borrow(t->process, (int)t->args[t->call->fd]);
-    if (t->is_attempted && !is_ready(copy, POLLOUT)) {
-        t->calls_handler = true;
-        return tc_warp_wait_on(t, copy, POLLOUT, -EAGAIN);
-    }
-    if (tc_warp_protocol(copy) == IPPROTO_TCP)
-        tc_warp_follow(t, copy, NULL);
-    close(copy);
-    if (t->is_attempted) {
-        t->calls_handler = true;
-        return tc_warp_wait_on(t, tc_warp_borrow(t->process, (int)t->args[t->call->fd == 0]), POLLIN, -EAGAIN);
-    }
     (void)tc_warp_on_disk_write(t);
-    return t->is_answered ? GO_ON : ATTEMPT;
+    if (t->is_answered)
+        return GO_ON;
+    const int ends[2] = {tc_warp_borrow(t->process, (int)t->args[t->call->fd == 0]),
+                         tc_warp_borrow(t->process, (int)t->args[t->call->fd])};
+    const long result = splice_once(t, ends);
+    const bool is_full = !is_ready(ends[1], POLLOUT);
+    const int late = ends[is_full];
+    if (result > 0)
+        tc_warp_note_activity(t);
+    if (result > 0 && tc_warp_protocol(ends[1]) == IPPROTO_TCP)
+        tc_warp_follow(t, ends[1], NULL);
+    close(ends[!is_full]);
+    if (result == -EAGAIN && !(fcntl(late, F_GETFL) & O_NONBLOCK) &&
+        !(get_flags(t) & SPLICE_F_NONBLOCK && fcntl(late, F_GETPIPE_SZ) > 0)) {
+        t->calls_handler = true;
+        return tc_warp_wait_on(t, late, is_full ? POLLOUT : POLLIN, -EAGAIN);
+    }
+    if (result != -EPIPE) /* else the kernel sends SIGPIPE, too */
+        tc_warp_answer(t, result);
+    return go_on(late);
 }
