@@ -12,7 +12,7 @@
 #define TICK_US       10000
 #define FAST_TICK_US  1000 /* for a thread that is known to be busy */
 #define RETRIES_ALIKE 64   /* then the pause between them doubles */
-#define DOUBLINGS_MAX 11
+#define DOUBLINGS_MAX 16
 
 /* What the next PTRACE_EVENT_STOP is for. */
 struct turn {
