@@ -19,7 +19,7 @@ static void wake_thread(struct tc_warp_thread *t)
 static long wake(const struct tc_warp_thread *waker, uint64_t address, long most, uint32_t bits)
 {
     const bool is_shared = !(waker->args[1] & FUTEX_PRIVATE_FLAG);
-    long woken = 0;
+    long woken = 0, others = 0;
     for (struct tc_warp_thread *first = NULL; woken < most; first = NULL, woken++) {
         for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
             struct tc_warp_thread *t = tc_warp.threads[i];
@@ -29,13 +29,13 @@ static long wake(const struct tc_warp_thread *waker, uint64_t address, long most
                 first = first && first->ticket <= t->ticket ? first : t;
             else if (is_shared && t->is_futex_shared && !((t->futex ^ address) & PAGE_OFFSET) &&
                      t->process->node == waker->process->node)
-                wake_thread(t);
+                wake_thread(t), others++;
         }
         if (!first)
             break;
         wake_thread(first);
     }
-    return woken;
+    return woken + others < most ? woken + others : most;
 }
 
 static enum tc_warp_next wait_on_word(struct tc_warp_thread *t, uint32_t bits, bool is_absolute)
