@@ -4,19 +4,40 @@
 #include "internal.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define CLOSED_FD INT_MAX /* poll answers POLLNVAL */
+#define CLOSED_FD    INT_MAX /* poll answers POLLNVAL */
+#define THREAD_PIDFD O_EXCL
 
 static struct pollfd all[WATCHES_MAX]; /* also a thread's own array, while its call is read */
 static uint32_t watch_total;
 
+/* A process's pidfd reaches the descriptors through its first thread. Linux 6.9 and later have one for each thread. */
+static int borrow_from_thread(const struct tc_warp_process *p, int fd)
+{
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
+        const struct tc_warp_thread *t = tc_warp.threads[i];
+        if (t->process != p || t->state == ZOMBIE || t->state == DEAD)
+            continue;
+        const int pidfd = (int)syscall(SYS_pidfd_open, t->tid, THREAD_PIDFD);
+        if (pidfd < 0)
+            return -1;
+        const int copy = (int)syscall(SYS_pidfd_getfd, pidfd, fd, 0);
+        close(pidfd);
+        return copy;
+    }
+    return -1;
+}
+
 int tc_warp_borrow(const struct tc_warp_process *p, int fd)
 {
-    const int copy = (int)syscall(SYS_pidfd_getfd, p->pidfd, fd, 0);
+    int copy = (int)syscall(SYS_pidfd_getfd, p->pidfd, fd, 0);
+    if (copy < 0 && errno == ESRCH)
+        copy = borrow_from_thread(p, fd);
     if (copy >= 0 || errno == EBADF)
         return copy;
     if (errno == EMFILE || errno == ENFILE)
