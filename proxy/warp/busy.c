@@ -180,6 +180,11 @@ bool tc_warp_end_round(struct tc_warp_thread *t, int status)
     return true;
 }
 
+void tc_warp_remove_breakpoint(const struct tc_warp_thread *t, struct tc_warp_thread *other)
+{
+    (void)tc_warp_clear_breakpoint(other, t->loop_place, t->loop_code, false);
+}
+
 static void preempt(struct tc_warp_thread *t)
 {
     const int64_t slice_ns = tc_warp_is_host(t) ? HOST_SLICE_NS : SLICE_NS;

@@ -279,6 +279,8 @@ bool tc_warp_examine(struct tc_warp_thread *t, int *status);
 bool tc_warp_begin_round(struct tc_warp_thread *t, int *status);
 /* At the next stop of a thread that has_breakpoint. True if it is back at its place; it may then be parked. */
 bool tc_warp_end_round(struct tc_warp_thread *t, int status);
+/* Removes the thread's breakpoint from the memory of `other`: its fork, or a sibling that outlives it. */
+void tc_warp_remove_breakpoint(const struct tc_warp_thread *t, struct tc_warp_thread *other);
 /* For a thread that was interrupted in a call: true if the call has not completed. It is then restarted, unless a
  * signal handler runs. */
 bool tc_warp_would_block(struct tc_warp_thread *t);

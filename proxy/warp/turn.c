@@ -153,6 +153,8 @@ static void handle_birth(struct tc_warp_thread *t, int event)
     if (ptrace(PTRACE_GETEVENTMSG, t->tid, 0, &tid))
         return;
     struct tc_warp_thread *child = tc_warp_add_thread((pid_t)tid, t);
+    if (t->loop_place)
+        tc_warp_remove_breakpoint(t, child);
     if (event != PTRACE_EVENT_VFORK)
         return;
     child->process->vfork_parent = t->tid;
@@ -247,6 +249,9 @@ uint32_t tc_warp_take_turn(struct tc_warp_thread *t)
             break;
         has_stopped = !(t->has_breakpoint && tc_warp_end_round(t, status)) && !handle_stop(&turn, &status);
     }
+    for (uint32_t i = 0; t->has_breakpoint && i < tc_warp.thread_count; i++) /* it has ended */
+        if (tc_warp.threads[i]->process == t->process)
+            tc_warp_remove_breakpoint(t, tc_warp.threads[i]);
     tc_warp_hide_clocks(node);
     return turn.calls;
 }
