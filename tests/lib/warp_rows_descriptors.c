@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 #include <sys/select.h>
 #include <sys/signalfd.h>
 #include <sys/uio.h>
@@ -200,7 +201,7 @@ static void row_write(void)
     warp_connect(ends);
     check_equal(transfer(ends[1], bytes, sizeof bytes), sizeof bytes);
     check(read(ends[0], got, sizeof got) == sizeof got && strcmp(got, bytes) == 0);
-    check_equal(transfer(ends[1], NULL, 1), -EFAULT);
+    check_equal(transfer(ends[1], mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0), 1), -EFAULT);
     check_equal(shutdown(ends[1], SHUT_WR), 0);
     warp_catch(SIGPIPE, 0);
     check_equal(transfer(ends[1], bytes, sizeof bytes), -EPIPE);
