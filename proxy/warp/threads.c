@@ -120,7 +120,10 @@ void tc_warp_settle_kernel_calls(void)
             continue;
         tc_warp.in_kernel_count--;
         tc_warp.has_news |= state != 't';
-        tc_warp_make_ready(t);
+        if (state == 't')
+            tc_warp_make_ready(t);
+        else /* it was killed, and might as well have been reaped by now: nothing may be drawn */
+            t->state = ZOMBIE;
     }
 }
 
