@@ -4,6 +4,7 @@
 #include "tests/lib/warp_case.h"
 
 #include <seccomp.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -122,6 +123,29 @@ static void a_mended_node_is_fast_at_once(void)
 {
     warp_sleep(0);
     check_wall(150);
+}
+
+static void change_machine_and_continue(pid_t node)
+{
+    set_machine_later(600 * WARP_SECOND, (struct tc_machine){.sync_fails = true});
+    kill(node, SIGCONT);
+}
+
+static sem_t posted;
+
+static void post_and_stop(int signal)
+{
+    sem_post(&posted);
+    warp_raise(signal);
+}
+
+/* The pause keeps it from running until the machine has changed. */
+static void a_woken_thread_stays_awake_when_its_machine_changes(void)
+{
+    sem_init(&posted, 0, 0);
+    warp_after(WARP_SECOND, post_and_stop, SIGSTOP);
+    check_equal(sem_timedwait(&posted, &(struct timespec){WARP_DATE_S + 3600, 0}), 0);
+    check_passed(600 * WARP_SECOND);
 }
 
 static void count_refused_writes(pid_t node)
@@ -325,6 +349,7 @@ int main(void)
         WARP_CASE(a_step_moves_only_deadlines_on_the_wall_clock, .host = step_twice),
         WARP_CASE(a_slow_node_pays_for_each_turn, .host = count_slow_turns, .machine = {.turn_ns = WARP_SECOND}),
         WARP_CASE(a_mended_node_is_fast_at_once, .host = mend_processor_soon, .machine = {.turn_ns = 80 * WARP_SECOND}),
+        WARP_CASE(a_woken_thread_stays_awake_when_its_machine_changes, .host = change_machine_and_continue),
         WARP_CASE(a_full_disk_spares_pipes_sockets_and_the_log, .host = count_refused_writes,
                   .machine = {.is_full = true}),
         WARP_CASE(a_slow_disk_delays_only_the_thread_that_waits, .machine = {.sync_ns = WARP_HOUR}),
