@@ -24,10 +24,10 @@
 
 struct flow {
     struct inet_diag_sockid id;
-    uint8_t family;
     char program[16];
     size_t spaces[2];  /* where its own end and its peer were last found */
     uint64_t received; /* by the peer, when the flow last waited for its reader */
+    uint8_t family;
     bool is_full, is_late;
 };
 

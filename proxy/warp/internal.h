@@ -128,6 +128,7 @@ struct tc_warp_call {
     } only;
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the members are grouped by purpose */
 struct tc_warp_thread {
     pid_t tid;
     struct tc_warp_process *process;
@@ -196,6 +197,12 @@ extern struct tc_warp {
 static inline bool tc_warp_is_host(const struct tc_warp_thread *t)
 {
     return t->process->node->id == NODE_HOST;
+}
+
+/* An address in a thread's memory, for the kernel. */
+static inline void *tc_warp_pointer(uint64_t address)
+{
+    return (void *)(uintptr_t)address; /* NOLINT(performance-no-int-to-ptr) */
 }
 
 static inline uint64_t tc_warp_draw(uint64_t *state)

@@ -14,13 +14,13 @@
 
 bool tc_warp_peek(const struct tc_warp_thread *t, uint64_t address, void *out, size_t size)
 {
-    const struct iovec here = {out, size}, there = {(void *)(uintptr_t)address, size};
+    const struct iovec here = {out, size}, there = {tc_warp_pointer(address), size};
     return process_vm_readv(t->tid, &here, 1, &there, 1, 0) == (ssize_t)size;
 }
 
 bool tc_warp_poke(const struct tc_warp_thread *t, uint64_t address, const void *data, size_t size)
 {
-    const struct iovec here = {(void *)(uintptr_t)data, size}, there = {(void *)(uintptr_t)address, size};
+    const struct iovec here = {(void *)data, size}, there = {tc_warp_pointer(address), size};
     return address && process_vm_writev(t->tid, &here, 1, &there, 1, 0) == (ssize_t)size;
 }
 

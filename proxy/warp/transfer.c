@@ -51,8 +51,8 @@ static void skip_bytes(struct buffers *b, uint64_t bytes)
 static struct buffers *read_buffers(const struct tc_warp_thread *t)
 {
     static struct buffers b;
-    struct msghdr header = {.msg_iov = (struct iovec *)(uintptr_t)t->args[1], .msg_iovlen = t->args[2]};
-    b.parts[0] = (struct iovec){(void *)(uintptr_t)t->args[1], t->args[2]};
+    struct msghdr header = {.msg_iov = tc_warp_pointer(t->args[1]), .msg_iovlen = t->args[2]};
+    b.parts[0] = (struct iovec){tc_warp_pointer(t->args[1]), t->args[2]};
     b.count = 1, b.first = 0, b.size = 0;
     if (t->call->buffer == MSGHDR && !tc_warp_peek(t, t->args[1], &header, sizeof header))
         return NULL;

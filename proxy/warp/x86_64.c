@@ -103,7 +103,7 @@ void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target)
 
 static struct user_regs_struct *get_registers(const struct tc_warp_thread *t)
 {
-    return (struct user_regs_struct *)(uintptr_t)t->registers;
+    return (struct user_regs_struct *)t->registers;
 }
 
 long tc_warp_read_registers(struct tc_warp_thread *t)
