@@ -19,7 +19,7 @@ static ssize_t send_uncancellable(int fd, const void *data, size_t size)
 
 static ssize_t receive_uncancellable(int fd, void *data, size_t size)
 {
-    return syscall(SYS_recvfrom, fd, data, size, 0, NULL, NULL);
+    return syscall(SYS_recvfrom, fd, data, size, MSG_DONTWAIT, NULL, NULL);
 }
 
 size_t tc_live_queued(const struct tc_live_conn *conn)

@@ -193,7 +193,7 @@ static void run_turn(struct tc_warp_thread *t)
     const uint32_t calls = tc_warp_take_turn(t);
     tc_warp.shared->record.turns += node->id < TC_NODES_MAX && tc_warp.is_recording;
     node->handoffs = node->handoffs < HANDOFFS_MAX && has_handed_off(t, node) ? node->handoffs + 1 : 0;
-    node->turn_at_ns = node->handoffs ? tc_warp.now_ns + HANDOFF_NS : NEVER;
+    node->turn_at_ns = node->handoffs ? tc_warp.now_ns + HANDOFF_NS + (int64_t)node->machine.turn_ns : NEVER;
     node->paid_until_ns = get_later_ns(node->paid_until_ns, tc_warp.now_ns) + (is_charged ? SUSTAINED_TURN_NS : 0) +
                           calls * SUSTAINED_CALL_NS;
 }

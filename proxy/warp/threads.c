@@ -96,8 +96,13 @@ void tc_warp_thread_executed(struct tc_warp_thread *t)
 
 pid_t tc_warp_next_event(int *status)
 {
-    const pid_t tid = waitpid(-1, status, __WALL);
-    if (tid < 0 && errno != EINTR)
+    return tc_warp_next_event_of(-1, status);
+}
+
+pid_t tc_warp_next_event_of(pid_t wanted, int *status)
+{
+    const pid_t tid = waitpid(wanted, status, __WALL);
+    if (tid < 0 && errno != EINTR && wanted < 0)
         tc_warp_fail(TC_EINTERNAL, "virtual time has lost a thread: %s", strerror(errno));
     if (tid < 0 || WIFSTOPPED(*status))
         return tid;

@@ -227,44 +227,58 @@ enum tc_warp_next tc_warp_on_sync(struct tc_warp_thread *t)
 /* ---- writing ---- */
 
 /* No other thread runs, so none sees the changed flags. */
-static ssize_t write_piece(int copy, size_t size)
+static ssize_t write_bytes(int copy, const uint8_t *bytes, size_t size)
 {
-    ssize_t written = send(copy, piece, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    ssize_t written = send(copy, bytes, size, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (written >= 0 || errno != ENOTSOCK)
         return written;
     const int flags = fcntl(copy, F_GETFL);
     fcntl(copy, F_SETFL, flags | O_NONBLOCK);
-    written = write(copy, piece, size);
+    written = write(copy, bytes, size);
     const int reason = errno;
     fcntl(copy, F_SETFL, flags);
     errno = reason;
     return written;
 }
 
-/* Writes until all is written (0) or no more can be: then the reason. TCP gets a second try once its bytes have
- * arrived, so that it does not matter how fast the kernel is. */
-static int write_buffers(struct tc_warp_thread *t, int copy, struct buffers *b, bool is_tcp)
+/* Writes the first `size` bytes of the piece until all are written or no more can be, with the reason in errno. TCP
+ * gets a second try once its bytes have arrived, so that it does not matter how fast the kernel is. */
+static size_t write_all(const struct tc_warp_thread *t, int copy, size_t size, bool is_tcp)
 {
+    size_t done = 0;
     int queued;
-    for (bool is_settled = false; t->done < b->size;) {
-        const ssize_t size = process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts + b->first,
-                                              b->count - b->first, 0);
-        const ssize_t written = size > 0 ? write_piece(copy, (size_t)size) : -1;
+    for (bool is_settled = false; done < size;) {
+        const ssize_t written = write_bytes(copy, piece + done, size - done);
         if (written < 0 && (errno != EAGAIN || !is_tcp || is_settled))
-            return size > 0 ? errno : EFAULT;
+            break;
         is_settled = written < 0;
-        if (written > 0) {
-            t->done += (uint64_t)written;
-            skip_bytes(b, (uint64_t)written);
-        }
-        if (is_tcp && written > 0) {
-            tc_warp_charge_write(t->process->node);
-            tc_warp_record_bytes(t->process->node, piece, (size_t)written);
-            if (ioctl(copy, TIOCOUTQ, &queued) || queued > 0)
-                tc_warp_follow(t, copy, NULL);
-        }
+        done += is_settled ? 0 : (size_t)written;
         if (is_settled)
             (void)tc_warp_settle_flows();
+        else if (is_tcp && (ioctl(copy, TIOCOUTQ, &queued) || queued > 0))
+            tc_warp_follow(t, copy, NULL);
+    }
+    return done;
+}
+
+/* 0 if all is written, else the reason. */
+static int write_buffers(struct tc_warp_thread *t, int copy, struct buffers *b, bool is_tcp)
+{
+    while (t->done < b->size) {
+        const ssize_t size = process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts + b->first,
+                                              b->count - b->first, 0);
+        if (size <= 0)
+            return EFAULT;
+        const size_t written = write_all(t, copy, (size_t)size, is_tcp);
+        const int reason = errno;
+        t->done += written;
+        skip_bytes(b, written);
+        if (is_tcp && written > 0) {
+            tc_warp_charge_write(t->process->node);
+            tc_warp_record_bytes(t->process->node, piece, written);
+        }
+        if (written < (size_t)size)
+            return reason;
     }
     return 0;
 }

@@ -52,7 +52,8 @@ static bool resume(struct turn *turn, int *status)
     turn->signal = 0;
     turn->alarm = NO_ALARM;
     uint32_t ticks = 0, asleep = 0;
-    for (pid_t from = tc_warp_next_event(status); !is_own_event(t, from, *status); from = tc_warp_next_event(status)) {
+    pid_t from = tc_warp_next_event_of(t->tid, status);
+    for (; !is_own_event(t, from, *status); from = tc_warp_next_event(status)) {
         if (from > 0 || turn->alarm || turn->is_attempting || ++ticks < 2)
             continue;
         turn->alarm = tc_warp_watch(t, &asleep);
