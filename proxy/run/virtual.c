@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <time.h>
 
-#define CAVEAT_MAX 1200
+#define CAVEAT_MAX  1200
+#define POLL_MAX_NS UINT64_C(50000000) /* unless --poll asks for more */
 
 /* What the run in the host hands back. */
 struct outcome {
@@ -20,9 +21,12 @@ static struct outcome outcome;
 
 static int prepare(struct tc_run *run, struct tc_error *err)
 {
-    const uint64_t poll_ns = run->request->poll_ns ? run->request->poll_ns : run->nodes.driver->poll_ns;
-    if (poll_ns)
-        tc_warp_set_poll(poll_ns);
+    const uint32_t polls = run->nodes.driver->polls_per_timeout;
+    const uint64_t known_ns = polls ? run->session.cluster.view_timeout_ns / polls : 0;
+    if (run->request->poll_ns)
+        tc_warp_set_poll(run->request->poll_ns);
+    else if (known_ns > tc_warp_record()->poll_ns)
+        tc_warp_set_poll(known_ns < POLL_MAX_NS ? known_ns : POLL_MAX_NS);
     tc_warp_record_file(run->scenario->cluster.path);
     run->nodes.machines = &tc_warp_machines;
     run->virtual_record = tc_warp_record();

@@ -4,8 +4,10 @@
 
 #include <errno.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <sys/times.h>
+#include <unistd.h>
 
 #define UPTIME_NS      (1000 * SECOND_NS)                      /* the monotonic clock at the start */
 #define WALL_LEAST_NS  (INT64_C(10) * 365 * 86400 * SECOND_NS) /* a later time is no uptime */
@@ -19,7 +21,7 @@
 int64_t tc_warp_real_ns(void)
 {
     struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
+    syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &now); /* the vDSO would fault at rdtsc */
     return now.tv_sec * SECOND_NS + now.tv_nsec;
 }
 

@@ -160,8 +160,7 @@ void tc_warp_prepare_image(struct tc_warp_thread *t)
         if (entry.a_type == AT_RANDOM) /* Go seeds `select` and the order of maps from it */
             (void)tc_warp_poke_random(t, entry.a_un.a_val, 16);
     }
-    if (p->node->id < TC_NODES_MAX)
-        tc_warp_trap_features(t);
+    tc_warp_trap_features(t);
 }
 
 /* ---- instructions that fault ---- */

@@ -446,9 +446,9 @@ long tc_warp_get_result(const struct tc_warp_thread *t);
 void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips);
 /* Lets a thread that is outside of a system call make one. Its result. */
 long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[static 4]);
-/* Makes the instructions fault that tell time, randomness or the core. Call the first in the host, the second after
- * each exec. */
-void tc_warp_trap_counter(void);
+/* Makes the instructions fault that tell time, randomness or the core. Call the first in host and scheduler, the second
+ * after each exec. */
+void tc_warp_trap_instructions(bool is_scheduler);
 void tc_warp_trap_features(struct tc_warp_thread *t);
 /* If the thread stands at such an instruction: executes it, and returns true. */
 bool tc_warp_emulate_instruction(struct tc_warp_thread *t);

@@ -132,7 +132,7 @@ static _Noreturn void run_host(const struct tc_warp_config *config, int traced, 
         syscall(SYS_capset, &header, (struct __user_cap_data_struct[2]){{0}});
     if (personality(ADDR_NO_RANDOMIZE) < 0)
         tc_warp_fail(TC_EPERMISSION, "virtual time needs programs at fixed addresses: %s", strerror(errno));
-    tc_warp_trap_counter();
+    tc_warp_trap_instructions(false);
     seed_openssl();
     int status = tc_warp_install_filter(&shared->error);
     if (status == 0)
@@ -180,6 +180,7 @@ static void prepare_scheduler(void)
     sigaction(SIGALRM, &(struct sigaction){.sa_handler = handle_tick}, NULL);
     sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL, .sa_flags = SA_NOCLDSTOP}, NULL);
     signal(SIGPIPE, SIG_IGN);
+    tc_warp_trap_instructions(true);
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (getrlimit(RLIMIT_NOFILE, &files) == 0)

@@ -17,6 +17,8 @@
 #include <sys/syscall.h>
 #include <sys/user.h>
 #include <sys/wait.h>
+#include <ucontext.h>
+#include <unistd.h>
 
 #define NATIVE_SEGMENT  0x33
 #define SYSCALL_CODE    0x050f
@@ -205,9 +207,55 @@ uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply)
 
 /* ---- rdtsc and cpuid ---- */
 
-void tc_warp_trap_counter(void)
+static void set_traps(bool are_on)
 {
-    prctl(PR_SET_TSC, PR_TSC_SIGSEGV, 0, 0, 0);
+    prctl(PR_SET_TSC, are_on ? PR_TSC_SIGSEGV : PR_TSC_ENABLE, 0, 0, 0);
+    syscall(SYS_arch_prctl, ARCH_SET_CPUID, !are_on);
+}
+
+/* The length of the instruction, if it is cpuid (which `is_cpuid` tells), rdtsc or rdtscp; else 0. */
+static int decode(uint32_t code, bool *is_cpuid)
+{
+    *is_cpuid = (code & 0xffff) == 0xa20f;
+    return *is_cpuid || (code & 0xffff) == 0x310f ? 2 : (code & 0xffffff) == 0xf9010f ? 3 : 0;
+}
+
+static struct sigaction other_faults;
+
+/* Executes these instructions for the scheduler itself and its libraries. */
+static void handle_own_fault(int number, siginfo_t *info, void *context)
+{
+    greg_t *r = ((ucontext_t *)context)->uc_mcontext.gregs;
+    uint32_t code = 0, value[4] = {0};
+    bool is_cpuid = false;
+    if (info->si_code == SI_KERNEL)
+        memcpy(&code, (const void *)r[REG_RIP], 3);
+    const int length = decode(code, &is_cpuid);
+    set_traps(false);
+    if (length == 0) { /* the fault occurs again */
+        sigaction(SIGSEGV, &other_faults, NULL);
+        return;
+    }
+    if (is_cpuid) {
+        __cpuid_count((uint32_t)r[REG_RAX], (uint32_t)r[REG_RCX], value[0], value[1], value[2], value[3]);
+        r[REG_RBX] = value[1];
+    } else {
+        __asm__ volatile("rdtsc" : "=a"(value[0]), "=d"(value[3]));
+    }
+    set_traps(true);
+    r[REG_RAX] = value[0], r[REG_RDX] = value[3];
+    r[REG_RCX] = is_cpuid || length == 3 ? value[2] : r[REG_RCX];
+    r[REG_RIP] += length;
+}
+
+/* In a virtual machine, a switch between a process with these traps and one without costs more than all the rest of a
+ * trapped call. So the scheduler has them, too. */
+void tc_warp_trap_instructions(bool is_scheduler)
+{
+    if (is_scheduler)
+        sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = handle_own_fault, .sa_flags = SA_SIGINFO},
+                  &other_faults);
+    set_traps(true);
 }
 
 /* Some processors cannot: programs then see that rdrand exists. */
@@ -258,17 +306,18 @@ bool tc_warp_emulate_instruction(struct tc_warp_thread *t)
 {
     struct user_regs_struct *r = get_registers(t);
     const long code = ptrace(PTRACE_PEEKTEXT, t->tid, r->rip, 0);
-    const bool is_rdtscp = (code & 0xffffff) == 0xf9010f;
-    if ((code & 0xffff) == 0xa20f) {
+    bool is_cpuid;
+    const int length = decode((uint32_t)code, &is_cpuid);
+    if (length == 0)
+        return false;
+    if (is_cpuid) {
         const uint32_t *value = read_features((uint32_t)r->rax, (uint32_t)r->rcx);
         r->rax = value[0], r->rbx = value[1], r->rcx = value[2], r->rdx = value[3];
-    } else if ((code & 0xffff) == 0x310f || is_rdtscp) {
-        const uint64_t ticks = read_counter(t);
-        r->rax = (uint32_t)ticks, r->rdx = ticks >> 32, r->rcx = is_rdtscp ? 0 : r->rcx;
     } else {
-        return false;
+        const uint64_t ticks = read_counter(t);
+        r->rax = (uint32_t)ticks, r->rdx = ticks >> 32, r->rcx = length == 3 ? 0 : r->rcx;
     }
-    r->rip += is_rdtscp ? 3 : 2;
+    r->rip += (uint64_t)length;
     return ptrace(PTRACE_SETREGS, t->tid, 0, r) == 0;
 }
 
@@ -292,7 +341,7 @@ long tc_warp_get_result(const struct tc_warp_thread *t) { abort(); }
 void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips) { abort(); }
 long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[static 4]) { abort(); }
 uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply) { abort(); }
-void tc_warp_trap_counter(void) { abort(); }
+void tc_warp_trap_instructions(bool is_scheduler) { abort(); }
 void tc_warp_trap_features(struct tc_warp_thread *t) { abort(); }
 uint64_t tc_warp_hash_processor(void) { abort(); }
 bool tc_warp_emulate_instruction(struct tc_warp_thread *t) { abort(); }

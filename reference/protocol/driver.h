@@ -29,9 +29,9 @@ struct tc_driver {
     const struct tc_identity_class *identities; /* NULL: links are not encrypted */
     const struct tc_settings_class *settings;   /* NULL: the nodes' configuration is not read */
     bool prints_complaints;                     /* its lines report rejected signatures */
-    /* In virtual time, an idle node that polls is woken at most once in this time; 0: the default. For programs of
-     * which it is known that they count no ticks. */
-    uint64_t poll_ns;
+    /* In virtual time, a node that only polls is woken at most so often in a view's timeout; 0: as any program. For
+     * programs of which it is known that they count no ticks. */
+    uint32_t polls_per_timeout;
     /* For slow nodes: the phases that replace those of a scenario written for another protocol. 0: it keeps its own. */
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
 };

@@ -32,7 +32,7 @@ const struct tc_driver tc_cometbft_driver = {
     .rpc = &tc_cometbft_rpc,
     .identities = &tc_cometbft_identities,
     .settings = &tc_cometbft_settings,
-    .poll_ns = UINT64_C(20000000), /* its reactor has a ticker of 100 µs */
+    .polls_per_timeout = 60, /* its reactor has a ticker of 100 µs */
     /* By default it makes a block a second, and its nodes dial again five to eight seconds after a cut. */
     .phase_ns = {[TC_RUN_BEFORE] = 3 * SECOND_NS, [TC_RUN_DURING] = 10 * SECOND_NS, [TC_RUN_AFTER] = 10 * SECOND_NS},
 };
