@@ -28,6 +28,7 @@ struct node {
     uint16_t number;
     char base[URL_MAX - TC_RPC_PATH_MAX];
     struct tc_rpc *rpc;
+    CURLSH *connections; /* its own; NULL: those of all nodes */
     CURL *easy;
     bool is_asking, is_identified, has_trouble, is_too_long;
     uint64_t next_ns;  /* time of the next round, or of the next question after a slow answer */
@@ -390,7 +391,9 @@ static int open_node(struct tc_follow *f, uint16_t number, const char *address, 
         set &= curl_easy_setopt(node->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK;
         set &= curl_easy_setopt(node->easy, CURLOPT_OPENSOCKETDATA, node) == CURLE_OK;
         /* In a laboratory several nodes may have one address: libcurl would take a connection to another node. */
-        set &= curl_easy_setopt(node->easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK;
+        node->connections = curl_share_init();
+        set &= curl_share_setopt(node->connections, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT) == CURLSHE_OK;
+        set &= curl_easy_setopt(node->easy, CURLOPT_SHARE, node->connections) == CURLE_OK;
     }
     if (f->config.ca && *f->config.ca)
         set &= curl_easy_setopt(node->easy, CURLOPT_CAINFO, f->config.ca) == CURLE_OK;
@@ -494,6 +497,7 @@ void tc_follow_free(struct tc_follow *f)
         if (node->is_asking)
             curl_multi_remove_handle(f->multi, node->easy);
         curl_easy_cleanup(node->easy);
+        curl_share_cleanup(node->connections);
         f->config.class->destroy(node->rpc);
         tc_bytes_free(&node->body);
     }

@@ -37,6 +37,22 @@ static int open_namespace(const char *name, struct tc_error *err)
     return fd < 0 ? tc_error_set(err, TC_EIO, "%s: %s", name, strerror(errno)) : fd;
 }
 
+static void write_setting(const char *path, const char *value)
+{
+    const int fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0)
+        return; /* a container may not write there, and an older kernel may lack it */
+    const ssize_t ignored = write(fd, value, strlen(value));
+    (void)ignored;
+    close(fd);
+}
+
+/* For the namespace that is made next from this one: /proc/net/tcp walks the whole table, by default the machine's. */
+static void choose_small_tcp_table(void)
+{
+    write_setting("/proc/sys/net/ipv4/tcp_child_ehash_entries", "8192");
+}
+
 /* Moves into a new network namespace, whose loopback interface is up. Returns its descriptor. */
 static int make_namespace(struct tc_netlink **netlink, struct tc_error *err)
 {
@@ -44,6 +60,7 @@ static int make_namespace(struct tc_netlink **netlink, struct tc_error *err)
     *netlink = NULL;
     if (unshare(CLONE_NEWNET))
         return tc_error_set(err, TC_EIO, "cannot make a network namespace: %s", strerror(errno));
+    choose_small_tcp_table();
     int status = tc_netlink_open(netlink, err);
     if (status == 0)
         status = tc_netlink_up(*netlink, "lo", err);
@@ -53,12 +70,7 @@ static int make_namespace(struct tc_netlink **netlink, struct tc_error *err)
 /* A connection whose other end is gone keeps the gate alive until the kernel gives it up, by default after minutes. */
 static void forget_soon(void)
 {
-    const int fd = open("/proc/sys/net/ipv4/tcp_orphan_retries", O_WRONLY | O_CLOEXEC);
-    if (fd < 0)
-        return; /* a container may not write there: it takes longer */
-    const ssize_t ignored = write(fd, "1", 1);
-    (void)ignored;
-    close(fd);
+    write_setting("/proc/sys/net/ipv4/tcp_orphan_retries", "1");
 }
 
 /* In the gate: the addresses of all members elsewhere are local, and the cable leads to the member. */
@@ -147,6 +159,8 @@ static int make_all(struct helper *h, struct tc_error *err)
     if (!h->places)
         return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
     int status = tc_rights_unshare(CLONE_NEWNET, err);
+    if (status >= 0)
+        choose_small_tcp_table();
     if (status == 1)
         status = h->user_fd = open_namespace("/proc/self/ns/user", err);
     for (size_t i = 0; status >= 0 && i < h->count; i++)

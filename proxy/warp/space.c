@@ -77,8 +77,6 @@ int tc_warp_furnish(uint32_t processors, struct tc_error *err)
                             "virtual time needs a /proc of its own: %s; in a container, start that with --privileged",
                             strerror(errno));
     show_processors(processors);
-    /* Networks that are made from here get small tables of their own, which /proc/net/tcp reads much faster. */
-    write_text("/proc/sys/net/ipv4/tcp_child_ehash_entries", "1024");
     const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     const int result = ioctl(fd, SIOCSIFFLAGS, &(struct ifreq){.ifr_name = "lo", .ifr_flags = IFF_UP});
     const int reason = errno;
