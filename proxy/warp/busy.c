@@ -23,8 +23,9 @@
 #define PROBE_SLICES  256
 #define ASLEEP_TICKS  5
 #define LOOP_STEPS    2000
-#define LOOP_ROUNDS   3  /* a counter in memory shows in the parity flag by then */
-#define LOOP_CHANGES  64 /* rounds in a row that change the state: then the thread has work */
+#define NS_PER_STEP   250000 /* of computing: so that steps do not slow an honest computation much */
+#define LOOP_ROUNDS   3      /* a counter in memory shows in the parity flag by then */
+#define LOOP_CHANGES  64     /* rounds in a row that change the state: then the thread has work */
 #define LOOP_POLL_NS  (4 * MS_NS)
 #define RESTART_LEAST 512
 #define RESTART_MOST  516
@@ -42,7 +43,9 @@ static int64_t get_allowance_ns(const struct tc_warp_thread *t)
 {
     if (tc_warp_is_host(t))
         return t->slices ? HOST_SLICE_NS : HOST_HUNG_NS;
-    return t->was_preempted ? SLICE_NS : COMPUTING_NS;
+    if (t->was_preempted)
+        return SLICE_NS;
+    return t->process->node->id == NODE_TOOLS ? HOST_HUNG_NS : COMPUTING_NS;
 }
 
 enum tc_warp_alarm tc_warp_watch(struct tc_warp_thread *t, uint32_t *asleep)
@@ -123,10 +126,10 @@ static uint64_t choose_place(const struct round *round)
 }
 
 /* If the thread is in a loop, steps to its fixed place, and returns that; else 0. */
-static uint64_t find_loop(struct walk *w)
+static uint64_t find_loop(struct walk *w, int64_t steps_max)
 {
     static struct round first, again;
-    go_round(w, LOOP_STEPS, &first);
+    go_round(w, steps_max < LOOP_STEPS ? (uint32_t)steps_max : LOOP_STEPS, &first);
     for (int i = 0; i < LOOP_ROUNDS && first.steps; i++) {
         go_round(w, first.steps, &again);
         if (again.trace != first.trace || w->is_disturbed)
@@ -199,10 +202,11 @@ bool tc_warp_examine(struct tc_warp_thread *t, int *status)
 {
     struct walk w = {t, status, false};
     const bool is_in_call = tc_warp_read_registers(t) >= 0;
+    const int64_t used_ns = read_cpu_ns(t) - t->began_cpu_ns;
     uint64_t place = 0;
     t->call = NULL;
     if (!is_in_call && !tc_warp_is_host(t) && t->slices % PROBE_SLICES == 0)
-        place = find_loop(&w);
+        place = find_loop(&w, t->has_looped || t->was_preempted ? LOOP_STEPS : used_ns / NS_PER_STEP);
     if (place) {
         t->loop_place = place;
         t->loop_code = ptrace(PTRACE_PEEKTEXT, t->tid, place, 0);
@@ -211,7 +215,6 @@ bool tc_warp_examine(struct tc_warp_thread *t, int *status)
         t->has_looped = true;
         park_in_loop(t);
     } else if (!w.is_disturbed) {
-        const int64_t used_ns = read_cpu_ns(t) - t->began_cpu_ns;
         t->probe_cpu_ns = 2 * used_ns;
         if (used_ns >= get_allowance_ns(t))
             preempt(t);
