@@ -24,6 +24,13 @@ func name(id uint64) string {
 	return fmt.Sprintf("replica-%d", id)
 }
 
+// deriveKey returns the key of this name. Keys are no secret: they are the same in every build, so that a stored run
+// repeats.
+func deriveKey(name string) (*ecdsa.PrivateKey, error) {
+	scalar := sha256.Sum256([]byte(name))
+	return ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar[:])
+}
+
 // makeKeys writes ca.pem, and for the client and each replica NAME.key, an ECDSA key on P-256, and NAME.pem, its
 // certificate.
 func makeKeys(directory string, replicas uint64) error {
@@ -33,12 +40,12 @@ func makeKeys(directory string, replicas uint64) error {
 	authority := &x509.Certificate{
 		SerialNumber:          big.NewInt(1000),
 		Subject:               pkix.Name{CommonName: "authority"},
-		NotAfter:              time.Now().AddDate(20, 0, 0),
+		NotAfter:              time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC),
 		KeyUsage:              x509.KeyUsageCertSign,
 		IsCA:                  true,
 		BasicConstraintsValid: true,
 	}
-	authorityKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	authorityKey, err := deriveKey("authority")
 	if err != nil {
 		return err
 	}
@@ -46,7 +53,7 @@ func makeKeys(directory string, replicas uint64) error {
 		return err
 	}
 	for id := range replicas + 1 {
-		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+		key, err := deriveKey(name(id))
 		if err != nil {
 			return err
 		}
@@ -73,7 +80,7 @@ func makeKeys(directory string, replicas uint64) error {
 }
 
 func writeCertificate(path string, certificate, issuer *x509.Certificate, key, issuerKey *ecdsa.PrivateKey) error {
-	encoded, err := x509.CreateCertificate(rand.Reader, certificate, issuer, &key.PublicKey, issuerKey)
+	encoded, err := x509.CreateCertificate(nil, certificate, issuer, &key.PublicKey, issuerKey) // nil: signs by RFC 6979
 	if err != nil {
 		return err
 	}
