@@ -42,6 +42,7 @@ struct tc_virtual {
     uint64_t turn_ns;
     /* hashes of what the seed does not decide: the nodes' environment variables; kernel and processor */
     uint64_t environment, machine;
+    char variables[8192]; /* "NAME=LENGTH " for each of those; "": they are too many */
     uint64_t real_ns, turns;
     uint64_t computing_ns; /* in which a node waited for its modelled processor */
     /* Hash of the time, writer and bytes of every write to a TCP connection. marks[i]: its low bits at the time

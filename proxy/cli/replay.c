@@ -122,6 +122,8 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     request->replay = &decisions->tape;
     request->added_ns = decisions->end.added_ns;
     request->has_claims = h->has_claims;
+    if (decisions->end.virtual_record && !tc_arguments_has(a, TC_OPTION_PROGRAM)) /* another one may need more */
+        request->variables = decisions->end.virtual_record->variables;
     /* Another build may send other values, for which only the script itself can sign. */
     if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy)
         request->replay = NULL;

@@ -34,9 +34,10 @@ struct tc_run_request {
     /* For a world that has_machines, as in struct tc_virtual. poll_ns 0: as the protocol's driver says. */
     int64_t date_s;
     uint64_t poll_ns;
-    bool is_repetition; /* `turncoat replay`, also if it runs the scenario's attack in place of `replay` */
-    bool ed25519;       /* Ed25519 signatures also in a world that has the keyed hash */
-    bool intercept;     /* the replicas run already, and dial each other */
+    const char *variables; /* as tc_warp_config.variables */
+    bool is_repetition;    /* `turncoat replay`, also if it runs the scenario's attack in place of `replay` */
+    bool ed25519;          /* Ed25519 signatures also in a world that has the keyed hash */
+    bool intercept;        /* the replicas run already, and dial each other */
     bool capture, verify_all, quiet, verbose, color;
     bool terminal;             /* standard output is a terminal: show a progress line */
     bool judge;                /* false: decode and count only (proxy --observe messages) */

@@ -91,7 +91,8 @@ static int contain(const struct tc_run_request *request, struct tc_run_result *r
 {
     const struct tc_cluster_spec *cluster = &request->scenario->cluster;
     struct tc_run_request copy = *request;
-    const struct tc_warp_config config = {request->seed, request->date_s, run_host, &copy, &outcome, sizeof outcome};
+    const struct tc_warp_config config = {request->seed, request->date_s, run_host,          &copy,
+                                          &outcome,      sizeof outcome,  request->variables};
     int status;
     outcome.result = (struct tc_run_result){.exit_code = -1};
     tc_recorder_fix_date(time(NULL));

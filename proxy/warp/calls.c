@@ -102,8 +102,10 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
     struct tc_warp_node *node = &tc_warp.nodes[t->args[2]];
     if (t->args[1] == COMMAND_START_NODE && starts++ == 0)
         tc_warp_seed_pids(); /* whatever threads the host has started */
-    if (t->args[1] == COMMAND_START_NODE)
+    if (t->args[1] == COMMAND_START_NODE) {
         t->child_node = node;
+        tc_warp_delay_start(node);
+    }
     if (t->args[1] == COMMAND_SET_MACHINE)
         tc_warp_set_machine(node, &tc_warp.shared->machine);
     if (t->args[1] == COMMAND_END_RECORD)

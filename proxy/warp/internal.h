@@ -229,8 +229,9 @@ _Noreturn void tc_warp_fail(int code, const char *format, ...) __attribute__((fo
 void tc_warp_claim_core(void);
 /* Mounts /proc and the list of processors, and brings loopback up. TC_EPERMISSION. */
 int tc_warp_furnish(uint32_t processors, struct tc_error *err);
-/* Removes from the environment what differs between two shells, and sorts it. Returns its hash. */
-uint64_t tc_warp_settle_environment(void);
+/* Removes from the environment what differs between two shells, sorts it, and describes it in the record. With a
+ * `shape`, as tc_warp_config.variables, it returns the environment of the nodes, and describes that; else NULL. */
+char **tc_warp_settle_environment(const char *shape, struct tc_virtual *record);
 /* Process ids go on from one that the seed chooses. */
 void tc_warp_seed_pids(void);
 
@@ -245,6 +246,8 @@ enum tc_warp_next tc_warp_wait(struct tc_warp_thread *t, enum tc_warp_state stat
 /* The same for a thread that has nothing to do and names no time. It sleeps at least `least_ns`. */
 enum tc_warp_next tc_warp_idle(struct tc_warp_thread *t, int64_t least_ns);
 enum tc_warp_next tc_warp_make_ready(struct tc_warp_thread *t);
+/* A process of the node is about to start. */
+void tc_warp_delay_start(struct tc_warp_node *node);
 /* The node has written to a TCP connection. */
 void tc_warp_charge_write(const struct tc_warp_node *node);
 /* The thread reads or writes. */

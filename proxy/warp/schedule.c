@@ -19,6 +19,7 @@
  * a turn with writes, takes so much, and each write a sixteenth more; while it is spent, four times as much. */
 #define REQUEST_NS      (4 * MS_NS)
 #define CLIENT_BURST_NS (100 * MS_NS)
+#define START_MAX_NS    (50 * MS_NS)
 #define POLL_TURN_NS    INT64_C(8000)
 #define POLLS_EXACT     2 /* waits after input or output that are lengthened less: to a sixteenth, a quarter */
 /* A thread that another has woken goes on at once, as on a second core. Else a runtime with a fast timer would find it
@@ -89,6 +90,12 @@ static int64_t get_later_ns(int64_t a_ns, int64_t b_ns)
 static bool is_client(const struct tc_warp_node *node)
 {
     return node->id >= TC_CLIENT_FIRST && node->id < TC_NODES_MAX;
+}
+
+/* Else the timers of all nodes would be in phase, which they never are live. */
+void tc_warp_delay_start(struct tc_warp_node *node)
+{
+    node->turn_at_ns = tc_warp.now_ns + (int64_t)(tc_warp_draw(&node->random) % START_MAX_NS);
 }
 
 void tc_warp_charge_write(const struct tc_warp_node *node)

@@ -14,10 +14,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define SHARERS_MAX 64 /* runs on one core that are told apart */
-#define PROCESSORS  "/sys/devices/system/cpu"
-#define PID_LEAST   1000
-#define PID_CHOICES 8000
+#define SHARERS_MAX   64 /* runs on one core that are told apart */
+#define PROCESSORS    "/sys/devices/system/cpu"
+#define VARIABLES_MAX 4096
+#define VALUES_MAX    ((size_t)1 << 20) /* bytes of all */
+#define PID_LEAST     1000
+#define PID_CHOICES   8000
 
 /* The claim is the name of an abstract socket, which the kernel releases. */
 static bool claim(int fd, int core, int level)
@@ -109,17 +111,64 @@ static bool is_shells(const char *variable)
     return false;
 }
 
-uint64_t tc_warp_settle_environment(void)
+/* The variable of the environment with this name; else one that means nothing and is as long as the recorded one. */
+static char *restore_variable(const char *name, size_t name_len, size_t value_len)
 {
+    for (char **variable = environ; *variable; variable++)
+        if (strncmp(*variable, name, name_len + 1) == 0)
+            return *variable;
+    char *filler = calloc(1, name_len + 1 + value_len + 1);
+    if (!filler)
+        tc_warp_fail(TC_EMEMORY, "no memory for the nodes' environment");
+    memcpy(filler, name, name_len + 1);
+    memset(filler + name_len + 1, 'x', value_len);
+    filler[0] = '_';
+    return filler;
+}
+
+static size_t restore_environment(const char *shape, char **variables)
+{
+    size_t count = 0, size = 0;
+    for (const char *equals; count < VARIABLES_MAX && (equals = strchr(shape, '=')) && equals > shape;) {
+        char *end;
+        const size_t value_len = strtoul(equals + 1, &end, 10);
+        if (*end != ' ' || value_len > VALUES_MAX - size)
+            break;
+        variables[count++] = restore_variable(shape, (size_t)(equals - shape), value_len);
+        size += value_len;
+        shape = end + 1;
+    }
+    return count;
+}
+
+/* Leaves the text empty if it has no room. */
+static void write_shape(char *const *variables, char *shape, size_t size)
+{
+    size_t used = 0;
+    for (; *variables && used < size; variables++) {
+        const size_t name_len = strcspn(*variables, "=");
+        if (name_len > 0 && (*variables)[name_len])
+            used += (size_t)snprintf(shape + used, size - used, "%.*s=%zu ", (int)name_len, *variables,
+                                     strlen(*variables + name_len + 1));
+    }
+    if (used >= size)
+        shape[0] = '\0';
+}
+
+char **tc_warp_settle_environment(const char *shape, struct tc_virtual *record)
+{
+    static char *restored[VARIABLES_MAX + 1];
     size_t count = 0;
-    uint64_t hash = 1;
     setenv("LSAN_OPTIONS", "detect_leaks=0", 0); /* LeakSanitizer fails in a traced process */
     for (char **variable = environ; *variable; variable++)
         if (!is_shells(*variable))
             environ[count++] = *variable;
     environ[count] = NULL;
     qsort(environ, count, sizeof *environ, compare_texts);
-    for (size_t i = 0; i < count; i++)
-        hash = tc_random_mix_text(hash, environ[i]);
-    return hash;
+    char **variables = shape && restore_environment(shape, restored) > 0 ? restored : environ;
+    record->environment = 1;
+    for (char **variable = variables; *variable; variable++)
+        record->environment = tc_random_mix_text(record->environment, *variable);
+    write_shape(variables, record->variables, sizeof record->variables);
+    return variables == restored ? restored : NULL;
 }

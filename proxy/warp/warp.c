@@ -38,6 +38,7 @@
 
 static const int passed_signals[] = {SIGINT, SIGTERM, SIGHUP};
 static bool is_host;
+static char **nodes_environment; /* NULL: the host's */
 
 static _Noreturn void finish(int status)
 {
@@ -76,6 +77,7 @@ void tc_warp_set_poll(uint64_t poll_ns)
 
 void tc_warp_start_node(uint16_t node)
 {
+    environ = nodes_environment ? nodes_environment : environ;
     command(COMMAND_START_NODE, node);
 }
 
@@ -156,7 +158,7 @@ static void draw_settings(const struct tc_warp_config *config)
     record->poll_ns = MS_NS;
     record->processors = processors[tc_random_mix_text(tc_warp.seed, "processors") % COUNT(processors)];
     record->turn_ns = 1000 * turns_us[tc_random_mix_text(tc_warp.seed, "turn") % COUNT(turns_us)];
-    record->environment = tc_warp_settle_environment();
+    nodes_environment = tc_warp_settle_environment(config->variables, record);
     record->machine = tc_random_mix_text(tc_warp_hash_processor(), kernel.release);
     record->mark_ns = FIRST_MARK_NS;
     for (uint16_t id = 0; id <= NODE_HOST; id++)

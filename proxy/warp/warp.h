@@ -17,6 +17,9 @@ struct tc_warp_config {
     void *self;
     void *result; /* `result_size` bytes that are copied from the host's memory to the caller's at the end */
     size_t result_size;
+    /* NULL, or `variables` of a recording. Even the number and the length of variables change the schedule of a Go
+     * program, so nodes then get only these: with today's value, or a stand-in of the same length if there is none. */
+    const char *variables;
 };
 
 /* Runs the host and returns its result and error. The caller must have one thread. SIGINT, SIGTERM and SIGHUP are
@@ -36,7 +39,8 @@ void tc_warp_set_poll(uint64_t poll_ns);
 /* Adds a file to the record, as if a node had read it. */
 void tc_warp_record_file(const char *path);
 
-/* The calling thread's next child process, with its descendants, belongs to this node. */
+/* The calling thread's next child process, with its descendants, belongs to this node. The caller takes on
+ * the nodes' environment. */
 void tc_warp_start_node(uint16_t node);
 
 /* Names a directory that is removed with its contents at the end, however the run ends. A later call replaces it. */

@@ -20,13 +20,15 @@ choose_world() {
 
 # run_scenario NAME EXIT LEAST_BITTEN VERDICT [options…]: runs it and checks exit code, verdict and the number of effective
 # faults. If scenario_file is set, the scenario of this name is read from that file. In the `world` virtual the runs of a
-# row have the seeds 1, 2, …
+# row have the seeds 1, 2, …, one date and few variables, so that they are the same each day and in each shell.
 run_scenario() {
-  local name=$1 wanted=$2 least=$3 verdict=$4 code found bitten
+  local name=$1 wanted=$2 least=$3 verdict=$4 code found bitten alone=() inherited
+  mapfile -t inherited < <(env | grep -E '^(TURNCOAT_[A-Z]+|XDG_CACHE_HOME)=')
   shift 4
   checks=$((checks + 1))
-  [ "${world:-live}" = live ] || set -- --world "$world" --seed $((++virtual_runs)) "$@"
-  timeout --foreground 600 "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$logs/run-$name.log" 2>&1
+  [ "${world:-live}" = live ] || set -- --world "$world" --seed $((++virtual_runs)) --date 2030-01-01 "$@"
+  [ "${world:-live}" = live ] || alone=(env -i "PATH=$PATH" "HOME=$HOME" "${inherited[@]}")
+  "${alone[@]}" timeout --foreground 600 "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$logs/run-$name.log" 2>&1
   code=$?
   [ $code != 77 ] || ! has '^turncoat: virtual time' "$logs/run-$name.log" || skip "$(tail -n 1 "$logs/run-$name.log")"
   found=$(tests/lib/json "$out/$name/latest/result.json" verdict)
