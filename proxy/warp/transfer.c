@@ -342,10 +342,14 @@ static long splice_once(const struct tc_warp_thread *t, const int ends[static 2]
             return -EFAULT;
     for (int i = 0; i < 2; i++)
         fcntl(ends[i], F_SETFL, flags[i] | O_NONBLOCK);
+    sigset_t all, mask; /* a tick of the watchdog would cut the call short */
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, &mask);
     const ssize_t moved =
         is_splice ? splice(ends[0], given[0], ends[1], given[1], t->args[4], (unsigned)get_flags(t) | SPLICE_F_NONBLOCK)
                   : sendfile(ends[1], ends[0], given[0], t->args[3]);
     const long result = moved < 0 ? -errno : moved;
+    sigprocmask(SIG_SETMASK, &mask, NULL);
     for (int i = 0; i < 2; i++) {
         fcntl(ends[i], F_SETFL, flags[i]);
         (void)tc_warp_poke(t, addresses[i], &offsets[i], sizeof *offsets);
