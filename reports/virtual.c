@@ -30,12 +30,13 @@ json_t *tc_virtual_json(const struct tc_virtual *r)
                                                make_hash(file->hash), "program", file->is_program));
     for (size_t i = 0; i < r->mark_count; i++)
         snprintf(marks + i * MARK_DIGITS, MARK_DIGITS + 1, "%08" PRIx32, r->marks[i]);
-    return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:s,s:o,s:o,s:o}", "date",
+    return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:s,s:o,s:o,s:o,s:o}", "date",
                      tc_virtual_format_date(r->date_s, date), "processors", tc_json_count(r->processors), "turn_ns",
                      tc_json_time(r->turn_ns), "poll_ns", tc_json_time(r->poll_ns), "turns", tc_json_count(r->turns),
                      "computing_ns", tc_json_time(r->computing_ns), "environment", make_hash(r->environment), "machine",
                      make_hash(r->machine), "wire", make_hash(r->wire), "mark_ns", tc_json_time(r->mark_ns), "marks",
-                     marks, "events", events, "files", files, "variables", tc_json_text(r->variables));
+                     marks, "events", events, "files", files, "other_files", make_hash(r->other_files), "variables",
+                     tc_json_text(r->variables));
 }
 
 static uint64_t read_hash(const json_t *object, const char *name)
@@ -70,6 +71,7 @@ void tc_virtual_read(const json_t *object, struct tc_virtual *r)
     r->environment = read_hash(object, "environment");
     snprintf(r->variables, sizeof r->variables, "%s", tc_json_string(object, "variables"));
     r->machine = read_hash(object, "machine");
+    r->other_files = read_hash(object, "other_files");
     r->wire = read_hash(object, "wire");
     for (; r->mark_count < TC_VIRTUAL_MARKS_MAX && strlen(marks) >= MARK_DIGITS; marks += MARK_DIGITS) {
         char digits[MARK_DIGITS + 1];

@@ -60,11 +60,14 @@ struct tc_supervisor;
 /* For a scheduler under which turncoat and its supervisors run. */
 struct tc_supervisor_observer {
     void (*starting)(uint16_t node);   /* in the supervisor: its next child is this node's */
-    void (*scratch)(const char *path); /* as tc_supervisor_scratch */
+    void (*scratch)(const char *path); /* a directory that is to be removed at the end has been made */
 };
 
 /* Applies to the supervisors that are started later. The observer is borrowed. */
 void tc_supervisor_observe(const struct tc_supervisor_observer *observer);
+
+/* Tells the observer, if there is one, of such a directory. */
+void tc_process_report_scratch(const char *path);
 
 /* Removes the directory with its contents, as far as possible. Nothing for "" and "/". */
 void tc_process_remove_directory(const char *path);

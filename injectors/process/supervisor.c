@@ -38,6 +38,12 @@ void tc_supervisor_observe(const struct tc_supervisor_observer *by)
     observer = by;
 }
 
+void tc_process_report_scratch(const char *path)
+{
+    if (observer)
+        observer->scratch(path);
+}
+
 /* ---- killing ---- */
 
 struct relation {
@@ -320,8 +326,6 @@ static void execute_command(struct supervisor *supervisor, const struct tc_proce
             kill_all_and_exit(supervisor); /* a malformed packet, as in receive_command */
         free(supervisor->scratch);
         supervisor->scratch = strdup(command->strings);
-        if (observer)
-            observer->scratch(command->strings);
         break;
     }
 }

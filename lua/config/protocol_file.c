@@ -259,6 +259,16 @@ int tc_protocol_file_open(const char *lua_dir, const char *path, const char *bes
 }
 
 /* The file, if it was read before. With schemas of another folder it is another protocol. */
+static struct tc_protocol_file *known_files; /* all that were read, for the process */
+
+const char *tc_protocol_file_path(const struct tc_protocol *protocol)
+{
+    const struct tc_protocol_file *file = known_files;
+    while (file && strcmp(file->name, protocol->name) != 0)
+        file = file->next;
+    return file ? file->path : "";
+}
+
 static struct tc_protocol_file *find_file(struct tc_protocol_file *files, const char *path, const char *beside)
 {
     char whole[PATH_MAX], folder[PATH_MAX];
@@ -289,8 +299,7 @@ static int add_row(const struct tc_protocol_file *file, struct tc_error *err)
 int tc_protocol_file_load(const char *lua_dir, const char *path, const char *beside, const struct tc_protocol **out,
                           struct tc_error *err)
 {
-    static struct tc_protocol_file *files; /* all that were read, for the process */
-    struct tc_protocol_file *file = find_file(files, path, beside);
+    struct tc_protocol_file *file = find_file(known_files, path, beside);
     if (file) {
         *out = &file->protocol->base;
         return add_row(file, err); /* its name may stand for the same file with other schemas */
@@ -311,8 +320,8 @@ int tc_protocol_file_load(const char *lua_dir, const char *path, const char *bes
         tc_protocol_file_free(file);
         return rc;
     }
-    file->next = files;
-    files = file;
+    file->next = known_files;
+    known_files = file;
     *out = &file->protocol->base;
     return 0;
 }

@@ -26,6 +26,9 @@ int tc_protocol_file_load(const char *lua_dir, const char *path, const char *bes
  * there is none. */
 int tc_protocol_named(const char *lua_dir, const char *name, const struct tc_protocol **out, struct tc_error *err);
 
+/* The file that describes the protocol; "" for a built-in one. Valid as long as the process. */
+const char *tc_protocol_file_path(const struct tc_protocol *protocol);
+
 /* What an attack asks for that the protocol does not have, for "it needs …"; NULL: nothing. Static. */
 struct tc_script_info;
 const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack);

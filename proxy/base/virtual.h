@@ -54,6 +54,7 @@ struct tc_virtual {
     uint32_t event_count;
     struct tc_virtual_file files[TC_VIRTUAL_FILES_MAX];
     uint32_t file_count;
+    uint64_t other_files; /* one hash of those that have no room; 0: none */
 };
 
 /* The word of an event in files, and the words that follow a program's name. Static. */

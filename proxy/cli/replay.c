@@ -184,8 +184,7 @@ static int explain_repetition(const struct tc_arguments *a, const struct tc_deci
     const char *path = a->operands[0], *slash = strrchr(path, '/');
     struct tc_buf text = {0};
     snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
-    const struct tc_repetition repetition = {
-        &recorded->end, &result->end, dir, result->dir, tc_arguments_has(a, TC_OPTION_PROGRAM), *changed != '\0'};
+    const struct tc_repetition repetition = {&recorded->end, &result->end, dir, result->dir, *changed != '\0'};
     const bool is_unexplained = tc_repetition_explain(&repetition, &text) == TC_REPETITION_DIFFERENT &&
                                 result->exit_code == 0 && recorded->end.exit_code != 0;
     printf("%s%s", tc_buf_get(&text),

@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "launch_files.h"
 
+#include "injectors/process/process.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -69,6 +71,7 @@ bool tc_make_scratch(const char *parent, char *path, size_t size)
     const int len = snprintf(path, size, "%s/turncoat-XXXXXX", parent);
     if (len <= 0 || (size_t)len >= size || !mkdtemp(path))
         return false;
+    tc_process_report_scratch(path);
     if (lock_fd >= 0)
         close(lock_fd);
     snprintf(name, sizeof name, "%s/" LOCK_FILE, path);

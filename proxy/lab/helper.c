@@ -115,7 +115,7 @@ static int join_place(const struct helper *h, size_t member, struct tc_error *er
     if (status >= 0)
         status = place->gate_fd = make_namespace(&gate, err);
     if (status >= 0)
-        status = tc_netlink_cable(gate, CABLE, TC_LAB_JOIN_CABLE, place->own_fd, err);
+        status = tc_netlink_cable(gate, CABLE, TC_LAB_JOIN_CABLE, place->own_fd, (uint8_t)member, err);
     if (status == 0)
         status = furnish_gate(h, member, gate, err);
     if (status == 0 && setns(place->own_fd, CLONE_NEWNET))
@@ -138,7 +138,7 @@ static int make_place(const struct helper *h, size_t member, struct tc_error *er
     if (status >= 0)
         status = place->gate_fd = make_namespace(&gate, err);
     if (status >= 0 && !tc_endpoint_is_loopback(&h->members[member].address)) {
-        status = tc_netlink_cable(gate, CABLE, CABLE, place->own_fd, err);
+        status = tc_netlink_cable(gate, CABLE, CABLE, place->own_fd, (uint8_t)member, err);
         if (status == 0)
             status = furnish_gate(h, member, gate, err);
         /* if_nametoindex() asks the namespace in which the process is. */

@@ -74,7 +74,7 @@ int tc_netlink_remove(struct tc_netlink *netlink, const char *interface, struct 
     return status < 0 ? fail(status, "remove the interface", interface, err) : 0;
 }
 
-int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *name_there, int there,
+int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *name_there, int there, uint8_t number,
                      struct tc_error *err)
 {
     struct rtnl_link *link = rtnl_link_veth_alloc();
@@ -83,6 +83,10 @@ int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *n
         struct rtnl_link *peer = rtnl_link_veth_get_peer(link);
         rtnl_link_set_name(link, here);
         rtnl_link_set_name(peer, name_there);
+        struct nl_addr *address = nl_addr_build(AF_LLC, (uint8_t[]){0x02, 't', 'c', 0, 0, number}, 6);
+        if (address)
+            rtnl_link_set_addr(peer, address);
+        nl_addr_put(address);
         rtnl_link_set_ns_fd(peer, there);
         status = rtnl_link_add(netlink->socket, link, NLM_F_CREATE | NLM_F_EXCL);
         rtnl_link_put(peer);

@@ -17,8 +17,9 @@ int tc_netlink_up(struct tc_netlink *netlink, const char *interface, struct tc_e
 /* Removes an interface, and with it the routes that lead into it. */
 int tc_netlink_remove(struct tc_netlink *netlink, const char *interface, struct tc_error *err);
 
-/* Creates a pair of virtual interfaces: one here, and one in the network namespace `there` (a descriptor). */
-int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *name_there, int there,
+/* Creates a pair of virtual interfaces: one here, and one in the network namespace `there` (a descriptor). The
+ * hardware address of the latter, from which programs derive ids, follows from `number`. */
+int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *name_there, int there, uint8_t number,
                      struct tc_error *err);
 
 /* Adds an address to an interface, without a network around it. The endpoint's port does not matter. */

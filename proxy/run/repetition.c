@@ -114,7 +114,10 @@ static uint32_t add_changed_files(const struct tc_repetition *r, struct tc_buf *
     }
     if (count > SHOWN_FILES)
         tc_buf_format(out, " and %u more", count - SHOWN_FILES);
-    return count;
+    if (count > 0 || now->other_files == r->then->virtual_record->other_files)
+        return count;
+    tc_buf_format(out, "files beyond the %u that are listed", now->file_count);
+    return 1;
 }
 
 static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
@@ -145,10 +148,9 @@ enum tc_repetition_outcome tc_repetition_explain(const struct tc_repetition *r, 
     const bool is_identical = then->virtual_record->wire == now->virtual_record->wire && then->hash == now->hash &&
                               strcmp(then->verdict, now->verdict) == 0;
     struct tc_buf files = {0};
-    const bool is_other_build = r->is_other_program | (add_changed_files(r, &files) > 0);
+    const bool is_other_build = add_changed_files(r, &files) > 0;
     if (is_other_build)
-        tc_buf_format(out, "replayed  the same faults on another build%s%s\n", files.len ? ": " : "",
-                      tc_buf_get(&files));
+        tc_buf_format(out, "replayed  the same faults on another build: %s\n", tc_buf_get(&files));
     tc_buf_free(&files);
     if (is_identical) {
         tc_buf_format(out,

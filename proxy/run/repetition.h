@@ -7,7 +7,6 @@
 struct tc_repetition {
     const struct tc_decisions_end *then, *now; /* both with a virtual_record */
     const char *then_dir, *now_dir;            /* may hold observations.jsonl */
-    bool is_other_program;                     /* by --program */
     bool is_attack_changed;                    /* the scenario's or the attack's file */
 };
 

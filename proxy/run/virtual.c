@@ -1,7 +1,9 @@
 /* The virtual world: the live world's functions, in a process under the scheduler of proxy/warp. */
-#include "reports/virtual.h"
 #include "internal.h"
+
+#include "lua/config/protocol_file.h"
 #include "proxy/warp/warp.h"
+#include "reports/virtual.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -28,6 +30,7 @@ static int prepare(struct tc_run *run, struct tc_error *err)
     else if (known_ns > tc_warp_record()->poll_ns)
         tc_warp_set_poll(known_ns < POLL_MAX_NS ? known_ns : POLL_MAX_NS);
     tc_warp_record_file(run->scenario->cluster.path);
+    tc_warp_record_file(tc_protocol_file_path(run->session.protocol));
     run->nodes.machines = &tc_warp_machines;
     run->virtual_record = tc_warp_record();
     return tc_run_live_world.prepare(run, err);

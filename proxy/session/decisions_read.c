@@ -95,8 +95,9 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     tc_decisions_text(r, line, "verdict", end->verdict, sizeof end->verdict);
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);
-    if (!json_object_get(line, "virtual"))
+    if (!tc_world_of(r->out->header.world)->has_machines)
         return;
+    (void)tc_decisions_hash(r, json_object_get(line, "virtual"), "wire");
     tc_virtual_read(json_object_get(line, "virtual"), &r->out->virtual_record);
     end->virtual_record = &r->out->virtual_record;
 }

@@ -59,7 +59,7 @@ static enum tc_warp_next on_wait(struct tc_warp_thread *t)
     t->result = -EAGAIN;
     if (t->call->flags && t->args[t->call->flags] & WNOHANG)
         return GO_ON;
-    return tc_warp_read_timeout(t, false) <= 0 ? GO_ON : ATTEMPT;
+    return tc_warp_read_timeout(t, FROM_NOW) <= 0 ? GO_ON : ATTEMPT;
 }
 
 /* The host's locks are shared with processes outside. */

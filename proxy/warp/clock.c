@@ -9,8 +9,7 @@
 #include <sys/times.h>
 #include <unistd.h>
 
-#define UPTIME_NS      (1000 * SECOND_NS)                      /* the monotonic clock at the start */
-#define WALL_LEAST_NS  (INT64_C(10) * 365 * 86400 * SECOND_NS) /* a later time is no uptime */
+#define UPTIME_NS      (1000 * SECOND_NS) /* the monotonic clock at the start */
 #define SECONDS_MAX    INT64_C(8000000000)
 #define MILLION        1000000
 #define READS_MAX      400 /* of one turn: a thread that reads the clock more often waits for it */
@@ -53,10 +52,15 @@ int64_t tc_warp_due_ns(const struct tc_warp_node *node, struct tc_warp_deadline 
     return ns <= 0 ? node->changed_ns : ns < NEVER - node->changed_ns ? node->changed_ns + (int64_t)ns : NEVER;
 }
 
-struct tc_warp_deadline tc_warp_deadline(const struct tc_warp_node *node, int64_t ns, bool is_absolute)
+static bool is_wall_clock(clockid_t id)
 {
-    if (ns == NEVER || is_absolute)
-        return (struct tc_warp_deadline){ns, ns > WALL_LEAST_NS};
+    return id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE || id == CLOCK_REALTIME_ALARM || id == CLOCK_TAI;
+}
+
+struct tc_warp_deadline tc_warp_deadline(const struct tc_warp_node *node, int64_t ns, clockid_t clock)
+{
+    if (ns == NEVER || clock != FROM_NOW)
+        return (struct tc_warp_deadline){ns, is_wall_clock(clock)};
     return (struct tc_warp_deadline){tc_warp_read_clock(node, false) + ns, false};
 }
 
@@ -119,7 +123,7 @@ bool tc_warp_poke_time(const struct tc_warp_thread *t, uint64_t address, enum tc
     return tc_warp_poke(t, address, parts, unit == SECONDS ? sizeof *parts : sizeof parts);
 }
 
-int64_t tc_warp_read_timeout(struct tc_warp_thread *t, bool is_absolute)
+int64_t tc_warp_read_timeout(struct tc_warp_thread *t, clockid_t clock)
 {
     const uint64_t argument = t->args[t->call->time];
     const int64_t ns = t->call->unit == NO_TIME        ? NEVER
@@ -127,7 +131,7 @@ int64_t tc_warp_read_timeout(struct tc_warp_thread *t, bool is_absolute)
                        : (int)argument < 0             ? NEVER
                                                        : (int)argument * MS_NS;
     if (!t->is_repeated && ns >= 0)
-        t->deadline = tc_warp_deadline(t->process->node, ns, is_absolute);
+        t->deadline = tc_warp_deadline(t->process->node, ns, clock);
     return ns;
 }
 
@@ -143,8 +147,7 @@ enum tc_warp_next tc_warp_on_clock(struct tc_warp_thread *t)
 {
     struct tc_warp_page *page = tc_warp.page;
     const clockid_t id = t->call->unit == TIMESPEC ? (clockid_t)t->args[0] : CLOCK_REALTIME;
-    const bool is_wall =
-        id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE || id == CLOCK_REALTIME_ALARM || id == CLOCK_TAI;
+    const bool is_wall = is_wall_clock(id);
     const uint64_t address = t->args[t->call->time];
     if (id > CLOCK_TAI)
         return GO_ON;
@@ -168,7 +171,8 @@ static bool is_absolute_sleep(const struct tc_warp_thread *t)
 enum tc_warp_next tc_warp_on_sleep(struct tc_warp_thread *t)
 {
     const bool has_clock = !t->call->flags || (clockid_t)t->args[0] <= CLOCK_TAI;
-    if (!has_clock || !t->args[t->call->time] || tc_warp_read_timeout(t, is_absolute_sleep(t)) < 0)
+    if (!has_clock || !t->args[t->call->time] ||
+        tc_warp_read_timeout(t, is_absolute_sleep(t) ? (clockid_t)t->args[0] : FROM_NOW) < 0)
         return GO_ON; /* the kernel names the error */
     return tc_warp_wait(t, SLEEPING, 0);
 }

@@ -27,8 +27,8 @@ static long wake(const struct tc_warp_thread *waker, uint64_t address, long most
                 continue;
             if (t->process == waker->process && t->futex == address)
                 first = first && first->ticket <= t->ticket ? first : t;
-            else if (is_shared && t->is_futex_shared && !((t->futex ^ address) & PAGE_OFFSET) &&
-                     t->process->node == waker->process->node)
+            else if (is_shared && t->is_futex_shared && !((t->futex ^ address) & PAGE_OFFSET) && !tc_warp_is_host(t) &&
+                     !tc_warp_is_host(waker))
                 wake_thread(t), others++;
         }
         if (!first)
@@ -40,8 +40,9 @@ static long wake(const struct tc_warp_thread *waker, uint64_t address, long most
 
 static enum tc_warp_next wait_on_word(struct tc_warp_thread *t, uint32_t bits, bool is_absolute)
 {
+    const clockid_t clock = t->args[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
     if (!tc_warp_peek(t, t->args[0], &t->futex_value, sizeof t->futex_value) || !bits ||
-        tc_warp_read_timeout(t, is_absolute) < 0)
+        tc_warp_read_timeout(t, is_absolute ? clock : FROM_NOW) < 0)
         return GO_ON; /* the kernel names the error */
     if (t->futex_value != (uint32_t)t->args[2])
         return tc_warp_answer(t, -EAGAIN);
@@ -87,7 +88,7 @@ void tc_warp_recheck_futexes(const struct tc_warp_process *p)
     for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
         struct tc_warp_thread *t = tc_warp.threads[i];
         uint32_t value;
-        if (t->state == ON_FUTEX && t->is_futex_shared && t->process->node == p->node &&
+        if (t->state == ON_FUTEX && t->is_futex_shared && tc_warp_is_host(t) == (p->node->id == NODE_HOST) &&
             tc_warp_peek(t, t->futex, &value, sizeof value) && value != t->futex_value)
             wake_thread(t);
     }

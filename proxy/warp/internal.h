@@ -26,8 +26,9 @@
 /* Memory of the caller, the scheduler and the host. */
 struct tc_warp_shared {
     struct tc_virtual record;
-    volatile uint64_t signals; /* from the caller, for the host: BIT(number) */
-    struct tc_machine machine; /* argument of COMMAND_SET_MACHINE */
+    volatile uint64_t signals;  /* from the caller, for the host: BIT(number) */
+    volatile bool is_suspended; /* the caller is */
+    struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
     char scratch[PATH_MAX];
     bool has_returned; /* the host has returned `status`, or the scheduler has failed with it */
@@ -305,14 +306,14 @@ int64_t tc_warp_real_ns(void);
 int64_t tc_warp_read_clock(const struct tc_warp_node *node, bool is_wall);
 /* When the node's clock reaches the deadline. */
 int64_t tc_warp_due_ns(const struct tc_warp_node *node, struct tc_warp_deadline deadline);
-/* `ns` from now, or, if absolute, the time `ns` on the clock that its size suggests. */
-struct tc_warp_deadline tc_warp_deadline(const struct tc_warp_node *node, int64_t ns, bool is_absolute);
+#define FROM_NOW (-1) /* in place of a clock: the time is relative */
+struct tc_warp_deadline tc_warp_deadline(const struct tc_warp_node *node, int64_t ns, clockid_t clock);
 /* Reads a timespec or timeval. NEVER for NULL and for centuries; -1: the kernel would refuse it. */
 int64_t tc_warp_peek_time(const struct tc_warp_thread *t, uint64_t address, enum tc_warp_unit unit);
 bool tc_warp_poke_time(const struct tc_warp_thread *t, uint64_t address, enum tc_warp_unit unit, int64_t ns);
 /* Sets t->deadline from the call's time argument, unless the call is repeated. Returns the argument as
  * tc_warp_peek_time does. */
-int64_t tc_warp_read_timeout(struct tc_warp_thread *t, bool is_absolute);
+int64_t tc_warp_read_timeout(struct tc_warp_thread *t, clockid_t clock);
 void tc_warp_set_machine(struct tc_warp_node *node, const struct tc_machine *machine);
 /* Before and after a turn. */
 void tc_warp_show_clocks(struct tc_warp_node *node);

@@ -117,7 +117,7 @@ static void read_mask(struct tc_warp_thread *t)
 /* `watch` adds the call's descriptors; false: the kernel would refuse them. */
 static enum tc_warp_next wait_for_any(struct tc_warp_thread *t, bool (*watch)(struct tc_warp_thread *t))
 {
-    if (tc_warp_read_timeout(t, false) <= 0)
+    if (tc_warp_read_timeout(t, FROM_NOW) <= 0)
         return GO_ON;
     read_mask(t);
     if (t->has_wait_mask && tc_warp_check_signals(t))

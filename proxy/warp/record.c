@@ -11,6 +11,7 @@
 
 #define PROGRAMS_RESERVED 32                 /* entries of `files` that only programs take */
 #define HASHED_BYTES_MAX  ((off_t)256 << 20) /* of a larger file only the beginning counts */
+#define PATHS_MAX         65536
 #define PAGE_BYTES        4096
 
 void tc_warp_count(enum tc_virtual_event_kind kind, const char *program, const char *what)
@@ -99,6 +100,22 @@ static bool is_systems(const char *path)
     return false;
 }
 
+/* False if the path was seen before, or too many were. */
+static bool mark_seen(const char *path)
+{
+    static uint64_t seen[2 * PATHS_MAX];
+    static size_t count;
+    const uint64_t hash = tc_random_mix_text(1, path) | 1;
+    size_t at = hash / 2 % COUNT(seen);
+    while (seen[at] && seen[at] != hash)
+        at = (at + 1) % COUNT(seen);
+    if (seen[at] || count == PATHS_MAX)
+        return false;
+    seen[at] = hash;
+    count++;
+    return true;
+}
+
 /* `route` leads to the file, perhaps through /proc. */
 static void record_file(const char *route, bool is_program)
 {
@@ -111,11 +128,12 @@ static void record_file(const char *route, bool is_program)
     bool is_new = fd >= 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode) &&
                   (is_program || is_older(status.st_mtim, tc_warp.began_date)) &&
                   readlink(link, file.path, sizeof file.path - 1) > 0 && (is_program || !is_systems(file.path));
-    for (uint32_t i = 0; is_new && i < record->file_count; i++)
-        is_new = strcmp(record->files[i].path, file.path) != 0;
-    if (is_new) {
+    if (is_new && mark_seen(file.path)) {
         file.hash = hash_file(link, status.st_size);
-        record->files[record->file_count++] = file;
+        if (record->file_count < TC_VIRTUAL_FILES_MAX - (is_program ? 0 : PROGRAMS_RESERVED))
+            record->files[record->file_count++] = file;
+        else
+            record->other_files += tc_random_mix(1, file.hash);
     }
     if (fd >= 0)
         close(fd);
@@ -123,21 +141,19 @@ static void record_file(const char *route, bool is_program)
 
 void tc_warp_record_file(const char *path)
 {
-    if (tc_warp.shared->record.file_count < TC_VIRTUAL_FILES_MAX - PROGRAMS_RESERVED)
-        record_file(path, false);
+    record_file(path, false);
 }
 
-static bool has_room(const struct tc_warp_thread *t, uint32_t reserved)
+static bool is_recorded(const struct tc_warp_thread *t)
 {
-    return tc_warp.is_recording && t->process->node->id < TC_NODES_MAX &&
-           tc_warp.shared->record.file_count < TC_VIRTUAL_FILES_MAX - reserved;
+    return tc_warp.is_recording && t->process->node->id < TC_NODES_MAX;
 }
 
 void tc_warp_record_program(const struct tc_warp_thread *t)
 {
     char route[40];
     snprintf(route, sizeof route, "/proc/%d/exe", (int)t->tid);
-    if (has_room(t, 0))
+    if (is_recorded(t))
         record_file(route, true);
 }
 
@@ -148,8 +164,8 @@ enum tc_warp_next tc_warp_on_open(struct tc_warp_thread *t)
     const uint64_t address = t->args[t->call->flags - 1];
     const size_t in_page = PAGE_BYTES - address % PAGE_BYTES;
     char path[512] = "", route[sizeof path + 48];
-    if (!has_room(t, PROGRAMS_RESERVED) || (!tc_warp_peek(t, address, path, sizeof path - 1) &&
-                                            (in_page >= sizeof path || !tc_warp_peek(t, address, path, in_page))))
+    if (!is_recorded(t) || (!tc_warp_peek(t, address, path, sizeof path - 1) &&
+                            (in_page >= sizeof path || !tc_warp_peek(t, address, path, in_page))))
         return GO_ON;
     if (path[0] == '/' || directory == AT_FDCWD)
         snprintf(route, sizeof route, "/proc/%d/%s/%s", (int)t->tid, path[0] == '/' ? "root" : "cwd", path);

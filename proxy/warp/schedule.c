@@ -249,6 +249,8 @@ void tc_warp_schedule(void)
     bool is_stale = true, is_settled = true; /* is_stale: descriptors may have changed since they were polled */
     for (;;) {
         int64_t timers_ns;
+        while (tc_warp.shared->is_suspended)
+            pause(); /* until the next tick */
         if (tc_warp.shared->signals)
             pass_signals_on();
         tc_warp_settle_kernel_calls();

@@ -102,9 +102,30 @@ static int compare_texts(const void *a, const void *b)
 /* These describe the shell and its terminal. Even their length would move a program's memory. */
 static bool is_shells(const char *variable)
 {
-    static const char *const prefixes[] = {
-        "_=",   "PWD=", "OLDPWD=", "SHLVL=", "TERM",  "COLORTERM=",   "COLUMNS=", "LINES=",   "LS_COLORS=",
-        "SSH_", "TMUX", "STY=",    "WINDOW", "SUDO_", "XDG_SESSION_", "GPG_TTY=", "NO_COLOR="};
+    static const char *const prefixes[] = {"_=",
+                                           "PWD=",
+                                           "OLDPWD=",
+                                           "SHLVL=",
+                                           "TERM=",
+                                           "TERM_PROGRAM",
+                                           "TERM_SESSION_ID=",
+                                           "COLORTERM=",
+                                           "COLUMNS=",
+                                           "LINES=",
+                                           "LS_COLORS=",
+                                           "SSH_CLIENT=",
+                                           "SSH_CONNECTION=",
+                                           "SSH_TTY=",
+                                           "SSH_AUTH_SOCK=",
+                                           "TMUX=",
+                                           "TMUX_PANE=",
+                                           "STY=",
+                                           "WINDOW=",
+                                           "WINDOWID=",
+                                           "SUDO_COMMAND=",
+                                           "XDG_SESSION_ID=",
+                                           "GPG_TTY=",
+                                           "NO_COLOR="};
     for (size_t i = 0; i < COUNT(prefixes); i++)
         if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0)
             return true;

@@ -3,7 +3,10 @@
 #define _GNU_SOURCE
 #include "internal.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
@@ -24,6 +27,7 @@ struct timer {
      * copy of the descriptor, which would keep it in an epoll set after its close. */
     int id;
     int fd;
+    clockid_t clock;
     int signal; /* 0: none */
     pid_t tid;  /* 0: for the process */
     union sigval value;
@@ -57,15 +61,6 @@ static void remove_timer(struct timer *timer)
     memmove(timer, timer + 1, (size_t)(timers + --timer_count - timer) * sizeof *timer);
 }
 
-void tc_warp_forget_timers(const struct tc_warp_process *p, bool all)
-{
-    for (size_t i = timer_count; i-- > 0;)
-        if (timers[i].process == p && (all || timers[i].kind == POSIX))
-            remove_timer(&timers[i]);
-}
-
-/* ---- firing ---- */
-
 /* The id of a timerfd; 0: it has none yet; -1: it is no timerfd. */
 static int read_id(int copy)
 {
@@ -73,11 +68,60 @@ static int read_id(int copy)
     return timerfd_gettime(copy, &spec) ? -1 : (int)spec.it_interval.tv_sec;
 }
 
-/* False if the descriptor was closed. */
-static bool expire_descriptor(const struct timer *timer, uint64_t count)
+/* A copy of the descriptor if it is this timer; else -1. */
+static int borrow_timer(const struct timer *timer, const struct tc_warp_process *p, int fd)
 {
-    struct pollfd copy = {tc_warp_borrow(timer->process, timer->fd), POLLIN, 0};
-    const bool is_open = read_id(copy.fd) == timer->id;
+    const int copy = tc_warp_borrow(p, fd);
+    if (read_id(copy) == timer->id)
+        return copy;
+    close(copy);
+    return -1;
+}
+
+/* For a timerfd that is closed where it was armed: finds a duplicate among the node's descriptors, and returns a copy
+ * of it; -1: there is none. */
+static int find_duplicate(struct timer *timer)
+{
+    int copy = -1;
+    for (uint32_t i = 0; i < tc_warp.thread_count && copy < 0; i++) {
+        struct tc_warp_process *p = tc_warp.threads[i]->process;
+        char path[32];
+        snprintf(path, sizeof path, "/proc/%d/fd", (int)p->pid);
+        const bool is_candidate =
+            tc_warp.threads[i]->tid == p->pid && tc_warp.threads[i]->state != DEAD && p->node == timer->process->node;
+        DIR *descriptors = is_candidate ? opendir(path) : NULL;
+        for (const struct dirent *entry; descriptors && copy < 0 && (entry = readdir(descriptors));) {
+            timer->fd = (int)strtol(entry->d_name, NULL, 10);
+            copy = borrow_timer(timer, p, timer->fd);
+        }
+        if (descriptors)
+            closedir(descriptors);
+        timer->process = copy < 0 ? timer->process : p;
+    }
+    return copy;
+}
+
+void tc_warp_forget_timers(const struct tc_warp_process *p, bool all)
+{
+    for (size_t i = timer_count; i-- > 0;) {
+        if (timers[i].process != p || (!all && timers[i].kind != POSIX))
+            continue;
+        const int copy = timers[i].kind == DESCRIPTOR ? find_duplicate(&timers[i]) : -1;
+        if (copy < 0)
+            remove_timer(&timers[i]);
+        else
+            close(copy);
+    }
+}
+
+/* ---- firing ---- */
+
+/* False if the descriptor was closed. */
+static bool expire_descriptor(struct timer *timer, uint64_t count)
+{
+    struct pollfd copy = {borrow_timer(timer, timer->process, timer->fd), POLLIN, 0};
+    copy.fd = copy.fd < 0 ? find_duplicate(timer) : copy.fd;
+    const bool is_open = copy.fd >= 0;
     uint64_t unread = 0;
     if (is_open && timer->interval_ns && poll(&copy, 1, 0) > 0 && read(copy.fd, &unread, sizeof unread) > 0)
         count += unread;
@@ -155,7 +199,8 @@ static int64_t get_left_ns(const struct timer *timer)
 
 static void arm(struct timer *timer, int64_t value_ns, int64_t interval_ns, bool is_absolute)
 {
-    timer->deadline = value_ns ? tc_warp_deadline(timer->process->node, value_ns, is_absolute) : NO_DEADLINE;
+    timer->deadline = value_ns ? tc_warp_deadline(timer->process->node, value_ns, is_absolute ? timer->clock : FROM_NOW)
+                               : NO_DEADLINE;
     timer->interval_ns = interval_ns == NEVER ? 0 : interval_ns;
     timer->floor_ns = 0;
     timer->overruns = 0;
@@ -180,6 +225,14 @@ static long exchange(struct tc_warp_thread *t, struct timer *timer)
     return 0;
 }
 
+static clockid_t read_clock_id(const struct tc_warp_thread *t, int fd)
+{
+    char file[32], text[512];
+    snprintf(file, sizeof file, "fdinfo/%d", fd);
+    const char *line = strstr(tc_warp_read_proc(t->tid, file, text, sizeof text), "clockid:");
+    return line ? (clockid_t)strtol(line + strlen("clockid:"), NULL, 10) : CLOCK_MONOTONIC;
+}
+
 enum tc_warp_next tc_warp_on_timerfd(struct tc_warp_thread *t)
 {
     static int ids;
@@ -191,6 +244,8 @@ enum tc_warp_next tc_warp_on_timerfd(struct tc_warp_thread *t)
         timer = timer ? timer : add_timer(t->process, DESCRIPTOR, id);
         timer->process = t->process;
         timer->fd = (int)t->args[0];
+        timer->clock =
+            t->call->flags && t->args[t->call->flags] & TIMER_ABSTIME ? read_clock_id(t, timer->fd) : FROM_NOW;
         tc_warp_answer(t, exchange(t, timer));
         if (t->call->time && t->result == 0) /* also forgets earlier expirations */
             timerfd_settime(copy, 0, &(struct itimerspec){.it_interval = {id, 0}}, NULL);
@@ -238,6 +293,7 @@ enum tc_warp_next tc_warp_on_timer_create(struct tc_warp_thread *t)
     timer->signal = event.sigev_notify == SIGEV_NONE ? 0 : event.sigev_signo;
     timer->tid = event.sigev_notify == SIGEV_THREAD_ID ? event._sigev_un._tid : 0;
     timer->value = event.sigev_value;
+    timer->clock = clock;
     timer->is_stopped = clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
     return tc_warp_answer(t, 0);
 }

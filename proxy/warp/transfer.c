@@ -77,7 +77,7 @@ enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short even
     getsockopt(copy, SOL_SOCKET, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit, &(socklen_t){sizeof limit});
     const int64_t limit_ns = limit.tv_sec < INT_MAX ? limit.tv_sec * SECOND_NS + limit.tv_usec * 1000 : 0;
     if (t->deadline.at_ns == NEVER && limit_ns)
-        t->deadline = tc_warp_deadline(t->process->node, limit_ns, false);
+        t->deadline = tc_warp_deadline(t->process->node, limit_ns, FROM_NOW);
     tc_warp_add_watch(t, copy, events);
     return tc_warp_wait(t, ON_FILES, t->done ? (long)t->done : timeout_result);
 }
@@ -371,8 +371,10 @@ enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
     const int late = ends[is_full];
     if (result > 0)
         tc_warp_note_activity(t);
-    if (result > 0 && tc_warp_protocol(ends[1]) == IPPROTO_TCP)
+    if (result > 0 && tc_warp_protocol(ends[1]) == IPPROTO_TCP) {
+        tc_warp_record_bytes(t->process->node, &result, sizeof result); /* only their number is known */
         tc_warp_follow(t, ends[1], NULL);
+    }
     close(ends[!is_full]);
     if (result == -EAGAIN && !(fcntl(late, F_GETFL) & O_NONBLOCK) &&
         !(get_flags(t) & SPLICE_F_NONBLOCK && fcntl(late, F_GETPIPE_SZ) > 0)) {

@@ -269,6 +269,12 @@ static void await_janitor(pid_t janitor, const sigset_t *signals)
         const int number = sigwaitinfo(signals, NULL);
         if (number <= 0 || number == SIGCHLD)
             continue;
+        if (number == SIGTSTP) { /* the run is in another session, and does not get it */
+            tc_warp.shared->is_suspended = true;
+            raise(SIGSTOP);
+            tc_warp.shared->is_suspended = false;
+            continue;
+        }
         __atomic_fetch_or(&tc_warp.shared->signals, BIT(number), __ATOMIC_SEQ_CST);
         last = number;
     }
@@ -290,6 +296,7 @@ int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err)
     memcpy(shared->result, config->result, config->result_size);
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
+    sigaddset(&signals, SIGTSTP);
     for (size_t i = 0; i < COUNT(passed_signals); i++)
         sigaddset(&signals, passed_signals[i]);
     fflush(NULL);

@@ -222,9 +222,8 @@ static void another_build_is_known_by_its_files(void **state)
     now.files[0] = (struct tc_virtual_file){"/moved/replica", then.files[0].hash, true};
     now.files[now.file_count++] = (struct tc_virtual_file){"/srv/read-only-now", 3, false};
     explain(TC_REPETITION_DIFFERENT, "differs");
-    repetition.is_other_program = true;
-    explain(TC_REPETITION_OTHER_BUILD, "replayed  the same faults on another build\nverdict   now violation");
-    repetition.is_other_program = false;
+    now.other_files = 1;
+    explain(TC_REPETITION_OTHER_BUILD, "another build: files beyond the 3 that are listed\nverdict   now violation");
     now.files[1].hash = 4;
     explain(TC_REPETITION_OTHER_BUILD, "another build: /srv/replica.py\n");
     for (uint64_t i = 0; i < 4; i++)

@@ -340,6 +340,55 @@ static void without_namespaces_the_reason_is_named(void **state)
     check_refusal(SCMP_SYS(unshare), "namespace");
 }
 
+/* ---- what must not be taken for a halt ---- */
+
+static void a_monotonic_deadline_may_be_decades_away(void)
+{
+    const int64_t ns = 30 * 365 * 24 * WARP_HOUR;
+    const struct timespec until = warp_timespec(warp_now_ns(CLOCK_MONOTONIC) + ns);
+    warp_catch(SIGALRM, 0);
+    alarm(3600);
+    check_equal(clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL), EINTR);
+    check_passed(WARP_HOUR);
+}
+
+static void read_expiry(int fd)
+{
+    uint64_t count;
+    check_equal(read(fd, &count, sizeof count), sizeof count);
+}
+
+static void a_timerfd_outlives_the_descriptor_that_armed_it(void)
+{
+    const int fd = timerfd_create(CLOCK_MONOTONIC, 0);
+    check_equal(timerfd_settime(fd, 0, &(struct itimerspec){{3600, 0}, {3600, 0}}, NULL), 0);
+    const int duplicate = dup(fd);
+    close(fd);
+    read_expiry(duplicate);
+    check_passed(WARP_HOUR);
+    const pid_t child = warp_fork(0, read_expiry, duplicate);
+    close(duplicate);
+    warp_join(child);
+    check_passed(WARP_HOUR);
+}
+
+static sem_t *shared_semaphore;
+
+static void post_from_another_node(pid_t node)
+{
+    tc_warp_start_node(1);
+    if (fork() == 0) {
+        warp_sleep(WARP_HOUR);
+        _exit(sem_post(shared_semaphore));
+    }
+}
+
+static void a_futex_is_shared_between_nodes(void)
+{
+    check_equal(sem_wait(shared_semaphore), 0);
+    check_passed(WARP_HOUR);
+}
+
 int main(void)
 {
     static const struct warp_case cases[] = {
@@ -353,6 +402,9 @@ int main(void)
         WARP_CASE(a_full_disk_spares_pipes_sockets_and_the_log, .host = count_refused_writes,
                   .machine = {.is_full = true}),
         WARP_CASE(a_slow_disk_delays_only_the_thread_that_waits, .machine = {.sync_ns = WARP_HOUR}),
+        WARP_CASE(a_monotonic_deadline_may_be_decades_away, .host = NULL),
+        WARP_CASE(a_timerfd_outlives_the_descriptor_that_armed_it, .host = NULL),
+        WARP_CASE(a_futex_is_shared_between_nodes, .host = post_from_another_node),
         {0},
     };
     const struct CMUnitTest others[] = {
@@ -364,5 +416,8 @@ int main(void)
         cmocka_unit_test(without_namespaces_the_reason_is_named),
         {0},
     };
+    shared_semaphore = mmap(NULL, sizeof(sem_t), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (shared_semaphore == MAP_FAILED || sem_init(shared_semaphore, 1, 0))
+        return 1;
     return warp_run_suite("test_warp_calls_runs", cases, others, NULL);
 }
