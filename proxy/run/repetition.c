@@ -135,6 +135,8 @@ static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&events));
     } else if (then->environment != now->environment)
         tc_buf_add(out, "the environment variables, which differ from those of the recording");
+    else if (then->file_count && now->file_count && strcmp(then->files[0].path, now->files[0].path) != 0)
+        tc_buf_add(out, "the cluster's directory, which has another path: shells pass it on as PWD");
     else
         tc_buf_add(out, "what is not recorded: a library of the system, another build of turncoat, the times of files, "
                         "or what a program reads in /proc");

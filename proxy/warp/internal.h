@@ -59,13 +59,14 @@ struct tc_warp_deadline {
 struct tc_warp_node {
     uint16_t id;
     struct tc_machine machine;
-    int64_t changed_ns, elapsed_ns; /* when `machine` was set, and how long its clock had run then */
-    int64_t corrected_ns;           /* drift that was taken out of the wall clock */
-    int64_t shown_ns;               /* the latest monotonic time that a thread has read */
-    int64_t turn_at_ns;             /* when its next turn begins; NEVER: no thread has asked for one */
-    int64_t paid_until_ns;          /* limits its sustained rate of turns: schedule.c */
-    int64_t active_ns;              /* its last input or output */
-    uint32_t handoffs;              /* turns in a row that followed at once on another */
+    int64_t changed_ns, elapsed_ns;                 /* when `machine` was set, and how long its clock had run then */
+    int64_t corrected_ns;                           /* drift that was taken out of the wall clock */
+    int64_t shown_ns;                               /* the latest monotonic time that a thread has read */
+    int64_t turn_at_ns;                             /* when its next turn begins; NEVER: no thread has asked for one */
+    int64_t paid_until_ns;                          /* limits its sustained rate of turns: schedule.c */
+    int64_t active_ns;                              /* its last input or output */
+    uint32_t handoffs;                              /* turns in a row that followed at once on another */
+    enum { WORK_DONE, WORK_OWED, WORK_BEGUN } work; /* between its waking and its first write to the network */
     uint64_t random, tickets, processes;
 };
 
@@ -79,8 +80,8 @@ struct tc_warp_process {
     bool has_executed;                     /* it is no longer a copy of the host */
     bool has_signalfd, has_blocked_signal; /* the latter: perhaps pending */
     uint64_t segv_action[4];               /* the kernel's struct sigaction for SIGSEGV */
-    uint64_t random;
-    int64_t cpu_ns; /* modelled */
+    uint64_t seed, random;                 /* of its program; the state of its stream */
+    int64_t cpu_ns;                        /* modelled */
     int timer_ids;
     char name[16];
 };
@@ -249,6 +250,9 @@ enum tc_warp_next tc_warp_idle(struct tc_warp_thread *t, int64_t least_ns);
 enum tc_warp_next tc_warp_make_ready(struct tc_warp_thread *t);
 /* A process of the node is about to start. */
 void tc_warp_delay_start(struct tc_warp_node *node);
+/* Before a write to a TCP connection. True: the node works first, and the thread is parked until then. So a node reads
+ * a message before another has answered the same one, as it usually does live. */
+bool tc_warp_owes_work(struct tc_warp_thread *t);
 /* The node has written to a TCP connection. */
 void tc_warp_charge_write(const struct tc_warp_node *node);
 /* The thread reads or writes. */

@@ -1,6 +1,6 @@
-/* Whose turn it is, and when the clock moves. Each node has one processor, on which a turn takes a time that the seed
- * chooses; the turn's effects show at its end. The host goes first and takes no time. When no thread can run, the clock
- * jumps to the next moment at which one can. */
+/* Whose turn it is, and when the clock moves. Each node has one processor, which wakes soon, and works for a time that
+ * the seed chooses before it writes to the network. The host goes first and takes no time. When no thread can run, the
+ * clock jumps to the next moment at which one can. */
 #define _GNU_SOURCE
 #include "internal.h"
 
@@ -20,6 +20,7 @@
 #define REQUEST_NS      (4 * MS_NS)
 #define CLIENT_BURST_NS (100 * MS_NS)
 #define START_MAX_NS    (50 * MS_NS)
+#define WAKING_SHARE    8 /* waking takes this part of the time of a turn's work */
 #define POLL_TURN_NS    INT64_C(8000)
 #define POLLS_EXACT     2 /* waits after input or output that are lengthened less: to a sixteenth, a quarter */
 /* A thread that another has woken goes on at once, as on a second core. Else a runtime with a fast timer would find it
@@ -87,6 +88,23 @@ static int64_t get_later_ns(int64_t a_ns, int64_t b_ns)
     return a_ns > b_ns ? a_ns : b_ns;
 }
 
+static int64_t get_turn_ns(void)
+{
+    return (int64_t)tc_warp.shared->record.turn_ns;
+}
+
+bool tc_warp_owes_work(struct tc_warp_thread *t)
+{
+    struct tc_warp_node *node = t->process->node;
+    if (node->work != WORK_OWED || tc_warp_is_host(t))
+        return false;
+    node->work = WORK_BEGUN;
+    tc_warp_make_ready(t);
+    t->calls_handler = true;
+    t->ticket = 0;
+    return true;
+}
+
 static bool is_client(const struct tc_warp_node *node)
 {
     return node->id >= TC_CLIENT_FIRST && node->id < TC_NODES_MAX;
@@ -125,9 +143,8 @@ static bool is_poll(const struct tc_warp_thread *t)
             (t->polls > POLLS_EXACT && t->due_ns - t->parked_ns <= (int64_t)tc_warp.shared->record.poll_ns));
 }
 
-static int64_t draw_turn_end_ns(struct tc_warp_node *node, bool is_cheap)
+static int64_t draw_turn_end_ns(struct tc_warp_node *node, int64_t usual_ns)
 {
-    const int64_t usual_ns = is_cheap ? POLL_TURN_NS : (int64_t)tc_warp.shared->record.turn_ns;
     const uint64_t random = tc_warp_draw(&node->random);
     int64_t cost_ns = usual_ns / 2 + (int64_t)((random >> 32) % (uint64_t)usual_ns);
     if (random % STALL_ONE_IN == 0)
@@ -165,7 +182,7 @@ static struct choice choose(int64_t timers_ns)
         int64_t at_ns;
         if (can_run(t) && node->id != NODE_HOST) {
             if (node->turn_at_ns == NEVER)
-                node->turn_at_ns = draw_turn_end_ns(node, is_poll(t));
+                node->turn_at_ns = draw_turn_end_ns(node, is_poll(t) ? POLL_TURN_NS : get_turn_ns() / WAKING_SHARE);
             c.is_computing |= !is_poll(t) && node->id < TC_NODES_MAX && !node->machine.turn_ns;
             at_ns = node->turn_at_ns;
         } else {
@@ -191,7 +208,8 @@ static bool has_handed_off(const struct tc_warp_thread *t, const struct tc_warp_
 static void run_turn(struct tc_warp_thread *t)
 {
     struct tc_warp_node *node = t->process->node;
-    const bool is_charged = node->handoffs == 0 && !is_poll(t);
+    const bool is_waking = node->handoffs == 0 && node->work != WORK_BEGUN, is_charged = is_waking && !is_poll(t);
+    node->work = is_waking ? WORK_OWED : node->work == WORK_BEGUN ? WORK_DONE : node->work;
     t->process->cpu_ns += (int64_t)tc_warp.shared->record.turn_ns;
     if (node->machine.turn_ns)
         tc_warp_count_effect(node, TC_MACHINE_PROCESSOR);
@@ -201,6 +219,8 @@ static void run_turn(struct tc_warp_thread *t)
     tc_warp.shared->record.turns += node->id < TC_NODES_MAX && tc_warp.is_recording;
     node->handoffs = node->handoffs < HANDOFFS_MAX && has_handed_off(t, node) ? node->handoffs + 1 : 0;
     node->turn_at_ns = node->handoffs ? tc_warp.now_ns + HANDOFF_NS + (int64_t)node->machine.turn_ns : NEVER;
+    if (node->work == WORK_BEGUN)
+        node->turn_at_ns = draw_turn_end_ns(node, get_turn_ns());
     node->paid_until_ns = get_later_ns(node->paid_until_ns, tc_warp.now_ns) + (is_charged ? SUSTAINED_TURN_NS : 0) +
                           calls * SUSTAINED_CALL_NS;
 }

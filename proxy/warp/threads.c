@@ -44,6 +44,7 @@ static struct tc_warp_process *add_process(pid_t pid, struct tc_warp_thread *par
         parent->child_node = NULL;
     }
     p->random = tc_random_mix(tc_random_mix(tc_warp.seed, p->node->id), p->node->processes++);
+    p->seed = p->random;
     return p;
 }
 
@@ -85,6 +86,7 @@ void tc_warp_thread_executed(struct tc_warp_thread *t)
         if (tc_warp.threads[i] != t && tc_warp.threads[i]->process == p)
             mark_dead(tc_warp.threads[i]);
     t->tid = p->pid;
+    p->random = p->seed = tc_random_mix(p->seed, 1); /* however many bytes a shell has drawn before */
     p->has_executed = true;
     if (p->node->id == NODE_HOST)
         p->node = &tc_warp.nodes[NODE_TOOLS];

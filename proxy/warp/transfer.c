@@ -311,6 +311,10 @@ enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
     const int protocol = S_ISSOCK(file.st_mode) ? tc_warp_protocol(copy) : 0;
     if (S_ISSOCK(file.st_mode))
         tc_warp_note_activity(t);
+    if (protocol == IPPROTO_TCP && tc_warp_owes_work(t)) {
+        close(copy);
+        return PARKED;
+    }
     if (protocol == IPPROTO_UDP)
         tc_warp_give_port(copy);
     if (protocol != IPPROTO_TCP && !is_blocking(t, copy))
