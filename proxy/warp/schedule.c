@@ -113,7 +113,7 @@ static bool is_client(const struct tc_warp_node *node)
 /* Else the timers of all nodes would be in phase, which they never are live. */
 void tc_warp_delay_start(struct tc_warp_node *node)
 {
-    node->turn_at_ns = tc_warp.now_ns + (int64_t)(tc_warp_draw(&node->random) % START_MAX_NS);
+    node->turn_at_ns = tc_warp.now_ns + (int64_t)(tc_warp_draw(&node->random) % START_MAX_NS + node->machine.turn_ns);
 }
 
 void tc_warp_charge_write(const struct tc_warp_node *node)

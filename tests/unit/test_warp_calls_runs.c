@@ -70,7 +70,8 @@ static void drift_speeds_up_all_timers(void)
     warp_catch(SIGALRM, 0);
     alarm(3600);
     pause();
-    check_wall(4 * 3600);
+    /* It has also drifted while the node started. */
+    check_range(warp_now_ns(CLOCK_REALTIME) - WARP_DATE_S * WARP_SECOND - 4 * WARP_HOUR, 0, 5 * WARP_SLACK);
     check_equal(sigtimedwait(&set, NULL, &(struct timespec){7200, 0}), -1);
     check_passed(6 * WARP_HOUR);
     check_wall(7200); /* the wall clock has lost what it gained */
