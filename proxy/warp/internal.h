@@ -270,7 +270,7 @@ struct tc_warp_thread *tc_warp_add_thread(pid_t tid, struct tc_warp_thread *pare
 /* Waits for a stop or the death of any thread, and marks a dead one. -1 at a tick of the watchdog. */
 pid_t tc_warp_next_event(int *status);
 /* The same for one thread, which is faster. Some events of a thread come only after others have been waited for. */
-pid_t tc_warp_next_event_of(pid_t tid, int *status);
+pid_t tc_warp_next_event_of(pid_t wanted, int *status);
 /* Removes the threads that are dying, and wakes those that have signals. */
 void tc_warp_notice(void);
 /* The same for the signals of one thread. */

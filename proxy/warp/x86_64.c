@@ -229,7 +229,7 @@ static void handle_own_fault(int number, siginfo_t *info, void *context)
     uint32_t code = 0, value[4] = {0};
     bool is_cpuid = false;
     if (info->si_code == SI_KERNEL)
-        memcpy(&code, (const void *)r[REG_RIP], 3);
+        memcpy(&code, tc_warp_pointer((uint64_t)r[REG_RIP]), 3);
     const int length = decode(code, &is_cpuid);
     set_traps(false);
     if (length == 0) { /* the fault occurs again */
