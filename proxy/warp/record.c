@@ -116,14 +116,13 @@ static bool mark_seen(const char *path)
     return true;
 }
 
-/* `route` leads to the file, perhaps through /proc. */
-static void record_file(const char *route, bool is_program)
+void tc_warp_record_file(const char *path, bool is_program)
 {
     struct tc_virtual *record = &tc_warp.shared->record;
     struct tc_virtual_file file = {.is_program = is_program};
     char link[40];
     struct stat status;
-    const int fd = open(route, O_PATH | O_CLOEXEC);
+    const int fd = open(path, O_PATH | O_CLOEXEC);
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     bool is_new = fd >= 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode) &&
                   (is_program || is_older(status.st_mtim, tc_warp.began_date)) &&
@@ -139,11 +138,6 @@ static void record_file(const char *route, bool is_program)
         close(fd);
 }
 
-void tc_warp_record_file(const char *path)
-{
-    record_file(path, false);
-}
-
 static bool is_recorded(const struct tc_warp_thread *t)
 {
     return tc_warp.is_recording && t->process->node->id < TC_NODES_MAX;
@@ -154,7 +148,7 @@ void tc_warp_record_program(const struct tc_warp_thread *t)
     char route[40];
     snprintf(route, sizeof route, "/proc/%d/exe", (int)t->tid);
     if (is_recorded(t))
-        record_file(route, true);
+        tc_warp_record_file(route, true);
 }
 
 /* A file that is opened for reading may be part of the program: a script, a module, an archive. */
@@ -172,6 +166,6 @@ enum tc_warp_next tc_warp_on_open(struct tc_warp_thread *t)
     else
         snprintf(route, sizeof route, "/proc/%d/fd/%d/%s", (int)t->tid, directory, path);
     if (!is_systems(path))
-        record_file(route, false);
+        tc_warp_record_file(route, false);
     return GO_ON;
 }

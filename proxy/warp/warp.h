@@ -36,8 +36,8 @@ const struct tc_virtual *tc_warp_record(void);
 /* Changes the record's poll_ns from 1 ms. */
 void tc_warp_set_poll(uint64_t poll_ns);
 
-/* Adds a file to the record, as if a node had read it. */
-void tc_warp_record_file(const char *path);
+/* Adds a file to the record, as if a node had read or executed it. Nothing if there is no such file. */
+void tc_warp_record_file(const char *path, bool is_program);
 
 /* The calling thread's next child process, with its descendants, belongs to this node. The caller takes on
  * the nodes' environment. */

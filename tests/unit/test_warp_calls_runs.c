@@ -23,10 +23,10 @@ static void set_machine_later(int64_t ns, struct tc_machine machine)
     tc_warp_machines.set(0, &machine);
 }
 
-/* The wall clock of the node is so many seconds after the run's date. */
+/* The wall clock of the node is so many seconds after the run's date. It may have drifted while the node started. */
 static void check_wall(int64_t seconds)
 {
-    check_range(warp_now_ns(CLOCK_REALTIME) - (WARP_DATE_S + seconds) * WARP_SECOND, -WARP_SLACK, WARP_SLACK);
+    check_range(warp_now_ns(CLOCK_REALTIME) - (WARP_DATE_S + seconds) * WARP_SECOND, -WARP_SLACK, 3 * WARP_SLACK);
 }
 
 static void see_only_a_wrong_clock(pid_t node)
@@ -70,8 +70,7 @@ static void drift_speeds_up_all_timers(void)
     warp_catch(SIGALRM, 0);
     alarm(3600);
     pause();
-    /* It has also drifted while the node started. */
-    check_range(warp_now_ns(CLOCK_REALTIME) - WARP_DATE_S * WARP_SECOND - 4 * WARP_HOUR, 0, 5 * WARP_SLACK);
+    check_wall(4 * 3600);
     check_equal(sigtimedwait(&set, NULL, &(struct timespec){7200, 0}), -1);
     check_passed(6 * WARP_HOUR);
     check_wall(7200); /* the wall clock has lost what it gained */
