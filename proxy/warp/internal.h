@@ -222,7 +222,7 @@ static inline enum tc_warp_next tc_warp_answer(struct tc_warp_thread *t, long re
 /* ---- warp.c: the processes of a run ---- */
 
 /* Ends the scheduler, and so the run, with this error. */
-_Noreturn void tc_warp_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+__attribute__((noreturn)) void tc_warp_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* ---- space.c: what processes see of the machine ---- */
 

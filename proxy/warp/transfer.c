@@ -110,7 +110,7 @@ static void read_random(struct tc_warp_thread *t)
 /* What recvmsg returns besides the bytes. */
 static void clear_header(const struct tc_warp_thread *t)
 {
-    struct msghdr header;
+    struct msghdr header = {0};
     if (t->call->buffer != MSGHDR || !tc_warp_peek(t, t->args[1], &header, sizeof header))
         return;
     header.msg_namelen = 0, header.msg_controllen = 0, header.msg_flags = 0;
