@@ -177,9 +177,10 @@ static int context_index(lua_State *L)
 static void add_functions(lua_State *L)
 {
     static const char *const makers[] = {
-        "request", "propose", "vote",    "certificate", "new_view", "view_change", "checkpoint", "reply",      "sync",
-        "other",   "tcp",     "http",    "grpc",        "length",   "varint",      "delimited",  "connection", "proto",
-        "json",    "layout",  "ed25519", "ecdsa",       "hmac",     "log",         "endpoint"};
+        "request", "propose",   "vote",       "certificate", "new_view", "view_change", "checkpoint",
+        "reply",   "sync",      "other",      "tcp",         "http",     "grpc",        "length",
+        "varint",  "delimited", "connection", "proto",       "json",     "msgpack",     "websocket",
+        "rsa",     "layout",    "ed25519",    "ecdsa",       "hmac",     "log",         "endpoint"};
     static const struct {
         const char *name;
         bool encodes, in_hex;

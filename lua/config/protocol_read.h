@@ -74,8 +74,19 @@ void tc_protocol_resolve_row(struct tc_reader *r, struct tc_protocol_file *file,
 
 /* ---- protocol_schema.c ---- */
 
-/* Reads `schema`, `frame`, `link`, `message`, `prefix` and `layers`. */
+/* Reads `schema`. */
 void tc_protocol_schema(struct tc_reader *r, struct tc_protocol_file *file, int table);
+/* Reads the list at `table`, of at most `max` texts, which live as long as the file. Returns their number. */
+size_t tc_protocol_strings(struct tc_reader *r, struct tc_protocol_file *file, int table, const char **out, size_t max);
+
+/* ---- protocol_scheme.c ---- */
+
+/* Reads the kind of signature that the table of ed25519, ecdsa, rsa or hmac stands for. */
+void tc_protocol_scheme(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signature_form *form);
+
+/* ---- protocol_frame.c ---- */
+
+/* Reads `frame` and `link`; and `message`, `prefix` and `layers`. */
 void tc_protocol_frame(struct tc_reader *r, struct tc_protocol_file *file, int table);
 void tc_protocol_layers(struct tc_reader *r, struct tc_protocol_file *file, int table);
 

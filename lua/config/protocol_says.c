@@ -1,7 +1,6 @@
 /* Reads what the messages of a protocol file say: rows, fields, signatures. */
 #include "protocol_read.h"
 #include "proxy/base/names.h"
-#include "proxy/wire/schema/json.h"
 #include "reference/protocol/fields.h"
 
 #include <protobuf-c/protobuf-c.h>
@@ -153,42 +152,6 @@ void tc_protocol_term(struct tc_reader *r, struct tc_protocol_file *file, int ta
 
 /* ---- signatures ---- */
 
-static void read_scheme(struct tc_reader *r, const struct tc_protocol_file *file, int table,
-                        struct tc_signature_form *form)
-{
-    static const char *const curves[] = {"P-256", "secp256k1"};
-    static const char *const hashes[] = {"sha256", "sha512", "none"};
-    static const enum tc_signature_hash hash_of[] = {TC_SIGNATURE_SHA256, TC_SIGNATURE_SHA512, TC_SIGNATURE_DIGEST};
-    char made[16] = "", word[32];
-    tc_read_string(r, table, "", "made", made, sizeof made);
-    *form = (struct tc_signature_form){.scheme = TC_SIGNATURE_ED25519, .peer = TC_NODE_NONE};
-    if (strcmp(made, "hmac") == 0)
-        form->scheme = TC_SIGNATURE_HMAC;
-    if (strcmp(made, "ecdsa") != 0)
-        return;
-    form->scheme = TC_SIGNATURE_P256;
-    for (int i = 1; i <= 4 && !r->code; i++) {
-        lua_rawgeti(r->L, table, i);
-        snprintf(word, sizeof word, "%s", lua_type(r->L, -1) == LUA_TSTRING ? lua_tostring(r->L, -1) : "");
-        lua_pop(r->L, 1);
-        bool known = !word[0] || strcmp(word, curves[0]) == 0;
-        for (int k = 0; k < 3; k++)
-            if (strcmp(word, hashes[k]) == 0) {
-                form->hash = hash_of[k];
-                known = true;
-            }
-        if (strcmp(word, curves[1]) == 0)
-            form->scheme = TC_SIGNATURE_SECP256K1;
-        else if (strcmp(word, "raw") == 0)
-            form->is_raw = true;
-        else if (!known)
-            tc_read_fail(r, tc_protocol_key(file, "").text,
-                         "ecdsa: expected \"P-256\" or \"secp256k1\", \"sha256\", \"sha512\" or \"none\", "
-                         "and \"raw\" for r and s without DER; found \"%s\"",
-                         word);
-    }
-}
-
 /* into = "signature", or { "sig.r", "sig.s" }. */
 static void read_signature_fields(struct tc_reader *r, struct tc_protocol_file *file, int sign,
                                   struct tc_signing *signing)
@@ -222,7 +185,7 @@ void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int
     snprintf(file->where + len, sizeof file->where - len, "sign.");
     tc_protocol_keys(r, sign, "sign", "sign", TC_API_SIGN);
     *signing = (struct tc_signing){.given = true};
-    read_scheme(r, file, sign, &signing->form);
+    tc_protocol_scheme(r, file, sign, &signing->form);
     tc_protocol_term(r, file, sign, "over", &signing->over);
     tc_read_choice(r, sign, "sign", "as", forms, 3, &text);
     signing->in_text = text > 0;
@@ -304,9 +267,9 @@ static void find_meaning(struct tc_reader *r, struct tc_protocol_file *file, con
         says->type = d->codec->find(d->schema, key);
     if (!says->type)
         says->call = tc_protocol_method(file, key);
-    if (d->codec == &tc_json_codec)
+    if (d->codec->describes_itself)
         tc_read_fail(r, key,
-                     "says: JSON messages have no types of their own: say which field tells them apart, as in "
+                     "says: these messages have no types of their own: say which field tells them apart, as in "
                      "type = \"kind\"");
     else if (!says->type && !says->call)
         tc_read_fail(r, key, "says: the schema has no message type '%s', or several that end so", key);

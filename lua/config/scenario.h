@@ -52,8 +52,10 @@ struct tc_start_spec {
 struct tc_tls_spec {
     char certificate[TC_PATH_MAX]; /* "" = it has none */
     char key[TC_PATH_MAX];
-    char ca[TC_PATH_MAX]; /* "" = not given */
-    uint32_t line;        /* of `tls` in the cluster file */
+    char ca[TC_PATH_MAX];                                          /* "" = not given */
+    char password[TC_NAME_MAX];                                    /* of the key, or of a PKCS#12 file; "" = none */
+    char client_certificate[TC_PATH_MAX], client_key[TC_PATH_MAX]; /* with which it dials; "" = the same */
+    uint32_t line;                                                 /* of `tls` in the cluster file */
 };
 
 /* The network of a cluster whose replicas are started by commands. */
@@ -81,6 +83,7 @@ struct tc_cluster_node {
     struct tc_start_spec start;
     struct tc_tls_spec tls;         /* of all replicas, or of none */
     uint16_t ports[TC_PORTS_MAX];   /* others on which it can be reached; 0 = no more */
+    char key_password[TC_NAME_MAX]; /* of `key`; "" = none */
     uint32_t pid;                   /* of its process on this machine; 0 = found by its address */
     char container[TC_ADDRESS_MAX]; /* name or id of the container in which it runs; "" = none, or not given */
 };
@@ -121,6 +124,8 @@ struct tc_cluster_spec {
     enum tc_cluster_network network; /* only with commands */
     struct tc_start_spec clients;    /* only with commands: what sends requests */
     struct tc_tls_spec client_tls;
+    char client_address[TC_ADDRESS_MAX]; /* host:port at which replicas dial the clients; "" = not given */
+    uint16_t client_ports[TC_PORTS_MAX]; /* on which the clients listen; 0 = no more */
     struct tc_cluster cluster;
     struct tc_cluster_node nodes[TC_REPLICAS_MAX];
     char client_keys[TC_NODES_MAX - TC_CLIENT_FIRST][65]; /* hex; "" = not given */

@@ -225,6 +225,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     read_address(r, table, path, "listen", node->listen);
     read_link_ports(r, table, path, node);
     tc_read_string(r, table, path, "key", node->key, sizeof node->key);
+    tc_read_string(r, table, path, "key_password", node->key_password, sizeof node->key_password);
     read_own_public_key(r, table, path, spec->protocol, node);
     tc_read_string(r, table, path, "log", node->log, sizeof node->log);
     read_rpc(r, table, path, node);
@@ -475,6 +476,8 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
         tc_load_read(r, lua_gettop(r->L), "load", load ? load : &unused);
         tc_start_read(r, lua_gettop(r->L), "load", &spec->clients);
         tc_tls_spec_read(r, lua_gettop(r->L), "load", &spec->client_tls);
+        read_address(r, lua_gettop(r->L), "load", "address", spec->client_address);
+        tc_ports_read(r, lua_gettop(r->L), "load", spec->client_ports);
         lua_pop(r->L, 1);
     }
     if (read_u32(r, table, "clients", 0, TC_NODES_MAX - TC_CLIENT_FIRST, &spec->cluster.client_count) && load)

@@ -14,15 +14,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TC_NEVER_NS       UINT64_MAX
-#define TC_REPLICAS_MAX   128        /* replicas are nodes 0 … n-1 */
-#define TC_CLIENT_FIRST   128        /* clients are nodes 128, 129, …; printed as c0, c1, … */
-#define TC_NODES_MAX      256        /* replicas and clients together */
-#define TC_NODE_NONE      0xffffu    /* no node, or not identified yet */
-#define TC_VALUE_SIZE     32         /* bytes of a value's digest */
-#define TC_FRAME_MAX      (4u << 20) /* bytes of one frame, delimiter included; larger ones are passed through unframed */
-#define TC_NAME_MAX       64         /* bytes of a name (attack, scenario, bug, cluster), NUL included */
-#define TC_STATEMENTS_MAX 32768      /* statements in one message, embedded ones included */
+#define TC_NEVER_NS          UINT64_MAX
+#define TC_REPLICAS_MAX      128                 /* replicas are nodes 0 … n-1 */
+#define TC_CLIENT_FIRST      128                 /* clients are nodes 128, 129, …; printed as c0, c1, … */
+#define TC_NODES_MAX         256                 /* replicas and clients together */
+#define TC_NODE_NONE         0xffffu             /* no node, or not identified yet */
+#define TC_VALUE_SIZE        32                  /* bytes of a value's digest */
+#define TC_LARGE_FRAME_MAX   (64u << 20)         /* bytes of one frame of a protocol that a file describes */
+#define TC_MESSAGE_ARENA_MAX ((size_t)256 << 20) /* bytes of what is decoded from such a frame */
+#define TC_FRAME_MAX         (4u << 20) /* bytes of one frame, delimiter included; larger ones are passed through unframed */
+#define TC_NAME_MAX          64         /* bytes of a name (attack, scenario, bug, cluster), NUL included */
+#define TC_STATEMENTS_MAX    32768      /* statements in one message, embedded ones included */
 
 /* Borrowed bytes. `data` may be NULL when len is 0. */
 struct tc_slice {

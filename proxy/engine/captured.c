@@ -115,7 +115,7 @@ void tc_engine_report_gap(struct tc_engine *e, struct tc_lane *lane)
 bool tc_engine_resynchronise(struct tc_engine *e, struct tc_lane *lane, struct tc_slice bytes)
 {
     int64_t len = e->protocol->frame(e->protocol, bytes);
-    if (len <= 0 || (uint64_t)len > bytes.len || len > (int64_t)TC_FRAME_MAX)
+    if (len <= 0 || (uint64_t)len > bytes.len || (size_t)len > tc_protocol_frame_max(e->protocol))
         return false;
     struct tc_message m = {.from = lane->from, .to = lane->to};
     if (e->protocol->decode(e->protocol, (struct tc_slice){bytes.data, (size_t)len}, &e->arena, &m) != 0)

@@ -12,10 +12,10 @@
 #define TC_LANE_BUDGET_DEFAULT    ((size_t)4 << 20)
 #define TC_SCHEDULE_ITEMS_DEFAULT ((size_t)1 << 20)
 #define TC_SCHEDULE_BYTES_DEFAULT ((size_t)256 << 20)
-#define TC_STEP_ARENA_MAX         ((size_t)64 << 20) /* everything decoded in one step */
-#define TC_WAITING_OPS_MAX        4096               /* pending decisions on nodes and links */
-#define TC_RULES_MAX              64                 /* attack names of one engine (reloads add more) */
-#define TC_TIMER_LANE             0u                 /* of the schedule; the lane fed by `conn` is conn + 1 */
+#define TC_STEP_ARENA_MAX         TC_MESSAGE_ARENA_MAX /* everything decoded in one step */
+#define TC_WAITING_OPS_MAX        4096                 /* pending decisions on nodes and links */
+#define TC_RULES_MAX              64                   /* attack names of one engine (reloads add more) */
+#define TC_TIMER_LANE             0u                   /* of the schedule; the lane fed by `conn` is conn + 1 */
 
 /* Flags of scheduled items; the occurrence is in the upper 32 bits. */
 #define TC_ITEM_RAW     1u /* bytes of an unframed lane: not decoded, not observed */

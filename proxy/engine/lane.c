@@ -45,8 +45,9 @@ static struct tc_slice take_input(struct tc_engine *e, struct tc_lane *lane)
 
 static int64_t measure_frame(struct tc_engine *e, struct tc_slice in)
 {
+    const size_t most = tc_protocol_frame_max(e->protocol);
     int64_t len = e->protocol->frame(e->protocol, in);
-    if (len > (int64_t)in.len || len > (int64_t)TC_FRAME_MAX || (len == TC_FRAME_PARTIAL && in.len >= TC_FRAME_MAX))
+    if (len > (int64_t)in.len || len > (int64_t)most || (len == TC_FRAME_PARTIAL && in.len >= most))
         return TC_FRAME_MALFORMED;
     return len < 0 ? TC_FRAME_MALFORMED : len;
 }
@@ -221,7 +222,7 @@ void tc_engine_lane_flush(struct tc_engine *e, uint32_t conn)
     struct tc_lane *lane = tc_engine_lane(e, conn);
     if (!lane || lane->in_len == 0)
         return;
-    if (e->protocol->is_whole_connection && !lane->raw && lane->in_len <= TC_FRAME_MAX)
+    if (e->protocol->is_whole_connection && !lane->raw && lane->in_len <= tc_protocol_frame_max(e->protocol))
         tc_engine_message(e, conn, lane, take_input(e, lane));
     else
         forward_raw(e, conn, take_input(e, lane));

@@ -47,7 +47,7 @@ static int store_bytes(const ProtobufCFieldDescriptor *field, void *at, struct t
     const bool text = field->type == PROTOBUF_C_TYPE_STRING;
     if (text && bytes.len > 0 && memchr(bytes.data, 0, bytes.len))
         return TC_EUSAGE;
-    if (bytes.len > TC_FRAME_MAX)
+    if (bytes.len > TC_LARGE_FRAME_MAX)
         return TC_ELIMIT;
     uint8_t *copy = tc_arena_alloc(arena, bytes.len + 1);
     if (!copy)
@@ -127,7 +127,7 @@ static uint8_t *widen_list(struct tc_fields fields, const ProtobufCFieldDescript
     const size_t size = tc_fields_element_size(field);
     size_t count;
     const uint8_t *items = repeated_items(fields, field, &count);
-    if (count >= TC_FRAME_MAX)
+    if (count >= TC_LARGE_FRAME_MAX)
         return NULL;
     uint8_t *made = tc_arena_alloc(arena, (count + 1) * size);
     if (!made)

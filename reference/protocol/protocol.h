@@ -165,7 +165,8 @@ struct tc_protocol {
     const char *prepare_word, *commit_word;     /* its names of these phases ("prevote"); NULL: "prepare", "commit" */
 
     /* The frame at the start of `in`: its length with delimiter (> 0), TC_FRAME_PARTIAL if more bytes are needed,
-     * TC_FRAME_MALFORMED if no frame can begin with these bytes or it would exceed TC_FRAME_MAX. Reads only `in`. */
+     * TC_FRAME_MALFORMED if no frame can begin with these bytes or it would exceed tc_protocol_frame_max. Reads only
+     * `in`. */
     int64_t (*frame)(const struct tc_protocol *self, struct tc_slice in);
 
     /* Decodes one complete frame. On success fills envelope, sender, type, statements and `decoded` (frame is set,
@@ -279,6 +280,12 @@ struct tc_protocol {
     struct tc_protocol *(*clone)(const struct tc_protocol *self);
     void (*free_clone)(struct tc_protocol *protocol);
 };
+
+/* Bytes of its longest frame. */
+static inline size_t tc_protocol_frame_max(const struct tc_protocol *protocol)
+{
+    return protocol->is_described ? TC_LARGE_FRAME_MAX : TC_FRAME_MAX;
+}
 
 #define TC_PROTOCOLS_ADDED_MAX 64                            /* at run time: reference/registry.h */
 #define TC_PROTOCOLS_MAX       (16 + TC_PROTOCOLS_ADDED_MAX) /* with the built-in ones */

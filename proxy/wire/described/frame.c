@@ -61,10 +61,10 @@ static inline int64_t measure_length(const struct tc_frame_shape *shape, struct 
         length = read_number(in.data + shape->before, size, shape->little_endian);
     }
     *front = shape->before + size;
-    if (length > TC_FRAME_MAX || (int64_t)length + shape->adds < (int64_t)shape->trailer)
+    if (length > TC_LARGE_FRAME_MAX || (int64_t)length + shape->adds < (int64_t)shape->trailer)
         return TC_FRAME_MALFORMED;
     const int64_t whole = (int64_t)*front + (int64_t)length + shape->adds;
-    if (whole <= 0 || whole > (int64_t)TC_FRAME_MAX)
+    if (whole <= 0 || whole > (int64_t)TC_LARGE_FRAME_MAX)
         return TC_FRAME_MALFORMED;
     return whole > (int64_t)in.len ? TC_FRAME_PARTIAL : whole;
 }
@@ -139,7 +139,7 @@ static int close_call(const struct tc_parts *parts, struct tc_slice payload, str
     struct tc_http_call call = parts->call;
     call.body = payload;
     const size_t size = tc_call_size(&call);
-    uint8_t *bytes = size <= TC_FRAME_MAX ? tc_arena_alloc(arena, size) : NULL;
+    uint8_t *bytes = size <= TC_LARGE_FRAME_MAX ? tc_arena_alloc(arena, size) : NULL;
     if (!bytes)
         return TC_ELIMIT;
     tc_call_write(&call, bytes);
@@ -180,7 +180,7 @@ int tc_parts_close(const struct tc_description *d, const struct tc_parts *parts,
     if (d->head_codec)
         rc = d->head_codec->encode(d->head_schema, parts->head, parts->head_bytes, arena, &head);
     const size_t inside = head.len + payload.len + back, room = shape->before + 8 + inside;
-    const bool fits = room <= TC_FRAME_MAX && has_length(shape, inside);
+    const bool fits = room <= TC_LARGE_FRAME_MAX && has_length(shape, inside);
     uint8_t *bytes = rc == 0 && fits ? tc_arena_alloc(arena, room) : NULL;
     if (!bytes)
         return rc != 0 ? rc : TC_ELIMIT;

@@ -4,7 +4,6 @@
  * misspelt, or because writers leave out 0 and "". It is taken for the latter once a message had it, and is unknown
  * until then. */
 #include "parts.h"
-#include "proxy/wire/schema/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,7 +20,7 @@ static struct tc_reading *get_reading(const struct tc_item_source *from, enum tc
 
 static bool is_json(const struct tc_item_source *from)
 {
-    return from->p->description->codec == &tc_json_codec;
+    return from->p->description->codec->describes_itself;
 }
 
 struct tc_term tc_described_term(const struct tc_saying *says, enum tc_item item)

@@ -1,6 +1,5 @@
 /* A payload as messages, each of which holds the bytes of the next one. */
 #include "parts.h"
-#include "proxy/wire/schema/json.h"
 #include "reference/protocol/fields.h"
 
 #include <string.h>
@@ -82,7 +81,7 @@ uint32_t tc_parts_row(const struct tc_described *p, const struct tc_parts *parts
     if (by->kind != TC_TERM_PATH)
         return 0;
     if (tc_path_get(&by->path, parts, outer, &value) != 0) /* a number that others have is left out where it is 0 */
-        return d->codec == &tc_json_codec && p->type.read > 0 && !is_answer ? p->rows_by_number[0] : 0;
+        return d->codec->describes_itself && p->type.read > 0 && !is_answer ? p->rows_by_number[0] : 0;
     const uint32_t row = tc_described_row(d, &value, is_answer);
     const bool is_path = row == 0 && by->path.root == TC_PATH_CALL && value.bytes.len > 0;
     const uint8_t *query = is_path ? memchr(value.bytes.data, '?', value.bytes.len) : NULL;
@@ -237,7 +236,7 @@ struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, 
     const struct tc_description *d = protocol->description;
     struct tc_parts parts = {.payload = frame};
     struct tc_arena arena;
-    tc_arena_init(&arena, TC_FRAME_MAX);
+    tc_arena_init(&arena, TC_LARGE_FRAME_MAX);
     (void)tc_parts_open(d, frame, &arena, &parts); /* its head may be what does not decode */
     tc_arena_free(&arena);
     struct tc_undecoded out = {.payload = parts.payload};

@@ -11,7 +11,8 @@
 struct tc_schema; /* the message types of one codec; opaque, per codec; immutable once loaded */
 
 struct tc_codec_class {
-    const char *name; /* "protobuf", "json", "borsh" … */
+    const char *name;      /* "protobuf", "json", "borsh" … */
+    bool describes_itself; /* it has no schema and no types; a member that is 0 may be left out */
 
     /* The type with this name: the full one, or its end where only one type has it ("Vote" for "hotstuffpb.Vote").
      * A `const ProtobufCMessageDescriptor *`; NULL: no such type, or several. */

@@ -319,5 +319,9 @@ static void free_schema(struct tc_schema *schema)
 {
 }
 
-const struct tc_codec_class tc_json_codec = {
-    .name = "json", .find = find, .decode = tc_json_decode, .encode = encode, .free = free_schema};
+const struct tc_codec_class tc_json_codec = {.describes_itself = true,
+                                             .name = "json",
+                                             .find = find,
+                                             .decode = tc_json_decode,
+                                             .encode = encode,
+                                             .free = free_schema};
