@@ -32,6 +32,12 @@ static const struct {
      "sample",
      "efd48b2aacb6a8fd1140dd9cd45e81d69d2c877b56aaf991c34d0ea84eaf3716"
      "f7cb1c942d657c41d436c7a1b6e29f65f3e900dbb9aff4064dc4ab2f843acda8",
+     {.scheme = TC_SIGNATURE_P256, .hash = TC_SIGNATURE_SHA256, .s = TC_S_ANY, .is_raw = true}},
+    {"RFC 6979 A.2.5, SHA-256, with the lower s",
+     "C9AFA9D845BA75166B5C215767B1D6934E50C3DB36E89B127B8A622B120F6721",
+     "sample",
+     "efd48b2aacb6a8fd1140dd9cd45e81d69d2c877b56aaf991c34d0ea84eaf3716"
+     "0834e36ad29a83bf2bc9385e491d6099c8fdf9d1ed67aa7ea5f51f93782857a9",
      {.scheme = TC_SIGNATURE_P256, .hash = TC_SIGNATURE_SHA256, .is_raw = true}},
     {"RFC 6979 A.2.5, SHA-256",
      "C9AFA9D845BA75166B5C215767B1D6934E50C3DB36E89B127B8A622B120F6721",

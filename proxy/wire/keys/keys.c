@@ -291,7 +291,7 @@ static int sign_ecdsa(const struct tc_foreign_keys *f, const struct foreign_key 
 {
     uint8_t digest[64], raw[64];
     const bool is_p256 = form->scheme == TC_SIGNATURE_P256;
-    const bool low_s = form->s == TC_S_LOW || (form->s == TC_S_USUAL && !is_p256);
+    const bool low_s = form->s != TC_S_ANY;
     const int rc = tc_curve_sign(f->curves[is_p256 ? TC_CURVE_P256 : TC_CURVE_SECP256K1], key->secret,
                                  hash_bytes(form->hash, bytes, digest), form->hash == TC_SIGNATURE_SHA512, low_s, raw);
     if (rc < 0)

@@ -25,7 +25,7 @@ enum tc_signature_hash {
 
 /* (r, s) and (r, n - s) are both signatures of one text; some programs accept only the one with the lower s. */
 enum tc_signature_s {
-    TC_S_USUAL = 0, /* signs with the lower s on secp256k1, as it comes on P-256; accepts both */
+    TC_S_USUAL = 0, /* signs with the lower s, accepts both */
     TC_S_LOW,       /* signs with the lower s, accepts no other */
     TC_S_ANY        /* as it comes; accepts both */
 };
