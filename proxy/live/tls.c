@@ -58,8 +58,8 @@ static const char *format_node(uint16_t node, char text[static 32])
     return text;
 }
 
-/* Closes both sides, each after what it still had to send, such as the reason. */
-static void close_pair(struct tc_live_conn *conn)
+/* Closes both sides, each after what it still had to send, such as the reason: with a reset, or else a FIN. */
+static void close_pair(struct tc_live_conn *conn, bool reset)
 {
     struct tc_live_conn *peer = get_peer(conn);
     struct tc_live *live = conn->live;
@@ -68,37 +68,51 @@ static void close_pair(struct tc_live_conn *conn)
     if (!conn->tls)
         return;
     tc_live_queue_event(conn, TC_LIVE_EVENT_RESET);
+    if (!reset) {
+        tc_live_drop(conn);
+        tc_live_drop(peer);
+    }
     tc_live_close(live, conn->number, true);
     tc_live_close(live, peer->number, true);
     tc_live_send_events(live);
 }
 
+static void note_unfinished(struct tc_live *live, uint16_t node, uint16_t peer)
+{
+    char name[32], other[32];
+    tc_live_note_broken(live, node, peer, TC_EUNREACHABLE,
+                        "%s closed the connection with %s before the TLS handshake was complete",
+                        format_node(node, name), format_node(peer, other));
+}
+
+/* An alert cannot be forwarded once the handshakes are complete: the other node gets a reset in its place. */
 static void handle_failure(struct tc_live_conn *conn, const struct tc_tls_failure *failure)
 {
     const struct tc_live_conn *cause = get_side(conn) == failure->side ? conn : get_peer(conn);
     const uint16_t node = cause->node, peer = get_peer((struct tc_live_conn *)cause)->node;
     char name[32], other[32];
-    if (failure->refused)
+    const bool was_open = tc_tls_is_open(conn->tls);
+    if (failure->is_ordinary)
+        note_unfinished(conn->live, node, peer);
+    else if (failure->refused)
         tc_live_note_broken(conn->live, node, peer, TC_EREFUSED, "%s did not accept the certificate of %s: %s",
                             format_node(node, name), format_node(peer, other), failure->reason);
     else
         tc_live_note_broken(conn->live, node, peer, TC_EMALFORMED, "TLS between %s and %s failed at the former: %s",
                             format_node(node, name), format_node(peer, other), failure->reason);
-    close_pair(conn);
+    close_pair(conn, was_open);
 }
 
 bool tc_live_tls_cut(struct tc_live_conn *conn)
 {
-    const uint16_t node = conn->node, peer = get_peer(conn)->node;
-    char name[32], other[32];
+    struct tc_endpoint remote;
     if (tc_tls_is_open(conn->tls))
         return false;
+    const bool was_reset = tc_socket_peer(conn->fd, &remote) != 0; /* after a FIN it is still connected */
     /* A program that only looks whether the port is open says nothing. */
     if (tc_tls_is_greeted(conn->tls))
-        tc_live_note_broken(conn->live, node, peer, TC_EUNREACHABLE,
-                            "%s closed the connection with %s before the TLS handshake was complete",
-                            format_node(node, name), format_node(peer, other));
-    close_pair(conn);
+        note_unfinished(conn->live, conn->node, get_peer(conn)->node);
+    close_pair(conn, was_reset);
     return true;
 }
 
@@ -120,13 +134,14 @@ static void deliver(struct tc_live_conn *conn)
         tc_live_receive(conn, (struct tc_slice){live->read_buffer, (size_t)got});
     if (!is_readable(conn))
         return;
-    if (got < 0) {
+    /* OpenSSL and Java answer an end without close_notify with an alert, which ends their own direction. */
+    if (got < 0 && !failure.is_ordinary) {
         handle_failure(conn, &failure);
         return;
     }
     send_output(conn); /* new keys, if the node asked for them */
     tc_live_send_events(live);
-    if (is_readable(conn) && tc_tls_has_ended(conn->tls, get_side(conn)))
+    if (is_readable(conn) && (got < 0 || tc_tls_has_ended(conn->tls, get_side(conn))))
         tc_live_end_reading(conn, false);
 }
 

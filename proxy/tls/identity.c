@@ -175,16 +175,16 @@ static SSL_CTX *create_context(void)
     SSL_CTX *context = SSL_CTX_new(TLS_method());
     if (!context)
         return NULL;
-    SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+    SSL_CTX_set_min_proto_version(context, TLS1_VERSION);
     SSL_CTX_set_max_proto_version(context, 0);
     /* Each handshake is a whole one, and there is one for each connection. */
-    SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+    SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_LEGACY_SERVER_CONNECT);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS); /* thousands of links are idle most of the time */
     /* A test cluster may have short keys, whatever this machine's configuration asks for. */
     SSL_CTX_set_security_level(context, 0);
-    SSL_CTX_set_cipher_list(context, "DEFAULT:@SECLEVEL=0");
+    SSL_CTX_set_cipher_list(context, "ALL:eNULL:!aNULL:!PSK:!SRP:@SECLEVEL=0");
     SSL_CTX_set_dh_auto(context, 1);
     SSL_CTX_set_cert_verify_callback(context, accept_certificate, NULL);
     tc_tls_prepare(context);

@@ -19,6 +19,7 @@ struct end {
 struct tc_tls {
     struct end ends[2];
     bool is_connected, is_greeted; /* the far socket is connected; the dialler's hello was read */
+    bool is_answered;              /* the far node's answer to the hello was read whole */
     bool is_asked;                 /* the far node wants to see a certificate */
 };
 
@@ -51,19 +52,53 @@ static void copy_server_name(SSL *near, SSL *far)
     SSL_set_tlsext_host_name(far, name);
 }
 
+/* The far node is offered the range of versions that the dialler offers. Before TLS 1.3 a hello names only the highest.
+ */
+static void copy_versions(SSL *near, SSL *far)
+{
+    const uint8_t *list;
+    size_t size;
+    int lowest = 0, highest = 0;
+    if (!SSL_client_hello_get0_ext(near, TLSEXT_TYPE_supported_versions, &list, &size)) {
+        const int named = (int)SSL_client_hello_get0_legacy_version(near);
+        SSL_set_max_proto_version(far, named < TLS1_2_VERSION ? named : TLS1_2_VERSION);
+        return;
+    }
+    for (size_t at = 1; at + 1 < size; at += 2) {
+        const int version = list[at] << 8 | list[at + 1];
+        if (version < TLS1_VERSION || version > TLS1_3_VERSION)
+            continue;
+        lowest = lowest && lowest < version ? lowest : version;
+        highest = highest > version ? highest : version;
+    }
+    SSL_set_min_proto_version(far, lowest);
+    SSL_set_max_proto_version(far, highest);
+}
+
+/* The dialler gets the version that the far node chose, and its request for a certificate. */
+static void copy_answer(const struct tc_tls *tls, SSL *near)
+{
+    const SSL *far = tls->ends[TC_TLS_FAR].ssl;
+    SSL_set_max_proto_version(near, SSL_version(far));
+    SSL_set_verify(near, tls->is_asked ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
+    if (tls->is_asked)
+        SSL_set_client_CA_list(near, SSL_dup_CA_list(SSL_get_client_CA_list(far)));
+}
+
 /* OpenSSL calls this when it has read the dialler's hello, and again when the near handshake continues. */
 static int handle_hello(SSL *near, int *alert, void *self)
 {
     struct tc_tls *tls = SSL_get_app_data(near);
     const uint8_t *protocols;
     size_t size;
-    if (tls->ends[TC_TLS_FAR].is_open) {
-        SSL_set_verify(near, tls->is_asked ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
+    if (tls->is_answered) {
+        copy_answer(tls, near);
         return SSL_CLIENT_HELLO_SUCCESS;
     }
     if (tls->is_greeted)
         return SSL_CLIENT_HELLO_RETRY;
     tls->is_greeted = true;
+    copy_versions(near, tls->ends[TC_TLS_FAR].ssl);
     copy_server_name(near, tls->ends[TC_TLS_FAR].ssl);
     if (get_list(near, TLSEXT_TYPE_application_layer_protocol_negotiation, &protocols, &size) && size <= PROTOCOLS_MAX)
         SSL_set_alpn_protos(tls->ends[TC_TLS_FAR].ssl, protocols, (unsigned)size);
@@ -81,9 +116,16 @@ static int choose_protocol(SSL *near, const uint8_t **chosen, uint8_t *length, c
     return found ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
-static int note_request(SSL *far, void *self)
+/* The far node asks for a certificate. Its handshake pauses until the dialler has shown one, or none. */
+static int choose_certificate(SSL *far, void *self)
 {
-    ((struct tc_tls *)self)->is_asked = true;
+    struct tc_tls *tls = self;
+    const struct end *near = &tls->ends[TC_TLS_NEAR];
+    tls->is_asked = true;
+    if (!near->is_open)
+        return -1;
+    if (!SSL_get0_peer_certificate(near->ssl))
+        SSL_certs_clear(far);
     return 1;
 }
 
@@ -106,6 +148,14 @@ static bool is_about_certificate(int alert)
     }
 }
 
+/* OpenSSL has no call that sends an alert. During a handshake it is a record without encryption, in place of the flight
+ * that was held back. */
+static void forward_alert(struct end *to, int alert)
+{
+    const uint8_t record[] = {SSL3_RT_ALERT, 3, 3, 0, 2, SSL3_AL_FATAL, (uint8_t)alert};
+    BIO_write(to->out, record, sizeof record);
+}
+
 /* OpenSSL reports the alert that a peer sent as a reason of its own. */
 static int fail(struct tc_tls *tls, enum tc_tls_side side, struct tc_tls_failure *failure)
 {
@@ -117,11 +167,17 @@ static int fail(struct tc_tls *tls, enum tc_tls_side side, struct tc_tls_failure
     if (!end->has_failed) {
         end->has_failed = true;
         end->failure.side = side;
+        end->failure.is_ordinary = is_alert ? tc_tls_is_open(tls) && !is_about_certificate(alert)
+                                            : SSL_get_shutdown(end->ssl) & SSL_RECEIVED_SHUTDOWN;
         end->failure.refused = is_alert && is_about_certificate(alert);
         snprintf(end->failure.reason, sizeof end->failure.reason, "%s",
                  is_alert ? SSL_alert_desc_string_long(alert)
                  : words  ? words
                           : "the session broke");
+        if (!tc_tls_is_open(tls))
+            (void)BIO_reset(tls->ends[!side].out);
+        if (!tc_tls_is_open(tls) && is_alert)
+            forward_alert(&tls->ends[!side], alert);
     }
     *failure = end->failure;
     ERR_clear_error();
@@ -139,35 +195,42 @@ static int continue_handshake(struct tc_tls *tls, enum tc_tls_side side, struct 
     if (end->is_open)
         return 0;
     const int error = SSL_get_error(end->ssl, result);
-    return error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_CLIENT_HELLO_CB ? 0 : fail(tls, side, failure);
+    const bool is_waiting =
+        error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_CLIENT_HELLO_CB || error == SSL_ERROR_WANT_X509_LOOKUP;
+    return is_waiting ? 0 : fail(tls, side, failure);
 }
 
-/* With TLS 1.3 the far node may refuse the certificate after its handshake is complete here: its alert is then read
- * while the near one goes on. */
-static int check_far(struct tc_tls *tls, struct tc_tls_failure *failure)
+/* The far session has its next flight ready, or waits for the certificate to put into it. */
+static bool has_answer(const struct tc_tls *tls)
 {
-    SSL *far = tls->ends[TC_TLS_FAR].ssl;
-    uint8_t first;
-    size_t got;
-    ERR_clear_error();
-    if (SSL_peek_ex(far, &first, 1, &got))
-        return 0;
-    const int error = SSL_get_error(far, 0);
-    return error == SSL_ERROR_SSL || error == SSL_ERROR_SYSCALL ? fail(tls, TC_TLS_FAR, failure) : 0;
+    const struct end *far = &tls->ends[TC_TLS_FAR];
+    return tls->is_asked || far->is_open || (SSL_get0_peer_certificate(far->ssl) && BIO_ctrl_pending(far->out) > 0);
 }
 
 static int advance(struct tc_tls *tls, struct tc_tls_failure *failure)
 {
+    if (tc_tls_is_open(tls))
+        return 0;
+    if (!tls->is_greeted && continue_handshake(tls, TC_TLS_NEAR, failure))
+        return -1;
+    if (!tls->is_connected || !tls->is_greeted)
+        return 0;
+    if (!tls->is_answered && continue_handshake(tls, TC_TLS_FAR, failure))
+        return -1;
+    tls->is_answered = tls->is_answered || has_answer(tls);
+    if (tls->is_answered && continue_handshake(tls, TC_TLS_NEAR, failure))
+        return -1;
+    return tls->ends[TC_TLS_NEAR].is_open ? continue_handshake(tls, TC_TLS_FAR, failure) : 0;
+}
+
+/* The far node gets the last flight once the dialler has sent its own. With TLS 1.2 it answers that flight, and only
+ * then the dialler gets its answer. */
+static bool is_held(const struct tc_tls *tls, enum tc_tls_side side)
+{
     const struct end *near = &tls->ends[TC_TLS_NEAR], *far = &tls->ends[TC_TLS_FAR];
-    if (near->is_open && far->is_open)
-        return 0;
-    if (!far->is_open && !tls->is_greeted && continue_handshake(tls, TC_TLS_NEAR, failure))
-        return -1;
-    if (tls->is_connected && tls->is_greeted && continue_handshake(tls, TC_TLS_FAR, failure))
-        return -1;
-    if (!far->is_open)
-        return 0;
-    return check_far(tls, failure) ? -1 : continue_handshake(tls, TC_TLS_NEAR, failure);
+    if (near->has_failed || far->has_failed)
+        return false;
+    return side == TC_TLS_FAR ? tls->is_answered && !near->is_open : near->is_open && !far->is_open;
 }
 
 /* ---- the interface ---- */
@@ -207,7 +270,7 @@ struct tc_tls *tc_tls_new(const struct tc_tls_identity *dialled, const struct tc
         tc_tls_free(tls);
         return NULL;
     }
-    SSL_set_cert_cb(tls->ends[TC_TLS_FAR].ssl, note_request, tls);
+    SSL_set_cert_cb(tls->ends[TC_TLS_FAR].ssl, choose_certificate, tls);
     return tls;
 }
 
@@ -250,7 +313,17 @@ bool tc_tls_differs(const struct tc_tls *tls)
 {
     const X509 *shown = SSL_get0_peer_certificate(tls->ends[TC_TLS_NEAR].ssl);
     const X509 *passed = SSL_get_certificate(tls->ends[TC_TLS_FAR].ssl);
-    return tls->is_asked && passed && (!shown || X509_cmp(shown, passed) != 0);
+    return tls->is_asked && passed && shown && X509_cmp(shown, passed) != 0;
+}
+
+int tc_tls_export(const struct tc_tls *tls, enum tc_tls_side side, const char *label, struct tc_slice context,
+                  uint8_t *out, size_t len)
+{
+    const bool is_made =
+        tc_tls_is_open(tls) && SSL_export_keying_material(tls->ends[side].ssl, out, len, label, strlen(label),
+                                                          context.data, context.len, context.data != NULL) == 1;
+    ERR_clear_error();
+    return is_made ? 0 : -1;
 }
 
 size_t tc_tls_waiting(const struct tc_tls *tls, enum tc_tls_side side)
@@ -276,19 +349,22 @@ int64_t tc_tls_read(struct tc_tls *tls, enum tc_tls_side side, uint8_t *to, size
 
 bool tc_tls_has_ended(const struct tc_tls *tls, enum tc_tls_side side)
 {
-    return SSL_get_shutdown(tls->ends[side].ssl) & SSL_RECEIVED_SHUTDOWN;
+    /* OpenSSL sets the flag after a fatal alert, too. */
+    return !tls->ends[side].has_failed && (SSL_get_shutdown(tls->ends[side].ssl) & SSL_RECEIVED_SHUTDOWN);
 }
 
 int tc_tls_write(struct tc_tls *tls, enum tc_tls_side side, struct tc_slice bytes)
 {
     size_t written;
     ERR_clear_error();
+    if (tls->ends[side].has_failed) /* the node has ended the session, and reads no more */
+        return 0;
     return tc_tls_is_open(tls) && SSL_write_ex(tls->ends[side].ssl, bytes.data, bytes.len, &written) ? 0 : -1;
 }
 
 void tc_tls_end(struct tc_tls *tls, enum tc_tls_side side)
 {
-    if (tls->ends[side].is_open)
+    if (tls->ends[side].is_open && !tls->ends[side].has_failed)
         SSL_shutdown(tls->ends[side].ssl);
     ERR_clear_error();
 }
@@ -297,10 +373,11 @@ struct tc_slice tc_tls_output(const struct tc_tls *tls, enum tc_tls_side side)
 {
     char *data = NULL;
     const long length = BIO_get_mem_data(tls->ends[side].out, &data);
-    return (struct tc_slice){(const uint8_t *)data, length > 0 ? (size_t)length : 0};
+    return (struct tc_slice){(const uint8_t *)data, length > 0 && !is_held(tls, side) ? (size_t)length : 0};
 }
 
 void tc_tls_sent(struct tc_tls *tls, enum tc_tls_side side)
 {
-    (void)BIO_reset(tls->ends[side].out);
+    if (!is_held(tls, side))
+        (void)BIO_reset(tls->ends[side].out);
 }

@@ -1,8 +1,9 @@
 /* TLS that ends in turncoat, on both sides of a connection. Towards the node that dials, turncoat is the server, with
  * the certificate of the node that was dialled; towards that node it is the client, with the dialler's certificate.
  *
- * The two handshakes are one: the dialler's hello tells which server name and which protocols (ALPN) to ask the other
- * node for, and that node's choice is the answer. So the near handshake waits until the far one is complete.
+ * The two handshakes advance together. The dialler's hello tells which versions, server name and protocols (ALPN) to
+ * ask the other node for, and that node's choice is the answer. The last flight of each is held back, so that neither
+ * node completes its handshake earlier than it would without turncoat.
  *
  * This folder knows no sockets: the caller passes what they received, and sends what it finds in the output. */
 #ifndef TC_TLS_H
@@ -39,6 +40,7 @@ enum tc_tls_side { TC_TLS_NEAR = 0, TC_TLS_FAR }; /* the node that dialled, the 
 struct tc_tls_failure {
     enum tc_tls_side side; /* the node at this side ended the connection, or broke the protocol */
     bool refused;          /* it did not accept the certificate of the node at the other side */
+    bool is_ordinary;      /* it closed the connection, with an alert that reports no failed handshake */
     char reason[160];
 };
 
@@ -56,9 +58,14 @@ int tc_tls_receive(struct tc_tls *tls, enum tc_tls_side side, struct tc_slice by
 bool tc_tls_is_greeted(const struct tc_tls *tls);
 /* True once both handshakes are complete: from then on there is plaintext. */
 bool tc_tls_is_open(const struct tc_tls *tls);
-/* True if the dialler did not show the certificate that turncoat showed to the far node in its place: without turncoat
+/* True if the dialler showed another certificate than turncoat showed to the far node in its place: without turncoat
  * that node might refuse it. */
 bool tc_tls_differs(const struct tc_tls *tls);
+/* Writes `len` bytes of keying material (RFC 5705) of the session with the node at this side. A `context` with NULL as
+ * its data is none, which in TLS 1.2 differs from an empty one. 0; -1: the connection is not open, or TLS reserves the
+ * label. */
+int tc_tls_export(const struct tc_tls *tls, enum tc_tls_side side, const char *label, struct tc_slice context,
+                  uint8_t *out, size_t len);
 /* Bytes received that were not read yet. */
 size_t tc_tls_waiting(const struct tc_tls *tls, enum tc_tls_side side);
 

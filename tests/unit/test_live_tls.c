@@ -83,13 +83,13 @@ static void both_directions(void **state)
     close_link(&link);
 }
 
-/* Turncoat hides from the server that the client shows no certificate, so it says so. */
-static void unshown_certificate(void **state)
+/* Turncoat hides from the server that the client shows another certificate, so it says so. */
+static void other_certificate(void **state)
 {
     struct link link;
     open_link(&link, "ca", "ca");
     SSL_CTX_free(link.contexts[0]);
-    link.contexts[0] = SSL_CTX_new(TLS_method());
+    link.contexts[0] = node_context("stranger", "ca", 0);
     assert_true(shake_hands(&link));
     await_observed(link.run, TC_OBS_NOTE, 1);
     run_interrupt(link.run);
@@ -112,7 +112,10 @@ static void cut_short(void **state)
     ERR_clear_error();
     assert_true(SSL_read(link.server, text, sizeof text) <= 0);
     assert_int_equal(ERR_GET_REASON(ERR_peek_error()), SSL_R_UNEXPECTED_EOF_WHILE_READING);
+    /* The server has answered with an alert, which is no broken link. */
+    assert_int_equal(read_end_of(link.run->client), 0);
     run_interrupt(link.run);
+    assert_int_equal(count_events(link.run, TC_EV_OBSERVED), 0);
     close_link(&link);
 }
 
@@ -192,13 +195,13 @@ static void no_handshake(void **state)
         run_connect(link.run);
         write_all(link.run->client, begun, i ? sizeof begun : 0);
         shutdown(link.run->client, SHUT_WR);
-        assert_int_equal(read_end_of(link.run->server), ECONNRESET);
+        assert_int_equal(read_end_of(link.run->server), 0);
         close_now(&link.run->client);
         close_now(&link.run->server);
     }
     run_connect(link.run);
     write_all(link.run->client, "GET / HTTP/1.1\r\n\r\n", 18);
-    assert_int_equal(read_end_of(link.run->server), ECONNRESET);
+    assert_int_equal(read_end_of(link.run->server), 0);
     await_observed(link.run, TC_OBS_BROKEN, 1);
     await_chores(link.run);
     run_interrupt(link.run);
@@ -219,7 +222,7 @@ static int setup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_directions), cmocka_unit_test(unshown_certificate),  cmocka_unit_test(cut_short),
+        cmocka_unit_test(both_directions), cmocka_unit_test(other_certificate),    cmocka_unit_test(cut_short),
         cmocka_unit_test(back_pressure),   cmocka_unit_test(refused_certificates), cmocka_unit_test(no_handshake),
     };
     return cmocka_run_group_tests(tests, setup, tls_teardown);

@@ -183,6 +183,50 @@ static void refused_certificates(void **state)
     }
 }
 
+/* A client without a certificate is seen as one. */
+static void no_certificate(void **state)
+{
+    struct wire w = open_wire("ca", "ca", TLS1_2_VERSION, 65536);
+    SSL_certs_clear(w.nodes[TC_TLS_NEAR].ssl);
+    shake_hands(&w);
+    assert_true(w.has_failed);
+    assert_int_equal(ERR_GET_REASON(w.nodes[TC_TLS_FAR].error), SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE);
+    assert_int_equal(ERR_GET_REASON(w.nodes[TC_TLS_NEAR].error), SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE);
+    close_wire(&w);
+}
+
+/* Both nodes get the version of the one that knows only TLS 1.2. */
+static void lower_version(void **state)
+{
+    for (int side = 0; side < 2; side++) {
+        struct wire w = open_wire("ca", "ca", 0, 65536);
+        SSL_set_max_proto_version(w.nodes[side].ssl, TLS1_2_VERSION);
+        shake_hands(&w);
+        assert_true(tc_tls_is_open(w.tls));
+        assert_int_equal(SSL_version(w.nodes[!side].ssl), TLS1_2_VERSION);
+        close_wire(&w);
+    }
+}
+
+/* Each side has the keying material of its own node. */
+static void exported_keys(void **state)
+{
+    const struct tc_slice context = {(const uint8_t *)"context", 7};
+    for (int version = TLS1_2_VERSION; version <= TLS1_3_VERSION; version++) {
+        uint8_t ours[2][32], theirs[32];
+        struct wire w = open_wire("ca", "ca", version, 65536);
+        assert_int_equal(tc_tls_export(w.tls, TC_TLS_NEAR, "label", context, ours[0], 32), -1);
+        shake_hands(&w);
+        for (int side = 0; side < 2; side++) {
+            assert_int_equal(tc_tls_export(w.tls, side, "label", context, ours[side], 32), 0);
+            assert_true(SSL_export_keying_material(w.nodes[side].ssl, theirs, 32, "label", 5, context.data, 7, 1));
+            assert_memory_equal(ours[side], theirs, 32);
+        }
+        assert_memory_not_equal(ours[0], ours[1], 32);
+        close_wire(&w);
+    }
+}
+
 static void no_tls(void **state)
 {
     static const char hello[] = "GET / HTTP/1.1\r\nHost: b\r\n\r\n";
@@ -304,6 +348,9 @@ int main(void)
         cmocka_unit_test(protocol_is_negotiated),
         cmocka_unit_test(one_sided),
         cmocka_unit_test(refused_certificates),
+        cmocka_unit_test(no_certificate),
+        cmocka_unit_test(lower_version),
+        cmocka_unit_test(exported_keys),
         cmocka_unit_test(no_tls),
         cmocka_unit_test(big_writes),
         cmocka_unit_test(half_close),
