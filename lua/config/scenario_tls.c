@@ -3,12 +3,12 @@
 
 #include <stdio.h>
 
-static void read_path(struct tc_reader *r, int entries, const char *path, const char *key, char to[static TC_PATH_MAX])
+static void require_file(struct tc_reader *r, const char *path, const char *key, const char *given)
 {
     char full[200];
     snprintf(full, sizeof full, "%s.%s", path, key);
-    if (!tc_read_string(r, entries, path, key, to, TC_PATH_MAX) || !to[0])
-        tc_read_mistake(r, full, "a PEM file", 0);
+    if (!given[0] && !r->code)
+        tc_read_mistake(r, full, "a file with PEM, DER or PKCS#12", 0);
 }
 
 void tc_tls_spec_read(struct tc_reader *r, int table, const char *path, struct tc_tls_spec *tls)
@@ -20,9 +20,15 @@ void tc_tls_spec_read(struct tc_reader *r, int table, const char *path, struct t
     snprintf(full, sizeof full, "%s.tls", path);
     tls->line = tc_source_line(r->source, full, r->line);
     tc_read_api_keys(r, entries, full, "tls", TC_API_TLS);
-    read_path(r, entries, full, "certificate", tls->certificate);
-    read_path(r, entries, full, "key", tls->key);
+    tc_read_string(r, entries, full, "certificate", tls->certificate, sizeof tls->certificate);
+    tc_read_string(r, entries, full, "key", tls->key, sizeof tls->key);
     tc_read_string(r, entries, full, "ca", tls->ca, sizeof tls->ca);
+    tc_read_string(r, entries, full, "password", tls->password, sizeof tls->password);
+    tc_read_string(r, entries, full, "client_certificate", tls->client_certificate, sizeof tls->client_certificate);
+    tc_read_string(r, entries, full, "client_key", tls->client_key, sizeof tls->client_key);
+    require_file(r, full, "certificate", tls->certificate);
+    if (tls->client_key[0])
+        require_file(r, full, "client_certificate", tls->client_certificate);
     lua_pop(r->L, 1);
 }
 

@@ -1,6 +1,8 @@
 /* Keys for protocols that are not turncoat's, from the files in which their programs keep them. */
 #include "keys.h"
 
+#include "proxy/base/clean.h"
+#include "proxy/tls/tls.h"
 #include "proxy/wire/keys/keys.h"
 
 #include <errno.h>
@@ -55,32 +57,53 @@ static int read_file(const char *path, struct key_text *text, struct tc_error *e
     return rc;
 }
 
-/* Follows names, and places in lists from 0, with a dot between: "keys.2.private". */
+/* Follows names, and places in lists from 0, as in "keys[2].private" or "keys.2.private". */
 static const json_t *find_field(const json_t *in, const char *field)
 {
     char name[TC_PATH_MAX];
     while (in && *field) {
-        const size_t len = strcspn(field, ".");
+        field += *field == '[';
+        const size_t len = strcspn(field, ".[]");
         snprintf(name, sizeof name, "%.*s", (int)len, field);
         in = json_is_array(in) && strspn(name, "0123456789") == len ? json_array_get(in, strtoul(name, NULL, 10))
                                                                     : json_object_get(in, name);
-        field += len + (field[len] == '.');
+        field += len + (field[len] == ']');
+        field += *field == '.';
     }
     return in;
+}
+
+/* True for a list of numbers from 0 to 255, as serde writes bytes. */
+static bool is_byte_list(const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        if (!json_is_integer(item) || json_integer_value(item) < 0 || json_integer_value(item) > UINT8_MAX)
+            return false;
+    }
+    return json_array_size(list) > 0;
 }
 
 /* Replaces the text of a JSON file by that of one of its fields. */
 static int take_field(struct key_text *text, const char *field, struct tc_error *err)
 {
     json_error_t mistake; /* its text quotes the file, perhaps the key */
-    json_t *root = json_loadb((const char *)text->bytes, text->len, JSON_DECODE_ANY, &mistake);
+    struct tc_slice clean = {text->bytes, text->len};
+    if (tc_clean("its text", &clean, err) < 0)
+        return TC_EUSAGE;
+    json_t *root = json_loadb((const char *)clean.data, clean.len, JSON_DECODE_ANY, &mistake);
     if (!root)
         return tc_error_set(err, TC_EUSAGE, "expected JSON, found a mistake in line %d", mistake.line);
     const json_t *value = find_field(root, field);
     int rc = 0;
-    if (!json_is_string(value)) {
+    if (is_byte_list(value)) {
+        explicit_bzero(text->bytes, text->len);
+        text->len = json_array_size(value); /* shorter than the file */
+        for (size_t i = 0; i < text->len; i++)
+            text->bytes[i] = (uint8_t)json_integer_value(json_array_get(value, i));
+    } else if (!json_is_string(value)) {
         rc = tc_error_set(err, TC_EUSAGE, "expected a text in its field \"%s\", found %s", field,
-                          value ? "something else" : "no such field");
+                          value ? "something else" : "no such field (places in lists count from 0)");
     } else {
         explicit_bzero(text->bytes, text->len);
         text->len = json_string_length(value); /* shorter than the file */
@@ -98,9 +121,10 @@ static int read_text(const struct tc_run_nodes *nodes, const char *given, char p
     const size_t len = strcspn(given, "#");
     snprintf(file, sizeof file, "%.*s", (int)len, given);
     tc_run_resolve_path(nodes->scenario->cluster.path, file, path);
-    *is_absent = access(path, F_OK) != 0 && errno == ENOENT;
+    *is_absent = access(path, F_OK) != 0 && (errno == ENOENT || errno == ENAMETOOLONG);
     if (*is_absent)
         return 0;
+    tc_tls_load_old_ciphers();
     const int rc = read_file(path, text, err);
     return rc == 0 && given[len] ? take_field(text, given + len + 1, err) : rc;
 }
@@ -114,10 +138,10 @@ static int add_public(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     const bool is_key = strspn(node->public_key, "0123456789abcdefABCDEFxX ") == len;
     int rc = is_key ? 0 : read_text(nodes, node->public_key, path, &text, &is_absent, err);
     if (rc == 0)
-        rc = tc_keyring_add_foreign_public(nodes->session->keys, node->id,
-                                           is_absent ? (struct tc_slice){(const uint8_t *)node->public_key, len}
-                                                     : (struct tc_slice){text.bytes, text.len},
-                                           err);
+        rc = tc_keyring_read_foreign(nodes->session->keys, node->id,
+                                     is_absent ? (struct tc_slice){(const uint8_t *)node->public_key, len}
+                                               : (struct tc_slice){text.bytes, text.len},
+                                     node->key_password, true, err);
     free_text(&text);
     if (rc < 0 && is_absent && !is_key)
         return tc_error_set(err, TC_EUSAGE, "expected hexadecimal digits, base64 or a file, found \"%s\"",
@@ -134,8 +158,10 @@ static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     if (rc == 0 && is_absent)
         tc_run_key_missing(nodes, node->id, path);
     else if (rc == 0)
-        rc = tc_keyring_add_foreign(nodes->session->keys, node->id, (struct tc_slice){text.bytes, text.len}, err);
-    if (rc == 0 && (text.mode & 077) != 0 && tc_keyring_has_secret(nodes->session->keys, node->id))
+        rc = tc_keyring_read_foreign(nodes->session->keys, node->id, (struct tc_slice){text.bytes, text.len},
+                                     node->key_password, false, err);
+    if (rc == 0 && (text.mode & 077) != 0 && !node->key_password[0] &&
+        tc_keyring_has_secret(nodes->session->keys, node->id))
         rc = tc_error_set(err, TC_EKEY, "expected mode 0600, found %04o: others could read the key; chmod 600 it",
                           (unsigned)text.mode);
     free_text(&text);

@@ -13,9 +13,8 @@ int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err);
 int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protocol *protocol, struct tc_keyring *keys,
                      struct tc_error *err);
 
-/* Loads the keys of a replica, for protocols with foreign ones. A key may be a file (PEM, DER, hexadecimal
- * digits, base64) or FILE#FIELD of a JSON file; public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY.
- */
+/* Loads the keys of a replica, for protocols with foreign ones. A key may be a file, or FILE#FIELD of a JSON file
+ * (proxy/wire/keys/README.md); public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
 int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err);
 
 /* Keeps the error for a missing key file: it matters only if the attack signs. */

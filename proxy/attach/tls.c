@@ -27,16 +27,20 @@ static int open_identity(struct tc_run_nodes *nodes, uint32_t node, const struct
 {
     struct tc_run_tls *tls = nodes->tls;
     const struct tc_cluster_spec *cluster = &nodes->scenario->cluster;
-    char certificate[TC_PATH_MAX], key[TC_PATH_MAX], ca[TC_PATH_MAX], note[TC_TLS_NOTE_MAX], owner[32];
-    const struct tc_tls_files files = {resolve(nodes, spec->certificate, certificate), resolve(nodes, spec->key, key),
-                                       resolve(nodes, spec->ca, ca)};
+    char paths[5][TC_PATH_MAX], note[TC_TLS_NOTE_MAX], owner[32];
+    const struct tc_tls_files files = {.certificate = resolve(nodes, spec->certificate, paths[0]),
+                                       .key = resolve(nodes, spec->key, paths[1]),
+                                       .ca = resolve(nodes, spec->ca, paths[2]),
+                                       .password = spec->password,
+                                       .client_certificate = resolve(nodes, spec->client_certificate, paths[3]),
+                                       .client_key = resolve(nodes, spec->client_key, paths[4])};
     snprintf(owner, sizeof owner, node < TC_CLIENT_FIRST ? "replica %u" : "the clients", node);
     const int result = tc_tls_identity_open(&files, &tls->identities[node], note, err);
     if (result)
         return tc_error_wrap(err, "%s:%u: tls of %s", cluster->path[0] ? cluster->path : nodes->scenario->path,
                              spec->line, owner);
     if (note[0] && !tls->note[0])
-        snprintf(tls->note, sizeof tls->note, "nodes will refuse the certificate of %s: %s", owner, note);
+        snprintf(tls->note, sizeof tls->note, "verifying nodes will refuse the certificate of %s: %s", owner, note);
     return 0;
 }
 

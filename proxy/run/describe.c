@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define KEY_FILE "replica-%u.pub"
+
 static void add_field(struct tc_buf *t, const char *name, const char *text)
 {
     if (!text[0])
@@ -40,6 +42,13 @@ static void add_link_ports(struct tc_buf *t, struct tc_run *run, uint16_t to)
     tc_buf_add(t, " }");
 }
 
+/* True if the key is too long for an entry of a cluster file, as those of RSA are. */
+static bool get_public_key(const struct tc_run *run, uint32_t id, char text[static TC_FOREIGN_TEXT_MAX])
+{
+    tc_keyring_foreign_text(run->session.keys, id, text);
+    return strlen(text) >= TC_PATH_MAX;
+}
+
 static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
 {
     char foreign[TC_FOREIGN_TEXT_MAX];
@@ -47,7 +56,8 @@ static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
     add_field(t, "address", tc_run_node_address(&run->nodes, id));
     add_field(t, "listen", tc_run_dialled(&run->nodes, TC_NODE_NONE, id));
     add_link_ports(t, run, id);
-    tc_keyring_foreign_text(run->session.keys, id, foreign);
+    if (get_public_key(run, id, foreign))
+        snprintf(foreign, sizeof foreign, "protocol/" KEY_FILE, id);
     add_field(t, "public_key", foreign);
     if (tc_keyring_public(run->session.keys, id)) {
         tc_buf_add(t, ",\n      public_key = ");
@@ -144,6 +154,18 @@ static int copy_protocol(const char *dir, const struct tc_description *d, struct
     return result;
 }
 
+static int write_long_keys(const struct tc_run *run, struct tc_error *err)
+{
+    char text[TC_FOREIGN_TEXT_MAX], name[32];
+    int result = 0;
+    for (uint32_t i = 0; result == 0 && i < run->session.cluster.n; i++) {
+        snprintf(name, sizeof name, KEY_FILE, i);
+        if (get_public_key(run, i, text))
+            result = write_copy(run->dir, name, (struct tc_slice){(const uint8_t *)text, strlen(text)}, err);
+    }
+    return result;
+}
+
 int tc_run_describe_cluster(struct tc_run *run, struct tc_error *err)
 {
     struct tc_buf text = {0};
@@ -153,6 +175,8 @@ int tc_run_describe_cluster(struct tc_run *run, struct tc_error *err)
     add_cluster(&text, run);
     int result = tc_out_file(run->dir, "cluster.lua", &text, err);
     tc_buf_free(&text);
+    if (result == 0)
+        result = write_long_keys(run, err);
     const struct tc_described *described = tc_described_of(run->session.protocol);
     return result == 0 && described ? copy_protocol(run->dir, described->description, err) : result;
 }

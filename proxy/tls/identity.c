@@ -2,163 +2,153 @@
  * fail. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proxy/wire/keys/bundle.h"
 
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/provider.h>
 #include <openssl/x509_vfy.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_MAX  ((size_t)1 << 20) /* bytes of a PEM file */
-#define CHAIN_MAX 16
+#define FILE_MAX ((size_t)1 << 20) /* bytes */
 
-/* A PEM file in memory, since stdio's buffers would keep a key. */
-struct pem {
-    BIO *bio;
-    uint8_t *data;
-    size_t size;
-};
+/* ---- files ---- */
 
-static void close_pem(struct pem *pem)
+void tc_tls_load_old_ciphers(void)
 {
-    BIO_free(pem->bio);
-    if (pem->data)
-        OPENSSL_cleanse(pem->data, pem->size);
-    free(pem->data);
-    *pem = (struct pem){0};
+    static OSSL_PROVIDER *provider; /* stays loaded */
+    static bool was_tried;
+    if (was_tried || provider)
+        return;
+    was_tried = true;
+    provider = OSSL_PROVIDER_try_load(NULL, "legacy", 1);
+    ERR_clear_error();
 }
 
-static int open_pem(const char *path, struct pem *pem, struct tc_error *err)
-{
-    *pem = (struct pem){.data = malloc(FILE_MAX + 1)};
-    FILE *file = fopen(path, "re");
-    if (!pem->data || !file) {
-        const int reason = errno;
-        if (file)
-            fclose(file);
-        const bool has_memory = pem->data != NULL;
-        close_pem(pem);
-        return has_memory ? tc_error_set(err, TC_EUSAGE, "%s: %s", path, strerror(reason))
-                          : tc_error_set(err, TC_EMEMORY, "no memory for %s", path);
-    }
-    setvbuf(file, NULL, _IONBF, 0);
-    pem->size = fread(pem->data, 1, FILE_MAX + 1, file);
-    const int reason = ferror(file) ? errno : 0;
-    fclose(file);
-    if (reason == 0 && pem->size <= FILE_MAX)
-        pem->bio = BIO_new_mem_buf(pem->data, (int)pem->size);
-    if (pem->bio)
-        return 0;
-    close_pem(pem);
-    return tc_error_set(err, TC_EUSAGE, "%s: %s", path, reason ? strerror(reason) : "expected at most a megabyte");
-}
-
-/* Without it OpenSSL would ask for the passphrase on the terminal. */
-static int refuse_passphrase(char *to, int size, int is_writing, void *self)
-{
-    *(bool *)self = true;
-    return -1;
-}
-
-/* ---- certificates ---- */
-
-static int check_dates(const char *path, const X509 *certificate, struct tc_error *err)
-{
-    char text[64] = {0};
-    const bool is_early = X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0;
-    const bool is_late = X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
-    if (!is_early && !is_late)
-        return 0;
-    BIO *words = BIO_new(BIO_s_mem());
-    if (words && ASN1_TIME_print(words, is_early ? X509_get0_notBefore(certificate) : X509_get0_notAfter(certificate)))
-        BIO_read(words, text, sizeof text - 1);
-    BIO_free(words);
-    return tc_error_set(err, TC_EUSAGE,
-                        is_early ? "%s: the certificate is valid only from %s" : "%s: the certificate expired on %s",
-                        path, text);
-}
-
-/* The first certificate of the file is the node's, others are its chain. */
-static int read_certificates(SSL_CTX *context, const char *path, struct tc_error *err)
-{
-    struct pem pem;
-    int result = open_pem(path, &pem, err), count = 0;
-    for (X509 *found; result == 0 && count < CHAIN_MAX && (found = PEM_read_bio_X509(pem.bio, NULL, NULL, NULL));
-         count++) {
-        result = count == 0 ? check_dates(path, found, err) : 0; /* a chain may end in an old root */
-        if (result == 0 &&
-            !(count == 0 ? SSL_CTX_use_certificate(context, found) : SSL_CTX_add1_chain_cert(context, found)))
-            result = tc_error_set(err, TC_EUSAGE, "%s: certificate %d cannot be used: %s", path, count + 1,
-                                  ERR_reason_error_string(ERR_peek_last_error()));
-        X509_free(found);
-    }
-    if (result == 0 && count == 0)
-        result = tc_error_set(err, TC_EUSAGE,
-                              "%s: expected a certificate in PEM (-----BEGIN CERTIFICATE-----), found none", path);
-    close_pem(&pem);
-    return result;
-}
-
-static int read_key(SSL_CTX *context, const struct tc_tls_files *files, struct tc_error *err)
-{
-    struct pem pem;
-    bool is_encrypted = false;
-    int result = open_pem(files->key, &pem, err);
-    if (result)
-        return result;
-    EVP_PKEY *key = PEM_read_bio_PrivateKey(pem.bio, NULL, refuse_passphrase, &is_encrypted);
-    if (!key)
-        result = tc_error_set(err, TC_EUSAGE, "%s: %s", files->key,
-                              is_encrypted ? "the key has a passphrase: expected one without"
-                                           : "expected a secret key in PEM (-----BEGIN PRIVATE KEY-----), found none");
-    else if (!X509_check_private_key(SSL_CTX_get0_certificate(context), key))
-        result =
-            tc_error_set(err, TC_EUSAGE, "%s: the key does not fit the certificate %s", files->key, files->certificate);
-    else if (!SSL_CTX_use_PrivateKey(context, key))
-        result = tc_error_set(err, TC_EUSAGE, "%s: the key cannot be used: %s", files->key,
-                              ERR_reason_error_string(ERR_peek_last_error()));
-    EVP_PKEY_free(key);
-    close_pem(&pem);
-    return result;
-}
-
-/* ---- what the nodes trust ---- */
-
-static int read_trusted(const char *path, X509_STORE *store, struct tc_error *err)
-{
-    struct pem pem;
-    int result = open_pem(path, &pem, err), count = 0;
-    for (X509 *found; result == 0 && (found = PEM_read_bio_X509(pem.bio, NULL, NULL, NULL)); count++) {
-        X509_STORE_add_cert(store, found);
-        X509_free(found);
-    }
-    if (result == 0 && count == 0)
-        result = tc_error_set(err, TC_EUSAGE, "%s: expected certificates in PEM, found none", path);
-    close_pem(&pem);
-    return result;
-}
-
-static int check_trust(SSL_CTX *context, const struct tc_tls_files *files, char note[static TC_TLS_NOTE_MAX],
+/* Free `out` in each case. */
+static int read_bundle(const char *path, const char *password, bool needs_secret, struct tc_bundle *out,
                        struct tc_error *err)
 {
-    STACK_OF(X509) *chain = NULL;
-    X509_STORE *store = X509_STORE_new();
+    *out = (struct tc_bundle){0};
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return tc_error_set(err, TC_EUSAGE, "%s: %s", path, strerror(errno));
+    uint8_t *data = malloc(FILE_MAX + 1);
+    setvbuf(file, NULL, _IONBF, 0); /* stdio's buffer would keep a key */
+    const size_t size = data ? fread(data, 1, FILE_MAX + 1, file) : 0;
+    const int result = !data          ? tc_error_set(err, TC_EMEMORY, "no memory for it")
+                       : ferror(file) ? tc_error_set(err, TC_EUSAGE, "%s", strerror(errno))
+                       : size > FILE_MAX
+                           ? tc_error_set(err, TC_EUSAGE, "expected at most a megabyte")
+                           : tc_bundle_read((struct tc_slice){data, size}, password, needs_secret, out, err);
+    fclose(file);
+    OPENSSL_cleanse(data, size);
+    free(data);
+    if (result)
+        tc_error_wrap(err, "%s", path);
+    return result;
+}
+
+/* ---- a certificate and its key ---- */
+
+static void free_credentials(struct tc_tls_credentials *credentials)
+{
+    X509_free(credentials->certificate);
+    sk_X509_pop_free(credentials->chain, X509_free);
+    EVP_PKEY_free(credentials->key); /* OpenSSL wipes secret keys when it frees them */
+}
+
+/* The certificate that fits the key is the node's, others are its chain. `key` NULL: the key is in the file of the
+ * certificate, or else it is `other_key`, which may be NULL. */
+static int read_credentials(const char *certificate, const char *key, const char *password, EVP_PKEY *other_key,
+                            struct tc_tls_credentials *out, struct tc_error *err)
+{
+    struct tc_bundle certificates, keys = {0};
+    int result = read_bundle(certificate, password, !key, &certificates, err);
+    if (result == 0 && sk_X509_num(certificates.certificates) == 0)
+        result = tc_error_set(err, TC_EUSAGE, "%s: expected a certificate, found only a key", certificate);
+    if (result == 0 && key)
+        result = read_bundle(key, password, true, &keys, err);
+    EVP_PKEY *secret = key ? keys.secret : certificates.secret ? certificates.secret : other_key;
+    if (result == 0 && !secret)
+        result = tc_error_set(err, TC_EUSAGE, "%s: expected a secret key as PEM, DER or PKCS#12, found none%s",
+                              key ? key : certificate, key ? "" : "; name its file in `key`");
+    for (int i = 0; result == 0 && !out->certificate && i < sk_X509_num(certificates.certificates); i++)
+        if (X509_check_private_key(sk_X509_value(certificates.certificates, i), secret))
+            out->certificate = sk_X509_delete(certificates.certificates, i);
+    if (result == 0 && !out->certificate)
+        result = tc_error_set(err, TC_EUSAGE, "%s: the key does not fit the certificate %s", key ? key : certificate,
+                              certificate);
+    if (result == 0 && EVP_PKEY_up_ref(secret)) {
+        out->key = secret;
+        out->chain = certificates.certificates;
+        certificates.certificates = NULL;
+    }
+    tc_bundle_free(&certificates);
+    tc_bundle_free(&keys);
+    return result;
+}
+
+static int use_credentials(SSL_CTX *context, const char *path, const struct tc_tls_credentials *credentials,
+                           struct tc_error *err)
+{
+    ERR_clear_error();
+    if (SSL_CTX_use_cert_and_key(context, credentials->certificate, credentials->key, credentials->chain, 1))
+        return 0;
+    const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+    return tc_error_set(err, TC_EUSAGE, "%s: TLS cannot use the certificate: %s", path, reason ? reason : "no memory");
+}
+
+/* NULL: out of memory. */
+static BIO *write_pem(const struct tc_tls_credentials *credentials)
+{
+    BIO *pem = BIO_new(BIO_s_mem());
+    bool ok = pem && PEM_write_bio_X509(pem, credentials->certificate);
+    for (int i = 0; ok && i < sk_X509_num(credentials->chain); i++)
+        ok = PEM_write_bio_X509(pem, sk_X509_value(credentials->chain, i));
+    if (ok && PEM_write_bio_PrivateKey(pem, credentials->key, NULL, NULL, 0, NULL, NULL))
+        return pem;
+    BIO_free(pem);
+    return NULL;
+}
+
+/* ---- what the nodes will refuse ---- */
+
+static void check_dates(const char *path, const X509 *certificate, char note[static TC_TLS_NOTE_MAX])
+{
+    struct tm day = {0};
+    const bool is_early = X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0;
+    if (note[0] || (!is_early && X509_cmp_current_time(X509_get0_notAfter(certificate)) >= 0))
+        return;
+    ASN1_TIME_to_tm(is_early ? X509_get0_notBefore(certificate) : X509_get0_notAfter(certificate), &day);
+    snprintf(note, TC_TLS_NOTE_MAX, "%s %s %04d-%02d-%02d %02d:%02d UTC", path,
+             is_early ? "is valid only from" : "expired on", day.tm_year + 1900, day.tm_mon + 1, day.tm_mday,
+             day.tm_hour, day.tm_min);
+}
+
+static int check_trust(const struct tc_tls_files *files, const char *path, const struct tc_tls_credentials *credentials,
+                       char note[static TC_TLS_NOTE_MAX], struct tc_error *err)
+{
+    struct tc_bundle trusted;
     X509_STORE_CTX *check = X509_STORE_CTX_new();
-    int result =
-        store && check ? read_trusted(files->ca, store, err) : tc_error_set(err, TC_EMEMORY, "no memory for TLS");
-    SSL_CTX_get0_chain_certs(context, &chain);
-    if (result == 0 && !X509_STORE_CTX_init(check, store, SSL_CTX_get0_certificate(context), chain))
+    int result = read_bundle(files->ca, files->password, false, &trusted, err);
+    if (result == 0 && sk_X509_num(trusted.certificates) == 0)
+        result = tc_error_set(err, TC_EUSAGE, "%s: expected certificates, found only a key", files->ca);
+    if (result == 0 && !(check && X509_STORE_CTX_init(check, NULL, credentials->certificate, credentials->chain)))
         result = tc_error_set(err, TC_EMEMORY, "no memory for TLS");
-    /* A node that trusts an intermediate certificate needs no root. */
-    if (result == 0)
-        X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
-    if (result == 0 && X509_verify_cert(check) != 1)
-        snprintf(note, TC_TLS_NOTE_MAX, "%s does not verify against %s: %s", files->certificate, files->ca,
+    if (result == 0) {
+        X509_STORE_CTX_set0_trusted_stack(check, trusted.certificates);
+        X509_STORE_CTX_set_flags(check,
+                                 X509_V_FLAG_PARTIAL_CHAIN); /* a node that trusts an intermediate needs no root */
+    }
+    if (result == 0 && !note[0] && X509_verify_cert(check) != 1)
+        snprintf(note, TC_TLS_NOTE_MAX, "%s does not verify against %s: %s", path, files->ca,
                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(check)));
     X509_STORE_CTX_free(check);
-    X509_STORE_free(store);
+    tc_bundle_free(&trusted);
     return result;
 }
 
@@ -191,6 +181,30 @@ static SSL_CTX *create_context(void)
     return context;
 }
 
+static int read_files(const struct tc_tls_files *files, struct tc_tls_identity *identity,
+                      char note[static TC_TLS_NOTE_MAX], struct tc_error *err)
+{
+    const char *const paths[] = {files->certificate, files->client_certificate};
+    const char *const keys[] = {files->key, files->client_key};
+    struct tc_tls_credentials *const read[] = {&identity->own, &identity->client};
+    const size_t last = files->client_certificate ? 1 : 0;
+    int result = 0;
+    tc_tls_load_old_ciphers();
+    for (size_t i = 0; result == 0 && i <= last; i++) {
+        result = read_credentials(paths[i], keys[i], files->password, identity->own.key, read[i], err);
+        if (result == 0)
+            check_dates(paths[i], read[i]->certificate, note);
+        if (result == 0 && files->ca)
+            result = check_trust(files, paths[i], read[i], note, err);
+    }
+    if (result == 0)
+        result = use_credentials(identity->context, files->certificate, &identity->own, err);
+    if (result)
+        return result;
+    identity->pem = write_pem(read[last]);
+    return identity->pem ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for TLS");
+}
+
 int tc_tls_identity_open(const struct tc_tls_files *files, struct tc_tls_identity **out,
                          char note[static TC_TLS_NOTE_MAX], struct tc_error *err)
 {
@@ -201,11 +215,7 @@ int tc_tls_identity_open(const struct tc_tls_files *files, struct tc_tls_identit
         identity->context = create_context();
     int result = identity && identity->context ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for TLS");
     if (result == 0 && files->certificate)
-        result = read_certificates(identity->context, files->certificate, err);
-    if (result == 0 && files->certificate)
-        result = read_key(identity->context, files, err);
-    if (result == 0 && files->certificate && files->ca)
-        result = check_trust(identity->context, files, note, err);
+        result = read_files(files, identity, note, err);
     ERR_clear_error();
     if (result == 0)
         *out = identity;
@@ -218,6 +228,16 @@ void tc_tls_identity_free(struct tc_tls_identity *identity)
 {
     if (!identity)
         return;
-    SSL_CTX_free(identity->context); /* OpenSSL wipes secret keys when it frees them */
+    SSL_CTX_free(identity->context);
+    free_credentials(&identity->own);
+    free_credentials(&identity->client);
+    BIO_free(identity->pem); /* wipes its buffer */
     free(identity);
+}
+
+struct tc_slice tc_tls_identity_pem(const struct tc_tls_identity *identity)
+{
+    char *data = NULL;
+    const long length = identity->pem ? BIO_get_mem_data(identity->pem, &data) : 0;
+    return (struct tc_slice){(const uint8_t *)data, (size_t)length};
 }

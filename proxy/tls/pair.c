@@ -18,6 +18,7 @@ struct end {
 
 struct tc_tls {
     struct end ends[2];
+    const struct tc_tls_identity *dialler;
     bool is_connected, is_greeted; /* the far socket is connected; the dialler's hello was read */
     bool is_answered;              /* the far node's answer to the hello was read whole */
     bool is_asked;                 /* the far node wants to see a certificate */
@@ -116,7 +117,7 @@ static int choose_protocol(SSL *near, const uint8_t **chosen, uint8_t *length, c
     return found ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
-/* The far node asks for a certificate. Its handshake pauses until the dialler has shown one, or none. */
+/* The far node asks for a certificate. Its handshake pauses until the dialler has shown one of its two, or none. */
 static int choose_certificate(SSL *far, void *self)
 {
     struct tc_tls *tls = self;
@@ -124,9 +125,12 @@ static int choose_certificate(SSL *far, void *self)
     tls->is_asked = true;
     if (!near->is_open)
         return -1;
-    if (!SSL_get0_peer_certificate(near->ssl))
-        SSL_certs_clear(far);
-    return 1;
+    const struct tc_tls_credentials *own = &tls->dialler->own, *client = &tls->dialler->client;
+    const X509 *shown = SSL_get0_peer_certificate(near->ssl);
+    if (shown && (!client->certificate || X509_cmp(shown, own->certificate) == 0))
+        return 1;
+    SSL_certs_clear(far);
+    return !shown || SSL_use_cert_and_key(far, client->certificate, client->key, client->chain, 1);
 }
 
 /* ---- failures ---- */
@@ -270,6 +274,7 @@ struct tc_tls *tc_tls_new(const struct tc_tls_identity *dialled, const struct tc
         tc_tls_free(tls);
         return NULL;
     }
+    tls->dialler = dialler;
     SSL_set_cert_cb(tls->ends[TC_TLS_FAR].ssl, choose_certificate, tls);
     return tls;
 }

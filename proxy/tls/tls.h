@@ -18,20 +18,33 @@
 
 /* ---- certificates ---- */
 
+/* Paths of files with PEM, DER or PKCS#12. */
 struct tc_tls_files {
-    const char *certificate; /* PEM: the node's own, then those of its chain; NULL: the node has none */
-    const char *key;         /* PEM, without a passphrase */
-    const char *ca;          /* PEM: the certificates that the nodes trust; NULL: not known */
+    const char *certificate;        /* the node's own and those of its chain; NULL: the node has none */
+    const char *key;                /* NULL: it is in `certificate` */
+    const char *ca;                 /* the certificates that the nodes trust; NULL: not known */
+    const char *password;           /* of each file that is encrypted; NULL: none */
+    const char *client_certificate; /* with which the node dials; NULL: `certificate` */
+    const char *client_key;         /* NULL: it is in `client_certificate`, or else it is the node's other key */
 };
 
 struct tc_tls_identity;
 
-/* Reads the files. TC_EUSAGE with file and cause: one is missing or no PEM, the certificate has expired, the key is
- * that of another. `note` says that the certificate does not verify against `ca`, "" if it does: other nodes will
- * refuse it, which a test may want. TC_EMEMORY. */
+/* Lets this process decrypt key files with RC2 or DES, as Java wrote them until 2021, if OpenSSL's legacy provider is
+ * installed. Call it before other threads use OpenSSL; further calls do nothing. */
+void tc_tls_load_old_ciphers(void);
+
+/* Reads the files. TC_EUSAGE with file and cause: one is missing or of no known format, the password is wrong, the key
+ * is that of another. `note` says that a certificate is not valid today or does not verify against `ca`, else it is "":
+ * nodes that verify it will refuse it, which a test may want. TC_EMEMORY. */
 int tc_tls_identity_open(const struct tc_tls_files *files, struct tc_tls_identity **out,
                          char note[static TC_TLS_NOTE_MAX], struct tc_error *err);
 void tc_tls_identity_free(struct tc_tls_identity *identity); /* wipes the key; safe on NULL */
+
+/* The certificate with which the node dials, its chain and its key without a password, as one PEM text: libcurl takes
+ * it both as CURLOPT_SSLCERT_BLOB and as CURLOPT_SSLKEY_BLOB. Valid until the identity is freed. Empty: the node has
+ * no certificate. */
+struct tc_slice tc_tls_identity_pem(const struct tc_tls_identity *identity);
 
 /* ---- connections ---- */
 

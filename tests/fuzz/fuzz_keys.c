@@ -7,14 +7,16 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void check_key(struct tc_keyring *keys, struct tc_arena *arena, enum tc_signature_scheme scheme)
+static void check_key(struct tc_keyring *keys, struct tc_arena *arena, enum tc_signature_scheme scheme, bool is_pss)
 {
-    const struct tc_signature_form form = {.scheme = scheme};
+    const struct tc_signature_form form = {.scheme = scheme, .is_pss = is_pss};
     const struct tc_slice text = {(const uint8_t *)"text", 4};
     struct tc_slice signature;
-    if (tc_sign_exact(keys, 0, &form, text, arena, &signature) == 0 &&
-        (tc_verify_exact(keys, 0, &form, text, signature) != 0 ||
-         tc_verify_exact(keys, 1, &form, text, signature) != 0))
+    if (tc_sign_exact(keys, 0, &form, text, arena, &signature) != 0)
+        return;
+    /* The numbers of a damaged RSA key do not belong together. */
+    const int verdict = tc_verify_exact(keys, 0, &form, text, signature);
+    if ((verdict != 0 && scheme != TC_SIGNATURE_RSA) || tc_verify_exact(keys, 1, &form, text, signature) != verdict)
         abort();
 }
 
@@ -43,12 +45,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!keys)
         return 0;
     tc_arena_init(&arena, 4096);
-    if (tc_keyring_add_foreign(keys, 0, input, &err) == 0) {
+    if (tc_keyring_read_foreign(keys, 0, input, "x", false, &err) == 0) {
         tc_keyring_foreign_text(keys, 0, written);
         if (tc_keyring_add_foreign_public(keys, 1, (struct tc_slice){(const uint8_t *)written, strlen(written)}, &err))
             abort();
-        for (int scheme = TC_SIGNATURE_ED25519; scheme <= TC_SIGNATURE_SECP256K1; scheme++)
-            check_key(keys, &arena, (enum tc_signature_scheme)scheme);
+        for (int scheme = TC_SIGNATURE_ED25519; scheme <= TC_SIGNATURE_RSA; scheme++)
+            if (scheme != TC_SIGNATURE_HMAC)
+                check_key(keys, &arena, (enum tc_signature_scheme)scheme, size % 2);
     } else if (err.code != TC_EUSAGE) {
         abort();
     }

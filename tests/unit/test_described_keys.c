@@ -74,6 +74,7 @@ static void test_signatures(void **state)
         {"signed-ed25519", "ed25519 { %s }", "hex"},
         {"signed-p256", "ecdsa(\"P-256\", \"sha256\", { %s })", "base64"},
         {"signed-secp256k1", "ecdsa(\"secp256k1\", \"sha256\", \"raw\", { %s })", "hex"},
+        {"signed-keccak", "ecdsa(\"secp256k1\", \"keccak-256\", \"recoverable-27\", { %s })", "hex"},
         {"signed-hmac", "hmac { %s }", "base64"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {

@@ -57,6 +57,12 @@ static const struct {
      "461d93f31b6540894788fd206c07cfa0cc35f46fa3c91816fff1040ad1581a04"
      "39af9f15de0db8d97e72719c74820d304ce5226e32dedae67519e840d1194e55",
      {.scheme = TC_SIGNATURE_P256, .hash = TC_SIGNATURE_SHA512, .is_raw = true}},
+    {"RFC 6979 A.2.6, SHA-256",
+     "6B9D3DAD2E1B8C1C05B19875B6659F4DE23C3B667BF297BA9AA47740787137D896D5724E4C70A825F872C9EA60D2EDF5",
+     "sample",
+     "21b13d1e013c7fa1392d03c5f99af8b30c570c6f98d4ea8e354b63a21d3daa33bde1e888e63355d92fa2b3c36d8fb2cd"
+     "f3aa443fb107745bf4bd77cb3891674632068a10ca67e3d45db2266fa7d1feebefdc63eccd1ac42ec0cb8668a4fa0ab0",
+     {.scheme = TC_SIGNATURE_P384, .s = TC_S_ANY, .is_raw = true}},
     {"secp256k1, the lower s",
      "0000000000000000000000000000000000000000000000000000000000000001",
      "Satoshi Nakamoto",
@@ -85,7 +91,7 @@ static const struct {
 static void test_vectors(void **state)
 {
     for (size_t i = 0; i < sizeof vectors / sizeof *vectors; i++) {
-        uint8_t bytes[64];
+        uint8_t bytes[96];
         struct tc_slice signature;
         struct tc_keyring *keys = ring(vectors[i].secret);
         const struct tc_slice text = text_of(vectors[i].text), expected = unhex(vectors[i].signature, bytes);
@@ -96,6 +102,26 @@ static void test_vectors(void **state)
         assert_int_equal(tc_verify_exact(keys, 0, &vectors[i].form, text_of("other"), signature), TC_ESIGNATURE);
         tc_keyring_free(keys);
     }
+}
+
+/* The example of EIP-155: Keccak-256, and a byte for recovery. */
+static void test_ethereum(void **state)
+{
+    uint8_t text[45], expected[65];
+    struct tc_slice signature;
+    const struct tc_signature_form form = {.scheme = TC_SIGNATURE_SECP256K1,
+                                           .hash = TC_SIGNATURE_NAMED,
+                                           .hash_name = "keccak-256",
+                                           .recovery = TC_RECOVERY_27};
+    struct tc_keyring *keys = ring("4646464646464646464646464646464646464646464646464646464646464646");
+    unhex("ec098504a817c800825208943535353535353535353535353535353535353535880de0b6b3a764000080018080", text);
+    unhex("28ef61340bd939bc2195fe537567866003e1a15d3c71ff63e1590620aa636276"
+          "67cbe9d8997f761aecb703304b3800ccf555c9f3dc64214b297fb1966a3b6d831b",
+          expected);
+    assert_int_equal(tc_sign_exact(keys, 0, &form, (struct tc_slice){text, sizeof text}, &arena, &signature), 0);
+    assert_int_equal(signature.len, sizeof expected);
+    assert_memory_equal(signature.data, expected, sizeof expected);
+    tc_keyring_free(keys);
 }
 
 /* Made with "openssl dgst -sign" and "openssl pkeyutl -sign -rawin" over "a message". */
@@ -251,9 +277,13 @@ int main(void)
 {
     tc_arena_init(&arena, 1 << 20);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_vectors),         cmocka_unit_test(test_made_by_openssl),
-        cmocka_unit_test(test_digest_as_it_is), cmocka_unit_test(test_numbers_out_of_range),
-        cmocka_unit_test(test_shared_secrets),  cmocka_unit_test(test_apart_from_own_keys),
+        cmocka_unit_test(test_vectors),
+        cmocka_unit_test(test_ethereum),
+        cmocka_unit_test(test_made_by_openssl),
+        cmocka_unit_test(test_digest_as_it_is),
+        cmocka_unit_test(test_numbers_out_of_range),
+        cmocka_unit_test(test_shared_secrets),
+        cmocka_unit_test(test_apart_from_own_keys),
     };
     return cmocka_run_group_tests(tests, NULL, close_arena);
 }

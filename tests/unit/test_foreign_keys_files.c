@@ -51,6 +51,8 @@ static void test_accepted(void **state)
         {"node.hex", "", true},
         {"node.json#private_key", "", true},
         {"all.json#nodes.1.key", "", true},
+        {"all.json#nodes[1].key", "", true},
+        {"list.json#[0][1]", "", true},
         {"node.crt", "", false},
         {"node.pem", "04" P256_X P256_Y, true},
         {"", "04" P256_X P256_Y, false},
@@ -87,6 +89,8 @@ static void test_refused(void **state)
         {"open.json#private_key", "", TC_EKEY, "expected mode 0600"},
         {"node.json#key", "", TC_EUSAGE, "expected a text in its field \"key\", found no such field"},
         {"all.json#nodes", "", TC_EUSAGE, "found something else"},
+        {"all.json#nodes[2].key", "", TC_EUSAGE, "places in lists count from 0"},
+        {"all.json#nodes[]]", "", TC_EUSAGE, "expected a text"},
         {"node.pem#key", "", TC_EUSAGE, "expected JSON, found a mistake in line 1"},
         {"node.json", "", TC_EUSAGE, "expected a key"},
         {".", "", TC_EUSAGE, "expected a file"},
@@ -123,13 +127,17 @@ static int make_files(void **state)
     write_json("node.json", "certificate", p256_certificate, 0600);
     write_json("open.json", "certificate", p256_certificate, 0644);
     write_file("all.json", "{ \"nodes\": [ {}, { \"key\": \"0x" P256_SECRET "\" } ] }", 0600);
+    write_file("list.json",
+               "\xef\xbb\xbf[[0, [247, 213, 95, 201, 96, 138, 78, 142, 13, 209, 132, 74, 242, 74, 116, 129, 157, 112, "
+               "154, 213, 159, 113, 197, 180, 26, 230, 110, 141, 200, 147, 92, 237]]]\r\n",
+               0600);
     return 0;
 }
 
 static int remove_files(void **state)
 {
     static const char *const names[] = {"node.pem",  "open.pem",  "node.crt", "node.hex",
-                                        "node.json", "open.json", "all.json"};
+                                        "node.json", "open.json", "all.json", "list.json"};
     char path[128];
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         snprintf(path, sizeof path, "%s/%s", dir, names[i]);

@@ -37,6 +37,31 @@ static const struct {
     {"base64 of a point, for URLs and without its end",
      "BIk0dZ9cfCSH8K7RsUUIklAM0NNK7E-kISXbGa8bdGP5vgv3rtBySWM13ITV2SxhCYtdMpVyIMeAmyruIo5rYXg", false, SECP256K1},
     {"base64 of PKCS#8", "MC4CAQAwBQYDK2VwBCIEIM1HzWmB7jZMziItvwaywkc1nszlKspw2KO7it4pU9Gu", true, ED25519},
+    {"DER in hexadecimal digits", "302a300506032b6570032100" ED25519_PUBLIC, false, ED25519},
+    {"PKCS#8 with the public key, as Rust has it",
+     "3051020101300506032b657004220420" ED25519_SECRET "812100" ED25519_PUBLIC, true, ED25519},
+    {"the same, of older versions", "3053020101300506032b657004220420" ED25519_SECRET "a123032100" ED25519_PUBLIC, true,
+     ED25519},
+    {"a public key without a format in PEM",
+     "-----BEGIN ED25519 PUBLIC KEY-----\niSpYnsf0jpoeqTUL6ns8u1WckoFDR3OQR9/ov6zXUsM=\n-----END ED25519 PUBLIC "
+     "KEY-----",
+     false, ED25519},
+    {"a secret key without a format in PEM",
+     "-----BEGIN KEY-----\nzUfNaYHuNkzOIi2/BrLCRzWezOUqynDYo7uK3ilT0a6JKliex/SOmh6pNQvqezy7\n"
+     "VZySgUNHc5BH3+i/rNdSww==\n-----END KEY-----\n",
+     true, ED25519},
+    {"PEM with a byte-order mark, CRLF and indentation",
+     "\xef\xbb\xbf-----BEGIN PRIVATE KEY-----\r\n  MC4CAQAwBQYDK2VwBCIEIM1HzWmB7jZMziItvwaywkc1\r\n"
+     "  nszlKspw2KO7it4pU9Gu\r\n  -----END PRIVATE KEY-----\r\n",
+     true, ED25519},
+    {"PEM in one line, behind a name",
+     "M\xc3\xbcller: -----BEGIN PRIVATE KEY----- MC4CAQAwBQYDK2VwBCIEIM1HzWmB7jZMziItvwaywkc1 "
+     "nszlKspw2KO7it4pU9Gu -----END PRIVATE KEY-----",
+     true, ED25519},
+    {"base64 of PEM, as Kubernetes has it",
+     "LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0KTUNvd0JRWURLMlZ3QXlFQWlTcFluc2YwanBvZXFUVUw2bnM4dTFXY2tvRkRSM09RUjkv"
+     "b3Y2elhVc009Ci0tLS0tRU5EIFBVQkxJQyBLRVktLS0tLQo=",
+     false, ED25519},
 };
 
 static void test_formats(void **state)
@@ -61,13 +86,19 @@ static void test_formats(void **state)
 /* A secret key without a format may be of any scheme. What a run writes down of it has the public key of each. */
 static void test_bare_secret(void **state)
 {
-    static const char *const texts[] = {P256_SECRET, "99VfyWCKTo4N0YRK8kp0gZ1wmtWfccW0GuZujciTXO0="};
-    for (size_t i = 0; i < 2; i++) {
+    static const char *const texts[] = {P256_SECRET,
+                                        "99VfyWCKTo4N0YRK8kp0gZ1wmtWfccW0GuZujciTXO0=",
+                                        "\xef\xbb\xbf" P256_SECRET "\r\n",
+                                        "00" P256_SECRET,             /* with the sign of Java's BigInteger */
+                                        "30250201010420" P256_SECRET, /* SEC1 without a curve */
+                                        "\xf7\xd5\x5f\xc9\x60\x8a\x4e\x8e\x0d\xd1\x84\x4a\xf2\x4a\x74\x81\x9d\x70\x9a"
+                                        "\xd5\x9f\x71\xc5\xb4\x1a\xe6\x6e\x8d\xc8\x93\x5c\xed"};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         char text[TC_FOREIGN_TEXT_MAX], again[TC_FOREIGN_TEXT_MAX];
         struct tc_keyring *keys = tc_keyring_new(TC_SCHEME_ED25519);
         assert_int_equal(tc_keyring_add_foreign(keys, 0, text_of(texts[i]), NULL), 0);
         tc_keyring_foreign_text(keys, 0, text);
-        assert_int_equal(strlen(text), TC_FOREIGN_TEXT_MAX - 2);
+        assert_int_equal(strlen(text), 64 + 2 * (1 + 130));
         assert_non_null(strstr(text, " " P256 " "));
         assert_int_equal(tc_keyring_add_foreign_public(keys, 1, text_of(text), NULL), 0);
         tc_keyring_foreign_text(keys, 1, again);
@@ -76,7 +107,7 @@ static void test_bare_secret(void **state)
     }
 }
 
-/* PEM in DER, with each length that a cut can leave. */
+/* DER, with each length that a cut can leave. 32 or 33 bytes may be a key without a format. */
 static void test_der(void **state)
 {
     uint8_t der[80];
@@ -85,13 +116,13 @@ static void test_der(void **state)
     const struct tc_slice whole = unhex("302e020100300506032b657004220420" ED25519_SECRET, der);
     assert_int_equal(tc_keyring_add_foreign(keys, 0, whole, NULL), 0);
     assert_true(tc_keyring_has_secret(keys, 0));
-    for (size_t len = 0; len < whole.len; len++)
+    for (size_t len = 0; len < whole.len; len += len == 31 ? 3 : 1)
         assert_int_equal(tc_keyring_add_foreign(keys, 1, (struct tc_slice){der, len}, &err), TC_EUSAGE);
     assert_false(tc_keyring_has_secret(keys, 1));
     tc_keyring_free(keys);
 }
 
-/* What is refused. The password is x. */
+/* The password is x. */
 static const char encrypted_pkcs8[] = "-----BEGIN ENCRYPTED PRIVATE KEY-----\n"
                                       "MIHsMFcGCSqGSIb3DQEFDTBKMCkGCSqGSIb3DQEFDDAcBAgdjk1gxxaG6AICCAAw\n"
                                       "DAYIKoZIhvcNAgkFADAdBglghkgBZQMEASoEEMR9p9KGzHeYoJnMKl1Bbr4EgZCu\n"
@@ -165,13 +196,12 @@ static const struct {
     {"-----BEGIN PRIVATE KEY-----\nMC4CAQAw", "without a complete one"},
     {"-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n-----END PRIVATE KEY-----\n", "damaged"},
     {"-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjE=\n-----END OPENSSH PRIVATE KEY-----\n", "OpenSSH"},
-    {encrypted_pkcs8, "without a password"},
-    {encrypted_sec1, "without a password"},
-    {rsa_pkcs1, "found RSA"},
-    {rsa_pkcs8, "found RSA"},
-    {rsa_public, "found RSA"},
-    {p384_sec1, "found P-384"},
-    {"04" P256_X SECP256K1_Y, "none of Ed25519, P-256 or secp256k1"}, /* on neither curve */
+    {encrypted_pkcs8, "give key_password"},
+    {encrypted_sec1, "give key_password"},
+    {"\xfe\xed\xfe\xed\x01\x01\x01\x02", "keytool -importkeystore"},
+    {"{ \"key\": 1 }", "found JSON"},
+    {"302e020100300506032b656e04220420" ED25519_SECRET, "found one of X25519"},
+    {"04" P256_X SECP256K1_Y, "none of Ed25519, P-256, P-384"}, /* on neither curve */
 };
 
 /* The messages say what was found, and hold nothing of the key. */
@@ -187,6 +217,32 @@ static void test_refused(void **state)
         assert_false(tc_keyring_has_secret(keys, 0));
         tc_keyring_free(keys);
     }
+}
+
+/* Each of these signs, and RSA has the same public key in each format. */
+static void test_other_kinds(void **state)
+{
+    static const struct {
+        const char *secret, *public_key;
+        enum tc_signature_scheme scheme;
+    } rows[] = {{rsa_pkcs1, rsa_public, TC_SIGNATURE_RSA},
+                {rsa_pkcs8, rsa_public, TC_SIGNATURE_RSA},
+                {p384_sec1, p384_sec1, TC_SIGNATURE_P384},
+                {encrypted_pkcs8, encrypted_sec1, TC_SIGNATURE_SECP256K1}};
+    struct tc_arena arena;
+    struct tc_keyring *keys = tc_keyring_new(TC_SCHEME_ED25519);
+    tc_arena_init(&arena, 4096);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const struct tc_signature_form form = {.scheme = rows[i].scheme};
+        struct tc_slice signature;
+        assert_int_equal(tc_keyring_read_foreign(keys, 0, text_of(rows[i].secret), "x", false, NULL), 0);
+        assert_int_equal(tc_keyring_read_foreign(keys, 1, text_of(rows[i].public_key), "x", true, NULL), 0);
+        assert_int_equal(tc_sign_exact(keys, 1, &form, text_of("x"), &arena, &signature), TC_EKEY);
+        assert_int_equal(tc_sign_exact(keys, 0, &form, text_of("x"), &arena, &signature), 0);
+        assert_int_equal(tc_verify_exact(keys, 1, &form, text_of("x"), signature), 0);
+    }
+    tc_arena_free(&arena);
+    tc_keyring_free(keys);
 }
 
 /* Of a file with both, the secret key counts, in either order. */
@@ -207,7 +263,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_formats), cmocka_unit_test(test_bare_secret),    cmocka_unit_test(test_der),
-        cmocka_unit_test(test_refused), cmocka_unit_test(test_several_blocks),
+        cmocka_unit_test(test_refused), cmocka_unit_test(test_several_blocks), cmocka_unit_test(test_other_kinds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,6 +22,11 @@ static void each_replica_has_a_certificate(void **state)
     assert_string_equal(scenario->cluster.nodes[0].tls.ca, "ca.crt");
     assert_string_equal(scenario->cluster.nodes[2].tls.certificate, "all.crt");
     assert_string_equal(scenario->cluster.client_tls.key, "client.key");
+    assert_int_equal(
+        load_text(CLUSTER("tls = { certificate = \"a.p12\", password = \"x\", client_certificate = \"b.p12\" }"), &err),
+        0);
+    assert_string_equal(scenario->cluster.nodes[1].tls.password, "x");
+    assert_string_equal(scenario->cluster.nodes[1].tls.client_certificate, "b.p12");
     assert_int_equal(load_text(CLUSTER("id = \"x\""), &err), 0);
     assert_string_equal(scenario->cluster.nodes[0].tls.certificate, "");
 }
@@ -29,7 +34,9 @@ static void each_replica_has_a_certificate(void **state)
 static void mistakes(void **state)
 {
     refused(3, CLUSTER("tls = \"node.crt\""), "expected a table like { certificate = ");
-    refused(3, CLUSTER("tls = { certificate = \"a.crt\" }"), "tls.key: expected a PEM file, found nothing");
+    refused(3, CLUSTER("tls = { key = \"a.key\" }"), "tls.certificate: expected a file with PEM, DER or PKCS#12");
+    refused(3, CLUSTER("tls = { certificate = \"a.p12\", client_key = \"a.key\" }"),
+            "tls.client_certificate: expected");
     refused(3, CLUSTER("tls = { certificate = \"a.crt\", key = 7 }"), "tls.key: expected ");
     refused(3, CLUSTER("tls = { certificate = \"a.crt\", key = \"a.key\", cert = 1 }"), "unknown key 'cert' in tls");
     refused(3, CLUSTER("replicas = { { tls = " FILES("\"a\"") " }, {}, {}, {} }"), "replica 1 has no tls, others have");

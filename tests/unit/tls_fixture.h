@@ -116,7 +116,7 @@ static inline struct tc_tls_identity *open_identity(const char *name)
     struct tc_tls_identity *identity;
     snprintf(certificate, sizeof certificate, "%s.crt", name);
     snprintf(key, sizeof key, "%s.key", name);
-    const struct tc_tls_files files = {tls_path(certificate), tls_path(key), NULL};
+    const struct tc_tls_files files = {.certificate = tls_path(certificate), .key = tls_path(key)};
     if (tc_tls_identity_open(&files, &identity, note, &err))
         print_error("%s\n", err.text);
     assert_non_null(identity);

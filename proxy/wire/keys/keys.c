@@ -1,36 +1,22 @@
-#include "keys.h"
-#include "curve.h"
-#include "der.h"
-#include "text.h"
+/* Stores the keys of foreign protocols in a keyring, and writes their public halves down. */
+#include "bundle.h"
+#include "ring.h"
 
-#include "proxy/base/nodeset.h"
-
+#include <openssl/core_names.h>
+#include <openssl/err.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* The schemes that a key without a format may be of have each their public key here, made when the key is read: threads
- * that verify only read. */
-struct foreign_key {
-    bool has_secret;
-    bool can_sign[3], can_verify[3]; /* by scheme */
-    uint8_t secret[32];
-    uint8_t ed25519[TC_PUBLIC_KEY_SIZE];
-    uint8_t points[TC_CURVE_COUNT][64];
-};
+#define KINDS "Ed25519, P-256, P-384, secp256k1 or RSA"
 
-/* An HMAC secret of at most 64 bytes: of a longer one HMAC itself takes the SHA-256. */
-struct shared_secret {
-    uint8_t len; /* 0: none */
-    uint8_t bytes[64];
-};
-
-struct tc_foreign_keys {
-    struct tc_curve *curves[TC_CURVE_COUNT];
-    struct foreign_key nodes[TC_NODES_MAX];
-    struct shared_secret of_all;
-    struct shared_secret *pairs[TC_NODES_MAX]; /* TC_NODES_MAX each, by the higher node; NULL: none */
-    struct tc_nodeset paired;                  /* nodes with a secret in `pairs` */
+static const struct {
+    enum tc_signature_scheme scheme;
+    const char *group; /* OpenSSL's name */
+} curves[TC_CURVE_COUNT] = {
+    [TC_CURVE_P256] = {TC_SIGNATURE_P256, SN_X9_62_prime256v1},
+    [TC_CURVE_SECP256K1] = {TC_SIGNATURE_SECP256K1, SN_secp256k1},
+    [TC_CURVE_P384] = {TC_SIGNATURE_P384, SN_secp384r1},
 };
 
 static void free_foreign(struct tc_foreign_keys *f)
@@ -41,6 +27,7 @@ static void free_foreign(struct tc_foreign_keys *f)
         if (f->pairs[i])
             sodium_memzero(f->pairs[i], TC_NODES_MAX * sizeof *f->pairs[i]);
         free(f->pairs[i]);
+        EVP_PKEY_free(f->nodes[i].rsa);
     }
     sodium_memzero(f, sizeof *f);
     free(f);
@@ -61,91 +48,155 @@ static struct tc_foreign_keys *open_foreign(struct tc_keyring *keys)
     f = calloc(1, sizeof *f);
     if (!f)
         return NULL;
-    f->curves[TC_CURVE_P256] = tc_curve_new(TC_CURVE_P256);
-    f->curves[TC_CURVE_SECP256K1] = tc_curve_new(TC_CURVE_SECP256K1);
-    if (!f->curves[TC_CURVE_P256] || !f->curves[TC_CURVE_SECP256K1]) {
-        free_foreign(f);
-        return NULL;
+    for (size_t i = 0; i < TC_CURVE_COUNT; i++) {
+        f->curves[i] = tc_curve_new((enum tc_curve_name)i);
+        if (!f->curves[i]) {
+            free_foreign(f);
+            return NULL;
+        }
     }
     tc_keyring_set_foreign(keys, f, &class);
     return f;
 }
 
-static enum tc_signature_scheme scheme_of(size_t curve)
-{
-    return curve == TC_CURVE_P256 ? TC_SIGNATURE_P256 : TC_SIGNATURE_SECP256K1;
-}
-
 /* ---- reading ---- */
 
-static bool fits(const struct tc_key_text *text, enum tc_signature_scheme scheme)
+/* A key of Ed25519 or of a curve: a seed, a number, an Ed25519 public key, or a point. */
+struct key_bytes {
+    bool is_secret;
+    bool is_bare; /* no scheme is named: `scheme` is not valid */
+    enum tc_signature_scheme scheme;
+    uint8_t bytes[TC_BARE_KEY_MAX];
+    size_t len;
+};
+
+static bool fits(const struct key_bytes *read, enum tc_signature_scheme scheme)
 {
-    return text->is_bare || text->scheme == scheme;
+    return read->is_bare || read->scheme == scheme;
 }
 
-static void expand_seed(const uint8_t seed[static 32], uint8_t secret_key[static crypto_sign_ed25519_SECRETKEYBYTES])
+static void derive_ed25519(const uint8_t seed[static 32], uint8_t public_key[static TC_PUBLIC_KEY_SIZE])
+{
+    uint8_t secret_key[crypto_sign_ed25519_SECRETKEYBYTES];
+    crypto_sign_ed25519_seed_keypair(public_key, secret_key, seed);
+    sodium_memzero(secret_key, sizeof secret_key);
+}
+
+/* Sets the public key of each scheme that the bytes may be of. False: there is none. */
+static bool set_key(const struct tc_foreign_keys *f, const struct key_bytes *read, struct tc_foreign_key *key)
+{
+    bool is_any = fits(read, TC_SIGNATURE_ED25519) && read->len == 32;
+    key->can_verify[TC_SIGNATURE_ED25519] |= is_any;
+    if (is_any && read->is_secret)
+        derive_ed25519(read->bytes, key->ed25519);
+    else if (is_any)
+        memcpy(key->ed25519, read->bytes, 32);
+    for (size_t i = 0; i < TC_CURVE_COUNT; i++) {
+        const struct tc_curve *curve = f->curves[i];
+        if (fits(read, curves[i].scheme) &&
+            (read->is_secret ? read->len == tc_curve_size(curve) && tc_curve_point(curve, read->bytes, key->points[i])
+                             : tc_curve_read_point(curve, (struct tc_slice){read->bytes, read->len}, key->points[i])))
+            is_any = key->can_verify[curves[i].scheme] = true;
+    }
+    if (is_any && read->is_secret) {
+        key->has_secret = true;
+        key->secret_len = read->len;
+        memcpy(key->secret, read->bytes, read->len);
+    }
+    return is_any;
+}
+
+/* Decides by their length whether bytes without a format are a secret key. */
+static void take_bare(const struct tc_bundle *bundle, bool is_public, struct key_bytes *out)
 {
     uint8_t public_key[TC_PUBLIC_KEY_SIZE];
-    crypto_sign_ed25519_seed_keypair(public_key, secret_key, seed);
-}
-
-/* Makes the public keys of a secret one, for each scheme that it may be of. False: there is none. */
-static bool set_secret(const struct tc_foreign_keys *f, struct foreign_key *key, const struct tc_key_text *text)
-{
-    uint8_t secret_key[crypto_sign_ed25519_SECRETKEYBYTES];
-    bool is_any = fits(text, TC_SIGNATURE_ED25519);
-    key->has_secret = true;
-    memcpy(key->secret, text->bytes, sizeof key->secret);
-    if (is_any) {
-        expand_seed(key->secret, secret_key);
-        memcpy(key->ed25519, secret_key + 32, sizeof key->ed25519);
-        sodium_memzero(secret_key, sizeof secret_key);
-        key->can_sign[TC_SIGNATURE_ED25519] = key->can_verify[TC_SIGNATURE_ED25519] = true;
+    const size_t sign = bundle->bare_len == 33 && bundle->bare[0] == 0; /* of Java's BigInteger; no point begins so */
+    *out = (struct key_bytes){.is_bare = true, .len = bundle->bare_len - sign};
+    memcpy(out->bytes, bundle->bare + sign, out->len);
+    out->is_secret = (out->len == 32 || out->len == 48) &&
+                     (bundle->bare_kind == TC_BARE_UNKNOWN ? !is_public || sign : bundle->bare_kind == TC_BARE_SECRET);
+    if (out->len != 64)
+        return;
+    derive_ed25519(out->bytes, public_key);
+    if (memcmp(public_key, out->bytes + 32, 32) == 0) { /* a seed and its public key, as Go and libsodium have them */
+        out->is_secret = true;
+        out->is_bare = false;
+        out->scheme = TC_SIGNATURE_ED25519;
+        out->len = 32;
     }
-    for (size_t i = 0; i < TC_CURVE_COUNT && text->len == 32; i++)
-        if (fits(text, scheme_of(i)) && tc_curve_point(f->curves[i], key->secret, key->points[i]))
-            is_any = key->can_sign[scheme_of(i)] = key->can_verify[scheme_of(i)] = true;
-    return is_any;
 }
 
-static bool set_public(const struct tc_foreign_keys *f, struct foreign_key *key, const struct tc_key_text *text)
+/* Leaves out->len 0 if the key is damaged. */
+static int take_parsed(const struct tc_foreign_keys *f, const EVP_PKEY *parsed, struct key_bytes *out,
+                       struct tc_error *err)
 {
-    bool is_any = fits(text, TC_SIGNATURE_ED25519) && text->len == sizeof key->ed25519;
-    if (is_any) {
-        memcpy(key->ed25519, text->bytes, sizeof key->ed25519);
-        key->can_verify[TC_SIGNATURE_ED25519] = true;
+    char group[64] = "";
+    size_t curve = 0;
+    BIGNUM *number = NULL;
+    if (EVP_PKEY_is_a(parsed, "ED25519")) {
+        out->scheme = TC_SIGNATURE_ED25519;
+        EVP_PKEY_get_octet_string_param(parsed, out->is_secret ? OSSL_PKEY_PARAM_PRIV_KEY : OSSL_PKEY_PARAM_PUB_KEY,
+                                        out->bytes, sizeof out->bytes, &out->len);
+        return 0;
     }
-    for (size_t i = 0; i < TC_CURVE_COUNT; i++)
-        if (fits(text, scheme_of(i)) &&
-            tc_curve_read_point(f->curves[i], (struct tc_slice){text->bytes, text->len}, key->points[i]))
-            is_any = key->can_verify[scheme_of(i)] = true;
-    return is_any;
-}
-
-/* 64 bytes are a secret key only if the second half is the public key of the first. */
-static bool is_seed_and_public(const struct tc_key_text *text)
-{
-    uint8_t secret_key[crypto_sign_ed25519_SECRETKEYBYTES];
-    if (text->len != sizeof secret_key)
-        return false;
-    expand_seed(text->bytes, secret_key);
-    const bool is_same = sodium_memcmp(secret_key, text->bytes, sizeof secret_key) == 0;
-    sodium_memzero(secret_key, sizeof secret_key);
-    return is_same;
-}
-
-/* Adds what one text says to `key`. */
-static int read_key(const struct tc_foreign_keys *f, struct tc_slice text, bool is_public, struct foreign_key *key,
-                    struct tc_error *err)
-{
-    struct tc_key_text read = {0};
-    int rc = tc_key_text_read(text, &read, err);
-    if (rc == 0) {
-        const bool is_seed = read.is_bare && ((!is_public && read.len == 32) || is_seed_and_public(&read));
-        if (!(read.is_secret || is_seed ? set_secret : set_public)(f, key, &read))
-            rc = tc_error_set(err, TC_EUSAGE,
-                              "expected a key, found %zu bytes that are none of Ed25519, P-256 or secp256k1", read.len);
+    EVP_PKEY_get_group_name(parsed, group, sizeof group, NULL);
+    while (curve < TC_CURVE_COUNT && strcmp(group, curves[curve].group) != 0)
+        curve++;
+    if (curve == TC_CURVE_COUNT) {
+        const char *type = EVP_PKEY_get0_type_name(parsed);
+        return tc_error_set(err, TC_EUSAGE, "expected a key of " KINDS ", found one of %s",
+                            group[0] ? group
+                            : type   ? type
+                                     : "another kind");
     }
+    out->scheme = curves[curve].scheme;
+    const size_t size = tc_curve_size(f->curves[curve]);
+    if (!out->is_secret &&
+        !EVP_PKEY_get_octet_string_param(parsed, OSSL_PKEY_PARAM_PUB_KEY, out->bytes, sizeof out->bytes, &out->len))
+        out->len = 0;
+    if (out->is_secret && EVP_PKEY_get_bn_param(parsed, OSSL_PKEY_PARAM_PRIV_KEY, &number))
+        out->len = BN_bn2binpad(number, out->bytes, (int)size) > 0 ? size : 0;
+    BN_clear_free(number);
+    return 0;
+}
+
+static int set_rsa(const EVP_PKEY *parsed, bool with_secret, struct tc_foreign_key *key, struct tc_error *err)
+{
+    const int bits = EVP_PKEY_get_bits(parsed);
+    if (bits < TC_RSA_BITS_MIN || bits > TC_RSA_BITS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "expected an RSA key of %d to %d bits, found %d", TC_RSA_BITS_MIN,
+                            TC_RSA_BITS_MAX, bits);
+    EVP_PKEY_free(key->rsa);
+    key->rsa = tc_rsa_copy(parsed, with_secret);
+    /* The public half must fit into TC_FOREIGN_TEXT_MAX. */
+    if (!key->rsa || i2d_PUBKEY(key->rsa, NULL) > TC_RSA_SIZE_MAX + 64)
+        return tc_error_set(err, TC_EUSAGE, "expected an RSA key, found one that is damaged");
+    key->has_secret = with_secret;
+    key->can_verify[TC_SIGNATURE_RSA] = true;
+    return 0;
+}
+
+/* Adds the file's secret key to `key`, else its public key, else that of its first certificate. */
+static int take_bundle(const struct tc_foreign_keys *f, const struct tc_bundle *bundle, bool is_public,
+                       struct tc_foreign_key *key, struct tc_error *err)
+{
+    struct key_bytes read = {.is_secret = bundle->secret != NULL};
+    const X509 *certificate = sk_X509_value(bundle->certificates, 0);
+    const EVP_PKEY *parsed = bundle->secret       ? bundle->secret
+                             : bundle->public_key ? bundle->public_key
+                             : certificate        ? X509_get0_pubkey(certificate)
+                                                  : NULL;
+    int rc = 0;
+    if (!bundle->secret && bundle->bare_len > 0 && (!parsed || bundle->bare_kind == TC_BARE_SECRET))
+        take_bare(bundle, is_public, &read);
+    else if (!parsed)
+        return tc_error_set(err, TC_EUSAGE, "expected a key of " KINDS ", found a certificate with another");
+    else if (EVP_PKEY_is_a(parsed, "RSA") || EVP_PKEY_is_a(parsed, "RSA-PSS"))
+        return set_rsa(parsed, read.is_secret && !is_public, key, err);
+    else
+        rc = take_parsed(f, parsed, &read, err);
+    if (rc == 0 && !set_key(f, &read, key))
+        rc = tc_error_set(err, TC_EUSAGE, "expected a key, found %zu bytes that are none of " KINDS, read.len);
     sodium_memzero(&read, sizeof read);
     return rc;
 }
@@ -167,23 +218,31 @@ static struct tc_slice take_key(struct tc_slice *text)
     return key;
 }
 
-static int add_key(struct tc_keyring *keys, uint32_t node, struct tc_slice text, bool is_public, struct tc_error *err)
+int tc_keyring_read_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, const char *password,
+                            bool is_public, struct tc_error *err)
 {
-    struct foreign_key key = {0};
+    struct tc_foreign_key key = {0};
+    struct tc_bundle bundle;
     if (node >= TC_NODES_MAX)
         return tc_error_set(err, TC_EUSAGE, "expected a node below %d, found %u", TC_NODES_MAX, (unsigned)node);
     struct tc_foreign_keys *f = open_foreign(keys);
     if (!f)
         return tc_error_set(err, TC_EMEMORY, "no memory for keys");
     int rc;
-    do
-        rc = read_key(f, is_public ? take_key(&text) : text, is_public, &key, err);
-    while (rc == 0 && is_public && text.len > 0);
+    ERR_set_mark();
+    do {
+        rc = tc_bundle_read(is_public ? take_key(&text) : text, password, !is_public, &bundle, err);
+        if (rc == 0)
+            rc = take_bundle(f, &bundle, is_public, &key, err);
+        tc_bundle_free(&bundle);
+    } while (rc == 0 && is_public && text.len > 0);
+    ERR_pop_to_mark();
     if (is_public) {
         sodium_memzero(key.secret, sizeof key.secret);
-        memset(key.can_sign, 0, sizeof key.can_sign);
+        key.secret_len = 0;
         key.has_secret = false;
     }
+    EVP_PKEY_free(rc == 0 ? f->nodes[node].rsa : key.rsa);
     if (rc == 0)
         f->nodes[node] = key;
     sodium_memzero(&key, sizeof key);
@@ -192,37 +251,48 @@ static int add_key(struct tc_keyring *keys, uint32_t node, struct tc_slice text,
 
 int tc_keyring_add_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err)
 {
-    return add_key(keys, node, text, false, err);
+    return tc_keyring_read_foreign(keys, node, text, NULL, false, err);
 }
 
 int tc_keyring_add_foreign_public(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err)
 {
-    return add_key(keys, node, text, true, err);
+    return tc_keyring_read_foreign(keys, node, text, NULL, true, err);
+}
+
+/* ---- writing ---- */
+
+static void append_key(char text[static TC_FOREIGN_TEXT_MAX], bool is_point, const uint8_t *bytes, size_t count)
+{
+    size_t len = strlen(text);
+    if (len > 0)
+        text[len++] = ' ';
+    if (is_point) {
+        text[len++] = '0';
+        text[len++] = '4';
+    }
+    sodium_bin2hex(text + len, TC_FOREIGN_TEXT_MAX - len, bytes, count);
 }
 
 void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char text[static TC_FOREIGN_TEXT_MAX])
 {
     const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
-    size_t len = 0;
+    uint8_t *der = NULL;
     text[0] = 0;
     if (!f || node >= TC_NODES_MAX)
         return;
-    const struct foreign_key *key = &f->nodes[node];
-    if (key->can_verify[TC_SIGNATURE_ED25519]) {
-        sodium_bin2hex(text, TC_FOREIGN_TEXT_MAX, key->ed25519, sizeof key->ed25519);
-        len = 2 * sizeof key->ed25519;
-    }
-    for (size_t i = 0; i < TC_CURVE_COUNT; i++) {
-        if (!key->can_verify[scheme_of(i)])
-            continue;
-        if (len > 0)
-            text[len++] = ' ';
-        text[len++] = '0';
-        text[len++] = '4';
-        sodium_bin2hex(text + len, TC_FOREIGN_TEXT_MAX - len, key->points[i], sizeof key->points[i]);
-        len += 2 * sizeof key->points[i];
-    }
+    const struct tc_foreign_key *key = &f->nodes[node];
+    if (key->can_verify[TC_SIGNATURE_ED25519])
+        append_key(text, false, key->ed25519, sizeof key->ed25519);
+    for (size_t i = 0; i < TC_CURVE_COUNT; i++)
+        if (key->can_verify[curves[i].scheme])
+            append_key(text, true, key->points[i], 2 * tc_curve_size(f->curves[i]));
+    const int len = key->rsa ? i2d_PUBKEY(key->rsa, &der) : 0;
+    if (len > 0)
+        append_key(text, false, der, (size_t)len);
+    OPENSSL_free(der);
 }
+
+/* ---- secrets of HMAC ---- */
 
 int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struct tc_slice secret)
 {
@@ -237,7 +307,7 @@ int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struc
         f->pairs[low] = calloc(TC_NODES_MAX, sizeof *f->pairs[low]);
     if (!is_of_all && !f->pairs[low])
         return TC_EMEMORY;
-    struct shared_secret *to = is_of_all ? &f->of_all : &f->pairs[low][high];
+    struct tc_shared_secret *to = is_of_all ? &f->of_all : &f->pairs[low][high];
     memset(to, 0, sizeof *to);
     if (secret.len > sizeof to->bytes)
         crypto_hash_sha256(to->bytes, secret.data, secret.len);
@@ -249,123 +319,4 @@ int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struc
         tc_nodeset_add(&f->paired, b);
     }
     return 0;
-}
-
-/* ---- signing ---- */
-
-/* The bytes that ECDSA signs. `digest` has room for a SHA-512. */
-static struct tc_slice hash_bytes(enum tc_signature_hash hash, struct tc_slice bytes, uint8_t digest[static 64])
-{
-    if (hash == TC_SIGNATURE_DIGEST)
-        return bytes;
-    if (hash == TC_SIGNATURE_SHA512)
-        crypto_hash_sha512(digest, bytes.data, bytes.len);
-    else
-        crypto_hash_sha256(digest, bytes.data, bytes.len);
-    return (struct tc_slice){digest, hash == TC_SIGNATURE_SHA512 ? 64 : 32};
-}
-
-static int make_hmac(const struct tc_foreign_keys *f, uint32_t node, uint32_t peer, struct tc_slice bytes,
-                     uint8_t mac[static 32])
-{
-    const uint32_t low = node < peer ? node : peer, high = node < peer ? peer : node;
-    const struct shared_secret *shared = high < TC_NODES_MAX && f->pairs[low] ? &f->pairs[low][high] : &f->of_all;
-    crypto_auth_hmacsha256_state state;
-    if (shared->len == 0)
-        shared = &f->of_all;
-    if (shared->len > 0)
-        crypto_auth_hmacsha256_init(&state, shared->bytes, shared->len);
-    else if (f->nodes[node].has_secret)
-        crypto_auth_hmacsha256_init(&state, f->nodes[node].secret, sizeof f->nodes[node].secret);
-    else
-        return TC_EKEY;
-    crypto_auth_hmacsha256_update(&state, bytes.data, bytes.len);
-    crypto_auth_hmacsha256_final(&state, mac);
-    sodium_memzero(&state, sizeof state);
-    return 0;
-}
-
-static int sign_ecdsa(const struct tc_foreign_keys *f, const struct foreign_key *key,
-                      const struct tc_signature_form *form, struct tc_slice bytes,
-                      uint8_t out[static TC_DER_SIGNATURE_MAX], size_t *len)
-{
-    uint8_t digest[64], raw[64];
-    const bool is_p256 = form->scheme == TC_SIGNATURE_P256;
-    const bool low_s = form->s != TC_S_ANY;
-    const int rc = tc_curve_sign(f->curves[is_p256 ? TC_CURVE_P256 : TC_CURVE_SECP256K1], key->secret,
-                                 hash_bytes(form->hash, bytes, digest), form->hash == TC_SIGNATURE_SHA512, low_s, raw);
-    if (rc < 0)
-        return rc;
-    *len = sizeof raw;
-    if (form->is_raw)
-        memcpy(out, raw, sizeof raw);
-    else
-        *len = tc_der_encode_signature(raw, out);
-    return 0;
-}
-
-int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
-                  struct tc_slice bytes, struct tc_arena *arena, struct tc_slice *signature)
-{
-    const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
-    uint8_t out[TC_DER_SIGNATURE_MAX], secret_key[crypto_sign_ed25519_SECRETKEYBYTES];
-    size_t len = 0;
-    int rc = 0;
-    if (!f || node >= TC_NODES_MAX)
-        return TC_EKEY;
-    const struct foreign_key *key = &f->nodes[node];
-    if (form->scheme == TC_SIGNATURE_HMAC) {
-        len = 32;
-        rc = make_hmac(f, node, form->peer, bytes, out);
-    } else if (!key->can_sign[form->scheme]) {
-        return TC_EKEY;
-    } else if (form->scheme == TC_SIGNATURE_ED25519) {
-        len = TC_SIGNATURE_SIZE;
-        memcpy(secret_key, key->secret, 32);
-        memcpy(secret_key + 32, key->ed25519, 32);
-        crypto_sign_ed25519_detached(out, NULL, bytes.data, bytes.len, secret_key);
-        sodium_memzero(secret_key, sizeof secret_key);
-    } else {
-        rc = sign_ecdsa(f, key, form, bytes, out, &len);
-    }
-    if (rc < 0)
-        return rc;
-    *signature = tc_arena_copy(arena, (struct tc_slice){out, len});
-    return signature->data ? 0 : TC_ELIMIT;
-}
-
-static int verify_ecdsa(const struct tc_foreign_keys *f, const struct foreign_key *key,
-                        const struct tc_signature_form *form, struct tc_slice bytes, struct tc_slice signature)
-{
-    uint8_t digest[64], raw[64];
-    const enum tc_curve_name curve = form->scheme == TC_SIGNATURE_P256 ? TC_CURVE_P256 : TC_CURVE_SECP256K1;
-    if (form->is_raw ? signature.len != sizeof raw : !tc_der_decode_signature(signature, raw))
-        return TC_ESIGNATURE;
-    if (form->is_raw)
-        memcpy(raw, signature.data, sizeof raw);
-    return tc_curve_verify(f->curves[curve], key->points[curve], hash_bytes(form->hash, bytes, digest),
-                           form->s == TC_S_LOW, raw);
-}
-
-int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
-                    struct tc_slice bytes, struct tc_slice signature)
-{
-    const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
-    if (!f || node >= TC_NODES_MAX)
-        return TC_EKEY;
-    const struct foreign_key *key = &f->nodes[node];
-    if (form->scheme == TC_SIGNATURE_HMAC) {
-        uint8_t mac[32];
-        const int rc = make_hmac(f, node, form->peer, bytes, mac);
-        if (rc < 0)
-            return rc;
-        return signature.len == sizeof mac && sodium_memcmp(mac, signature.data, sizeof mac) == 0 ? 0 : TC_ESIGNATURE;
-    }
-    if (!key->can_verify[form->scheme])
-        return TC_EKEY;
-    if (form->scheme != TC_SIGNATURE_ED25519)
-        return verify_ecdsa(f, key, form, bytes, signature);
-    const bool is_good = signature.len == TC_SIGNATURE_SIZE &&
-                         crypto_sign_ed25519_verify_detached(signature.data, bytes.data, bytes.len, key->ed25519) == 0;
-    return is_good ? 0 : TC_ESIGNATURE;
 }

@@ -2,8 +2,8 @@
  * under test make and check them.
  *
  * This signs for replicas under test, as their traitors. It is not meant for keys that protect anything else. ECDSA
- * takes its nonces from RFC 6979, so the same call gives the same signature in every run. OpenSSL blinds some
- * multiplications with random numbers of its own; no result depends on them. */
+ * takes its nonces from RFC 6979 and PSS its salt from the digest, so the same call gives the same signature in every
+ * run. OpenSSL blinds some multiplications with random numbers of its own; no result depends on them. */
 #ifndef TC_KEYS_H
 #define TC_KEYS_H
 
@@ -14,13 +14,16 @@ enum tc_signature_scheme {
     TC_SIGNATURE_ED25519 = 0,
     TC_SIGNATURE_P256,      /* ECDSA over NIST P-256 (prime256v1) */
     TC_SIGNATURE_SECP256K1, /* ECDSA over Bitcoin's curve */
-    TC_SIGNATURE_HMAC       /* HMAC-SHA256 */
+    TC_SIGNATURE_HMAC,      /* HMAC-SHA256 */
+    TC_SIGNATURE_P384,      /* ECDSA over NIST P-384 (secp384r1) */
+    TC_SIGNATURE_RSA        /* with keys of 512 to 8192 bits */
 };
 
 enum tc_signature_hash {
     TC_SIGNATURE_SHA256 = 0,
     TC_SIGNATURE_SHA512,
-    TC_SIGNATURE_DIGEST /* the bytes are a digest: ECDSA signs their first 32 */
+    TC_SIGNATURE_DIGEST, /* none: ECDSA signs as many of the first bytes as its curve has, RSA all of them */
+    TC_SIGNATURE_NAMED   /* hash_name says which */
 };
 
 /* (r, s) and (r, n - s) are both signatures of one text; some programs accept only the one with the lower s. */
@@ -30,30 +33,44 @@ enum tc_signature_s {
     TC_S_ANY        /* as it comes; accepts both */
 };
 
+/* ECDSA: a byte behind r and s, with which the public key can be recovered. Both kinds are accepted. */
+enum tc_signature_recovery { TC_RECOVERY_NONE = 0, TC_RECOVERY_0 /* 0 or 1 */, TC_RECOVERY_27 /* 27 or 28 */ };
+
 /* How a protocol signs. Zero: Ed25519. */
 struct tc_signature_form {
     enum tc_signature_scheme scheme;
-    enum tc_signature_hash hash; /* ECDSA alone */
+    enum tc_signature_hash hash; /* ECDSA and RSA */
     enum tc_signature_s s;       /* ECDSA alone */
-    bool is_raw;                 /* ECDSA: 64 bytes, r then s; else DER */
+    bool is_raw;                 /* ECDSA: r then s, 64 bytes (P-384: 96); else DER */
     uint16_t peer;               /* HMAC: the other node of the pair; TC_NODE_NONE: the secret of all */
+    enum tc_signature_recovery recovery;
+    bool is_pss;        /* RSA: PSS, which needs a hash; else PKCS#1 v1.5 */
+    bool is_digest;     /* the bytes are a digest of `hash` already */
+    char hash_name[32]; /* one for which tc_signature_can_use is true */
 };
 
-/* Reads node's key from the text of a key file: 64 hexadecimal digits, base64, PEM or DER. PEM and DER may be PKCS#8,
- * SEC1, a public key or an X.509 certificate, of which the public key is taken. 32 bytes without a format are a secret
- * (an Ed25519 seed, or the number of an ECDSA key: the form decides), 33 and 65 a point of a curve; 64 an Ed25519 seed
- * and its public key. It replaces the node's earlier foreign key.
- *
- * TC_EUSAGE: not such a key, or encrypted, RSA or of another curve; the message says which, never what the text holds.
- * TC_EUSAGE also if node ≥ TC_NODES_MAX; TC_EMEMORY. No other thread may use the keyring meanwhile. */
-int tc_keyring_add_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
+/* True if the scheme can sign with this hash of hash.h. PKCS#1 v1.5 has no identifier for Keccak. */
+bool tc_signature_can_use(enum tc_signature_scheme scheme, bool is_pss, const char *hash);
 
-/* As tc_keyring_add_foreign, but keeps the public key alone, also of a text with a secret one. 32 bytes without a
- * format are an Ed25519 public key, 64 a point without its leading 04. Keys in hexadecimal digits may be several, one
- * for each scheme, with a blank between. */
+/* Reads node's key from the bytes of a key file, in a format of bundle.h: the secret key if there is one, else the
+ * public key or that of the first certificate. It replaces the node's earlier foreign key. `password` may be NULL.
+ *
+ * Of bytes without a format, 32 are a secret (an Ed25519 seed, or the number of an ECDSA key: the form decides), 48 one
+ * of P-384; 64 an Ed25519 seed and its public key; other lengths a point of a curve, with or without its first byte.
+ *
+ * `is_public` keeps the public key alone, also of a file with a secret one. 32 bytes without a format are then an
+ * Ed25519 public key, and keys in hexadecimal digits may be several, one for each scheme, with a blank between.
+ *
+ * TC_EUSAGE: not such a key, a wrong password, or another scheme; the message says which, never what the text holds.
+ * TC_EUSAGE also if node ≥ TC_NODES_MAX; TC_EMEMORY. No other thread may use the keyring meanwhile. */
+int tc_keyring_read_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, const char *password,
+                            bool is_public, struct tc_error *err);
+
+/* tc_keyring_read_foreign without a password: of a secret key, and of a public one. */
+int tc_keyring_add_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 int tc_keyring_add_foreign_public(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 
-#define TC_FOREIGN_TEXT_MAX 328
+#define TC_FOREIGN_TEXT_MAX 2720 /* a key of each scheme, RSA with 8192 bits */
 
 /* node's public keys as tc_keyring_add_foreign_public reads them, in hexadecimal digits; "": there is none. A secret
  * key without a format has one for each scheme. */
@@ -64,7 +81,7 @@ void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char 
 int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struct tc_slice secret);
 
 /* Signs `bytes` as node, into `arena`. 0; TC_EKEY without a secret key for this scheme; TC_ELIMIT if the arena is full;
- * TC_EMEMORY. An HMAC takes the secret of the pair, else that of all, else the node's own 32 bytes. */
+ * TC_EMEMORY. An HMAC takes the secret of the pair, else that of all, else the node's own key. */
 int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
                   struct tc_slice bytes, struct tc_arena *arena, struct tc_slice *signature);
 

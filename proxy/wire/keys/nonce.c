@@ -36,26 +36,28 @@ static void mix(struct tc_nonce *nonce, const uint8_t *tail, size_t len)
     hash_value(nonce, NULL, 0, nonce->value);
 }
 
-void tc_nonce_begin(struct tc_nonce *nonce, bool is_sha512, const uint8_t secret[static 32],
-                    const uint8_t digest[static 32])
+void tc_nonce_begin(struct tc_nonce *nonce, bool is_sha512, size_t size, const uint8_t *secret, const uint8_t *digest)
 {
-    uint8_t tail[65];
+    uint8_t tail[1 + 2 * TC_CURVE_SIZE_MAX];
+    nonce->size = size;
     nonce->is_sha512 = is_sha512;
     memset(nonce->key, 0, hash_size(nonce));
     memset(nonce->value, 1, hash_size(nonce));
-    memcpy(tail + 1, secret, 32);
-    memcpy(tail + 33, digest, 32);
+    memcpy(tail + 1, secret, size);
+    memcpy(tail + 1 + size, digest, size);
     for (uint8_t round = 0; round < 2; round++) {
         tail[0] = round;
-        mix(nonce, tail, sizeof tail);
+        mix(nonce, tail, 1 + 2 * size);
     }
     sodium_memzero(tail, sizeof tail);
 }
 
-void tc_nonce_next(struct tc_nonce *nonce, uint8_t out[static 32])
+void tc_nonce_next(struct tc_nonce *nonce, uint8_t *out)
 {
     static const uint8_t zero[1];
-    hash_value(nonce, NULL, 0, nonce->value);
-    memcpy(out, nonce->value, 32);
+    for (size_t at = 0; at < nonce->size; at += hash_size(nonce)) {
+        hash_value(nonce, NULL, 0, nonce->value);
+        memcpy(out + at, nonce->value, nonce->size - at < hash_size(nonce) ? nonce->size - at : hash_size(nonce));
+    }
     mix(nonce, zero, sizeof zero); /* in case that this one is refused */
 }

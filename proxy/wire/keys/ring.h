@@ -1,0 +1,39 @@
+/* The foreign keys of a keyring: shared by the files that store them (keys.c) and that sign with them (sign.c). */
+#ifndef TC_KEYS_RING_H
+#define TC_KEYS_RING_H
+
+#include "curve.h"
+#include "keys.h"
+#include "rsa.h"
+
+#include "proxy/base/nodeset.h"
+
+#define TC_SIGNATURE_SCHEMES (TC_SIGNATURE_RSA + 1)
+
+/* The schemes that a key without a format may be of have each their public key here, made when the key is read: threads
+ * that verify only read. */
+struct tc_foreign_key {
+    bool has_secret;
+    bool can_verify[TC_SIGNATURE_SCHEMES]; /* and sign, if it has the secret */
+    uint8_t secret[TC_CURVE_SIZE_MAX];
+    size_t secret_len; /* 0 with RSA */
+    uint8_t ed25519[TC_PUBLIC_KEY_SIZE];
+    uint8_t points[TC_CURVE_COUNT][2 * TC_CURVE_SIZE_MAX];
+    EVP_PKEY *rsa; /* owned; NULL: none */
+};
+
+/* An HMAC secret of at most 64 bytes: of a longer one HMAC itself takes the SHA-256. */
+struct tc_shared_secret {
+    uint8_t len; /* 0: none */
+    uint8_t bytes[64];
+};
+
+struct tc_foreign_keys {
+    struct tc_curve *curves[TC_CURVE_COUNT];
+    struct tc_foreign_key nodes[TC_NODES_MAX];
+    struct tc_shared_secret of_all;
+    struct tc_shared_secret *pairs[TC_NODES_MAX]; /* TC_NODES_MAX each, by the higher node; NULL: none */
+    struct tc_nodeset paired;                     /* nodes with a secret in `pairs` */
+};
+
+#endif

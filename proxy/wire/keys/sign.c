@@ -1,0 +1,173 @@
+/* Makes and verifies signatures with the keys of a keyring. */
+#include "hash.h"
+#include "ring.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#define RECOVERY_OFFSET 27 /* that Bitcoin and Ethereum add to the parity */
+
+/* NULL: none. */
+static const char *get_hash_name(const struct tc_signature_form *form)
+{
+    static const char *const names[] = {
+        [TC_SIGNATURE_SHA256] = "sha256", [TC_SIGNATURE_SHA512] = "sha512", [TC_SIGNATURE_DIGEST] = NULL};
+    return form->hash == TC_SIGNATURE_NAMED ? form->hash_name : names[form->hash];
+}
+
+/* Replaces the bytes by those that ECDSA or RSA signs. False: out of memory. */
+static bool hash_bytes(const struct tc_signature_form *form, struct tc_slice *bytes, uint8_t digest[static TC_HASH_MAX])
+{
+    if (form->hash == TC_SIGNATURE_DIGEST || form->is_digest)
+        return true;
+    *bytes = (struct tc_slice){digest, tc_hash(get_hash_name(form), *bytes, digest)};
+    return bytes->len > 0;
+}
+
+static enum tc_curve_name get_curve(enum tc_signature_scheme scheme)
+{
+    return scheme == TC_SIGNATURE_P256   ? TC_CURVE_P256
+           : scheme == TC_SIGNATURE_P384 ? TC_CURVE_P384
+                                         : TC_CURVE_SECP256K1;
+}
+
+static int make_hmac(const struct tc_foreign_keys *f, uint32_t node, uint32_t peer, struct tc_slice bytes,
+                     uint8_t mac[static 32])
+{
+    const uint32_t low = node < peer ? node : peer, high = node < peer ? peer : node;
+    const struct tc_shared_secret *shared = high < TC_NODES_MAX && f->pairs[low] ? &f->pairs[low][high] : &f->of_all;
+    crypto_auth_hmacsha256_state state;
+    if (shared->len == 0)
+        shared = &f->of_all;
+    if (shared->len > 0)
+        crypto_auth_hmacsha256_init(&state, shared->bytes, shared->len);
+    else if (f->nodes[node].secret_len > 0)
+        crypto_auth_hmacsha256_init(&state, f->nodes[node].secret, f->nodes[node].secret_len);
+    else
+        return TC_EKEY;
+    crypto_auth_hmacsha256_update(&state, bytes.data, bytes.len);
+    crypto_auth_hmacsha256_final(&state, mac);
+    sodium_memzero(&state, sizeof state);
+    return 0;
+}
+
+/* ---- signing ---- */
+
+static int sign_ecdsa(const struct tc_foreign_keys *f, const struct tc_foreign_key *key,
+                      const struct tc_signature_form *form, struct tc_slice digest, uint8_t *out, size_t *len)
+{
+    struct tc_curve_signature made;
+    const struct tc_curve *curve = f->curves[get_curve(form->scheme)];
+    const int rc =
+        tc_curve_sign(curve, key->secret, digest, form->hash == TC_SIGNATURE_SHA512, form->s != TC_S_ANY, &made);
+    if (rc < 0)
+        return rc;
+    if (!form->is_raw && !form->recovery) {
+        *len = tc_curve_write_der(curve, &made, out);
+        return *len > 0 ? 0 : TC_EMEMORY;
+    }
+    *len = 2 * tc_curve_size(curve);
+    memcpy(out, made.numbers, *len);
+    if (form->recovery)
+        out[(*len)++] = (uint8_t)(made.parity + (form->recovery == TC_RECOVERY_27 ? RECOVERY_OFFSET : 0));
+    return 0;
+}
+
+static int sign_bytes(const struct tc_foreign_keys *f, const struct tc_foreign_key *key,
+                      const struct tc_signature_form *form, struct tc_slice bytes, uint8_t out[static TC_RSA_SIZE_MAX],
+                      size_t *len)
+{
+    uint8_t secret_key[crypto_sign_ed25519_SECRETKEYBYTES], digest[TC_HASH_MAX];
+    if (!key->has_secret || !key->can_verify[form->scheme])
+        return TC_EKEY;
+    if (form->scheme == TC_SIGNATURE_ED25519) {
+        *len = TC_SIGNATURE_SIZE;
+        memcpy(secret_key, key->secret, 32);
+        memcpy(secret_key + 32, key->ed25519, 32);
+        crypto_sign_ed25519_detached(out, NULL, bytes.data, bytes.len, secret_key);
+        sodium_memzero(secret_key, sizeof secret_key);
+        return 0;
+    }
+    if (!hash_bytes(form, &bytes, digest))
+        return TC_EMEMORY;
+    if (form->scheme == TC_SIGNATURE_RSA)
+        return tc_rsa_sign(key->rsa, &(struct tc_rsa_input){get_hash_name(form), bytes, form->is_pss}, out, len);
+    return sign_ecdsa(f, key, form, bytes, out, len);
+}
+
+int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
+                  struct tc_slice bytes, struct tc_arena *arena, struct tc_slice *signature)
+{
+    const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
+    uint8_t out[TC_RSA_SIZE_MAX];
+    size_t len = crypto_auth_hmacsha256_BYTES;
+    if (!f || node >= TC_NODES_MAX)
+        return TC_EKEY;
+    const int rc = form->scheme == TC_SIGNATURE_HMAC ? make_hmac(f, node, form->peer, bytes, out)
+                                                     : sign_bytes(f, &f->nodes[node], form, bytes, out, &len);
+    if (rc < 0)
+        return rc;
+    *signature = tc_arena_copy(arena, (struct tc_slice){out, len});
+    return signature->data ? 0 : TC_ELIMIT;
+}
+
+/* ---- verifying ---- */
+
+static bool read_ecdsa(const struct tc_curve *curve, const struct tc_signature_form *form, struct tc_slice bytes,
+                       struct tc_curve_signature *out)
+{
+    const size_t len = 2 * tc_curve_size(curve);
+    if (!form->is_raw && !form->recovery)
+        return tc_curve_read_der(curve, bytes, out);
+    if (bytes.len != len + (form->recovery != TC_RECOVERY_NONE))
+        return false;
+    memcpy(out->numbers, bytes.data, len);
+    out->parity = form->recovery ? bytes.data[len] : -1;
+    if (out->parity >= RECOVERY_OFFSET)
+        out->parity -= RECOVERY_OFFSET;
+    return true;
+}
+
+static int verify_bytes(const struct tc_foreign_keys *f, const struct tc_foreign_key *key,
+                        const struct tc_signature_form *form, struct tc_slice bytes, struct tc_slice signature)
+{
+    uint8_t digest[TC_HASH_MAX];
+    struct tc_curve_signature read;
+    if (!key->can_verify[form->scheme])
+        return TC_EKEY;
+    if (form->scheme == TC_SIGNATURE_ED25519)
+        return signature.len == TC_SIGNATURE_SIZE &&
+                       crypto_sign_ed25519_verify_detached(signature.data, bytes.data, bytes.len, key->ed25519) == 0
+                   ? 0
+                   : TC_ESIGNATURE;
+    if (!hash_bytes(form, &bytes, digest))
+        return TC_EMEMORY;
+    if (form->scheme == TC_SIGNATURE_RSA)
+        return tc_rsa_verify(key->rsa, &(struct tc_rsa_input){get_hash_name(form), bytes, form->is_pss}, signature);
+    const enum tc_curve_name curve = get_curve(form->scheme);
+    if (!read_ecdsa(f->curves[curve], form, signature, &read))
+        return TC_ESIGNATURE;
+    return tc_curve_verify(f->curves[curve], key->points[curve], bytes, form->s == TC_S_LOW, &read);
+}
+
+int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
+                    struct tc_slice bytes, struct tc_slice signature)
+{
+    const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
+    uint8_t mac[crypto_auth_hmacsha256_BYTES];
+    if (!f || node >= TC_NODES_MAX)
+        return TC_EKEY;
+    if (form->scheme != TC_SIGNATURE_HMAC)
+        return verify_bytes(f, &f->nodes[node], form, bytes, signature);
+    const int rc = make_hmac(f, node, form->peer, bytes, mac);
+    if (rc < 0)
+        return rc;
+    return signature.len == sizeof mac && sodium_memcmp(mac, signature.data, sizeof mac) == 0 ? 0 : TC_ESIGNATURE;
+}
+
+bool tc_signature_can_use(enum tc_signature_scheme scheme, bool is_pss, const char *hash)
+{
+    uint8_t digest[TC_HASH_MAX];
+    return tc_hash(hash, (struct tc_slice){(const uint8_t *)"", 0}, digest) > 0 &&
+           (scheme != TC_SIGNATURE_RSA || is_pss || tc_rsa_can_name(hash));
+}
