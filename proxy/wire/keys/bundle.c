@@ -12,6 +12,7 @@
 #define EXPECTED   "expected a key or certificate as PEM, DER, PKCS#12, hexadecimal digits or base64"
 #define BYTES_MAX  ((size_t)1 << 20)
 #define ROUNDS_MAX 5000000 /* of a password's hash; Java has the same limit */
+#define SECRET_MAX 16384   /* bytes of DER; OpenSSL computes with a secret key when it reads it */
 #define DEPTH_MAX  24      /* of ASN.1 elements; PKCS#12 needs 15 */
 
 /* Why a part of the file was not read. The highest one is reported. */
@@ -135,7 +136,7 @@ static bool read_protected(struct reader *r, struct tc_slice der)
 
 static bool read_secret(struct reader *r, struct tc_slice der)
 {
-    EVP_PKEY *key = d2i_AutoPrivateKey(NULL, &der.data, (long)der.len);
+    EVP_PKEY *key = der.len <= SECRET_MAX ? d2i_AutoPrivateKey(NULL, &der.data, (long)der.len) : NULL;
     keep_key(&r->out->secret, key);
     return key != NULL;
 }
@@ -193,6 +194,11 @@ static bool read_der(struct reader *r, struct tc_slice der)
 
 /* ---- PEM ---- */
 
+static bool is_blank(uint8_t c)
+{
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
 static int give_password(char *to, int size, int is_writing, void *self)
 {
     const struct reader *r = self;
@@ -232,9 +238,9 @@ static void write_lines(BIO *to, struct tc_slice text)
             is_line_start = is_in_mark;
             is_in_mark = !is_in_mark;
             i += 4;
-            while (is_line_start && i + 1 < text.len && memchr(" \t\r\n", text.data[i + 1], 4))
+            while (is_line_start && i + 1 < text.len && is_blank(text.data[i + 1]))
                 i++;
-        } else if (text.data[i] < 0x80 && !(is_line_start && memchr(" \t", text.data[i], 2))) {
+        } else if (text.data[i] < 0x80 && !(is_line_start && (text.data[i] == ' ' || text.data[i] == '\t'))) {
             BIO_write(to, text.data + i, 1);
             is_line_start = text.data[i] == '\n';
             is_in_mark = is_in_mark && !is_line_start;
@@ -271,7 +277,7 @@ static bool read_pem(struct reader *r, struct tc_slice text)
 static bool is_text(struct tc_slice text)
 {
     for (size_t i = 0; i < text.len; i++)
-        if (text.data[i] >= 0x7f || (text.data[i] < ' ' && !memchr("\t\r\n", text.data[i], 3)))
+        if (text.data[i] >= 0x7f || (text.data[i] < ' ' && !is_blank(text.data[i])))
             return false;
     return true;
 }
