@@ -53,7 +53,7 @@ void tc_live_log_peek(struct tc_live_source *source, uint64_t size)
     if (from > 0) /* the first line is incomplete */
         at = (newline = memchr(at, '\n', (size_t)(end - at))) ? newline + 1 : end;
     for (; (newline = memchr(at, '\n', (size_t)(end - at))); at = newline + 1) {
-        struct tc_observation observation = {0};
+        struct tc_observation observation = {.node = source->node, .incarnation = source->incarnation};
         struct tc_error err = {0};
         tc_arena_reset(&live->line_arena);
         const int result =

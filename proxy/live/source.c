@@ -4,6 +4,7 @@
 #define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/names.h"
+#include "repeats.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -63,10 +64,23 @@ static struct tc_live_source *find_log(const struct tc_live_source *output)
     return log;
 }
 
+/* Programs print their state again and again. Those of built-in protocols print each execution once. */
+static bool is_repeated(const struct tc_live_source *source, const struct tc_observation *observation)
+{
+    const struct tc_protocol *protocol = source->live->config.line_protocol;
+    if (observation->kind != TC_OBS_EXECUTED || observation->node >= TC_REPLICAS_MAX || !protocol ||
+        !protocol->is_described)
+        return false;
+    if (tc_live_repeats_find(observation, 1) == TC_REPEAT_LATEST)
+        return true;
+    tc_live_repeats_add(observation, 1);
+    return false;
+}
+
 static void handle_line(struct tc_live_source *source, struct tc_slice line)
 {
     struct tc_live *live = source->live;
-    struct tc_observation observation = {0};
+    struct tc_observation observation = {.node = source->node, .incarnation = source->incarnation};
     struct tc_error err = {0};
     live->stats.lines++;
     if (live->config.starting.line)
@@ -108,7 +122,7 @@ static void handle_line(struct tc_live_source *source, struct tc_slice line)
     observation.time_ns = tc_live_time_ns(live);
     if (!observation.text)
         observation.text = "";
-    if (!tc_live_dedup_accept(live, &observation, TC_LIVE_FROM_OUTPUT))
+    if (is_repeated(source, &observation) || !tc_live_dedup_accept(live, &observation, TC_LIVE_FROM_OUTPUT))
         return;
     tc_live_step(live,
                  &(struct tc_event){.kind = TC_EV_OBSERVED, .node = observation.node, .observation = &observation});
@@ -237,6 +251,9 @@ void tc_live_source_add(struct tc_live *live, uint16_t node, uint32_t incarnatio
         return;
     }
     source->fd = fd;
+    struct tc_live_source *log = find_log(source);
+    if (log)
+        log->incarnation = incarnation;
     if (tc_loop_add(live->loop, &source->watch, fd, EPOLLIN, read_pipe, source))
         tc_live_fail(live, TC_EIO, NULL);
 }
@@ -405,5 +422,6 @@ void tc_live_sources_free(struct tc_live *live)
     for (size_t i = 0; i < TC_NODES_MAX; i++)
         if (live->log_fds[i] >= 0)
             close(live->log_fds[i]);
+    tc_live_repeats_free();
     tc_arena_free(&live->line_arena);
 }
