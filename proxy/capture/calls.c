@@ -19,6 +19,7 @@ struct tc_capture_calls *tc_capture_calls_new(const struct tc_transport_class *c
     if (!calls)
         return NULL;
     calls->class = class;
+    calls->io.is_passive = true;
     calls->transport = class->create(&config);
     if (calls->transport && class->start(calls->transport, &calls->io, &err) == 0)
         return calls;
@@ -34,6 +35,7 @@ void tc_capture_calls_free(struct tc_capture_calls *calls)
     for (unsigned side = 0; side < 2; side++) {
         tc_bytes_free(&calls->io.wire[side]);
         tc_bytes_free(&calls->io.frames[side]);
+        tc_bytes_free(&calls->io.passed[side]);
     }
     free(calls);
 }
@@ -55,9 +57,11 @@ int tc_capture_calls_read(struct tc_capture_calls *calls, unsigned side, struct 
     struct tc_bytes *made = &calls->io.frames[side];
     int status = calls->class->receive(calls->transport, side, bytes, &calls->io, err);
     if (status == 0)
+        status = tc_bytes_append(frames, tc_bytes_slice(&calls->io.passed[side]));
+    if (status == 0)
         status = tc_bytes_append(frames, tc_bytes_slice(made));
     if (status == 0)
         status = forward_frames(calls, side, tc_bytes_slice(made));
-    made->len = 0;
+    made->len = calls->io.passed[side].len = 0;
     return status;
 }

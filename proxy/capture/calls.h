@@ -11,8 +11,8 @@ struct tc_capture_calls *tc_capture_calls_new(const struct tc_transport_class *c
                                               const struct tc_http_options *options);
 void tc_capture_calls_free(struct tc_capture_calls *calls); /* safe on NULL */
 
-/* Appends to `frames` what these bytes complete. Side 0 is the client. TC_EMALFORMED, TC_ELIMIT: they are no HTTP of
- * this version, or exceed a bound (reason in err), and the stream cannot be read on; TC_EMEMORY. */
+/* Appends to `frames` what these bytes complete. Side 0 is the client. TC_EMALFORMED, TC_ELIMIT: they are no HTTP,
+ * or exceed a bound (reason in err), and the stream cannot be read on; TC_EMEMORY. */
 int tc_capture_calls_read(struct tc_capture_calls *calls, unsigned side, struct tc_slice bytes, struct tc_bytes *frames,
                           struct tc_error *err);
 

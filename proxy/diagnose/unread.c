@@ -44,10 +44,12 @@ static bool is_new_content(struct tc_run_unread *u, struct tc_slice payload)
 static void check_message(struct tc_run_checks *checks, const struct tc_described *p, const struct tc_message *m)
 {
     static const char *const causes[] = {
-        [TC_UNDECODED_PACKED] = "compressed messages, which are not read: turn compression off in the replicas",
-        [TC_UNDECODED_LONG] = "a message of more than 4 MiB, which is not read: make batches smaller",
-        [TC_UNDECODED_TUNNEL] = "status 101 (as for WebSocket), after which their connection is not read: let the "
-                                "replicas use plain HTTP or TCP"};
+        [TC_UNDECODED_PACKED] =
+            "compressed messages that are not read (only gzip and deflate that the headers name are, "
+            "up to 64 MiB): turn compression off in the replicas",
+        [TC_UNDECODED_LONG] = "a message of more than 64 MiB, which is not read: make batches smaller",
+        [TC_UNDECODED_TUNNEL] = "status 101 and then bytes that are not read: let the replicas use HTTP without an "
+                                "upgrade, WebSocket without extensions other than permessage-deflate, or TCP"};
     struct tc_run_unread *u = &checks->reading;
     const uint32_t before = p->description->frame.before;
     const struct tc_slice front = {m->frame.data, before < m->frame.len ? before : 0};
@@ -85,7 +87,7 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
         check_message(checks, p, m);
     } else if (!m && !observation->is_gap && !u->why[0] && is_genuine(checks, observation->node, observation->peer)) {
         snprintf(u->why, sizeof u->why,
-                 "what replica %u sends to replica %u is not read since %.1f s: a message is longer than 4 MiB, or "
+                 "what replica %u sends to replica %u is not read since %.1f s: a message is longer than 64 MiB, or "
                  "`frame` does not fit its bytes ('turncoat protocol --trace' shows them)",
                  observation->node, observation->peer, (double)observation->time_ns / 1e9);
     }

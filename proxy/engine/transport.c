@@ -115,13 +115,50 @@ bool tc_engine_transport_start(struct tc_engine *e, uint32_t conn)
     return true;
 }
 
+static struct tc_transport_io *prepare_io(const struct tc_engine *e, struct tc_pair *pair)
+{
+    pair->io.now_ns = e->now_ns;
+    pair->io.is_passive = !tc_engine_wants(e, TC_CALL_MESSAGE) && !tc_engine_wants(e, TC_CALL_HEAR);
+    return &pair->io;
+}
+
+/* Returns the buffer's bytes, valid until the next step, and empties it. */
+static struct tc_slice take_buffer(struct tc_engine *e, struct tc_bytes *buffer)
+{
+    const struct tc_slice bytes = tc_bytes_slice(buffer);
+    tc_engine_retire(e, buffer->data);
+    *buffer = (struct tc_bytes){0};
+    return bytes;
+}
+
+/* Handles messages that the transport has forwarded already. A verdict could have no effect, so no script is asked. */
+static void observe_passed(struct tc_engine *e, uint32_t conn, struct tc_slice rest)
+{
+    const struct tc_handler *handler = e->handler;
+    int64_t len;
+    e->handler = NULL;
+    while (rest.len > 0 && (len = e->protocol->frame(e->protocol, rest)) > 0) {
+        struct tc_slice frame = {rest.data, (size_t)len}, *parts;
+        struct tc_lane *lane;
+        size_t count;
+        if (!e->protocol->split || !e->protocol->split(e->protocol, frame, &e->arena, &parts, &count)) {
+            parts = &frame;
+            count = 1;
+        }
+        for (size_t i = 0; i < count && (lane = tc_engine_lane(e, conn)) && !lane->raw; i++)
+            tc_engine_message(e, conn, lane, parts[i]);
+        rest = (struct tc_slice){rest.data + len, rest.len - (size_t)len};
+    }
+    e->handler = handler;
+}
+
 /* The frames that were completed; `status` is that of the transport's function. */
 static struct tc_slice take_frames(struct tc_engine *e, uint32_t conn, struct tc_pair *pair, int status,
                                    const struct tc_error *err)
 {
-    struct tc_slice frames = tc_bytes_slice(&pair->io.frames[conn & 1]);
-    tc_engine_retire(e, pair->io.frames[conn & 1].data);
-    pair->io.frames[conn & 1] = (struct tc_bytes){0};
+    const struct tc_slice frames = take_buffer(e, &pair->io.frames[conn & 1]);
+    const struct tc_slice passed = take_buffer(e, &pair->io.passed[conn & 1]);
+    show_plaintext(e, conn, passed, true);
     show_plaintext(e, conn, frames, true);
     if (status) {
         e->out_of_memory |= status == TC_EMEMORY;
@@ -129,6 +166,10 @@ static struct tc_slice take_frames(struct tc_engine *e, uint32_t conn, struct tc
         return (struct tc_slice){NULL, 0};
     }
     write_sealed(e, conn, pair);
+    if (pair->io.needs_flush)
+        tc_engine_transport_dirty(e, conn, pair);
+    pair->io.needs_flush = false;
+    observe_passed(e, conn, passed);
     return frames;
 }
 
@@ -139,7 +180,7 @@ struct tc_slice tc_engine_transport_end(struct tc_engine *e, uint32_t conn)
     struct tc_error err = {0};
     if (!class->end)
         return (struct tc_slice){NULL, 0};
-    return take_frames(e, conn, pair, class->end(pair->transport, conn & 1, &pair->io, &err), &err);
+    return take_frames(e, conn, pair, class->end(pair->transport, conn & 1, prepare_io(e, pair), &err), &err);
 }
 
 struct tc_slice tc_engine_transport_receive(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
@@ -148,7 +189,7 @@ struct tc_slice tc_engine_transport_receive(struct tc_engine *e, uint32_t conn, 
     const struct tc_transport_class *class = e->config.transport.class;
     const bool was_open = class->open(pair->transport);
     struct tc_error err = {0};
-    const int status = class->receive(pair->transport, conn & 1, bytes, &pair->io, &err);
+    const int status = class->receive(pair->transport, conn & 1, bytes, prepare_io(e, pair), &err);
     const struct tc_slice frames = take_frames(e, conn, pair, status, &err);
     if (status == 0 && !was_open && class->open(pair->transport)) {
         tc_engine_transport_dirty(e, conn, pair); /* send the frames that waited for the handshake */
@@ -226,7 +267,7 @@ void tc_engine_transport_flush(struct tc_engine *e, uint32_t conn, struct tc_pai
     if (!pair->transport || !pair->sealing)
         return;
     pair->sealing = false;
-    if (e->config.transport.class->flush(pair->transport, &pair->io))
+    if (e->config.transport.class->flush(pair->transport, prepare_io(e, pair)))
         e->out_of_memory = true;
     write_sealed(e, conn, pair);
 }
@@ -235,8 +276,13 @@ void tc_engine_transport_flush_all(struct tc_engine *e)
 {
     for (size_t i = 0; i < e->sealing_count; i++) {
         struct tc_pair *pair = tc_engine_pair(e, e->sealing[i]);
-        if (pair)
-            tc_engine_transport_flush(e, e->sealing[i], pair);
+        if (!pair)
+            continue;
+        const bool held[2] = {pair->io.holds_end[0], pair->io.holds_end[1]};
+        tc_engine_transport_flush(e, e->sealing[i], pair);
+        for (uint32_t side = 0; side < 2; side++)
+            if (held[side] && !pair->io.holds_end[side]) /* its end can follow now */
+                tc_engine_update_lane(e, e->sealing[i] | side);
     }
     e->sealing_count = 0;
 }
@@ -251,5 +297,6 @@ void tc_engine_transport_free(struct tc_engine *e, struct tc_pair *pair)
     for (size_t side = 0; side < 2; side++) {
         tc_bytes_free(&pair->io.wire[side]);
         tc_bytes_free(&pair->io.frames[side]);
+        tc_bytes_free(&pair->io.passed[side]);
     }
 }

@@ -27,12 +27,19 @@ struct tc_slice tc_bytes_slice(const struct tc_bytes *bytes);
 
 /* Output of a transport: each call appends, the caller empties. */
 struct tc_transport_io {
+    /* Input, set by the caller before `receive`, `end` and `flush`. */
+    uint64_t now_ns;
+    bool is_passive; /* no script acts on messages now: they may be forwarded before they are complete */
+
     struct tc_bytes wire[2];   /* bytes to write to this side */
     struct tc_bytes frames[2]; /* complete plaintext frames received on this side, concatenated */
+    struct tc_bytes passed[2]; /* frames of messages that were forwarded as they came: for observers, not for scripts */
+    bool needs_flush;          /* once `frames` were handled, even if none was sent; reset by the caller */
+    bool holds_end[2];         /* after `flush`: if this side has closed, the other side must not learn it yet */
     /* Messages longer than a frame may be: a short placeholder frame represents each
      * (tc_transport_class.drop_waiting). */
     bool long_waits[2];      /* one received on this side was not forwarded yet; of HTTP: any message */
-    uint64_t long_passed[2]; /* length of the last one forwarded from this side; reset by the caller */
+    uint64_t long_passed[2]; /* length, at least, of the last one forwarded from this side; reset by the caller */
     bool long_noted[2];      /* for the caller: it has reported one */
 };
 

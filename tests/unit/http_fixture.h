@@ -38,7 +38,7 @@ struct link {
     struct rule rules[4];
     struct tc_bytes delayed[2]; /* frames received on this side */
     struct tc_bytes got[2];     /* bytes written to this side */
-    char trace[4096];           /* the frames: > request, < answer */
+    char trace[4096];           /* the frames: > request, < answer, = of a WebSocket; ~ for the stream: it had passed */
     uint64_t long_passed;
     uint32_t last_status; /* 0, or the last error of `send`, negated */
 };
@@ -46,6 +46,15 @@ struct link {
 static inline struct tc_slice text(const char *s)
 {
     return (struct tc_slice){(const uint8_t *)s, strlen(s)};
+}
+
+#define BYTES(literal) ((struct tc_slice){(const uint8_t *)literal, sizeof literal - 1})
+
+static inline void append_repeated(struct tc_bytes *to, int byte, size_t count)
+{
+    assert_non_null(tc_bytes_reserve(to, count));
+    memset(to->data + to->len, byte, count);
+    to->len += count;
 }
 
 static inline void open_link(struct link *l, const struct tc_transport_class *class, const struct tc_http_options *http)
@@ -65,6 +74,7 @@ static inline void close_link(struct link *l)
     for (unsigned side = 0; side < 2; side++) {
         tc_bytes_free(&l->io.wire[side]);
         tc_bytes_free(&l->io.frames[side]);
+        tc_bytes_free(&l->io.passed[side]);
         tc_bytes_free(&l->delayed[side]);
         tc_bytes_free(&l->got[side]);
     }
@@ -121,8 +131,14 @@ static inline void add_to_trace(struct link *l, const struct tc_http_call *call)
 {
     const size_t at = strlen(l->trace);
     const int shown = call->body.len < 40 ? (int)call->body.len : 40;
-    snprintf(l->trace + at, sizeof l->trace - at, "%s%u %.*s %.*s|", call->part == TC_CALL_REQUEST ? ">" : "<",
-             call->stream, (int)call->path.len, (const char *)call->path.data, shown, (const char *)call->body.data);
+    char stream[16] = "~";
+    if (call->stream != TC_CALL_PASSED)
+        snprintf(stream, sizeof stream, "%u", call->stream);
+    snprintf(l->trace + at, sizeof l->trace - at, "%c%s %.*s %.*s%s|", "?><="[call->part], stream,
+             (int)call -> path.len, (const char *)call->path.data, shown, (const char *)call->body.data,
+             tc_call_is_long(call)            ? "(long)"
+             : call->status == TC_CALL_TUNNEL ? "(unread)"
+                                              : "");
 }
 
 /* Does to a frame what the engine would do. */
@@ -130,10 +146,10 @@ static inline void handle_frame(struct link *l, unsigned side, struct tc_slice f
 {
     struct tc_http_call call;
     assert_int_equal(tc_call_read(frame, &call), 0);
-    assert_int_equal(call.part, side == 0 ? TC_CALL_REQUEST : TC_CALL_ANSWER);
+    assert_int_not_equal(call.part, side == 0 ? TC_CALL_ANSWER : TC_CALL_REQUEST);
     assert_true(call.stream > 0);
     add_to_trace(l, &call);
-    const struct rule rule = find_rule(l, &call);
+    const struct rule rule = call.stream == TC_CALL_PASSED ? (struct rule){0} : find_rule(l, &call);
     switch (rule.deed) {
     case DROP:
         l->class->drop(l->t, side, frame);
@@ -194,6 +210,7 @@ static inline int deliver(struct link *l, unsigned side, struct tc_slice bytes)
         memcpy(copy, bytes.data, len);
         const int status = l->class->receive(l->t, side, (struct tc_slice){copy, len}, &l->io, &l->err);
         free(copy);
+        handle_frames(l, side, &l->io.passed[side]);
         handle_frames(l, side, &l->io.frames[side]);
         flush_link(l);
         if (status)
@@ -206,6 +223,7 @@ static inline int deliver(struct link *l, unsigned side, struct tc_slice bytes)
 static inline void end_side(struct link *l, unsigned side)
 {
     assert_int_equal(l->class->end(l->t, side, &l->io, &l->err), 0);
+    handle_frames(l, side, &l->io.passed[side]);
     handle_frames(l, side, &l->io.frames[side]);
     flush_link(l);
 }

@@ -1,5 +1,4 @@
-/* Links of HTTP/1.1 inside the engine: senders wait for answers, so that each request needs one, whatever a script does
- * to it. */
+/* Links of HTTP/1.1 inside the engine: what the sender of a request gets, whatever a script does to it. */
 #include "engine_fixture.h"
 
 #include "proxy/wire/http/http.h"
@@ -49,7 +48,13 @@ static int answer(struct fixture *f, const struct tc_call *call, struct tc_plan 
     return 0;
 }
 
-static void begin(struct fixture *f)
+static int configure(void *self, struct tc_transport_config *config, struct tc_error *err)
+{
+    config->http = self;
+    return 0;
+}
+
+static void begin_with(struct fixture *f, struct tc_http_options *options)
 {
     fixture_init(f);
     f->answer = answer;
@@ -57,10 +62,18 @@ static void begin(struct fixture *f)
     f->protocol.decode = decode_nothing;
     f->protocol.hello = NULL;
     f->config.transport.class = &tc_http1_transport;
+    f->config.transport.configure = configure;
+    f->config.transport.self = options;
     f->quiet = f->keep_out = true;
     fixture_start(f);
     accept_pair(f, 0, 0, 1);
     dialled(f, 0);
+}
+
+static void begin(struct fixture *f)
+{
+    static struct tc_http_options answering = {.dropped_status = 200};
+    begin_with(f, &answering);
     enter_phase(f, TC_RUN_DURING);
 }
 
@@ -98,6 +111,39 @@ static void test_dropped_is_answered_at_once(void **state)
     expect_out(&f, 1, REQUEST("a"));
     send_bytes(&f, 1, ANSWER("x"));
     expect_out(&f, 0, OURS);
+    fixture_end(&f);
+}
+
+static void test_dropped_is_silence(void **state)
+{
+    struct fixture f;
+    begin_with(&f, NULL);
+    enter_phase(&f, TC_RUN_DURING);
+    send_bytes(&f, 0, REQUEST("x"));
+    enter_phase(&f, TC_RUN_AFTER);
+    expect_out(&f, 0, "");
+    expect_out(&f, 1, "");
+    fixture_end(&f);
+}
+
+/* A message that began to flow before the attack is observed, but the script cannot drop it. The next is collected. */
+static void test_flows_until_the_attack_begins(void **state)
+{
+    struct fixture f;
+    begin_with(&f, NULL);
+    send_bytes(&f, 0, REQUEST(""));
+    expect_out(&f, 1, REQUEST(""));
+    enter_phase(&f, TC_RUN_DURING);
+    f.quiet = false;
+    clear_trace(&f);
+    send_bytes(&f, 0, "x");
+    expect_out(&f, 1, "x");
+    assert_non_null(strstr(f.trace, "saidheard 0>1"));
+    assert_null(strstr(f.trace, "drop"));
+    send_bytes(&f, 1, ANSWER(""));
+    expect_out(&f, 0, "");
+    send_bytes(&f, 1, "b");
+    expect_out(&f, 0, ANSWER("b"));
     fixture_end(&f);
 }
 
@@ -166,9 +212,10 @@ static void test_connection(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forwarded),     cmocka_unit_test(test_dropped_is_answered_at_once),
-        cmocka_unit_test(test_delayed_waits), cmocka_unit_test(test_held_is_answered_in_the_end),
-        cmocka_unit_test(test_repeated),      cmocka_unit_test(test_connection),
+        cmocka_unit_test(test_forwarded),          cmocka_unit_test(test_dropped_is_answered_at_once),
+        cmocka_unit_test(test_delayed_waits),      cmocka_unit_test(test_held_is_answered_in_the_end),
+        cmocka_unit_test(test_dropped_is_silence), cmocka_unit_test(test_flows_until_the_attack_begins),
+        cmocka_unit_test(test_repeated),           cmocka_unit_test(test_connection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,8 @@
 #define _GNU_SOURCE /* memmem */
 #include "http_fixture.h"
 
+#include "proxy/wire/http/body.h"
+
 #define REQUEST(path, body) "POST " path " HTTP/1.1\r\nhOsT: b:80\r\nX-a:  1\r\nContent-Length: " body
 #define PREPARE             REQUEST("/prepare", "7\r\n\r\n{\"v\":1}")
 #define COMMIT              REQUEST("/commit", "7\r\n\r\n{\"v\":2}")
@@ -11,12 +13,13 @@
 #define NO                  ANSWER("2\r\n\r\nno")
 #define OURS                "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
 
+static const struct tc_http_options answering = {.dropped_status = 200};
 static struct link l;
 
 static void begin(uint64_t delivery)
 {
     l = (struct link){.delivery = delivery};
-    open_link(&l, &tc_http1_transport, NULL);
+    open_link(&l, &tc_http1_transport, &answering);
 }
 
 static void expect_got(unsigned side, const char *expected)
@@ -127,13 +130,141 @@ static void test_unasked_answer(void **state)
 static void test_upgrade(void **state)
 {
     begin(0);
-    say(0, "GET /ws HTTP/1.1\r\nUpgrade: websocket\r\n\r\n");
+    say(0, "GET /ws HTTP/1.1\r\nUpgrade: other\r\n\r\n");
     say(1, "HTTP/1.1 101 Switching Protocols\r\n\r\n\x81\x01x");
     say(0, "\x81\x01y");
     expect_got(0, "HTTP/1.1 101 Switching Protocols\r\n\r\n\x81\x01x");
-    expect_got(1, "GET /ws HTTP/1.1\r\nUpgrade: websocket\r\n\r\n\x81\x01y");
-    assert_non_null(strchr(l.trace, '<')); /* the engine is told */
+    expect_got(1, "GET /ws HTTP/1.1\r\nUpgrade: other\r\n\r\n\x81\x01y");
+    assert_string_equal(l.trace, ">1 /ws |<~  (unread)|");
     close_link(&l);
+
+    begin(0);
+    say(0, "CONNECT b:1 HTTP/1.1\r\n\r\n");
+    say(1, "HTTP/1.1 200 OK\r\n\r\nx");
+    say(0, "y\n");
+    expect_got(0, "HTTP/1.1 200 OK\r\n\r\nx");
+    expect_got(1, "CONNECT b:1 HTTP/1.1\r\n\r\ny\n");
+    close_link(&l);
+}
+
+static void test_interim_answers(void **state)
+{
+    begin(0);
+    say(0, PREPARE);
+    say(1, "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n");
+    expect_got(0, "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n");
+    say(1, YES);
+    expect_got(0, YES);
+    close_link(&l);
+}
+
+/* ---- bodies that flow ---- */
+
+#define CHUNKED(type) "Content-Type: " type "\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n"
+#define LAST_CHUNKS   "1\r\nb\r\n0\r\n\r\n"
+
+/* Without an attack both bodies flow, also at the same time, and the observers get them whole. */
+static void test_passive(void **state)
+{
+    for (uint64_t delivery = 0; delivery < DELIVERIES; delivery++) {
+        begin(delivery);
+        l.io.is_passive = true;
+        say(0, "PUT /up HTTP/1.1\r\nExpect: 100-continue\r\n" CHUNKED("a/b"));
+        expect_got(1, "PUT /up HTTP/1.1\r\nExpect: 100-continue\r\n" CHUNKED("a/b"));
+        expect_got(0, "");
+        say(1, "HTTP/1.1 100 Go on\r\n\r\nHTTP/1.1 200 OK\r\n" CHUNKED("a/b"));
+        expect_got(0, "HTTP/1.1 100 Go on\r\n\r\nHTTP/1.1 200 OK\r\n" CHUNKED("a/b"));
+        l.io.is_passive = false;
+        say(1, LAST_CHUNKS);
+        send_call(&l, 1, (struct tc_http_call){.part = TC_CALL_REQUEST, .path = text("/up"), .body = text("1")});
+        say(0, "1\r\nb\r\n0\r\n");
+        expect_got(1, "1\r\nb\r\n0\r\n"); /* the scripted request waits for the end of this one */
+        say(0, "\r\n");
+        expect_got(1,
+                   "\r\nPUT /up HTTP/1.1\r\nExpect: 100-continue\r\nContent-Type: a/b\r\nContent-Length: 1\r\n\r\n1");
+        expect_got(0, LAST_CHUNKS);
+        assert_string_equal(l.trace, "<~ /up ab|>~ /up ab|");
+        close_link(&l);
+    }
+}
+
+/* During an attack a stream is told by its type, or by its age. */
+static void test_streams_during_an_attack(void **state)
+{
+    begin(0);
+    say(0, PREPARE);
+    say(1, "HTTP/1.1 200 OK\r\n" CHUNKED("Text/Event-Stream; charset=utf-8"));
+    expect_got(0, "HTTP/1.1 200 OK\r\n" CHUNKED("Text/Event-Stream; charset=utf-8"));
+    say(1, LAST_CHUNKS);
+    expect_got(0, LAST_CHUNKS);
+    say(0, PREPARE);
+    l.io.now_ns = 5 * TC_BODY_WAIT_NS;
+    say(1, "HTTP/1.1 200 OK\r\n" CHUNKED("application/json"));
+    expect_got(0, "");
+    l.io.now_ns += TC_BODY_WAIT_NS + 1;
+    say(1, "1");
+    expect_got(0, "HTTP/1.1 200 OK\r\n" CHUNKED("application/json") "1");
+    close_link(&l);
+}
+
+/* ---- compression ---- */
+
+static void make_packed(enum tc_coding coding, const char *name, struct tc_slice plain, struct tc_bytes *request)
+{
+    struct tc_bytes packed = {0};
+    char head[128];
+    assert_int_equal(tc_coding_deflate(coding, plain, &packed), 0);
+    snprintf(head, sizeof head, "POST /z HTTP/1.1\r\nContent-Encoding: %s\r\nContent-Length: %zu\r\n\r\n", name,
+             packed.len);
+    request->len = 0;
+    assert_int_equal(tc_bytes_append(request, text(head)), 0);
+    assert_int_equal(tc_bytes_append(request, tc_bytes_slice(&packed)), 0);
+    tc_bytes_free(&packed);
+}
+
+static void expect_request(const struct tc_bytes *request)
+{
+    assert_int_equal(l.got[1].len, request->len);
+    assert_int_equal(memcmp(l.got[1].data, request->data, request->len), 0);
+    l.got[1].len = 0;
+}
+
+static void test_compressed(void **state)
+{
+    struct tc_bytes request = {0};
+    for (enum tc_coding coding = TC_CODING_GZIP; coding <= TC_CODING_DEFLATE; coding++) {
+        const char *name = coding == TC_CODING_GZIP ? "GZip" : "deflate";
+        begin(1);
+        l.rules[0] = (struct rule){"vote", TC_CALL_REQUEST, CHANGE, "other", 1};
+        make_packed(coding, name, text("vote"), &request);
+        assert_int_equal(deliver(&l, 0, tc_bytes_slice(&request)), 0);
+        expect_request(&request);
+        say(1, YES);
+        assert_int_equal(deliver(&l, 0, tc_bytes_slice(&request)), 0);
+        make_packed(coding, name, text("other"), &request);
+        expect_request(&request);
+        assert_string_equal(l.trace, ">1 /z vote|<1 /z yes|>2 /z vote|");
+        close_link(&l);
+    }
+    tc_bytes_free(&request);
+}
+
+/* The frame has the bytes as they came if they are damaged, or inflate beyond the limit. */
+static void test_not_inflated(void **state)
+{
+    struct tc_bytes plain = {0}, request = {0};
+    append_repeated(&plain, 'b', TC_CALL_BODY_MAX + 1);
+    for (int is_bomb = 0; is_bomb < 2; is_bomb++) {
+        begin(0);
+        make_packed(TC_CODING_GZIP, "gzip", is_bomb ? tc_bytes_slice(&plain) : text("vote"), &request);
+        request.data[request.len - 5] ^= !is_bomb; /* of its checksum */
+        assert_int_equal(deliver(&l, 0, tc_bytes_slice(&request)), 0);
+        expect_request(&request);
+        assert_string_equal(l.trace, ">1 /z \x1f\x8b\x08|");
+        close_link(&l);
+    }
+    tc_bytes_free(&plain);
+    tc_bytes_free(&request);
 }
 
 /* ---- not forwarded as it came ---- */
@@ -150,6 +281,27 @@ static void test_dropped_request_is_answered(void **state)
         say(1, YES);
         expect_got(0, YES);
         expect_got(1, COMMIT);
+        close_link(&l);
+    }
+}
+
+/* Later requests reach the target, but their answers would be taken for the missing one. */
+static void test_dropped_is_silence(void **state)
+{
+    for (enum tc_call_part part = TC_CALL_REQUEST; part <= TC_CALL_ANSWER; part++) {
+        l = (struct link){.rules = {{"/prepare", part, DROP, NULL, 0}}};
+        open_link(&l, &tc_http1_transport, NULL);
+        say(0, PREPARE);
+        if (part == TC_CALL_ANSWER)
+            say(1, NO);
+        say(0, COMMIT);
+        expect_got(1, part == TC_CALL_ANSWER ? PREPARE COMMIT : COMMIT);
+        say(1, YES);
+        end_side(&l, 1);
+        expect_got(0, "");
+        assert_true(l.io.holds_end[1]);
+        end_side(&l, 0);
+        assert_false(l.io.holds_end[1]);
         close_link(&l);
     }
 }
@@ -286,25 +438,25 @@ static void test_scripted_answer(void **state)
 
 /* ---- bounds ---- */
 
-/* A body that fits no frame waits for the short frame that represents it. */
+/* A body that fits no frame flows. */
 static void test_long_body(void **state)
 {
-    const size_t size = TC_FRAME_MAX;
-    char head[64];
-    struct tc_bytes request = {0};
-    snprintf(head, sizeof head, "POST /block HTTP/1.1\r\nContent-Length: %zu\r\n\r\n", size);
-    assert_int_equal(tc_bytes_append(&request, text(head)), 0);
-    assert_non_null(tc_bytes_reserve(&request, size));
-    memset(request.data + request.len, 'b', size);
-    request.len += size;
-    begin(0);
-    assert_int_equal(deliver(&l, 0, tc_bytes_slice(&request)), 0);
-    assert_string_equal(l.trace, ">1 /block |");
-    assert_int_equal(l.got[1].len, request.len);
-    assert_memory_equal(l.got[1].data, request.data, request.len);
-    assert_int_equal(l.long_passed, request.len);
-    tc_bytes_free(&request);
-    close_link(&l);
+    for (size_t size = TC_CALL_BODY_MAX; size <= TC_CALL_BODY_MAX + 1; size++) {
+        char head[64];
+        struct tc_bytes request = {0};
+        snprintf(head, sizeof head, "POST /block HTTP/1.1\r\nContent-Length: %zu\r\n\r\n", size);
+        assert_int_equal(tc_bytes_append(&request, text(head)), 0);
+        append_repeated(&request, 'b', size);
+        begin(0);
+        assert_int_equal(deliver(&l, 0, tc_bytes_slice(&request)), 0);
+        assert_ptr_equal(strstr(l.trace, size > TC_CALL_BODY_MAX ? ">~ /block (long)|" : ">1 /block bbb"), l.trace);
+        expect_request(&request);
+        assert_int_equal(l.long_passed, size > TC_CALL_BODY_MAX ? size : 0);
+        say(1, YES);
+        expect_got(0, YES);
+        tc_bytes_free(&request);
+        close_link(&l);
+    }
 }
 
 static void test_malformed(void **state)
@@ -315,13 +467,12 @@ static void test_malformed(void **state)
         int status;
     } rows[] = {
         {"\x16\x03\x01\x02\n", 0, TC_EMALFORMED},
-        {"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", 0, TC_EMALFORMED},
+        {"PRI * HTTP/3.0\r\n\r\nSM\r\n\r\n", 0, TC_EMALFORMED},
         {"GET /\r\n", 0, TC_EMALFORMED},
         {"GET  HTTP/1.1\r\n", 0, TC_EMALFORMED},
         {"GET / HTTP/1.1\r\nno header\r\n", 0, TC_EMALFORMED},
         {"GET / HTTP/1.1\r\nContent-Length: 1x\r\n", 0, TC_EMALFORMED},
         {"GET / HTTP/1.1\r\nContent-Length: 1\r\nContent-Length: 2\r\n", 0, TC_EMALFORMED},
-        {"GET / HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\n", 0, TC_ELIMIT},
         {"GET / HTTP/1.1\r\nContent-Length: 99999999999999999999999\r\n\r\n", 0, TC_EMALFORMED},
         {"GET / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nz\r\n", 0, TC_EMALFORMED},
         {"GET / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n", 0, TC_EMALFORMED},
@@ -374,6 +525,12 @@ int main(void)
         cmocka_unit_test(test_end_of_connection),
         cmocka_unit_test(test_unasked_answer),
         cmocka_unit_test(test_upgrade),
+        cmocka_unit_test(test_interim_answers),
+        cmocka_unit_test(test_passive),
+        cmocka_unit_test(test_streams_during_an_attack),
+        cmocka_unit_test(test_compressed),
+        cmocka_unit_test(test_not_inflated),
+        cmocka_unit_test(test_dropped_is_silence),
         cmocka_unit_test(test_dropped_request_is_answered),
         cmocka_unit_test(test_dropped_answer_is_replaced),
         cmocka_unit_test(test_drop_waiting),

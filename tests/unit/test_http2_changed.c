@@ -3,12 +3,16 @@
 #define _GNU_SOURCE /* memmem */
 #include "http2_fixture.h"
 
+#include "proxy/wire/http/body.h"
+
+static const struct tc_http_options unavailable = {.dropped_status = 503, .dropped_grpc_status = 14};
+
 static void test_dropped_call_is_answered(void **state)
 {
     static const struct tc_http_options fine = {.dropped_status = 200, .dropped_grpc_status = 0};
     for (uint64_t delivery = 0; delivery < 2 * DELIVERIES; delivery++) {
         const bool is_fine = delivery >= DELIVERIES;
-        begin_with(delivery % DELIVERIES, is_fine ? &fine : NULL);
+        begin_with(delivery % DELIVERIES, is_fine ? &fine : &unavailable);
         l.rules[0] = (struct rule){"vote", TC_CALL_REQUEST, DROP, NULL, 0};
         l.rules[1] = (struct rule){"yes", TC_CALL_ANSWER, DROP, NULL, 0};
         const int32_t id = call_path("/p.S/Vote", "vote", true), other = call_path("/p.S/Vote", "other", true);
@@ -28,6 +32,53 @@ static void test_dropped_call_is_answered(void **state)
         assert_true(client.streams[other].closed);
         finish();
     }
+}
+
+/* The caller waits until it gives up, and other calls go on. */
+static void test_dropped_call_is_silence(void **state)
+{
+    begin(0);
+    l.rules[0] = (struct rule){"vote", TC_CALL_REQUEST, DROP, NULL, 0};
+    l.rules[1] = (struct rule){"yes", TC_CALL_ANSWER, DROP, NULL, 0};
+    const int32_t id = call_path("/S", "vote", true), second = call_path("/S", "a", true);
+    const int32_t third = call_path("/S", "b", true);
+    exchange();
+    answer(second, "yes", "0");
+    answer(third, "no", "0");
+    exchange();
+    assert_string_equal(client.streams[id].headers, "");
+    assert_true(server.streams[id].closed && !server.streams[id].ended);
+    assert_string_equal(client.streams[second].headers, ANSWER_HEADERS);
+    assert_string_equal(messages(&client, second), "");
+    assert_false(client.streams[id].closed || client.streams[second].closed);
+    assert_string_equal(messages(&client, third), "0no ");
+    finish();
+}
+
+/* An unchanged message keeps its bytes, and a changed one is not compressed. */
+static void test_compressed(void **state)
+{
+    const nghttp2_nv nv[] = {NV(":status", "200"), NV("content-type", "application/grpc"), NV("grpc-encoding", "gzip")};
+    struct tc_bytes packed = {0};
+    begin(1);
+    l.rules[0] = (struct rule){"vote", TC_CALL_ANSWER, CHANGE, "other", 1};
+    const int32_t id = call_path("/S", NULL, false);
+    exchange();
+    struct stream *from = &server.streams[id];
+    nghttp2_data_provider provider = {.source = {.ptr = from}, .read_callback = read_out};
+    assert_int_equal(nghttp2_submit_response(server.session, id, nv, 3, &provider), 0);
+    assert_int_equal(tc_bytes_append(&packed, BYTES("\1\0\0\0\0")), 0);
+    assert_int_equal(tc_coding_deflate(TC_CODING_GZIP, text("vote"), &packed), 0);
+    packed.data[4] = (uint8_t)(packed.len - 5);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(tc_bytes_append(&from->out, tc_bytes_slice(&packed)), 0);
+    exchange();
+    assert_string_equal(l.trace, "<1 /S vote|<1 /S vote|");
+    assert_int_equal(tc_bytes_append(&packed, BYTES("\0\0\0\0\5other")), 0);
+    assert_int_equal(client.streams[id].body.len, packed.len);
+    assert_memory_equal(client.streams[id].body.data, packed.data, packed.len);
+    tc_bytes_free(&packed);
+    finish();
 }
 
 static void test_dropped_in_a_stream(void **state)
@@ -76,7 +127,7 @@ static void test_delayed(void **state)
 
 static void test_drop_waiting(void **state)
 {
-    begin(0);
+    begin_with(0, &unavailable);
     l.rules[0] = (struct rule){"x", TC_CALL_REQUEST, DELAY, NULL, 0};
     const int32_t id = call_path("/S", "x", true);
     exchange();
@@ -181,17 +232,14 @@ static void test_malformed(void **state)
     assert_int_equal(deliver(&l, 0, text("GET / HTTP/1.1\r\n\r\n")), TC_EMALFORMED);
     assert_true(strlen(l.err.text) > 0);
     finish();
-    l = (struct link){0};
-    open_link(&l, &tc_http2_transport, NULL);
-    assert_int_equal(deliver(&l, 0, text("GET / HTTP/1.1\r\nHost: b\r\n\r\n")), TC_EMALFORMED);
-    assert_non_null(strstr(l.err.text, "prior knowledge"));
-    close_link(&l);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_dropped_call_is_answered),
+        cmocka_unit_test(test_dropped_call_is_silence),
+        cmocka_unit_test(test_compressed),
         cmocka_unit_test(test_dropped_in_a_stream),
         cmocka_unit_test(test_delayed),
         cmocka_unit_test(test_drop_waiting),

@@ -94,7 +94,7 @@ static void test_unread_calls_are_reported(void **state)
         const char *path, *body, *expected;
     } cases[] = {{TC_CALL_REQUEST, 0, "/vote", packed, "compressed"},
                  {TC_CALL_REQUEST, 0, "/vote?from=2", "seq=1", "does not decode"},
-                 {TC_CALL_REQUEST, TC_CALL_LONG, "/vote", "", "more than 4 MiB"},
+                 {TC_CALL_REQUEST, TC_CALL_LONG, "/vote", "", "more than 64 MiB"},
                  {TC_CALL_ANSWER, TC_CALL_TUNNEL, "", "", "status 101"},
                  {TC_CALL_REQUEST, 0, "/snapshot", packed, NULL},
                  {TC_CALL_REQUEST, TC_CALL_LONG, "/snapshot", "", NULL},

@@ -1,28 +1,33 @@
-/* Frames that the HTTP transports hand to the engine: one for each request, for each answer, and for each message of a
- * gRPC stream. The engine forwards, delays, drops, repeats and changes them like any other frame; the transports turn
- * them into HTTP/1.1 or HTTP/2 again, with its own connections, header compression and flow control on each side.
+/* Frames that the HTTP transport hands to the engine: one for each request, for each answer, and for each message of a
+ * gRPC stream or a WebSocket. The engine forwards, delays, drops, repeats and changes them like any other frame; the
+ * transport turns them into HTTP again, with its own header compression and flow control on each side.
  *
  *    0        4      5        9        11          13
  *   +--------+------+--------+--------+-----------+------+------+
  *   | length | kind | stream | status | path size | path | body |      integers are big-endian
  *   +--------+------+--------+--------+-----------+------+------+
  *
- * length: bytes after it. stream: the call that request and answer belong to, unique in its connection pair; 0 in a
- * frame that a script made: a call of its own, whose answer is swallowed, or a message of an open gRPC stream (http.h).
- * status: of an answer; 0 in most requests. path: of the request, also in its answers ("/prepare",
- * "/ordering.Gorums/NodeStream"). body: of HTTP/1.1 the whole body; of gRPC one message, without its prefix of five
- * bytes. */
+ * length: bytes after it. stream: the call that request and answer belong to, or the number of a WebSocket's message;
+ * unique in its connection pair; 0 in a frame that a script made: a call of its own, whose answer is swallowed, or a
+ * message of an open stream. status: of an answer; a WebSocket's opcode; 0 in most requests. path: of the request, also
+ * in its answers and in the WebSocket that it opened ("/prepare", "/ordering.Gorums/NodeStream"). body: a whole body,
+ * or one message without the framing of gRPC or WebSocket; inflated if it came in gzip or deflate. */
 #ifndef TC_CALL_H
 #define TC_CALL_H
 
 #include "reference/protocol/transport.h"
 
-#define TC_CALL_HEAD 13
+#define TC_CALL_HEAD     13
+#define TC_CALL_BODY_MAX ((size_t)TC_LARGE_FRAME_MAX - TC_CALL_HEAD - UINT16_MAX) /* bytes; fits beside any path */
 
-#define TC_CALL_TUNNEL 101 /* status of the answer after which a connection passes unread */
-#define TC_CALL_LONG   413 /* status of a request that lacks its body, which is too long */
+#define TC_CALL_PASSED UINT32_MAX /* stream of a frame in tc_transport_io.passed: sending it does nothing */
 
-enum tc_call_part { TC_CALL_REQUEST = 1, TC_CALL_ANSWER = 2 };
+#define TC_CALL_TUNNEL      101  /* status of the answer after which a connection passes unread */
+#define TC_CALL_LONG        413  /* status of a request or WebSocket message that lacks its body, which is too long */
+#define TC_CALL_LONG_ANSWER 1413 /* the same of an answer */
+
+/* A WebSocket's messages are TC_CALL_SOCKET in both directions, and are described like requests. */
+enum tc_call_part { TC_CALL_REQUEST = 1, TC_CALL_ANSWER = 2, TC_CALL_SOCKET = 3 };
 
 struct tc_http_call {
     enum tc_call_part part;
@@ -33,7 +38,7 @@ struct tc_http_call {
 
 static inline bool tc_call_is_long(const struct tc_http_call *call)
 {
-    return call->part == TC_CALL_REQUEST && call->status == TC_CALL_LONG;
+    return call->status == (call->part == TC_CALL_ANSWER ? TC_CALL_LONG_ANSWER : TC_CALL_LONG);
 }
 
 /* tc_protocol.frame for these frames. */
@@ -42,7 +47,7 @@ int64_t tc_call_frame(struct tc_slice in);
 /* Reads one whole frame. TC_EMALFORMED. */
 int tc_call_read(struct tc_slice frame, struct tc_http_call *out);
 
-/* Size of the frame, and writes it to `at` (of that size). The caller checks that it is at most TC_FRAME_MAX. */
+/* Size of the frame, and writes it to `at` (of that size). The caller checks TC_LARGE_FRAME_MAX. */
 size_t tc_call_size(const struct tc_http_call *call);
 void tc_call_write(const struct tc_http_call *call, uint8_t *at);
 
@@ -50,8 +55,21 @@ void tc_call_write(const struct tc_http_call *call, uint8_t *at);
 uint32_t tc_call_stream(const uint8_t *frame);
 void tc_call_set_stream(uint8_t *frame, uint32_t stream);
 
-/* Appends the frame. A call that exceeds TC_FRAME_MAX gets a frame without its body, which represents it
- * (transport.h): *is_long is then true. TC_EMEMORY. */
+/* Appends the frame. A call that exceeds TC_LARGE_FRAME_MAX gets one without its body: *is_long is then true.
+ * TC_EMEMORY. */
 int tc_call_append(struct tc_http_call call, struct tc_bytes *frames, bool *is_long);
+
+/* Hands out a message that was received on `side`: for a verdict, or to the observers if its stream is TC_CALL_PASSED.
+ * TC_EMEMORY. */
+int tc_call_hand_out(struct tc_http_call call, unsigned side, struct tc_transport_io *io);
+
+/* Tells the observers of a message of at least `len` bytes that is forwarded without being decoded. TC_EMEMORY. */
+int tc_call_report_long(struct tc_http_call call, uint64_t len, unsigned side, struct tc_transport_io *io);
+
+/* The stream that follows `last`: neither 0 nor TC_CALL_PASSED. */
+static inline uint32_t tc_call_next_stream(uint32_t last)
+{
+    return last % (TC_CALL_PASSED - 1) + 1;
+}
 
 #endif

@@ -25,38 +25,13 @@ static int reject(struct tc_error *err, const struct tc_http1_message *m, const 
 
 /* ---- text ---- */
 
-static uint8_t to_lower(uint8_t c)
-{
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
-}
-
-/* Compares without regard to case; `word` is lower-case. */
-static bool is_word(struct tc_slice text, const char *word)
-{
-    if (text.len != strlen(word))
-        return false;
-    for (size_t i = 0; i < text.len; i++)
-        if (to_lower(text.data[i]) != (uint8_t)word[i])
-            return false;
-    return true;
-}
-
-static struct tc_slice trim_blanks(struct tc_slice s)
-{
-    while (s.len > 0 && (s.data[0] == ' ' || s.data[0] == '\t'))
-        s = (struct tc_slice){s.data + 1, s.len - 1};
-    while (s.len > 0 && (s.data[s.len - 1] == ' ' || s.data[s.len - 1] == '\t'))
-        s.len--;
-    return s;
-}
-
 /* The last of the words that commas separate. */
 static struct tc_slice get_last_word(struct tc_slice list)
 {
     size_t at = list.len;
     while (at > 0 && list.data[at - 1] != ',')
         at--;
-    return trim_blanks((struct tc_slice){list.data + at, list.len - at});
+    return tc_http_trim((struct tc_slice){list.data + at, list.len - at});
 }
 
 /* Splits "name: value". False: there is no colon. */
@@ -66,25 +41,8 @@ static bool split_header(struct tc_slice line, struct tc_slice *name, struct tc_
     if (!colon)
         return false;
     *name = (struct tc_slice){line.data, (size_t)(colon - line.data)};
-    *value = trim_blanks((struct tc_slice){colon + 1, line.len - name->len - 1});
+    *value = tc_http_trim((struct tc_slice){colon + 1, line.len - name->len - 1});
     return true;
-}
-
-/* Reads a whole number of this base at the start of `text`. Returns the number of its digits; 0: none, or too large. */
-static size_t read_number(struct tc_slice text, unsigned base, uint64_t *number)
-{
-    size_t i = 0;
-    *number = 0;
-    for (; i < text.len; i++) {
-        const uint8_t c = to_lower(text.data[i]);
-        const unsigned digit = c >= '0' && c <= '9' ? c - 48u : c >= 'a' && c <= 'f' ? c - 87u : 99;
-        if (digit >= base)
-            break;
-        if (*number > UINT64_MAX / 32)
-            return 0;
-        *number = *number * base + digit;
-    }
-    return i;
 }
 
 /* ---- reading ---- */
@@ -112,7 +70,7 @@ static int read_status_line(struct tc_http1_message *m, struct tc_slice line, st
 {
     uint64_t status;
     if (line.len < 12 || memcmp(line.data, VERSION, strlen(VERSION)) != 0 ||
-        read_number((struct tc_slice){line.data + 9, 3}, 10, &status) != 3 || status < 100)
+        tc_http_read_number((struct tc_slice){line.data + 9, 3}, 10, &status) != 3 || status < 100)
         return reject(err, m, "a status line", line);
     m->status = (uint16_t)status;
     return 0;
@@ -135,54 +93,48 @@ static int read_request_line(struct tc_http1_message *m, struct tc_slice line, s
 static int read_header(struct tc_http1_message *m, struct tc_slice line, struct tc_error *err)
 {
     struct tc_slice name, value;
-    uint64_t length;
     if (line.data[0] == ' ' || line.data[0] == '\t') /* continues the one before */
         return 0;
     if (!split_header(line, &name, &value))
         return reject(err, m, "a header", line);
-    if (is_word(name, "content-length")) {
-        const size_t digits = read_number(value, 10, &length);
-        if (digits == 0 || digits != value.len || (m->has_length && length != m->left))
-            return reject(err, m, "one length", line);
-        m->has_length = true;
-        m->left = length;
-    } else if (is_word(name, "transfer-encoding")) {
-        m->is_chunked = is_word(get_last_word(value), "chunked");
-    } else if (is_word(name, "expect")) {
-        m->expects_continue = is_word(value, "100-continue");
-    }
+    if (!tc_body_read_header(&m->body, name, value))
+        return reject(err, m, "one length", line);
+    if (tc_http_is_word(name, "transfer-encoding"))
+        m->is_chunked = tc_http_is_word(get_last_word(value), "chunked");
+    else if (tc_http_is_word(name, "upgrade"))
+        m->is_websocket = tc_http_is_word(value, "websocket");
     return 0;
 }
 
 static bool has_no_body(const struct tc_http1_message *m)
 {
     if (!m->is_answer)
-        return !m->is_chunked && !m->has_length;
-    return m->is_answer_to_head || m->status < 200 || m->status == 204 || m->status == 304;
+        return !m->is_chunked && !m->body.has_length;
+    return m->is_answer_to_head || m->status < 200 || m->status == 204 || m->status == 304 ||
+           (m->is_answer_to_connect && m->status < 300);
 }
 
 /* After the headers: finds out how the body is delimited. */
-static int begin_body(struct tc_http1_message *m, struct tc_error *err)
+static int begin_body(struct tc_http1_message *m)
 {
     m->head_len = m->raw.len;
     if (has_no_body(m)) {
         m->state = TC_HTTP1_DONE;
     } else if (m->is_chunked) {
         m->state = TC_HTTP1_CHUNK_SIZE;
-    } else if (!m->has_length) {
+    } else if (!m->body.has_length) {
         m->state = TC_HTTP1_REST;
         m->left = UINT64_MAX;
     } else {
+        m->left = m->body.length;
         m->state = m->left > 0 ? TC_HTTP1_BODY : TC_HTTP1_DONE;
-        if (m->left > TC_HTTP1_MESSAGE_MAX)
-            return tc_error_set(err, TC_ELIMIT, "a message of HTTP exceeds %zu bytes", TC_HTTP1_MESSAGE_MAX);
     }
     return 0;
 }
 
 static int read_chunk_size(struct tc_http1_message *m, struct tc_slice line, struct tc_error *err)
 {
-    if (read_number(line, 16, &m->left) == 0)
+    if (tc_http_read_number(line, 16, &m->left) == 0)
         return reject(err, m, "the size of a chunk", line);
     m->state = m->left > 0 ? TC_HTTP1_CHUNK : TC_HTTP1_TRAILERS;
     if (m->left == 0)
@@ -201,7 +153,7 @@ static int read_line(struct tc_http1_message *m, struct tc_slice line, struct tc
         m->state = TC_HTTP1_HEADERS;
         return m->is_answer ? read_status_line(m, line, err) : read_request_line(m, line, err);
     case TC_HTTP1_HEADERS:
-        return line.len > 0 ? read_header(m, line, err) : begin_body(m, err);
+        return line.len > 0 ? read_header(m, line, err) : begin_body(m);
     case TC_HTTP1_CHUNK_SIZE:
         return read_chunk_size(m, line, err);
     case TC_HTTP1_CHUNK_END:
@@ -218,11 +170,9 @@ static int read_line(struct tc_http1_message *m, struct tc_slice line, struct tc
 }
 
 /* Moves bytes of the body. */
-static int take_body(struct tc_http1_message *m, struct tc_slice *in, struct tc_error *err)
+static int take_body(struct tc_http1_message *m, struct tc_slice *in)
 {
     const struct tc_slice part = {in->data, m->left < in->len ? (size_t)m->left : in->len};
-    if (m->raw.len + part.len > TC_HTTP1_MESSAGE_MAX + TC_HTTP1_HEAD_MAX)
-        return tc_error_set(err, TC_ELIMIT, "a message of HTTP exceeds %zu bytes", TC_HTTP1_MESSAGE_MAX);
     if (tc_bytes_append(&m->raw, part) || (m->state == TC_HTTP1_CHUNK && tc_bytes_append(&m->unframed, part)))
         return TC_EMEMORY;
     *in = (struct tc_slice){in->data + part.len, in->len - part.len};
@@ -240,7 +190,7 @@ int tc_http1_read(struct tc_http1_message *m, struct tc_slice *in, struct tc_err
     int status = 0;
     while (status == 0 && in->len > 0 && m->state != TC_HTTP1_DONE) {
         if (m->state == TC_HTTP1_BODY || m->state == TC_HTTP1_CHUNK || m->state == TC_HTTP1_REST) {
-            status = take_body(m, in, err);
+            status = take_body(m, in);
             continue;
         }
         struct tc_slice line = {NULL, 0};
@@ -256,15 +206,37 @@ struct tc_slice tc_http1_path(const struct tc_http1_message *m)
     return (struct tc_slice){m->raw.data + m->path_at, m->path_len};
 }
 
-struct tc_slice tc_http1_body(const struct tc_http1_message *m)
+static struct tc_slice get_sent_body(const struct tc_http1_message *m)
 {
     if (m->is_chunked || m->head_len == 0)
         return tc_bytes_slice(&m->unframed);
     return (struct tc_slice){m->raw.data + m->head_len, m->raw.len - m->head_len};
 }
 
+struct tc_slice tc_http1_body(const struct tc_http1_message *m)
+{
+    return m->body.coding == TC_CODING_NONE ? get_sent_body(m) : tc_bytes_slice(&m->inflated);
+}
+
+int tc_http1_inflate(struct tc_http1_message *m)
+{
+    return tc_coding_inflate(&m->body.coding, get_sent_body(m), &m->inflated);
+}
+
+void tc_http1_discard_body(struct tc_http1_message *m)
+{
+    const size_t line_len = m->raw.len - m->line_at;
+    memmove(m->raw.data + m->head_len, m->raw.data + m->line_at, line_len);
+    m->line_at = m->head_len;
+    m->raw.len = m->head_len + line_len;
+    m->unframed.len = 0;
+    tc_bytes_shrink(&m->raw, 16 * TC_HTTP1_HEAD_MAX);
+    tc_bytes_shrink(&m->unframed, 16 * TC_HTTP1_HEAD_MAX);
+}
+
 void tc_http1_free(struct tc_http1_message *m)
 {
+    tc_bytes_free(&m->inflated);
     tc_bytes_free(&m->raw);
     tc_bytes_free(&m->unframed);
     *m = (struct tc_http1_message){0};
@@ -326,8 +298,8 @@ static struct tc_slice next_line(struct tc_slice *rest)
     return line;
 }
 
-int tc_http1_rewrite(struct tc_slice head, const struct tc_slice *path, uint16_t status, struct tc_slice body,
-                     struct tc_bytes *out)
+static int rewrite_message(struct tc_slice head, const struct tc_slice *path, uint16_t status, struct tc_slice body,
+                           struct tc_bytes *out)
 {
     bool has_length = false;
     int failed = rewrite_start(next_line(&head), path, status, out);
@@ -335,8 +307,9 @@ int tc_http1_rewrite(struct tc_slice head, const struct tc_slice *path, uint16_t
         const struct tc_slice line = next_line(&head);
         struct tc_slice name = {line.data, 0}, value;
         const bool is_header = split_header(line, &name, &value);
-        const bool is_length = is_header && is_word(name, "content-length");
-        if (is_header && !is_length && !is_word(name, "transfer-encoding") && !is_word(name, "trailer")) {
+        const bool is_length = is_header && tc_http_is_word(name, "content-length");
+        if (is_header && !is_length && !tc_http_is_word(name, "transfer-encoding") &&
+            !tc_http_is_word(name, "trailer")) {
             failed = tc_bytes_append(out, line);
         } else if (is_length && !has_length) {
             has_length = true;
@@ -348,6 +321,18 @@ int tc_http1_rewrite(struct tc_slice head, const struct tc_slice *path, uint16_t
     if (!failed && !has_length)
         failed = append_text(out, "Content-Length") || append_length(out, body.len);
     return failed || append_text(out, "\r\n") || tc_bytes_append(out, body) ? TC_EMEMORY : 0;
+}
+
+int tc_http1_rewrite(struct tc_slice head, const struct tc_slice *path, uint16_t status, struct tc_slice body,
+                     enum tc_coding coding, struct tc_bytes *out)
+{
+    struct tc_bytes packed = {0};
+    if (coding == TC_CODING_NONE)
+        return rewrite_message(head, path, status, body, out);
+    const int failed =
+        tc_coding_deflate(coding, body, &packed) || rewrite_message(head, path, status, tc_bytes_slice(&packed), out);
+    tc_bytes_free(&packed);
+    return failed ? TC_EMEMORY : 0;
 }
 
 int tc_http1_answer(uint16_t status, struct tc_slice body, struct tc_bytes *out)

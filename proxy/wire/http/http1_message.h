@@ -2,10 +2,9 @@
 #ifndef TC_HTTP1_MESSAGE_H
 #define TC_HTTP1_MESSAGE_H
 
-#include "reference/protocol/transport.h"
+#include "body.h"
 
-#define TC_HTTP1_HEAD_MAX    ((size_t)64 << 10) /* bytes of start line and headers, and of trailers */
-#define TC_HTTP1_MESSAGE_MAX ((size_t)64 << 20) /* bytes of a message */
+#define TC_HTTP1_HEAD_MAX ((size_t)64 << 10) /* bytes of start line and headers, and of trailers */
 
 enum tc_http1_state {
     TC_HTTP1_START = 0, /* waiting for the start line */
@@ -22,9 +21,13 @@ enum tc_http1_state {
 /* A message that is read. Zeroed: a request that has not begun. */
 struct tc_http1_message {
     enum tc_http1_state state;
-    bool is_answer;         /* set by the caller */
-    bool is_answer_to_head; /* set by the caller: it has no body, whatever its headers say */
-    bool is_chunked, has_length, expects_continue;
+    bool is_answer;            /* set by the caller */
+    bool is_answer_to_head;    /* set by the caller: it has no body, whatever its headers say */
+    bool is_answer_to_connect; /* set by the caller: with status 2xx it has no body */
+    bool is_chunked;
+    bool is_websocket; /* it has "Upgrade: websocket" */
+    struct tc_body body;
+    struct tc_bytes inflated; /* after tc_http1_inflate, unless body.coding is TC_CODING_NONE */
     uint16_t status;          /* of an answer */
     struct tc_bytes raw;      /* the exact bytes */
     struct tc_bytes unframed; /* the body of a chunked message */
@@ -40,13 +43,17 @@ int tc_http1_read(struct tc_http1_message *m, struct tc_slice *in, struct tc_err
 
 struct tc_slice tc_http1_path(const struct tc_http1_message *m);
 struct tc_slice tc_http1_body(const struct tc_http1_message *m);
+/* Makes tc_http1_body of a complete message the inflated one, if it can be inflated. TC_EMEMORY. */
+int tc_http1_inflate(struct tc_http1_message *m);
+/* Discards the body that was read so far; reading can go on. */
+void tc_http1_discard_body(struct tc_http1_message *m);
 void tc_http1_free(struct tc_http1_message *m);
 
-/* Appends a message with this head and another body. Headers keep their order and spelling, except that
- * Content-Length replaces the old framing. path: of a request; NULL: as in `head`. status: of an answer; 0: as in
+/* Appends a message with this head and another body, which it compresses. Headers keep their order and spelling, except
+ * that Content-Length replaces the old framing. path: of a request; NULL: as in `head`. status: of an answer; 0: as in
  * `head`. TC_EMEMORY. */
 int tc_http1_rewrite(struct tc_slice head, const struct tc_slice *path, uint16_t status, struct tc_slice body,
-                     struct tc_bytes *out);
+                     enum tc_coding coding, struct tc_bytes *out);
 
 /* Appends an answer without further headers. TC_EMEMORY. */
 int tc_http1_answer(uint16_t status, struct tc_slice body, struct tc_bytes *out);

@@ -1,20 +1,20 @@
-/* HTTP/2 on both sides of a pair: the members of the transport's class. */
+/* HTTP/2 on both sides of a pair: the members of its class. */
 #include "http2_parts.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define ROUNDS_MAX 8 /* of writing in one flush; two suffice as a rule */
-#define BACKLOG_MAX                                                                                                    \
-    ((size_t)1 << 20) /* bytes of a flow that wait for their receiver, before the sender has to wait                   \
-                       */
+/* Bytes of a flow that wait for their receiver, before the sender has to wait. */
+#define BACKLOG_MAX ((size_t)1 << 20)
 
 static void http2_destroy(struct tc_transport *t)
 {
-    if (!t)
-        return;
-    nghttp2_session_del(t->sessions[0]);
-    nghttp2_session_del(t->sessions[1]);
+    for (unsigned side = 0; side < 2; side++) {
+        nghttp2_session_del(t->sessions[side]);
+        tc_bytes_free(&t->ends[side].frame);
+        tc_bytes_free(&t->controls[side]);
+    }
     while (t->calls) {
         struct tc_http2_call *call = t->calls;
         t->calls = call->next;
@@ -30,7 +30,7 @@ static struct tc_transport *http2_create(const struct tc_transport_config *confi
     struct tc_transport *t = calloc(1, sizeof *t);
     if (!t)
         return NULL;
-    t->options = config->http ? *config->http : tc_http_defaults;
+    t->options = *config->http;
     if (tc_http2_open_sessions(t)) {
         http2_destroy(t);
         return NULL;
@@ -40,16 +40,30 @@ static struct tc_transport *http2_create(const struct tc_transport_config *confi
 
 /* ---- bytes ---- */
 
-static int write_session(struct tc_transport *t, unsigned side, struct tc_bytes *wire)
+/* Nothing is written to the dialler before the target has spoken: a client takes SETTINGS as a sign of life. */
+static bool is_writable(const struct tc_transport *t, unsigned side)
 {
-    for (;;) {
+    return side == 1 || t->has_settings;
+}
+
+/* A node that has closed its connection would answer further bytes with a reset. A dialler may have closed only its own
+ * direction, and wait for answers. */
+static int write_bytes(const struct tc_transport *t, unsigned side, struct tc_slice bytes, struct tc_transport_io *io)
+{
+    return side == 1 && t->ends[1].has_ended ? 0 : tc_bytes_append(&io->wire[side], bytes);
+}
+
+static int write_session(struct tc_transport *t, unsigned side, struct tc_transport_io *io)
+{
+    while (is_writable(t, side)) {
         const uint8_t *data;
         const ssize_t len = nghttp2_session_mem_send(t->sessions[side], &data);
         if (len <= 0)
             return len < 0 ? TC_EMEMORY : 0;
-        if (tc_bytes_append(wire, (struct tc_slice){data, (size_t)len}))
+        if (write_bytes(t, side, (struct tc_slice){data, (size_t)len}, io))
             return TC_EMEMORY;
     }
+    return 0;
 }
 
 /* Lets the peer send on, unless too much waits for the other side. */
@@ -58,20 +72,33 @@ static void open_window(struct tc_transport *t, struct tc_http2_call *call, unsi
     struct tc_flow *flow = &call->flows[side];
     if (flow->unconsumed == 0 || (flow->out.len - flow->out_at > BACKLOG_MAX && !call->is_closed[!side]))
         return;
-    nghttp2_session_consume(t->sessions[side], call->ids[side], flow->unconsumed);
+    nghttp2_session_consume_stream(t->sessions[side], call->ids[side], flow->unconsumed);
     flow->unconsumed = 0;
 }
 
-/* Frees calls that have ended on both sides. */
-static void sweep_calls(struct tc_transport *t, struct tc_transport_io *io)
+/* True if a complete flow waits for the window of its receiver. */
+static bool is_blocked(const struct tc_transport *t, const struct tc_http2_call *call, unsigned side)
+{
+    const struct tc_flow *flow = &call->flows[side];
+    return flow->is_finished && !flow->is_written && !call->is_closed[!side] && !t->ends[!side].has_ended;
+}
+
+/* Opens windows, passes resets on, and frees calls that have ended on both sides. */
+static int sweep_calls(struct tc_transport *t, struct tc_transport_io *io)
 {
     struct tc_http2_call **at = &t->calls;
-    io->long_waits[0] = io->long_waits[1] = false;
+    io->long_waits[0] = io->long_waits[1] = io->holds_end[0] = io->holds_end[1] = false;
     while (*at) {
         struct tc_http2_call *call = *at;
         for (unsigned side = 0; side < 2; side++) {
+            if (tc_http2_try_flow(t, call, side, io))
+                return TC_EMEMORY;
             open_window(t, call, side);
+            if (call->must_reset[side])
+                tc_http2_reset(t, call, side, call->reset_code);
+            call->must_reset[side] = false;
             io->long_waits[side] |= call->flows[side].message_count > 0;
+            io->holds_end[side] |= is_blocked(t, call, side);
         }
         /* The target answered before the request was complete, and wants no more of it. */
         if (call->is_closed[1] && call->flows[1].is_written)
@@ -83,28 +110,25 @@ static void sweep_calls(struct tc_transport *t, struct tc_transport_io *io)
             at = &call->next;
         }
     }
+    return 0;
 }
 
+/* Resets, PING and GOAWAY follow the messages that came with them. */
 static int http2_flush(struct tc_transport *t, struct tc_transport_io *io)
 {
     bool has_more = true;
     for (int round = 0; has_more && round < ROUNDS_MAX; round++) {
-        if (write_session(t, 1, &io->wire[1]) || write_session(t, 0, &io->wire[0]))
+        if (write_session(t, 1, io) || write_session(t, 0, io) || sweep_calls(t, io))
             return TC_EMEMORY;
-        sweep_calls(t, io); /* may submit resets and window updates */
-        has_more = nghttp2_session_want_write(t->sessions[0]) || nghttp2_session_want_write(t->sessions[1]);
+        has_more = (is_writable(t, 0) && nghttp2_session_want_write(t->sessions[0])) ||
+                   nghttp2_session_want_write(t->sessions[1]);
     }
     for (unsigned side = 0; side < 2; side++) {
-        if (t->long_passed[side] > 0)
-            io->long_passed[side] = t->long_passed[side];
-        t->long_passed[side] = 0;
+        if (write_bytes(t, side, tc_bytes_slice(&t->controls[side]), io))
+            return TC_EMEMORY;
+        t->controls[side].len = 0;
     }
     return 0;
-}
-
-static int http2_start(struct tc_transport *t, struct tc_transport_io *io, struct tc_error *err)
-{
-    return http2_flush(t, io);
 }
 
 static int http2_receive(struct tc_transport *t, unsigned side, struct tc_slice wire, struct tc_transport_io *io,
@@ -112,32 +136,34 @@ static int http2_receive(struct tc_transport *t, unsigned side, struct tc_slice 
 {
     err->code = 0;
     t->complaint[0] = 0;
-    t->frames = &io->frames[side];
+    t->io = io;
     t->err = err;
-    const ssize_t len = nghttp2_session_mem_recv(t->sessions[side], wire.data, wire.len);
-    if (len < 0 && err->code != 0)
-        return err->code;
-    if (len == NGHTTP2_ERR_NOMEM)
-        return TC_EMEMORY;
-    if (len < 0)
-        return tc_error_set(err, TC_EMALFORMED, "not HTTP/2 with prior knowledge: %s", nghttp2_strerror((int)len));
-    const int status = http2_flush(t, io);
+    int status = tc_http2_read(t, side, wire);
+    if (status == 0)
+        status = write_session(t, side, io);
     if (status || t->violated == NGHTTP2_NO_ERROR)
         return status;
     return tc_error_set(err, TC_EMALFORMED, "HTTP/2 was violated: %s",
                         t->complaint[0] ? t->complaint : nghttp2_http2_strerror(t->violated));
 }
 
+static int http2_end(struct tc_transport *t, unsigned side, struct tc_transport_io *io, struct tc_error *err)
+{
+    t->ends[side].has_ended = true;
+    return 0;
+}
+
 /* ---- frames ---- */
 
-/* By its number; a scripted message belongs to the newest stream of its path to which the dialler may still add. */
+/* By its number; a scripted message belongs to the newest gRPC stream of its path to which the dialler may still add.
+ */
 static struct tc_http2_call *find_call(const struct tc_transport *t, const struct tc_http_call *frame)
 {
     for (struct tc_http2_call *call = t->calls; call; call = call->next) {
         if (call->stream == 0 || (frame->stream != 0 && call->stream != frame->stream))
             continue;
         const struct tc_slice path = tc_headers_get(&call->flows[0].head, ":path");
-        const bool is_open = !call->flows[0].has_ended && !call->is_closed[0] && path.len > 0 &&
+        const bool is_open = call->is_grpc && !call->flows[0].has_ended && !call->is_closed[0] && path.len > 0 &&
                              path.len == frame->path.len && memcmp(path.data, frame->path.data, path.len) == 0;
         if (frame->stream != 0 || is_open)
             return call;
@@ -149,12 +175,11 @@ static struct tc_http2_call *find_call(const struct tc_transport *t, const struc
 static int pass_message(struct tc_transport *t, struct tc_http2_call *call, unsigned side, struct tc_slice body)
 {
     struct tc_flow *flow = &call->flows[side];
-    uint64_t long_len;
+    if (flow->long_left > 0)
+        return TC_ELIMIT;
     if (!call->is_grpc && !tc_flow_has(flow, body) && tc_headers_set(&flow->head, "content-length", NULL))
         return TC_EMEMORY;
-    int status = tc_flow_send(flow, call->is_grpc, body, &long_len);
-    if (long_len > 0)
-        t->long_passed[side] = long_len;
+    int status = tc_flow_send(flow, call->is_grpc, body);
     if (status == 0)
         status = tc_http2_settle(t, call, side);
     if (status == 0 && !flow->is_submitted)
@@ -172,7 +197,8 @@ static int send_request(struct tc_transport *t, const struct tc_http_call *reque
 {
     struct tc_http2_call *call = find_call(t, request);
     struct tc_flow *flow = call ? &call->flows[0] : NULL;
-    if (flow && !flow->is_finished && !call->is_answered && (!call->is_closed[1] || !flow->is_submitted))
+    if (flow && !flow->is_finished && !flow->is_flowing && !call->is_answered &&
+        (!call->is_closed[1] || !flow->is_submitted))
         return pass_message(t, call, 0, request->body);
     if (!flow || is_unary(call))
         return tc_http2_call_target(t, request);
@@ -183,7 +209,7 @@ static int send_request(struct tc_transport *t, const struct tc_http_call *reque
 static int send_answer(struct tc_transport *t, const struct tc_http_call *answer)
 {
     struct tc_http2_call *call = find_call(t, answer);
-    if (!call || call->is_closed[0] || call->is_answered || call->flows[1].is_finished)
+    if (!call || call->is_closed[0] || call->is_answered || call->flows[1].is_finished || call->flows[1].is_flowing)
         return TC_EUNSUPPORTED;
     if (!call->flows[1].has_head)
         return is_unary(call) ? tc_http2_answer(t, call, &answer->body) : TC_EUNSUPPORTED;
@@ -197,7 +223,9 @@ static int http2_send(struct tc_transport *t, unsigned side, struct tc_slice fra
     struct tc_http_call call;
     if (tc_call_read(frame, &call))
         return TC_EMALFORMED;
-    if ((call.part == TC_CALL_REQUEST) != (side == 1))
+    if (call.stream == TC_CALL_PASSED)
+        return 0;
+    if (call.part != (side == 1 ? TC_CALL_REQUEST : TC_CALL_ANSWER))
         return TC_EUNSUPPORTED;
     return side == 1 ? send_request(t, &call) : send_answer(t, &call);
 }
@@ -220,26 +248,13 @@ static void http2_drop_waiting(struct tc_transport *t, unsigned side)
     }
 }
 
-static bool http2_is_open(const struct tc_transport *t)
-{
-    return true;
-}
-
-static const uint8_t *http2_get_key(const struct tc_transport *t, unsigned side)
-{
-    return NULL;
-}
-
-const struct tc_transport_class tc_http2_transport = {
-    .name = "http2",
+const struct tc_transport_class tc_http2_version = {
     .create = http2_create,
-    .start = http2_start,
     .receive = http2_receive,
     .send = http2_send,
     .flush = http2_flush,
     .drop_waiting = http2_drop_waiting,
     .drop = http2_drop,
-    .open = http2_is_open,
-    .peer = http2_get_key,
+    .end = http2_end,
     .destroy = http2_destroy,
 };

@@ -104,6 +104,18 @@ void tc_http2_reset(struct tc_transport *t, struct tc_http2_call *call, unsigned
         nghttp2_submit_rst_stream(t->sessions[side], NGHTTP2_FLAG_NONE, call->ids[side], code);
 }
 
+int tc_http2_send_interim(struct tc_transport *t, const struct tc_http2_call *call, const struct tc_headers *head)
+{
+    if (call->is_closed[0] || call->flows[1].is_submitted)
+        return 0;
+    nghttp2_nv *list = tc_headers_list(head);
+    const int status =
+        list ? nghttp2_submit_headers(t->sessions[0], NGHTTP2_FLAG_NONE, call->ids[0], NULL, list, head->count, NULL)
+             : NGHTTP2_ERR_NOMEM;
+    free(list);
+    return status == NGHTTP2_ERR_NOMEM ? TC_EMEMORY : 0;
+}
+
 /* ---- ends ---- */
 
 /* The headers and trailers of an answer that is made here. */
@@ -115,6 +127,7 @@ static int make_answer_heads(const struct tc_transport *t, const struct tc_http2
     tc_headers_free(&flow->trailers);
     if (!flow->is_submitted) {
         tc_headers_free(&flow->head);
+        flow->body = (struct tc_body){0};
         snprintf(number, sizeof number, "%03u", is_dropped && !call->is_grpc ? t->options.dropped_status : 200u);
         status = tc_headers_add_text(&flow->head, ":status", number);
         if (status == 0 && call->is_grpc)
@@ -130,14 +143,15 @@ int tc_http2_answer(struct tc_transport *t, struct tc_http2_call *call, const st
 {
     static const struct tc_slice empty = {NULL, 0};
     struct tc_flow *flow = &call->flows[1];
-    uint64_t long_len;
     call->is_answered = true;
     if (!flow->has_ended)
         tc_http2_reset(t, call, 1, NGHTTP2_CANCEL);
-    int status = make_answer_heads(t, call, flow, !body);
     tc_flow_forget(flow);
+    if (!body && (call->is_grpc ? t->options.dropped_grpc_status : t->options.dropped_status) == TC_HTTP_SILENT)
+        return 0;
+    int status = make_answer_heads(t, call, flow, !body);
     if (status == 0 && (body || (call->is_grpc && t->options.dropped_grpc_status == 0)))
-        status = tc_flow_send(flow, call->is_grpc, body ? *body : empty, &long_len);
+        status = tc_flow_send(flow, call->is_grpc, body ? *body : empty);
     flow->is_finished = true;
     if (status == 0 && !flow->is_submitted)
         status = tc_http2_submit(t, call, 1);
@@ -188,13 +202,13 @@ int tc_http2_call_target(struct tc_transport *t, const struct tc_http_call *requ
     if (!call)
         return TC_EMEMORY;
     struct tc_flow *flow = &call->flows[0];
-    uint64_t long_len;
     if (make_request_head(t, request->path, &flow->head))
         return TC_EMEMORY;
     call->is_grpc = tc_http2_is_grpc(&flow->head);
+    flow->body = tc_headers_read_body(&flow->head);
     if (!call->is_grpc && tc_headers_set(&flow->head, "content-length", NULL))
         return TC_EMEMORY;
-    if (tc_flow_send(flow, call->is_grpc, request->body, &long_len))
+    if (tc_flow_send(flow, call->is_grpc, request->body))
         return TC_EMEMORY;
     flow->has_ended = flow->is_finished = true;
     return tc_http2_submit(t, call, 0);

@@ -6,23 +6,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-int tc_flow_keep(struct tc_flow *flow, struct tc_slice body, bool is_packed, bool is_long)
+int tc_flow_keep(struct tc_flow *flow, struct tc_flow_message message, struct tc_slice body)
 {
     if (flow->message_count == flow->message_size) {
         const size_t size = flow->message_size ? flow->message_size * 2 : 4;
         struct tc_flow_message *messages = realloc(flow->messages, size * sizeof *messages);
-        if (!messages)
+        if (!messages) {
+            tc_bytes_free(&message.packed);
             return TC_EMEMORY;
+        }
         flow->messages = messages;
         flow->message_size = size;
     }
-    struct tc_flow_message *kept = &flow->messages[flow->message_count];
-    /* The frame of a long message has no body. */
-    *kept = (struct tc_flow_message){.hash = tc_random_fold_bytes(1, is_long ? (struct tc_slice){NULL, 0} : body),
-                                     .is_packed = is_packed};
-    if (is_long && tc_bytes_append(&kept->whole, body))
-        return TC_EMEMORY;
-    flow->message_count++;
+    message.hash = tc_random_fold_bytes(1, body);
+    flow->messages[flow->message_count++] = message;
     flow->received++;
     return 0;
 }
@@ -40,12 +37,12 @@ bool tc_flow_has(struct tc_flow *flow, struct tc_slice body)
     return find_message(flow, tc_random_fold_bytes(1, body)) != NULL;
 }
 
-/* Removes it, and keeps in mind that it was compressed: the engine may send it again. */
+/* Removes it, and keeps in mind if its frame is compressed: the engine may send it again. */
 static void remove_message(struct tc_flow *flow, struct tc_flow_message *message)
 {
-    if (message->is_packed)
+    if ((message->flags & 1) && message->packed.len == 0)
         flow->packed_kept[flow->packed_next++ % TC_HTTP2_PACKED_KEPT] = message->hash;
-    tc_bytes_free(&message->whole);
+    tc_bytes_free(&message->packed);
     flow->message_count--;
     memmove(message, message + 1, (size_t)(flow->messages + flow->message_count - message) * sizeof *message);
 }
@@ -66,10 +63,10 @@ static bool was_packed(const struct tc_flow *flow, uint64_t hash)
     return false;
 }
 
-static int append_message(struct tc_flow *flow, bool is_grpc, bool is_packed, struct tc_slice body)
+static int append_message(struct tc_flow *flow, bool is_grpc, uint8_t flags, struct tc_slice body)
 {
-    const uint8_t prefix[5] = {is_packed, (uint8_t)(body.len >> 24), (uint8_t)(body.len >> 16),
-                               (uint8_t)(body.len >> 8), (uint8_t)body.len};
+    const uint8_t prefix[5] = {flags, (uint8_t)(body.len >> 24), (uint8_t)(body.len >> 16), (uint8_t)(body.len >> 8),
+                               (uint8_t)body.len};
     if (!tc_bytes_reserve(&flow->out, sizeof prefix + body.len))
         return TC_EMEMORY;
     flow->sent++;
@@ -77,25 +74,28 @@ static int append_message(struct tc_flow *flow, bool is_grpc, bool is_packed, st
     return failed ? TC_EMEMORY : tc_bytes_append(&flow->out, body);
 }
 
-int tc_flow_send(struct tc_flow *flow, bool is_grpc, struct tc_slice body, uint64_t *long_len)
+/* Each message of gRPC says whether it is compressed, so a new one need not be. A plain body has its headers' coding.
+ */
+static int append_new(struct tc_flow *flow, bool is_grpc, uint8_t flags, struct tc_slice body)
+{
+    if (is_grpc)
+        return append_message(flow, true, flags, body);
+    flow->sent++;
+    return tc_coding_deflate(flow->body.coding, body, &flow->out);
+}
+
+int tc_flow_send(struct tc_flow *flow, bool is_grpc, struct tc_slice body)
 {
     const uint64_t hash = tc_random_fold_bytes(1, body);
     struct tc_flow_message *message = find_message(flow, hash);
-    *long_len = 0;
     /* The changed message of a unary call: there is no other. */
-    if (!message && flow->has_ended && flow->received == 1 && flow->message_count == 1) {
+    if (!message && flow->has_ended && flow->received == 1 && flow->message_count == 1)
         remove_message(flow, flow->messages);
-        return append_message(flow, is_grpc, false, body);
-    }
     if (!message)
-        return append_message(flow, is_grpc, was_packed(flow, hash), body);
-    struct tc_bytes whole = message->whole;
-    const bool is_packed = message->is_packed;
-    message->whole = (struct tc_bytes){0};
+        return append_new(flow, is_grpc, was_packed(flow, hash), body);
+    const int status = append_message(flow, is_grpc, message->flags,
+                                      message->packed.len > 0 ? tc_bytes_slice(&message->packed) : body);
     remove_message(flow, message);
-    *long_len = whole.len;
-    const int status = append_message(flow, is_grpc, is_packed, whole.len > 0 ? tc_bytes_slice(&whole) : body);
-    tc_bytes_free(&whole);
     return status;
 }
 

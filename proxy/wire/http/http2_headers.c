@@ -27,6 +27,8 @@ int tc_headers_add(struct tc_headers *headers, struct tc_slice name, struct tc_s
 {
     const uint32_t lens[2] = {(uint32_t)name.len, (uint32_t)value.len};
     const size_t size = ENTRY_HEAD + name.len + value.len;
+    if (headers->bytes.len + size > TC_HTTP2_HEADERS_MAX)
+        return TC_ELIMIT;
     uint8_t *entry = tc_bytes_reserve(&headers->bytes, size);
     if (!entry)
         return TC_EMEMORY;
@@ -74,7 +76,19 @@ bool tc_http2_is_grpc(const struct tc_headers *headers)
 {
     static const char grpc[] = "application/grpc";
     const struct tc_slice type = tc_headers_get(headers, "content-type");
-    return type.len >= sizeof grpc - 1 && memcmp(type.data, grpc, sizeof grpc - 1) == 0;
+    const size_t len = sizeof grpc - 1;
+    return type.len >= len && memcmp(type.data, grpc, len) == 0 && (type.len == len || type.data[len] != '-');
+}
+
+struct tc_body tc_headers_read_body(const struct tc_headers *headers)
+{
+    struct tc_body body = {0};
+    struct header header;
+    for (size_t at = 0; at < headers->bytes.len; at += header.size) {
+        header = read_header(headers, at);
+        tc_body_read_header(&body, header.name, header.value); /* a wrong length is for the receiver to reject */
+    }
+    return body;
 }
 
 int tc_headers_set(struct tc_headers *headers, const char *name, const struct tc_slice *value)

@@ -28,62 +28,23 @@ static int fail(const struct tc_http2_end *end, int status, const char *reason)
 
 static int check(const struct tc_http2_end *end, int status)
 {
+    if (status == TC_ELIMIT)
+        return fail(end, status, "headers of HTTP/2 exceed 1 MiB, or a path 65535 bytes");
     return status ? fail(end, status, tc_error_text(status)) : 0;
 }
 
-/* ---- messages ---- */
-
-static int hand_out(struct tc_http2_end *end, struct tc_http2_call *call, struct tc_slice body, bool is_packed)
-{
-    struct tc_transport *t = end->t;
-    struct tc_http_call frame = {.part = end->side == 0 ? TC_CALL_REQUEST : TC_CALL_ANSWER,
-                                 .stream = call->stream,
-                                 .path = tc_headers_get(&call->flows[0].head, ":path"),
-                                 .body = body};
-    const struct tc_slice status = tc_headers_get(&call->flows[1].head, ":status");
-    for (size_t i = 0; end->side == 1 && i < status.len && i < 3; i++)
-        frame.status = (uint16_t)(frame.status * 10 + (status.data[i] - '0'));
-    bool is_long;
-    const int failed = tc_call_append(frame, t->frames, &is_long);
-    return failed ? failed : tc_flow_keep(&call->flows[end->side], body, is_packed, is_long);
-}
-
-/* Each message of gRPC has a prefix: 1 byte, which says whether it is compressed, and 4 bytes of length. */
-static int read_messages(struct tc_http2_end *end, struct tc_http2_call *call)
-{
-    struct tc_bytes *in = &call->flows[end->side].in;
-    size_t at = 0;
-    int status = 0;
-    while (status == 0 && in->len - at >= 5) {
-        const uint8_t *prefix = in->data + at;
-        const size_t len =
-            (size_t)prefix[1] << 24 | (size_t)prefix[2] << 16 | (size_t)prefix[3] << 8 | (size_t)prefix[4];
-        if (len > TC_HTTP2_MESSAGE_MAX)
-            return TC_ELIMIT;
-        if (in->len - at - 5 < len)
-            break;
-        status = hand_out(end, call, (struct tc_slice){prefix + 5, len}, prefix[0] & 1);
-        at += 5 + len;
-    }
-    tc_bytes_drop(in, at);
-    return status;
-}
-
+/* The window of the connection opens at once, so that a stream with a slow reader does not hold up the others. */
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *data, size_t len, void *user)
 {
     struct tc_http2_end *end = user;
     struct tc_http2_call *call = get_call(end, id);
+    nghttp2_session_consume_connection(session, len);
     if (is_discarded(end, call)) {
-        nghttp2_session_consume(session, id, len);
+        nghttp2_session_consume_stream(session, id, len);
         return 0;
     }
-    struct tc_flow *flow = &call->flows[end->side];
-    flow->unconsumed += len;
-    if (flow->in.len + len > TC_HTTP2_MESSAGE_MAX + 5)
-        return fail(end, TC_ELIMIT, "a message of HTTP/2 is too long");
-    if (tc_bytes_append(&flow->in, (struct tc_slice){data, len}))
-        return check(end, TC_EMEMORY);
-    return call->is_grpc ? check(end, read_messages(end, call)) : 0;
+    call->flows[end->side].unconsumed += len;
+    return check(end, tc_http2_read_data(end->t, call, end->side, (struct tc_slice){data, len}));
 }
 
 /* ---- headers ---- */
@@ -96,7 +57,7 @@ static int on_begin(nghttp2_session *session, const nghttp2_frame *frame, void *
     struct tc_http2_call *call = tc_http2_add_call(end->t);
     if (!call)
         return check(end, TC_EMEMORY);
-    end->t->last_stream += end->t->last_stream == UINT32_MAX ? 2 : 1;
+    end->t->last_stream = tc_call_next_stream(end->t->last_stream);
     call->stream = end->t->last_stream;
     call->ids[0] = frame->hd.stream_id;
     call->is_closed[0] = false;
@@ -113,6 +74,8 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
         return 0;
     struct tc_flow *flow = &call->flows[end->side];
     struct tc_headers *headers = flow->has_head ? &flow->trailers : &flow->head;
+    if (name_len == 5 && memcmp(name, ":path", 5) == 0 && value_len > UINT16_MAX)
+        return check(end, TC_ELIMIT);
     return check(end, tc_headers_add(headers, (struct tc_slice){name, name_len}, (struct tc_slice){value, value_len},
                                      flags & NGHTTP2_NV_FLAG_NO_INDEX));
 }
@@ -128,59 +91,80 @@ static int keep_pattern(struct tc_transport *t, const struct tc_headers *head)
     return tc_headers_copy(head, &t->patterns[t->pattern_count++ % TC_HTTP2_PATHS_MAX]);
 }
 
-/* The end of a stream, which is also the end of a plain body. */
-static int end_flow(struct tc_http2_end *end, struct tc_http2_call *call)
+static int pass_interim(struct tc_transport *t, struct tc_http2_call *call)
 {
-    struct tc_flow *flow = &call->flows[end->side];
-    int status = 0;
-    flow->has_ended = true;
-    if (!call->is_grpc) {
-        status = hand_out(end, call, tc_bytes_slice(&flow->in), false);
-        tc_bytes_free(&flow->in);
-    }
-    return status ? status : tc_http2_settle(end->t, call, end->side);
+    struct tc_headers *head = &call->flows[1].head;
+    const bool is_repeated = call->is_continued && tc_http_is_word(tc_headers_get(head, ":status"), "100");
+    const int status = is_repeated ? 0 : tc_http2_send_interim(t, call, head);
+    tc_headers_free(head);
+    return status;
 }
 
-/* Headers of gRPC are passed on at once, because a stream may wait for them; plain ones together with their body. */
+/* The target sees a request that is collected only when it is complete, so it cannot ask for the body. */
+static int send_continue(struct tc_transport *t, struct tc_http2_call *call)
+{
+    struct tc_headers head = {0};
+    int status = tc_headers_add_text(&head, ":status", "100");
+    if (status == 0)
+        status = tc_http2_send_interim(t, call, &head);
+    tc_headers_free(&head);
+    call->is_continued = true;
+    return status;
+}
+
+/* Headers of gRPC are passed on at once, because a stream may wait for them; plain ones when their body is. */
 static int handle_headers(struct tc_http2_end *end, struct tc_http2_call *call, bool is_last)
 {
+    struct tc_transport *t = end->t;
     struct tc_flow *flow = &call->flows[end->side];
-    const struct tc_slice status = tc_headers_get(&flow->head, ":status");
-    if (flow->has_head)
-        return 0;                                                    /* trailers */
-    if (end->side == 1 && status.len > 0 && status.data[0] == '1') { /* an interim answer */
-        tc_headers_free(&flow->head);
+    const struct tc_slice code = tc_headers_get(&flow->head, ":status");
+    if (flow->has_head) /* trailers */
         return 0;
-    }
+    if (end->side == 1 && code.len > 0 && code.data[0] == '1' && !is_last)
+        return pass_interim(t, call);
     flow->has_head = true;
+    flow->body = tc_headers_read_body(&flow->head);
+    flow->body.since_ns = t->io->now_ns;
     if (end->side == 0) {
         call->is_grpc = tc_http2_is_grpc(&flow->head);
-        if (keep_pattern(end->t, &flow->head))
+        if (keep_pattern(t, &flow->head))
             return TC_EMEMORY;
+    } else {
+        flow->body.is_stream |= call->flows[0].is_flowing && !call->flows[0].has_ended;
     }
-    flow->is_finished = is_last && call->is_grpc;
-    return call->is_grpc ? tc_http2_submit(end->t, call, end->side) : 0;
+    if (call->is_grpc) {
+        flow->is_finished = is_last;
+        return tc_http2_submit(t, call, end->side);
+    }
+    const int status = is_last ? 0 : tc_http2_try_flow(t, call, end->side, t->io);
+    const bool is_waiting = end->side == 0 && flow->body.expects_continue && !is_last && !flow->is_flowing;
+    return status == 0 && is_waiting ? send_continue(t, call) : status;
 }
 
 /* ---- frames ---- */
 
-/* The other side sees the same. The first of two, in a graceful end, names no last stream. */
-static void pass_goaway(struct tc_http2_end *end, const nghttp2_goaway *goaway)
+/* The dialler learns the target's limits and abilities. Windows and header tables are each session's own. */
+static int pass_settings(struct tc_transport *t, const nghttp2_settings *settings)
 {
-    nghttp2_session *to = end->t->sessions[!end->side];
-    end->t->has_goaway[!end->side] = true;
-    if (end->side == 1 && goaway->last_stream_id == INT32_MAX)
-        nghttp2_submit_shutdown_notice(to);
-    else
-        nghttp2_submit_goaway(to, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(to), goaway->error_code,
-                              goaway->opaque_data, goaway->opaque_data_len);
+    nghttp2_settings_entry passed[8];
+    size_t count = 0;
+    t->has_settings = true;
+    for (size_t i = 0; i < settings->niv && count < sizeof passed / sizeof *passed; i++) {
+        const nghttp2_settings_entry entry = settings->iv[i];
+        if (entry.settings_id == NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE ||
+            entry.settings_id == NGHTTP2_SETTINGS_ENABLE_CONNECT_PROTOCOL ||
+            (entry.settings_id == NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS && entry.value < TC_HTTP2_CALLS_MAX))
+            passed[count++] = entry;
+    }
+    const int status = count > 0 ? nghttp2_submit_settings(t->sessions[0], NGHTTP2_FLAG_NONE, passed, count) : 0;
+    return status == NGHTTP2_ERR_NOMEM ? TC_EMEMORY : 0;
 }
 
 static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
     struct tc_http2_end *end = user;
-    if (frame->hd.type == NGHTTP2_GOAWAY)
-        pass_goaway(end, &frame->goaway);
+    if (frame->hd.type == NGHTTP2_SETTINGS && end->side == 1)
+        return check(end, pass_settings(end->t, &frame->settings));
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA)
         return 0;
     struct tc_http2_call *call = get_call(end, frame->hd.stream_id);
@@ -189,7 +173,7 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
     const bool is_last = frame->hd.flags & NGHTTP2_FLAG_END_STREAM;
     int status = frame->hd.type == NGHTTP2_HEADERS ? handle_headers(end, call, is_last) : 0;
     if (status == 0 && is_last)
-        status = end_flow(end, call);
+        status = tc_http2_end_flow(end->t, call, end->side);
     return check(end, status);
 }
 
@@ -203,10 +187,13 @@ static int on_close(nghttp2_session *session, int32_t id, uint32_t code, void *u
     call->is_closed[end->side] = true;
     if (is_discarded(end, call))
         return 0;
-    if (end->side == 0 && !(call->flows[0].is_finished && call->flows[1].has_ended))
-        tc_http2_reset(end->t, call, 1, code == NGHTTP2_NO_ERROR ? NGHTTP2_CANCEL : code);
-    else if (end->side == 1 && !call->flows[1].has_ended)
-        tc_http2_reset(end->t, call, 0, call->is_refused ? NGHTTP2_REFUSED_STREAM : code);
+    if (end->side == 0 && !(call->flows[0].is_finished && call->flows[1].has_ended)) {
+        call->must_reset[1] = true;
+        call->reset_code = code == NGHTTP2_NO_ERROR ? NGHTTP2_CANCEL : code;
+    } else if (end->side == 1 && !call->flows[1].has_ended) {
+        call->must_reset[0] = true;
+        call->reset_code = call->is_refused ? NGHTTP2_REFUSED_STREAM : code;
+    }
     return 0;
 }
 
@@ -223,7 +210,8 @@ static int on_not_sent(nghttp2_session *session, const nghttp2_frame *frame, int
 static int on_sent(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
     struct tc_http2_end *end = user;
-    if (frame->hd.type == NGHTTP2_GOAWAY && !end->t->has_goaway[end->side])
+    end->t->has_written_data |= frame->hd.type == NGHTTP2_DATA && end->side == 0;
+    if (frame->hd.type == NGHTTP2_GOAWAY)
         end->t->violated = frame->goaway.error_code;
     return 0;
 }
@@ -258,7 +246,8 @@ static int open_session(struct tc_transport *t, unsigned side, const nghttp2_ses
                   : (nghttp2_settings_entry){NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
     };
     nghttp2_session **session = &t->sessions[side];
-    t->ends[side] = (struct tc_http2_end){t, side};
+    t->ends[side] =
+        (struct tc_http2_end){.t = t, .side = side, .payload_left = side == 0 ? NGHTTP2_CLIENT_MAGIC_LEN : 0};
     const int status = side == 0 ? nghttp2_session_server_new2(session, callbacks, &t->ends[side], option)
                                  : nghttp2_session_client_new2(session, callbacks, &t->ends[side], option);
     if (status || nghttp2_submit_settings(*session, NGHTTP2_FLAG_NONE, settings, 2) ||
@@ -276,6 +265,9 @@ int tc_http2_open_sessions(struct tc_transport *t)
         goto out_free;
     set_callbacks(callbacks);
     nghttp2_option_set_no_auto_window_update(option, 1);
+    /* What headers mean is for the nodes to judge: gRPC libraries send and accept values that RFC 9113 forbids. */
+    nghttp2_option_set_no_http_messaging(option, 1);
+    nghttp2_option_set_max_send_header_block_length(option, 2 * TC_HTTP2_HEADERS_MAX);
     /* Clients cancel the calls that a quorum made superfluous. The library's own limit would also read the clock. */
     nghttp2_option_set_stream_reset_rate_limit(option, UINT64_MAX, UINT64_MAX);
     status = open_session(t, 0, callbacks, option);
