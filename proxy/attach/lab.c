@@ -13,7 +13,7 @@ struct tc_run_lab {
     struct tc_commands *commands;
     struct tc_lab_names names;
     uint32_t n;
-    struct tc_endpoint endpoints[TC_REPLICAS_MAX];
+    struct tc_endpoint endpoints[TC_LAB_MEMBERS_MAX]; /* of the replicas, then of the clients */
     char addresses[TC_REPLICAS_MAX][TC_ENDPOINT_TEXT_MAX], rpc[TC_REPLICAS_MAX][TC_ENDPOINT_TEXT_MAX];
 };
 
@@ -59,13 +59,36 @@ static struct tc_endpoint choose_client_address(const struct tc_run_lab *lab)
     return address;
 }
 
+static int find_client_address(struct tc_run_lab *lab, const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    struct tc_endpoint *address = &lab->endpoints[lab->n];
+    if (!spec->client_address[0]) {
+        *address = choose_client_address(lab);
+        return 0;
+    }
+    if (tc_lab_names_find(&lab->names, spec->client_address, address, err) < 0)
+        return tc_error_wrap(err, "%s: load.address", spec->path);
+    for (uint32_t i = 0; i < lab->n; i++)
+        if (tc_endpoint_equal(address, &lab->endpoints[i]))
+            return tc_error_set(err, TC_EUSAGE, "%s: load.address: expected one of its own, found replica %u's, %s",
+                                spec->path, i, spec->client_address);
+    if (tc_endpoint_is_loopback(address) == tc_endpoint_is_loopback(&lab->endpoints[0]) &&
+        (tc_endpoint_is_loopback(address) || address->address.ss_family == lab->endpoints[0].address.ss_family))
+        return 0;
+    return tc_error_set(err, TC_EUSAGE,
+                        "%s: load.address: expected an address of the same kind as the replicas' %s (loopback, IPv4 or "
+                        "IPv6; a name is IPv4), found %s",
+                        spec->path, spec->nodes[0].address, spec->client_address);
+}
+
 static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *spec, struct tc_error *err)
 {
     struct tc_lab_member members[TC_LAB_MEMBERS_MAX] = {0};
     int status = find_addresses(lab, spec, err);
-    for (uint32_t i = 0; i < lab->n; i++)
+    if (status == 0)
+        status = find_client_address(lab, spec, err);
+    for (uint32_t i = 0; i <= lab->n; i++)
         members[i].address = lab->endpoints[i];
-    members[lab->n].address = choose_client_address(lab);
     if (status == 0)
         status = tc_lab_open(members, lab->n + 1, &lab->lab, err);
     return status < 0 ? status : tc_lab_names_write(&lab->names, tc_commands_scratch(lab->commands), err);
@@ -99,6 +122,7 @@ void tc_run_lab_close(struct tc_run_lab *lab)
 {
     if (!lab)
         return;
+    tc_run_lab_ports_close();
     tc_lab_close(lab->lab);
     tc_commands_free(lab->commands);
     free(lab);
@@ -201,31 +225,24 @@ int tc_run_lab_listen(struct tc_run_nodes *nodes, struct tc_live_listener *liste
     return status;
 }
 
-bool tc_run_lab_is_local(const struct tc_run_lab *lab)
+struct tc_lab *tc_run_lab_network(const struct tc_run_lab *lab)
 {
-    return tc_endpoint_is_loopback(&lab->endpoints[0]);
-}
-
-int tc_run_lab_listen_for(struct tc_run_nodes *nodes, uint16_t from, struct tc_endpoint *address, struct tc_error *err)
-{
-    return tc_lab_listen(nodes->lab->lab, from, address, err);
+    return lab->lab;
 }
 
 int tc_run_lab_connect(void *self, uint16_t from, uint16_t to, struct tc_error *err)
 {
     struct tc_run_lab *lab = ((struct tc_run_nodes *)self)->lab;
-    return tc_lab_connect(lab->lab, to, find_member(lab, from), &lab->endpoints[to], err);
+    struct tc_endpoint address = lab->endpoints[to];
+    if (tc_run_lab_is_made(lab))
+        (void)tc_run_lab_find_link(to, &address);
+    return tc_lab_connect(lab->lab, to, find_member(lab, from), &address, err);
 }
 
 int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *address)
 {
     const struct tc_run_nodes *nodes = self;
     return tc_lab_socket(nodes->lab->lab, node, address);
-}
-
-bool tc_run_lab_failed_dial(struct tc_run_lab *lab, uint16_t node, struct tc_lab_dial *dial)
-{
-    return tc_lab_failed_dial(lab->lab, node, dial);
 }
 
 /* ---- processes ---- */

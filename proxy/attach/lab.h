@@ -23,25 +23,28 @@ int tc_run_lab_join(struct tc_run_nodes *nodes, const int *pids, const struct tc
 int tc_run_lab_divert(struct tc_run_nodes *nodes, enum tc_lab_half pairs, struct tc_error *err);
 void tc_run_lab_restore(struct tc_run_nodes *nodes);
 
-/* True if the replicas meet at the loopback address, with a port each. */
-bool tc_run_lab_is_local(const struct tc_run_lab *lab);
-
-/* Listens where `from` (the number of replicas: the clients) arrives when it dials `address`. As tc_listen_open. */
-int tc_run_lab_listen_for(struct tc_run_nodes *nodes, uint16_t from, struct tc_endpoint *address, struct tc_error *err);
+struct tc_lab *tc_run_lab_network(const struct tc_run_lab *lab); /* borrowed */
 
 /* The address of a replica, and of its RPC ("": none), as numbers. */
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node);
 const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node);
-const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint16_t node);
+const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint16_t node); /* n: the clients */
 
 /* Opens a listener for each dialler and destination, and one for each replica on this machine's loopback, for clients.
  * `listeners` has room for n * (n + 1). Errors as tc_listen_open. */
 int tc_run_lab_listen(struct tc_run_nodes *nodes, struct tc_live_listener *listeners, size_t *count,
                       struct tc_error *err);
 
-/* Opens the relays to the replicas' RPC and other ports: from each other's networks, and from this machine's loopback,
- * and fills them into the configuration. Errors as above. */
-int tc_run_lab_relays(struct tc_run_nodes *nodes, struct tc_live_config *config, struct tc_error *err);
+/* For struct tc_live_config: in a laboratory that turncoat made, every port of a node is reached from the others. {0}
+ * for other clusters. */
+struct tc_live_network tc_run_lab_ports_network(const struct tc_run_nodes *nodes);
+/* Call it once nodes->live is open, before the nodes start. It also offers the replicas' rpc and ports on this
+ * machine's loopback. Errors as above. */
+int tc_run_lab_ports_open(struct tc_run_nodes *nodes, struct tc_error *err);
+void tc_run_lab_ports_close(void); /* tc_run_lab_close calls it */
+
+/* Sets where the replica accepts its links: at its address, or for "localhost" perhaps at ::1. False: it does not. */
+bool tc_run_lab_find_link(uint16_t node, struct tc_endpoint *address);
 
 /* Prints where on this machine's loopback the replicas can be reached. */
 void tc_run_lab_show(const struct tc_run_nodes *nodes);
@@ -60,7 +63,7 @@ int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err);
 /* The clients' command follows when all are ready: ready.c. {0} for a cluster without commands. */
 struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes);
 
-/* A set of TCP ports. */
+/* A set of ports. */
 struct tc_run_ports {
     uint8_t bits[8192];
 };
@@ -77,8 +80,13 @@ void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports);
  * application. 0: none has any, or no command was started. */
 pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node);
 
-/* As tc_lab_failed_dial, for a replica in a laboratory that turncoat made. */
-bool tc_run_lab_failed_dial(struct tc_run_lab *lab, uint16_t node, struct tc_lab_dial *dial);
+/* The next of the replica's first 32 different dials that failed or were for no link; false: there is none. In a
+ * laboratory that turncoat made, as the next two. */
+bool tc_run_lab_next_dial(const struct tc_run_nodes *nodes, uint16_t node, struct tc_lab_dial *dial);
+/* True if the dial was refused, but a node at that address has the port, now or at another time. */
+bool tc_run_lab_has_port(const struct tc_run_nodes *nodes, const struct tc_lab_dial *dial);
+/* The ports on which the replica itself listens now, by TCP or UDP. */
+void tc_run_lab_listening(uint16_t node, struct tc_run_ports *ports);
 
 /* Starts the clients' command, if there is one. `nodes` is a struct tc_run_nodes. */
 int tc_run_lab_start_clients(void *nodes, struct tc_error *err);

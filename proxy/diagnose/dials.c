@@ -1,5 +1,5 @@
-/* Programs also dial what they do not need, such as a collector of metrics. So a failed dial counts only if it was for
- * a replica's port, or if a link is missing. */
+/* Programs also dial what they do not need, such as a collector of metrics. So a dial counts only if a link is missing.
+ */
 #include "checks.h"
 
 #include "injectors/reach.h"
@@ -9,26 +9,16 @@
 #include <string.h>
 
 #define INTERVAL_NS UINT64_C(200000000)
-#define EACH_MAX    8   /* dials of one replica that are kept */
-#define READ_MAX    256 /* that are read at once */
+#define EACH_MAX    8 /* dials of one replica that are kept */
 #define WHY_MAX     256
-
-static bool is_same(const struct tc_lab_dial *a, const struct tc_lab_dial *b)
-{
-    return a->kind == b->kind && strcmp(a->name, b->name) == 0 &&
-           memcmp(&a->address.address, &b->address.address, a->address.length) == 0;
-}
 
 static void add_dial(struct tc_run_dials *dials, uint16_t from, const struct tc_lab_dial *dial)
 {
     size_t own = 0;
-    for (size_t i = 0; i < dials->count; i++) {
-        if (dials->list[i].from == from && is_same(&dials->list[i].dial, dial))
-            return;
+    for (size_t i = 0; i < dials->count; i++)
         own += dials->list[i].from == from;
-    }
     if (own < EACH_MAX && dials->count < TC_RUN_DIALS_MAX)
-        dials->list[dials->count++] = (struct tc_run_dial){*dial, from, TC_NODE_NONE, false};
+        dials->list[dials->count++] = (struct tc_run_dial){*dial, from};
 }
 
 static void collect_dials(struct tc_run_checks *checks)
@@ -36,36 +26,9 @@ static void collect_dials(struct tc_run_checks *checks)
     struct tc_lab_dial dial;
     const uint16_t n = (uint16_t)checks->session->cluster.n;
     for (uint16_t node = 0; node < n; node++)
-        for (int i = 0; i < READ_MAX && tc_run_lab_failed_dial(checks->nodes->lab, node, &dial); i++)
-            add_dial(&checks->dials, node, &dial);
-}
-
-/* Finds the dials that were for a port of this replica. It must run. */
-static void find_dials_to(struct tc_run_checks *checks, uint16_t node)
-{
-    const struct tc_endpoint *its = tc_run_lab_endpoint(checks->nodes->lab, node);
-    struct tc_run_ports ports;
-    bool has_ports = false;
-    for (size_t i = checks->dials.examined; i < checks->dials.count; i++) {
-        struct tc_run_dial *d = &checks->dials.list[i];
-        const bool is_refused = d->dial.kind == TC_DIAL_REFUSED,
-                   is_loopback = tc_endpoint_is_loopback(&d->dial.address);
-        const bool is_there = is_loopback ? node == d->from || tc_endpoint_is_loopback(its)
-                                          : tc_endpoint_same_host(&d->dial.address, its);
-        if ((!is_refused && d->dial.kind != TC_DIAL_DATAGRAM) || d->is_harmless || !is_there)
-            continue;
-        const uint16_t port = tc_endpoint_port(&d->dial.address);
-        const bool is_link = port == tc_endpoint_port(its);
-        if (is_refused && !is_link && !has_ports) {
-            tc_run_lab_ports(node, &ports);
-            has_ports = true;
-        }
-        if (!is_link && (is_refused ? !tc_run_ports_has(&ports, port) : is_loopback))
-            continue;
-        /* For "localhost" programs try ::1 before 127.0.0.1, where turncoat listens. */
-        d->is_harmless = node == d->from || (is_refused && is_link);
-        d->to = node;
-    }
+        while (tc_run_lab_next_dial(checks->nodes, node, &dial))
+            if (!tc_run_lab_has_port(checks->nodes, &dial))
+                add_dial(&checks->dials, node, &dial);
 }
 
 static void describe_dial(const struct tc_run_dial *d, uint16_t peer_port, char why[static WHY_MAX])
@@ -76,13 +39,15 @@ static void describe_dial(const struct tc_run_dial *d, uint16_t peer_port, char 
     const int len = d->dial.kind == TC_DIAL_NAME ? 60 : (int)(strrchr(address, ':') - address);
     const uint16_t port = d->dial.kind == TC_DIAL_REFUSED ? tc_endpoint_port(&d->dial.address) : peer_port;
     if (d->dial.kind == TC_DIAL_DATAGRAM)
-        snprintf(why, WHY_MAX, "replica %u sent UDP to %s, but a laboratory carries only TCP", d->from, address);
-    else if (d->to != TC_NODE_NONE)
-        snprintf(
-            why, WHY_MAX,
-            "replica %u could not dial %s: the laboratory does not carry this port of replica %u; add ports = { %u } "
-            "to the cluster file",
-            d->from, address, d->to, port);
+        snprintf(why, WHY_MAX,
+                 "replica %u sent UDP to %s, where no node listens; give the replica that it means this address in the "
+                 "cluster file",
+                 d->from, address);
+    else if (d->dial.kind == TC_DIAL_SERVICE)
+        snprintf(why, WHY_MAX,
+                 "replica %u dialled replica %u only at %s, where attacks and oracles do not see the messages; give "
+                 "replica %u an address with port %u in the cluster file",
+                 d->from, d->dial.member, address, d->dial.member, tc_endpoint_port(&d->dial.address));
     else
         snprintf(why, WHY_MAX,
                  "replica %u could not dial %.*s, which the laboratory does not know; give the replica that it means "
@@ -108,11 +73,15 @@ static bool explain_dials(const struct tc_run_checks *checks, const struct tc_no
     bool found = false;
     for (size_t i = 0; i < checks->dials.count; i++) {
         const struct tc_run_dial *d = &checks->dials.list[i];
-        const uint16_t missed = d->to != TC_NODE_NONE ? d->to : find_missed(checks, apart, d->from);
-        if (d->is_harmless || missed == TC_NODE_NONE || (found && d->to == TC_NODE_NONE))
+        const bool is_service = d->dial.kind == TC_DIAL_SERVICE;
+        const uint16_t missed = is_service ? d->dial.member : find_missed(checks, apart, d->from);
+        const bool counts = is_service
+                                ? tc_nodeset_has(apart, d->from) || tc_nodeset_has(apart, missed)
+                                : !found && missed != TC_NODE_NONE && !tc_run_lab_has_port(checks->nodes, &d->dial);
+        if (!counts)
             continue;
         describe_dial(d, tc_endpoint_port(tc_run_lab_endpoint(checks->nodes->lab, missed)), why);
-        if (d->to != TC_NODE_NONE)
+        if (is_service)
             return true;
         found = true;
     }
@@ -163,12 +132,7 @@ void tc_run_dials_observe(struct tc_run_checks *checks, const struct tc_observat
         return;
     dials->due_ns = o->time_ns + INTERVAL_NS;
     collect_dials(checks);
-    if (o->kind != TC_OBS_PHASE)
-        return;
-    for (uint16_t node = 0; node < n; node++) /* all are ready by now */
-        find_dials_to(checks, node);
-    dials->examined = dials->count;
-    if (o->phase.phase == TC_RUN_DURING)
+    if (o->kind == TC_OBS_PHASE && o->phase.phase == TC_RUN_DURING)
         judge_dials(checks, false);
 }
 

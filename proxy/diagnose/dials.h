@@ -1,4 +1,4 @@
-/* Dials of replicas that failed because the laboratory has only the addresses and ports of the cluster file. What
+/* Dials of replicas that missed a link because the laboratory has only the addresses of the cluster file. What
  * follows from them is no fault of a replica. */
 #ifndef TC_DIAGNOSE_DIALS_H
 #define TC_DIAGNOSE_DIALS_H
@@ -13,13 +13,11 @@ struct tc_run_dials {
     struct tc_run_dial {
         struct tc_lab_dial dial;
         uint16_t from;
-        uint16_t to;          /* the replica that has this address and port; TC_NODE_NONE: none is known to */
-        bool is_harmless;     /* the port is open to `from`: only later, or at another address */
     } list[TC_RUN_DIALS_MAX]; /* the first different ones */
     bool has_request;         /* one reached a replica: without a failed dial, its silence is not for lack of a way */
-    size_t count, examined;   /* examined: the first ones, for which `to` was looked up */
-    uint64_t due_ns;          /* when the laboratory is asked next */
-    struct tc_links linked;   /* replicas that had a connection */
+    size_t count;
+    uint64_t due_ns;                            /* when the laboratory is asked next */
+    struct tc_links linked;                     /* replicas that had a connection */
     struct tc_nodeset reached[TC_REPLICAS_MAX]; /* for each replica, those that it dialled or sent a message to */
 };
 

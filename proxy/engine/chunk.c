@@ -1,6 +1,7 @@
 /* Verdicts on bytes that cannot be split into frames: another protocol, or encryption without keys. The script gets the
  * bytes of each read as one message of type "bytes". Only verdicts that leave the receiver a valid stream are applied:
- * bytes may come later, but in order, or never, if the connection ends. */
+ * bytes may come later, but in order, or never, if the connection ends. A datagram is such a message, too; it can be
+ * lost or overtaken, and its flow goes on. */
 #include "internal.h"
 #include "proxy/base/names.h"
 
@@ -8,6 +9,11 @@
 #include <string.h>
 
 #define CHUNK_KEY UINT64_C(0x6279746573) /* the same for all: random choices depend on the link and the number */
+
+static bool is_datagram(struct tc_engine *e, uint32_t conn)
+{
+    return tc_carries_datagrams(tc_engine_pair(e, conn)->carriage);
+}
 
 static struct tc_message *make_chunk(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_slice bytes)
 {
@@ -48,7 +54,8 @@ static bool delay_chunk(struct tc_engine *e, uint32_t conn, const struct tc_mess
     tc_engine_record_fault(e, m, TC_DELAY, false);
     const uint64_t most_ns = TC_NEVER_NS - 1 - e->now_ns;
     const uint64_t due_ns = e->now_ns + (d->asked_ns < most_ns ? d->asked_ns : most_ns);
-    const int rc = tc_schedule_put(e->schedule, conn + 1, e->now_ns, due_ns, false, m->frame, pending, TC_ITEM_RAW);
+    const bool reorder = d->verb == TC_REORDER && is_datagram(e, conn);
+    const int rc = tc_schedule_put(e->schedule, conn + 1, e->now_ns, due_ns, reorder, m->frame, pending, TC_ITEM_RAW);
     if (rc == 0)
         return true;
     e->out_of_memory |= rc == TC_EMEMORY;
@@ -61,10 +68,12 @@ static bool delay_chunk(struct tc_engine *e, uint32_t conn, const struct tc_mess
 static void drop_chunk(struct tc_engine *e, uint32_t conn, const struct tc_message *m, struct tc_decision *d)
 {
     tc_engine_record_fault(e, m, TC_SEVER, false);
-    if (tc_links_has(&e->linked, m->from, m->to)) /* what it lost comes again only on the next connection */
-        tc_links_add(&e->unsynced, m->from, m->to);
     d->effective = true;
     tc_engine_resolve(e, d);
+    if (is_datagram(e, conn))
+        return;
+    if (tc_links_has(&e->linked, m->from, m->to)) /* what it lost comes again only on the next connection */
+        tc_links_add(&e->unsynced, m->from, m->to);
     tc_engine_pair_down(e, conn, true, true);
 }
 

@@ -24,7 +24,7 @@ struct tc_engine *tc_engine_new(const struct tc_engine_config *config)
     e->protocol = config->protocol;
     e->handler = config->handler;
     e->pending_free = UINT32_MAX;
-    e->sweep_ns = e->settle_ns = TC_NEVER_NS;
+    e->sweep_ns = e->settle_ns = e->whole.due_ns = TC_NEVER_NS;
     e->observations.item_size = TC_POOL_ITEM_SIZE(struct tc_observation);
     e->decisions.item_size = TC_POOL_ITEM_SIZE(struct tc_decision);
     tc_arena_init(&e->arena, TC_STEP_ARENA_MAX);
@@ -134,7 +134,7 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
         tc_engine_dial_failed(e, event);
         break;
     case TC_EV_BYTES:
-        tc_engine_bytes(e, event->conn, event->bytes);
+        tc_engine_input(e, event->conn, event->bytes);
         break;
     case TC_EV_QUEUE:
         tc_engine_queue(e, event->conn, event->queued_bytes);
@@ -193,6 +193,8 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
         tc_engine_deliver_due(e);
     if (!e->ended && e->now_ns >= e->sweep_ns)
         tc_engine_quiet_sweep(e);
+    if (!e->ended && e->now_ns >= e->whole.due_ns)
+        tc_engine_whole_turn(e, false);
     e->faults_dirty |= e->now_ns >= e->settle_ns;
     tc_engine_faults_update(e);
     return tc_engine_output_end(e, out);
@@ -201,7 +203,8 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
 uint64_t tc_engine_deadline_ns(const struct tc_engine *e)
 {
     const uint64_t due_ns = tc_schedule_deadline_ns(e->schedule);
-    const uint64_t own_ns = e->sweep_ns < e->settle_ns ? e->sweep_ns : e->settle_ns;
+    const uint64_t faults_ns = e->sweep_ns < e->settle_ns ? e->sweep_ns : e->settle_ns;
+    const uint64_t own_ns = e->whole.due_ns < faults_ns ? e->whole.due_ns : faults_ns;
     return e->ended ? TC_NEVER_NS : due_ns < own_ns ? due_ns : own_ns;
 }
 

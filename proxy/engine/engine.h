@@ -24,7 +24,8 @@
 #define TC_CONN_PEER(conn) ((conn) ^ 1u)
 
 enum tc_event_kind {
-    TC_EV_ACCEPTED,    /* conn (near side), from (TC_NODE_NONE if only the hello identifies it), to, generation */
+    TC_EV_ACCEPTED,    /* conn (near side), from (TC_NODE_NONE if only the hello identifies it), to, generation,
+                          carriage */
     TC_EV_DIALLED,     /* conn (far side) is connected */
     TC_EV_DIAL_FAILED, /* conn (far side); text: the reason; ours: this machine ran out of a resource, which says
                           nothing about the node */
@@ -57,6 +58,23 @@ enum tc_capture_point {
     TC_CAPTURE_FAR       /* proxy to node */
 };
 
+/* What a pair carries. Cuts apply to all of these. */
+enum tc_carriage {
+    TC_CARRY_LINK = 0, /* a stream with the protocol's messages */
+    TC_CARRY_SERVICE,  /* a stream to another port of a node: neither scripts nor oracles see it */
+    /* UDP between two sockets. Each TC_EV_BYTES and each TC_ACT_WRITE is one datagram, which may be empty. No
+     * TC_ACT_DIAL is issued. Scripts get each datagram as undecoded bytes. */
+    TC_CARRY_DATAGRAMS,
+    /* The same from or to the port of a replica's address. Where a message takes a whole connection, a datagram is
+     * decoded as one message. */
+    TC_CARRY_LINK_DATAGRAMS
+};
+
+static inline bool tc_carries_datagrams(enum tc_carriage carriage)
+{
+    return carriage == TC_CARRY_DATAGRAMS || carriage == TC_CARRY_LINK_DATAGRAMS;
+}
+
 struct tc_event {
     enum tc_event_kind kind;
     uint64_t now_ns; /* does not decrease */
@@ -70,6 +88,7 @@ struct tc_event {
     enum tc_run_phase phase;
     enum tc_machine_part part;
     enum tc_capture_point capture_point;      /* ACCEPTED */
+    enum tc_carriage carriage;                /* ACCEPTED */
     struct tc_slice bytes;                    /* borrowed until the next step: actions may point to them */
     const struct tc_observation *observation; /* borrowed during the step */
     const struct tc_handler *handler;         /* RELOAD: borrowed until replaced */
@@ -140,6 +159,7 @@ struct tc_engine_config {
     bool awaits_links;  /* nodes reconnect by themselves after a cut, perhaps late: a link is healed once it is up again
                          */
     bool links_certain; /* no stranger can open a connection in a node's name: a missing hello proves nothing */
+    bool can_dial_late; /* the world queues what is written to a far side that is still connecting; see whole.c */
     bool show_plain;    /* TC_ACT_PLAIN for encrypted connections */
     bool verify_all;    /* request the verification of every signature (by workers) */
     /* A link on which the attack has caused no fault for this long works again, if the protocol retransmits; see

@@ -98,8 +98,21 @@ static void uncount_held(struct tc_engine *e, const struct tc_held *held)
     if (lane) {
         lane->held -= held->len;
         lane->chunks_held -= held->is_chunk;
+        lane->was_held |= held->is_chunk || e->protocol->is_whole_connection;
     }
     tc_engine_retire(e, held->bytes);
+}
+
+/* A FIN may have waited for what was on hold, or the sender. */
+static void update_lanes(struct tc_engine *e)
+{
+    for (uint32_t conn = 0; conn < 2 * e->pair_count; conn++) {
+        struct tc_lane *lane = tc_engine_lane(e, conn);
+        if (!lane || !lane->was_held)
+            continue;
+        lane->was_held = false;
+        tc_engine_update_lane(e, conn);
+    }
 }
 
 static bool forward_held(struct tc_engine *e, const struct tc_held *held)
@@ -133,19 +146,16 @@ static uint32_t release_held(struct tc_engine *e, uint32_t name, bool chunks)
 {
     uint32_t released = 0;
     size_t kept = 0;
-    bool had_chunks = false;
     for (size_t i = 0; i < e->held_count; i++) {
         if ((name != NO_NAME && e->held[i].name != name) || (chunks && !e->held[i].is_chunk)) {
             e->held[kept++] = e->held[i];
             continue;
         }
-        had_chunks |= e->held[i].is_chunk;
         released += forward_held(e, &e->held[i]);
         uncount_held(e, &e->held[i]);
     }
     e->held_count = kept;
-    for (uint32_t i = 0; had_chunks && i < 2 * e->pair_count; i++) /* a FIN may have waited, or the sender */
-        tc_engine_update_lane(e, i);
+    update_lanes(e);
     return released;
 }
 
@@ -174,4 +184,6 @@ void tc_engine_drop_held(struct tc_engine *e, uint32_t conn)
         uncount_held(e, &e->held[i]);
     }
     e->held_count = kept;
+    if (conn == UINT32_MAX && e->protocol->is_whole_connection)
+        update_lanes(e);
 }

@@ -46,6 +46,7 @@ struct tc_lane {
     bool stopped;        /* TC_ACT_STOP_READ is in force on its source */
     bool eof;            /* its source sent FIN */
     bool closed;         /* its destination's sending side is shut */
+    bool was_held;       /* a message on hold was released or dropped, and the lane is not updated yet */
     uint8_t *in;         /* buffered bytes, which wait for the far side to connect or for the rest of their frame */
     size_t in_len, in_size;
     size_t queued;                 /* bytes in the world's queue, as last reported */
@@ -56,6 +57,7 @@ struct tc_lane {
     uint64_t messages;
     uint64_t write_step; /* step and index of the last write to its destination, to merge adjacent writes */
     size_t write_action;
+    uint64_t message_step; /* whole.c: the step in which its message was complete */
 };
 
 /* Whether the messages of a captured lane were seen when sent or when delivered. */
@@ -66,6 +68,12 @@ struct tc_pair {
     bool open, dialled, up; /* up: TC_OBS_LINK_UP was reported */
     bool is_stale;          /* a node at its end was stopped or killed since it came up */
     bool broken;            /* TC_OBS_BROKEN was reported, or the handshake has a deliberate fault */
+    bool is_connecting;     /* it counts as dialled, but TC_EV_DIALLED is still to come */
+    bool is_whole;          /* whole.c handles it, with the next three fields */
+    bool is_postponed;      /* it counts as dialled, but TC_ACT_DIAL was not issued */
+    bool is_silenced;       /* its message was dropped, and it stays open */
+    uint64_t due_ns;        /* when it is looked at again; 0: never */
+    enum tc_carriage carriage;
     uint32_t generation;
     uint16_t from, to;
     struct tc_transport *transport; /* NULL: unencrypted, or the far side is not connected */
@@ -203,6 +211,13 @@ struct tc_engine {
     uint32_t *sealing; /* pairs with frames to encrypt */
     size_t sealing_count, sealing_size;
     uint32_t *link_conn[TC_NODES_MAX]; /* [from][to]: 1 + conn of a lane that serves the link; 0 none; NULL: no row */
+
+    /* whole.c: what nodes do with the connections that they accept */
+    struct {
+        struct tc_nodeset greets, waits;   /* writes first; the dialler does */
+        struct tc_nodeset answers, closes; /* after the dialler's message */
+        uint64_t due_ns;                   /* the earliest of the pairs'; TC_NEVER_NS: none */
+    } whole;
 
     /* pending messages and decisions */
     struct tc_schedule *schedule;
@@ -368,6 +383,7 @@ void tc_engine_dialled(struct tc_engine *e, uint32_t conn);
 void tc_engine_dial_failed(struct tc_engine *e, const struct tc_event *event);
 void tc_engine_closed(struct tc_engine *e, uint32_t conn, bool reset);
 void tc_engine_queue(struct tc_engine *e, uint32_t conn, size_t queued_bytes);
+void tc_engine_dial(struct tc_engine *e, uint32_t conn, const struct tc_pair *pair); /* issues TC_ACT_DIAL */
 /* The hello identified the connecting node. False: the link to the other end is cut, and the pair was closed. */
 bool tc_engine_name_pair(struct tc_engine *e, uint32_t conn, uint16_t from);
 /* Closes a pair: drops its pending messages, resets the given sides and reports it. */
@@ -413,9 +429,24 @@ void tc_engine_handshake_op(struct tc_engine *e, const struct tc_op *op, struct 
 void tc_engine_handshake_fault(struct tc_engine *e, struct tc_transport_config *config);
 void tc_engine_handshakes_end(struct tc_engine *e); /* removes all handshake faults */
 
+/* ---- input.c ---- */
+
+void tc_engine_input(struct tc_engine *e, uint32_t conn, struct tc_slice bytes); /* TC_EV_BYTES */
+
+/* ---- whole.c: messages that take a whole connection ---- */
+
+bool tc_engine_whole_accepted(struct tc_engine *e, struct tc_pair *pair);            /* true: the dial is postponed */
+void tc_engine_whole_dial(struct tc_engine *e, uint32_t conn, struct tc_pair *pair); /* makes up for it */
+/* True: the bytes precede the dialler's message, and were forwarded. */
+bool tc_engine_whole_bytes(struct tc_engine *e, uint32_t conn, struct tc_pair *pair, struct tc_slice bytes);
+/* The lane fed by `conn` has ended and is empty. False: its FIN is not forwarded now; the pair may be closed. */
+bool tc_engine_whole_end(struct tc_engine *e, uint32_t conn, struct tc_pair *pair);
+/* Call it when e->whole.due_ns is reached, and with `ends_silence` when the attack ends. */
+void tc_engine_whole_turn(struct tc_engine *e, bool ends_silence);
+
 /* ---- lane.c: bytes → frames ---- */
 
-void tc_engine_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes); /* TC_EV_BYTES */
+void tc_engine_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes); /* of a link's stream */
 void tc_engine_lane_drain(struct tc_engine *e, uint32_t conn);                   /* handles the bytes in lane->in */
 void tc_engine_lane_flush(struct tc_engine *e, uint32_t conn); /* after a FIN: forwards an incomplete frame, too */
 

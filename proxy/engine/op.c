@@ -114,7 +114,7 @@ static void reopen_links(struct tc_engine *e)
     await_links(e, &e->unsynced);
     for (uint32_t i = 0; i < e->pair_count; i++) {
         const struct tc_pair *pair = e->pairs[i];
-        if (pair && pair->open && tc_links_has(&e->unsynced, pair->from, pair->to))
+        if (pair && pair->open && pair->carriage == TC_CARRY_LINK && tc_links_has(&e->unsynced, pair->from, pair->to))
             tc_engine_pair_down(e, TC_CONN_NEAR(i), true, true);
     }
     e->unsynced.ends = (struct tc_nodeset){0};
@@ -275,6 +275,7 @@ void tc_engine_heal_all(struct tc_engine *e)
     heal_links(e);
     if (e->config.awaits_links)
         reopen_links(e);
+    tc_engine_whole_turn(e, true);
     tc_engine_handshakes_end(e);
     tc_engine_machines_end(e);
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {

@@ -165,7 +165,9 @@ void tc_engine_write_pair(struct tc_engine *e, struct tc_pair *pair, uint32_t co
     if (e->split.frames && postpone_write(e, conn, bytes))
         return;
     struct tc_lane *lane = &pair->lanes[TC_CONN_PEER(conn) & 1];
-    e->stats.bytes += bytes.len;
+    e->stats.bytes += pair->carriage == TC_CARRY_SERVICE ? 0 : bytes.len;
+    if (pair->is_postponed && (conn & 1) == 1)
+        tc_engine_whole_dial(e, conn, pair);
     if (pair->transport) {
         tc_engine_transport_send(e, conn, pair, bytes);
         return;

@@ -84,7 +84,7 @@ static struct tc_pair *create_pair(struct tc_engine *e, uint32_t number)
 static bool is_connected(const struct tc_engine *e, uint16_t node)
 {
     for (uint32_t i = 0; i < e->pair_count; i++)
-        if (e->pairs[i] && e->pairs[i]->open && e->pairs[i]->dialled &&
+        if (e->pairs[i] && e->pairs[i]->open && e->pairs[i]->dialled && !e->pairs[i]->is_connecting &&
             (e->pairs[i]->to == node || e->pairs[i]->from == node))
             return true;
     return false;
@@ -136,6 +136,35 @@ static void refuse_pair(struct tc_engine *e, uint32_t conn)
     tc_engine_resolve_cuts(e, true);
 }
 
+void tc_engine_dial(struct tc_engine *e, uint32_t conn, const struct tc_pair *pair)
+{
+    struct tc_action *dial = tc_engine_add_action(e, TC_ACT_DIAL);
+    dial->conn = conn | 1u;
+    dial->to = pair->to;
+}
+
+/* Datagrams are a link if they can be decoded, or if nothing of the protocol can. */
+static void start_datagrams(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
+{
+    const bool is_decoded = pair->carriage == TC_CARRY_LINK_DATAGRAMS && e->protocol->is_whole_connection;
+    pair->dialled = true;
+    pair->lanes[0].raw = pair->lanes[1].raw = pair->lanes[0].raw || !is_decoded;
+    if (is_decoded || e->protocol->is_undecoded)
+        mark_link_up(e, conn, pair);
+}
+
+static void start_stream(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
+{
+    if (pair->carriage == TC_CARRY_SERVICE) {
+        pair->dialled = pair->is_connecting = true;
+    } else if (e->protocol->is_whole_connection && tc_engine_whole_accepted(e, pair)) {
+        pair->dialled = pair->is_connecting = true;
+        mark_link_up(e, conn, pair);
+        return;
+    }
+    tc_engine_dial(e, conn, pair);
+}
+
 void tc_engine_accepted(struct tc_engine *e, const struct tc_event *event)
 {
     uint32_t conn = event->conn & ~1u;
@@ -160,18 +189,23 @@ void tc_engine_accepted(struct tc_engine *e, const struct tc_event *event)
     pair->lanes[0] = (struct tc_lane){.from = event->from, .to = event->to, .raw = raw};
     pair->lanes[1] = (struct tc_lane){.from = event->to, .to = event->from, .raw = raw};
     tc_engine_set_capture_point(pair, event->capture_point);
-    struct tc_action *dial = tc_engine_add_action(e, TC_ACT_DIAL);
-    dial->conn = conn | 1u;
-    dial->to = event->to;
+    pair->carriage = event->carriage;
+    if (tc_carries_datagrams(pair->carriage))
+        start_datagrams(e, conn, pair);
+    else
+        start_stream(e, conn, pair);
 }
 
 void tc_engine_dialled(struct tc_engine *e, uint32_t conn)
 {
     struct tc_pair *pair = tc_engine_pair(e, conn);
-    if (!pair || pair->dialled)
+    if (!pair || (pair->dialled && !pair->is_connecting))
+        return;
+    mark_reachable(e, pair->to, true);
+    pair->is_connecting = false;
+    if (pair->dialled)
         return;
     pair->dialled = true;
-    mark_reachable(e, pair->to, true);
     if (e->config.transport.class && !pair->lanes[0].raw) { /* the link is up after the handshake */
         if (!tc_engine_transport_start(e, conn))
             return;
@@ -202,7 +236,7 @@ static void report_local_failure(struct tc_engine *e, const struct tc_pair *pair
 void tc_engine_dial_failed(struct tc_engine *e, const struct tc_event *event)
 {
     const struct tc_pair *pair = tc_engine_pair(e, event->conn);
-    if (!pair || pair->dialled)
+    if (!pair || (pair->dialled && !pair->is_connecting))
         return;
     if (event->ours)
         report_local_failure(e, pair, event->text);
@@ -319,18 +353,21 @@ void tc_engine_closed(struct tc_engine *e, uint32_t conn, bool reset)
         return;
     }
     lane->eof = true;
+    lane->message_step = e->step;
     if (tc_engine_pair(e, conn)->dialled)
         tc_engine_lane_flush(e, conn);
     tc_engine_update_lane(e, conn);
 }
 
-/* Forwards a FIN once everything before it on the lane was written. Of what is on hold, only undecoded bytes delay it.
- */
+/* Forwards a FIN once everything before it on the lane was written. Of what is on hold, only undecoded bytes and a
+ * message that takes the whole connection delay it. True: the pair is closed. */
 static bool forward_fin(struct tc_engine *e, uint32_t conn, struct tc_pair *pair, struct tc_lane *lane)
 {
     if (!lane->eof || lane->closed || !pair->dialled || lane->in_len > 0 || lane->chunks_held > 0 ||
         tc_schedule_lane_bytes(e->schedule, conn + 1) > 0)
         return false;
+    if (pair->is_whole && !tc_engine_whole_end(e, conn, pair))
+        return !pair->open;
     lane->closed = true;
     unregister_link(e, conn, lane);
     tc_engine_transport_flush(e, conn, pair);

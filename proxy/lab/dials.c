@@ -5,6 +5,7 @@
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <netinet/icmp6.h>
+#include <netinet/ip_icmp.h>
 #include <netinet/tcp.h>
 #include <string.h>
 
@@ -14,21 +15,24 @@
 #define DNS_PORT    53
 #define DNS_NAME    20 /* where the question's name begins, from the UDP header on */
 
-/* ARP, UDP, ICMPv6, and TCP with the flag RST. The numbers are the instructions that a jump skips. */
+/* ARP, ICMP, UDP to a resolver, and TCP with the flag RST. The numbers are the instructions that a jump skips. */
 bool tc_dials_watch(int fd)
 {
     static struct sock_filter code[] = {
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_PROTOCOL)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_ARP, 12, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_ARP, 15, 0),
         BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IP, 0, 3),
         BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0), /* X: the header's length */
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 9),  /* A: the protocol */
         BPF_STMT(BPF_JMP | BPF_JA, 3),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IPV6, 0, 8),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IPV6, 0, 11),
         BPF_STMT(BPF_LDX | BPF_IMM, IPV6_HEADER),
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 6),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_UDP, 4, 0),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_ICMPV6, 3, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_ICMP, 7, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_ICMPV6, 6, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_UDP, 0, 2),
+        BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, DNS_PORT, 3, 4),
         BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_TCP, 0, 3),
         BPF_STMT(BPF_LD | BPF_B | BPF_IND, 13),
         BPF_JUMP(BPF_JMP | BPF_JSET, TH_RST, 0, 1),
@@ -69,6 +73,19 @@ static bool read_question(struct tc_slice udp, struct tc_lab_dial *dial)
     return at + 2 < udp.len && udp.data[at + 1] == 0 && (udp.data[at + 2] == 1 || udp.data[at + 2] == 28); /* A, AAAA */
 }
 
+/* "Port unreachable" quotes the datagram's headers after 8 bytes (RFC 792; RFC 4443, section 3.1). */
+static bool read_unreachable(struct tc_slice icmp, bool is_ipv6, struct tc_lab_dial *dial)
+{
+    const uint8_t *ip = icmp.data + 8;
+    if (icmp.len < 8 + 20 || icmp.data[0] != (is_ipv6 ? ICMP6_DST_UNREACH : ICMP_DEST_UNREACH) ||
+        icmp.data[1] != (is_ipv6 ? ICMP6_DST_UNREACH_NOPORT : ICMP_PORT_UNREACH))
+        return false;
+    const size_t header = is_ipv6 ? IPV6_HEADER : (size_t)(ip[0] & 15) * 4;
+    return icmp.len >= 8 + header + 4 &&
+           set_dial(dial, TC_DIAL_DATAGRAM, is_ipv6, ip + (is_ipv6 ? 24 : 16), ip + header + 2) &&
+           tc_endpoint_port(&dial->address) != DNS_PORT;
+}
+
 bool tc_dials_parse(struct tc_slice packet, uint16_t type, bool is_sent, struct tc_lab_dial *dial)
 {
     const uint8_t *p = packet.data;
@@ -81,17 +98,19 @@ bool tc_dials_parse(struct tc_slice packet, uint16_t type, bool is_sent, struct 
     if (packet.len < header + 8)
         return false;
     const struct tc_slice body = {p + header, packet.len - header};
-    const uint8_t *from = p + (is_ipv6 ? 8 : 12), *to = p + (is_ipv6 ? 24 : 16);
+    const uint8_t *from = p + (is_ipv6 ? 8 : 12);
     switch (p[is_ipv6 ? 6 : 9]) {
     case IPPROTO_UDP:
-        if (is_sent && body.data[2] == 0 && body.data[3] == DNS_PORT)
-            return read_question(body, dial);
-        return is_sent && set_dial(dial, TC_DIAL_DATAGRAM, is_ipv6, to, body.data + 2);
+        return is_sent && body.data[2] == 0 && body.data[3] == DNS_PORT && read_question(body, dial);
+    case IPPROTO_ICMP:
+        return !is_sent && read_unreachable(body, false, dial);
     case IPPROTO_TCP: /* the reset that answers a SYN has the sequence number 0 (RFC 9293, section 3.10.7.1) */
         return !is_sent && body.len >= 14 && body.data[13] == (TH_RST | TH_ACK) &&
                memcmp(body.data + 4, "\0\0\0", 4) == 0 && set_dial(dial, TC_DIAL_REFUSED, is_ipv6, from, body.data);
     case IPPROTO_ICMPV6: /* the kernel itself asks for link-local addresses, which begin with fe80 */
-        return is_sent && body.len >= 24 && body.data[0] == ND_NEIGHBOR_SOLICIT && body.data[8] != 0xfe &&
+        if (!is_sent)
+            return read_unreachable(body, true, dial);
+        return body.len >= 24 && body.data[0] == ND_NEIGHBOR_SOLICIT && body.data[8] != 0xfe &&
                set_dial(dial, TC_DIAL_HOST, true, body.data + 8, NULL);
     default:
         return false;

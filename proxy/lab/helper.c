@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/netlink.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -215,13 +216,13 @@ static void reply_sockets(const struct helper *h, const struct tc_lab_request *r
 {
     const struct place *place = &h->places[request->member];
     struct tc_lab_reply reply = {.reason = 0};
-    const int type = request->family == AF_PACKET ? SOCK_DGRAM : SOCK_STREAM;
+    const int protocol = request->family == AF_NETLINK ? NETLINK_SOCK_DIAG : 0;
     int sockets[TC_PASS_MAX];
     size_t count = 0;
     if (setns(request->in_gate ? place->gate_fd : place->own_fd, CLONE_NEWNET))
         reply.reason = errno;
     while (!reply.reason && count < request->count && count < TC_PASS_MAX) {
-        sockets[count] = socket(request->family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        sockets[count] = socket(request->family, request->type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
         if (sockets[count] < 0)
             reply.reason = errno;
         else

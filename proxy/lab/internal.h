@@ -6,7 +6,7 @@
 #include "lab.h"
 
 enum tc_lab_request_kind {
-    TC_LAB_SOCKETS,   /* `count` TCP sockets of `family`, or packet sockets */
+    TC_LAB_SOCKETS,   /* `count` sockets of `family` and `type`; of AF_NETLINK, those of sock_diag */
     TC_LAB_DIVERT,    /* nothing: members that run already are led to their gates from now on, for these `pairs` */
     TC_LAB_NAMESPACES /* the member's network namespace, then the user namespace, if there is one */
 };
@@ -15,7 +15,7 @@ struct tc_lab_request {
     enum tc_lab_request_kind kind;
     uint16_t member, count;
     bool in_gate;
-    int family;
+    int family, type;
     enum tc_lab_half pairs;
 };
 

@@ -29,6 +29,7 @@ struct member {
     struct pool pools[2]; /* of its own namespace, of its gate */
     int user_fd, net_fd;  /* -1: not asked for yet */
     int dials_fd;         /* a packet socket in its own namespace; -1: none */
+    int table_fd;         /* a socket of sock_diag there; -1: none */
 };
 
 struct tc_lab {
@@ -70,7 +71,8 @@ static int take_socket(struct tc_lab *lab, size_t member, bool in_gate, int fami
                                                .member = (uint16_t)member,
                                                .count = SOCKETS_AHEAD,
                                                .in_gate = in_gate,
-                                               .family = family};
+                                               .family = family,
+                                               .type = SOCK_STREAM};
         const int got = ask(lab, &request, pool->sockets, SOCKETS_AHEAD);
         if (got < 0)
             return -1;
@@ -80,6 +82,36 @@ static int take_socket(struct tc_lab *lab, size_t member, bool in_gate, int fami
     return pool->sockets[--pool->count];
 }
 
+/* A single socket for datagrams, packets or netlink; -1 with errno. */
+static int ask_socket(const struct tc_lab *lab, size_t member, bool in_gate, int family)
+{
+    const struct tc_lab_request request = {.kind = TC_LAB_SOCKETS,
+                                           .member = (uint16_t)member,
+                                           .count = 1,
+                                           .in_gate = in_gate,
+                                           .family = family,
+                                           .type = SOCK_DGRAM};
+    int fd = -1;
+    return ask(lab, &request, &fd, 1) < 0 ? -1 : fd;
+}
+
+static bool is_in_gate(const struct tc_lab *lab, size_t member, const struct tc_endpoint *address)
+{
+    return !tc_endpoint_is_loopback(address) && !tc_endpoint_same_host(address, &lab->members[member].address);
+}
+
+int tc_lab_bind(struct tc_lab *lab, size_t member, struct tc_endpoint *address, struct tc_error *err)
+{
+    return tc_datagram_open_on(ask_socket(lab, member, is_in_gate(lab, member, address), address->address.ss_family),
+                               address, err);
+}
+
+int tc_lab_table(const struct tc_lab *lab, size_t member)
+{
+    assert(member < lab->count);
+    return lab->members[member].table_fd;
+}
+
 int tc_lab_socket(struct tc_lab *lab, size_t member, const struct tc_endpoint *address)
 {
     return take_socket(lab, member, !tc_endpoint_is_loopback(address), address->address.ss_family);
@@ -87,8 +119,7 @@ int tc_lab_socket(struct tc_lab *lab, size_t member, const struct tc_endpoint *a
 
 int tc_lab_listen(struct tc_lab *lab, size_t member, struct tc_endpoint *address, struct tc_error *err)
 {
-    const bool in_gate =
-        !tc_endpoint_is_loopback(address) && !tc_endpoint_same_host(address, &lab->members[member].address);
+    const bool in_gate = is_in_gate(lab, member, address);
     return tc_listen_open_on(take_socket(lab, member, in_gate, address->address.ss_family), address, err);
 }
 
@@ -163,13 +194,14 @@ bool tc_lab_failed_dial(struct tc_lab *lab, size_t member, struct tc_lab_dial *d
 
 /* ---- opening and closing ---- */
 
-/* A laboratory works without the socket; it only cannot name the dials that failed. */
-static void watch_dials(struct tc_lab *lab, size_t member)
+/* A laboratory works without these sockets; it only cannot name the dials that failed, or the ports in use. */
+static void watch_member(struct tc_lab *lab, size_t member)
 {
-    const struct tc_lab_request request = {
-        .kind = TC_LAB_SOCKETS, .member = (uint16_t)member, .count = 1, .family = AF_PACKET};
-    if (ask(lab, &request, &lab->members[member].dials_fd, 1) > 0)
-        (void)tc_dials_watch(lab->members[member].dials_fd);
+    struct member *m = &lab->members[member];
+    m->table_fd = ask_socket(lab, member, false, AF_NETLINK);
+    m->dials_fd = ask_socket(lab, member, false, AF_PACKET);
+    if (m->dials_fd >= 0)
+        (void)tc_dials_watch(m->dials_fd);
 }
 
 static int start_helper(struct tc_lab *lab, const struct tc_lab_member *members, struct tc_error *err)
@@ -203,7 +235,8 @@ int tc_lab_open(const struct tc_lab_member *members, size_t count, struct tc_lab
     lab->fd = -1;
     lab->count = count;
     for (size_t i = 0; i < count; i++)
-        lab->members[i] = (struct member){.address = members[i].address, .user_fd = -1, .net_fd = -1, .dials_fd = -1};
+        lab->members[i] =
+            (struct member){.address = members[i].address, .user_fd = -1, .net_fd = -1, .dials_fd = -1, .table_fd = -1};
     const int status = start_helper(lab, members, err);
     if (status < 0) {
         tc_lab_close(lab);
@@ -211,7 +244,7 @@ int tc_lab_open(const struct tc_lab_member *members, size_t count, struct tc_lab
     }
     for (size_t i = 0; i < count; i++)
         if (!members[i].pid)
-            watch_dials(lab, i);
+            watch_member(lab, i);
     *out = lab;
     return 0;
 }
@@ -230,6 +263,8 @@ void tc_lab_close(struct tc_lab *lab)
             close(m->net_fd);
         if (m->dials_fd >= 0)
             close(m->dials_fd);
+        if (m->table_fd >= 0)
+            close(m->table_fd);
     }
     if (lab->fd >= 0)
         close(lab->fd); /* the helper then exits */

@@ -58,6 +58,12 @@ int tc_lab_divert_pairs(struct tc_lab *lab, enum tc_lab_half pairs, struct tc_er
 /* Listens where `member` arrives when it dials `address`. A descriptor, or an error as tc_listen_open. */
 int tc_lab_listen(struct tc_lab *lab, size_t member, struct tc_endpoint *address, struct tc_error *err);
 
+/* The same with a UDP socket, which also sends to the member from that address. As tc_datagram_open_on. */
+int tc_lab_bind(struct tc_lab *lab, size_t member, struct tc_endpoint *address, struct tc_error *err);
+
+/* For tc_listeners_read of the member's own namespace; borrowed. -1: the member ran already, or there is none. */
+int tc_lab_table(const struct tc_lab *lab, size_t member);
+
 /* Starts a connection to `address` of `member`, from the address of the member `from`. As tc_connect_start. */
 int tc_lab_connect(struct tc_lab *lab, size_t member, size_t from, const struct tc_endpoint *address,
                    struct tc_error *err);

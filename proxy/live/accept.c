@@ -26,18 +26,35 @@ void tc_live_dial_together(struct tc_live *live)
     live->together_ns = tc_live_now_ns(live) + TC_LIVE_SECOND_NS; /* the loop's time may be old */
 }
 
-static bool is_second(const struct tc_live *live, uint16_t from, uint16_t to)
+static bool must_wait(const struct tc_live_conn *near)
 {
-    return from != TC_NODE_NONE && from > to && tc_live_time_ns(live) < live->together_ns;
+    const bool is_second = near->carriage == TC_CARRY_LINK && near->node != TC_NODE_NONE &&
+                           near->node > near->listener->to && tc_live_time_ns(near->live) < near->live->together_ns;
+    return is_second || near->port->state != TC_PORT_OPEN;
+}
+
+static void note_service(const struct tc_live_conn *near)
+{
+    struct tc_live *live = near->live;
+    const struct tc_live_route *route = &near->port->route;
+    if (live->has_service_note || route->from >= TC_CLIENT_FIRST || route->to >= TC_CLIENT_FIRST)
+        return;
+    live->has_service_note = true;
+    tc_live_note(live, TC_OBS_NOTE, route->from,
+                 "replica %u dials replica %u on port %u, not that of its address: cuts and latency apply to such "
+                 "ports, but attacks and oracles do not see their bytes",
+                 route->from, route->to, tc_endpoint_port(&route->address));
 }
 
 static void start_pair(struct tc_live_conn *near)
 {
     struct tc_live *live = near->live;
-    struct tc_live_port *port = &live->ports[near->listener - live->config.listeners];
+    const bool is_link = near->carriage == TC_CARRY_LINK;
+    if (!is_link)
+        note_service(near);
     near->state = TC_LIVE_OPEN;
-    live->stats.accepted++;
-    if (live->config.tls && !tc_live_tls_accept(live->pairs[near->number >> 1])) {
+    live->stats.accepted += is_link;
+    if (is_link && live->config.tls && !tc_live_tls_accept(live->pairs[near->number >> 1])) {
         tc_live_fail(live, TC_EMEMORY, NULL);
         return;
     }
@@ -47,21 +64,22 @@ static void start_pair(struct tc_live_conn *near)
     tc_live_step(live, &(struct tc_event){.kind = TC_EV_ACCEPTED,
                                           .conn = near->number,
                                           .from = near->node,
-                                          .to = port->listener->to,
-                                          .generation = ++port->generation});
+                                          .to = near->listener->to,
+                                          .carriage = near->carriage,
+                                          .generation = ++near->port->generation});
     tc_live_close_if_done(near);
 }
 
-static void take_connection(const struct tc_live_port *port, uint32_t pair, int fd)
+static void take_connection(struct tc_live_port *port, uint32_t pair, int fd)
 {
     struct tc_live *live = port->live;
-    struct tc_live_conn *near = &live->pairs[pair]->side[0];
+    struct tc_live_conn *near = &live->pairs[pair]->side[0], *far = near + 1;
     const bool is_asked = port->listener->from == TC_NODE_NONE && live->config.dialler;
     near->fd = fd;
-    near->listener = port->listener;
-    near->node = is_asked ? live->config.dialler(live->config.node_self, fd) : port->listener->from;
-    live->pairs[pair]->side[1].node = port->listener->to;
-    if (is_second(live, near->node, port->listener->to)) {
+    tc_live_use_port(near, port, is_asked ? live->config.dialler(live->config.node_self, fd) : port->listener->from);
+    far->node = port->listener->to;
+    near->carriage = far->carriage = port->route.carriage;
+    if (must_wait(near)) {
         near->state = TC_LIVE_HELD;
         live->held++;
     } else {
@@ -69,52 +87,89 @@ static void take_connection(const struct tc_live_port *port, uint32_t pair, int 
     }
 }
 
+/* False: none waits, or there is no room. */
+static bool accept_connection(struct tc_live_port *port)
+{
+    struct tc_live *live = port->live;
+    const int64_t pair = tc_live_pair_new(live);
+    const int fd = pair < 0 ? TC_ELIMIT : tc_listen_accept(port->fd, NULL);
+    if (fd >= 0) {
+        take_connection(port, (uint32_t)pair, fd);
+        return true;
+    }
+    if (pair >= 0)
+        tc_live_close_if_done(&live->pairs[pair]->side[0]); /* frees the pair */
+    if (fd == TC_ELIMIT) {
+        tc_loop_remove(live->loop, &port->watch);
+        pause_accepting(live, pair < 0 ? "all pairs are in use" : "out of descriptors");
+    }
+    return false;
+}
+
+void tc_live_accept_all(struct tc_live_port *port)
+{
+    while (accept_connection(port))
+        ;
+}
+
 static void accept_connections(void *self, uint32_t events)
 {
     struct tc_live_port *port = self;
-    struct tc_live *live = port->live;
-    for (int i = 0; i < TC_LIVE_ACCEPT_BATCH && !live->accept_paused; i++) {
-        const int64_t pair = tc_live_pair_new(live);
-        if (pair < 0) {
-            pause_accepting(live, "all pairs are in use");
-            return;
-        }
-        const int fd = tc_listen_accept(port->fd, NULL);
-        if (fd >= 0) {
-            take_connection(port, (uint32_t)pair, fd);
-            continue;
-        }
-        tc_live_close_if_done(&live->pairs[pair]->side[0]); /* frees the pair */
-        if (fd == TC_ELIMIT)
-            pause_accepting(live, "out of descriptors");
+    if (port->live->draining) {
+        tc_loop_remove(port->live->loop, &port->watch);
         return;
     }
+    /* A node may dial to say where it has just begun to listen. A dialler that is not known is a client. */
+    if (port->listener->from != TC_NODE_NONE || port->route.carriage == TC_CARRY_LINK)
+        tc_live_survey(port->live, port->listener->from, true);
+    for (int i = 0; i < TC_LIVE_ACCEPT_BATCH && tc_loop_watching(&port->watch) && accept_connection(port); i++)
+        ;
 }
 
-static void take_up_held(struct tc_live *live)
+void tc_live_port_watch(struct tc_live_port *port)
+{
+    struct tc_live *live = port->live;
+    const bool has_datagrams = tc_carries_datagrams(port->route.carriage);
+    if (tc_loop_watching(&port->watch) || port->state == TC_PORT_CLOSED || (live->accept_paused && !port->is_added))
+        return;
+    if (tc_loop_add(live->loop, &port->watch, port->fd, EPOLLIN,
+                    has_datagrams ? tc_live_flows_read : accept_connections, port))
+        tc_live_fail(live, TC_EIO, NULL);
+}
+
+void tc_live_take_up_held(struct tc_live *live)
 {
     if (live->held == 0 || tc_live_time_ns(live) < live->together_ns)
         return;
     live->held = 0;
-    for (uint32_t i = 0; i < live->pair_count; i++)
-        if (live->pairs[i]->used && live->pairs[i]->side[0].state == TC_LIVE_HELD)
-            start_pair(&live->pairs[i]->side[0]);
+    for (uint32_t i = 0; i < live->pair_count; i++) {
+        struct tc_live_conn *near = &live->pairs[i]->side[0];
+        if (!live->pairs[i]->used || near->state != TC_LIVE_HELD)
+            continue;
+        if (must_wait(near))
+            live->held++;
+        else
+            start_pair(near);
+    }
 }
 
 void tc_live_resume_accepting(struct tc_live *live)
 {
-    take_up_held(live);
+    if (live->config.starting.ready && !live->together_ns)
+        tc_live_dial_together(live);
+    if (!live->has_resumed || live->all_ready != live->was_ready) {
+        live->has_resumed = true;
+        live->was_ready = live->all_ready;
+        tc_live_survey_all(live);
+    }
+    tc_live_take_up_held(live);
     if (!live->accept_paused)
         return;
     live->accept_paused = false;
-    if (live->config.starting.ready && !live->together_ns)
-        tc_live_dial_together(live);
-    for (size_t i = 0; i < live->config.listener_count; i++) {
-        struct tc_live_port *port = &live->ports[i];
-        if (!tc_loop_watching(&port->watch) &&
-            tc_loop_add(live->loop, &port->watch, port->fd, EPOLLIN, accept_connections, port))
-            tc_live_fail(live, TC_EIO, NULL);
-    }
+    for (size_t i = 0; i < live->config.listener_count; i++)
+        tc_live_port_watch(&live->ports[i]);
+    for (struct tc_live_port *port = live->added; port; port = port->next)
+        tc_live_port_watch(port);
 }
 
 int tc_live_listen(struct tc_live *live, struct tc_error *err)

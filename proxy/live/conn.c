@@ -76,7 +76,7 @@ void tc_live_report_queue(struct tc_live_conn *conn)
 void tc_live_update_interest(struct tc_live_conn *conn)
 {
     struct tc_loop *loop = conn->live->loop;
-    if (conn->state != TC_LIVE_DIALLING && conn->state != TC_LIVE_OPEN)
+    if ((conn->state != TC_LIVE_DIALLING && conn->state != TC_LIVE_OPEN) || tc_carries_datagrams(conn->carriage))
         return;
     uint32_t events = 0;
     if (conn->state == TC_LIVE_DIALLING || tc_live_queued(conn) > 0)
@@ -124,7 +124,7 @@ static void handle_write_error(struct tc_live_conn *conn)
 static void record_bytes(const struct tc_live_conn *conn, struct tc_slice bytes, bool received)
 {
     const struct tc_live *live = conn->live;
-    if (live->capture && !live->config.capture_plain)
+    if (tc_live_is_captured(conn) && !live->config.capture_plain)
         tc_capture_bytes(live->capture, tc_live_time_ns(live), conn->number, received == ((conn->number & 1) == 0),
                          bytes);
 }
@@ -171,9 +171,15 @@ void tc_live_send(struct tc_live_conn *conn, struct tc_slice bytes)
 void tc_live_write(struct tc_live *live, uint32_t number, struct tc_slice bytes)
 {
     struct tc_live_conn *conn = tc_live_conn(live, number);
-    if (!conn || conn->write_dead || conn->shut_wanted || bytes.len == 0)
+    if (!conn || conn->write_dead || conn->shut_wanted)
         return;
     if (conn->state != TC_LIVE_OPEN && conn->state != TC_LIVE_DIALLING)
+        return;
+    if (tc_carries_datagrams(conn->carriage)) {
+        tc_live_flow_send(conn, bytes);
+        return;
+    }
+    if (bytes.len == 0)
         return;
     if (!conn->tls)
         tc_live_send(conn, bytes);
@@ -205,7 +211,7 @@ void tc_live_end_reading(struct tc_live_conn *conn, bool reset)
 {
     struct tc_live *live = conn->live;
     conn->read_ended = true;
-    if (live->capture)
+    if (tc_live_is_captured(conn))
         tc_capture_close(live->capture, tc_live_time_ns(live), conn->number, (conn->number & 1) == 0, reset);
     if (reset) {
         conn->write_dead = true;
@@ -222,13 +228,17 @@ void tc_live_receive(struct tc_live_conn *conn, struct tc_slice bytes)
 {
     struct tc_live *live = conn->live;
     record_bytes(conn, bytes, true);
-    if (!live->seen_start)
+    if (!live->seen_start && conn->carriage != TC_CARRY_SERVICE)
         tc_live_phase_observe(live, NULL);
     tc_live_step(live, &(struct tc_event){.kind = TC_EV_BYTES, .conn = conn->number, .bytes = bytes});
 }
 
 static void handle_end(struct tc_live_conn *conn, bool reset)
 {
+    if (conn->number & 1) /* the node may have stopped listening, and its peer may dial again at once */
+        tc_live_survey(conn->live, conn->node, false);
+    if (conn->state != TC_LIVE_OPEN)
+        return;
     if (!conn->tls || !tc_live_tls_cut(conn))
         tc_live_end_reading(conn, reset);
 }
@@ -256,8 +266,11 @@ static void finish_connect(struct tc_live_conn *conn)
     if (status == 1)
         return;
     if (status) {
+        struct tc_live *live = conn->live;
+        const uint16_t node = conn->node;
         tc_live_dial_failed(conn, status, errno);
-        tc_live_send_events(conn->live);
+        tc_live_send_events(live);
+        tc_live_survey(live, node, false);
         return;
     }
     tc_live_dial_done(conn);

@@ -3,6 +3,8 @@
  *  - live.c: opening, running, periodic chores, freeing
  *  - step.c: one engine step and its actions
  *  - accept.c: accepting connections
+ *  - port.c: ports that follow the nodes' sockets
+ *  - datagram.c: UDP
  *  - pair.c: pairs of connections: connecting, closing
  *  - conn.c: one connection: reading, writing, its queue
  *  - start.c: waiting until the replicas that were started are ready
@@ -87,6 +89,10 @@ struct tc_live_conn {
     int undialled;              /* errno of the failed connection attempt */
     uint64_t dial_began_ns;
     const struct tc_live_listener *listener; /* near side: where it was accepted */
+    struct tc_live_port *port;               /* near side, and both sides of datagrams */
+    enum tc_carriage carriage;
+    struct tc_live_conn *flow_next; /* datagrams: in port->flows, while it is open */
+    struct tc_endpoint peer;        /* datagrams: the node's socket */
     struct tc_live_queue queue;
     struct tc_tls *tls;              /* of the pair; NULL: the link is not TLS */
     struct tc_live_conn *event_next; /* valid while events != 0 */
@@ -104,6 +110,14 @@ struct tc_live_port {
     struct tc_live_listener *listener;
     int fd;
     uint32_t generation; /* connections accepted so far */
+    uint32_t users;      /* sides of pairs that point to it */
+    enum tc_live_port_state state;
+    /* Of one that tc_live_port_open has added: */
+    bool is_added;
+    struct tc_live_route route;
+    struct tc_live_listener own;
+    struct tc_live_conn *flows;
+    struct tc_live_port *next, **at; /* in live->added */
 };
 
 /* The state of an external node's log. Counts include lines that were written before the run. */
@@ -182,8 +196,13 @@ struct tc_live {
 
     bool tls_differs;                /* it was noted that a node shows another certificate than the cluster file */
     struct tc_live_transit *transit; /* NULL: links have no conditions, and bytes are sent at once */
-    struct tc_live_port *ports;
-    struct tc_relay **relays;
+    struct tc_live_port *ports;      /* of config.listeners */
+    struct tc_live_port *added;      /* a list of the others */
+    uint64_t survey_ns, changing_ns; /* the next survey, TC_NEVER_NS: none; until when surveys are frequent */
+    uint64_t surveys;
+    bool has_resumed;                          /* connections no longer wait for replicas that start */
+    bool was_ready;                            /* all_ready, as the ports follow it */
+    bool has_service_note, has_lost_datagrams; /* each is reported once */
     bool accept_paused;
     uint64_t together_ns; /* until then the replicas may dial each other at the same time */
     uint32_t held;        /* connections in the state TC_LIVE_HELD */
@@ -257,7 +276,38 @@ int tc_live_listen(struct tc_live *live, struct tc_error *err);
  * from time to time. */
 void tc_live_resume_accepting(struct tc_live *live);
 
+void tc_live_take_up_held(struct tc_live *live);    /* those connections that need not wait any more */
+void tc_live_port_watch(struct tc_live_port *port); /* unless it is closed, or accepting is paused */
+void tc_live_accept_all(struct tc_live_port *port); /* the connections that wait in the kernel */
+
+/* ---- port.c ---- */
+
+/* Calls config.network.survey, if there is one. Not within a step. */
+void tc_live_survey(struct tc_live *live, uint16_t node, bool with_udp);
+void tc_live_survey_all(struct tc_live *live);
+void tc_live_survey_soon(struct tc_live *live);                            /* a process has started or ended */
+void tc_live_survey_turn(struct tc_live *live);                            /* call it when live->survey_ns is reached */
+bool tc_live_has_datagram_port(const struct tc_live *live, uint16_t node); /* it can be reached by UDP */
+void tc_live_ports_free(struct tc_live *live);                             /* those that were added; after the pairs */
+
+/* ---- datagram.c ---- */
+
+void tc_live_flows_read(void *self, uint32_t events); /* the loop's callback; self is a tc_live_port */
+void tc_live_flow_send(const struct tc_live_conn *conn, struct tc_slice bytes);
+void tc_live_flow_detach(struct tc_live_conn *conn); /* this side is being closed */
+/* Tells the engine that the port's flows have ended. What it has delayed is still delivered. */
+void tc_live_flows_end(struct tc_live_port *port);
+
 /* ---- pair.c ---- */
+
+/* True if the connection is written to trace.pcap, which has only the streams of links. */
+static inline bool tc_live_is_captured(const struct tc_live_conn *conn)
+{
+    return conn->live->capture && conn->carriage == TC_CARRY_LINK;
+}
+
+/* This side is `node`'s, on this port, which then stays until the pair is freed. */
+void tc_live_use_port(struct tc_live_conn *conn, struct tc_live_port *port, uint16_t node);
 
 int64_t tc_live_pair_new(struct tc_live *live); /* its number; -1: all are in use, or memory is exhausted */
 struct tc_live_conn *tc_live_conn(struct tc_live *live, uint32_t number); /* NULL if the pair is unused */

@@ -103,6 +103,8 @@ static void handle_deadline(void *self)
     }
     if (tc_live_transit_deadline_ns(live) <= now_ns)
         tc_live_transit_deliver(live, now_ns);
+    if (live->survey_ns <= now_ns)
+        tc_live_survey_turn(live);
     if (live->chore_ns <= now_ns)
         run_chores(live);
     tc_live_schedule(live);
@@ -146,19 +148,6 @@ static int create_loop(struct tc_live *live, struct tc_error *err)
     return 0;
 }
 
-static int open_relays(struct tc_live *live, struct tc_error *err)
-{
-    const struct tc_live_config *config = &live->config;
-    int status = 0;
-    live->relays = calloc(config->relay_count + 1, sizeof *live->relays);
-    if (!live->relays)
-        return tc_error_set(err, TC_EMEMORY, "no memory for %u relays", config->relay_count);
-    for (uint32_t i = 0; status == 0 && i < config->relay_count; i++)
-        status = tc_relay_open(live->loop, config->relays[i], config->relay_connect, config->relay_self, i,
-                               &live->relays[i], err);
-    return status;
-}
-
 static int open_components(struct tc_live *live, struct tc_error *err)
 {
     const struct tc_live_config *config = &live->config;
@@ -172,8 +161,6 @@ static int open_components(struct tc_live *live, struct tc_error *err)
     status = tc_live_transit_open(live, err);
     if (status == 0)
         status = tc_live_listen(live, err);
-    if (status == 0)
-        status = open_relays(live, err);
     if (status == 0)
         status = tc_live_sources_open(live, err);
     if (status == 0)
@@ -205,7 +192,7 @@ int tc_live_open(const struct tc_live_config *config, struct tc_live **out, stru
     live->read_size = config->read_bytes_max ? config->read_bytes_max : TC_LIVE_READ_DEFAULT;
     const size_t budget = config->lane_budget_bytes ? config->lane_budget_bytes : TC_LIVE_BUDGET_DEFAULT;
     live->quarter = budget / 4 ? budget / 4 : 1;
-    live->phase_end_ns = live->first_ns = TC_NEVER_NS;
+    live->phase_end_ns = live->first_ns = live->survey_ns = TC_NEVER_NS;
     const int status = open_components(live, err);
     if (status) {
         tc_live_free(live);
@@ -236,6 +223,7 @@ int tc_live_run(struct tc_live *live, struct tc_error *err)
     live->chore_ns = live->tick_ns;
     live->start_ns = tc_live_time_ns(live);
     tc_live_phase_begin(live);
+    tc_live_survey_soon(live);
     tc_live_schedule(live);
     if (tc_loop_run(live->loop))
         tc_live_fail(live, TC_EIO, NULL);
@@ -281,14 +269,12 @@ void tc_live_free(struct tc_live *live)
     if (live->loop) {
         tc_live_dedup_free(live);
         tc_live_pairs_free(live);
-        for (uint32_t i = 0; live->relays && i < live->config.relay_count; i++)
-            tc_relay_close(live->relays[i]);
+        tc_live_ports_free(live);
         tc_live_sources_free(live);
         tc_loop_remove(live->loop, &live->supervisor_watch);
         tc_loop_remove(live->loop, &live->adopted_watch);
     }
     tc_loop_free(live->loop);
-    free(live->relays);
     tc_live_transit_free(live);
     free(live->read_buffer);
     free(live);

@@ -10,7 +10,8 @@
 #include "injectors/process/process.h"
 #include "proxy/base/machine.h"
 #include "proxy/engine/world.h"
-#include "proxy/net/relay.h"
+#include "proxy/net/listen.h"
+#include "proxy/net/loop.h"
 #include "proxy/tls/tls.h"
 #include "reference/protocol/driver.h"
 
@@ -41,6 +42,41 @@ struct tc_live_starting {
     bool (*ready)(void *self, uint16_t *node, char text[static 200]);
     int (*begin)(void *self, struct tc_error *err); /* all are ready: starts what needs them */
     uint64_t timeout_ns;
+};
+
+/* A socket of turncoat's that stands for one of the node `to`, which has `address`, towards the node `from`. */
+struct tc_live_port;
+struct tc_live_route {
+    uint16_t from, to; /* from: TC_NODE_NONE if that is not known */
+    enum tc_carriage carriage;
+    struct tc_endpoint address;
+};
+
+enum tc_live_port_state {
+    TC_PORT_OPEN = 0,
+    TC_PORT_AWAITED, /* connections are accepted, and wait until it is open, also if it is closed in between */
+    TC_PORT_CLOSED   /* dials are refused; datagrams are discarded, and their flows end */
+};
+
+enum tc_live_stage {
+    TC_STAGE_STARTING = 0, /* the replicas have just been started: connections of links wait */
+    TC_STAGE_LATE,         /* not all are ready yet, but connections no longer wait */
+    TC_STAGE_READY
+};
+
+/* A network in which turncoat's ports follow the nodes' sockets. */
+struct tc_live_network {
+    void *self;
+    uint16_t count; /* of its members: the replicas, and one for all clients */
+    /* Reads where a node listens, and opens, sets and closes the ports that stand for this node. A number beyond the
+     * replicas' means the clients. Called outside the engine's steps: from time to time, and when the node dials or a
+     * connection to it ends. NULL: the listeners are all that there is. */
+    void (*survey)(void *self, uint16_t node, bool with_udp, enum tc_live_stage stage);
+    /* For TC_CARRY_SERVICE; as tc_connect_start. */
+    int (*connect)(void *self, const struct tc_live_route *route, struct tc_error *err);
+    /* A datagram came from `source` on this route: the open port that stands for that socket towards route->to. NULL:
+     * there is no room for it. */
+    struct tc_live_port *(*reverse)(void *self, const struct tc_live_route *route, const struct tc_endpoint *source);
 };
 
 struct tc_live_config {
@@ -76,12 +112,7 @@ struct tc_live_config {
     struct tc_live_feed feed;
     struct tc_live_starting starting;
     const char *unconnected; /* advice for the user if no node connects to turncoat; NULL: to configure the nodes */
-    /* Sockets that listen, of which turncoat passes every connection on as it comes; taken over. `relay_connect` gets
-     * the index in the list. */
-    const int *relays;
-    uint32_t relay_count;
-    tc_relay_connect_fn *relay_connect;
-    void *relay_self;
+    struct tc_live_network network;
     const char *log_dir;      /* directory for copies of the nodes' output, as node-<name>.log; NULL: no copies */
     const char *capture_path; /* trace.pcap; NULL: no capture */
     bool
@@ -133,6 +164,15 @@ void tc_live_abort(struct tc_live *live, const struct tc_error *err);
  * at the same moment each may refuse the other's connection as the second one, and end with none. So those of the
  * replica with the higher number wait for half a second. */
 void tc_live_dial_together(struct tc_live *live);
+
+/* Adds an open port with a socket that listens or is bound, and takes that over. NULL: out of memory, and the run
+ * fails. This and the next three must not be called within a step of the engine. */
+struct tc_live_port *tc_live_port_open(struct tc_live *live, const struct tc_live_route *route, int fd);
+void tc_live_port_set(struct tc_live_port *port, enum tc_live_port_state state);
+/* Sets it to TC_PORT_CLOSED, and frees it. False: connections or datagrams still need it; call it again later.
+ * tc_live_free frees the ports that are left. */
+bool tc_live_port_close(struct tc_live_port *port);
+void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_state state); /* the node's listeners */
 
 /* Reports a fact that the feed learnt of a node; time and incarnation are filled in. An execution that the node's
  * output has reported already is not repeated; a contradiction is noted. */

@@ -25,7 +25,9 @@ static void handle_process_event(struct tc_live *live, const struct tc_process_e
         event.text = tc_live_panic_text(live, what->node);
         if (tc_live_start_exited(live, what->node, what->status))
             return;
+        tc_live_survey(live, what->node, true);
     }
+    tc_live_survey_soon(live);
     tc_live_step(live, &event);
 }
 

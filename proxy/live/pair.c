@@ -60,6 +60,14 @@ int64_t tc_live_pair_new(struct tc_live *live)
     return number;
 }
 
+void tc_live_use_port(struct tc_live_conn *conn, struct tc_live_port *port, uint16_t node)
+{
+    conn->port = port;
+    conn->listener = port->listener;
+    conn->node = node;
+    port->users++;
+}
+
 static bool is_finished(const struct tc_live_conn *conn)
 {
     return (conn->state == TC_LIVE_NONE || conn->state == TC_LIVE_CLOSED) && conn->events == 0;
@@ -71,6 +79,9 @@ static void free_finished_pair(struct tc_live *live, uint32_t number)
     if (!pair->used || !is_finished(&pair->side[0]) || !is_finished(&pair->side[1]))
         return;
     tc_live_tls_free(pair);
+    for (int side = 0; side < 2; side++)
+        if (pair->side[side].port)
+            pair->side[side].port->users--;
     pair->used = false;
     pair->next_free = live->pair_free;
     live->pair_free = number + 1;
@@ -84,10 +95,13 @@ void tc_live_drop(struct tc_live_conn *conn)
     struct tc_live *live = conn->live;
     if (conn->state != TC_LIVE_OPEN && conn->state != TC_LIVE_DIALLING && conn->state != TC_LIVE_HELD)
         return;
-    if (conn->state == TC_LIVE_OPEN && !conn->shut_done && !conn->write_dead && live->capture)
+    if (conn->state == TC_LIVE_OPEN && !conn->shut_done && !conn->write_dead && tc_live_is_captured(conn))
         tc_capture_close(live->capture, tc_live_time_ns(live), conn->number, !is_near(conn), false);
     tc_loop_remove(live->loop, &conn->watch);
-    close(conn->fd);
+    if (tc_carries_datagrams(conn->carriage))
+        tc_live_flow_detach(conn);
+    else
+        close(conn->fd);
     conn->fd = -1;
     conn->state = TC_LIVE_CLOSED;
     free(conn->queue.data);
@@ -101,9 +115,9 @@ void tc_live_close_if_done(struct tc_live_conn *conn)
     struct tc_live *live = conn->live;
     if (conn->state == TC_LIVE_OPEN && conn->shut_wanted && !conn->shut_done && tc_live_queued(conn) == 0) {
         conn->shut_done = true;
-        if (!conn->write_dead) {
+        if (!conn->write_dead && conn->fd >= 0) {
             shutdown(conn->fd, SHUT_WR);
-            if (live->capture)
+            if (tc_live_is_captured(conn))
                 tc_capture_close(live->capture, tc_live_time_ns(live), conn->number, !is_near(conn), false);
         }
     }
@@ -122,8 +136,9 @@ void tc_live_close(struct tc_live *live, uint32_t number, bool reset)
     conn->shut_wanted = true;
     if (reset && (conn->state == TC_LIVE_OPEN || conn->state == TC_LIVE_DIALLING)) {
         const struct linger at_once = {.l_onoff = 1, .l_linger = 0};
-        setsockopt(conn->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-        if (live->capture && conn->state == TC_LIVE_OPEN && !conn->write_dead)
+        if (conn->fd >= 0)
+            setsockopt(conn->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+        if (tc_live_is_captured(conn) && conn->state == TC_LIVE_OPEN && !conn->write_dead)
             tc_capture_close(live->capture, tc_live_time_ns(live), number, !is_near(conn), true);
         conn->write_dead = true;
         tc_live_drop(conn);
@@ -158,7 +173,7 @@ static uint32_t get_far_client_ip(const struct tc_live_conn *conn, const struct 
 void tc_live_capture_begin(const struct tc_live_conn *conn)
 {
     struct tc_endpoint local, peer;
-    if (!conn->live->capture || tc_socket_local(conn->fd, &local) || tc_socket_peer(conn->fd, &peer))
+    if (!tc_live_is_captured(conn) || tc_socket_local(conn->fd, &local) || tc_socket_peer(conn->fd, &peer))
         return;
     if (is_near(conn) && get_listener(conn, &local))
         return;
@@ -181,8 +196,10 @@ void tc_live_dial_failed(struct tc_live_conn *conn, int code, int reason)
 void tc_live_dial_done(struct tc_live_conn *conn)
 {
     conn->state = TC_LIVE_OPEN;
-    conn->live->stats.dialled++;
-    tc_nodeset_add(&conn->live->reached, conn->node);
+    if (conn->carriage == TC_CARRY_LINK) {
+        conn->live->stats.dialled++;
+        tc_nodeset_add(&conn->live->reached, conn->node);
+    }
     if (conn->tls)
         tc_live_tls_dialled(conn);
     else
@@ -210,6 +227,8 @@ static bool has_link_source(const struct tc_live_conn *near, const struct tc_end
 int tc_live_connect(struct tc_live *live, const struct tc_live_conn *near, uint16_t to, struct tc_error *err)
 {
     struct tc_endpoint endpoint, link;
+    if (near && near->carriage == TC_CARRY_SERVICE)
+        return live->config.network.connect(live->config.network.self, &near->port->route, err);
     if (live->config.connect)
         return live->config.connect(live->config.node_self, near ? near->node : TC_NODE_NONE, to, err);
     const char *address = live->config.node_address(live->config.node_self, to);

@@ -13,7 +13,8 @@ void tc_live_schedule(struct tc_live *live)
         return;
     const uint64_t engine_ns = tc_engine_deadline_ns(live->config.engine);
     const uint64_t transit_ns = tc_live_transit_deadline_ns(live);
-    const uint64_t other_ns = transit_ns < live->chore_ns ? transit_ns : live->chore_ns;
+    const uint64_t own_ns = live->survey_ns < live->chore_ns ? live->survey_ns : live->chore_ns;
+    const uint64_t other_ns = transit_ns < own_ns ? transit_ns : own_ns;
     if (engine_ns <= other_ns)
         tc_loop_set_deadline(live->loop, engine_ns + live->epoch_ns,
                              live->config.is_clock_exact ? 0 : TC_LOOP_EARLY_NS);

@@ -58,6 +58,7 @@ static uint16_t get_place(uint16_t node)
     return node < TC_NODES_MAX ? node : TC_CLIENT_FIRST;
 }
 
+/* TC_NEVER_NS: it is a datagram, and lost. */
 static uint64_t draw_arrival_ns(struct tc_live *live, uint32_t number, uint64_t now_ns, size_t bytes)
 {
     const struct tc_link_conditions *conditions = live->config.links;
@@ -69,16 +70,20 @@ static uint64_t draw_arrival_ns(struct tc_live *live, uint32_t number, uint64_t 
     const uint64_t random =
         tc_random_mix(tc_random_mix(live->config.links_seed, (uint64_t)from << 16 | to), link->writes++);
     const uint64_t latency_ns = tc_link_latency_ns(conditions, from, to, random);
-    return now_ns + latency_ns + tc_link_sending_ns(conditions, from, to, now_ns, bytes, &link->free_ns) +
-           tc_link_loss_ns(conditions, from, to, latency_ns, bytes, tc_random_mix(random, 1));
+    const uint64_t sending_ns = tc_link_sending_ns(conditions, from, to, now_ns, bytes, &link->free_ns);
+    const uint64_t loss_ns = tc_link_loss_ns(conditions, from, to, latency_ns, bytes, tc_random_mix(random, 1));
+    const bool is_lost = loss_ns > 0 && bytes > 0 && tc_carries_datagrams(tc_live_conn(live, number)->carriage);
+    return is_lost ? TC_NEVER_NS : now_ns + latency_ns + sending_ns + loss_ns;
 }
 
 /* Reads the clock, because the bytes may have arrived after the loop's last wake-up. */
 static int put_item(struct tc_live *live, uint32_t number, struct tc_slice bytes, uint64_t flags)
 {
     const uint64_t now_ns = tc_live_now_ns(live);
-    return tc_schedule_put(live->transit->schedule, number, now_ns, draw_arrival_ns(live, number, now_ns, bytes.len),
-                           false, bytes, 0, flags);
+    const uint64_t due_ns = draw_arrival_ns(live, number, now_ns, bytes.len);
+    return due_ns == TC_NEVER_NS
+               ? 0
+               : tc_schedule_put(live->transit->schedule, number, now_ns, due_ns, false, bytes, 0, flags);
 }
 
 void tc_live_transit_write(struct tc_live *live, uint32_t number, struct tc_slice bytes)
@@ -101,7 +106,8 @@ void tc_live_transit_write(struct tc_live *live, uint32_t number, struct tc_slic
 void tc_live_transit_close(struct tc_live *live, uint32_t number, bool reset)
 {
     const struct tc_live_conn *conn = tc_live_conn(live, number);
-    const bool travels = conn && conn->state == TC_LIVE_OPEN && !live->draining;
+    const bool travels =
+        conn && (conn->state == TC_LIVE_OPEN || (conn->state == TC_LIVE_DIALLING && !reset)) && !live->draining;
     if (!travels || put_item(live, number, (struct tc_slice){NULL, 0}, reset ? END_RESET : END_FIN))
         tc_live_close(live, number, reset);
 }

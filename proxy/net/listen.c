@@ -11,8 +11,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define BACKLOG        1024
-#define NAME_MAX_BYTES 253 /* of a host name */
+#define BACKLOG         1024
+#define DATAGRAM_BUFFER (4 << 20) /* bytes; the kernel grants at most net.core.rmem_max */
+#define NAME_MAX_BYTES  253       /* of a host name */
 
 static int parse_port(const char *text, uint16_t *port)
 {
@@ -206,6 +207,35 @@ bool tc_endpoint_same_host(const struct tc_endpoint *one, const struct tc_endpoi
     return memcmp(ip, other_ip, sizeof ip) == 0;
 }
 
+bool tc_endpoint_equal(const struct tc_endpoint *one, const struct tc_endpoint *other)
+{
+    return tc_endpoint_port(one) == tc_endpoint_port(other) && tc_endpoint_same_host(one, other);
+}
+
+bool tc_endpoint_same_machine(const struct tc_endpoint *one, const struct tc_endpoint *other)
+{
+    return tc_endpoint_same_host(one, other) || (tc_endpoint_is_loopback(one) && tc_endpoint_is_loopback(other));
+}
+
+struct tc_endpoint tc_endpoint_with_port(const struct tc_endpoint *endpoint, uint16_t port)
+{
+    struct tc_endpoint copy = *endpoint;
+    set_port(&copy, port);
+    return copy;
+}
+
+struct tc_endpoint tc_endpoint_of(const uint8_t ip[static 16], uint16_t port)
+{
+    struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    memcpy(&four.sin_addr, ip + 12, sizeof four.sin_addr);
+    memcpy(&six.sin6_addr, ip, sizeof six.sin6_addr);
+    const bool is_ipv4 = IN6_IS_ADDR_V4MAPPED(&six.sin6_addr);
+    struct tc_endpoint endpoint = {.length = is_ipv4 ? sizeof four : sizeof six};
+    memcpy(&endpoint.address, is_ipv4 ? (void *)&four : (void *)&six, endpoint.length);
+    return endpoint;
+}
+
 int tc_socket_local(int fd, struct tc_endpoint *out)
 {
     memset(out, 0, sizeof *out);
@@ -281,6 +311,25 @@ int tc_listen_open_on(int fd, struct tc_endpoint *endpoint, struct tc_error *err
 {
     fd = bind_descriptor(fd, endpoint);
     return fd < 0 ? report_no_listener(endpoint, errno, err) : start_listening(fd, endpoint, err);
+}
+
+bool tc_listen_again(int fd)
+{
+    return listen(fd, BACKLOG) == 0;
+}
+
+int tc_datagram_open_on(int fd, struct tc_endpoint *endpoint, struct tc_error *err)
+{
+    const int size = DATAGRAM_BUFFER;
+    if (fd < 0)
+        return report_no_listener(endpoint, errno, err);
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof size);
+    if (bind(fd, (const struct sockaddr *)&endpoint->address, endpoint->length) == 0 &&
+        tc_socket_local(fd, endpoint) == 0)
+        return fd;
+    report_no_listener(endpoint, errno, err);
+    close(fd);
+    return TC_EUNREACHABLE;
 }
 
 static void set_nodelay(int fd)

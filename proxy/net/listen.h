@@ -45,6 +45,14 @@ bool tc_endpoint_is_loopback(const struct tc_endpoint *endpoint);
 /* True if they differ at most in the port. */
 bool tc_endpoint_same_host(const struct tc_endpoint *one, const struct tc_endpoint *other);
 
+bool tc_endpoint_equal(const struct tc_endpoint *one, const struct tc_endpoint *other); /* in host and port */
+
+/* True if they have the same host, or both a loopback address. */
+bool tc_endpoint_same_machine(const struct tc_endpoint *one, const struct tc_endpoint *other);
+
+struct tc_endpoint tc_endpoint_with_port(const struct tc_endpoint *endpoint, uint16_t port);
+struct tc_endpoint tc_endpoint_of(const uint8_t ip[static 16], uint16_t port); /* the reverse of tc_endpoint_ip */
+
 /* The local address and the peer's address of a socket. TC_EIO if it has none. */
 int tc_socket_local(int fd, struct tc_endpoint *out);
 int tc_socket_peer(int fd, struct tc_endpoint *out);
@@ -59,6 +67,13 @@ int tc_listen_open(struct tc_endpoint *endpoint, struct tc_error *err);
 
 /* The same with a socket that was made already, perhaps in another network namespace. It is closed on failure. */
 int tc_listen_open_on(int fd, struct tc_endpoint *endpoint, struct tc_error *err);
+
+/* Listens again on a socket that was shut down. False with errno. */
+bool tc_listen_again(int fd);
+
+/* Binds a UDP socket that was made already, and closes it on failure. With the port 0, `endpoint` receives a free one.
+ * The descriptor, or as above. */
+int tc_datagram_open_on(int fd, struct tc_endpoint *endpoint, struct tc_error *err);
 
 /* Accepts the next connection: a descriptor; TC_ENOT_FOUND if none waits, TC_ELIMIT if no descriptors are left (stop
  * accepting for a while), TC_EIO otherwise. `peer` may be NULL. */

@@ -69,6 +69,7 @@ static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 {
     config->links_certain = tc_run_lab_is_separate(run->nodes.lab);
     config->show_plain = run->request->capture;
+    config->can_dial_late = !tc_run_tls_identities(&run->nodes); /* the dialler's handshake needs the other's */
     config->broadcasts = false;
     config->awaits_links = true;
     config->nodes_untold = !run->scenario->cluster.start && !tc_run_has_commands(&run->nodes);
@@ -202,6 +203,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .line_protocol = run->session.protocol,
         .feed = tc_run_feed(&run->checks),
         .starting = tc_run_lab_starting(&run->nodes),
+        .network = tc_run_lab_ports_network(&run->nodes),
         .unconnected =
             request->intercept ? "do the replicas dial each other? Without --intercept they may dial turncoat" : NULL,
         .log_dir = log_dir,
@@ -217,9 +219,9 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
     for (uint32_t i = 0; i < run->session.cluster.n; i++)
         if (run->nodes.logs[i][0])
             set_log(run, i, &config);
-    int result = tc_run_lab_relays(&run->nodes, &config, err);
+    int result = tc_live_open(&config, &run->nodes.live, err);
     if (result == 0)
-        result = tc_live_open(&config, &run->nodes.live, err);
+        result = tc_run_lab_ports_open(&run->nodes, err);
     return result == 0 ? start_nodes(run, err) : result;
 }
 

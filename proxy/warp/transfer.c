@@ -295,6 +295,19 @@ static enum tc_warp_next write_stream(struct tc_warp_thread *t, int copy, struct
     return go_on(copy);
 }
 
+/* The thread sends it itself, and the kernel delivers it within that call. */
+static void prepare_datagram(const struct tc_warp_thread *t, int copy)
+{
+    const struct buffers *b = read_buffers(t);
+    const ssize_t size =
+        b ? process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts, b->count, 0) : -1;
+    tc_warp_give_port(copy);
+    if (size < 0)
+        return;
+    tc_warp_charge_write(t->process->node);
+    tc_warp_record_bytes(t->process->node, piece, (size_t)size);
+}
+
 enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
 {
     const int fd = (int)t->args[0];
@@ -311,12 +324,12 @@ enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
     const int protocol = S_ISSOCK(file.st_mode) ? tc_warp_protocol(copy) : 0;
     if (S_ISSOCK(file.st_mode))
         tc_warp_note_activity(t);
-    if (protocol == IPPROTO_TCP && tc_warp_owes_work(t)) {
+    if ((protocol == IPPROTO_TCP || protocol == IPPROTO_UDP) && tc_warp_owes_work(t)) {
         close(copy);
         return PARKED;
     }
     if (protocol == IPPROTO_UDP)
-        tc_warp_give_port(copy);
+        prepare_datagram(t, copy);
     if (protocol != IPPROTO_TCP && !is_blocking(t, copy))
         return go_on(copy);
     struct buffers *b = read_buffers(t);

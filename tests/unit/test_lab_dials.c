@@ -10,11 +10,13 @@
 
 #include <cmocka.h>
 
-#define ZEROS         "\0\0\0\0"
-#define IP(protocol)  "\x45\0\0\0" ZEROS "\x40" protocol "\0\0\x0a\0\0\x02\x0a\0\0\x01" /* 10.0.0.2 to 10.0.0.1 */
-#define QUESTION      IP("\x11") "\x99\x99\0\x35" ZEROS ZEROS ZEROS ZEROS "\x02v1\x03net\0"
-#define RESET(number) IP("\x06") "\x1b\x58\x99\x99" number ZEROS "\x50\x14\0\0" ZEROS
-#define PACKET(text)  text, sizeof(text) - 1
+#define ZEROS             "\0\0\0\0"
+#define IP(protocol)      "\x45\0\0\0" ZEROS "\x40" protocol "\0\0\x0a\0\0\x02\x0a\0\0\x01" /* 10.0.0.2 to 10.0.0.1 */
+#define QUESTION          IP("\x11") "\x99\x99\0\x35" ZEROS ZEROS ZEROS ZEROS "\x02v1\x03net\0"
+#define RESET(number)     IP("\x06") "\x1b\x58\x99\x99" number ZEROS "\x50\x14\0\0" ZEROS
+#define DATAGRAM(port)    IP("\x11") "\x99\x99" port ZEROS
+#define UNREACHABLE(port) IP("\x01") "\x03\x03\0\0" ZEROS DATAGRAM(port)
+#define PACKET(text)      text, sizeof(text) - 1
 
 static void test_only_failed_dials_are_found(void **state)
 {
@@ -30,7 +32,10 @@ static void test_only_failed_dials_are_found(void **state)
         {PACKET(RESET(ZEROS)), ETH_P_IP, false, "10.0.0.2:7000"},
         {PACKET(RESET(ZEROS)), ETH_P_IP, true, NULL},         /* the replica itself refuses */
         {PACKET(RESET("\0\0\0\x01")), ETH_P_IP, false, NULL}, /* a connection is cut */
-        {PACKET(IP("\x11") "\x99\x99\x1b\x58" ZEROS), ETH_P_IP, true, "10.0.0.1:7000"},
+        {PACKET(DATAGRAM("\x1b\x58")), ETH_P_IP, true, NULL},
+        {PACKET(UNREACHABLE("\x1b\x58")), ETH_P_IP, false, "10.0.0.1:7000"},
+        {PACKET(UNREACHABLE("\x1b\x58")), ETH_P_IP, true, NULL}, /* the replica itself has no such socket */
+        {PACKET(UNREACHABLE("\0\x35")), ETH_P_IP, false, NULL},  /* the question has named it */
         {PACKET("\0\x01\x08\0\x06\x04\0\x01" ZEROS ZEROS ZEROS ZEROS "\x0a\0\0\x09"), ETH_P_ARP, true, "10.0.0.9:0"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
