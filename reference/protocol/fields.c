@@ -39,7 +39,7 @@ enum tc_field_type tc_fields_type_of(const ProtobufCFieldDescriptor *field)
     case PROTOBUF_C_TYPE_STRING:
         return TC_FIELD_STRING;
     case PROTOBUF_C_TYPE_BYTES:
-        return TC_FIELD_BYTES;
+        return field->flags & TC_FIELDS_FLAG_TEXT ? TC_FIELD_STRING : TC_FIELD_BYTES;
     case PROTOBUF_C_TYPE_MESSAGE:
         return TC_FIELD_MESSAGE;
     default:
@@ -81,10 +81,33 @@ const char *tc_fields_name(struct tc_fields fields, size_t index)
     return index < tc_fields_count(fields) ? descriptor->fields[index].name : NULL;
 }
 
+/* The field of a variant that is present; NULL: none, or no variant. */
+static const ProtobufCFieldDescriptor *find_chosen(const ProtobufCMessage *variant)
+{
+    uint32_t id = 0;
+    if (variant)
+        memcpy(&id, (const uint8_t *)variant + variant->descriptor->fields[0].quantifier_offset, sizeof id);
+    return id > 0 ? &variant->descriptor->fields[id - 1] : NULL;
+}
+
+const ProtobufCFieldDescriptor *tc_fields_chosen(struct tc_fields fields, const ProtobufCFieldDescriptor *field,
+                                                 size_t index)
+{
+    void *const *at = tc_fields_at(&fields, field->offset);
+    if (!(field->flags & TC_FIELDS_FLAG_VARIANT))
+        return field;
+    if (field->label != PROTOBUF_C_LABEL_REPEATED)
+        return find_chosen(*at);
+    const size_t count = *(const size_t *)tc_fields_at(&fields, field->quantifier_offset);
+    return index < count ? find_chosen(((void *const *)*at)[index]) : NULL;
+}
+
 enum tc_field_type tc_fields_type(struct tc_fields fields, const char *name)
 {
     const ProtobufCFieldDescriptor *field = tc_fields_find(fields, name);
-    return field ? tc_fields_type_of(field) : TC_FIELD_NONE;
+    const bool is_single = field && field->label != PROTOBUF_C_LABEL_REPEATED;
+    const ProtobufCFieldDescriptor *chosen = is_single ? tc_fields_chosen(fields, field, 0) : NULL;
+    return field ? tc_fields_type_of(chosen ? chosen : field) : TC_FIELD_NONE;
 }
 
 bool tc_fields_repeated(struct tc_fields fields, const char *name)
@@ -158,7 +181,7 @@ static int read_element(const ProtobufCFieldDescriptor *field, const void *at, s
     ProtobufCBinaryData binary;
     void *pointer;
     value->type = tc_fields_type_of(field);
-    switch (value->type) {
+    switch (field->type == PROTOBUF_C_TYPE_BYTES ? TC_FIELD_BYTES : value->type) {
     case TC_FIELD_NONE:
         return TC_ENOT_FOUND;
     case TC_FIELD_BYTES:
@@ -171,6 +194,12 @@ static int read_element(const ProtobufCFieldDescriptor *field, const void *at, s
         return 0;
     case TC_FIELD_MESSAGE:
         memcpy(&pointer, at, sizeof pointer);
+        if (field->flags & TC_FIELDS_FLAG_VARIANT) {
+            const ProtobufCFieldDescriptor *chosen = find_chosen(pointer);
+            if (chosen)
+                return read_element(chosen, (const uint8_t *)pointer + chosen->offset, value);
+            pointer = NULL;
+        }
         value->message = (struct tc_fields){field->descriptor, pointer};
         return 0;
     default:

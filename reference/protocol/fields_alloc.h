@@ -8,6 +8,12 @@
 #define TC_FIELDS_DEPTH_MAX      8  /* messages inside messages; deeper input is malformed */
 #define TC_FIELDS_DEPTH_MADE_MAX 32 /* of types made at run time */
 
+/* Flags of fields of types that are made at run time, beside those of protobuf-c. */
+#define TC_FIELDS_FLAG_TEXT (1u << 16) /* bytes that are read and written as a string, which may have a NUL in it */
+/* The field's messages are choices (a oneof) between values of several types. Each is read and written as the value
+ * that it holds; without one it reads as an absent message. */
+#define TC_FIELDS_FLAG_VARIANT (1u << 17)
+
 /* An allocator that takes from `arena` (borrowed) and never frees. Returned by value; pass its address. */
 ProtobufCAllocator tc_fields_allocator(struct tc_arena *arena);
 
@@ -59,6 +65,10 @@ const ProtobufCFieldDescriptor *tc_fields_find(struct tc_fields fields, const ch
 /* tc_fields_get with the field's descriptor, which must be of this message's type. */
 int tc_fields_read(struct tc_fields fields, const ProtobufCFieldDescriptor *field, size_t index,
                    struct tc_field_value *value);
+
+/* The field itself, or of a variant the field that holds the value of this element. NULL: it holds none. */
+const ProtobufCFieldDescriptor *tc_fields_chosen(struct tc_fields fields, const ProtobufCFieldDescriptor *field,
+                                                 size_t index);
 
 /* The type that scripts see; TC_FIELD_NONE for types they cannot access (floating point). */
 enum tc_field_type tc_fields_type_of(const ProtobufCFieldDescriptor *field);

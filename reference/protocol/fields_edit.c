@@ -139,6 +139,44 @@ static uint8_t *widen_list(struct tc_fields fields, const ProtobufCFieldDescript
     return made;
 }
 
+/* The field of a variant for a value. Bytes stay of the kind that was there: `present`, or NULL. */
+static const ProtobufCFieldDescriptor *choose_field(const ProtobufCMessageDescriptor *type,
+                                                    const ProtobufCFieldDescriptor *present,
+                                                    const struct tc_field_value *value)
+{
+    const bool is_bytes = value->type == TC_FIELD_BYTES || value->type == TC_FIELD_STRING;
+    if (is_bytes && present && present->type == PROTOBUF_C_TYPE_BYTES)
+        return present;
+    if (is_bytes)
+        return protobuf_c_message_descriptor_get_field_by_name(type,
+                                                               value->type == TC_FIELD_BYTES ? "bytes" : "string");
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &type->fields[i];
+        if (tc_fields_type_of(field) == value->type &&
+            (value->type != TC_FIELD_MESSAGE || field->descriptor == value->message.descriptor))
+            return field;
+    }
+    return NULL;
+}
+
+/* Stores a value at `at`, in place of the element `index` if there is one. */
+static int store_value(struct tc_fields fields, const ProtobufCFieldDescriptor *field, size_t index, void *at,
+                       const struct tc_field_value *value, struct tc_arena *arena)
+{
+    if (!(field->flags & TC_FIELDS_FLAG_VARIANT))
+        return store_element(field, at, value, arena);
+    struct tc_fields variant = {field->descriptor, tc_fields_make(field->descriptor, arena)};
+    int rc = variant.base ? 0 : TC_ELIMIT;
+    if (rc == 0 && (value->type != TC_FIELD_MESSAGE || value->message.base)) {
+        const ProtobufCFieldDescriptor *chosen =
+            choose_field(field->descriptor, tc_fields_chosen(fields, field, index), value);
+        rc = chosen ? tc_fields_set(variant, chosen->name, 0, value, arena) : TC_EUSAGE;
+    }
+    if (rc == 0)
+        memcpy(at, &variant.base, sizeof variant.base);
+    return rc;
+}
+
 static int set_repeated_element(struct tc_fields fields, const ProtobufCFieldDescriptor *field, size_t index,
                                 const struct tc_field_value *value, struct tc_arena *arena)
 {
@@ -148,11 +186,11 @@ static int set_repeated_element(struct tc_fields fields, const ProtobufCFieldDes
     if (index > count)
         return TC_ENOT_FOUND;
     if (index < count)
-        return store_element(field, items + index * size, value, arena);
+        return store_value(fields, field, index, items + index * size, value, arena);
     uint8_t *wider = widen_list(fields, field, count, arena);
     if (!wider)
         return TC_ELIMIT;
-    const int rc = store_element(field, wider + count * size, value, arena);
+    const int rc = store_value(fields, field, index, wider + count * size, value, arena);
     if (rc == 0)
         set_repeated(fields, field, wider, count + 1);
     return rc;
@@ -168,7 +206,7 @@ int tc_fields_set(struct tc_fields fields, const char *name, size_t index, const
         return set_repeated_element(fields, field, index, value, arena);
     if (index > 0)
         return TC_ENOT_FOUND;
-    const int rc = store_element(field, tc_fields_at(&fields, field->offset), value, arena);
+    const int rc = store_value(fields, field, 0, tc_fields_at(&fields, field->offset), value, arena);
     if (rc != 0)
         return rc;
     if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) {
@@ -236,20 +274,8 @@ int tc_fields_duplicate(struct tc_fields fields, const char *name, size_t from, 
     uint8_t *wider = widen_list(fields, field, to, arena);
     if (!wider)
         return TC_ELIMIT;
-    rc = store_element(field, wider + to * tc_fields_element_size(field), &value, arena);
+    rc = store_value(fields, field, from, wider + to * tc_fields_element_size(field), &value, arena);
     if (rc == 0)
         set_repeated(fields, field, wider, count + 1);
     return rc;
-}
-
-struct tc_fields tc_fields_copy(struct tc_fields fields, struct tc_arena *arena)
-{
-    struct tc_fields none = {fields.descriptor, NULL};
-    struct tc_slice bytes;
-    ProtobufCMessage *base;
-    if (!fields.base || tc_fields_pack(fields.base, arena, &bytes) != 0)
-        return none;
-    if (tc_fields_unpack(fields.descriptor, bytes, arena, &base) != 0)
-        return none;
-    return (struct tc_fields){fields.descriptor, base};
 }

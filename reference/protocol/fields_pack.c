@@ -139,15 +139,16 @@ static uint8_t *put_message(uint8_t *at, uint8_t *floor, const ProtobufCMessage 
 
 int tc_fields_pack_behind(const ProtobufCMessage *base, size_t head, struct tc_arena *arena, struct tc_slice *bytes)
 {
+    const size_t size_max = base->descriptor->message_init ? TC_FRAME_MAX : TC_LARGE_FRAME_MAX;
     size_t room, size;
     uint8_t *rest = tc_arena_rest(arena, &room), *floor = room > head + HEAD_MAX ? rest + head + HEAD_MAX : NULL;
     uint8_t *out = floor ? put_message(rest + room, floor, base) : NULL;
     if (out && out >= floor) {
         size = (size_t)(rest + room - out);
-        out = size <= TC_FRAME_MAX && tc_arena_take_end(arena, head + size) ? out - head : NULL;
+        out = size <= size_max && tc_arena_take_end(arena, head + size) ? out - head : NULL;
     } else {
         size = protobuf_c_message_get_packed_size(base);
-        out = size <= TC_FRAME_MAX ? tc_arena_alloc(arena, head + size) : NULL;
+        out = size <= size_max ? tc_arena_alloc(arena, head + size) : NULL;
         if (out)
             protobuf_c_message_pack(base, out + head);
     }

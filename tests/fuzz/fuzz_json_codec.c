@@ -1,11 +1,14 @@
-/* Arbitrary bytes as JSON: what decodes must encode to the same bytes, also from a copy, and setting any field must
- * give JSON again or be refused. */
+/* Arbitrary bytes as JSON and as MessagePack: what decodes must encode to the same bytes, also from a copy; setting
+ * any field must give a valid message again or be refused; what is malformed must have a reason. */
 #include "proxy/wire/schema/json.h"
+#include "proxy/wire/schema/msgpack_codec.h"
 #include "reference/protocol/fields.h"
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static const struct tc_codec_class *codec;
 
 static void require(bool truth)
 {
@@ -16,7 +19,7 @@ static void require(bool truth)
 static void require_text(struct tc_fields fields, struct tc_slice expected, struct tc_arena *arena)
 {
     struct tc_slice text;
-    const int rc = tc_json_codec.encode(NULL, fields, (struct tc_slice){NULL, 0}, arena, &text);
+    const int rc = codec->encode(NULL, fields, (struct tc_slice){NULL, 0}, arena, &text);
     require(rc == TC_ELIMIT ||
             (rc == 0 && text.len == expected.len && memcmp(text.data, expected.data, text.len) == 0));
 }
@@ -33,39 +36,50 @@ static void change(struct tc_fields fields, unsigned depth, struct tc_arena *are
                 change(value.message, depth + 1, arena);
                 continue;
             }
-            value.type = tc_fields_type(fields, name);
+            value.type = value.type ? value.type : tc_fields_type(fields, name);
             value.uint_value = value.int_value = k & 1;
-            value.bytes = (struct tc_slice){(const uint8_t *)"[\"1\"]", 5};
+            value.bytes = (struct tc_slice){(const uint8_t *)(k & 1 ? "[\"1\"]" : "1.5e3"), 5};
             if (value.type != TC_FIELD_MESSAGE)
                 (void)tc_fields_set(fields, name, k, &value, arena);
         }
+        (void)(i & 1 ? tc_fields_remove(fields, name, 0) : tc_fields_duplicate(fields, name, 0, 1, arena));
     }
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void check(struct tc_slice bytes)
 {
-    const struct tc_slice bytes = {data, size};
+    struct tc_error why = {0};
     struct tc_arena arena;
     struct tc_fields fields, again;
     struct tc_slice text;
     char shown[256];
     tc_arena_init(&arena, 64u << 20);
-    const int rc = tc_json_codec.decode(NULL, NULL, bytes, &arena, &fields, NULL);
+    const int rc = codec->decode(NULL, NULL, bytes, &arena, &fields, NULL);
     require((rc == 0) == (fields.base != NULL));
+    codec->explain(NULL, NULL, bytes, &why);
+    require(rc == TC_ELIMIT || rc == why.code);
     if (rc == 0) {
         require_text(fields, bytes, &arena);
         const struct tc_fields copy = tc_fields_copy(fields, &arena);
         if (copy.base)
             require_text(copy, bytes, &arena);
-        require(tc_json_codec.decode(NULL, fields.descriptor, bytes, &arena, &again, NULL) != TC_EMALFORMED);
+        require(codec->decode(NULL, fields.descriptor, bytes, &arena, &again, NULL) != TC_EMALFORMED);
         if (again.base)
             require_text(again, bytes, &arena);
         tc_fields_text(fields, shown, sizeof shown);
         change(fields, 0, &arena);
-        const int changed = tc_json_codec.encode(NULL, fields, (struct tc_slice){NULL, 0}, &arena, &text);
-        require(changed == 0 || changed == TC_ELIMIT);
-        require(changed != 0 || tc_json_codec.decode(NULL, NULL, text, &arena, &fields, NULL) != TC_EMALFORMED);
+        const int changed = codec->encode(NULL, fields, (struct tc_slice){NULL, 0}, &arena, &text);
+        require(changed == 0 || changed == TC_ELIMIT || (changed == TC_EUSAGE && codec == &tc_msgpack_codec));
+        require(changed != 0 || codec->decode(NULL, NULL, text, &arena, &fields, NULL) != TC_EMALFORMED);
     }
     tc_arena_free(&arena);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    codec = &tc_json_codec;
+    check((struct tc_slice){data, size});
+    codec = &tc_msgpack_codec;
+    check((struct tc_slice){data, size});
     return 0;
 }

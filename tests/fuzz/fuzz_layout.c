@@ -38,6 +38,8 @@ static void check_message(const struct tc_schema *schema, const void *type, stru
     char shown[256];
     tc_arena_init(&arena, 16u << 20);
     (void)tc_layout_missing(schema, type);
+    (void)tc_layout_obstacle(schema, type, tc_layout_codec.find(schema, "B"));
+    tc_layout_codec.explain(schema, type, bytes, &(struct tc_error){0});
     if (tc_layout_codec.decode(schema, type, bytes, &arena, &fields, NULL) == 0) {
         require_bytes(schema, fields, bytes, &arena);
         const struct tc_fields copy = tc_fields_copy(fields, &arena);

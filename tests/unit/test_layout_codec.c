@@ -73,7 +73,8 @@ static void check(const char *encoding, const char *types, const char *type, con
     struct tc_schema *schema = load(encoding, types);
     struct tc_fields fields;
     char shown[4096], again[4096];
-    assert_int_equal(decode(schema, type, digits, &fields), 0);
+    if (decode(schema, type, digits, &fields) != 0)
+        fail_msg("%s: %s does not decode as %s", encoding, digits, type);
     assert_string_equal(tc_fields_text(fields, shown, sizeof shown), expected);
     assert_int_equal(encode(schema, fields, again), 0);
     assert_string_equal(again, digits);
@@ -88,6 +89,20 @@ static void refuse(const char *encoding, const char *types, const char *type, co
     struct tc_fields fields;
     assert_int_equal(decode(schema, type, digits, &fields), expected);
     assert_null(fields.base);
+    tc_layout_codec.free(schema);
+}
+
+/* The message does not decode, and the reason has this text in it. */
+static void assert_explains(const char *encoding, const char *types, const char *type, const char *digits,
+                            const char *expected)
+{
+    struct tc_schema *schema = load(encoding, types);
+    struct tc_fields fields;
+    struct tc_error why = {0};
+    assert_int_not_equal(decode(schema, type, digits, &fields), 0);
+    tc_layout_codec.explain(schema, tc_layout_codec.find(schema, type), read_hex(digits), &why);
+    if (!strstr(why.text, expected))
+        fail_msg("expected '%s' in '%s'", expected, why.text);
     tc_layout_codec.free(schema);
 }
 
@@ -120,6 +135,26 @@ static void test_messages_of_libraries(void **state)
     }
     fclose(in);
     assert_int_equal(count, 24);
+}
+
+static void test_edges_of_libraries(void **state)
+{
+    char encoding[32], type[32], digits[2048], shown[1024];
+    unsigned count = 0;
+    FILE *in = fopen(GOLDEN "edges.rs", "r");
+    assert_non_null(in);
+    types[fread(types, 1, sizeof types - 1, in)] = '\0';
+    fclose(in);
+    in = fopen(GOLDEN "edges.tsv", "r");
+    assert_non_null(in);
+    for (; fscanf(in, "%31s %31s %2047s %1023[^\n]", encoding, type, digits, shown) == 4; count++) {
+        if (shown[0] == '?')
+            assert_explains(encoding, types, type, digits, shown + 1);
+        else
+            check(encoding, types, type, digits, shown);
+    }
+    fclose(in);
+    assert_int_equal(count, 94);
 }
 
 /* ---- types ---- */
@@ -170,6 +205,109 @@ static void test_missing_types(void **state)
     refuse("borsh", text, "Message", "00070100000000", TC_EUNSUPPORTED);
     refuse("borsh", text, "Message", "0101", TC_EUNSUPPORTED);
     check("borsh", text, "Message", "0200", "{\"Vote\":null,\"Sync\":{}}");
+}
+
+/* Each of these may change the bytes, which would otherwise be read as something else. */
+static void test_doubts_are_named(void **state)
+{
+    static const struct {
+        const char *encoding, *text, *digits, *expected;
+    } cases[] = {
+        {"bcs", "struct M { #[cfg(feature = \"x\")] a: u8 }", "01",
+         "M.a (types.rs, line 1: #[cfg(feature = \"x\")] may"},
+        {"bcs", "enum M { A, #[cfg(debug_assertions)] B(u8), C(u8) }", "0101", "M.B (types.rs, line 1: #[cfg(debug_"},
+        {"bcs", "enum M { A, #[cfg(x)] B, C }", "01", "M.B"},
+        {"scale", "enum M { A, #[cfg_attr(x, codec(skip))] B(u8), C(u8), D(u8) }", "0201", "cfg_attr(x)"},
+        {"bcs", "struct M { #[cfg_attr(feature = \"x\", serde(skip))] a: u8 }", "01", "cfg_attr"},
+        {"bcs", "struct M { #[serde(with = \"hex\")] a: u8 }", "01", "#[serde(with = \"hex\")] is not understood"},
+        {"bcs", "struct M { #[serde(flatten)] a: u8 }", "01", "flatten"},
+        {"bcs", "struct M { #[serde_as(as = \"Bytes\")] a: [u8; 1] }", "01", "serde_as"},
+        {"bcs", "#[serde(tag = \"t\")] enum M { A(u8) }", "0001", "tag"},
+        {"bcs", "#[serde(untagged)] enum M { A(u8) }", "0001", "untagged"},
+        {"borsh", "struct M { #[borsh(serialize_with = \"f\")] a: u8 }", "01", "serialize_with"},
+        {"borsh", "struct M(u8); mod m { impl borsh::BorshSerialize for super::M {} }", "01",
+         "own impl BorshSerialize"},
+        {"scale", "struct K<T>(T); impl<T: X<u8>> Encode for K<T> {} struct M(K<u8>);", "01", "own impl Encode"},
+        {"bcs", "#[derive(Clone)] struct K(u8); #[derive(Serialize)] struct M(K);", "01", "does not derive"},
+        {"bcs", "struct Hash(u8); struct W<T>(T::Hash); struct M(W<u8>);", "01", "T::Hash"},
+        {"bcs", "use chrono::Duration; struct M(Duration);", "010000000000000001000000", "chrono::Duration"},
+        {"bcs", "struct M { inner: dalek::M }", "01", "dalek::M"},
+        {"bcs", "mod a { struct K(u8); } mod b { struct K(u16); } struct M(K);", "01", "K (declared in lines"},
+        {"bcs", "const N: usize = f(); struct M([u8; N + 1]);", "01", "N + 1 (the length of an array in M)"},
+        {"bcs", "const N: usize = 1; struct M([u8; Other::N]);", "01", "Other::N"},
+        {"scale", "enum M { A = FIRST }", "00", "its number is not known"},
+        {"bcs", "struct W<T>(Option<W<Vec<T>>>); struct M(W<u8>, Result<u8>);", "0000", "Result (its arguments"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_explains(cases[i].encoding, cases[i].text, "M", cases[i].digits, cases[i].expected);
+    check("bcs", "#[derive(Serialize)] struct M(u8); impl ssz::Encode for M {}", "M", "07", "{\"value\":7}");
+    check("bcs", "enum M { A(u8), #[cfg(x)] B, C }", "M", "0007", "{\"A\":7}");
+}
+
+static void test_reasons(void **state)
+{
+    const char *text = "enum M { A(V) } struct V { view: u8, block: [u8; 4], more: Option<u8> }";
+    assert_explains("bcs", text, "M", "0007aabb", "V.block: expected more bytes than are left at byte 2 of 4");
+    assert_explains("bcs", text, "M", "05", "M: expected the number of a variant at byte 0 of 1");
+    assert_explains("bcs", text, "M", "0007aabbccdd02", "V.more: expected 0 or 1");
+    assert_explains("bcs", text, "M", "0007aabbccdd00ff", "M ends before the message does, at byte 7 of 8");
+}
+
+static void test_obstacles(void **state)
+{
+    struct tc_schema *schema =
+        load("bcs", "enum M { A(Signed), B(Ping), C(Vec<Open>) } struct Signed { vote: Vote, ping: Ping, key: Key }"
+                    "struct Vote { view: u8 } struct Ping { key: Option<Key> } struct Open { key: [Key; 2] }");
+    const void *outer = tc_layout_codec.find(schema, "M");
+    assert_null(tc_layout_obstacle(schema, outer, outer));
+    assert_null(tc_layout_obstacle(schema, outer, tc_layout_codec.find(schema, "Ping")));
+    assert_null(tc_layout_obstacle(schema, NULL, tc_layout_codec.find(schema, "Vote")));
+    assert_string_equal(tc_layout_obstacle(schema, outer, tc_layout_codec.find(schema, "Vote")), "Key");
+    assert_string_equal(tc_layout_obstacle(schema, NULL, tc_layout_codec.find(schema, "Open")), "Key");
+    tc_layout_codec.free(schema);
+}
+
+static void test_several_sources(void **state)
+{
+    const struct tc_layout_source sources[] = {
+        {"src/wire.rs",
+         slice("\xef\xbb\xbf"
+               "struct M {\r\n a: Signed<Id>, b: Signed<keys::Id>, key: keys::Key,\r\n #[cfg(feature = "
+               "\"on\")] c: u8, #[cfg(feature = \"off\")] d: u8 }\r\nstruct Id(u8); struct Signed<T> { data: T }"),
+         false},
+        {"src/keys.rs", slice("struct Id(u16); struct Key(dalek::Key); impl Serialize for Key {}"), false},
+        {"struct Key;", slice("struct Key([u8; 2]);"), true}};
+    const char *const features[] = {"on"};
+    struct tc_schema *schema;
+    struct tc_fields fields;
+    char shown[256];
+    const struct tc_layout_input input = {sources, 3, features, 1};
+    assert_int_equal(tc_layout_load_all(tc_layout_encoding("bcs"), &input, &schema, NULL), 0);
+    assert_int_equal(decode(schema, "M", "010200aabb03", &fields), 0);
+    assert_string_equal(tc_fields_text(fields, shown, sizeof shown),
+                        "{\"a\":{\"data\":1},\"b\":{\"data\":2},\"key\":\"aabb\",\"c\":3}");
+    assert_int_equal(decode(schema, "Signed< Id >", "01", &fields), 0);
+    assert_int_equal(decode(schema, "keys::Id", "0100", &fields), 0);
+    assert_null(tc_layout_codec.find(schema, "Signed"));
+    assert_null(tc_layout_codec.find(schema, "Id"));
+    tc_layout_codec.free(schema);
+}
+
+static void test_depth(void **state)
+{
+    struct tc_schema *schema = load("bcs", "struct A { a: Option<Box<A>> }");
+    struct tc_fields fields;
+    char digits[80] = "", again[80];
+    for (size_t depth = 0; depth <= 33; depth++) {
+        strcpy(digits + 2 * depth, "00");
+        assert_int_equal(decode(schema, "A", digits, &fields), depth <= 32 ? 0 : TC_EMALFORMED);
+        if (depth <= 32) {
+            assert_int_equal(encode(schema, tc_fields_copy(fields, &arena), again), 0);
+            assert_string_equal(again, digits);
+        }
+        digits[2 * depth + 1] = '1';
+    }
+    tc_layout_codec.free(schema);
 }
 
 static void test_recursive_types(void **state)
@@ -229,7 +367,6 @@ static void test_longer_than_needed(void **state)
     refuse("bincode-varint", text, "I", "fc00000100", TC_EMALFORMED);
     refuse("borsh", text, "B", "02", TC_EMALFORMED);
     refuse("borsh", text, "O", "0201", TC_EMALFORMED);
-    refuse("borsh", text, "S", "0100000000", TC_EMALFORMED);
     refuse("borsh", text, "V", "00000000000000", TC_EMALFORMED);
     refuse("borsh", text, "V", "000000000000000000", TC_EMALFORMED);
     refuse("borsh", text, "N", "ffffffff00", TC_EMALFORMED);
@@ -311,6 +448,12 @@ int main(void)
         cmocka_unit_test(test_names_lead_to_values),
         cmocka_unit_test(test_what_is_skipped),
         cmocka_unit_test(test_missing_types),
+        cmocka_unit_test(test_edges_of_libraries),
+        cmocka_unit_test(test_doubts_are_named),
+        cmocka_unit_test(test_reasons),
+        cmocka_unit_test(test_obstacles),
+        cmocka_unit_test(test_several_sources),
+        cmocka_unit_test(test_depth),
         cmocka_unit_test(test_recursive_types),
         cmocka_unit_test(test_tags),
         cmocka_unit_test(test_packed),

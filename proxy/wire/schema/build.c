@@ -259,6 +259,7 @@ static void describe_field(struct layout *layout, const struct tc_build_field *f
         out->flags = PROTOBUF_C_FIELD_FLAG_ONEOF;
     else if (!is_single && field->is_packed && field->type < PROTOBUF_C_TYPE_STRING)
         out->flags = PROTOBUF_C_FIELD_FLAG_PACKED;
+    out->flags |= field->is_text ? TC_FIELDS_FLAG_TEXT : 0;
     place_field(layout, field, out);
 }
 

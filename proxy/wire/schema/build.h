@@ -50,6 +50,7 @@ struct tc_build_field {
     const void *descriptor; /* of type MESSAGE: from tc_build_message; of type ENUM: from tc_build_enum */
     enum tc_build_label label;
     bool is_packed;       /* protobuf writes the numbers of a repeated field into one */
+    bool is_text;         /* of type BYTES: TC_FIELDS_FLAG_TEXT */
     unsigned oneof;       /* 1 … TC_BUILD_FIELDS_MAX: fields with the same number exclude each other; 0: none */
     const void *fallback; /* of an optional field: what it reads as while absent, a value of its type in memory (of a
                            * string its characters), borrowed as names are; NULL: it reads as absent */

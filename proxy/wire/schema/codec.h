@@ -31,6 +31,10 @@ struct tc_codec_class {
                   struct tc_arena *arena, struct tc_slice *bytes);
 
     void (*free)(struct tc_schema *schema); /* safe on NULL */
+
+    /* Says where and why `decode` refuses these bytes as a whole message; `err` is left alone if only the arena was too
+     * small. NULL: the codec cannot tell. */
+    void (*explain)(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err);
 };
 
 /* Whether `name` is the full name of a type, or its end after a dot or "::". For codec_class.find. */

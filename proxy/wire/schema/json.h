@@ -7,12 +7,12 @@
  *   string                                 string
  *   integer                                int64; uint64 where one is above INT64_MAX and none is negative
  *   true, false                            bool
- *   object                                 message; at most TC_FIELDS_DEPTH_MAX in each other
+ *   object                                 message
  *   array of one of these                  the same, repeated. Objects in one array share their members
  *   null, a member that only others have   absent (tc_fields_length is 0), can be set
  *   anything else                          "JSON text": a string field that holds the value as it is written
  *
- * Anything else is: other numbers (1.5, 1e9, 2^70), strings with \u0000, objects nested too deep, a member that is only
+ * Anything else is: other numbers (1.5, 1e9, 2^70), strings with \u0000, a member that is only
  * null, or of several types in one array. The elements of empty and mixed arrays, and of those with null or other
  * arrays in them, are JSON text each. What is stored in such a field must be JSON itself, such as `"text"` with its
  * quotes.
@@ -37,8 +37,8 @@ extern const struct tc_codec_class tc_json_codec;
  * be passed to encode. */
 int tc_json_member(struct tc_fields fields, const char *name, struct tc_arena *arena, struct tc_slice *text);
 
-/* The text from which a message was decoded, whatever was changed since; it lives as long as the message. {NULL, 0}: it
- * was not decoded. */
+/* The bytes from which a message of JSON or MessagePack was decoded, whatever was changed since; it lives as long as
+ * the message. {NULL, 0}: it was not decoded. */
 struct tc_slice tc_json_source(struct tc_fields fields);
 
 #endif

@@ -19,11 +19,11 @@
  *   enum with data                         message with one field present: the variant's, or `true` if it has no data
  *
  * A list in a list, an Option in a list, and what else protobuf has no field for becomes a message with a field
- * `value`. Nested types are named after what they stand in: "Message::Sync", "QC::votes".
+ * `value`. Nested types are named after what they stand in: "Message::Sync", "QC::votes"; others "module::Vote",
+ * "Signed<Vote>".
  *
- * All items but struct, enum, type and numeric const are skipped, so whole files can be given. Attributes that change
- * the encoding are respected: skip, compact, index, use_discriminant, repr. Types with parameters of their own are not
- * known. */
+ * Whole files can be given: other items are skipped. What may change the bytes and is not understood is "missing", as
+ * a type that is not declared is. README.md lists the types and attributes that are known. */
 #ifndef TC_LAYOUT_H
 #define TC_LAYOUT_H
 
@@ -39,14 +39,16 @@ enum tc_layout_number {
 
 struct tc_layout_encoding {
     const char *name;
-    const char *attribute; /* whose attributes count: #[borsh(…)], #[serde(…)], #[codec(…)]; "": none */
-    uint8_t length;        /* of lists, strings and maps: enum tc_layout_number */
-    uint8_t tag;           /* of enums */
-    uint8_t option;        /* in front of an Option: 0 or 1 */
-    uint8_t size;          /* bytes of usize and isize */
-    bool big_endian;       /* numbers of a fixed size */
-    bool varint;           /* all integers of more than one byte are TC_LAYOUT_VARINT, signed ones zigzag */
-    bool is_by_value;      /* the tag of a variant is its declared number ("= 5"), not its position */
+    const char *attribute;         /* whose attributes count: #[borsh(…)], #[serde(…)], #[codec(…)]; "": none */
+    const char *writers, *readers; /* its traits, with spaces between them */
+    uint8_t length;                /* of lists, strings and maps: enum tc_layout_number */
+    uint8_t tag;                   /* of enums */
+    uint8_t option;                /* in front of an Option: 0 or 1 */
+    uint8_t size;                  /* bytes of usize and isize */
+    bool big_endian;               /* numbers of a fixed size */
+    bool varint;                   /* all integers of more than one byte are TC_LAYOUT_VARINT, signed ones zigzag */
+    bool is_by_value;              /* the tag of a variant is its declared number ("= 5"), not its position */
+    bool counts_places; /* without such a number, the tag is the place among the variants that are not skipped */
 };
 
 /* The encoding with this name; NULL: none. All names are in tc_layout_encodings, for messages. */
@@ -58,12 +60,33 @@ extern const char tc_layout_encodings[];
 int tc_layout_load(const struct tc_layout_encoding *encoding, const char *name, struct tc_slice text,
                    struct tc_schema **out, struct tc_error *err);
 
-/* The first type that `type` needs and that was not declared; NULL: none is missing. Messages without a value of it are
- * decoded; others are TC_EUNSUPPORTED. */
+struct tc_layout_source {
+    const char *name; /* for errors; without ".rs" it is the name of the module */
+    struct tc_slice text;
+    bool overrides; /* its declarations take the place of those in other sources */
+};
+
+struct tc_layout_input {
+    const struct tc_layout_source *sources;
+    size_t source_count;
+    const char *const *features; /* of Cargo, which are on; NULL: not known */
+    size_t feature_count;
+};
+
+/* The same for several sources, which may use each other's types. */
+int tc_layout_load_all(const struct tc_layout_encoding *encoding, const struct tc_layout_input *input,
+                       struct tc_schema **out, struct tc_error *err);
+
+/* What is missing if no message of `type` can be decoded, or none of those that stand in a message of the type `outer`.
+ * NULL: some can, or there are none in it. */
+const char *tc_layout_obstacle(const struct tc_schema *schema, const void *outer, const void *type);
+
+/* The first type that `type` needs and that is not known, perhaps with the reason in brackets; NULL: none is missing.
+ * Messages without a value of it are decoded; others are TC_EUNSUPPORTED. */
 const char *tc_layout_missing(const struct tc_schema *schema, const void *type);
 
 /* decode: what decodes is encoded to the same bytes, because numbers that are longer than needed, and tags that no
- * variant has, are malformed. So are more than TC_FIELDS_DEPTH_MAX nested messages, and strings with a NUL.
+ * variant has, are malformed. So are more than TC_FIELDS_DEPTH_MADE_MAX messages around one.
  *
  * encode: `original` is not read. TC_EUSAGE: a number or a length does not fit, a message is missing. */
 extern const struct tc_codec_class tc_layout_codec;

@@ -8,13 +8,25 @@ struct reader {
     struct tc_arena *arena;
     const uint8_t *at, *end;
     int rc;
+    /* Where the reader is, and after an error where it was: */
+    const char *type, *field; /* the latter may be NULL */
+    const uint8_t *start;     /* of the value */
+    const char *why;          /* TC_EMALFORMED: what was expected; TC_EUNSUPPORTED: what is missing */
 };
 
-static bool fail(struct reader *r, int rc)
+static bool fail(struct reader *r, int rc, const char *why)
 {
-    if (r->rc == 0)
+    if (r->rc == 0) {
         r->rc = rc;
+        r->why = why;
+    }
     return false;
+}
+
+/* An enum or choice has no variant with this tag, or none that is known. */
+static void refuse_tag(struct reader *r, const struct tc_layout *layout)
+{
+    fail(r, layout->name ? TC_EUNSUPPORTED : TC_EMALFORMED, layout->name ? layout->name : "the number of a variant");
 }
 
 /* ---- numbers: 0 after an error ---- */
@@ -23,7 +35,7 @@ static const uint8_t *take(struct reader *r, size_t size)
 {
     const uint8_t *at = r->at;
     if (r->rc != 0 || size > (size_t)(r->end - at)) {
-        fail(r, TC_EMALFORMED);
+        fail(r, TC_EMALFORMED, "more bytes than are left");
         return NULL;
     }
     r->at += size;
@@ -43,7 +55,7 @@ static uint64_t read_fixed(struct reader *r, size_t size)
 static uint64_t require(struct reader *r, uint64_t value, bool is_shortest)
 {
     if (!is_shortest)
-        fail(r, TC_EMALFORMED);
+        fail(r, TC_EMALFORMED, "a number in its range and shortest form");
     return r->rc == 0 ? value : 0;
 }
 
@@ -136,7 +148,7 @@ static struct tc_slice read_wide(struct reader *r)
 {
     uint8_t *bytes = tc_arena_zalloc(r->arena, 16);
     if (!bytes)
-        fail(r, TC_ELIMIT);
+        fail(r, TC_ELIMIT, NULL);
     if (r->rc != 0)
         return (struct tc_slice){NULL, 0};
     if (r->at < r->end && *r->at == 254) {
@@ -168,21 +180,6 @@ static struct tc_slice read_bytes(struct reader *r, const struct tc_layout *layo
     return (struct tc_slice){bytes, bytes ? (size_t)size : 0};
 }
 
-static char *read_string(struct reader *r, const struct tc_layout *layout)
-{
-    const struct tc_slice bytes = read_bytes(r, layout);
-    char *text = r->rc == 0 ? tc_arena_alloc(r->arena, bytes.len + 1) : NULL;
-    if (r->rc == 0 && !text)
-        fail(r, TC_ELIMIT);
-    if (!text)
-        return NULL;
-    if (bytes.len > 0 && memchr(bytes.data, 0, bytes.len))
-        fail(r, TC_EMALFORMED);
-    memcpy(text, bytes.data, bytes.len);
-    text[bytes.len] = '\0';
-    return text;
-}
-
 static void store_bits(uint64_t value, uint8_t size, void *into)
 {
     const uint32_t word = (uint32_t)value;
@@ -197,6 +194,9 @@ static bool read_single(struct reader *r, const struct tc_layout *layout, unsign
 {
     uint64_t value = 0;
     struct tc_slice bytes;
+    if (r->rc != 0)
+        return false;
+    r->start = r->at;
     switch (layout->kind) {
     case TC_LAYOUT_INTEGER:
     case TC_LAYOUT_FLOAT:
@@ -212,15 +212,13 @@ static bool read_single(struct reader *r, const struct tc_layout *layout, unsign
         value = read_number(r, layout->number);
         *(uint32_t *)into = (uint32_t)value;
         if (value > INT32_MAX || !protobuf_c_enum_descriptor_get_value(layout->values, (int)value))
-            fail(r, TC_EMALFORMED);
+            refuse_tag(r, layout);
         break;
+    case TC_LAYOUT_STRING:
     case TC_LAYOUT_BYTES:
         bytes = read_bytes(r, layout);
         *(ProtobufCBinaryData *)into =
             (ProtobufCBinaryData){bytes.len, bytes.len ? (uint8_t *)(uintptr_t)bytes.data : NULL};
-        break;
-    case TC_LAYOUT_STRING:
-        *(char **)into = read_string(r, layout);
         break;
     case TC_LAYOUT_STRUCT:
     case TC_LAYOUT_CHOICE:
@@ -229,7 +227,7 @@ static bool read_single(struct reader *r, const struct tc_layout *layout, unsign
     case TC_LAYOUT_UNIT:
         break;
     default:
-        fail(r, TC_EUNSUPPORTED);
+        fail(r, TC_EUNSUPPORTED, layout->name);
     }
     return r->rc == 0;
 }
@@ -246,7 +244,7 @@ static void read_rest(struct reader *r, const struct tc_layout *layout, size_t s
             room = 2 * room + 4;
             uint8_t *wider = tc_arena_alloc(r->arena, room * size);
             if (!wider) {
-                fail(r, TC_ELIMIT);
+                fail(r, TC_ELIMIT, NULL);
                 return;
             }
             if (*count > 0)
@@ -257,7 +255,7 @@ static void read_rest(struct reader *r, const struct tc_layout *layout, size_t s
         if (read_single(r, layout->inner, depth, *list + *count * size))
             ++*count;
         if (r->at == before) /* elements without bytes would never end */
-            fail(r, TC_EMALFORMED);
+            fail(r, TC_EMALFORMED, "the end of the message");
     }
 }
 
@@ -269,11 +267,11 @@ static void read_list(struct reader *r, const struct tc_layout *layout, const Pr
     if (!layout->is_fixed && length != TC_LAYOUT_NONE) {
         count = read_number(r, length);
         if (count > (size_t)(r->end - r->at))
-            fail(r, TC_EMALFORMED);
+            fail(r, TC_EMALFORMED, "a list that is no longer than the message");
     }
     const bool is_rest = !layout->is_fixed && length == TC_LAYOUT_NONE;
     if (!field && (is_rest ? r->at < r->end : count > 0))
-        fail(r, TC_EUNSUPPORTED);
+        fail(r, TC_EUNSUPPORTED, layout->inner->name);
     if (r->rc != 0 || !field)
         return;
     const size_t size = tc_fields_element_size(field);
@@ -285,7 +283,7 @@ static void read_list(struct reader *r, const struct tc_layout *layout, const Pr
     }
     *list = count > 0 ? tc_arena_alloc(r->arena, (size_t)count * size) : NULL;
     if (count > 0 && !*list)
-        fail(r, TC_ELIMIT);
+        fail(r, TC_ELIMIT, NULL);
     for (; r->rc == 0 && *stored < count; ++*stored)
         read_single(r, layout->inner, depth, *list + *stored * size);
 }
@@ -295,12 +293,12 @@ static void read_option(struct reader *r, const struct tc_layout *layout, const 
 {
     const uint64_t is_there = read_number(r, r->encoding->option);
     if (is_there > 1)
-        fail(r, TC_EMALFORMED);
+        fail(r, TC_EMALFORMED, "0 or 1 in front of an Option");
     else if (is_there == 1 && !field)
-        fail(r, TC_EUNSUPPORTED);
+        fail(r, TC_EUNSUPPORTED, layout->inner->name);
     if (r->rc != 0 || is_there == 0)
         return;
-    if (field->type != PROTOBUF_C_TYPE_MESSAGE && field->type != PROTOBUF_C_TYPE_STRING)
+    if (field->type != PROTOBUF_C_TYPE_MESSAGE)
         *(protobuf_c_boolean *)(void *)((uint8_t *)message + field->quantifier_offset) = 1;
     read_single(r, layout->inner, depth, (uint8_t *)message + field->offset);
 }
@@ -310,6 +308,9 @@ static void read_part(struct reader *r, const struct tc_layout_part *part, unsig
     const struct tc_layout *layout = part->layout;
     const ProtobufCFieldDescriptor *field = part->field > 0 ? &message->descriptor->fields[part->field - 1] : NULL;
     uint64_t nowhere[2];
+    r->type = message->descriptor->name;
+    r->field = part->name;
+    r->start = r->at;
     if (layout->kind == TC_LAYOUT_LIST) {
         read_list(r, layout, field, depth, message);
     } else if (layout->kind == TC_LAYOUT_OPTION) {
@@ -323,16 +324,21 @@ static void read_part(struct reader *r, const struct tc_layout_part *part, unsig
 
 static void read_variant(struct reader *r, const struct tc_layout *layout, unsigned depth, ProtobufCMessage *message)
 {
+    r->type = message->descriptor->name;
+    r->field = NULL;
     const uint64_t tag = read_number(r, layout->number);
     const struct tc_layout_part *part = layout->parts, *end = part + layout->part_count;
-    while (part < end && part->tag != tag)
+    while (part < end && (part->tag != tag || part->condition))
         part++;
     if (part == end)
-        fail(r, TC_EMALFORMED);
-    else if (part->field == 0)
-        fail(r, TC_EUNSUPPORTED);
-    if (r->rc != 0)
+        refuse_tag(r, layout);
+    if (r->rc != 0 || part == end)
         return;
+    r->field = part->name;
+    if (part->field == 0) {
+        fail(r, TC_EUNSUPPORTED, part->layout->name);
+        return;
+    }
     const ProtobufCFieldDescriptor *field = &message->descriptor->fields[part->field - 1];
     void *into = (uint8_t *)message + field->offset;
     *(uint32_t *)(void *)((uint8_t *)message + field->quantifier_offset) = field->id;
@@ -342,23 +348,15 @@ static void read_variant(struct reader *r, const struct tc_layout *layout, unsig
         read_single(r, part->layout, depth, into);
 }
 
-static bool has_messages(const ProtobufCMessageDescriptor *descriptor)
-{
-    for (unsigned i = 0; i < descriptor->n_fields; i++)
-        if (descriptor->fields[i].type == PROTOBUF_C_TYPE_MESSAGE)
-            return true;
-    return false;
-}
-
 static ProtobufCMessage *read_message(struct reader *r, const struct tc_layout *layout, unsigned depth)
 {
-    if (r->rc != 0 || (depth >= TC_FIELDS_DEPTH_MAX && has_messages(layout->descriptor))) {
-        fail(r, TC_EMALFORMED); /* as tc_fields_unpack, so that each message can be copied */
+    if (r->rc != 0 || depth > TC_FIELDS_DEPTH_MADE_MAX) {
+        fail(r, TC_EMALFORMED, "messages that are nested at most 32 deep");
         return NULL;
     }
     ProtobufCMessage *message = tc_fields_make(layout->descriptor, r->arena);
     if (!message)
-        fail(r, TC_ELIMIT);
+        fail(r, TC_ELIMIT, NULL);
     else if (layout->kind == TC_LAYOUT_CHOICE)
         read_variant(r, layout, depth, message);
     else
@@ -367,22 +365,49 @@ static ProtobufCMessage *read_message(struct reader *r, const struct tc_layout *
     return r->rc == 0 ? message : NULL;
 }
 
+static struct reader make_reader(const struct tc_schema *schema, struct tc_slice bytes, struct tc_arena *arena)
+{
+    static const uint8_t nothing[1] = {0};
+    const uint8_t *data = bytes.len > 0 ? bytes.data : nothing;
+    return (struct reader){
+        .encoding = schema->encoding, .arena = arena, .at = data, .end = data + bytes.len, .start = data};
+}
+
 int tc_layout_decode(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_arena *arena,
                      struct tc_fields *out, size_t *used)
 {
-    static const uint8_t nothing[1] = {0};
     const struct tc_layout *layout = tc_layout_of(schema, type);
-    const uint8_t *data = bytes.len > 0 ? bytes.data : nothing;
-    struct reader r = {.encoding = schema->encoding, .arena = arena, .at = data, .end = data + bytes.len};
+    struct reader r = make_reader(schema, bytes, arena);
     *out = (struct tc_fields){NULL, NULL};
     if (!layout)
         return TC_EUSAGE;
     ProtobufCMessage *message = read_message(&r, layout, 0);
     if (used)
-        *used = (size_t)(r.at - data);
+        *used = bytes.len - (size_t)(r.end - r.at);
     else if (r.rc == 0 && r.at != r.end)
         return TC_EMALFORMED;
     if (r.rc == 0)
         *out = (struct tc_fields){layout->descriptor, message};
     return r.rc;
+}
+
+void tc_layout_explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err)
+{
+    const struct tc_layout *layout = tc_layout_of(schema, type);
+    struct tc_arena arena;
+    struct reader r = make_reader(schema, bytes, &arena);
+    if (!layout)
+        return;
+    tc_arena_init(&arena, TC_MESSAGE_ARENA_MAX);
+    (void)read_message(&r, layout, 0);
+    tc_arena_free(&arena);
+    const char *dot = r.field ? "." : "", *field = r.field ? r.field : "";
+    if (r.rc == TC_EUNSUPPORTED)
+        tc_error_set(err, r.rc, "%s%s%s: unknown type %s", r.type, dot, field, r.why);
+    else if (r.rc == TC_EMALFORMED)
+        tc_error_set(err, r.rc, "%s%s%s: expected %s at byte %zu of %zu", r.type, dot, field, r.why,
+                     bytes.len - (size_t)(r.end - r.start), bytes.len);
+    else if (r.rc == 0 && r.at != r.end)
+        tc_error_set(err, TC_EMALFORMED, "%s ends before the message does, at byte %zu of %zu",
+                     layout->descriptor->name, bytes.len - (size_t)(r.end - r.at), bytes.len);
 }

@@ -133,7 +133,6 @@ static void put_bytes(struct writer *w, const struct tc_layout *layout, const vo
 static void put_single(struct writer *w, const struct tc_layout *layout, const void *from)
 {
     const ProtobufCBinaryData *bytes = from;
-    const char *text;
     switch (layout->kind) {
     case TC_LAYOUT_INTEGER:
         put_integer(w, layout, from);
@@ -148,12 +147,9 @@ static void put_single(struct writer *w, const struct tc_layout *layout, const v
     case TC_LAYOUT_ENUM:
         put_number(w, *(const uint32_t *)from, layout->number);
         break;
+    case TC_LAYOUT_STRING:
     case TC_LAYOUT_BYTES:
         put_bytes(w, layout, bytes->data, bytes->len);
-        break;
-    case TC_LAYOUT_STRING:
-        text = *(const char *const *)from;
-        put_bytes(w, layout, text, text ? strlen(text) : 0);
         break;
     case TC_LAYOUT_STRUCT:
     case TC_LAYOUT_CHOICE:
@@ -170,7 +166,7 @@ static void put_single(struct writer *w, const struct tc_layout *layout, const v
 
 static bool is_there(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
 {
-    if (field->type == PROTOBUF_C_TYPE_MESSAGE || field->type == PROTOBUF_C_TYPE_STRING)
+    if (field->type == PROTOBUF_C_TYPE_MESSAGE)
         return *(void *const *)(const void *)((const uint8_t *)message + field->offset) != NULL;
     return *(const protobuf_c_boolean *)(const void *)((const uint8_t *)message + field->quantifier_offset) != 0;
 }

@@ -1,64 +1,48 @@
 /* Reads declarations from Rust source. Names stay names here, because they may be declared further down. */
-#include "layout_parts.h"
-#include "layout_tokens.h"
+#include "layout_reader.h"
 
 #include <string.h>
 
-#define NESTED_MAX 32 /* types in each other's parameters */
-
-struct reader {
-    struct tc_tokens tokens;
-    struct tc_schema *schema;
-    struct tc_layout_declaration **last;
-    struct tc_error *err;
-    int rc;
-};
-
-/* What attributes say about the item, field or variant behind them. */
-struct attributes {
-    bool skip, compact, by_value, has_index;
-    uint32_t index;
-    uint8_t size; /* of the tag; 0: not given */
-};
-
-static bool fail(struct reader *r, const char *expected)
+static bool fail(struct tc_layout_reader *r, const char *expected)
 {
     const struct tc_tokens *t = &r->tokens;
     const int len = t->text.len < 32 ? (int)t->text.len : 32;
     if (r->rc == 0)
-        r->rc = tc_error_set(r->err, TC_EUSAGE, "%s, line %u: expected %s, found %s%.*s%s", r->schema->source, t->line,
-                             expected, len ? "'" : "the end", len, (const char *)t->text.data, len ? "'" : "");
+        r->rc = tc_error_set(r->err, TC_EUSAGE, "%s, line %u: expected %s, found %s%.*s%s", r->scope->file->source,
+                             t->line, expected, len ? "'" : "the end", len, (const char *)t->text.data, len ? "'" : "");
     return false;
 }
 
-static void *allocate(struct reader *r, size_t size)
+static void *allocate(struct tc_layout_reader *r, size_t size)
 {
     void *made = tc_build_alloc(&r->schema->build, size);
     if (!made && r->rc == 0)
-        r->rc = tc_error_set(r->err, TC_ELIMIT, "%s declares too many types", r->schema->source);
+        r->rc = tc_error_set(r->err, TC_ELIMIT, "%s declares too many types", r->scope->file->source);
     return made;
 }
 
-static bool is_at(const struct reader *r, const char *text)
+static bool is_at(const struct tc_layout_reader *r, const char *text)
 {
     return tc_tokens_is(&r->tokens, text);
 }
 
-static bool take(struct reader *r, const char *text)
+static bool take(struct tc_layout_reader *r, const char *text)
 {
-    if (!is_at(r, text))
-        return false;
-    tc_tokens_next(&r->tokens);
-    return true;
+    return tc_tokens_take(&r->tokens, text);
 }
 
-static bool expect(struct reader *r, const char *text)
+bool tc_layout_expect(struct tc_layout_reader *r, const char *text)
 {
     return take(r, text) || fail(r, text);
 }
 
+static struct tc_slice skip_to(struct tc_layout_reader *r, const char *ends, bool is_type)
+{
+    return tc_tokens_skip_to(&r->tokens, ends, is_type);
+}
+
 /* The current name, which must be there. */
-static const char *take_name(struct reader *r, const char *expected)
+static const char *take_name(struct tc_layout_reader *r, const char *expected)
 {
     const struct tc_slice text = r->tokens.text;
     if (r->tokens.kind != TC_TOKEN_NAME) {
@@ -72,98 +56,28 @@ static const char *take_name(struct reader *r, const char *expected)
     return name;
 }
 
-/* Whether the token opens (1) or closes (-1) brackets. */
-static int get_depth(const struct reader *r, bool with_angles)
-{
-    const uint8_t c = r->tokens.kind == TC_TOKEN_SIGN && r->tokens.text.len == 1 ? r->tokens.text.data[0] : 0;
-    if (c == '(' || c == '[' || c == '{' || (with_angles && c == '<'))
-        return 1;
-    return c == ')' || c == ']' || c == '}' || (with_angles && c == '>') ? -1 : 0;
-}
+/* A list of parts while it is read. */
+struct list {
+    struct tc_layout_part *first, *last;
+    uint32_t count;
+};
 
-/* Goes to the first of `ends` (characters) that stands in no brackets, or to a bracket that closes more than was
- * opened.
- * `<` and `>` are brackets in types, and signs of arithmetic elsewhere. */
-static void skip_to(struct reader *r, const char *ends, bool is_type)
+static void append(struct tc_layout_reader *r, struct list *list, struct tc_layout_part part)
 {
-    for (int depth = 0; r->tokens.kind != TC_TOKEN_END; tc_tokens_next(&r->tokens)) {
-        const bool is_sign = r->tokens.kind == TC_TOKEN_SIGN && r->tokens.text.len == 1;
-        if (depth == 0 && is_sign && strchr(ends, r->tokens.text.data[0]))
-            return;
-        depth += get_depth(r, is_type);
-        if (depth < 0)
-            return;
-    }
-}
-
-/* ---- attributes ---- */
-
-static void read_attribute(struct reader *r, struct attributes *out)
-{
-    const char *wanted = r->schema->encoding->attribute;
-    const bool is_ours = wanted[0] && is_at(r, wanted), is_repr = is_at(r, "repr");
-    out->skip |= is_at(r, "borsh_skip") && strcmp(wanted, "borsh") == 0;
-    for (int depth = 0; r->tokens.kind != TC_TOKEN_END; tc_tokens_next(&r->tokens)) {
-        depth += get_depth(r, false);
-        if (depth < 0)
-            return;
-        out->skip |= is_ours && is_at(r, "skip");
-        out->compact |= is_ours && is_at(r, "compact");
-        out->by_value |= is_ours && is_at(r, "use_discriminant");
-        if (is_ours && out->by_value && is_at(r, "false"))
-            out->by_value = false;
-        if (is_ours && is_at(r, "index"))
-            out->has_index = true;
-        else if (is_ours && out->has_index)
-            (void)tc_tokens_number(&r->tokens, &out->index);
-        if (is_repr)
-            out->size = is_at(r, "u8")    ? 1
-                        : is_at(r, "u16") ? 2
-                        : is_at(r, "u32") ? 4
-                        : is_at(r, "u64") ? 8
-                                          : out->size;
-    }
-}
-
-/* `pub`, `pub(crate)` and `pub(in path)`, but of `pub (u8, u8)` only the first word. */
-static void skip_visibility(struct reader *r)
-{
-    if (!take(r, "pub") || !is_at(r, "("))
+    struct tc_layout_part *made = allocate(r, sizeof *made);
+    if (!made)
         return;
-    struct tc_tokens ahead = r->tokens;
-    tc_tokens_next(&ahead);
-    const bool is_path = tc_tokens_is(&ahead, "in");
-    const bool is_scope =
-        tc_tokens_is(&ahead, "crate") || tc_tokens_is(&ahead, "self") || tc_tokens_is(&ahead, "super");
-    tc_tokens_next(&ahead);
-    if (!is_path && !(is_scope && tc_tokens_is(&ahead, ")")))
-        return;
-    r->tokens = ahead;
-    skip_to(r, ")", false);
-    (void)take(r, ")");
-}
-
-/* Attributes and the visibility behind them. */
-static struct attributes read_attributes(struct reader *r)
-{
-    struct attributes out = {0};
-    while (take(r, "#")) {
-        (void)take(r, "!");
-        if (!expect(r, "["))
-            break;
-        read_attribute(r, &out);
-        if (!expect(r, "]"))
-            break;
-    }
-    skip_visibility(r);
-    return out;
+    *made = part;
+    *(list->last ? &list->last->next : &list->first) = made;
+    list->last = made;
+    list->count++;
 }
 
 /* ---- types ---- */
 
-static struct tc_layout *read_type(struct reader *r, unsigned depth);
+static struct tc_layout *read_type(struct tc_layout_reader *r, unsigned depth);
 
-static struct tc_layout *make(struct reader *r, struct tc_layout layout)
+static struct tc_layout *make(struct tc_layout_reader *r, struct tc_layout layout)
 {
     struct tc_layout *made = allocate(r, sizeof *made);
     if (made)
@@ -171,94 +85,102 @@ static struct tc_layout *make(struct reader *r, struct tc_layout layout)
     return made;
 }
 
-/* Functions, traits and other types that no message has. */
-static struct tc_layout *skip_type(struct reader *r)
+/* Functions, traits, macros and other types that no message has, or that only the compiler knows. */
+static struct tc_layout *skip_type(struct tc_layout_reader *r)
 {
-    const int len = r->tokens.text.len < 64 ? (int)r->tokens.text.len : 64;
-    const char *name = tc_build_text(&r->schema->build, "%.*s …", len, (const char *)r->tokens.text.data);
-    if (r->tokens.kind == TC_TOKEN_END || get_depth(r, true) < 0)
+    const struct tc_slice text = skip_to(r, ",;=", true);
+    const char *name = tc_build_text(&r->schema->build, "%.*s", text.len < 64 ? (int)text.len : 64, text.data);
+    if (text.len == 0)
         fail(r, "a type");
-    skip_to(r, ",;=", true);
     return make(r, (struct tc_layout){.kind = TC_LAYOUT_MISSING, .name = name ? name : ""});
 }
 
-/* [T], [T; 32], [T; SIZE] */
-static struct tc_layout *read_array(struct reader *r, unsigned depth)
+/* The type as the attributes of a field, a variant or a declaration have it written. `part`: NULL for a declaration. */
+static struct tc_layout *apply(struct tc_layout_reader *r, const struct tc_layout_attributes *a, struct tc_layout *type,
+                               const char *part, unsigned line)
 {
-    struct tc_layout list = {.kind = TC_LAYOUT_LIST, .inner = read_type(r, depth + 1)};
-    if (take(r, ";")) {
-        list.is_fixed = true;
-        while (r->tokens.kind == TC_TOKEN_NAME && r->rc == 0) { /* the last part of a path */
-            list.name = take_name(r, "a number");
-            (void)take(r, "::");
-        }
-        if (!list.name && !tc_tokens_number(&r->tokens, &list.count))
-            fail(r, "a number");
-        if (!list.name)
-            tc_tokens_next(&r->tokens);
-        if (!is_at(r, "]")) { /* a computation */
-            list.name = "the length of an array";
-            skip_to(r, "]", false);
-        }
+    if (a->doubt)
+        return make(r, (struct tc_layout){.kind = TC_LAYOUT_MISSING,
+                                          .name = tc_layout_doubt(r->schema, r->scope, r->owner, part, line, a->doubt),
+                                          .inner = part ? type : NULL});
+    if (a->written_as.len > 0 && !r->tokens.is_quoted) {
+        struct tc_layout_reader inner = *r;
+        inner.tokens = tc_tokens_over(a->written_as);
+        inner.tokens.is_quoted = true;
+        type = read_type(&inner, 0);
+        r->rc = inner.rc;
     }
-    return expect(r, "]") ? make(r, list) : NULL;
+    if (a->compact || a->sized)
+        return make(r,
+                    (struct tc_layout){.kind = a->compact ? TC_LAYOUT_AS_COMPACT : TC_LAYOUT_AS_BYTES, .inner = type});
+    return type;
 }
 
-/* Types between `(` and `)`, with attributes and `pub`, as in a tuple struct. */
-static struct tc_layout_part *read_tuple(struct reader *r, unsigned depth, uint32_t *count)
+/* Fields up to `end`: "}" for named ones, ")" for those of a tuple. */
+static struct tc_layout read_fields(struct tc_layout_reader *r, enum tc_layout_kind kind, const char *end,
+                                    unsigned depth)
 {
-    struct tc_layout_part *first = NULL, **last = &first;
-    *count = 0;
-    while (r->rc == 0 && !take(r, ")")) {
-        const struct attributes attributes = read_attributes(r);
-        const bool is_marker = is_at(r, "PhantomData");
-        struct tc_layout_part part = {.line = r->tokens.line, .layout = read_type(r, depth + 1)};
-        if (attributes.compact)
-            part.layout = make(r, (struct tc_layout){.kind = TC_LAYOUT_NAME, .name = "Compact", .inner = part.layout});
-        if (!is_at(r, ")") && !expect(r, ","))
+    struct list list = {0};
+    while (r->rc == 0 && !take(r, end)) {
+        struct tc_layout_attributes a = tc_layout_read_attributes(r);
+        struct tc_layout_part part = {.line = r->tokens.line};
+        const bool is_marker = *end == ')' && is_at(r, "PhantomData");
+        part.name =
+            *end == ')' ? tc_build_text(&r->schema->build, "_%u", list.count) : take_name(r, "the name of a field");
+        if (*end == '}' && !tc_layout_expect(r, ":"))
             break;
-        if (attributes.skip || is_marker)
-            continue;
-        part.name = tc_build_text(&r->schema->build, "_%u", *count);
-        *last = allocate(r, sizeof part);
-        if (!*last)
+        a.doubt = a.doubt ? a.doubt : a.condition;
+        part.layout = apply(r, &a, read_type(r, depth + 1), part.name, part.line);
+        if (!is_at(r, end) && !tc_layout_expect(r, ","))
             break;
-        **last = part;
-        last = &(*last)->next;
-        ++*count;
+        if (!a.skip && !a.is_absent && !is_marker)
+            append(r, &list, part);
     }
-    return first;
+    return (struct tc_layout){.kind = kind, .parts = list.first, .part_count = list.count};
 }
 
-/* a::b::Name<'a, T, U>: its last name, and the first two types. */
-static struct tc_layout *read_path(struct reader *r, unsigned depth)
+/* [T], [T; 32], [T; 2 * SIZE] */
+static struct tc_layout *read_array(struct tc_layout_reader *r, unsigned depth)
 {
-    struct tc_layout path = {.kind = TC_LAYOUT_NAME};
-    do
-        path.name = take_name(r, "a type");
-    while (take(r, "::") && !is_at(r, "<"));
-    if (is_at(r, "(") || is_at(r, "!"))
+    struct tc_layout list = {.kind = TC_LAYOUT_LIST, .inner = read_type(r, depth + 1), .path.scope = r->scope};
+    list.is_fixed = take(r, ";");
+    list.length = skip_to(r, "", false);
+    if (list.is_fixed != (list.length.len > 0))
+        fail(r, list.is_fixed ? "a number" : "; before the length");
+    return tc_layout_expect(r, "]") ? make(r, list) : NULL;
+}
+
+/* a::b::Name<'a, T, 32> */
+static struct tc_layout *read_path(struct tc_layout_reader *r, unsigned depth)
+{
+    const struct tc_tokens start = r->tokens;
+    struct tc_layout named = {.kind = TC_LAYOUT_NAME, .path.scope = r->scope};
+    struct list arguments = {0};
+    tc_layout_take_path(&r->tokens, &named.path);
+    if (is_at(r, "(") || is_at(r, "!")) {
+        r->tokens = start;
         return skip_type(r);
-    if (!take(r, "<"))
-        return make(r, path);
-    while (r->rc == 0 && !take(r, ">")) {
-        if (r->tokens.kind == TC_TOKEN_LIFETIME) {
-            tc_tokens_next(&r->tokens);
-        } else {
-            struct tc_layout *argument = read_type(r, depth + 1);
-            struct tc_layout **into = path.inner ? &path.second : &path.inner;
-            *into = *into ? *into : argument;
-        }
-        if (!is_at(r, ">") && !expect(r, ","))
+    }
+    for (bool is_open = take(r, "<"); is_open && r->rc == 0 && !take(r, ">");) {
+        struct tc_tokens ahead = r->tokens;
+        const struct tc_slice text = tc_tokens_skip_to(&ahead, ",", true);
+        if (r->tokens.kind != TC_TOKEN_LIFETIME)
+            append(r, &arguments, (struct tc_layout_part){.layout = read_type(r, depth + 1), .expression = text});
+        r->tokens = ahead;
+        if (!is_at(r, ">") && !tc_layout_expect(r, ","))
             return NULL;
     }
-    return make(r, path);
+    named.parts = arguments.first;
+    named.part_count = arguments.count;
+    if (!is_at(r, "::"))
+        return make(r, named);
+    r->tokens = start;
+    return skip_type(r);
 }
 
-static struct tc_layout *read_type(struct reader *r, unsigned depth)
+static struct tc_layout *read_type(struct tc_layout_reader *r, unsigned depth)
 {
-    static const char *const others[] = {"dyn", "fn", "impl", "unsafe", "extern", "for"};
-    if (depth > NESTED_MAX)
+    if (depth > TC_LAYOUT_NESTED_MAX)
         fail(r, "types that are nested less");
     if (r->rc != 0)
         return NULL;
@@ -267,213 +189,259 @@ static struct tc_layout *read_type(struct reader *r, unsigned depth)
             tc_tokens_next(&r->tokens);
     if (take(r, "["))
         return read_array(r, depth);
-    if (take(r, "(")) {
-        struct tc_layout tuple = {.kind = TC_LAYOUT_TUPLE};
-        tuple.parts = read_tuple(r, depth, &tuple.part_count);
-        return make(r, tuple);
-    }
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-        if (is_at(r, others[i]))
-            return skip_type(r);
+    if (take(r, "("))
+        return make(r, read_fields(r, TC_LAYOUT_TUPLE, ")", depth));
     (void)take(r, "::");
-    return r->tokens.kind == TC_TOKEN_NAME ? read_path(r, depth) : skip_type(r);
+    if (r->tokens.kind != TC_TOKEN_NAME || tc_tokens_is_in(&r->tokens, "dyn fn impl unsafe extern for"))
+        return skip_type(r);
+    return read_path(r, depth);
+}
+
+/* ---- declarations ---- */
+
+/* <'a, T: Clone = u8, const N: usize>, without the lifetimes. */
+static struct list read_parameters(struct tc_layout_reader *r)
+{
+    struct list list = {0};
+    for (bool is_open = take(r, "<"); is_open && r->rc == 0 && !take(r, ">");) {
+        (void)tc_layout_read_attributes(r);
+        struct tc_layout_part part = {.is_constant = take(r, "const")};
+        if (r->tokens.kind == TC_TOKEN_NAME)
+            part.name = take_name(r, "a name");
+        skip_to(r, ",=", true);
+        if (take(r, "=")) {
+            struct tc_tokens ahead = r->tokens;
+            part.expression = tc_tokens_skip_to(&ahead, ",", true);
+            part.layout = read_type(r, 0);
+            r->tokens = ahead;
+        }
+        if (part.name)
+            append(r, &list, part);
+        if (!take(r, ",") && !is_at(r, ">"))
+            fail(r, ">");
+    }
+    return list;
+}
+
+static struct tc_layout_declaration *add_declaration(struct tc_layout_reader *r, enum tc_layout_item item,
+                                                     const char *name, unsigned line)
+{
+    struct tc_layout_declaration *made = name ? allocate(r, sizeof *made) : NULL;
+    if (!made)
+        return NULL;
+    *made = (struct tc_layout_declaration){.item = item, .name = name, .scope = r->scope, .line = line};
+    *r->schema->last_declaration = made;
+    r->schema->last_declaration = &made->next;
+    return made;
+}
+
+/* What a struct or a variant holds: nothing, a value, or fields. */
+static struct tc_layout *read_data(struct tc_layout_reader *r, enum tc_layout_kind empty)
+{
+    if (take(r, "{"))
+        return make(r, read_fields(r, TC_LAYOUT_STRUCT, "}", 0));
+    if (!take(r, "("))
+        return make(r, (struct tc_layout){.kind = empty});
+    const struct tc_layout tuple = read_fields(r, TC_LAYOUT_STRUCT, ")", 0);
+    return tuple.part_count == 1 ? tuple.parts->layout : make(r, tuple);
+}
+
+static struct tc_layout *read_struct(struct tc_layout_reader *r)
+{
+    if (is_at(r, "where"))
+        skip_to(r, "{;", true);
+    const bool is_named = is_at(r, "{"), is_tuple = is_at(r, "(");
+    struct tc_layout *made = read_data(r, TC_LAYOUT_STRUCT);
+    if (is_tuple)
+        skip_to(r, ";", true);
+    else if (!is_named)
+        tc_layout_expect(r, ";");
+    return made;
+}
+
+static void read_variant(struct tc_layout_reader *r, struct list *variants)
+{
+    const struct tc_layout_attributes a = tc_layout_read_attributes(r);
+    struct tc_layout_part part = {.line = r->tokens.line, .is_skipped = a.skip, .condition = a.condition};
+    part.name = take_name(r, "the name of a variant");
+    if (!part.name)
+        return;
+    part.layout = apply(r, &a, read_data(r, TC_LAYOUT_UNIT), part.name, part.line);
+    if (take(r, "="))
+        part.expression = skip_to(r, ",", false);
+    if (a.index.len > 0)
+        part.expression = a.index;
+    if (a.doubt && r->schema->encoding->counts_places) /* a skip that may or may not hold moves the others */
+        part.condition = a.doubt;
+    if ((is_at(r, "}") || tc_layout_expect(r, ",")) && !a.is_absent)
+        append(r, variants, part);
+}
+
+static struct tc_layout *read_enum(struct tc_layout_reader *r, struct tc_layout_attributes *a)
+{
+    const struct tc_layout_encoding *encoding = r->schema->encoding;
+    struct tc_layout layout = {.kind = TC_LAYOUT_CHOICE, .number = encoding->tag};
+    struct list variants = {0};
+    skip_to(r, "{", true);
+    for (tc_layout_expect(r, "{"); r->rc == 0 && !take(r, "}");)
+        read_variant(r, &variants);
+    /* In a packed struct, and by serde_repr, an enum takes as many bytes in messages as in memory. */
+    if (a->size > 0 && (a->as_repr || encoding->length == TC_LAYOUT_NONE))
+        layout.number = encoding->varint && a->size > 1 ? TC_LAYOUT_VARINT : a->size;
+    if (a->as_repr && (a->size == 0 || (a->is_signed && layout.number == TC_LAYOUT_VARINT)))
+        a->doubt = "serde_repr without an unsigned #[repr] is not understood";
+    layout.is_by_value = encoding->is_by_value || a->by_value;
+    layout.parts = variants.first;
+    layout.part_count = variants.count;
+    return make(r, layout);
+}
+
+/* struct, enum or type. */
+static void read_declaration(struct tc_layout_reader *r, struct tc_layout_attributes *a)
+{
+    const bool is_struct = is_at(r, "struct"), is_enum = is_at(r, "enum");
+    tc_tokens_next(&r->tokens);
+    const unsigned line = r->tokens.line;
+    r->owner = take_name(r, "the name of a type");
+    struct tc_layout_declaration *made = add_declaration(r, TC_LAYOUT_TYPE, r->owner, line);
+    if (!made)
+        return;
+    const struct list parameters = read_parameters(r);
+    made->parameters = parameters.first;
+    made->parameter_count = parameters.count;
+    if (!is_struct && !is_enum)
+        skip_to(r, "=;", true);
+    struct tc_layout *layout = is_struct                  ? read_struct(r)
+                               : is_enum                  ? read_enum(r, a)
+                               : tc_layout_expect(r, "=") ? read_type(r, 0)
+                                                          : NULL;
+    made->read = apply(r, a, layout, NULL, line);
+    made->is_written = a->is_written;
+    made->lacks_derive = a->has_derive && !a->is_derived;
+    r->scope->file->derives |= a->is_derived;
+}
+
+/* const SIZE: usize = 32; */
+static void read_constant(struct tc_layout_reader *r)
+{
+    const unsigned line = r->tokens.line;
+    if (r->tokens.kind != TC_TOKEN_NAME || tc_tokens_is_in(&r->tokens, "fn unsafe async extern"))
+        return;
+    struct tc_layout_declaration *made = add_declaration(r, TC_LAYOUT_CONSTANT, take_name(r, "a name"), line);
+    skip_to(r, "=;", true);
+    if (made && take(r, "="))
+        made->expression = skip_to(r, ";", false);
+}
+
+/* a::{b::C, D as E}; `path` is what stands before it. */
+static void read_use(struct tc_layout_reader *r, struct tc_layout_path path, unsigned depth)
+{
+    (void)take(r, "::");
+    struct tc_tokens last = tc_layout_take_path(&r->tokens, &path);
+    if (depth < TC_LAYOUT_NESTED_MAX && take(r, "{")) {
+        do {
+            read_use(r, path, depth + 1);
+            skip_to(r, ",", false);
+        } while (take(r, ","));
+        (void)take(r, "}");
+        return;
+    }
+    if (take(r, "as"))
+        last = r->tokens;
+    if (last.kind != TC_TOKEN_NAME || is_at(r, "*"))
+        return;
+    const char *name = tc_build_text(&r->schema->build, "%.*s", (int)last.text.len, (const char *)last.text.data);
+    struct tc_layout_declaration *made = add_declaration(r, TC_LAYOUT_USE, name, last.line);
+    if (made)
+        made->path = path;
 }
 
 /* ---- items ---- */
 
-/* Fields between `{` and `}`. */
-static struct tc_layout_part *read_fields(struct reader *r, uint32_t *count)
-{
-    struct tc_layout_part *first = NULL, **last = &first;
-    *count = 0;
-    while (r->rc == 0 && !take(r, "}")) {
-        const struct attributes attributes = read_attributes(r);
-        struct tc_layout_part part = {.line = r->tokens.line, .name = take_name(r, "the name of a field")};
-        if (!part.name || !expect(r, ":"))
-            break;
-        part.layout = read_type(r, 0);
-        if (attributes.compact)
-            part.layout = make(r, (struct tc_layout){.kind = TC_LAYOUT_NAME, .name = "Compact", .inner = part.layout});
-        if (!is_at(r, "}") && !expect(r, ","))
-            break;
-        if (attributes.skip)
-            continue;
-        *last = allocate(r, sizeof part);
-        if (!*last)
-            break;
-        **last = part;
-        last = &(*last)->next;
-        ++*count;
-    }
-    return first;
-}
+static void read_items(struct tc_layout_reader *r, unsigned depth);
 
-/* <'a, T: Clone>: whether there are others than lifetimes. */
-static bool read_parameters(struct reader *r)
+/* To behind the next `;` or `{ … }`. */
+static void skip_item(struct tc_layout_reader *r)
 {
-    bool is_generic = false;
-    if (!take(r, "<"))
-        return false;
-    while (r->rc == 0 && !take(r, ">")) {
-        is_generic |= r->tokens.kind == TC_TOKEN_NAME;
-        skip_to(r, ",>", true);
-        if (!take(r, ",") && !is_at(r, ">"))
-            fail(r, ">");
-    }
-    return is_generic;
-}
-
-static struct tc_layout_declaration *declare(struct reader *r)
-{
-    struct tc_layout_declaration *made = allocate(r, sizeof *made);
-    if (!made)
-        return NULL;
-    made->line = r->tokens.line;
-    made->name = take_name(r, "the name of a type");
-    if (read_parameters(r))
-        made->unknown = made->name;
-    *r->last = made;
-    r->last = &made->next;
-    return made;
-}
-
-static void read_struct(struct reader *r)
-{
-    struct tc_layout_declaration *made = declare(r);
-    struct tc_layout layout = {.kind = TC_LAYOUT_STRUCT};
-    if (!made)
-        return;
-    if (is_at(r, "where"))
-        skip_to(r, "{;", true);
-    if (take(r, "{")) {
-        layout.parts = read_fields(r, &layout.part_count);
-    } else if (take(r, "(")) {
-        layout.parts = read_tuple(r, 0, &layout.part_count);
-        skip_to(r, ";", true);
-        made->is_transparent = layout.part_count == 1;
-    } else {
-        expect(r, ";");
-    }
-    made->layout = made->is_transparent ? layout.parts->layout : make(r, layout);
-}
-
-/* What a variant holds: nothing, a value, or a struct. */
-static struct tc_layout *read_variant_data(struct reader *r)
-{
-    struct tc_layout layout = {.kind = TC_LAYOUT_STRUCT};
-    if (take(r, "{")) {
-        layout.parts = read_fields(r, &layout.part_count);
-    } else if (take(r, "(")) {
-        layout.parts = read_tuple(r, 0, &layout.part_count);
-        if (layout.part_count == 1)
-            return layout.parts->layout;
-    } else {
-        layout.kind = TC_LAYOUT_UNIT;
-    }
-    return make(r, layout);
-}
-
-/* The variants, each with its tag. */
-static struct tc_layout_part *read_variants(struct reader *r, bool by_value, uint32_t *count)
-{
-    struct tc_layout_part *first = NULL, **last = &first;
-    uint32_t position = 0, value = 0;
-    *count = 0;
-    for (; r->rc == 0 && !take(r, "}"); position++, value++) {
-        const struct attributes attributes = read_attributes(r);
-        struct tc_layout_part part = {.line = r->tokens.line, .name = take_name(r, "the name of a variant")};
-        if (!part.name)
-            break;
-        part.layout = read_variant_data(r);
-        if (take(r, "=")) {
-            if (!tc_tokens_number(&r->tokens, &value) && by_value)
-                fail(r, "a number");
-            skip_to(r, ",", false);
-        }
-        if (!is_at(r, "}") && !expect(r, ","))
-            break;
-        part.tag = attributes.has_index ? attributes.index : by_value ? value : position;
-        if (attributes.skip)
-            continue;
-        *last = allocate(r, sizeof part);
-        if (!*last)
-            break;
-        **last = part;
-        last = &(*last)->next;
-        ++*count;
-    }
-    return first;
-}
-
-static void read_enum(struct reader *r, const struct attributes *attributes)
-{
-    const struct tc_layout_encoding *encoding = r->schema->encoding;
-    struct tc_layout_declaration *made = declare(r);
-    struct tc_layout layout = {.kind = TC_LAYOUT_CHOICE, .number = encoding->tag};
-    if (!made)
-        return;
-    skip_to(r, "{", true);
-    if (!expect(r, "{"))
-        return;
-    /* Only in a packed struct an enum takes as many bytes in messages as in memory. */
-    if (attributes->size > 0 && encoding->length == TC_LAYOUT_NONE)
-        layout.number = attributes->size;
-    layout.parts = read_variants(r, encoding->is_by_value || attributes->by_value, &layout.part_count);
-    made->layout = make(r, layout);
-}
-
-/* const SIZE: usize = 32; */
-static void read_constant(struct reader *r)
-{
-    struct tc_layout_constant constant = {.next = r->schema->constants};
-    if (r->tokens.kind == TC_TOKEN_NAME && !is_at(r, "fn")) {
-        constant.name = take_name(r, "a name");
-        skip_to(r, "=;", true);
-        (void)take(r, "=");
-        if (tc_tokens_number(&r->tokens, &constant.value)) {
-            tc_tokens_next(&r->tokens);
-            struct tc_layout_constant *made = is_at(r, ";") ? allocate(r, sizeof *made) : NULL;
-            if (made) {
-                *made = constant;
-                r->schema->constants = made;
-            }
-        }
-    }
-}
-
-/* Anything else, to behind its `;` or its `{ … }`. */
-static void skip_item(struct reader *r)
-{
-    for (int depth = 0; r->tokens.kind != TC_TOKEN_END;) {
-        const int change = get_depth(r, false);
-        const bool is_end = (depth == 0 && is_at(r, ";")) || (depth == 1 && is_at(r, "}")) || depth + change < 0;
-        depth += change;
+    skip_to(r, ";{", false);
+    const bool is_block = take(r, "{");
+    if (is_block)
+        skip_to(r, "", false);
+    if (is_block || !is_at(r, "}"))
         tc_tokens_next(&r->tokens);
-        if (is_end)
-            return;
+}
+
+/* The items of a module or an impl, at its `{`. */
+static void read_block(struct tc_layout_reader *r, struct tc_slice name, bool is_impl, unsigned depth)
+{
+    struct tc_layout_scope *outer = r->scope, *scope = allocate(r, sizeof *scope);
+    if (!scope || depth == TC_LAYOUT_NESTED_MAX || !take(r, "{")) {
+        skip_item(r);
+        return;
+    }
+    const char *text = tc_build_text(&r->schema->build, "%.*s", (int)name.len, name.len ? (const char *)name.data : "");
+    *scope =
+        (struct tc_layout_scope){.name = text ? text : "", .outer = outer, .file = outer->file, .is_impl = is_impl};
+    r->scope = scope;
+    read_items(r, depth + 1);
+    r->scope = outer;
+    (void)take(r, "}");
+}
+
+/* Keeps the constants of an impl, and notes a type that is encoded by code of its own. */
+static void read_impl(struct tc_layout_reader *r, unsigned depth)
+{
+    struct tc_layout_path path = {.scope = r->scope};
+    const unsigned line = r->tokens.line;
+    (void)read_parameters(r);
+    (void)take(r, "::");
+    const struct tc_tokens trait = tc_layout_take_path(&r->tokens, &path);
+    if (take(r, "<")) {
+        skip_to(r, "", true);
+        (void)take(r, ">");
+    }
+    if (take(r, "for")) {
+        path = (struct tc_layout_path){.scope = r->scope};
+        tc_layout_take_path(&r->tokens, &path);
+        const char *why = tc_tokens_is_in(&trait, r->schema->encoding->writers)
+                              ? tc_build_text(&r->schema->build, "it has its own impl %.*s", (int)trait.text.len,
+                                              (const char *)trait.text.data)
+                              : NULL;
+        struct tc_layout_declaration *made = add_declaration(r, TC_LAYOUT_IMPL, why, line);
+        if (made)
+            made->path = path;
+    }
+    skip_to(r, "{;", true);
+    read_block(r, path.name, true, depth);
+}
+
+/* Up to the end of the text, or of the block. */
+static void read_items(struct tc_layout_reader *r, unsigned depth)
+{
+    while (r->rc == 0 && r->tokens.kind != TC_TOKEN_END && !(depth > 0 && is_at(r, "}"))) {
+        struct tc_layout_attributes a = tc_layout_read_attributes(r);
+        const bool is_read = !a.is_absent && !r->scope->is_impl;
+        if (is_read && tc_tokens_is_in(&r->tokens, "struct enum type")) {
+            read_declaration(r, &a);
+        } else if (is_read && take(r, "mod")) {
+            read_block(r, tc_tokens_take_path(&r->tokens).text, false, depth);
+        } else if (is_read && take(r, "impl")) {
+            read_impl(r, depth);
+        } else if (depth > 0 || !take(r, "}")) {
+            if (is_read && take(r, "use"))
+                read_use(r, (struct tc_layout_path){.scope = r->scope}, 0);
+            else if (!a.is_absent && take(r, "const"))
+                read_constant(r);
+            skip_item(r);
+        }
     }
 }
 
-int tc_layout_read(struct tc_schema *schema, struct tc_slice text, struct tc_error *err)
+int tc_layout_read(struct tc_schema *schema, const struct tc_layout_input *input, struct tc_layout_scope *file,
+                   struct tc_slice text, struct tc_error *err)
 {
-    struct reader r = {.tokens = tc_tokens_over(text), .schema = schema, .last = &schema->declarations, .err = err};
-    while (r.rc == 0 && r.tokens.kind != TC_TOKEN_END) {
-        const struct attributes attributes = read_attributes(&r);
-        if (take(&r, "struct")) {
-            read_struct(&r);
-        } else if (take(&r, "enum")) {
-            read_enum(&r, &attributes);
-        } else if (take(&r, "type")) {
-            struct tc_layout_declaration *made = declare(&r);
-            if (made && expect(&r, "=")) {
-                made->layout = read_type(&r, 0);
-                made->is_transparent = true;
-            }
-        } else if (r.rc == 0) {
-            if (take(&r, "const"))
-                read_constant(&r);
-            skip_item(&r);
-        }
-    }
+    struct tc_layout_reader r = {
+        .tokens = tc_tokens_over(text), .schema = schema, .input = input, .scope = file, .err = err};
+    read_items(&r, 0);
     return r.rc;
 }

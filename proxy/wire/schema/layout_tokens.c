@@ -163,8 +163,58 @@ struct tc_tokens tc_tokens_over(struct tc_slice text)
 
 bool tc_tokens_is(const struct tc_tokens *t, const char *text)
 {
-    return (t->kind == TC_TOKEN_NAME || t->kind == TC_TOKEN_SIGN) && strlen(text) == t->text.len &&
+    return *text && (t->kind == TC_TOKEN_NAME || t->kind == TC_TOKEN_SIGN) && strlen(text) == t->text.len &&
            memcmp(text, t->text.data, t->text.len) == 0;
+}
+
+bool tc_tokens_is_in(const struct tc_tokens *t, const char *words)
+{
+    while (*words && (t->kind == TC_TOKEN_NAME || t->kind == TC_TOKEN_SIGN)) {
+        const size_t len = strcspn(words, " ");
+        if (len == t->text.len && memcmp(words, t->text.data, len) == 0)
+            return true;
+        words += len + (words[len] == ' ');
+    }
+    return false;
+}
+
+bool tc_tokens_take(struct tc_tokens *t, const char *text)
+{
+    if (!tc_tokens_is(t, text))
+        return false;
+    tc_tokens_next(t);
+    return true;
+}
+
+struct tc_tokens tc_tokens_take_path(struct tc_tokens *t)
+{
+    struct tc_tokens last = {0};
+    (void)tc_tokens_take(t, "::");
+    while (t->kind == TC_TOKEN_NAME) {
+        last = *t;
+        tc_tokens_next(t);
+        if (!tc_tokens_take(t, "::"))
+            break;
+    }
+    return last;
+}
+
+struct tc_slice tc_tokens_skip_to(struct tc_tokens *t, const char *ends, bool is_type)
+{
+    struct tc_slice passed = {t->text.data, 0};
+    size_t depth = 0, angles = 0; /* inside other brackets, < and > need not be counted, and may be arithmetic */
+    for (; t->kind != TC_TOKEN_END; tc_tokens_next(t)) {
+        const int c = t->kind == TC_TOKEN_SIGN && t->text.len == 1 ? t->text.data[0] : ' ';
+        const bool closes = strchr(")]}", c), counts_angles = is_type && depth == 0;
+        if (depth == 0 && (closes || (angles == 0 && (strchr(ends, c) || (is_type && c == '>')))))
+            break;
+        depth += strchr("([{", c) != NULL;
+        depth -= closes;
+        angles += counts_angles && c == '<';
+        angles -= counts_angles && c == '>';
+        passed.len = (size_t)(t->text.data + t->text.len - passed.data);
+    }
+    return passed;
 }
 
 bool tc_tokens_number(const struct tc_tokens *t, uint32_t *value)

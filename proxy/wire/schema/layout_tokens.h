@@ -19,7 +19,8 @@ struct tc_tokens {
     /* the current token */
     enum tc_token_kind kind;
     struct tc_slice text;
-    unsigned line; /* from 1 */
+    unsigned line;  /* from 1 */
+    bool is_quoted; /* set by the caller: the text stands in a string */
 };
 
 /* At the first token of `text`, which is borrowed. */
@@ -30,6 +31,20 @@ void tc_tokens_next(struct tc_tokens *tokens);
 
 /* Whether the current token is this name or sign. */
 bool tc_tokens_is(const struct tc_tokens *tokens, const char *text);
+
+/* Whether it is one of these, which have spaces between them. */
+bool tc_tokens_is_in(const struct tc_tokens *tokens, const char *words);
+
+/* Goes to the next token if the current one is this. */
+bool tc_tokens_take(struct tc_tokens *tokens, const char *text);
+
+/* Goes behind a::b::c, and returns its last name; of kind TC_TOKEN_END if there is none. */
+struct tc_tokens tc_tokens_take_path(struct tc_tokens *tokens);
+
+/* Goes to the first of `ends` (characters) that stands in no brackets, or to a bracket that closes more than was
+ * opened.
+ * `<` and `>` are brackets in a type. Returns the text of the tokens that were passed. */
+struct tc_slice tc_tokens_skip_to(struct tc_tokens *tokens, const char *ends, bool is_type);
 
 /* Its value, in decimal, hexadecimal, octal or binary, with `_` and a suffix like u32. False: no number, or above 32
  * bits.

@@ -1,124 +1,36 @@
-/* Makes messages of what was declared: looks names up, and puts a message in between where a field of protobuf could
- * not hold a value. */
+/* Makes messages of what was declared: looks names up, makes a type for each use of one with parameters, and puts a
+ * message in between where a field of protobuf could not hold a value. */
 #include "layout_parts.h"
 
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 
-#define NESTED_MAX 64 /* types in each other, without a struct between them */
+#define NESTED_MAX    128 /* types and names in each other, without a struct between them */
+#define INSTANCES_MAX 256 /* of one type with parameters */
+#define TEXT_SIZE     256 /* bytes of its name with the arguments */
 
-/* ---- names ---- */
-
-enum known_kind {
-    KNOWN_INTEGER,
-    KNOWN_SIGNED,
-    KNOWN_FLOAT,
-    KNOWN_PLAIN,
-    KNOWN_SAME,
-    KNOWN_LIST,
-    KNOWN_OPTION,
-    KNOWN_MAP,
-    KNOWN_BYTES,
-    KNOWN_COMPACT
+/* Where a type is used. */
+struct use {
+    struct tc_schema *s;
+    const struct tc_layout_instance *in;
+    const char *name; /* of a new message type; NULL: there was no memory */
+    unsigned depth;
 };
 
-static const struct known {
-    const char *name;
-    enum known_kind kind;
-    uint8_t value; /* bytes; the kind of a plain one */
-} known_types[] = {
-    {"u8", KNOWN_INTEGER, 1},
-    {"u16", KNOWN_INTEGER, 2},
-    {"u32", KNOWN_INTEGER, 4},
-    {"u64", KNOWN_INTEGER, 8},
-    {"u128", KNOWN_INTEGER, 16},
-    {"usize", KNOWN_INTEGER, 0},
-    {"i8", KNOWN_SIGNED, 1},
-    {"i16", KNOWN_SIGNED, 2},
-    {"i32", KNOWN_SIGNED, 4},
-    {"i64", KNOWN_SIGNED, 8},
-    {"i128", KNOWN_SIGNED, 16},
-    {"isize", KNOWN_SIGNED, 0},
-    {"f32", KNOWN_FLOAT, 4},
-    {"f64", KNOWN_FLOAT, 8},
-    {"bool", KNOWN_PLAIN, TC_LAYOUT_BOOL},
-    {"String", KNOWN_PLAIN, TC_LAYOUT_STRING},
-    {"str", KNOWN_PLAIN, TC_LAYOUT_STRING},
-    {"PhantomData", KNOWN_PLAIN, TC_LAYOUT_UNIT},
-    {"Box", KNOWN_SAME, 0},
-    {"Arc", KNOWN_SAME, 0},
-    {"Rc", KNOWN_SAME, 0},
-    {"Cow", KNOWN_SAME, 0},
-    {"Vec", KNOWN_LIST, 0},
-    {"VecDeque", KNOWN_LIST, 0},
-    {"LinkedList", KNOWN_LIST, 0},
-    {"HashSet", KNOWN_LIST, 0},
-    {"BTreeSet", KNOWN_LIST, 0},
-    {"IndexSet", KNOWN_LIST, 0},
-    {"Option", KNOWN_OPTION, 0},
-    {"HashMap", KNOWN_MAP, 0},
-    {"BTreeMap", KNOWN_MAP, 0},
-    {"IndexMap", KNOWN_MAP, 0},
-    {"Bytes", KNOWN_BYTES, 0},
-    {"ByteBuf", KNOWN_BYTES, 0},
-    {"Compact", KNOWN_COMPACT, 0},
-};
-
-static int compare_declarations(const void *a, const void *b)
-{
-    const struct tc_layout_declaration *x = *(struct tc_layout_declaration *const *)a;
-    const struct tc_layout_declaration *y = *(struct tc_layout_declaration *const *)b;
-    const int order = strcmp(x->name, y->name);
-    return order ? order : x->line < y->line ? -1 : x->line > y->line;
-}
-
-/* Alternatives under #[cfg(…)] have the same name; which one is compiled cannot be known, so the type is missing. */
-static void sort_declarations(struct tc_schema *s)
-{
-    size_t count = 0;
-    for (const struct tc_layout_declaration *d = s->declarations; d; d = d->next)
-        count++;
-    s->by_name = tc_build_alloc(&s->build, count * sizeof *s->by_name);
-    if (!s->by_name)
-        return; /* tc_build_finish tells */
-    for (struct tc_layout_declaration *d = s->declarations; d; d = d->next)
-        s->by_name[s->declaration_count++] = d;
-    qsort(s->by_name, count, sizeof *s->by_name, compare_declarations);
-    for (size_t i = 1; i < count; i++) {
-        struct tc_layout_declaration *before = s->by_name[i - 1], *d = s->by_name[i];
-        if (strcmp(d->name, before->name) == 0)
-            d->unknown = before->unknown =
-                tc_build_text(&s->build, "%s (declared in lines %u and %u)", d->name, before->line, d->line);
-    }
-}
-
-static struct tc_layout_declaration *find_declaration(const struct tc_schema *s, const char *name)
-{
-    size_t from = 0, to = s->declaration_count;
-    while (from < to) {
-        const size_t middle = from + (to - from) / 2;
-        const int order = strcmp(name, s->by_name[middle]->name);
-        if (order == 0)
-            return s->by_name[middle];
-        if (order < 0)
-            to = middle;
-        else
-            from = middle + 1;
-    }
-    return NULL;
-}
+static struct tc_layout *settle(struct use u, struct tc_layout *read);
 
 /* ---- layouts ---- */
-
-static struct tc_layout *settle(struct tc_schema *s, struct tc_layout *read, const char *name, unsigned depth);
 
 /* The result is never NULL, so that callers need no check: if there is no memory, tc_build_finish tells. */
 static struct tc_layout *make(struct tc_schema *s, struct tc_layout layout)
 {
     struct tc_layout *made = tc_build_alloc(&s->build, sizeof *made);
-    if (made)
-        *made = layout;
-    return made ? made : &s->none;
+    s->is_full |= !made;
+    if (!made)
+        return &s->none;
+    *made = layout;
+    made->is_settled = true;
+    return made;
 }
 
 static struct tc_layout *make_missing(struct tc_schema *s, const char *name)
@@ -126,41 +38,62 @@ static struct tc_layout *make_missing(struct tc_schema *s, const char *name)
     return make(s, (struct tc_layout){.kind = TC_LAYOUT_MISSING, .name = name ? name : ""});
 }
 
-/* Adds an empty message type for the layout. */
-static void add_message(struct tc_schema *s, struct tc_layout *layout, const char *name)
+static struct tc_layout *make_unknown(struct tc_schema *s, const struct tc_layout_path *path)
 {
-    layout->descriptor = tc_build_message(&s->build, name);
-    *s->last_message = layout;
-    s->last_message = &layout->next;
+    return make_missing(s, tc_build_text(&s->build, "%.*s%s%.*s", (int)path->module.len,
+                                         path->module.len > 0 ? (const char *)path->module.data : "",
+                                         path->module.len > 0 ? "::" : "", (int)path->name.len,
+                                         path->name.len > 0 ? (const char *)path->name.data : "?"));
 }
 
-/* A struct with one field that has no name in the source. */
-static struct tc_layout *wrap(struct tc_schema *s, struct tc_layout *value, const char *name, unsigned depth);
+/* A struct or choice with a message type. Its fields are read later, by fill_message, so types can contain each other.
+ */
+static struct tc_layout *make_message(struct use u, struct tc_layout layout)
+{
+    layout.descriptor = tc_build_message(&u.s->build, u.name);
+    layout.in = u.in;
+    layout.index = u.s->message_count;
+    struct tc_layout *made = make(u.s, layout);
+    if (made == &u.s->none || !layout.descriptor)
+        return &u.s->none;
+    u.s->message_count++;
+    *u.s->last_message = made;
+    u.s->last_message = &made->next;
+    return made;
+}
+
+/* A struct of the field "value", with "key" in front if there is one. */
+static struct tc_layout *wrap(struct use u, struct tc_layout *key, struct tc_layout *value)
+{
+    struct tc_layout_part *parts = tc_build_alloc(&u.s->build, 2 * sizeof *parts);
+    if (!parts)
+        return &u.s->none;
+    parts[0] = (struct tc_layout_part){.name = "key", .layout = key, .next = &parts[1]};
+    parts[1] = (struct tc_layout_part){.name = "value", .layout = value};
+    return make_message(
+        u, (struct tc_layout){.kind = TC_LAYOUT_STRUCT, .part_count = key ? 2 : 1, .parts = key ? parts : parts + 1});
+}
 
 /* What can be an element, or the field of a variant. */
-static struct tc_layout *settle_single(struct tc_schema *s, struct tc_layout *read, const char *name, unsigned depth)
+static struct tc_layout *settle_single(struct use u, struct tc_layout *read)
 {
-    struct tc_layout *made = settle(s, read, name, depth);
+    struct tc_layout *made = settle(u, read);
     const bool is_single =
         made->kind != TC_LAYOUT_LIST && made->kind != TC_LAYOUT_OPTION && made->kind != TC_LAYOUT_UNIT;
-    return is_single ? made : wrap(s, made, name, depth);
+    return is_single ? made : wrap(u, NULL, made);
 }
 
-static struct tc_layout *make_list(struct tc_schema *s, struct tc_layout *read, const char *name, unsigned depth)
+static struct tc_layout *make_list(struct use u, const struct tc_layout *read)
 {
-    struct tc_layout list = {.kind = TC_LAYOUT_LIST, .is_fixed = read->is_fixed, .count = read->count};
-    if (read->name) { /* a constant */
-        const struct tc_layout_constant *constant = s->constants;
-        while (constant && strcmp(constant->name, read->name) != 0)
-            constant = constant->next;
-        if (!constant)
-            return make_missing(s, read->name);
-        list.count = constant->value;
-    }
-    list.inner = settle_single(s, read->inner, name, depth);
+    struct tc_layout list = {.kind = TC_LAYOUT_LIST, .is_fixed = read->is_fixed};
+    if (read->is_fixed && !tc_layout_compute(u.s, read->path.scope, u.in, read->length, &list.count))
+        return make_missing(u.s, tc_build_text(&u.s->build, "%.*s (the length of an array in %s)",
+                                               read->length.len < 64 ? (int)read->length.len : 64,
+                                               (const char *)read->length.data, u.name));
+    list.inner = settle_single(u, read->inner);
     if (list.inner->kind == TC_LAYOUT_INTEGER && list.inner->number == 1 && !list.inner->is_signed)
         list.kind = TC_LAYOUT_BYTES;
-    return make(s, list);
+    return make(u.s, list);
 }
 
 static struct tc_layout *make_integer(struct tc_schema *s, uint8_t size, bool is_signed)
@@ -181,109 +114,300 @@ static struct tc_layout *make_integer(struct tc_schema *s, uint8_t size, bool is
                                       .is_signed = is_signed});
 }
 
-static struct tc_layout *make_compact(struct tc_schema *s, struct tc_layout *read, const char *name, unsigned depth)
+static struct tc_layout *make_compact(struct tc_schema *s, struct tc_layout *of)
 {
-    const struct tc_layout *of = settle(s, read->inner, name, depth);
     if (of->kind == TC_LAYOUT_BYTES && of->is_fixed && of->count == 16) /* a u128, which mostly is a small number */
         return make(s, (struct tc_layout){.kind = TC_LAYOUT_INTEGER, .size = 8, .number = TC_LAYOUT_COMPACT});
     if (of->kind != TC_LAYOUT_INTEGER || of->is_signed)
-        return make_missing(s, "Compact");
+        return of->kind == TC_LAYOUT_MISSING ? of : make_missing(s, "Compact (of a type that is no unsigned number)");
     return make(s, (struct tc_layout){.kind = TC_LAYOUT_INTEGER, .size = of->size, .number = TC_LAYOUT_COMPACT});
 }
 
-static struct tc_layout *make_map(struct tc_schema *s, struct tc_layout *read, const char *name, unsigned depth)
+/* As serde_bytes writes it: an array gets a length, too. */
+static struct tc_layout *make_sized(struct tc_schema *s, struct tc_layout *of)
 {
-    struct tc_layout_part value = {.name = "value", .layout = read->second};
-    struct tc_layout_part key = {.name = "key", .layout = read->inner, .next = &value};
-    struct tc_layout entry = {.kind = TC_LAYOUT_STRUCT, .parts = &key, .part_count = 2};
-    return make(s, (struct tc_layout){.kind = TC_LAYOUT_LIST, .inner = settle(s, &entry, name, depth)});
+    if (of->kind == TC_LAYOUT_OPTION)
+        return make(s, (struct tc_layout){.kind = TC_LAYOUT_OPTION, .inner = make_sized(s, of->inner)});
+    if (of->kind != TC_LAYOUT_BYTES)
+        return of->kind == TC_LAYOUT_MISSING ? of : make_missing(s, "serde_bytes (of a type that is no bytes)");
+    return make(s, (struct tc_layout){.kind = TC_LAYOUT_BYTES});
 }
 
-static struct tc_layout *settle_known(struct tc_schema *s, const struct known *known, struct tc_layout *read,
-                                      const char *name, unsigned depth)
+/* ---- types of the language and of common crates ---- */
+
+enum known_kind { INTEGER, SIGNED, FLOAT, PLAIN, SAME, LIST, ARRAY_LIST, OPTION, MAP, COMPACT };
+
+static const struct known {
+    const char *names;
+    enum known_kind kind;
+    uint8_t value; /* bytes; the kind of a plain one */
+} known_types[] = {
+    {"u8 NonZeroU8 AtomicU8", INTEGER, 1},
+    {"u16 NonZeroU16 AtomicU16", INTEGER, 2},
+    {"u32 NonZeroU32 AtomicU32", INTEGER, 4},
+    {"u64 NonZeroU64 AtomicU64", INTEGER, 8},
+    {"u128 NonZeroU128", INTEGER, 16},
+    {"usize NonZeroUsize AtomicUsize", INTEGER, 0},
+    {"i8 NonZeroI8 AtomicI8", SIGNED, 1},
+    {"i16 NonZeroI16 AtomicI16", SIGNED, 2},
+    {"i32 NonZeroI32 AtomicI32", SIGNED, 4},
+    {"i64 NonZeroI64 AtomicI64", SIGNED, 8},
+    {"i128 NonZeroI128", SIGNED, 16},
+    {"isize NonZeroIsize AtomicIsize", SIGNED, 0},
+    {"f32", FLOAT, 4},
+    {"f64", FLOAT, 8},
+    {"bool AtomicBool", PLAIN, TC_LAYOUT_BOOL},
+    {"String str PathBuf", PLAIN, TC_LAYOUT_STRING},
+    {"Bytes BytesMut ByteBuf ByteArray", PLAIN, TC_LAYOUT_BYTES},
+    {"PhantomData", PLAIN, TC_LAYOUT_UNIT},
+    {"Box Arc Rc Cow Cell RefCell Mutex RwLock NonZero Wrapping Saturating Reverse", SAME, 0},
+    {"Vec VecDeque LinkedList BinaryHeap HashSet BTreeSet IndexSet BoundedVec WeakBoundedVec BoundedBTreeSet", LIST, 0},
+    {"SmallVec", ARRAY_LIST, 0},
+    {"Option", OPTION, 0},
+    {"HashMap BTreeMap IndexMap BoundedBTreeMap", MAP, 0},
+    {"Compact", COMPACT, 0},
+};
+
+/* NULL: it lacks its arguments. */
+static struct tc_layout *settle_known(struct use u, const struct known *known, const struct tc_layout_part *arguments)
 {
+    struct tc_layout *first = arguments ? arguments->layout : NULL;
+    if (known->kind == INTEGER || known->kind == SIGNED)
+        return make_integer(u.s, known->value, known->kind == SIGNED);
+    if (known->kind == FLOAT)
+        return make(u.s, (struct tc_layout){.kind = TC_LAYOUT_FLOAT, .size = known->value});
+    if (known->kind == PLAIN)
+        return make(u.s, (struct tc_layout){.kind = known->value});
+    if (!first)
+        return NULL;
     switch (known->kind) {
-    case KNOWN_INTEGER:
-    case KNOWN_SIGNED:
-        return make_integer(s, known->value, known->kind == KNOWN_SIGNED);
-    case KNOWN_FLOAT:
-        return make(s, (struct tc_layout){.kind = TC_LAYOUT_FLOAT, .size = known->value});
-    case KNOWN_PLAIN:
-        return make(s, (struct tc_layout){.kind = known->value});
-    case KNOWN_BYTES:
-        return make(s, (struct tc_layout){.kind = TC_LAYOUT_BYTES});
+    case SAME:
+        return settle(u, first);
+    case COMPACT:
+        return make_compact(u.s, settle(u, first));
+    case MAP:
+        return arguments->next ? make_list(u, &(struct tc_layout){.inner = wrap(u, first, arguments->next->layout)})
+                               : NULL;
+    case ARRAY_LIST:
+        return first->kind == TC_LAYOUT_LIST ? make_list(u, &(struct tc_layout){.inner = first->inner}) : NULL;
+    case LIST:
+        return make_list(u, &(struct tc_layout){.inner = first});
     default:
-        break;
+        return make(u.s, (struct tc_layout){.kind = TC_LAYOUT_OPTION, .inner = settle_single(u, first)});
     }
-    if (!read->inner || (known->kind == KNOWN_MAP && !read->second))
-        return make_missing(s, read->name);
-    if (known->kind == KNOWN_SAME)
-        return settle(s, read->inner, name, depth);
-    if (known->kind == KNOWN_COMPACT)
-        return make_compact(s, read, name, depth);
-    if (known->kind == KNOWN_MAP)
-        return make_map(s, read, name, depth);
-    if (known->kind == KNOWN_LIST)
-        return make_list(s, &(struct tc_layout){.inner = read->inner}, name, depth);
-    return make(s, (struct tc_layout){.kind = TC_LAYOUT_OPTION, .inner = settle_single(s, read->inner, name, depth)});
 }
 
-/* Of a newtype or an alias, the type behind it, which is made once for all its uses. */
-static struct tc_layout *settle_declared(struct tc_schema *s, struct tc_layout_declaration *declaration, unsigned depth)
+/* ---- enums ---- */
+
+/* Replaces the variants by copies of those that are written, with their tags, or why these are not known. */
+static void number_variants(struct use u, struct tc_layout *choice)
 {
-    if (declaration->unknown || declaration->is_open)
-        return make_missing(s, declaration->unknown ? declaration->unknown : declaration->name);
-    if (declaration->is_transparent && !declaration->is_settled) {
-        declaration->is_open = true;
-        declaration->layout = settle(s, declaration->layout, declaration->name, depth);
-        declaration->is_open = false;
-        declaration->is_settled = true;
+    const struct tc_layout_declaration *d = u.in->declaration;
+    const bool counts_places = u.s->encoding->counts_places;
+    const struct tc_layout_part *read = choice->parts;
+    struct tc_layout_part **last = &choice->parts;
+    const char *doubt = NULL; /* why the count is not known from here on */
+    uint32_t count = 0;
+    choice->parts = NULL;
+    choice->part_count = 0;
+    for (; read && !u.s->is_full; read = read->next) {
+        const bool is_given = choice->is_by_value && read->expression.len > 0;
+        uint32_t tag = count;
+        if (read->is_skipped && counts_places)
+            continue;
+        const char *own =
+            is_given && !tc_layout_compute(u.s, d->scope, u.in, read->expression, &tag)
+                ? tc_layout_doubt(u.s, d->scope, d->name, read->name, read->line, "its number is not known")
+                : NULL;
+        doubt = is_given && !counts_places ? own : doubt;
+        if (read->condition && read->next && !doubt)
+            doubt = tc_layout_doubt(u.s, d->scope, d->name, read->name, read->line, read->condition);
+        own = is_given ? own : doubt;
+        count = (counts_places ? count : tag) + 1;
+        struct tc_layout_part *part = read->is_skipped ? NULL : tc_build_alloc(&u.s->build, sizeof *part);
+        if (!part)
+            continue;
+        *part = (struct tc_layout_part){
+            .name = read->name, .layout = read->layout, .line = read->line, .tag = tag, .condition = own};
+        choice->name = choice->name ? choice->name : own;
+        *last = part;
+        last = &part->next;
+        choice->part_count++;
     }
-    return declaration->layout;
 }
 
-static struct tc_layout *settle_name(struct tc_schema *s, struct tc_layout *read, const char *name, unsigned depth)
+/* An enum without data is one for protobuf too. */
+static struct tc_layout *make_enum(struct use u, struct tc_layout choice)
 {
-    struct tc_layout_declaration *declaration = find_declaration(s, read->name);
-    if (declaration)
-        return settle_declared(s, declaration, depth);
-    for (size_t i = 0; i < sizeof known_types / sizeof *known_types; i++)
-        if (strcmp(known_types[i].name, read->name) == 0)
-            return settle_known(s, &known_types[i], read, name, depth);
-    return make_missing(s, read->name);
+    number_variants(u, &choice);
+    bool has_data = choice.part_count == 0;
+    for (const struct tc_layout_part *part = choice.parts; part; part = part->next)
+        has_data |= part->layout->kind != TC_LAYOUT_UNIT || part->tag > INT32_MAX;
+    if (has_data)
+        return make_message(u, choice);
+    ProtobufCEnumDescriptor *values = tc_build_enum(&u.s->build, u.name);
+    for (const struct tc_layout_part *part = choice.parts; part; part = part->next)
+        if (!part->condition)
+            (void)tc_build_value(&u.s->build, values, part->name, (int32_t)part->tag);
+    return make(u.s, (struct tc_layout){.kind = TC_LAYOUT_ENUM,
+                                        .number = choice.number,
+                                        .values = values,
+                                        .name = choice.name,
+                                        .missing = choice.name});
 }
 
-static void fill_message(struct tc_schema *s, struct tc_layout *layout, unsigned depth);
+/* ---- declared types ---- */
 
-/* The layout of a type as it was read. `name`: what a new message type is called. */
-static struct tc_layout *settle(struct tc_schema *s, struct tc_layout *read, const char *name, unsigned depth)
+/* Appends an argument without its spaces, and with the arguments of `in` in place of its parameters. */
+static void add_text(char text[static TEXT_SIZE], const struct tc_layout_instance *in, struct tc_slice written)
 {
-    struct tc_layout *made;
-    if (!read || !name || depth > NESTED_MAX)
-        return make_missing(s, name);
-    if (read->descriptor) /* made already */
+    for (struct tc_tokens t = tc_tokens_over(written); t.kind != TC_TOKEN_END; tc_tokens_next(&t)) {
+        const struct tc_layout_argument *argument = tc_layout_argument(in, t.text);
+        const size_t used = strlen(text);
+        if (argument && argument->text)
+            snprintf(text + used, TEXT_SIZE - used, "%s", argument->text);
+        else
+            snprintf(text + used, TEXT_SIZE - used, "%.*s", (int)t.text.len, (const char *)t.text.data);
+    }
+}
+
+/* Reads the arguments of a use, and the defaults of those that it leaves out. False: some are lacking. */
+static bool set_arguments(struct use u, struct tc_layout_instance *made, const struct tc_layout *named,
+                          char name[static TEXT_SIZE])
+{
+    const struct tc_layout_declaration *d = made->declaration;
+    const struct tc_layout_part *given = named ? named->parts : NULL;
+    struct tc_layout_argument *argument = made->arguments;
+    for (const struct tc_layout_part *parameter = d->parameters; parameter; parameter = parameter->next, argument++) {
+        const struct tc_layout_part *from = given ? given : parameter;
+        char text[TEXT_SIZE] = "";
+        if (!from->layout)
+            return false;
+        u.in = given ? u.in : made;
+        add_text(text, u.in, from->expression);
+        u.name = tc_build_text(&u.s->build, "%s", text);
+        if (parameter->is_constant)
+            argument->has_number =
+                tc_layout_compute(u.s, given ? named->path.scope : d->scope, u.in, from->expression, &argument->number);
+        else
+            argument->layout = settle(u, from->layout);
+        argument->text = u.name;
+        const size_t used = strlen(name);
+        snprintf(name + used, TEXT_SIZE - used, "%s%s%s", parameter == d->parameters ? "<" : ",", text,
+                 parameter->next ? "" : ">");
+        given = given ? given->next : NULL;
+    }
+    return !given && strlen(name) + 1 < TEXT_SIZE;
+}
+
+/* Whether two arguments that are written alike are the same type: modules may have types of one name. */
+static bool is_same(const struct tc_layout *a, const struct tc_layout *b)
+{
+    if (!a || !b || a == b)
+        return a == b;
+    const bool is_declared = a->descriptor && a->in && a->in->layout == a;
+    return a->kind == b->kind && a->size == b->size && a->number == b->number && a->is_signed == b->is_signed &&
+           a->is_fixed == b->is_fixed && a->count == b->count && a->values == b->values && !is_declared &&
+           is_same(a->inner, b->inner);
+}
+
+static struct tc_layout_instance *find_instance(const struct tc_layout_instance *wanted)
+{
+    const struct tc_layout_declaration *d = wanted->declaration;
+    for (struct tc_layout_instance *at = d->instances; at; at = at->next) {
+        bool is_equal = strcmp(at->name, wanted->name) == 0;
+        for (uint32_t i = 0; is_equal && i < d->parameter_count; i++)
+            is_equal = at->arguments[i].number == wanted->arguments[i].number &&
+                       is_same(at->arguments[i].layout, wanted->arguments[i].layout);
+        if (is_equal)
+            return at;
+    }
+    return NULL;
+}
+
+/* The type that a declaration makes with the arguments of `named` (NULL: none). It is made once for all its uses. */
+static struct tc_layout *settle_declared(struct use u, struct tc_layout_declaration *d, const struct tc_layout *named)
+{
+    char name[TEXT_SIZE];
+    if (d->doubt)
+        return make_missing(u.s, d->doubt);
+    struct tc_layout_instance *found = d->parameter_count == 0 ? d->instances : NULL;
+    struct tc_layout_instance *made =
+        found ? NULL : tc_build_alloc(&u.s->build, sizeof *made + d->parameter_count * sizeof *made->arguments);
+    u.s->is_full |= !found && !made;
+    if (made) {
+        made->declaration = d;
+        snprintf(name, sizeof name, "%s%s%s", d->scope->outer ? d->scope->name : "", d->scope->outer ? "::" : "",
+                 d->name);
+        if (d->parameter_count > 0 && !set_arguments(u, made, named, name))
+            return make_missing(u.s, tc_build_text(&u.s->build, "%s (its arguments do not fit)", d->name));
+        made->name = tc_build_text(&u.s->build, "%s", name);
+        found = made->name ? find_instance(made) : NULL;
+    }
+    if (found) /* without a layout, it is an alias of itself */
+        return found->layout ? found->layout : make_missing(u.s, d->name);
+    if (!made || !made->name || d->instance_count == INSTANCES_MAX)
+        return make_missing(u.s, tc_build_text(&u.s->build, "%s (used with more than 256 arguments)", d->name));
+    made->next = d->instances;
+    d->instances = made;
+    d->instance_count++;
+    made->layout = settle((struct use){u.s, made, made->name, u.depth}, d->read);
+    return made->layout;
+}
+
+static struct tc_layout *settle_name(struct use u, const struct tc_layout *read)
+{
+    const struct tc_layout_path *path = &read->path;
+    const struct tc_layout_argument *argument = tc_layout_argument(u.in, path->first.len ? path->first : path->name);
+    const struct tc_tokens word = {.kind = TC_TOKEN_NAME, .text = path->first.len ? path->first : path->name};
+    if (argument || tc_tokens_is(&word, "Self")) {
+        struct tc_layout *meant = argument ? argument->layout : u.in ? u.in->layout : NULL;
+        return meant && path->first.len == 0 ? meant : make_unknown(u.s, path); /* T::Hash is up to a trait */
+    }
+    const struct tc_layout_found found = tc_layout_find(u.s, path, TC_LAYOUT_TYPE);
+    struct tc_layout_declaration *d = found.declaration;
+    if (found.rival)
+        return make_missing(
+            u.s, tc_build_text(&u.s->build, "%s (declared in lines %u and %u)", d->name, d->line, found.rival->line));
+    /* In struct Key { inner: dalek::Key }, the second Key is another one. */
+    if (d && !(found.path.module.len > 0 && u.in && u.in->declaration == d))
+        return settle_declared(u, d, read);
+    const struct tc_tokens name = {.kind = TC_TOKEN_NAME, .text = found.path.name};
+    struct tc_layout *made = NULL;
+    for (size_t i = 0; !made && i < sizeof known_types / sizeof *known_types; i++)
+        if (tc_tokens_is_in(&name, known_types[i].names))
+            made = settle_known(u, &known_types[i], read->parts);
+    return made ? made : make_unknown(u.s, &found.path);
+}
+
+/* The layout of a type as it was read. */
+static struct tc_layout *settle(struct use u, struct tc_layout *read)
+{
+    if (!read || !u.name || u.s->is_full || ++u.depth > NESTED_MAX)
+        return make_missing(u.s, u.name);
+    if (read->is_settled)
         return read;
+    struct tc_layout layout = *read;
     switch (read->kind) {
     case TC_LAYOUT_NAME:
-        return settle_name(s, read, name, depth + 1);
+        return settle_name(u, read);
     case TC_LAYOUT_LIST:
-        return make_list(s, read, name, depth + 1);
+        return make_list(u, read);
+    case TC_LAYOUT_AS_COMPACT:
+        return make_compact(u.s, settle(u, read->inner));
+    case TC_LAYOUT_AS_BYTES:
+        return make_sized(u.s, settle(u, read->inner));
+    case TC_LAYOUT_CHOICE:
+        return make_enum(u, layout);
     case TC_LAYOUT_TUPLE:
-    case TC_LAYOUT_STRUCT:
-        if (read->kind == TC_LAYOUT_TUPLE && read->part_count == 0)
-            return make(s, (struct tc_layout){.kind = TC_LAYOUT_UNIT});
-        if (read->kind == TC_LAYOUT_TUPLE && read->part_count == 1)
-            return settle(s, read->parts->layout, name, depth + 1);
-        made = make(s, *read);
-        if (made->kind == TC_LAYOUT_MISSING)
-            return made;
-        made->kind = TC_LAYOUT_STRUCT;
-        add_message(s, made, name);
-        fill_message(s, made, depth + 1);
-        return made;
+        if (read->part_count == 1)
+            return settle(u, read->parts->layout);
+        layout.kind = read->part_count == 0 ? TC_LAYOUT_UNIT : TC_LAYOUT_STRUCT;
+        break;
     default:
-        return make(s, *read);
+        layout.inner = read->inner ? settle(u, read->inner) : NULL;
     }
+    return layout.kind == TC_LAYOUT_STRUCT ? make_message(u, layout) : make(u.s, layout);
 }
 
 /* ---- fields ---- */
@@ -305,9 +429,8 @@ static struct tc_build_field describe(const struct tc_layout *layout)
         field.label = TC_BUILD_OPTIONAL;
         break;
     case TC_LAYOUT_STRING:
-        field.type = PROTOBUF_C_TYPE_STRING;
-        break;
     case TC_LAYOUT_BYTES:
+        field.is_text = layout->kind == TC_LAYOUT_STRING;
         field.type = PROTOBUF_C_TYPE_BYTES;
         break;
     case TC_LAYOUT_ENUM:
@@ -334,7 +457,7 @@ static struct tc_build_field describe(const struct tc_layout *layout)
 }
 
 /* Reads the types of the fields, or variants, and gives the message a field for each that can have one. */
-static void fill_message(struct tc_schema *s, struct tc_layout *layout, unsigned depth)
+static void fill_message(struct tc_schema *s, struct tc_layout *layout)
 {
     const ProtobufCMessageDescriptor *message = layout->descriptor;
     const bool is_choice = layout->kind == TC_LAYOUT_CHOICE;
@@ -342,15 +465,15 @@ static void fill_message(struct tc_schema *s, struct tc_layout *layout, unsigned
     const struct tc_layout_part *read = layout->parts;
     uint32_t fields = 0;
     layout->parts = parts;
-    if (!parts || !message)
-        return;
-    for (uint32_t i = 0; i < layout->part_count; i++, read = read->next) {
+    for (uint32_t i = 0; parts && i < layout->part_count; i++, read = read->next) {
         struct tc_layout_part *part = &parts[i];
+        const struct use u = {s, layout->in, tc_build_text(&s->build, "%s::%s", message->name, read->name), 0};
         const bool is_unit = read->layout && read->layout->kind == TC_LAYOUT_UNIT;
         *part = *read;
-        const char *name = tc_build_text(&s->build, "%s::%s", message->name, part->name);
-        part->layout =
-            is_choice && !is_unit ? settle_single(s, read->layout, name, depth) : settle(s, read->layout, name, depth);
+        part->layout = is_choice && !is_unit ? settle_single(u, read->layout) : settle(u, read->layout);
+        if (part->condition)
+            part->layout =
+                make(s, (struct tc_layout){.kind = TC_LAYOUT_MISSING, .name = part->condition, .inner = part->layout});
         struct tc_build_field field = describe(part->layout);
         if (is_choice && part->layout->kind == TC_LAYOUT_UNIT)
             field = (struct tc_build_field){.name = "", .type = PROTOBUF_C_TYPE_BOOL};
@@ -360,84 +483,44 @@ static void fill_message(struct tc_schema *s, struct tc_layout *layout, unsigned
         field.id = part->field = ++fields;
         field.oneof = is_choice;
         field.label = is_choice ? TC_BUILD_PLAIN : field.label;
-        field.file = s->source;
+        field.file = layout->in ? layout->in->declaration->scope->file->source : NULL;
         field.line = part->line;
-        (void)tc_build_field(&s->build, (ProtobufCMessageDescriptor *)(uintptr_t)message, &field);
+        (void)tc_build_field(&s->build, (ProtobufCMessageDescriptor *)message, &field);
     }
-}
-
-static struct tc_layout *wrap(struct tc_schema *s, struct tc_layout *value, const char *name, unsigned depth)
-{
-    struct tc_layout_part part = {.name = "value", .layout = value};
-    struct tc_layout *made = make(s, (struct tc_layout){.kind = TC_LAYOUT_STRUCT, .part_count = 1, .parts = &part});
-    if (made->kind == TC_LAYOUT_MISSING)
-        return made;
-    add_message(s, made, name);
-    fill_message(s, made, depth);
-    return made;
 }
 
 /* ---- all types ---- */
 
-/* An enum without data is one for protobuf too. */
-static void declare_message(struct tc_schema *s, struct tc_layout_declaration *declaration)
+/* Fills the messages from `*next` on, and those that they add. */
+static void fill_messages(struct tc_schema *s, struct tc_layout ***next)
 {
-    struct tc_layout *layout = declaration->layout;
-    bool has_data = layout->kind != TC_LAYOUT_CHOICE || layout->part_count == 0;
-    for (const struct tc_layout_part *part = layout->parts; part; part = part->next)
-        has_data |= part->layout->kind != TC_LAYOUT_UNIT || part->tag > INT32_MAX;
-    if (has_data) {
-        add_message(s, layout, declaration->name);
-        return;
-    }
-    ProtobufCEnumDescriptor *values = tc_build_enum(&s->build, declaration->name);
-    for (const struct tc_layout_part *part = layout->parts; part; part = part->next)
-        (void)tc_build_value(&s->build, values, part->name, (int32_t)part->tag);
-    layout->kind = TC_LAYOUT_ENUM;
-    layout->values = values;
-    layout->parts = NULL;
-    layout->part_count = 0;
+    for (; **next; *next = &(**next)->next)
+        fill_message(s, **next);
 }
 
-/* The name of a type that the value may need and that is missing. */
-static const char *find_missing(const struct tc_layout *layout)
+/* A declared name as a whole message. That of a type with parameters stands for its only use. */
+static void make_root(struct tc_schema *s, struct tc_layout_declaration *d)
 {
-    while (layout->kind == TC_LAYOUT_LIST || layout->kind == TC_LAYOUT_OPTION)
-        layout = layout->inner;
-    return layout->kind == TC_LAYOUT_MISSING ? layout->name : layout->missing;
-}
-
-/* Messages may contain each other: repeated until nothing new is found. */
-static void mark_missing(struct tc_schema *s)
-{
-    for (bool is_new = true; is_new;) {
-        is_new = false;
-        for (struct tc_layout *message = s->messages; message; message = message->next)
-            for (uint32_t i = 0; i < message->part_count && !message->missing; i++) {
-                message->missing = find_missing(message->parts[i].layout);
-                is_new |= message->missing != NULL;
-            }
-    }
+    const struct use u = {s, NULL, d->name, 0};
+    const struct tc_layout_path path = {.scope = d->scope, .name = {(const uint8_t *)d->name, strlen(d->name)}};
+    if (d->parameter_count == 0)
+        d->root = settle(u, &(struct tc_layout){.kind = TC_LAYOUT_NAME, .path = path});
+    else if (d->instance_count == 1)
+        d->root = d->instances->layout;
+    if (d->root && !d->root->descriptor)
+        d->root = wrap(u, NULL, d->root);
 }
 
 int tc_layout_make_types(struct tc_schema *s, struct tc_error *err)
 {
-    s->last_message = &s->messages;
-    s->none = (struct tc_layout){.kind = TC_LAYOUT_MISSING, .name = ""};
-    sort_declarations(s);
-    for (struct tc_layout_declaration *d = s->declarations; d; d = d->next)
-        if (!d->is_transparent && !d->unknown)
-            declare_message(s, d);
-    for (struct tc_layout_declaration *d = s->declarations; d; d = d->next)
-        if (!d->is_transparent && d->layout->descriptor)
-            fill_message(s, d->layout, 0);
-    for (struct tc_layout_declaration *d = s->declarations; d; d = d->next) {
-        d->root = settle_declared(s, d, 0);
-        if (!d->root->descriptor)
-            d->root = wrap(s, d->root, d->name, 0);
+    struct tc_layout **next = s->last_message = &s->messages;
+    s->none = (struct tc_layout){.kind = TC_LAYOUT_MISSING, .name = "", .is_settled = true};
+    tc_layout_sort(s);
+    for (int is_generic = 0; is_generic <= 1; is_generic++) {
+        for (struct tc_layout_declaration *d = s->declarations; d; d = d->next)
+            if (d->item == TC_LAYOUT_TYPE && !d->scope->is_builtin && (d->parameter_count > 0) == is_generic)
+                make_root(s, d);
+        fill_messages(s, &next);
     }
-    const int rc = tc_build_finish(&s->build, err);
-    if (rc == 0)
-        mark_missing(s);
-    return rc;
+    return tc_build_finish(&s->build, err);
 }

@@ -1,8 +1,9 @@
 #include "output.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-#define SIZE_MIN 64
+#define SIZE_MIN 512
 
 bool tc_output_fail(struct tc_output *out, int rc)
 {
@@ -15,13 +16,13 @@ bool tc_output_put(struct tc_output *out, const void *data, size_t len)
 {
     if (out->rc != 0)
         return false;
+    if (len > TC_LARGE_FRAME_MAX - out->len)
+        return tc_output_fail(out, TC_ELIMIT);
     if (len > out->size - out->len) {
         const size_t size = 2 * (out->len + len) + SIZE_MIN;
-        uint8_t *grown = len <= TC_FRAME_MAX - out->len ? tc_arena_alloc(out->arena, size) : NULL;
+        uint8_t *grown = realloc(out->data, size);
         if (!grown)
             return tc_output_fail(out, TC_ELIMIT);
-        if (out->len > 0)
-            memcpy(grown, out->data, out->len);
         out->data = grown;
         out->size = size;
     }
@@ -31,8 +32,14 @@ bool tc_output_put(struct tc_output *out, const void *data, size_t len)
     return true;
 }
 
-int tc_output_finish(const struct tc_output *out, struct tc_slice *bytes)
+int tc_output_finish(struct tc_output *out, struct tc_slice *bytes)
 {
-    *bytes = out->rc == 0 ? (struct tc_slice){out->data, out->len} : (struct tc_slice){NULL, 0};
+    *bytes = (struct tc_slice){NULL, 0};
+    if (out->rc == 0 && out->len > 0) {
+        *bytes = tc_arena_copy(out->arena, (struct tc_slice){out->data, out->len});
+        out->rc = bytes->data ? 0 : TC_ELIMIT;
+    }
+    free(out->data);
+    out->data = NULL;
     return out->rc;
 }

@@ -1,5 +1,5 @@
-/* Bytes that grow in an arena while a message is encoded. The first error stays, and nothing is written after it: write
- * everything, then check once. */
+/* Bytes that grow while a message is encoded, and are copied into an arena at the end. The first error stays, and
+ * nothing is written after it: write everything, then check once. */
 #ifndef TC_OUTPUT_H
 #define TC_OUTPUT_H
 
@@ -7,12 +7,12 @@
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 
-/* Begin with {.arena = …}. */
+/* Begin with {.arena = …}, and always end with tc_output_finish. */
 struct tc_output {
     struct tc_arena *arena;
     uint8_t *data;
     size_t len, size; /* bytes written; bytes that there is room for */
-    int rc;           /* TC_ELIMIT: the arena is full, or more than TC_FRAME_MAX bytes were written */
+    int rc;           /* TC_ELIMIT: no memory, or more than TC_LARGE_FRAME_MAX bytes were written */
 };
 
 /* Appends; false after an error. */
@@ -21,7 +21,7 @@ bool tc_output_put(struct tc_output *out, const void *data, size_t len);
 /* Remembers an error unless there is one; returns false. */
 bool tc_output_fail(struct tc_output *out, int rc);
 
-/* The error, or 0 and the bytes. */
-int tc_output_finish(const struct tc_output *out, struct tc_slice *bytes);
+/* Frees the buffer. Returns the error, TC_ELIMIT if the arena is full, or 0 and the bytes. */
+int tc_output_finish(struct tc_output *out, struct tc_slice *bytes);
 
 #endif

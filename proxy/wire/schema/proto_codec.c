@@ -1,6 +1,8 @@
 /* The codec of messages whose types come from .proto files. */
 #include "proto_parts.h"
 
+#include "reference/protocol/fields_read.h"
+
 #include <stdlib.h>
 
 static const void *find(const struct tc_schema *schema, const char *name)
@@ -36,5 +38,37 @@ static void release(struct tc_schema *schema)
     free(schema);
 }
 
+/* Looks for the first field that is not whole, in `bytes` or a message in them. False: there is none. */
+static bool find_damage(const ProtobufCMessageDescriptor *type, struct tc_slice bytes, struct tc_slice whole,
+                        unsigned left, struct tc_error *err)
+{
+    for (size_t done = 0; done < bytes.len;) {
+        const uint8_t *at = bytes.data + done, *end = bytes.data + bytes.len;
+        uint64_t tag = 0;
+        struct tc_slice inner;
+        const uint8_t *value = read_varint(at, end, VARINT_MAX_32, &tag);
+        const bool is_tag = value && tag >> 3 > 0 && tag <= UINT32_MAX;
+        const uint8_t *next = is_tag ? tc_fields_skip(tag, value, end, left) : NULL;
+        const ProtobufCFieldDescriptor *field = is_tag ? tc_fields_of_tag(type, tag) : NULL;
+        const bool is_message = field && field->type == PROTOBUF_C_TYPE_MESSAGE;
+        if (!next || (is_message && left == 0)) {
+            tc_error_set(err, TC_EMALFORMED, "%s%s%s: expected %s at byte %zu of %zu", type->name, field ? "." : "",
+                         field ? field->name : "", next ? "messages that are nested at most 32 deep" : "a whole field",
+                         (size_t)(at - whole.data), whole.len);
+            return true;
+        }
+        if (is_message && read_bytes(value, end, &inner) && find_damage(field->descriptor, inner, whole, left - 1, err))
+            return true;
+        done = (size_t)(next - bytes.data);
+    }
+    return false;
+}
+
+static void explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err)
+{
+    if (type)
+        (void)find_damage(type, bytes, bytes, TC_FIELDS_DEPTH_MADE_MAX, err);
+}
+
 const struct tc_codec_class tc_proto_codec = {
-    .name = "protobuf", .find = find, .decode = decode, .encode = encode, .free = release};
+    .name = "protobuf", .find = find, .decode = decode, .encode = encode, .free = release, .explain = explain};

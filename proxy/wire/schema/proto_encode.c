@@ -2,6 +2,7 @@
  * many encodings. The original is read field by field. What is unchanged, and what the schema does not know, is copied
  * where it stood; a changed field is written where it first stood; a new one before the first field with a higher
  * number. */
+#include "output.h"
 #include "proto_parts.h"
 
 #include <string.h>
@@ -9,10 +10,9 @@
 #include "reference/protocol/fields_read.h"
 
 struct output {
-    struct tc_arena *arena;
-    uint8_t *data;
-    size_t len, room;
-    bool is_full;
+    struct tc_output bytes;
+    struct tc_arena before; /* the original's fields, and where they stand */
+    struct tc_arena packed; /* one field or message at a time */
 };
 
 struct change { /* of one message */
@@ -103,61 +103,60 @@ static bool is_same_message(const ProtobufCMessage *a, const ProtobufCMessage *b
 
 static void put(struct output *out, struct tc_slice bytes)
 {
-    if (bytes.len > out->room - out->len) {
-        const size_t room = 2 * out->room + bytes.len + 64;
-        uint8_t *wider = out->is_full ? NULL : tc_arena_alloc(out->arena, room);
-        out->is_full = !wider;
-        if (!wider)
-            return;
-        if (out->len > 0)
-            memcpy(wider, out->data, out->len);
-        out->data = wider;
-        out->room = room;
-    }
-    if (bytes.len > 0)
-        memcpy(out->data + out->len, bytes.data, bytes.len);
-    out->len += bytes.len;
+    tc_output_put(&out->bytes, bytes.data, bytes.len);
 }
 
-static void put_varint(struct output *out, uint64_t value)
+static struct tc_slice make_varint(uint64_t value, uint8_t bytes[static VARINT_MAX_64])
 {
-    uint8_t bytes[VARINT_MAX_64];
     size_t len = 0;
     for (; value >= 0x80; value >>= 7)
         bytes[len++] = (uint8_t)(value | 0x80);
     bytes[len++] = (uint8_t)value;
-    put(out, (struct tc_slice){bytes, len});
+    return (struct tc_slice){bytes, len};
+}
+
+static void put_packed(struct output *out, const ProtobufCMessage *message)
+{
+    struct tc_slice bytes;
+    if (tc_fields_pack(message, &out->packed, &bytes) == 0)
+        put(out, bytes);
+    else
+        tc_output_fail(&out->bytes, TC_ELIMIT);
+    tc_arena_reset(&out->packed);
 }
 
 /* One field, as protobuf-c packs a message in which all others are absent. Nothing if it is absent itself. */
 static void put_field(struct output *out, const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
 {
     const bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
-    struct tc_slice bytes;
     if (!is_list && !has_field(message, field))
         return;
-    ProtobufCMessage *alone = tc_fields_make(message->descriptor, out->arena);
-    out->is_full = out->is_full || !alone;
-    if (out->is_full)
+    ProtobufCMessage *alone = tc_fields_make(message->descriptor, &out->packed);
+    if (!alone) {
+        tc_output_fail(&out->bytes, TC_ELIMIT);
         return;
+    }
     if (field->quantifier_offset > 0)
         memcpy((uint8_t *)alone + field->quantifier_offset, get_value(message, field->quantifier_offset),
                is_list ? sizeof(size_t) : sizeof(uint32_t));
     memcpy((uint8_t *)alone + field->offset, get_value(message, field->offset),
            is_list ? sizeof(void *) : tc_fields_element_size(field));
-    out->is_full = tc_fields_pack(alone, out->arena, &bytes) != 0;
-    if (!out->is_full)
-        put(out, bytes);
+    put_packed(out, alone);
 }
 
+/* The message is written first, and then moved behind its length. */
 static void put_nested(struct output *out, const ProtobufCFieldDescriptor *field, const struct change *change)
 {
-    struct output nested = {.arena = out->arena};
-    put_message(&nested, change);
-    out->is_full = out->is_full || nested.is_full;
-    put_varint(out, (uint64_t)field->id << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
-    put_varint(out, nested.len);
-    put(out, (struct tc_slice){nested.data, nested.len});
+    uint8_t number[VARINT_MAX_64];
+    put(out, make_varint((uint64_t)field->id << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED, number));
+    const size_t start = out->bytes.len;
+    put_message(out, change);
+    const size_t len = out->bytes.len - start;
+    const struct tc_slice length = make_varint(len, number);
+    if (!tc_output_put(&out->bytes, length.data, length.len))
+        return;
+    memmove(out->bytes.data + start + length.len, out->bytes.data + start, len);
+    memcpy(out->bytes.data + start, length.data, length.len);
 }
 
 /* Reads the next field of an original, which has been decoded before and so is whole. Returns the position behind it.
@@ -189,7 +188,7 @@ static struct elements get_elements(const ProtobufCFieldDescriptor *field, const
 static struct tc_slice *find_originals(struct output *out, const ProtobufCFieldDescriptor *field, size_t count,
                                        struct tc_slice original)
 {
-    struct tc_slice *found = tc_arena_alloc(out->arena, count * sizeof *found);
+    struct tc_slice *found = tc_arena_alloc(&out->before, count * sizeof *found);
     const uint8_t *at = original.data, *end = at + original.len, *value;
     size_t seen = 0;
     uint64_t tag;
@@ -282,7 +281,7 @@ static void put_fields(struct output *out, const struct change *change, uint8_t 
     unsigned next = 0;
     uint64_t tag;
     find_places(change, places);
-    while (at && at < end && !out->is_full) {
+    while (at && at < end && out->bytes.rc == 0) {
         const uint8_t *start = at;
         at = read_one(at, end, &tag, &value);
         const ProtobufCFieldDescriptor *field = tc_fields_of_tag(type, tag);
@@ -303,33 +302,35 @@ static void put_fields(struct output *out, const struct change *change, uint8_t 
 /* Without an original, or if another message took its place, the message is packed as it is. */
 static void put_message(struct output *out, const struct change *change)
 {
-    struct tc_slice bytes = change->original;
-    const bool is_new = !change->before || bytes.len == 0 || !is_same_unknown(change->now, change->before);
-    if (is_new) {
-        out->is_full = out->is_full || tc_fields_pack(change->now, out->arena, &bytes) != 0;
-    } else if (!is_same_message(change->now, change->before)) {
-        uint8_t *places = tc_arena_zalloc(out->arena, change->now->descriptor->n_fields);
-        out->is_full = out->is_full || !places;
+    if (!change->before || change->original.len == 0 || !is_same_unknown(change->now, change->before)) {
+        put_packed(out, change->now);
+    } else if (is_same_message(change->now, change->before)) {
+        put(out, change->original);
+    } else {
+        uint8_t *places = tc_arena_zalloc(&out->before, change->now->descriptor->n_fields);
         if (places)
             put_fields(out, change, places);
-        return;
+        else
+            tc_output_fail(&out->bytes, TC_ELIMIT);
     }
-    if (!out->is_full)
-        put(out, bytes);
 }
 
 int tc_proto_encode(struct tc_fields fields, struct tc_slice original, struct tc_arena *arena, struct tc_slice *bytes)
 {
-    struct output out = {.arena = arena};
+    struct output out = {.bytes = {.arena = arena}};
     ProtobufCMessage *before = NULL;
-    if (original.len == 0 || tc_fields_unpack_borrowed(fields.descriptor, original, arena, &before) != 0)
-        return tc_fields_pack(fields.base, arena, bytes);
-    const struct change change = {fields.base, before, original};
-    if (is_same_message(change.now, before)) {
+    int rc = 0;
+    tc_arena_init(&out.before, 2 * TC_MESSAGE_ARENA_MAX);
+    tc_arena_init(&out.packed, TC_MESSAGE_ARENA_MAX);
+    if (original.len == 0 || tc_fields_unpack_borrowed(fields.descriptor, original, &out.before, &before) != 0) {
+        rc = tc_fields_pack(fields.base, arena, bytes);
+    } else if (is_same_message(fields.base, before)) {
         *bytes = original;
-        return 0;
+    } else {
+        put_message(&out, &(struct change){fields.base, before, original});
+        rc = tc_output_finish(&out.bytes, bytes);
     }
-    put_message(&out, &change);
-    *bytes = (struct tc_slice){out.data, out.len};
-    return out.is_full || out.len > TC_FRAME_MAX ? TC_ELIMIT : 0;
+    tc_arena_free(&out.before);
+    tc_arena_free(&out.packed);
+    return rc;
 }

@@ -1,0 +1,331 @@
+/* The syntax of JSON (RFC 8259). */
+#include "json.h"
+#include "tree.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static const uint8_t *skip_spaces(const uint8_t *at, const uint8_t *end)
+{
+    while (at < end && (*at == ' ' || *at == '\t' || *at == '\n' || *at == '\r'))
+        at++;
+    return at;
+}
+
+static bool take(struct tc_scanner *s, uint8_t wanted)
+{
+    s->at = skip_spaces(s->at, s->end);
+    if (s->at == s->end || *s->at != wanted)
+        return false;
+    s->at++;
+    return true;
+}
+
+static bool take_word(struct tc_scanner *s, const char *word)
+{
+    const size_t len = strlen(word);
+    if ((size_t)(s->end - s->at) < len || memcmp(s->at, word, len) != 0)
+        return tc_tree_expected(s, "a value");
+    s->at += len;
+    return true;
+}
+
+/* ---- strings ---- */
+
+static int hex_digit(uint8_t c)
+{
+    if (c >= '0' && c <= '9')
+        return c - '0';
+    c |= 0x20;
+    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
+/* Four hexadecimal digits; -1 if they are not there. */
+static int32_t read_unit(const uint8_t *at, const uint8_t *end)
+{
+    int32_t unit = 0;
+    if (end - at < 4)
+        return -1;
+    for (int i = 0; i < 4; i++) {
+        const int digit = hex_digit(at[i]);
+        if (digit < 0)
+            return -1;
+        unit = unit << 4 | digit;
+    }
+    return unit;
+}
+
+static bool scan_string(struct tc_scanner *s, bool *has_nul)
+{
+    *has_nul = false;
+    for (s->at++; s->at < s->end && *s->at >= 0x20; s->at++) {
+        if (*s->at == '"') {
+            s->at++;
+            return true;
+        }
+        if (*s->at != '\\')
+            continue;
+        if (++s->at == s->end)
+            break;
+        if (*s->at == 'u') {
+            const int32_t unit = read_unit(s->at + 1, s->end);
+            if (unit < 0)
+                break;
+            *has_nul |= unit == 0;
+            s->at += 4;
+        } else if (!*s->at || !strchr("\"\\/bfnrt", *s->at)) {
+            break;
+        }
+    }
+    return tc_tree_expected(s, "the rest of a string");
+}
+
+static char *put_utf8(char *out, uint32_t c)
+{
+    if (c < 0x80) {
+        *out++ = (char)c;
+        return out;
+    }
+    const int more = c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
+    *out++ = (char)((0xff00 >> (more + 1)) | (c >> (6 * more)));
+    for (int i = more - 1; i >= 0; i--)
+        *out++ = (char)(0x80 | ((c >> (6 * i)) & 0x3f));
+    return out;
+}
+
+/* `at` is behind "\u". Half a surrogate pair becomes three bytes, like any other unit. */
+static const uint8_t *unescape_unit(const uint8_t *at, const uint8_t *end, char **out)
+{
+    uint32_t c = (uint32_t)read_unit(at, end);
+    at += 4;
+    if (c >= 0xd800 && c < 0xdc00 && end - at >= 6 && at[0] == '\\' && at[1] == 'u') {
+        const uint32_t low = (uint32_t)read_unit(at + 2, end);
+        if (low >= 0xdc00 && low < 0xe000) {
+            c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
+            at += 6;
+        }
+    }
+    *out = put_utf8(*out, c);
+    return at;
+}
+
+/* The characters of a string, with a NUL behind them. Data NULL: the arena is full. */
+static struct tc_slice unescape(struct tc_slice quoted, struct tc_arena *arena)
+{
+    static const char letters[] = "bfnrt", meant[] = "\b\f\n\r\t";
+    char *text = tc_arena_alloc(arena, quoted.len), *out = text; /* no escape is shorter than what it stands for */
+    const uint8_t *at = quoted.data + 1, *end = quoted.data + quoted.len - 1;
+    if (!text)
+        return (struct tc_slice){NULL, 0};
+    while (at < end) {
+        const uint8_t *escape = memchr(at, '\\', (size_t)(end - at));
+        const size_t plain = (size_t)((escape ? escape : end) - at);
+        memcpy(out, at, plain);
+        out += plain;
+        at += plain;
+        if (!escape)
+            break;
+        const uint8_t c = at[1];
+        at += 2;
+        if (c == 'u') {
+            at = unescape_unit(at, end, &out);
+        } else {
+            const char *letter = strchr(letters, c);
+            *out++ = letter ? meant[letter - letters] : (char)c;
+        }
+    }
+    *out = '\0';
+    return (struct tc_slice){(const uint8_t *)text, (size_t)(out - text)};
+}
+
+/* ---- numbers ---- */
+
+static bool scan_digits(struct tc_scanner *s)
+{
+    const uint8_t *first = s->at;
+    while (s->at < s->end && *s->at >= '0' && *s->at <= '9')
+        s->at++;
+    return s->at > first || tc_tree_expected(s, "a value");
+}
+
+static bool has_any(const struct tc_scanner *s, const char *wanted)
+{
+    return s->at < s->end && *s->at && strchr(wanted, *s->at);
+}
+
+static enum tc_tree_kind read_integer(const uint8_t *at, const uint8_t *end, uint64_t *number)
+{
+    const bool negative = *at == '-';
+    uint64_t value = 0;
+    for (at += negative; at < end; at++)
+        if (__builtin_mul_overflow(value, 10, &value) || __builtin_add_overflow(value, (uint64_t)(*at - '0'), &value))
+            return TC_TREE_TEXT;
+    if (negative && value > (uint64_t)INT64_MAX + 1)
+        return TC_TREE_TEXT;
+    *number = negative ? -value : value;
+    return negative ? TC_TREE_NEGATIVE : value > INT64_MAX ? TC_TREE_LARGE : TC_TREE_NATURAL;
+}
+
+static bool scan_number(struct tc_scanner *s, struct tc_tree *value)
+{
+    const uint8_t *first = s->at;
+    if (*s->at == '-')
+        s->at++;
+    const uint8_t *digits = s->at;
+    if (!scan_digits(s) || (*digits == '0' && s->at > digits + 1))
+        return tc_tree_expected(s, "a number");
+    const uint8_t *end = s->at;
+    if (has_any(s, ".")) {
+        s->at++;
+        if (!scan_digits(s))
+            return false;
+    }
+    if (has_any(s, "eE")) {
+        s->at++;
+        if (has_any(s, "+-"))
+            s->at++;
+        if (!scan_digits(s))
+            return false;
+    }
+    value->kind = s->at == end ? read_integer(first, end, &value->number) : TC_TREE_TEXT;
+    return true;
+}
+
+/* ---- values ---- */
+
+static bool scan_key(struct tc_scanner *s, unsigned depth, bool is_kept, struct tc_tree *member)
+{
+    bool has_nul;
+    const uint8_t *quote = s->at = skip_spaces(s->at, s->end);
+    if (s->at == s->end || *s->at != '"')
+        return tc_tree_expected(s, "a name in quotes");
+    if (!scan_string(s, &has_nul))
+        return false;
+    member->key = (struct tc_slice){quote, (size_t)(s->at - quote)};
+    if (is_kept && !has_nul) {
+        member->name = (const char *)unescape(member->key, s->arena).data;
+        if (!member->name)
+            return tc_tree_fail(s, TC_ELIMIT);
+    }
+    return take(s, ':') || tc_tree_expected(s, "':'");
+}
+
+static bool scan_gap(struct tc_scanner *s, const struct tc_tree *parent, uint32_t done)
+{
+    const bool is_object = parent->kind == TC_TREE_OBJECT;
+    const uint8_t *next = skip_spaces(s->at, s->end);
+    if (next < s->end && *next == (is_object ? '}' : ']')) {
+        s->at = next + 1;
+        return false;
+    }
+    return done == 0 || take(s, ',') || tc_tree_expected(s, is_object ? "',' or '}'" : "',' or ']'");
+}
+
+static bool scan(struct tc_scanner *s, struct tc_tree *value)
+{
+    bool has_nul;
+    switch (*s->at) {
+    case '{':
+    case '[':
+        value->kind = *s->at++ == '{' ? TC_TREE_OBJECT : TC_TREE_ARRAY;
+        return true;
+    case '"':
+        if (!scan_string(s, &has_nul))
+            return false;
+        value->kind = has_nul ? TC_TREE_TEXT : TC_TREE_STRING;
+        return true;
+    case 't':
+        value->number = 1;
+        value->kind = TC_TREE_BOOL;
+        return take_word(s, "true");
+    case 'f':
+        value->kind = TC_TREE_BOOL;
+        return take_word(s, "false");
+    case 'n':
+        value->kind = TC_TREE_NULL;
+        return take_word(s, "null");
+    default:
+        return has_any(s, "-0123456789") ? scan_number(s, value) : tc_tree_expected(s, "a value");
+    }
+}
+
+static struct tc_slice read_string(const struct tc_tree *value, struct tc_arena *arena)
+{
+    return unescape(value->text, arena);
+}
+
+/* ---- writing ---- */
+
+static void put_head(struct tc_output *out, enum tc_tree_kind kind, size_t count)
+{
+    tc_output_put(out, kind == TC_TREE_OBJECT ? "{" : "[", 1);
+}
+
+static void put_string(struct tc_output *out, struct tc_slice text)
+{
+    char escape[8];
+    size_t done = 0;
+    tc_output_put(out, "\"", 1);
+    for (size_t i = 0; i < text.len; i++) {
+        const uint8_t c = text.data[i];
+        if (c >= 0x20 && c != '"' && c != '\\')
+            continue;
+        tc_output_put(out, text.data + done, i - done);
+        tc_output_put(out, escape, (size_t)snprintf(escape, sizeof escape, c < 0x20 ? "\\u%04x" : "\\%c", c));
+        done = i + 1;
+    }
+    if (done < text.len)
+        tc_output_put(out, text.data + done, text.len - done);
+    tc_output_put(out, "\"", 1);
+}
+
+static void put(struct tc_output *out, unsigned kinds, const struct tc_field_value *value)
+{
+    char text[24] = "";
+    if (value->type == TC_FIELD_BOOL)
+        snprintf(text, sizeof text, "%s", value->uint_value ? "true" : "false");
+    else if (value->type == TC_FIELD_INT)
+        snprintf(text, sizeof text, "%" PRId64, value->int_value);
+    else if (value->type == TC_FIELD_UINT)
+        snprintf(text, sizeof text, "%" PRIu64, value->uint_value);
+    else
+        put_string(out, value->bytes);
+    tc_output_put(out, text, strlen(text));
+}
+
+/* ---- the codec ---- */
+
+static const struct tc_syntax syntax = {.object_name = "json.object",
+                                        .bare_name = "json.value",
+                                        .comma = ",",
+                                        .colon = ":",
+                                        .array_end = "]",
+                                        .null = "null",
+                                        .empty_object = "{}",
+                                        .skip = skip_spaces,
+                                        .scan = scan,
+                                        .scan_gap = scan_gap,
+                                        .scan_key = scan_key,
+                                        .read = read_string,
+                                        .put_head = put_head,
+                                        .put = put};
+
+static int decode(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_arena *arena,
+                  struct tc_fields *out, size_t *used)
+{
+    return tc_tree_decode(&syntax, type, bytes, arena, out, used);
+}
+
+static void explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err)
+{
+    tc_tree_explain(&syntax, bytes, err);
+}
+
+const struct tc_codec_class tc_json_codec = {.name = "json",
+                                             .describes_itself = true,
+                                             .find = tc_tree_find,
+                                             .decode = decode,
+                                             .encode = tc_tree_encode,
+                                             .free = tc_tree_free,
+                                             .explain = explain};

@@ -1,0 +1,294 @@
+/* From messages to bytes. The bytes that a message came from are written again, and only what differs is replaced. */
+#include "json.h"
+#include "tree.h"
+
+#include <string.h>
+
+struct writer {
+    const struct tc_syntax *syntax;
+    struct tc_output out;
+    struct tc_arena scratch; /* members of the objects that were read */
+    struct tc_arena text;    /* one string at a time */
+};
+
+static void put_word(struct writer *w, const char *word)
+{
+    tc_output_put(&w->out, word, strlen(word));
+}
+
+static void put_slice(struct writer *w, struct tc_slice bytes)
+{
+    tc_output_put(&w->out, bytes.data, bytes.len);
+}
+
+static struct tc_slice between(const uint8_t *from, const uint8_t *to)
+{
+    return (struct tc_slice){from, (size_t)(to - from)};
+}
+
+static struct tc_slice slice_of(const char *word)
+{
+    return (struct tc_slice){(const uint8_t *)word, strlen(word)};
+}
+
+static const uint8_t *end_of(const struct tc_tree *value)
+{
+    return value->text.data + value->text.len;
+}
+
+/* The beginning of an object or array: the old one, unless that tells another number of parts. */
+static void put_head(struct writer *w, enum tc_tree_kind kind, size_t count, const struct tc_tree *old)
+{
+    if (old && (!w->syntax->has_counts || old->count == count))
+        put_slice(w, (struct tc_slice){old->text.data, old->head});
+    else
+        w->syntax->put_head(&w->out, kind, count);
+}
+
+/* ---- values ---- */
+
+static void put_message(struct writer *w, struct tc_fields fields, struct tc_slice original);
+
+/* A value of a field, with the kinds that its field, or that of its variant, takes. */
+struct value {
+    unsigned kinds;
+    struct tc_field_value is;
+};
+
+static struct value get_value(struct tc_fields fields, const ProtobufCFieldDescriptor *field, size_t index)
+{
+    struct value value;
+    const ProtobufCFieldDescriptor *chosen = tc_fields_chosen(fields, field, index);
+    const bool is_there = tc_fields_read(fields, field, index, &value.is) == 0 &&
+                          (value.is.type != TC_FIELD_MESSAGE || value.is.message.base);
+    value.kinds = chosen && is_there ? TC_TREE_KINDS(chosen) : TC_TREE_NULL;
+    return value;
+}
+
+/* Whether `old` writes this value. A message has bytes of its own. */
+static bool is_same(struct writer *w, const struct value *value, const struct tc_tree *old)
+{
+    if (!old || !(value->kinds & old->kind & ~(unsigned)(TC_TREE_OBJECT | TC_TREE_ARRAY | TC_TREE_TEXT)))
+        return false;
+    if (old->kind == TC_TREE_NULL)
+        return true;
+    if (value->is.type != TC_FIELD_STRING && value->is.type != TC_FIELD_BYTES)
+        return old->number == value->is.uint_value;
+    tc_arena_reset(&w->text);
+    const struct tc_slice was = w->syntax->read(old, &w->text), now = value->is.bytes;
+    if (!was.data)
+        return tc_output_fail(&w->out, TC_ELIMIT);
+    return was.len == now.len && (was.len == 0 || memcmp(was.data, now.data, was.len) == 0);
+}
+
+/* A field of text must hold one value. */
+static void put_text(struct writer *w, struct tc_slice text)
+{
+    struct tc_scanner s = tc_tree_scanner(w->syntax, text, 0, NULL);
+    if (tc_tree_scan(&s, 0, &(struct tc_tree){0}) && tc_tree_scan_end(&s))
+        put_slice(w, text);
+    else
+        tc_output_fail(&w->out, TC_EUSAGE);
+}
+
+/* `same`: a value of the source that is equal to it, or NULL. */
+static void put_value(struct writer *w, const struct value *value, const struct tc_tree *same)
+{
+    if (same)
+        put_slice(w, same->text);
+    else if (value->kinds == TC_TREE_NULL)
+        put_word(w, w->syntax->null);
+    else if (value->kinds == TC_TREE_TEXT)
+        put_text(w, value->is.bytes);
+    else if (value->is.type == TC_FIELD_MESSAGE)
+        put_message(w, value->is.message, (struct tc_slice){NULL, 0});
+    else
+        w->syntax->put(&w->out, value->kinds, &value->is);
+}
+
+/* `old`: the array that was read, which has elements, or NULL. An element is compared with the one that was at its
+ * place and, since others may have been removed or added, with the one as far from the end. */
+static void put_list(struct writer *w, struct tc_fields fields, const ProtobufCFieldDescriptor *field, size_t count,
+                     const struct tc_tree *old)
+{
+    const size_t had = old ? old->count : 0;
+    struct tc_tree_elements nears = tc_tree_elements(w->syntax, old);
+    struct tc_tree_elements fars = tc_tree_elements(w->syntax, had != count ? old : NULL);
+    struct tc_slice gap = slice_of(w->syntax->comma); /* as in the old array, or as between its last elements */
+    const uint8_t *last = NULL;                       /* the end of the old element before */
+    for (size_t i = count; i < had; i++)
+        (void)tc_tree_next(&fars);
+    put_head(w, TC_TREE_ARRAY, count, old);
+    for (size_t i = 0; (i < count || i < had) && w->out.rc == 0; i++) {
+        const struct tc_tree *near = tc_tree_next(&nears), *far = i + had >= count ? tc_tree_next(&fars) : NULL;
+        if (near && last)
+            gap = between(last, near->text.data);
+        else if (near)
+            put_slice(w, between(old->text.data + old->head, near->text.data));
+        last = near ? end_of(near) : last;
+        if (i >= count)
+            continue;
+        const struct value value = get_value(fields, field, i);
+        if (i > 0)
+            put_slice(w, gap);
+        put_value(w, &value, is_same(w, &value, near) ? near : is_same(w, &value, far) ? far : NULL);
+    }
+    put_slice(w, last ? between(last, end_of(old)) : slice_of(w->syntax->array_end));
+}
+
+/* ---- members ---- */
+
+/* The value of a field; `old`: the member that was read, or NULL. */
+static void put_field(struct writer *w, struct tc_fields fields, const ProtobufCFieldDescriptor *field,
+                      const struct tc_tree *old)
+{
+    if (field->label != PROTOBUF_C_LABEL_REPEATED) {
+        const struct value value = get_value(fields, field, 0);
+        put_value(w, &value, is_same(w, &value, old) ? old : NULL);
+        return;
+    }
+    const size_t count = *(const size_t *)tc_fields_at(&fields, field->quantifier_offset);
+    const bool had_elements = old && old->kind == TC_TREE_ARRAY && old->count > 0;
+    if (count == 0 && old && !had_elements)
+        put_slice(w, old->text);
+    else
+        put_list(w, fields, field, count, had_elements && count > 0 ? old : NULL);
+}
+
+/* The object in a source. A value alone is the only member of one. */
+struct object {
+    struct tc_tree value;
+    const struct tc_tree **members;      /* for each field the one that counts: the last with its name; or NULL */
+    const struct tc_tree *last, *before; /* its last two members; NULL: it has fewer */
+};
+
+static bool read_object(struct writer *w, struct tc_fields fields, struct tc_slice source, struct object *object)
+{
+    const ProtobufCMessageDescriptor *type = fields.descriptor;
+    const bool is_bare = tc_tree_is_bare(type);
+    struct tc_scanner s = tc_tree_scanner(w->syntax, source, !is_bare, &w->scratch);
+    *object = (struct object){.members = tc_arena_zalloc(&w->scratch, type->n_fields * sizeof(struct tc_tree *))};
+    if (!object->members || !tc_tree_scan(&s, 0, &object->value))
+        return tc_output_fail(&w->out, object->members ? s.rc : TC_ELIMIT);
+    if (is_bare == (object->value.kind == TC_TREE_OBJECT))
+        return tc_output_fail(&w->out, TC_EUSAGE);
+    if (is_bare)
+        object->members[0] = &object->value;
+    for (struct tc_tree *member = object->value.first; member; member = member->next) {
+        const ProtobufCFieldDescriptor *field = tc_fields_find(fields, member->name);
+        member->field = field ? field->id : 0;
+        if (field)
+            object->members[field->id - 1] = member;
+        object->before = object->last;
+        object->last = member;
+    }
+    return true;
+}
+
+static bool is_new(struct tc_fields fields, const struct object *object, unsigned index)
+{
+    return !object->members[index] && tc_fields_length(fields, tc_fields_name(fields, index)) > 0;
+}
+
+/* Fields that the source has no member for, behind its last member and spaced as that one is. */
+static void put_new_members(struct writer *w, struct tc_fields fields, const struct object *object)
+{
+    const ProtobufCMessageDescriptor *type = fields.descriptor;
+    const struct tc_tree *last = object->last;
+    bool is_first = !last;
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        if (!is_new(fields, object, i))
+            continue;
+        if (!is_first)
+            put_slice(w, object->before ? between(end_of(object->before), last->key.data) : slice_of(w->syntax->comma));
+        if (last && !object->before)
+            put_slice(w, between(object->value.text.data + object->value.head, last->key.data));
+        is_first = false;
+        put_slice(w, TC_TREE_KEY(&type->fields[i]));
+        put_slice(w, last ? between(last->key.data + last->key.len, last->text.data) : slice_of(w->syntax->colon));
+        put_field(w, fields, &type->fields[i], NULL);
+    }
+}
+
+/* Writes the object up to the end of its last member, and returns that place in the source. */
+static const uint8_t *put_members(struct writer *w, struct tc_fields fields, const struct object *object)
+{
+    const ProtobufCMessageDescriptor *type = fields.descriptor;
+    const uint8_t *from = object->value.text.data + object->value.head;
+    size_t count = object->value.count;
+    for (unsigned i = 0; i < type->n_fields; i++)
+        count += is_new(fields, object, i);
+    put_head(w, TC_TREE_OBJECT, count, &object->value);
+    for (const struct tc_tree *member = object->value.first; member && w->out.rc == 0; member = member->next) {
+        const bool is_field = member->field > 0 && object->members[member->field - 1] == member;
+        put_slice(w, between(from, is_field ? member->text.data : end_of(member)));
+        if (is_field)
+            put_field(w, fields, &type->fields[member->field - 1], member);
+        from = end_of(member);
+    }
+    put_new_members(w, fields, object);
+    return from;
+}
+
+static void put_message(struct writer *w, struct tc_fields fields, struct tc_slice original)
+{
+    const ProtobufCMessageDescriptor *type = fields.descriptor;
+    const bool is_bare = tc_tree_is_bare(type);
+    struct tc_slice source = tc_json_source(fields);
+    struct object object;
+    if (source.len == 0)
+        source = original.len > 0 ? original : slice_of(is_bare ? w->syntax->null : w->syntax->empty_object);
+    if (!read_object(w, fields, source, &object))
+        return;
+    put_slice(w, between(source.data, object.value.text.data));
+    if (is_bare)
+        put_field(w, fields, type->fields, &object.value);
+    const uint8_t *rest = is_bare ? end_of(&object.value) : put_members(w, fields, &object);
+    put_slice(w, between(rest, source.data + source.len));
+}
+
+/* ---- interface ---- */
+
+/* False: no message of such an encoding. */
+static bool open_writer(struct writer *w, struct tc_fields fields, struct tc_arena *arena)
+{
+    *w = (struct writer){.syntax = tc_tree_syntax(fields.descriptor), .out = {.arena = arena}};
+    tc_arena_init(&w->scratch, 2 * TC_MESSAGE_ARENA_MAX);
+    tc_arena_init(&w->text, TC_MESSAGE_ARENA_MAX);
+    return (fields.base && w->syntax) || tc_output_fail(&w->out, TC_EUSAGE);
+}
+
+static int close_writer(struct writer *w, struct tc_slice *bytes)
+{
+    tc_arena_free(&w->scratch);
+    tc_arena_free(&w->text);
+    return tc_output_finish(&w->out, bytes);
+}
+
+int tc_json_member(struct tc_fields fields, const char *name, struct tc_arena *arena, struct tc_slice *text)
+{
+    const ProtobufCFieldDescriptor *field = tc_fields_find(fields, name);
+    const struct tc_slice source = tc_json_source(fields);
+    struct object object = {0};
+    struct writer w;
+    *text = (struct tc_slice){NULL, 0};
+    if (!field)
+        return TC_ENOT_FOUND;
+    if (open_writer(&w, fields, arena) && (source.len == 0 || read_object(&w, fields, source, &object))) {
+        const struct tc_tree *member = object.members ? object.members[field->id - 1] : NULL;
+        if (member || tc_fields_length(fields, name) > 0)
+            put_field(&w, fields, field, member);
+        else
+            tc_output_fail(&w.out, TC_ENOT_FOUND);
+    }
+    return close_writer(&w, text);
+}
+
+int tc_tree_encode(const struct tc_schema *schema, struct tc_fields fields, struct tc_slice original,
+                   struct tc_arena *arena, struct tc_slice *bytes)
+{
+    struct writer w;
+    if (open_writer(&w, fields, arena))
+        put_message(&w, fields, original);
+    return close_writer(&w, bytes);
+}
