@@ -1,107 +1,52 @@
 /* Reads how a protocol file's messages are encoded, and the files of their schema. */
+#include "protocol_schema.h"
 #include "protocol_read.h"
-#include "proxy/base/clean.h"
 #include "proxy/wire/schema/json.h"
 #include "proxy/wire/schema/layout.h"
+#include "proxy/wire/schema/msgpack_codec.h"
 #include "proxy/wire/schema/proto.h"
+#include "schema_files.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <protobuf-c/protobuf-c.h>
 #include <string.h>
 
-#define SCHEMA_FILES_MAX 64
-#define SCHEMA_PATHS_MAX 16
-#define SCHEMA_TEXT_MAX  ((size_t)4 << 20) /* bytes of one file */
+#define FEATURES_MAX 64
 
-/* ---- files beside the protocol file ---- */
+static const char schemas[] = "proto { … }, json { }, msgpack { } or layout(\"borsh\", \"types.rs\")";
 
-/* The path from where the protocol file stands. False: too long. */
-static bool find_path(const struct tc_protocol_file *file, const char *folder, const char *name, char out[TC_PATH_MAX])
-{
-    const char *slash = strrchr(file->path, '/'), *home = getenv("HOME");
-    const int base = slash ? (int)(slash - file->path) + 1 : 0;
-    const char *gap = folder[0] ? "/" : "";
-    int len;
-    if (name[0] == '/')
-        len = snprintf(out, TC_PATH_MAX, "%s", name);
-    else if (folder[0] == '~' && home)
-        len = snprintf(out, TC_PATH_MAX, "%s%s/%s", home, folder + 1, name);
-    else
-        len = snprintf(out, TC_PATH_MAX, "%.*s%s%s%s", folder[0] == '/' ? 0 : base, file->path, folder, gap, name);
-    return len < TC_PATH_MAX;
-}
+/* ---- files ---- */
 
-/* Reads a text into the file's memory. TC_ENOT_FOUND, TC_EIO, TC_ELIMIT. */
-static int read_text(struct tc_protocol_file *file, const char *path, struct tc_slice *text)
-{
-    FILE *stream = fopen(path, "rbe");
-    if (!stream)
-        return errno == ENOENT || errno == ENOTDIR ? TC_ENOT_FOUND : TC_EIO;
-    char *bytes = NULL;
-    size_t len = 0;
-    for (size_t size = 65536; len < SCHEMA_TEXT_MAX; size *= 2) {
-        char *grown = realloc(bytes, size);
-        if (grown) {
-            bytes = grown;
-            len += fread(bytes + len, 1, size - len, stream);
-        } else {
-            len = SCHEMA_TEXT_MAX;
-        }
-        if (len < size)
-            break;
-    }
-    const bool is_wrong = ferror(stream);
-    (void)fclose(stream);
-    *text = (struct tc_slice){NULL, 0};
-    if (bytes && !is_wrong && len < SCHEMA_TEXT_MAX)
-        *text = tc_arena_copy(&file->texts, (struct tc_slice){(const uint8_t *)bytes, len});
-    free(bytes);
-    return is_wrong ? TC_EIO : text->data || len == 0 ? 0 : TC_ELIMIT;
-}
-
-/* The file of this name beside the cluster file, or where its `schemas` says. */
-static int read_beside(struct tc_protocol_file *file, const char *name, struct tc_slice *text)
-{
-    char path[2 * PATH_MAX];
-    if (!file->beside[0])
-        return TC_ENOT_FOUND;
-    snprintf(path, sizeof path, "%s/%s", file->beside, name);
-    const int rc = read_text(file, path, text);
-    file->has_beside |= rc == 0;
-    return rc;
-}
-
-/* Lists a file that was read, so that a run can keep a copy. */
-static void list_schema_file(struct tc_protocol_file *file, const char *name, struct tc_slice text)
-{
-    struct tc_description *d = &file->description;
-    const struct tc_slice copy =
-        tc_arena_copy(&file->texts, (struct tc_slice){(const uint8_t *)name, strlen(name) + 1});
-    if (copy.data && d->schema_file_count < sizeof d->schema_files / sizeof *d->schema_files)
-        d->schema_files[d->schema_file_count++] = (struct tc_schema_file){(const char *)copy.data, text};
-}
-
-/* The folders in which .proto files are looked for. */
 struct search {
     struct tc_protocol_file *file;
-    const char *folders[SCHEMA_PATHS_MAX];
-    size_t count;
+    struct tc_schema_search places;
 };
 
-static int read_proto(void *self, const char *name, struct tc_slice *text)
+/* Reads a file, and lists it so that a run can keep a copy. */
+static int read_file(void *self, const char *name, struct tc_slice *text)
 {
-    const struct search *search = self;
-    char path[TC_PATH_MAX];
-    int rc = TC_ENOT_FOUND;
-    for (size_t i = 0; rc == TC_ENOT_FOUND && i < search->count; i++)
-        if (find_path(search->file, search->folders[i], name, path))
-            rc = read_text(search->file, path, text);
-    if (rc == TC_ENOT_FOUND)
-        rc = read_beside(search->file, name, text);
-    if (rc == 0)
-        list_schema_file(search->file, name, *text);
+    struct search *search = self;
+    struct tc_protocol_file *file = search->file;
+    struct tc_description *d = &file->description;
+    const int rc = tc_schema_search_read(&search->places, name, text);
+    file->has_beside |= search->places.has_beside;
+    const struct tc_slice copy =
+        tc_arena_copy(&file->texts, (struct tc_slice){(const uint8_t *)name, strlen(name) + 1});
+    if (rc == 0 && copy.data && d->schema_file_count < sizeof d->schema_files / sizeof *d->schema_files)
+        d->schema_files[d->schema_file_count++] = (struct tc_schema_file){(const char *)copy.data, *text};
     return rc;
+}
+
+/* Files are looked for in `path` of the table, a folder or a list of them; without it, beside the protocol file. */
+static struct search make_search(struct tc_reader *r, struct tc_protocol_file *file, int table)
+{
+    struct tc_schema_search places = {
+        .base = file->path, .folders = {""}, .folder_count = 1, .beside = file->beside, .texts = &file->texts};
+    if (lua_getfield(r->L, table, "path") == LUA_TTABLE)
+        places.folder_count = tc_protocol_strings(r, file, lua_gettop(r->L), places.folders, TC_SCHEMA_FOLDERS_MAX);
+    else if (lua_type(r->L, -1) == LUA_TSTRING)
+        places.folders[0] = tc_protocol_text(r, file, lua_tostring(r->L, -1));
+    lua_pop(r->L, 1);
+    return (struct search){file, places};
 }
 
 /* ---- schema ---- */
@@ -125,52 +70,56 @@ size_t tc_protocol_strings(struct tc_reader *r, struct tc_protocol_file *file, i
 /* proto { path = "folder" or { … }, "a.proto", … } */
 static void read_proto_schema(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    const char *files[SCHEMA_FILES_MAX] = {NULL};
-    struct search search = {.file = file, .folders = {""}, .count = 1};
-    const struct tc_proto_source source = {read_proto, &search};
+    struct search search = make_search(r, file, table);
+    const struct tc_proto_source source = {read_file, &search};
     struct tc_error err = {0};
-    const size_t count = tc_protocol_strings(r, file, table, files, SCHEMA_FILES_MAX);
-    if (lua_getfield(r->L, table, "path") == LUA_TTABLE)
-        search.count = tc_protocol_strings(r, file, lua_gettop(r->L), search.folders, SCHEMA_PATHS_MAX);
-    else if (lua_type(r->L, -1) == LUA_TSTRING)
-        search.folders[0] = tc_protocol_text(r, file, lua_tostring(r->L, -1));
-    lua_pop(r->L, 1);
+    const size_t count = tc_protocol_strings(r, file, table, search.places.files, TC_SCHEMA_FILES_MAX);
+    search.places.file_count = count;
     if (!r->code && count == 0)
         tc_read_fail(r, "schema", "schema: expected proto { \"file.proto\", … }, found no file");
     file->description.codec = &tc_proto_codec;
-    if (!r->code && tc_proto_load(&source, files, count, &file->schema, &err) != 0)
+    if (!r->code && tc_proto_load(&source, search.places.files, count, &file->schema, &err) != 0)
         tc_read_fail(r, "schema", "schema: %s", err.text);
 }
 
-/* layout("borsh", "types.rs"), or with the types themselves. */
+/* layout("borsh", "types.rs", …, { features = { … } }), with the types themselves in place of any file. */
 static void read_layout_schema(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    const char *words[2] = {NULL};
-    char path[TC_PATH_MAX];
+    const char *words[1 + TC_SCHEMA_FILES_MAX] = {NULL}, *features[FEATURES_MAX];
+    struct tc_layout_source sources[TC_SCHEMA_FILES_MAX];
+    struct tc_layout_input input = {.sources = sources};
+    struct search search = make_search(r, file, table);
     struct tc_error err = {0};
-    if (tc_protocol_strings(r, file, table, words, 2) != 2) {
-        tc_read_fail(r, "schema", "schema: expected layout(\"borsh\", \"types.rs\")");
-        return;
-    }
-    const struct tc_layout_encoding *encoding = tc_layout_encoding(words[0]);
-    struct tc_slice text = {(const uint8_t *)words[1], strlen(words[1])};
+    const size_t count = tc_protocol_strings(r, file, table, words, 1 + TC_SCHEMA_FILES_MAX);
+    const struct tc_layout_encoding *encoding = count > 1 ? tc_layout_encoding(words[0]) : NULL;
     file->description.codec = &tc_layout_codec;
-    if (!encoding)
+    if (count < 2)
+        tc_read_fail(r, "schema", "schema: expected layout(\"borsh\", \"types.rs\")");
+    else if (!encoding)
         tc_read_fail(r, "schema", "schema: unknown encoding '%s' (there is: %s)", words[0], tc_layout_encodings);
-    else if (!strpbrk(words[1], "{;\n") &&
-             (!find_path(file, "", words[1], path) || read_text(file, path, &text) != 0) &&
-             read_beside(file, words[1], &text) != 0)
-        tc_read_fail(r, "schema", "schema: cannot read %s", words[1]);
-    else if (tc_layout_load(encoding, words[1], text, &file->schema, &err) != 0)
+    if (lua_getfield(r->L, table, "features") == LUA_TTABLE) {
+        input.features = features;
+        input.feature_count = tc_protocol_strings(r, file, lua_gettop(r->L), features, FEATURES_MAX);
+    } else if (!lua_isnil(r->L, -1)) {
+        tc_read_mistake(r, "schema", "features = { \"name\", … }", -1);
+    }
+    lua_pop(r->L, 1);
+    for (size_t i = 1; i < count && !r->code; i++) {
+        struct tc_layout_source *source = &sources[input.source_count++];
+        const bool is_text = strpbrk(words[i], "{;\n");
+        *source = (struct tc_layout_source){words[i], {(const uint8_t *)words[i], strlen(words[i])}, is_text && i > 1};
+        const int rc = is_text ? 0 : read_file(&search, words[i], &source->text);
+        if (rc != 0)
+            tc_read_fail(r, "schema", "schema: cannot read %s: %s", words[i], tc_error_text(rc));
+    }
+    if (!r->code && tc_layout_load_all(encoding, &input, &file->schema, &err) != 0)
         tc_read_fail(r, "schema", "schema: %s", err.text);
-    else if (text.data != (const uint8_t *)words[1])
-        list_schema_file(file, words[1], text);
 }
 
 void tc_protocol_schema(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
     char made[16] = "";
-    if (!tc_read_table(r, table, "", "schema", "proto { … }, json { } or layout(\"borsh\", \"types.rs\")"))
+    if (!tc_read_table(r, table, "", "schema", schemas))
         return;
     const int schema = lua_gettop(r->L);
     tc_read_string(r, schema, "", "made", made, sizeof made);
@@ -180,8 +129,50 @@ void tc_protocol_schema(struct tc_reader *r, struct tc_protocol_file *file, int 
         read_layout_schema(r, file, schema);
     else if (strcmp(made, "json") == 0)
         file->description.codec = &tc_json_codec;
+    else if (strcmp(made, "msgpack") == 0)
+        file->description.codec = &tc_msgpack_codec;
     else
-        tc_read_mistake(r, "schema", "proto { … }, json { } or layout(\"borsh\", \"types.rs\")", schema);
+        tc_read_mistake(r, "schema", schemas, schema);
     file->description.schema = file->schema;
     lua_settop(r->L, schema - 1);
+}
+
+/* ---- types that are not known ---- */
+
+static void check_type(struct tc_reader *r, const struct tc_description *d, const void *type)
+{
+    const char *unknown = r->code ? NULL : tc_layout_obstacle(d->schema, d->layers[0].type, type);
+    if (unknown)
+        tc_read_fail(r, "schema",
+                     "schema: no %s can be decoded: unknown type %s. Declare it as it is written, behind the files: "
+                     "layout(…, [[ struct Name([u8; 32]); ]])",
+                     ((const ProtobufCMessageDescriptor *)type)->name, unknown);
+}
+
+void tc_protocol_check_types(struct tc_reader *r, const struct tc_description *d)
+{
+    if (r->code || d->codec != &tc_layout_codec)
+        return;
+    check_type(r, d, d->prefix_type);
+    check_type(r, d, d->layers[0].type);
+    for (uint32_t i = 0; i < d->says_count; i++)
+        if (tc_described_is_vital(d->rows[i + 1].kind))
+            check_type(r, d, d->says[i].type ? d->says[i].type : d->says[i].body);
+}
+
+/* ---- a file that is only examined ---- */
+
+int tc_protocol_file_apart(const char *lua_dir, const char *path, const char *beside, const struct tc_protocol **out,
+                           struct tc_error *err)
+{
+    static struct tc_protocol_file *files;
+    struct tc_protocol_file *file;
+    const int rc = tc_protocol_file_open(lua_dir, path, beside, &file, err);
+    if (rc != 0)
+        return rc;
+    file->next = files;
+    files = file;
+    file->protocol = tc_described_new(&file->description);
+    *out = file->protocol ? &file->protocol->base : NULL;
+    return *out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
 }

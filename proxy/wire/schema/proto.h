@@ -72,4 +72,7 @@ const struct tc_proto_missing *tc_proto_missing(const struct tc_schema *schema, 
  * whole text. */
 size_t tc_proto_skeleton(const struct tc_schema *schema, char *buffer, size_t size);
 
+/* The name of the type that most likely is sent: it stands in no other, and holds the most statements. NULL: none. */
+const char *tc_proto_outermost(const struct tc_schema *schema);
+
 #endif

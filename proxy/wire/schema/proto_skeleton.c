@@ -32,19 +32,22 @@ enum part { VIEW, SEQUENCE, VALUE, SIGNER, PART_COUNT };
 
 static const struct {
     const char *name;
-    const char *words[13]; /* of fields, in lower case without '_', the likeliest first */
+    const char *words[20]; /* of fields, in lower case without '_', the likeliest first */
 } parts[PART_COUNT] = {
     [VIEW] = {"view",
-              {"view", "viewid", "viewnumber", "viewnum", "currentview", "nextview", "newview", "round", "term",
-               "epoch"}},
+              {"view", "viewid", "viewnumber", "viewnum", "currentview", "nextview", "newview", "viewno",
+               "newviewnumber", "newviewnum", "newviewid", "round", "roundnumber", "roundnum", "term", "epoch"}},
     [SEQUENCE] = {"sequence",
-                  {"sequence", "seq", "sequenceid", "sequencenumber", "seqnum", "seqno", "height", "index", "slot"}},
+                  {"sequence", "seq", "sequenceid", "sequencenumber", "sequencenum", "sequenceno", "seqnumber",
+                   "seqnum", "seqno", "seqnr", "seqid", "sn", "height", "blockheight", "blocknumber", "index", "slot"}},
     [VALUE] = {"value",
                {"digest", "hash", "blockhash", "blockid", "proposaldigest", "valuehash", "requestdigest", "datahash",
-                "proposalhash"}},
+                "proposalhash", "blockdigest", "batchdigest", "batchhash", "requesthash", "messagedigest",
+                "msgdigest"}},
     [SIGNER] = {"signer",
                 {"signer", "sender", "senderid", "nodeid", "replicaid", "signerid", "node", "replica", "proposer",
-                 "author", "from"}},
+                 "author", "from", "serverid", "peerid", "proposerid", "validatorindex", "validatoraddress", "voter",
+                 "source"}},
 };
 
 #define SLOT (1 << VIEW | 1 << SEQUENCE | 1 << VALUE | 1 << SIGNER)
@@ -239,4 +242,35 @@ size_t tc_proto_skeleton(const struct tc_schema *schema, char *buffer, size_t si
             schema->missing[i].reason);
     put(&w, "  },\n");
     return w.used;
+}
+
+/* Whether a field of another type of the schema has this type. */
+static bool is_contained(const struct tc_schema *schema, const ProtobufCMessageDescriptor *type)
+{
+    for (size_t i = 0; i < schema->own_count; i++)
+        for (unsigned k = 0; schema->own[i] != type && k < schema->own[i]->n_fields; k++)
+            if (schema->own[i]->fields[k].descriptor == type)
+                return true;
+    return false;
+}
+
+const char *tc_proto_outermost(const struct tc_schema *schema)
+{
+    const char *best = NULL;
+    unsigned best_rating = 0;
+    for (size_t i = 0; i < schema->own_count; i++) {
+        const ProtobufCMessageDescriptor *type = schema->own[i];
+        unsigned rating = 1 + (find_kind(type->name) != NULL);
+        for (unsigned k = 0; k < type->n_fields; k++) {
+            const ProtobufCFieldDescriptor *field = &type->fields[k];
+            const ProtobufCMessageDescriptor *inner = field->type == PROTOBUF_C_TYPE_MESSAGE ? field->descriptor : NULL;
+            rating +=
+                inner ? (find_kind(inner->name) ? 2 : 0) + (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF ? 2 : 0) : 0;
+        }
+        if (rating > best_rating && !is_contained(schema, type)) {
+            best = type->name;
+            best_rating = rating;
+        }
+    }
+    return best;
 }
