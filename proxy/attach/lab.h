@@ -63,7 +63,7 @@ int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err);
 /* The clients' command follows when all are ready: ready.c. {0} for a cluster without commands. */
 struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes);
 
-/* A set of ports. */
+/* A set of TCP ports. */
 struct tc_run_ports {
     uint8_t bits[8192];
 };
@@ -81,12 +81,10 @@ void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports);
 pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node);
 
 /* The next of the replica's first 32 different dials that failed or were for no link; false: there is none. In a
- * laboratory that turncoat made, as the next two. */
+ * laboratory that turncoat made, as the next. */
 bool tc_run_lab_next_dial(const struct tc_run_nodes *nodes, uint16_t node, struct tc_lab_dial *dial);
 /* True if the dial was refused, but a node at that address has the port, now or at another time. */
 bool tc_run_lab_has_port(const struct tc_run_nodes *nodes, const struct tc_lab_dial *dial);
-/* The ports on which the replica itself listens now, by TCP or UDP. */
-void tc_run_lab_listening(uint16_t node, struct tc_run_ports *ports);
 
 /* Starts the clients' command, if there is one. `nodes` is a struct tc_run_nodes. */
 int tc_run_lab_start_clients(void *nodes, struct tc_error *err);

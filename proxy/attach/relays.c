@@ -292,10 +292,14 @@ static void survey_member(void *self, uint16_t node, bool with_udp, enum tc_live
         update_owner(member);
 }
 
-static int connect_service(void *self, const struct tc_live_route *route, struct tc_error *err)
+static int connect_route(void *self, const struct tc_live_route *route, struct tc_error *err)
 {
     struct tc_lab *lab = tc_run_lab_network(net.nodes->lab);
     const uint16_t to = get_member(route->to);
+    if (route->carriage == TC_CARRY_LINK)
+        return is_open(to, &route->address, false)
+                   ? tc_lab_connect(lab, to, get_member(route->from), &route->address, err)
+                   : tc_run_lab_connect(net.nodes, route->from, to, err);
     if (route->from == TC_NODE_NONE)
         return tc_connect_start_on(tc_lab_socket(lab, to, &route->address), &route->address, NULL, err);
     if (route->from < net.n && to < net.n)
@@ -326,7 +330,7 @@ struct tc_live_network tc_run_lab_ports_network(const struct tc_run_nodes *nodes
 {
     if (!tc_run_lab_is_made(nodes->lab))
         return (struct tc_live_network){0};
-    return (struct tc_live_network){NULL, (uint16_t)(nodes->session->cluster.n + 1), survey_member, connect_service,
+    return (struct tc_live_network){NULL, (uint16_t)(nodes->session->cluster.n + 1), survey_member, connect_route,
                                     reverse_route};
 }
 
@@ -397,20 +401,6 @@ void tc_run_lab_ports_close(void)
     free(net.owners);
     memset(&net, 0, sizeof net);
     tc_run_sockets_reset();
-}
-
-void tc_run_lab_listening(uint16_t node, struct tc_run_ports *ports)
-{
-    size_t count;
-    *ports = (struct tc_run_ports){0};
-    net.changes += tc_run_sockets_read(net.nodes, node, false, is_ours);
-    net.changes += tc_run_sockets_read(net.nodes, node, true, is_ours);
-    const struct tc_run_socket *sockets = tc_run_sockets(node, &count);
-    for (size_t i = 0; i < count; i++) {
-        const struct tc_listener *listener = &sockets[i].listener;
-        if (sockets[i].is_open && !listener->is_connected)
-            ports->bits[listener->local.port / 8] |= (uint8_t)(1u << listener->local.port % 8);
-    }
 }
 
 void tc_run_lab_show(const struct tc_run_nodes *nodes)

@@ -203,7 +203,8 @@ struct tc_engine {
     struct tc_action scratch_action; /* written instead when memory is exhausted */
     struct tc_observation scratch_observation;
     bool out_of_memory;
-    bool vouched_noted; /* that unsigned messages of correct nodes cannot be changed */
+    bool has_datagram_note; /* that datagrams are not decoded */
+    bool vouched_noted;     /* that unsigned messages of correct nodes cannot be changed */
 
     /* connections */
     struct tc_pair **pairs;

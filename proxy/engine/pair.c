@@ -149,8 +149,13 @@ static void start_datagrams(struct tc_engine *e, uint32_t conn, struct tc_pair *
     const bool is_decoded = pair->carriage == TC_CARRY_LINK_DATAGRAMS && e->protocol->is_whole_connection;
     pair->dialled = true;
     pair->lanes[0].raw = pair->lanes[1].raw = pair->lanes[0].raw || !is_decoded;
-    if (is_decoded || e->protocol->is_undecoded)
+    if (is_decoded || e->protocol->is_undecoded) {
         mark_link_up(e, conn, pair);
+    } else if (pair->carriage == TC_CARRY_LINK_DATAGRAMS && !e->has_datagram_note) {
+        e->has_datagram_note = true;
+        tc_engine_observe(e, TC_OBS_NOTE, pair->from, pair->to)->text =
+            "the replicas send UDP, which is attacked as bytes: it is decoded only with frame = connection { }";
+    }
 }
 
 static void start_stream(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)

@@ -265,7 +265,10 @@ static void finish_connect(struct tc_live_conn *conn)
     const int status = tc_connect_finish(conn->fd, NULL);
     if (status == 1)
         return;
-    if (status) {
+    /* The node has accepted and reset it already. What it wrote before can still be read, and then the reset follows.
+     */
+    conn->write_dead = status && (errno == ECONNRESET || errno == EPIPE);
+    if (status && !conn->write_dead) {
         struct tc_live *live = conn->live;
         const uint16_t node = conn->node;
         tc_live_dial_failed(conn, status, errno);

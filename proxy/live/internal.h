@@ -194,14 +194,14 @@ struct tc_live {
     uint64_t notes_lost;
     bool lost_not_carried; /* a lost note reported a refused or cut connection */
 
-    bool tls_differs;                /* it was noted that a node shows another certificate than the cluster file */
-    struct tc_live_transit *transit; /* NULL: links have no conditions, and bytes are sent at once */
-    struct tc_live_port *ports;      /* of config.listeners */
-    struct tc_live_port *added;      /* a list of the others */
-    uint64_t survey_ns, changing_ns; /* the next survey, TC_NEVER_NS: none; until when surveys are frequent */
-    uint64_t surveys;
-    bool has_resumed;                          /* connections no longer wait for replicas that start */
-    bool was_ready;                            /* all_ready, as the ports follow it */
+    bool tls_differs;                  /* it was noted that a node shows another certificate than the cluster file */
+    struct tc_live_transit *transit;   /* NULL: links have no conditions, and bytes are sent at once */
+    struct tc_live_port *ports;        /* of config.listeners */
+    struct tc_live_port *added;        /* a list of the others */
+    uint64_t survey_ns, changing_ns;   /* the next survey, TC_NEVER_NS: none; until when surveys are frequent */
+    uint64_t surveys, surveys_paid_ns; /* regular ones so far; until when those for events have spent their share */
+    bool has_resumed;                  /* connections no longer wait for replicas that start */
+    bool was_ready;                    /* all_ready, as the ports follow it */
     bool has_service_note, has_lost_datagrams; /* each is reported once */
     bool accept_paused;
     uint64_t together_ns; /* until then the replicas may dial each other at the same time */
@@ -282,13 +282,12 @@ void tc_live_accept_all(struct tc_live_port *port); /* the connections that wait
 
 /* ---- port.c ---- */
 
-/* Calls config.network.survey, if there is one. Not within a step. */
+/* Calls config.network.survey, if there is one and time is left for it. Not within a step. */
 void tc_live_survey(struct tc_live *live, uint16_t node, bool with_udp);
 void tc_live_survey_all(struct tc_live *live);
-void tc_live_survey_soon(struct tc_live *live);                            /* a process has started or ended */
-void tc_live_survey_turn(struct tc_live *live);                            /* call it when live->survey_ns is reached */
-bool tc_live_has_datagram_port(const struct tc_live *live, uint16_t node); /* it can be reached by UDP */
-void tc_live_ports_free(struct tc_live *live);                             /* those that were added; after the pairs */
+void tc_live_survey_soon(struct tc_live *live); /* a process has started or ended */
+void tc_live_survey_turn(struct tc_live *live); /* call it when live->survey_ns is reached */
+void tc_live_ports_free(struct tc_live *live);  /* those that were added; after the pairs */
 
 /* ---- datagram.c ---- */
 

@@ -72,7 +72,7 @@ struct tc_live_network {
      * replicas' means the clients. Called outside the engine's steps: from time to time, and when the node dials or a
      * connection to it ends. NULL: the listeners are all that there is. */
     void (*survey)(void *self, uint16_t node, bool with_udp, enum tc_live_stage stage);
-    /* For TC_CARRY_SERVICE; as tc_connect_start. */
+    /* For a connection to a port that tc_live_port_open has added; as tc_connect_start. */
     int (*connect)(void *self, const struct tc_live_route *route, struct tc_error *err);
     /* A datagram came from `source` on this route: the open port that stands for that socket towards route->to. NULL:
      * there is no room for it. */

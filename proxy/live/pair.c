@@ -227,7 +227,7 @@ static bool has_link_source(const struct tc_live_conn *near, const struct tc_end
 int tc_live_connect(struct tc_live *live, const struct tc_live_conn *near, uint16_t to, struct tc_error *err)
 {
     struct tc_endpoint endpoint, link;
-    if (near && near->carriage == TC_CARRY_SERVICE)
+    if (near && near->port->is_added)
         return live->config.network.connect(live->config.network.self, &near->port->route, err);
     if (live->config.connect)
         return live->config.connect(live->config.node_self, near ? near->node : TC_NODE_NONE, to, err);

@@ -3,15 +3,19 @@
 
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 /* Nodes mostly begin to listen soon after their start. For this time after a process starts or ends, all nodes are
  * surveyed in the short interval. */
-#define CHANGING_NS      UINT64_C(3000000000)
-#define SHORT_NS         UINT64_C(10000000)
-#define SHORT_VIRTUAL_NS UINT64_C(25000000)
-#define LONG_NS          UINT64_C(100000000)
-#define GAP_MIN_NS       UINT64_C(1000000) /* between two nodes' surveys */
+#define CHANGING_NS UINT64_C(3000000000)
+#define SHORT_NS    UINT64_C(20000000)
+#define LONG_NS     UINT64_C(100000000)
+/* A survey takes longer with each listener of the machine. The regular ones get one of so many parts of the time, and
+ * after a burst those for an event do, too. */
+#define REGULAR_SHARE 20
+#define EXTRA_SHARE   8
+#define BURST_NS      UINT64_C(2000000000)
 
 struct tc_live_port *tc_live_port_open(struct tc_live *live, const struct tc_live_route *route, int fd)
 {
@@ -91,32 +95,45 @@ void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_stat
             tc_live_port_set(&live->ports[i], state);
 }
 
-bool tc_live_has_datagram_port(const struct tc_live *live, uint16_t node)
-{
-    for (const struct tc_live_port *port = live->added; port; port = port->next)
-        if (port->route.to == node && port->state == TC_PORT_OPEN && tc_carries_datagrams(port->route.carriage))
-            return true;
-    return false;
-}
-
 /* ---- surveys ---- */
 
-void tc_live_survey(struct tc_live *live, uint16_t node, bool with_udp)
+static uint64_t read_processor_ns(const struct tc_live *live)
+{
+    struct timespec used = {0};
+    if (!live->config.is_clock_exact) /* in virtual time a survey takes none */
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (uint64_t)used.tv_sec * UINT64_C(1000000000) + (uint64_t)used.tv_nsec;
+}
+
+/* Returns the processor time that it took. */
+static uint64_t survey_node(struct tc_live *live, uint16_t node, bool with_udp)
 {
     const struct tc_live_network *network = &live->config.network;
     const enum tc_live_stage stage = live->all_ready     ? TC_STAGE_READY
                                      : live->has_resumed ? TC_STAGE_LATE
                                                          : TC_STAGE_STARTING;
-    if (!network->survey || live->draining)
-        return;
+    if (live->draining)
+        return 0;
+    const uint64_t began_ns = read_processor_ns(live);
     network->survey(network->self, node, with_udp, stage);
+    const uint64_t cost_ns = read_processor_ns(live) - began_ns;
     tc_live_take_up_held(live);
+    return cost_ns;
+}
+
+void tc_live_survey(struct tc_live *live, uint16_t node, bool with_udp)
+{
+    const uint64_t now_ns = tc_live_time_ns(live);
+    if (!live->config.network.survey || live->surveys_paid_ns > now_ns + BURST_NS)
+        return;
+    const uint64_t cost_ns = survey_node(live, node, with_udp) * EXTRA_SHARE;
+    live->surveys_paid_ns = (live->surveys_paid_ns > now_ns ? live->surveys_paid_ns : now_ns) + cost_ns;
 }
 
 void tc_live_survey_all(struct tc_live *live)
 {
     for (uint16_t node = 0; node < live->config.network.count; node++)
-        tc_live_survey(live, node, true);
+        (void)survey_node(live, node, true);
 }
 
 void tc_live_survey_soon(struct tc_live *live)
@@ -127,17 +144,17 @@ void tc_live_survey_soon(struct tc_live *live)
         live->survey_ns = now_ns + SHORT_NS;
 }
 
-/* Live one node at a time, so that no message waits for all. In virtual time a survey takes none. */
+/* Live one node at a time, so that no message waits for all. */
 void tc_live_survey_turn(struct tc_live *live)
 {
     const uint64_t now_ns = tc_live_time_ns(live), count = live->config.network.count;
-    const bool is_changing = !live->all_ready || now_ns < live->changing_ns;
+    const uint64_t interval_ns = !live->all_ready || now_ns < live->changing_ns ? SHORT_NS : LONG_NS;
     if (live->config.is_clock_exact) {
-        live->survey_ns = now_ns + (is_changing ? SHORT_VIRTUAL_NS : LONG_NS);
+        live->survey_ns = now_ns + interval_ns;
         tc_live_survey_all(live);
         return;
     }
-    const uint64_t gap_ns = (is_changing ? SHORT_NS : LONG_NS) / count;
-    live->survey_ns = now_ns + (gap_ns > GAP_MIN_NS ? gap_ns : GAP_MIN_NS);
-    tc_live_survey(live, (uint16_t)(live->surveys++ % count), true);
+    const uint64_t gap_ns = interval_ns / count;
+    const uint64_t least_ns = survey_node(live, (uint16_t)(live->surveys++ % count), true) * REGULAR_SHARE;
+    live->survey_ns = now_ns + (least_ns < gap_ns ? gap_ns : least_ns < LONG_NS ? least_ns : LONG_NS);
 }

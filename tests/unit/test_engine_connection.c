@@ -9,7 +9,7 @@
 static const char text[] =
     "return protocol \"connections\" { schema = json { }, frame = connection { }, type = \"kind\",\n"
     "  says = { pass = other { }, drop = other { }, delay = other { }, two = other { }, "
-    "half = other { } } }\n";
+    "half = other { }, hold = other { }, free = other { } } }\n";
 
 /* The message's type is the verdict on it. */
 static int answer(struct fixture *f, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
@@ -20,6 +20,11 @@ static int answer(struct fixture *f, const struct tc_call *call, struct tc_plan 
     } else if (strcmp(type, "delay") == 0) {
         plan->verdict.verb = TC_DELAY;
         plan->verdict.delay_ns = 10 * MS;
+    } else if (strcmp(type, "hold") == 0) {
+        plan->verdict.verb = TC_HOLD;
+        plan->verdict.hold_name = "held";
+    } else if (strcmp(type, "free") == 0) {
+        plan->ops[plan->op_count++] = (struct tc_op){.verb = TC_RELEASE, .name = "held"};
     } else if (strcmp(type, "two") == 0 || strcmp(type, "half") == 0) {
         plan->verdict.verb = TC_REPLACE;
         plan->verdict.frames[0] = type[0] == 'h' ? call->message->frame : slice_of(REPLACE("0"));
@@ -29,7 +34,7 @@ static int answer(struct fixture *f, const struct tc_call *call, struct tc_plan 
     return 0;
 }
 
-static void begin(struct fixture *f)
+static void start(struct fixture *f, bool can_dial_late)
 {
     const struct tc_protocol *protocol = tc_protocol_find("connections");
     fixture_init(f);
@@ -37,7 +42,13 @@ static void begin(struct fixture *f)
     f->config.protocol = protocol ? protocol : describe(text, NULL);
     tc_nodeset_add(&f->traitors, 0);
     f->keep_out = true;
+    f->config.can_dial_late = can_dial_late;
     fixture_start(f);
+}
+
+static void begin(struct fixture *f)
+{
+    start(f, false);
     enter_phase(f, TC_RUN_DURING);
 }
 
@@ -127,11 +138,125 @@ static void test_half_replaced(void **state)
     fixture_end(&f);
 }
 
+/* ---- a world that can dial late ---- */
+
+static void say_bytes(struct fixture *f, uint32_t conn, const char *bytes)
+{
+    step(f, (struct tc_event){.kind = TC_EV_BYTES, .conn = conn, .bytes = slice_of(bytes)});
+}
+
+/* Node 0 sends a message to node 1 during the attack. */
+static void send_late(struct fixture *f, uint32_t pair, const char *message)
+{
+    clear_trace(f);
+    accept_pair(f, pair, 0, 1);
+    say_bytes(f, TC_CONN_NEAR(pair), message);
+    assert_null(strstr(f->trace, "dial"));
+    closed(f, TC_CONN_NEAR(pair), false);
+}
+
+/* Before the attack, node 1 gets a message and closes, with this answer or without one. */
+static void begin_late(struct fixture *f, const char *reply)
+{
+    start(f, true);
+    send_message(f, 0, 1, MESSAGE("pass"));
+    if (reply)
+        say_bytes(f, TC_CONN_FAR(0), reply);
+    closed(f, TC_CONN_FAR(0), false);
+    enter_phase(f, TC_RUN_DURING);
+}
+
+static void test_the_receiver_of_a_dropped_message_is_not_dialled(void **state)
+{
+    struct fixture f;
+    begin_late(&f, NULL);
+    send_late(&f, 1, MESSAGE("drop"));
+    assert_null(strstr(f.trace, "dial"));
+    assert_non_null(strstr(f.trace, "close 2\n"));
+    send_late(&f, 2, MESSAGE("pass"));
+    assert_non_null(strstr(f.trace, "dial"));
+    expect_received(&f, 2, MESSAGE("pass"));
+    send_late(&f, 3, ""); /* the sender's own empty connection */
+    assert_non_null(strstr(f.trace, "dial"));
+    expect_received(&f, 3, "");
+    fixture_end(&f);
+}
+
+static void test_a_sender_that_awaits_an_answer_hears_nothing(void **state)
+{
+    struct fixture f;
+    begin_late(&f, MESSAGE("pass"));
+    send_late(&f, 1, MESSAGE("drop"));
+    assert_null(strstr(f.trace, "close 2"));
+    send_late(&f, 2, MESSAGE("pass"));
+    clear_trace(&f);
+    say_bytes(&f, TC_CONN_FAR(2), MESSAGE("drop"));
+    closed(&f, TC_CONN_FAR(2), false);
+    assert_null(strstr(f.trace, "close 4"));
+    enter_phase(&f, TC_RUN_AFTER);
+    assert_non_null(strstr(f.trace, "close 2 reset"));
+    assert_non_null(strstr(f.trace, "close 4 reset"));
+    assert_null(strstr(f.trace, "dial"));
+    fixture_end(&f);
+}
+
+static void test_a_message_on_hold_keeps_its_connection(void **state)
+{
+    struct fixture f;
+    begin_late(&f, NULL);
+    send_late(&f, 1, MESSAGE("hold"));
+    assert_null(strstr(f.trace, "dial"));
+    send_late(&f, 2, MESSAGE("free"));
+    expect_received(&f, 1, MESSAGE("hold"));
+    expect_received(&f, 2, MESSAGE("free"));
+    fixture_end(&f);
+}
+
+static void test_a_receiver_that_speaks_first(void **state)
+{
+    struct fixture f;
+    start(&f, true);
+    enter_phase(&f, TC_RUN_DURING);
+    accept_pair(&f, 0, 0, 1);
+    assert_null(strstr(f.trace, "dial"));
+    timer_at(&f, 250 * MS);
+    assert_non_null(strstr(f.trace, "dial"));
+    dialled(&f, 0);
+    say_bytes(&f, TC_CONN_FAR(0), "hello");
+    timer_at(&f, 500 * MS);
+    assert_int_equal(f.out_len[TC_CONN_NEAR(0)], 5);
+    clear_trace(&f);
+    accept_pair(&f, 1, 2, 1); /* it is known now */
+    assert_non_null(strstr(f.trace, "dial"));
+    dialled(&f, 1);
+    say_bytes(&f, TC_CONN_FAR(1), "hello");
+    assert_int_equal(f.out_len[TC_CONN_NEAR(1)], 5);
+    fixture_end(&f);
+}
+
+static void test_a_late_dial_fails(void **state)
+{
+    struct fixture f;
+    begin_late(&f, NULL);
+    send_late(&f, 1, MESSAGE("pass"));
+    step(&f, (struct tc_event){.kind = TC_EV_DIAL_FAILED, .conn = TC_CONN_FAR(1), .text = "refused"});
+    assert_non_null(strstr(f.trace, "close 2 reset"));
+    fixture_end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forwarded), cmocka_unit_test(test_dropped),       cmocka_unit_test(test_delayed),
-        cmocka_unit_test(test_replaced),  cmocka_unit_test(test_half_replaced),
+        cmocka_unit_test(test_forwarded),
+        cmocka_unit_test(test_dropped),
+        cmocka_unit_test(test_delayed),
+        cmocka_unit_test(test_replaced),
+        cmocka_unit_test(test_half_replaced),
+        cmocka_unit_test(test_the_receiver_of_a_dropped_message_is_not_dialled),
+        cmocka_unit_test(test_a_sender_that_awaits_an_answer_hears_nothing),
+        cmocka_unit_test(test_a_message_on_hold_keeps_its_connection),
+        cmocka_unit_test(test_a_receiver_that_speaks_first),
+        cmocka_unit_test(test_a_late_dial_fails),
     };
     return cmocka_run_group_tests(tests, open_folder, close_folder);
 }
