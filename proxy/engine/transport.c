@@ -276,12 +276,11 @@ void tc_engine_transport_flush_all(struct tc_engine *e)
 {
     for (size_t i = 0; i < e->sealing_count; i++) {
         struct tc_pair *pair = tc_engine_pair(e, e->sealing[i]);
-        if (!pair)
-            continue;
-        const bool held[2] = {pair->io.holds_end[0], pair->io.holds_end[1]};
-        tc_engine_transport_flush(e, e->sealing[i], pair);
-        for (uint32_t side = 0; side < 2; side++)
-            if (held[side] && !pair->io.holds_end[side]) /* its end can follow now */
+        if (pair)
+            tc_engine_transport_flush(e, e->sealing[i], pair);
+        /* An end that the transport has held back may be due now. */
+        for (uint32_t side = 0; pair && side < 2; side++)
+            if (pair->lanes[side].eof && !pair->lanes[side].closed && !pair->io.holds_end[side])
                 tc_engine_update_lane(e, e->sealing[i] | side);
     }
     e->sealing_count = 0;

@@ -1,9 +1,9 @@
 /* Arbitrary bytes from both ends of an HTTP connection, while frames are forwarded, dropped, repeated, delayed and
  * changed. Every frame is complete and of the right kind; requests of HTTP/1.1 give the same frames in pieces.
  *
- * The input: 1 byte (bit 0: HTTP/2; the others vary what happens to frames), then records. A record has 1 byte (bit 0:
- * the side; bits 1 to 3: 0 to 4 bytes arrive, 5 the side ends, 6 no frame waits, 7 a scripted frame), 1 byte of length,
- * and so many bytes. */
+ * The input: 1 byte (bit 0: the class of HTTP/2; it also varies what happens to frames), then records. A record has 1
+ * byte (bit 0: the side; bits 1 to 3: 0 to 4 bytes arrive, 5 the side ends, 6 no frame waits, 7 a scripted frame; bit 4:
+ * no attack; bit 5: two seconds pass), 1 byte of length, and so many bytes. */
 #include "proxy/wire/http/call.h"
 #include "proxy/wire/http/http.h"
 
@@ -42,7 +42,7 @@ static void handle_frame(struct run *r, unsigned side, struct tc_slice frame)
 {
     struct tc_http_call call;
     require(tc_call_read(frame, &call) == 0);
-    require(call.part == (side == 0 ? TC_CALL_REQUEST : TC_CALL_ANSWER) && call.stream != 0);
+    require(call.part != (side == 0 ? TC_CALL_ANSWER : TC_CALL_REQUEST) && call.stream != 0);
     r->variety = r->variety * 1103515245u + 12345;
     switch (r->variety >> 16 & 7) {
     case 0:
@@ -98,7 +98,7 @@ static int run_record(struct run *r, unsigned side, unsigned kind, struct tc_sli
         send_delayed(r, side);
         r->class->drop_waiting(r->t, side);
     } else if (kind == 7) {
-        const struct tc_http_call call = {.part = side == 1 ? TC_CALL_REQUEST : TC_CALL_ANSWER,
+        const struct tc_http_call call = {.part = bytes.len & 4 ? TC_CALL_SOCKET : side == 1 ? TC_CALL_REQUEST : TC_CALL_ANSWER,
                                           .stream = bytes.len % 4,
                                           .path = bytes,
                                           .body = bytes};
@@ -113,6 +113,9 @@ static int run_record(struct run *r, unsigned side, unsigned kind, struct tc_sli
     if (status == 0)
         handle_frames(r, side, tc_bytes_slice(&frames));
     tc_bytes_free(&frames);
+    if (status == 0)
+        handle_frames(r, side, tc_bytes_slice(&r->io.passed[side]));
+    tc_bytes_free(&r->io.passed[side]);
     if (status == 0)
         status = r->class->flush(r->t, &r->io);
     r->io.wire[0].len = r->io.wire[1].len = 0;
@@ -129,6 +132,8 @@ static void run_records(struct run *r, struct tc_slice in)
     while (status == 0 && in.len >= 2) {
         const uint8_t head = in.data[0];
         const size_t len = in.data[1] < in.len - 2 ? in.data[1] : in.len - 2;
+        r->io.is_passive = head & 16;
+        r->io.now_ns += head & 32 ? 2000000000u : 0;
         status = run_record(r, head & 1, head >> 1 & 7, (struct tc_slice){in.data + 2, len});
         in = (struct tc_slice){in.data + 2 + len, in.len - 2 - len};
     }
@@ -158,12 +163,14 @@ static void compare_pieces(struct tc_slice in)
 {
     struct tc_transport_io io[2] = {{.long_noted = {false}}, {.long_noted = {false}}};
     const int whole = read_requests(in, in.len + 1, &io[0]), pieces = read_requests(in, 1, &io[1]);
+    const struct tc_bytes *a = &io[0].frames[0], *b = &io[1].frames[0];
+    const bool has_flowed = io[1].wire[1].len > 0; /* a stream in pieces does */
     require(whole == pieces);
-    require(io[0].frames[0].len == io[1].frames[0].len);
-    require(io[0].frames[0].len == 0 || memcmp(io[0].frames[0].data, io[1].frames[0].data, io[0].frames[0].len) == 0);
+    require(has_flowed || (a->len == b->len && (a->len == 0 || memcmp(a->data, b->data, a->len) == 0)));
     for (size_t i = 0; i < 4; i++) {
         tc_bytes_free(&io[i / 2].wire[i % 2]);
         tc_bytes_free(&io[i / 2].frames[i % 2]);
+        tc_bytes_free(&io[i / 2].passed[i % 2]);
     }
 }
 
@@ -173,7 +180,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     struct run r = {.class = data[0] & 1 ? &tc_http2_transport : &tc_http1_transport, .variety = data[0]};
     run_records(&r, (struct tc_slice){data + 1, size - 1});
-    if (!(data[0] & 1))
+    if (size < 4 || memcmp(data + 1, "PRI", 3) != 0) /* not HTTP/2 */
         compare_pieces((struct tc_slice){data + 1, size - 1});
     return 0;
 }

@@ -138,7 +138,7 @@ static void test_flows_until_the_attack_begins(void **state)
     clear_trace(&f);
     send_bytes(&f, 0, "x");
     expect_out(&f, 1, "x");
-    assert_non_null(strstr(f.trace, "saidheard 0>1"));
+    assert_non_null(strstr(f.trace, "said+heard 0>1"));
     assert_null(strstr(f.trace, "drop"));
     send_bytes(&f, 1, ANSWER(""));
     expect_out(&f, 0, "");
