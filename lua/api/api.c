@@ -32,8 +32,10 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
         [TC_API_QUARANTINE] = "an entry of a quarantine file: return quarantine { { … }, … }",
         [TC_API_PROTOCOL] = "a protocol file: return protocol \"name\" { … }",
         [TC_API_SAYING] = "a row of a protocol's says: propose { … }, vote(\"prepare\", { … }), …",
-        [TC_API_SIGN] = "sign: ed25519 { … }, ecdsa(\"P-256\", \"sha256\", { … }) or hmac { … }",
-        [TC_API_FRAME] = "frame of a protocol: length { … }, varint { … }, delimited \"\\n\", connection { }",
+        [TC_API_SIGN] =
+            "sign: ed25519 { … }, ecdsa(\"P-256\", \"sha256\", { … }), rsa { … }, hmac { … } or adapter { … }",
+        [TC_API_FRAME] =
+            "frame of a protocol: length { … }, varint { … }, delimited \"\\n\", connection { }, custom { … }",
         [TC_API_COMPUTE] = "what the functions of a protocol file may use: f(m, c), where m has the message's fields",
         [TC_API_GLOBAL] = "other globals"};
     return scope < TC_API_SCOPE_COUNT ? titles[scope] : "";

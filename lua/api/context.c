@@ -279,6 +279,26 @@ static int context_traitor(lua_State *L)
     return 1;
 }
 
+struct tc_nodeset tc_lua_organisation(lua_State *L, const char *name)
+{
+    const struct tc_script *script = tc_script_running(L);
+    struct tc_nodeset members = {0};
+    for (uint32_t node = 0; script->organisations && name[0] && node < script->env.cluster->n; node++)
+        if (strcmp(script->organisations[node], name) == 0)
+            tc_nodeset_add(&members, node);
+    if (tc_nodeset_count(&members) == 0)
+        luaL_error(L, "no replica has organisation = \"%s\" in the cluster file", name);
+    return members;
+}
+
+/* c:organisation(name) */
+static int context_organisation(lua_State *L)
+{
+    const struct tc_nodeset members = tc_lua_organisation(L, luaL_checkstring(L, 2));
+    tc_lua_push_nodes(L, &members);
+    return 1;
+}
+
 static void push_replicas(lua_State *L, const struct tc_cluster *cluster)
 {
     struct tc_nodeset set = {0};
@@ -385,6 +405,7 @@ void tc_api_context_open(lua_State *L)
                                        {"is_connected", context_is_connected},
                                        {"is_traitor", context_is_traitor},
                                        {"traitor", context_traitor},
+                                       {"organisation", context_organisation},
                                        {NULL, NULL}};
     lua_pushcfunction(L, phase_word);
     lua_setfield(L, -2, "phase_word"); /* into the environment */

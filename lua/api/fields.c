@@ -33,7 +33,8 @@ static void push_fields_handle(lua_State *L, const char *meta, struct tc_fields 
 
 const char *tc_lua_error_text(int rc)
 {
-    return rc == TC_ELIMIT ? "a message holds at most 4,194,304 bytes and 32,768 statements, and takes 32 MiB decoded"
+    return rc == TC_ELIMIT ? "a message holds at most 4,194,304 bytes (64 MiB of a protocol in a file) and 32,768 "
+                             "statements, and takes 256 MiB decoded"
                            : tc_error_text(rc);
 }
 
@@ -265,6 +266,37 @@ static int fields_tostring(lua_State *L)
     return 1;
 }
 
+/* The fields that the message has, in the order of its schema. Upvalue 1: how many were visited. */
+static int fields_next(lua_State *L)
+{
+    const struct handle *handle = check_field(L, TC_META_FIELDS);
+    for (size_t i = (size_t)lua_tointeger(L, lua_upvalueindex(1)); i < tc_fields_count(handle->fields); i++) {
+        const char *name = tc_fields_name(handle->fields, i);
+        struct tc_field_value value;
+        tc_sandbox_charge(L, 1 + tc_fields_count(handle->fields) / 8);
+        const bool is_list = tc_fields_repeated(handle->fields, name);
+        if (!is_list && (tc_fields_length(handle->fields, name) == 0 || tc_fields_get(handle->fields, name, 0, &value)))
+            continue;
+        lua_pushinteger(L, (lua_Integer)i + 1);
+        lua_replace(L, lua_upvalueindex(1));
+        lua_pushstring(L, name);
+        if (is_list)
+            push_fields_handle(L, TC_META_LIST, handle->fields, name, handle->decoded);
+        else
+            push_element(L, handle->fields, name, 0, handle->decoded);
+        return 2;
+    }
+    return 0;
+}
+
+static int fields_pairs(lua_State *L)
+{
+    lua_pushinteger(L, 0);
+    lua_pushcclosure(L, fields_next, 1);
+    lua_pushvalue(L, 1);
+    return 2;
+}
+
 /* ---- repeated fields ---- */
 
 static int list_len(lua_State *L)
@@ -331,6 +363,24 @@ static int list_index(lua_State *L)
     return 1;
 }
 
+static int list_next(lua_State *L)
+{
+    const struct handle *handle = check_field(L, TC_META_LIST);
+    const lua_Integer visited = luaL_optinteger(L, 2, 0);
+    if (visited < 0 || (uint64_t)visited >= tc_fields_length(handle->fields, handle->name))
+        return 0;
+    lua_pushinteger(L, visited + 1);
+    push_element(L, handle->fields, handle->name, (size_t)visited, handle->decoded);
+    return 2;
+}
+
+static int list_pairs(lua_State *L)
+{
+    lua_pushcfunction(L, list_next);
+    lua_pushvalue(L, 1);
+    return 2;
+}
+
 static int list_newindex(lua_State *L)
 {
     struct handle *handle = check_field(L, TC_META_LIST);
@@ -344,10 +394,16 @@ static int list_newindex(lua_State *L)
 
 void tc_api_fields_open(lua_State *L)
 {
-    static const luaL_Reg of_fields[] = {
-        {"__index", fields_index}, {"__newindex", fields_newindex}, {"__tostring", fields_tostring}, {NULL, NULL}};
-    static const luaL_Reg of_list[] = {
-        {"__index", list_index}, {"__newindex", list_newindex}, {"__len", list_len}, {NULL, NULL}};
+    static const luaL_Reg of_fields[] = {{"__index", fields_index},
+                                         {"__newindex", fields_newindex},
+                                         {"__tostring", fields_tostring},
+                                         {"__pairs", fields_pairs},
+                                         {NULL, NULL}};
+    static const luaL_Reg of_list[] = {{"__index", list_index},
+                                       {"__newindex", list_newindex},
+                                       {"__len", list_len},
+                                       {"__pairs", list_pairs},
+                                       {NULL, NULL}};
     luaL_newmetatable(L, TC_META_FIELDS);
     tc_lua_register(L, of_fields);
     luaL_newmetatable(L, TC_META_LIST);

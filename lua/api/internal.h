@@ -9,12 +9,12 @@
 
 #define TC_BORROWED_POOL                                                                                               \
     64 /* handles for borrowed messages, reused in turn: a kept handle raises an error until then */
-#define TC_DECODED_MAX   512                /* owned messages that one call may decode */
-#define TC_DECODED_BYTES ((size_t)32 << 20) /* largest decoded size of one of them */
-#define TC_STATE_RING    4096               /* integer keys in c.state; the oldest is dropped */
-#define TC_STATE_NAMES   4096               /* other keys in c.state; one more is an error */
-#define TC_TIMERS_MAX    1024               /* pending c:after */
-#define TC_HEARD_MAX     4096               /* messages remembered for c:heard */
+#define TC_DECODED_MAX   512                  /* owned messages that one call may decode */
+#define TC_DECODED_BYTES TC_MESSAGE_ARENA_MAX /* largest decoded size of one of them */
+#define TC_STATE_RING    4096                 /* integer keys in c.state; the oldest is dropped */
+#define TC_STATE_NAMES   4096                 /* other keys in c.state; one more is an error */
+#define TC_TIMERS_MAX    1024                 /* pending c:after */
+#define TC_HEARD_MAX     4096                 /* messages remembered for c:heard */
 #define TC_HEARD_BYTES   ((size_t)16 << 20)
 #define TC_NOTES_BYTES   ((size_t)16 << 20) /* of c:note in a run; on_end may always write notes */
 #define TC_WHY_MAX       1000               /* bytes of a verdict's reason that are kept */
@@ -96,6 +96,10 @@ struct tc_script {
     uint64_t state_at;
     uint32_t state_names;
     bool state_full_noted, unreturned_noted;
+    bool is_of_library;               /* its file is in lua_dir */
+    bool has_protocol_failed;         /* in the current call, a function or the adapter of a described protocol did */
+    const char *const *organisations; /* as in struct tc_script_config */
+    const char *traitors_of;
     struct tc_script_checked checks[TC_CHECKS_MAX];
     uint32_t check_count;
     uint64_t check_reasons; /* reports that changed only the reason of a check */
@@ -203,6 +207,8 @@ void tc_verdict_take(lua_State *L, int index);
 uint16_t tc_lua_node(lua_State *L, int arg);
 /* A set from a number, an array of node numbers, or a table with node numbers as keys and true as values. */
 void tc_lua_nodeset(lua_State *L, int arg, struct tc_nodeset *set);
+/* The replicas of an organisation; raises if it has none. */
+struct tc_nodeset tc_lua_organisation(lua_State *L, const char *name);
 void tc_lua_push_nodes(lua_State *L, const struct tc_nodeset *set);
 
 /* Seconds at `arg` as nanoseconds: rounded to the nearest, half away from zero. Raises unless 0 … 86,400. */

@@ -32,7 +32,7 @@ struct tc_decoded *tc_decoded_new(lua_State *L, size_t bytes)
             luaL_error(L, "out of memory");
         tc_arena_init(&(*place)->arena, ARENA_SMALL);
     }
-    size_t wanted = ARENA_SMALL + bytes * 64;
+    size_t wanted = ARENA_SMALL + bytes * (script->protocol && script->protocol->is_described ? 1024 : 64);
     (*place)->arena.total_max = wanted < TC_DECODED_BYTES ? wanted : TC_DECODED_BYTES;
     (*place)->changed = (*place)->dirty = (*place)->fresh = false;
     (*place)->message = (struct tc_message){0};
@@ -53,6 +53,17 @@ static void check_decode(lua_State *L, int rc)
 {
     if (rc && rc != TC_EMALFORMED)
         luaL_error(L, "the message does not fit: %s", tc_lua_error_text(rc));
+}
+
+/* Raises the error of a protocol's function. */
+static int fail_in_protocol(lua_State *L, const char *what, int rc, const char *text)
+{
+    struct tc_script *script = tc_script_of(L);
+    script->has_protocol_failed = rc == TC_ESCRIPT && script->protocol->failure;
+    return luaL_error(L, "%s: %s", what,
+                      script->has_protocol_failed && !text ? script->protocol->failure(script->protocol)
+                      : text && *text                      ? text
+                                                           : tc_lua_error_text(rc));
 }
 
 /* Decodes `frame` into `m`, with the handle's link. */
@@ -117,7 +128,7 @@ static struct tc_slice encode_message(lua_State *L, int arg, struct tc_decoded *
     tc_sandbox_charge(L, 200);
     int rc = script->protocol->encode(script->protocol, &decoded->message, &decoded->arena, &frame);
     if (rc)
-        luaL_error(L, "the message does not encode: %s", tc_lua_error_text(rc));
+        fail_in_protocol(L, "the message does not encode", rc, NULL);
     decoded->message.frame = frame;
     decoded->dirty = false;
     store_frame(L, arg, frame);
@@ -215,7 +226,7 @@ int tc_decoded_flush(struct tc_script *script, struct tc_error *err)
     int rc = tc_sandbox_protect(&script->box, flush_changed, script, err);
     for (uint32_t i = 0; i < script->decoded_count; i++) {
         struct tc_arena *arena = &script->decoded[i]->arena;
-        if (arena->total_max > ARENA_KEEP)
+        if (arena->total_max > ARENA_KEEP && (!script->protocol->is_described || arena->_total > ARENA_KEEP))
             tc_arena_free(arena);
         else
             tc_arena_reset(arena);
@@ -401,7 +412,7 @@ static int message_perturb(lua_State *L)
         return 2;
     }
     if (rc)
-        return luaL_error(L, "perturb: %s", err.text[0] ? err.text : tc_lua_error_text(rc));
+        return fail_in_protocol(L, "perturb", rc, err.text);
     tc_lua_push_owned(L, decoded, m);
     return 1;
 }
@@ -421,9 +432,8 @@ static int message_vote_for(lua_State *L)
     struct tc_decoded *decoded = tc_decoded_new(L, vote->frame.len);
     int rc = script->protocol->vote_for(script->protocol, vote, proposal, &decoded->arena, &decoded->message);
     if (rc)
-        return luaL_error(L, "vote_for: %s",
-                          !proposal && rc == TC_EUNSUPPORTED ? "the protocol has no votes for nothing"
-                                                             : tc_lua_error_text(rc));
+        return fail_in_protocol(L, "vote_for", rc,
+                                !proposal && rc == TC_EUNSUPPORTED ? "the protocol has no votes for nothing" : NULL);
     tc_lua_push_owned(L, decoded, vote);
     return 1;
 }
@@ -480,7 +490,7 @@ static int message_sign(lua_State *L)
     int rc = tc_forge_sign(script->protocol, &script->env, script->ledger, m, node, &decoded->arena, &decoded->message,
                            &err);
     if (rc)
-        return luaL_error(L, "sign: %s", err.text[0] ? err.text : tc_lua_error_text(rc));
+        return fail_in_protocol(L, "sign", rc, rc == TC_ESCRIPT ? NULL : err.text);
     tc_lua_push_owned(L, decoded, m);
     return 1;
 }

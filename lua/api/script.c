@@ -89,12 +89,21 @@ void tc_api_open(lua_State *L)
     }
 }
 
+static bool is_in_library(const struct tc_script_config *config)
+{
+    const size_t len = strlen(config->lua_dir);
+    return strncmp(config->path, config->lua_dir, len) == 0 && strncmp(config->path + len, "/attacks/", 9) == 0;
+}
+
 static int load_script(const struct tc_script_config *config, struct tc_script *script, struct tc_error *err)
 {
     script->protocol = config->protocol;
     script->env = config->env;
     script->ledger = config->ledger;
     script->seed = config->seed;
+    script->organisations = config->organisations;
+    script->traitors_of = config->traitors_of;
+    script->is_of_library = is_in_library(config);
     int rc = copy_chunk(config->lua_dir, script->lua_dir, sizeof script->lua_dir, err);
     if (!rc)
         rc = copy_chunk(config->path, script->info.path, sizeof script->info.path, err);

@@ -40,6 +40,7 @@ struct tc_script_info {
     bool needs_keys;            /* it signs messages: the traitors' secret keys are needed */
     bool tells_kinds;           /* it tells them apart; else any one of its kinds will do */
     bool needs_second;          /* it asks for second proposals (m:perturb) */
+    bool needs_vote_for;        /* it makes votes name other proposals (m:vote_for) */
     bool needs_build;           /* it makes messages of its own (c:build, c:certificate) */
     uint32_t processes;         /* what it does to processes with its arguments: bit set of enum tc_verb */
     bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
@@ -54,8 +55,10 @@ struct tc_script_config {
     uint64_t seed;
     const char *const *args; /* "name=value" */
     size_t arg_count;
-    uint64_t steps_max; /* instructions for each call; 0 = 10 million */
-    size_t memory_max;  /* bytes; 0 = 64 MiB */
+    const char *const *organisations; /* of each replica, "" for none; must outlive the script. NULL: not known */
+    const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
+    uint64_t steps_max;               /* instructions for each call; 0 = 10 million */
+    size_t memory_max;                /* bytes; 0 = 64 MiB */
 };
 
 struct tc_script;

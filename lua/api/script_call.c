@@ -3,6 +3,7 @@
 #include "internal.h"
 
 #include "proxy/base/names.h"
+#include "proxy/base/nodeset.h"
 #include <string.h>
 
 void tc_lua_push_borrowed(struct tc_script *script, const struct tc_message *message)
@@ -111,7 +112,9 @@ static void ask_traitors(lua_State *L, int context, int args, struct tc_nodeset 
         lua_call(L, 2, 1);
     }
     *named = (struct tc_nodeset){0};
-    if (!lua_isnil(L, -1)) {
+    if (lua_type(L, -1) == LUA_TSTRING) {
+        *named = tc_lua_organisation(L, lua_tostring(L, -1));
+    } else if (!lua_isnil(L, -1)) {
         lua_pushcfunction(L, read_traitor_set);
         lua_pushvalue(L, -2);
         lua_pushlightuserdata(L, named);
@@ -124,6 +127,22 @@ static void ask_traitors(lua_State *L, int context, int args, struct tc_nodeset 
     lua_pop(L, 2);
 }
 
+/* Puts replicas of the organisation in place of the named ones that are not of it, as far as it has some. */
+static void keep_to_organisation(lua_State *L, const char *organisation, struct tc_nodeset *named)
+{
+    const struct tc_nodeset members = tc_lua_organisation(L, organisation), wanted = *named;
+    uint32_t next = 0;
+    for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++) {
+        if (!tc_nodeset_has(&wanted, node) || tc_nodeset_has(&members, node))
+            continue;
+        tc_nodeset_remove(named, node);
+        while (next < TC_REPLICAS_MAX && (!tc_nodeset_has(&members, next) || tc_nodeset_has(named, next)))
+            next++;
+        if (next < TC_REPLICAS_MAX)
+            tc_nodeset_add(named, next);
+    }
+}
+
 /* Names the traitors and fixes them, because on_start may sign for them already. A script that is loaded during an
  * attack gets the fixed set and is not asked. */
 static void begin_attack(lua_State *L, struct tc_script *script, int context, int args)
@@ -133,6 +152,8 @@ static void begin_attack(lua_State *L, struct tc_script *script, int context, in
         named = script->ledger->traitors;
     else
         ask_traitors(L, context, args, &named);
+    if (script->traitors_of && script->traitors_of[0])
+        keep_to_organisation(L, script->traitors_of, &named);
     script->traitors = named;
     script->plan->traitors = named;
     struct tc_error err = {0};
@@ -218,6 +239,37 @@ static int note_unreturned(lua_State *L)
     return 0;
 }
 
+/* Arguments: the context, the error as light userdata. */
+static int leave_open(lua_State *L)
+{
+    const char *text = ((const struct tc_error *)lua_touserdata(L, 2))->text;
+    lua_getfield(L, 1, "check");
+    lua_pushvalue(L, 1);
+    lua_pushliteral(L, "description");
+    lua_pushnil(L);
+    lua_pushlstring(L, text, strcspn(text, "\n"));
+    lua_call(L, 4, 0);
+    return 0;
+}
+
+/* A failure in the user's description is no error of the script, and neither is a message that lacks what an attack of
+ * the library expects: the message is forwarded, and a claim stays open with the reason. */
+static int excuse_failure(struct tc_script *script, int rc, struct tc_error *err)
+{
+    lua_State *L = script->box.L;
+    if (!err || !script->protocol->is_described || script->call->kind == TC_CALL_BEGIN ||
+        (!script->has_protocol_failed && !script->is_of_library) || atomic_load(&script->box.halted))
+        return rc;
+    struct tc_error failure = *err;
+    *err = (struct tc_error){0};
+    script->plan->verdict.verb = TC_FORWARD;
+    tc_sandbox_arm(&script->box);
+    lua_pushcfunction(L, leave_open);
+    lua_pushvalue(L, script->at_context);
+    lua_pushlightuserdata(L, &failure);
+    return tc_sandbox_call(&script->box, 2, 0, err);
+}
+
 int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     struct tc_script *script = self;
@@ -225,6 +277,7 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
     script->call = call;
     script->plan = plan;
     script->unreturned = NULL;
+    script->has_protocol_failed = false;
     if (++script->generation == 0)
         script->generation = 1;
     tc_sandbox_arm(&script->box);
@@ -239,7 +292,10 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
         !script->unreturned_noted) /* other handlers may keep a verdict for later */
         rc = tc_sandbox_protect(&script->box, note_unreturned, NULL, err);
     int flushed = tc_decoded_flush(script, rc ? NULL : err);
+    rc = rc ? rc : flushed;
+    if (rc)
+        rc = excuse_failure(script, rc, err);
     script->call = NULL;
     script->plan = NULL;
-    return rc ? rc : flushed;
+    return rc;
 }

@@ -311,6 +311,7 @@ int tc_script_check(struct tc_script *script, struct tc_error *err)
     script->info.needs_keys = tc_source_uses(&script->source, "sign");
     script->info.tells_kinds = tc_source_uses(&script->source, "kind");
     script->info.needs_second = tc_source_calls(&script->source, "perturb");
+    script->info.needs_vote_for = tc_source_calls(&script->source, "vote_for");
     script->info.needs_build =
         tc_source_calls(&script->source, "build") || tc_source_calls(&script->source, "certificate");
     return 0;

@@ -1,5 +1,6 @@
 /* Loads protocol files. */
 #include "protocol_read.h"
+#include "protocol_schema.h"
 #include "reference/registry.h"
 
 #include <limits.h>
@@ -7,8 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEPS_MAX  UINT64_C(1000000) /* of one call */
-#define MEMORY_MAX ((size_t)64 << 20)
+#define MEMORY_MAX ((size_t)512 << 20) /* several copies of the longest frame */
 #define TEXTS_MAX  ((size_t)4 << 20)
 
 /* The string on top, which may be a key with zero bytes in it. */
@@ -56,69 +56,35 @@ static void read_names(struct tc_reader *r, struct tc_protocol_file *file, int t
 /* A function under `key`; -1: none. */
 static int read_function(struct tc_reader *r, struct tc_protocol_file *file, int table, const char *key)
 {
-    if (r->code)
-        return -1;
-    if (lua_getfield(r->L, table, key) == LUA_TFUNCTION)
-        return tc_protocol_function(r, file);
-    if (!lua_isnil(r->L, -1))
-        tc_read_mistake(r, key, strcmp(key, "leader") == 0 ? "a function or \"who proposes\"" : "a function", -1);
-    lua_pop(r->L, 1);
-    return -1;
+    const int function = tc_protocol_entry(r, file, table, key);
+    return function > 0 ? function : -1;
 }
 
-/* Matches a line with the pattern, and calls the file's function with what it captured. Upvalues: string.match, the
- * pattern, the function. */
-static int match_line(lua_State *L)
+static const char *read_pattern(struct tc_reader *r, struct tc_protocol_file *file, int table, const char *key)
 {
-    lua_settop(L, 1);
-    lua_pushvalue(L, lua_upvalueindex(1));
-    lua_insert(L, 1);
-    lua_pushvalue(L, lua_upvalueindex(2));
-    lua_call(L, 2, LUA_MULTRET);
-    if (lua_gettop(L) == 0 || lua_isnil(L, 1))
-        return 0;
-    lua_pushvalue(L, lua_upvalueindex(3));
-    lua_insert(L, 1);
-    lua_call(L, lua_gettop(L) - 1, 1);
-    return 1;
+    char pattern[TC_PATH_MAX];
+    return tc_read_string(r, table, "home", key, pattern, sizeof pattern) ? tc_protocol_text(r, file, pattern) : NULL;
 }
 
-/* decided = log("pattern", function), endpoint("/path", function), or "reply". */
-static void read_decided(struct tc_reader *r, struct tc_protocol_file *file, int table)
+/* home = { key = "…", public_key = "…", tls = { certificate = "…", key = "…", ca = "…" } } */
+static void read_home(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    struct tc_description *d = &file->description;
-    lua_State *L = r->L;
-    char made[16] = "";
-    d->decided = -1;
-    if (r->code || lua_getfield(L, table, "decided") == LUA_TNIL) {
-        lua_settop(L, table + 1);
+    static const char *const keys[] = {"key", "public_key", "tls"}, *const of_tls[] = {"certificate", "key", "ca"};
+    struct tc_home_files *files = &file->description.home;
+    if (!tc_read_table(r, table, "", "home", "a table like { key = \"keys/*.pem\" }"))
         return;
+    const int home = lua_gettop(r->L);
+    tc_read_keys(r, home, "home", "home", keys, 3);
+    files->key = read_pattern(r, file, home, "key");
+    files->public_key = read_pattern(r, file, home, "public_key");
+    if (tc_read_table(r, home, "home", "tls",
+                      "a table like { certificate = \"tls/node.crt\", key = \"tls/node.key\" }")) {
+        tc_read_keys(r, home + 1, "home.tls", "tls", of_tls, 3);
+        files->certificate = read_pattern(r, file, home + 1, "certificate");
+        files->certificate_key = read_pattern(r, file, home + 1, "key");
+        files->ca = read_pattern(r, file, home + 1, "ca");
     }
-    const int decided = lua_gettop(L);
-    d->decided_by_reply = lua_type(L, decided) == LUA_TSTRING && strcmp(lua_tostring(L, decided), "reply") == 0;
-    if (lua_istable(L, decided))
-        tc_read_string(r, decided, "", "made", made, sizeof made);
-    if (strcmp(made, "log") == 0) {
-        lua_getfield(L, LUA_REGISTRYINDEX, "tc.protocol_match");
-        lua_rawgeti(L, decided, 1);
-        lua_rawgeti(L, decided, 2);
-        if (lua_type(L, -2) != LUA_TSTRING || !lua_isfunction(L, -1))
-            tc_read_fail(r, "decided", "decided: expected log(\"pattern\", function(…) … end)");
-        lua_pushcclosure(L, match_line, 3);
-        d->decided = tc_protocol_function(r, file);
-    } else if (strcmp(made, "endpoint") == 0) {
-        lua_rawgeti(L, decided, 1);
-        lua_rawgeti(L, decided, 2);
-        if (lua_type(L, -2) != LUA_TSTRING || !lua_isfunction(L, -1) || lua_tostring(L, -2)[0] != '/')
-            tc_read_fail(r, "decided", "decided: expected endpoint(\"/path\", function(body) … end)");
-        else
-            d->endpoint = tc_protocol_text(r, file, lua_tostring(L, -2));
-        d->decided = tc_protocol_function(r, file);
-    } else if (!d->decided_by_reply) {
-        tc_read_mistake(r, "decided", "log(\"pattern\", function), endpoint(\"/path\", function) or \"reply\"",
-                        decided);
-    }
-    lua_settop(L, table + 1);
+    lua_settop(r->L, home - 1);
 }
 
 static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int table)
@@ -159,7 +125,7 @@ static int read_protocol(lua_State *L)
     r->source = tc_declared_source(L, 1, &r->line);
     tc_read_api_keys(r, 1, "", "a protocol", TC_API_PROTOCOL);
     tc_read_string(r, 1, "", "summary", file->summary, sizeof file->summary);
-    tc_protocol_schema(r, file, 1);
+    tc_protocol_encoding(r, file, 1);
     tc_protocol_frame(r, file, 1);
     tc_protocol_layers(r, file, 1);
     tc_protocol_term(r, file, 1, "type", &file->description.type);
@@ -168,8 +134,11 @@ static int read_protocol(lua_State *L)
     tc_protocol_signing(r, file, 1, &file->signing);
     read_names(r, file, 1);
     read_rules(r, file, 1);
-    read_decided(r, file, 1);
+    tc_protocol_decided(r, file, 1);
+    read_home(r, file, 1);
+    file->vote_for = tc_protocol_entry(r, file, 1, "vote_for");
     tc_protocol_says(r, file, 1);
+    tc_protocol_check_types(r, &file->description);
     return 0;
 }
 
@@ -183,7 +152,7 @@ static int run_file(struct tc_protocol_file *file, struct tc_error *err)
     box->script = &file->script;
     box->open_api = tc_protocol_open_api;
     if (rc == 0)
-        rc = tc_sandbox_open(box, STEPS_MAX, MEMORY_MAX, file->lua_dir, err);
+        rc = tc_sandbox_open(box, TC_PROTOCOL_STEPS, MEMORY_MAX, file->lua_dir, err);
     if (rc == 0)
         rc = tc_sandbox_run(box, &file->script.source, err);
     const char *kind = rc == 0 ? tc_declared_kind(box->L, -1) : NULL;
@@ -211,6 +180,8 @@ void tc_protocol_file_free(struct tc_protocol_file *file)
         d->head_codec->free(file->head_schema);
     tc_arena_free(&file->texts);
     tc_arena_free(&file->change.arena);
+    tc_arena_free(&file->made.arena);
+    tc_bytes_free(&file->packed);
     free(file);
 }
 
@@ -236,6 +207,7 @@ int tc_protocol_file_open(const char *lua_dir, const char *path, const char *bes
         return tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
     tc_arena_init(&file->texts, TEXTS_MAX);
     tc_arena_init(&file->change.arena, TC_DECODED_BYTES);
+    tc_arena_init(&file->made.arena, TC_DECODED_BYTES);
     snprintf(file->lua_dir, sizeof file->lua_dir, "%s", lua_dir);
     if (!beside[0] || !realpath(beside, file->beside))
         file->beside[0] = '\0';
@@ -251,7 +223,7 @@ int tc_protocol_file_open(const char *lua_dir, const char *path, const char *bes
     d->summary = file->summary;
     d->path = file->path;
     d->schemas = file->beside;
-    d->functions = (struct tc_functions){file, tc_protocol_call};
+    d->functions = (struct tc_functions){file, tc_protocol_call, tc_protocol_function_name};
     d->clone = clone_description;
     d->free = free_description;
     *out = file;

@@ -1,13 +1,52 @@
 /* Reads how a protocol file's messages travel, where they end, and which types they have. */
 #include "protocol_read.h"
 #include "proxy/wire/http/http.h"
+#include "proxy/wire/schema/json.h"
 #include "proxy/wire/schema/layout.h"
+#include "proxy/wire/schema/msgpack_codec.h"
 #include "proxy/wire/schema/proto.h"
 
 #include <protobuf-c/protobuf-c.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* ---- encoding ---- */
+
+bool tc_protocol_is_adapter(struct tc_reader *r, int index)
+{
+    char made[16] = "";
+    if (lua_istable(r->L, index))
+        tc_read_string(r, index, "", "made", made, sizeof made);
+    return strcmp(made, "adapter") == 0;
+}
+
+void tc_protocol_encoding(struct tc_reader *r, struct tc_protocol_file *file, int table)
+{
+    struct tc_description *d = &file->description;
+    const int top = lua_gettop(r->L);
+    const bool has_schema = lua_getfield(r->L, table, "schema") != LUA_TNIL;
+    lua_getfield(r->L, table, "link");
+    const bool by_message = tc_protocol_is_adapter(r, top + 1), by_link = tc_protocol_is_adapter(r, top + 2);
+    lua_settop(r->L, top);
+    d->decode = tc_protocol_entry(r, file, table, "decode");
+    d->encode = tc_protocol_entry(r, file, table, "encode");
+    if (d->encode > 0 && d->decode == 0)
+        tc_read_fail(r, "encode", "encode: expected the function `decode` beside it");
+    if ((by_link && has_schema && !by_message) || ((by_link || by_message) && d->decode > 0))
+        tc_read_fail(r, by_link ? "link" : "schema",
+                     "the adapter decodes the messages: expected no other `schema`, and no `decode`");
+    if (by_link || by_message)
+        d->codec = &tc_json_codec;
+    else if (d->decode > 0 && !has_schema)
+        d->codec = &tc_msgpack_codec;
+    else
+        tc_protocol_schema(r, file, table);
+    if (by_message && !by_link)
+        d->plain = TC_PLAIN_ADAPTER;
+    else if (d->decode > 0)
+        d->plain = has_schema ? TC_PLAIN_BYTES : TC_PLAIN_TABLE;
+}
 
 /* ---- frame ---- */
 
@@ -70,7 +109,7 @@ static void read_link(struct tc_reader *r, struct tc_protocol_file *file, int ta
     char made[16] = "";
     uint64_t status = 0;
     struct tc_http_options *http = &file->description.http;
-    if (!tc_read_table(r, table, "", "link", "tcp { }, http { … } or grpc { … }"))
+    if (!tc_read_table(r, table, "", "link", "tcp { }, http { … }, grpc { … }, websocket { } or adapter { }"))
         return;
     const int link = lua_gettop(r->L);
     tc_read_string(r, link, "", "made", made, sizeof made);
@@ -84,31 +123,62 @@ static void read_link(struct tc_reader *r, struct tc_protocol_file *file, int ta
     lua_settop(r->L, link - 1);
     if (strcmp(made, "tcp") == 0)
         return;
+    if (strcmp(made, "adapter") == 0) {
+        file->description.frame = (struct tc_frame_shape){.kind = TC_FRAME_LENGTH, .bytes = 4};
+        file->description.transport = &tc_adapter_transport;
+        return;
+    }
     file->description.frame.kind = TC_FRAME_CALL;
     file->description.transport = is_grpc ? &tc_http2_transport : &tc_http1_transport;
 }
 
+/* What every kind of frame may have. */
+static void read_frame_functions(struct tc_reader *r, struct tc_protocol_file *file, int frame)
+{
+    struct tc_frame_shape *shape = &file->description.frame;
+    uint64_t bytes = 0;
+    const bool is_number = lua_getfield(r->L, frame, "preamble") == LUA_TNUMBER;
+    lua_pop(r->L, 1);
+    strcpy(file->where, "frame.");
+    if (is_number)
+        tc_read_integer(r, frame, "frame", "preamble", 0, 65536, &bytes);
+    else
+        shape->preamble = tc_protocol_entry(r, file, frame, "preamble");
+    shape->preamble_bytes = (uint32_t)bytes;
+    shape->size = tc_protocol_entry(r, file, frame, "size");
+    shape->open = tc_protocol_entry(r, file, frame, "open");
+    shape->close = tc_protocol_entry(r, file, frame, "close");
+    file->where[0] = '\0';
+    if ((shape->size > 0) != (shape->kind == TC_FRAME_FUNCTION))
+        tc_read_fail(r, "frame", "frame: expected the function `size` in custom { … }, and only there");
+    if (shape->open > 0 && file->description.head_codec)
+        tc_read_fail(r, "frame", "frame: expected `head` or `open`, which returns the head itself; found both");
+}
+
 void tc_protocol_frame(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    static const char *const kinds[] = {"length", "varint", "delimited", "connection"};
+    static const char *const kinds[] = {"length", "varint", "delimited", "connection", "custom"};
     static const enum tc_frame_kind kind_of[] = {TC_FRAME_LENGTH, TC_FRAME_VARINT, TC_FRAME_DELIMITED,
-                                                 TC_FRAME_CONNECTION};
+                                                 TC_FRAME_CONNECTION, TC_FRAME_FUNCTION};
     struct tc_frame_shape *shape = &file->description.frame;
-    int kind = -1;
+    int kind = 4;
     read_link(r, file, table);
-    if (!tc_read_table(r, table, "", "frame", "length { bytes = 4 }, varint { }, delimited \"\\n\" or connection { }"))
+    if (!tc_read_table(r, table, "", "frame",
+                       "length { bytes = 4 }, varint { }, delimited \"\\n\", connection { } or custom { size = "
+                       "function(bytes) … end }"))
         return;
     const int frame = lua_gettop(r->L);
     tc_protocol_keys(r, frame, "frame", "frame", TC_API_FRAME);
-    tc_read_choice(r, frame, "frame", "made", kinds, 4, &kind);
-    if (kind >= 0 && shape->kind == TC_FRAME_CALL)
-        tc_read_fail(r, "frame", "frame: messages over HTTP have no frame of their own");
-    else if (kind >= 0)
-        shape->kind = kind_of[kind];
-    if (kind == 2)
+    tc_read_choice(r, frame, "frame", "made", kinds, 5, &kind);
+    if (file->description.transport)
+        tc_read_fail(r, "frame", "frame: messages over %s have no frame of their own",
+                     shape->kind == TC_FRAME_CALL ? "HTTP" : "link = adapter { }");
+    shape->kind = kind_of[kind];
+    if (shape->kind == TC_FRAME_DELIMITED)
         read_delimiter(r, frame, shape);
-    else if (kind >= 0)
+    else
         read_length(r, file, frame, shape);
+    read_frame_functions(r, file, frame);
     lua_settop(r->L, frame - 1);
 }
 

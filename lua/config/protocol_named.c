@@ -53,6 +53,10 @@ const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct t
         }
     if (described && attack->needs_second && described->description->second < 0)
         return "a second proposal: the protocol's file has no function 'second'";
+    if (described && (attack->needs_second || attack->needs_keys) && tc_described_cannot_change(described->description))
+        return tc_described_cannot_change(described->description);
+    if (described && attack->needs_vote_for && tc_described_cannot_vote(described->description))
+        return tc_described_cannot_vote(described->description);
     if (described && attack->needs_build)
         return "messages of its own making, which described protocols do not have";
     return NULL;

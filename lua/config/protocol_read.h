@@ -21,12 +21,19 @@ struct tc_protocol_file {
     char beside[PATH_MAX]; /* another folder with schemas; "": none */
     bool has_beside;       /* a schema was read there */
     char name[TC_NAME_MAX], summary[512];
-    int function_count;            /* in the registry's table of functions */
+    int function_count; /* in the registry's table of functions */
+    struct tc_protocol_function {
+        const char *name;   /* its entry in the file */
+        uint32_t exhausted; /* calls that used up their budget */
+    } functions[TC_FUNCTIONS_MAX + 1];
+    int vote_for;                  /* of the rows of votes that have none of their own; 0: none */
     const void *type_names;        /* the enum of the type field; NULL: it is none */
     struct tc_signing signing;     /* of the rows that do not say otherwise */
     char where[256];               /* leads to the table that is read, for errors: "says.Vote."; "": the whole file's */
     struct tc_described *protocol; /* made from the description; NULL: a clone's is its owner's */
     struct tc_decoded change;      /* what a function of the file writes to */
+    struct tc_decoded made;        /* the same, in messages that it decoded itself */
+    struct tc_bytes packed;        /* a table that a function returned */
     struct tc_described *asked;    /* the protocol that asks at present */
     const struct tc_scope *scope;
     struct tc_arena *arena;
@@ -54,8 +61,10 @@ bool tc_protocol_path(struct tc_reader *r, struct tc_protocol_file *file, const 
 /* Reads `key` of the table: the path of a field, or a function. */
 void tc_protocol_term(struct tc_reader *r, struct tc_protocol_file *file, int table, const char *key,
                       struct tc_term *term);
-/* Keeps the function on top, which is popped, and returns its number. */
-int tc_protocol_function(struct tc_reader *r, struct tc_protocol_file *file);
+/* Keeps the function on top, which is popped, and returns its number. `key` names it in errors. */
+int tc_protocol_function(struct tc_reader *r, struct tc_protocol_file *file, const char *key);
+/* Keeps the function under `key` of the table; 0: there is none. */
+int tc_protocol_entry(struct tc_reader *r, struct tc_protocol_file *file, int table, const char *key);
 /* Reads `sign` of the table at `table`. */
 void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing);
 /* Reads `says`. */
@@ -86,6 +95,10 @@ void tc_protocol_scheme(struct tc_reader *r, struct tc_protocol_file *file, int 
 
 /* ---- protocol_frame.c ---- */
 
+/* Reads `schema`, or what takes its place: `decode` and `encode`, or the adapter. */
+void tc_protocol_encoding(struct tc_reader *r, struct tc_protocol_file *file, int table);
+/* Whether the value at `index` is adapter { … }. */
+bool tc_protocol_is_adapter(struct tc_reader *r, int index);
 /* Reads `frame` and `link`; and `message`, `prefix` and `layers`. */
 void tc_protocol_frame(struct tc_reader *r, struct tc_protocol_file *file, int table);
 void tc_protocol_layers(struct tc_reader *r, struct tc_protocol_file *file, int table);
@@ -96,12 +109,42 @@ const char *tc_protocol_method(const struct tc_protocol_file *file, const char *
 /* Finds the enum of the type field: rows may name its values. */
 void tc_protocol_type_names(struct tc_reader *r, struct tc_protocol_file *file);
 
-/* ---- protocol_call.c ---- */
+/* ---- protocol_decided.c ---- */
+
+/* Reads `decided`. */
+void tc_protocol_decided(struct tc_reader *r, struct tc_protocol_file *file, int table);
+
+/* ---- protocol_library.c, protocol_context.c ---- */
 
 /* Adds what protocol files have beside scripts to the environment on top. */
 void tc_protocol_open_api(lua_State *L);
-/* tc_functions.call */
+/* Makes the context c, and pushes it. */
+void tc_protocol_context_open(lua_State *L);
+void tc_protocol_context_push(lua_State *L);
+
+#define TC_PROTOCOL_PRELUDE "protocol_prelude.lua"
+
+static inline struct tc_protocol_file *tc_protocol_file_of(lua_State *L)
+{
+    return (struct tc_protocol_file *)((char *)tc_script_of(L) - offsetof(struct tc_protocol_file, script));
+}
+
+/* The string at `arg`, charged by its length; raises if it is none. */
+struct tc_slice tc_protocol_check_bytes(lua_State *L, int arg);
+
+/* ---- protocol_pack.c ---- */
+
+/* The table at `index` as MessagePack, in the arena. Raises if it holds anything but numbers, strings, booleans and
+ * such tables, or is too large. */
+struct tc_slice tc_protocol_pack(lua_State *L, int index, struct tc_arena *arena);
+
+/* ---- protocol_call.c ---- */
+
+#define TC_PROTOCOL_STEPS UINT64_C(1000000) /* of one call, beside those for the bytes of its message */
+
+/* tc_functions.call and .name */
 int tc_protocol_call(void *self, struct tc_described *protocol, int function, const struct tc_scope *scope,
                      struct tc_arena *arena, struct tc_answer *out, struct tc_error *err);
+const char *tc_protocol_function_name(const void *self, int function);
 
 #endif

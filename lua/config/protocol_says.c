@@ -65,7 +65,7 @@ static const char *find_path_root(const struct tc_protocol_file *file, const cha
     const struct tc_description *d = &file->description;
     const char *rest;
     for (size_t i = 0; i < sizeof roots / sizeof *roots; i++) {
-        const bool exists = roots[i].root == TC_PATH_HEAD     ? d->head_codec != NULL
+        const bool exists = roots[i].root == TC_PATH_HEAD     ? d->head_codec != NULL || d->frame.open > 0
                             : roots[i].root == TC_PATH_PREFIX ? d->prefix_type != NULL
                                                               : d->frame.kind == TC_FRAME_CALL;
         if (exists && (rest = skip_word(text, roots[i].word))) {
@@ -138,7 +138,7 @@ void tc_protocol_term(struct tc_reader *r, struct tc_protocol_file *file, int ta
     const int type = lua_getfield(r->L, table, key);
     if (type == LUA_TFUNCTION) {
         term->kind = TC_TERM_FUNCTION;
-        term->function = tc_protocol_function(r, file);
+        term->function = tc_protocol_function(r, file, key);
         return;
     }
     if (type == LUA_TSTRING && strcmp(lua_tostring(r->L, -1), "of value") == 0)
@@ -178,20 +178,21 @@ void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int
 {
     static const char *const forms[] = {"bytes", "hex", "base64"};
     int text = 0;
-    if (!tc_read_table(r, table, "", "sign", "ed25519 { … }, ecdsa { … } or hmac { … }"))
+    if (!tc_read_table(r, table, "", "sign", "ed25519 { … }, ecdsa { … }, rsa { … }, hmac { … } or adapter { … }"))
         return;
     const int sign = lua_gettop(r->L);
     const size_t len = strlen(file->where);
     snprintf(file->where + len, sizeof file->where - len, "sign.");
     tc_protocol_keys(r, sign, "sign", "sign", TC_API_SIGN);
     *signing = (struct tc_signing){.given = true};
-    tc_protocol_scheme(r, file, sign, &signing->form);
+    signing->by_adapter = tc_protocol_is_adapter(r, sign);
+    if (!signing->by_adapter)
+        tc_protocol_scheme(r, file, sign, &signing->form);
     tc_protocol_term(r, file, sign, "over", &signing->over);
     tc_read_choice(r, sign, "sign", "as", forms, 3, &text);
     signing->in_text = text > 0;
     signing->in_hex = text == 1;
-    if (!r->code && lua_getfield(r->L, sign, "fill") == LUA_TFUNCTION)
-        signing->fill = tc_protocol_function(r, file);
+    signing->fill = tc_protocol_entry(r, file, sign, "fill");
     read_signature_fields(r, file, sign, signing);
     if (!r->code && signing->over.kind == TC_TERM_NONE)
         tc_read_fail(r, tc_protocol_key(file, "").text,
@@ -275,6 +276,18 @@ static void find_meaning(struct tc_reader *r, struct tc_protocol_file *file, con
         tc_read_fail(r, key, "says: the schema has no message type '%s', or several that end so", key);
 }
 
+static void read_functions(struct tc_reader *r, struct tc_protocol_file *file, int table, enum tc_kind kind,
+                           struct tc_saying *says)
+{
+    const int vote_for = tc_protocol_entry(r, file, table, "vote_for");
+    says->vote_for = vote_for > 0 ? vote_for : file->vote_for;
+    says->rebind = tc_protocol_entry(r, file, table, "rebind");
+    if (says->rebind > 0 && kind != TC_KIND_OTHER)
+        tc_read_fail(r, tc_protocol_key(file, "rebind").text,
+                     "%srebind: expected it in a row other { … }: what it signs makes no replica a traitor",
+                     file->where);
+}
+
 /* The row on top, under `key`. */
 static void read_saying(struct tc_reader *r, struct tc_protocol_file *file, const char *key)
 {
@@ -313,6 +326,7 @@ static void read_saying(struct tc_reader *r, struct tc_protocol_file *file, cons
     tc_protocol_term(r, file, table, "value", &says->value);
     tc_protocol_term(r, file, table, "signer", &says->signer);
     read_signers(r, file, table, says);
+    read_functions(r, file, table, (enum tc_kind)kind, says);
     says->signing = file->signing;
     says->signing.is_common = true;
     tc_protocol_signing(r, file, table, &says->signing);

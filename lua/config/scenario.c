@@ -202,7 +202,11 @@ static int read_scenario(lua_State *L)
     read_attack(r, s, job->lua_dir);
     read_scenario_args(r, s);
     read_phases(r, s);
-    if (tc_read_integer(r, 1, "", "traitors", 0, s->cluster.cluster.n, &traitors))
+    const bool names_organisation = lua_getfield(L, 1, "traitors") == LUA_TSTRING;
+    lua_pop(L, 1);
+    if (names_organisation)
+        tc_read_string(r, 1, "", "traitors", s->traitors_of, sizeof s->traitors_of);
+    else if (tc_read_integer(r, 1, "", "traitors", 0, s->cluster.cluster.n, &traitors))
         s->traitors_max = (int32_t)traitors;
     read_scenario_expect(r, s);
     tc_claim_names_read(r, 1, "", "require", s->require);

@@ -85,6 +85,7 @@ struct tc_cluster_node {
     uint16_t ports[TC_PORTS_MAX];   /* others on which it can be reached; 0 = no more */
     char key_password[TC_NAME_MAX]; /* of `key`; "" = none */
     uint32_t pid;                   /* of its process on this machine; 0 = found by its address */
+    char organisation[TC_NAME_MAX]; /* that runs it; "" = not given */
     char container[TC_ADDRESS_MAX]; /* name or id of the container in which it runs; "" = none, or not given */
 };
 
@@ -113,6 +114,13 @@ struct tc_links_spec {
     bool given, has_latency; /* without a latency: only that of the real or simulated network */
     struct tc_link_conditions conditions;
     char text[TC_LINKS_TEXT]; /* in words, for the report */
+};
+
+/* The user's program that translates messages and signs: proxy/wire/described/adapter.h. */
+struct tc_adapter_spec {
+    char start[4096];            /* line for the shell; "" = there is none */
+    char directory[TC_PATH_MAX]; /* where it runs, relative to the cluster file; "" = that file's */
+    uint64_t deadline_ns;        /* for one answer */
 };
 
 /* Every replica has a command, or none. */
@@ -145,6 +153,7 @@ struct tc_cluster_spec {
     char data_dir[TC_PATH_MAX];       /* for replica state; "" = tmpfs if there is one */
     char note[256];                   /* what turncoat chose for a cluster without a cluster file; "" = nothing */
     struct tc_links_spec links;
+    struct tc_adapter_spec adapter;
 };
 
 /* The simulated world of a scenario. Values that are not given are the simulation's defaults (tc_sim_defaults). The
@@ -195,7 +204,8 @@ struct tc_scenario {
     uint64_t max_wait_ns; /* by which the phases together may be lengthened */
     char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */
     int32_t traitors_max;                                        /* -1 = f */
-    char expect_verdict[32];                                     /* holds, violated, expected; "" = holds */
+    char traitors_of[TC_NAME_MAX]; /* the organisation from which traitors are taken; "" = any */
+    char expect_verdict[32];       /* holds, violated, expected; "" = holds */
     enum tc_expect expect_evidence;
     struct tc_threshold_spec thresholds[TC_THRESHOLDS_MAX];
     uint32_t threshold_count;

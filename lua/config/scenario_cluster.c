@@ -182,7 +182,7 @@ static void read_own_public_key(struct tc_reader *r, int table, const char *path
     snprintf(full, sizeof full, "%s.public_key", path);
     if (r->code)
         return;
-    if (known && known->foreign_keys) { /* its format is known when it is read */
+    if (known && (known->foreign_keys || known->is_described)) { /* its format is known when it is read */
         tc_read_string(r, table, path, "public_key", node->public_key, sizeof node->public_key);
         return;
     }
@@ -237,9 +237,11 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     if (tc_read_integer(r, table, path, "pid", 1, INT32_MAX, &pid))
         node->pid = (uint32_t)pid;
     tc_read_string(r, table, path, "container", node->container, sizeof node->container);
+    tc_read_string(r, table, path, "organisation", node->organisation, sizeof node->organisation);
     tc_start_read(r, table, path, &node->start);
     tc_ports_read(r, table, path, node->ports);
     tc_tls_spec_read(r, table, path, &node->tls);
+    tc_home_files_read(r, path, spec->protocol, node);
 }
 
 /* The table of the replica on top of the stack completed by what the cluster says of all. */
@@ -476,6 +478,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
         tc_load_read(r, lua_gettop(r->L), "load", load ? load : &unused);
         tc_start_read(r, lua_gettop(r->L), "load", &spec->clients);
         tc_tls_spec_read(r, lua_gettop(r->L), "load", &spec->client_tls);
+        tc_client_home_read(r, lua_gettop(r->L), spec);
         read_address(r, lua_gettop(r->L), "load", "address", spec->client_address);
         tc_ports_read(r, lua_gettop(r->L), "load", spec->client_ports);
         lua_pop(r->L, 1);
@@ -499,6 +502,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     read_tunables(r, table, spec);
     tc_links_read(r, table, spec);
     read_bug(r, table, spec);
+    tc_adapter_spec_read(r, table, &spec->adapter);
     const struct tc_protocol *known = spec->start ? tc_protocol_find(spec->protocol) : NULL;
     if (known && known->votes_weigh && spec->cluster.quorum > 0 && tc_replica_find(known->name))
         tc_read_fail(r, "quorum", "quorum: %s counts voting power, more than two thirds of it", known->name);

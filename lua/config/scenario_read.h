@@ -80,6 +80,15 @@ void tc_tls_spec_read(struct tc_reader *r, int table, const char *path, struct t
 /* Checks that all replicas have a certificate, or none. */
 void tc_tls_spec_check(struct tc_reader *r, int cluster, const struct tc_cluster_spec *spec);
 
+/* ---- scenario_described.c ---- */
+
+/* Fills in the keys and certificates that the replica lacks from its `home`, where the protocol's file says how. */
+void tc_home_files_read(struct tc_reader *r, const char *path, const char *protocol, struct tc_cluster_node *node);
+/* Likewise the clients' certificate, from `home` in the table of `load`. */
+void tc_client_home_read(struct tc_reader *r, int load, struct tc_cluster_spec *spec);
+/* Reads `adapter`. */
+void tc_adapter_spec_read(struct tc_reader *r, int cluster, struct tc_adapter_spec *adapter);
+
 #define TC_LATENCY_MAX_S 1000.0 /* seconds */
 
 /* scenario_links.c: reads the words of TC_API_LINKS from the table at `path`. Its pairs name replicas and clients of

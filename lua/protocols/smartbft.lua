@@ -1,34 +1,11 @@
 -- SmartBFT v1 (the consensus of Hyperledger Fabric v3): protobuf over TCP, behind a length, a kind and the sender.
 
 -- A value is the SHA-256 of the proposal in DER: { payload, header, metadata, verification sequence }.
-local function der(tag, content)
-  local length = #content < 128 and string.char(#content) or ("\x84" .. (">I4"):pack(#content))
-  if #content >= 128 then
-    length = (">I4"):pack(#content):gsub("^\0+", "")
-    length = string.char(0x80 + #length) .. length
-  end
-  return string.char(tag) .. length .. content
-end
-
-local function integer(number)
-  local bytes = (">I8"):pack(number):gsub("^\0+", "")
-  if bytes == "" or bytes:byte() > 127 then bytes = "\0" .. bytes end
-  return der(2, bytes)
-end
-
 local function digest(p)
-  return sha256(der(0x30, der(4, p.payload) .. der(4, p.header) .. der(4, p.metadata) .. integer(p.verification_sequence)))
+  return sha256(der { p.payload, p.header, p.metadata, p.verification_sequence })
 end
 
--- ViewData begins with its field 1, the view that it asks for.
-local function next_view(data)
-  local view, shift = 0, 0
-  for i = 2, math.min(#data, 11) do
-    local byte = data:byte(i)
-    view, shift = view | (byte & 127) << shift, shift + 7
-    if byte < 128 then return view end
-  end
-end
+local function next_view(data) return decode("ViewData", data).next_view end
 
 -- What a commit's signature covers: the digest, and whose prepares the signer has seen.
 local function signed(m) return m.digest .. (m.signature and m.signature.msg:sub(65) or "") end

@@ -257,13 +257,13 @@ static int open_all(lua_State *L)
     return 0;
 }
 
-/* Runs prelude.lua, which defines the functions written in Lua. Its globals are declared before the environment becomes
+/* Runs a prelude, which defines the functions written in Lua. Its globals are declared before the environment becomes
  * strict. */
-static int run_prelude(struct tc_sandbox *box, const char *lua_dir, struct tc_error *err)
+static int run_prelude(struct tc_sandbox *box, const char *lua_dir, const char *name, struct tc_error *err)
 {
     char path[600];
     struct tc_source source;
-    snprintf(path, sizeof path, "%s/prelude.lua", lua_dir);
+    snprintf(path, sizeof path, "%s/%s", lua_dir, name);
     int rc = tc_source_read(path, &source, err);
     if (!rc) {
         const struct tc_source *before = box->source;
@@ -301,7 +301,9 @@ int tc_sandbox_open(struct tc_sandbox *box, uint64_t steps_max, size_t memory_ma
     lua_pushlightuserdata(L, NULL);
     int rc = tc_sandbox_call(box, 1, 0, err);
     if (!rc)
-        rc = run_prelude(box, lua_dir, err);
+        rc = run_prelude(box, lua_dir, "prelude.lua", err);
+    if (!rc && box->second_prelude)
+        rc = run_prelude(box, lua_dir, box->second_prelude, err);
     if (rc)
         return rc;
     lua_pushvalue(L, TC_AT_ENV);

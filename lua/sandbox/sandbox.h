@@ -73,6 +73,7 @@ struct tc_sandbox {
     const struct tc_source *source;
     const char *lua_dir;            /* borrowed: the library of scripts */
     void (*open_api)(lua_State *L); /* adds the API of the layer above to the environment at 2 */
+    const char *second_prelude;     /* set by open_api: a file of lua_dir that runs after prelude.lua; NULL: none */
     uint32_t declared_line;         /* line of the attack, scenario, cluster or reference call */
     char declared_name[TC_NAME_MAX];
     char declared_kind[16]; /* "attack", "scenario", "suite", "protocol", "cluster", "reference", "quarantine" */

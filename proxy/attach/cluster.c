@@ -210,11 +210,17 @@ const char *tc_run_node_address(void *self, uint16_t node)
                                                          : nodes->scenario->cluster.nodes[node].address;
 }
 
+/* Also a description without `sign` takes keys as its program keeps them. */
+static bool has_foreign_keys(const struct tc_run_nodes *nodes)
+{
+    return nodes->session->protocol->foreign_keys || nodes->session->protocol->is_described;
+}
+
 /* The reader of the cluster file has checked that the text has 64 hexadecimal digits. */
 static int add_public_key(struct tc_run_nodes *nodes, uint16_t node, const char *text)
 {
     uint8_t key[TC_PUBLIC_KEY_SIZE] = {0};
-    if (nodes->session->protocol->foreign_keys)
+    if (has_foreign_keys(nodes))
         return tc_keyring_add_foreign_public(nodes->session->keys, node,
                                              (struct tc_slice){(const uint8_t *)text, strlen(text)}, NULL);
     for (size_t i = 0; i < sizeof key; i++)
@@ -273,8 +279,8 @@ int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err)
         return tc_launch_keys(nodes->launch, nodes->session->keys, err);
     for (uint32_t i = 0; i < nodes->session->cluster.n; i++) {
         const struct tc_cluster_node *node = &nodes->scenario->cluster.nodes[i];
-        const int result = nodes->session->protocol->foreign_keys ? tc_run_foreign_key(nodes, node, err)
-                                                                  : add_own_key(nodes, node, err);
+        const int result =
+            has_foreign_keys(nodes) ? tc_run_foreign_key(nodes, node, err) : add_own_key(nodes, node, err);
         if (result < 0)
             return result;
     }

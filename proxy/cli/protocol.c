@@ -4,6 +4,7 @@
 
 #include "lua/config/protocol_file.h"
 #include "lua/config/protocol_schema.h"
+#include "proxy/attach/adapter.h"
 #include "proxy/attach/keys.h"
 #include "proxy/capture/calls.h"
 #include "proxy/capture/read.h"
@@ -26,6 +27,7 @@ struct side {
     bool is_lost;      /* bytes are missing, or no frame begins here */
     bool has_begun;    /* there were bytes */
     bool has_frame;
+    bool past_preamble;
 };
 
 struct trace {
@@ -38,6 +40,7 @@ struct trace {
     struct side *sides;              /* two for each slot of the capture */
     struct tc_capture_calls **calls; /* one for each, where the stream is HTTP */
     struct tc_protocol_report *report;
+    struct tc_adapter_process *adapter; /* NULL: none runs */
 };
 
 static void report_bytes(struct trace *t, const struct side *side, const char *why, struct tc_slice bytes)
@@ -62,6 +65,22 @@ static void examine_frame(struct trace *t, struct side *side, struct tc_slice fr
     }
     for (size_t i = 0; i < count; i++)
         tc_protocol_report_frame(t->report, &t->env, side->from, side->to, frames[i], &t->arena);
+}
+
+/* Takes what precedes the first frame off the side. False: more bytes are needed, or they do not fit. */
+static bool cut_preamble(struct trace *t, struct side *side, bool is_dialler)
+{
+    const struct tc_protocol *protocol = &t->protocol->base;
+    if (!protocol->preamble || side->past_preamble || side->bytes.len == 0)
+        return true;
+    const int64_t len = protocol->preamble(protocol, is_dialler, tc_bytes_slice(&side->bytes));
+    side->past_preamble = len >= 0;
+    side->is_lost = len == TC_FRAME_MALFORMED;
+    if (side->is_lost)
+        report_bytes(t, side, "`preamble` does not fit these bytes", tc_bytes_slice(&side->bytes));
+    if (len > 0)
+        tc_bytes_drop(&side->bytes, (size_t)len);
+    return len >= 0;
 }
 
 /* Takes all whole frames off the side. */
@@ -166,7 +185,8 @@ static int take_segment(void *self, const struct tc_capture_segment *segment)
         return 0;
     if (segment->bytes.len > 0 && take_bytes(t, segment, side) != 0)
         return TC_EMEMORY;
-    cut_frames(t, side);
+    if (cut_preamble(t, side, segment->from_client))
+        cut_frames(t, side);
     for (size_t i = 0; segment->closed && t->protocol->base.is_whole_connection && i < 2; i++) {
         struct side *ended = &sides[i];
         if ((ended != side && !segment->reset) || ended->bytes.len == 0)
@@ -241,6 +261,11 @@ static int open_protocol(const struct tc_arguments *a, const char *trace, struct
     if (!t->protocol)
         return tc_error_set(err, TC_EUSAGE, "expected a protocol file, found the built-in protocol '%s'",
                             protocol ? protocol->name : "");
+    if (tc_arguments_has(a, TC_OPTION_ADAPTER) && !has_cluster)
+        return tc_error_set(err, TC_EUSAGE, "--adapter: expected --cluster FILE, which names it");
+    if (tc_arguments_has(a, TC_OPTION_ADAPTER) &&
+        tc_adapter_start(&scenario.cluster, protocol, NULL, &t->adapter, err) != 0)
+        return err->code;
     return has_cluster ? use_cluster(t, &scenario, cluster != NULL, err) : 0;
 }
 
@@ -261,6 +286,7 @@ static int compare_trace(const struct tc_arguments *a, const char *path, struct 
     if (status == 0)
         status = tc_protocol_report_print(t.report) ? 0 : 1;
     free(t.report);
+    tc_adapter_stop(t.adapter);
     tc_places_free(&t.places);
     tc_keyring_free(t.env.keys);
     return status;

@@ -104,12 +104,24 @@ static int load_cluster(const struct tc_arguments *a, const char *lua_dir, struc
                               err);
 }
 
+static int apply_organisation(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err)
+{
+    if (tc_arguments_has(a, TC_OPTION_ORGANISATION))
+        snprintf(scenario->traitors_of, sizeof scenario->traitors_of, "%s", a->values[TC_OPTION_ORGANISATION]);
+    for (uint32_t i = 0; i < scenario->cluster.cluster.n; i++)
+        if (!scenario->traitors_of[0] || strcmp(scenario->cluster.nodes[i].organisation, scenario->traitors_of) == 0)
+            return 0;
+    return tc_error_set(err, TC_EUSAGE,
+                        "the traitors are to be of '%s', but no replica has that `organisation` in the cluster file",
+                        scenario->traitors_of);
+}
+
 static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, struct tc_scenario *scenario,
                          struct tc_error *err)
 {
     uint64_t replicas, clients;
     int result = load_cluster(a, lua_dir, scenario, err);
-    if (result < 0 ||
+    if (result < 0 || (result = apply_organisation(a, scenario, err)) < 0 ||
         (result = tc_arguments_u64(a, TC_OPTION_REPLICAS, scenario->cluster.cluster.n, &replicas, err)) < 0 ||
         (result = tc_arguments_u64(a, TC_OPTION_CLIENTS, scenario->load.clients, &clients, err)) < 0)
         return result;
@@ -175,10 +187,10 @@ int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct t
 
 /* The options that the command for repeating a run contains, apart from the seed. */
 static const enum tc_option_id repeated_options[] = {
-    TC_OPTION_CLUSTER,    TC_OPTION_ATTACK,     TC_OPTION_BUG,       TC_OPTION_REPLICAS, TC_OPTION_CLIENTS,
-    TC_OPTION_BEFORE,     TC_OPTION_DURING,     TC_OPTION_AFTER,     TC_OPTION_DURATION, TC_OPTION_WORLD,
-    TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM,  TC_OPTION_MAX_WAIT,
-    TC_OPTION_REQUIRE,    TC_OPTION_WAIVE,      TC_OPTION_POLL};
+    TC_OPTION_CLUSTER,    TC_OPTION_ATTACK,     TC_OPTION_BUG,       TC_OPTION_REPLICAS,    TC_OPTION_CLIENTS,
+    TC_OPTION_BEFORE,     TC_OPTION_DURING,     TC_OPTION_AFTER,     TC_OPTION_DURATION,    TC_OPTION_WORLD,
+    TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM,     TC_OPTION_MAX_WAIT,
+    TC_OPTION_REQUIRE,    TC_OPTION_WAIVE,      TC_OPTION_POLL,      TC_OPTION_ORGANISATION};
 _Static_assert(sizeof repeated_options / sizeof *repeated_options + 3 + TC_SCRIPT_ARGS_MAX + TC_OPTION_THRESHOLDS_MAX <=
                    TC_DECISIONS_OPTIONS_MAX,
                "options in a header");
@@ -288,6 +300,7 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .bug = scenario->cluster.bug,
         .repeat_with = repeat_with,
         .capture = !tc_arguments_has(a, TC_OPTION_NO_CAPTURE),
+        .starts_adapter = tc_arguments_has(a, TC_OPTION_ADAPTER),
         .verify_all = tc_arguments_has(a, TC_OPTION_VERIFY_ALL),
         .intercept = tc_arguments_has(a, TC_OPTION_INTERCEPT),
         .quiet = tc_arguments_has(a, TC_OPTION_QUIET),

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/timerfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #define ANSWER_TIMEOUT_MS  3000L
@@ -21,6 +22,7 @@
 #define SLOW_NS            UINT64_C(5000000) /* if parsing an answer takes longer than this, */
 #define REST_FACTOR        10                /* the next question waits for this multiple of the time */
 #define BACKOFF_MAX        6                 /* doublings of the period after rounds that ended with a wrong answer */
+#define GRPC_HEAD          5                 /* bytes in front of a message: a flag, and its length */
 #define LAST_ROUNDS        2                 /* the second one asks for what was not available in the first */
 
 struct node {
@@ -37,6 +39,8 @@ struct node {
     unsigned wrong; /* successive rounds that ended with a wrong answer */
     unsigned last_rounds;
     struct tc_bytes body;
+    struct tc_bytes request;          /* of a gRPC call */
+    char status[160];                 /* with which it ended, if that is an error */
     char reason[CURL_ERROR_SIZE];     /* libcurl's error text for the current question */
     char unanswered[CURL_ERROR_SIZE]; /* why the last question failed; "": it was answered */
 };
@@ -55,6 +59,7 @@ struct tc_follow {
     struct tc_follow_sink sink;
     struct tc_loop *loop;
     CURLM *multi;
+    struct curl_slist *grpc_headers;
     struct tc_loop_watch timer_watch;
     int timer_fd;
     uint64_t curl_ns; /* libcurl's timeout; TC_NEVER_NS: none */
@@ -95,7 +100,7 @@ static size_t append_body(char *bytes, size_t one, size_t len, void *self)
 {
     struct node *node = self;
     const size_t most = node->follow->config.class->answer_max(node->rpc);
-    if (node->body.len + len > most) {
+    if (node->body.len + len > most + (node->follow->config.class->request ? CURL_MAX_READ_SIZE : 0)) {
         node->is_too_long = true;
         node->body.len = 0;
         return 0; /* libcurl ends the transfer */
@@ -115,6 +120,49 @@ static void end_round(struct node *node)
         node->next_ns = now_ns + (f->config.period_ns << (node->wrong < BACKOFF_MAX ? node->wrong : BACKOFF_MAX));
 }
 
+static void report_trouble(struct node *node, const char *text)
+{
+    if (!node->has_trouble)
+        node->follow->sink.trouble(node->follow->sink.self, node->number, text);
+    node->has_trouble = true;
+}
+
+/* Makes the body of a gRPC call. False: there is none, and the reason was reported. */
+static bool set_request(struct node *node)
+{
+    struct tc_error err = {0};
+    struct tc_slice message;
+    node->request.len = 0;
+    node->status[0] = '\0';
+    const int rc = node->follow->config.class->request(node->rpc, (uint64_t)time(NULL), &message, &err);
+    if (rc != 0 && rc != TC_ENOT_FOUND) {
+        report_trouble(node, err.text);
+        node->wrong++;
+    }
+    if (rc != 0)
+        return false;
+    const uint8_t head[GRPC_HEAD] = {0, (uint8_t)(message.len >> 24), (uint8_t)(message.len >> 16),
+                                     (uint8_t)(message.len >> 8), (uint8_t)message.len};
+    return tc_bytes_append(&node->request, (struct tc_slice){head, sizeof head}) == 0 &&
+           tc_bytes_append(&node->request, message) == 0 &&
+           curl_easy_setopt(node->easy, CURLOPT_POSTFIELDSIZE, (long)node->request.len) == CURLE_OK &&
+           curl_easy_setopt(node->easy, CURLOPT_POSTFIELDS, node->request.data) == CURLE_OK;
+}
+
+/* Keeps the reason with which a gRPC call ends. */
+static size_t read_header(char *line, size_t one, size_t len, void *self)
+{
+    static const char name[] = "grpc-message: ";
+    struct node *node = self;
+    size_t kept = 0;
+    if (len < sizeof name || memcmp(line, name, sizeof name - 1) != 0)
+        return len;
+    for (size_t i = sizeof name - 1; i < len && line[i] >= ' ' && kept + 1 < sizeof node->status; i++)
+        node->status[kept++] = line[i];
+    node->status[kept] = '\0';
+    return len;
+}
+
 /* Sends the next question to the node, or ends its round if there is none. */
 static void send_question(struct node *node)
 {
@@ -128,20 +176,14 @@ static void send_question(struct node *node)
     node->body.len = 0;
     node->is_too_long = false;
     node->reason[0] = 0;
-    if (curl_easy_setopt(node->easy, CURLOPT_URL, url) != CURLE_OK ||
+    if ((node->follow->config.class->request && !set_request(node)) ||
+        curl_easy_setopt(node->easy, CURLOPT_URL, url) != CURLE_OK ||
         curl_multi_add_handle(node->follow->multi, node->easy) != CURLM_OK) {
         node->follow->config.class->unanswered(node->rpc);
         end_round(node);
         return;
     }
     node->is_asking = true;
-}
-
-static void report_trouble(struct node *node, const char *text)
-{
-    if (!node->has_trouble)
-        node->follow->sink.trouble(node->follow->sink.self, node->number, text);
-    node->has_trouble = true;
 }
 
 /* Ends a round that had no valid answer, and reports a node that has been silent for SILENT_NS. */
@@ -176,7 +218,7 @@ static void handle_failure(struct node *node, CURLcode code)
         number)
         reason = strerror((int)number); /* libcurl's text does not contain it */
     snprintf(node->unanswered, sizeof node->unanswered, "%s", reason);
-    if (is_permanent(code)) {
+    if (is_permanent(code) && !node->follow->config.class->request) { /* a node that is killed breaks a handshake */
         const bool is_untrusted = strstr(reason, "certificate problem") != NULL; /* as opposed to a wrong host name */
         snprintf(text, sizeof text, "%s: %s%s", node->base, reason,
                  is_untrusted ? "; set rpc_ca = \"FILE\" in the cluster file to the certificates that verify it" : "");
@@ -188,13 +230,13 @@ static void handle_failure(struct node *node, CURLcode code)
 
 /* Parses the answer and passes its facts to the sink. After invalid or too long answers the pauses between rounds grow,
  * because a traitor can send whatever costs most to parse. */
-static int parse_answer(struct node *node)
+static int parse_answer(struct node *node, struct tc_slice body)
 {
     const struct tc_follow *f = node->follow;
     struct tc_error err = {0};
-    char text[256];
+    char text[URL_MAX + TC_ERROR_TEXT_MAX];
     const size_t most = f->config.class->answer_max(node->rpc);
-    const int rc = f->config.class->answer(node->rpc, tc_bytes_slice(&node->body), f->sink.tell, f->sink.self, &err);
+    const int rc = f->config.class->answer(node->rpc, body, f->sink.tell, f->sink.self, &err);
     if (rc == 0) {
         node->right_ns = tc_loop_clock_ns();
         node->is_silent = false;
@@ -205,11 +247,45 @@ static int parse_answer(struct node *node)
         snprintf(text, sizeof text, "%s: expected an answer of at most %zu KiB, found a longer one", node->base,
                  most >> 10);
     else
-        snprintf(text, sizeof text, "%s: %.180s", node->base, err.text);
+        snprintf(text, sizeof text, "%s: %.400s", node->base, err.text);
     report_trouble(node, text);
     node->wrong++;
     end_failed_round(node);
     return rc;
+}
+
+/* Parses the messages of a gRPC call that are complete. False: one is wrong, and the round was ended. */
+static bool parse_messages(struct node *node)
+{
+    size_t at = 0;
+    for (size_t len; node->body.len - at >= GRPC_HEAD; at += GRPC_HEAD + len) {
+        const uint8_t *head = node->body.data + at;
+        len = (size_t)head[1] << 24 | (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
+        if (len > node->body.len - at - GRPC_HEAD)
+            break;
+        if (parse_answer(node, (struct tc_slice){head + GRPC_HEAD, len}) < 0) {
+            node->follow->config.class->unanswered(node->rpc);
+            node->body.len = 0;
+            return false;
+        }
+        node->wrong = 0;
+    }
+    tc_bytes_drop(&node->body, at);
+    return true;
+}
+
+/* A call that has lasted shows that the node was there until now. */
+static void end_call(struct node *node, CURLcode code)
+{
+    curl_off_t connected_us = 0;
+    if (!parse_messages(node))
+        return;
+    if (!node->status[0] && curl_easy_getinfo(node->easy, CURLINFO_STARTTRANSFER_TIME_T, &connected_us) == CURLE_OK &&
+        connected_us > 0)
+        node->right_ns = tc_loop_clock_ns();
+    if (code == CURLE_OK)
+        snprintf(node->reason, sizeof node->reason, "the call ended%s%s", node->status[0] ? ": " : "", node->status);
+    handle_failure(node, code);
 }
 
 static void handle_end(struct node *node, CURLcode code)
@@ -217,11 +293,15 @@ static void handle_end(struct node *node, CURLcode code)
     const struct tc_follow *f = node->follow;
     const uint64_t began_ns = tc_loop_clock_ns();
     node->is_asking = false;
+    if (f->config.class->request) {
+        end_call(node, code);
+        return;
+    }
     if (code != CURLE_OK && !node->is_too_long) {
         handle_failure(node, code);
         return;
     }
-    if (parse_answer(node) < 0)
+    if (parse_answer(node, tc_bytes_slice(&node->body)) < 0)
         return;
     const struct tc_rpc_identity *identity = f->config.class->identity(node->rpc);
     if (!node->is_identified && identity->network[0]) {
@@ -249,6 +329,11 @@ static void run_transfers(struct tc_follow *f)
         if (node)
             handle_end(node, code);
     }
+    for (uint32_t i = 0; f->config.class->request && i < f->count; i++)
+        if (f->nodes[i].is_asking && !parse_messages(&f->nodes[i])) {
+            curl_multi_remove_handle(f->multi, f->nodes[i].easy);
+            f->nodes[i].is_asking = false;
+        }
     const uint64_t now_ns = tc_loop_clock_ns();
     for (uint32_t i = 0; i < f->count; i++)
         if (!f->nodes[i].is_asking && f->nodes[i].next_ns <= now_ns)
@@ -368,6 +453,34 @@ static curl_socket_t open_socket(void *self, curlsocktype purpose, struct curl_s
     return fd < 0 ? CURL_SOCKET_BAD : fd;
 }
 
+/* For a call that lasts. */
+static bool set_grpc(struct tc_follow *f, struct node *node)
+{
+    struct tc_slice pem = {NULL, 0};
+    char address[sizeof node->base];
+    const bool is_tls = f->config.identity && f->config.identity(f->config.address_self, node->number, &pem);
+    struct curl_blob blob = {(void *)(uintptr_t)pem.data, pem.len, CURL_BLOB_COPY};
+    if (!f->grpc_headers)
+        f->grpc_headers = curl_slist_append(curl_slist_append(NULL, "content-type: application/grpc"), "te: trailers");
+    bool set = curl_easy_setopt(node->easy, CURLOPT_HTTPHEADER, f->grpc_headers) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_HTTP_VERSION,
+                            (long)(is_tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE)) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_TIMEOUT_MS, 0L) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_HEADERFUNCTION, read_header) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_HEADERDATA, node) == CURLE_OK;
+    if (!is_tls)
+        return set;
+    snprintf(address, sizeof address, "%s", strstr(node->base, "://") + 3);
+    snprintf(node->base, sizeof node->base, "https://%s", address);
+    set &= curl_easy_setopt(node->easy, CURLOPT_SSLCERT_BLOB, &blob) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_SSLKEY_BLOB, &blob) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_SSL_VERIFYPEER, 0L) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_SSL_VERIFYHOST, 0L) == CURLE_OK;
+    set &= curl_easy_setopt(node->easy, CURLOPT_CAINFO, NULL) == CURLE_OK; /* else they are read for each connection */
+    return set;
+}
+
 static int open_node(struct tc_follow *f, uint16_t number, const char *address, struct tc_error *err)
 {
     struct node *node = &f->nodes[f->count];
@@ -401,6 +514,8 @@ static int open_node(struct tc_follow *f, uint16_t number, const char *address, 
     set &= curl_easy_setopt(node->easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK;
     set &= curl_easy_setopt(node->easy, CURLOPT_TIMEOUT_MS, ANSWER_TIMEOUT_MS) == CURLE_OK;
     set &= curl_easy_setopt(node->easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS) == CURLE_OK;
+    if (f->config.class->request)
+        set &= set_grpc(f, node);
     return set ? 0 : tc_error_set(err, TC_EIO, "libcurl lacks an option that is needed to ask nodes");
 }
 
@@ -462,9 +577,13 @@ void tc_follow_last_round(struct tc_follow *f)
 
 bool tc_follow_busy(const struct tc_follow *f)
 {
-    for (uint32_t i = 0; i < f->count; i++)
-        if (f->nodes[i].is_asking || (f->is_ending && f->nodes[i].last_rounds > 0))
+    for (uint32_t i = 0; i < f->count; i++) {
+        const struct node *node = &f->nodes[i];
+        /* A call that works has nothing left to ask. */
+        const bool is_following = f->config.class->request && node->is_asking && !node->is_silent;
+        if (!is_following && (node->is_asking || (f->is_ending && node->last_rounds > 0)))
             return true;
+    }
     return false;
 }
 
@@ -500,6 +619,7 @@ void tc_follow_free(struct tc_follow *f)
         curl_share_cleanup(node->connections);
         f->config.class->destroy(node->rpc);
         tc_bytes_free(&node->body);
+        tc_bytes_free(&node->request);
     }
     if (f->multi) {
         curl_multi_cleanup(f->multi);
@@ -514,6 +634,7 @@ void tc_follow_free(struct tc_follow *f)
     tc_loop_remove(f->loop, &f->timer_watch);
     if (f->timer_fd >= 0)
         close(f->timer_fd);
+    curl_slist_free_all(f->grpc_headers);
     free(f->nodes);
     free(f);
 }

@@ -2,7 +2,9 @@
  * tc_rpc_class the questions and answers. Each node is asked in rounds, period_ns apart. Nothing blocks, and a faulty
  * node cannot exhaust resources: it has one connection, answers of at most answer_max bytes, a tenth of the time for
  * parsing its answers, and growing pauses after invalid ones. A node that does not answer is asked again in the next
- * round, over a new connection. */
+ * round, over a new connection.
+ *
+ * A class with `request` has one gRPC call for each node instead, which lasts and is made again when it ends. */
 #ifndef TC_FOLLOW_H
 #define TC_FOLLOW_H
 
@@ -18,7 +20,10 @@ struct tc_follow_config {
     const char *(*address)(void *self, uint16_t); /* host:port or URL of a replica's RPC; NULL or "": it has none */
     /* A non-blocking TCP socket for the connection to a replica's RPC, or -1; NULL: an ordinary one. */
     int (*socket)(void *self, uint16_t node, const struct tc_endpoint *address);
-    void *address_self; /* of both */
+    /* Of gRPC calls: the certificate chain and key, as PEM, with which to dial the replica over TLS. Its own
+     * certificate is not verified. False, or NULL: no TLS. */
+    bool (*identity)(void *self, uint16_t node, struct tc_slice *pem);
+    void *address_self; /* of all three */
     bool from_start;    /* as tc_rpc_class.create */
     uint64_t period_ns; /* between two rounds of one node */
     const char *ca;     /* file of certificates (PEM) that verify https answers; NULL or "": the system's */

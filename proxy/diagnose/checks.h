@@ -85,12 +85,14 @@ void tc_run_past_observe(struct tc_run_checks *checks, const struct tc_observati
 
 /* ---- description.c ---- */
 
-#define TC_RUN_DESCRIPTION_MAX 400 /* bytes, with the NUL */
+#define TC_RUN_DESCRIPTION_MAX 512 /* bytes, with the NUL */
 
 /* Begins to audit the messages of a described protocol. Call it before the first message. */
 void tc_run_description_open(const struct tc_run_checks *checks);
 /* What is wrong with the description, as far as the run's messages show; NULL: nothing, or the protocol is built in. */
 const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX]);
+/* The first failure of a function of the description, or of the adapter; NULL: none failed. */
+const char *tc_run_description_failure(const struct tc_run_checks *checks);
 
 /* ---- attack_needs.c ---- */
 

@@ -115,7 +115,7 @@ static const char *find_wrong_item(const struct tc_described *p, uint32_t row, e
     else if (reading->sample[0])
         snprintf(rest, size, "expected a whole number, found %s: give a function that returns one", reading->sample);
     else if (term.kind == TC_TERM_FUNCTION)
-        snprintf(rest, size, "the function failed: %s", p->error.text);
+        snprintf(text, TC_UNREAD_SIZE, "%s", p->error.code ? p->error.text : p->last.text);
     else if (item == TC_ITEM_VIEW)
         snprintf(rest, size, "the first messages lacked '%s', and have another number that may be the view", field);
     else
@@ -162,13 +162,14 @@ static const char *find_no_match(const struct tc_described *p, char text[static 
     if (d->says_count == 0 || p->audits[0].messages < UNDESCRIBED_MIN)
         return NULL;
     const char *field = get_missing_name(&d->type.path, &p->type);
-    if (p->type.read == 0 && p->type.absent > 0)
+    if (p->type.read == 0 && d->type.kind == TC_TERM_FUNCTION)
+        snprintf(text, TC_UNREAD_SIZE, "type: the function returned nothing for any message");
+    else if (p->type.read == 0 && p->type.absent > 0)
         snprintf(text, TC_UNREAD_SIZE, "type: no message has a field '%s': %s", field,
                  make_hint(field, p->type.names).text);
     else
-        snprintf(
-            text, TC_UNREAD_SIZE, "none of %" PRIu64 " messages matches a row of `says`: %s", p->audits[0].messages,
-            d->type.kind == TC_TERM_FUNCTION ? "`type` must name a field" : make_hint(d->says[0].key, p->strays).text);
+        snprintf(text, TC_UNREAD_SIZE, "none of %" PRIu64 " messages matches a row of `says`: %s",
+                 p->audits[0].messages, make_hint(d->says[0].key, p->strays).text);
     return text;
 }
 
@@ -207,7 +208,16 @@ static const char *find_unread(const struct tc_described *p, bool is_early, char
 
 const char *tc_run_described_unread(const struct tc_described *protocol, char text[static TC_UNREAD_SIZE])
 {
-    return find_unread(protocol, false, text);
+    if (protocol->failure.code == 0)
+        return find_unread(protocol, false, text);
+    snprintf(text, TC_UNREAD_SIZE, "%s", protocol->failure.text);
+    return text;
+}
+
+const char *tc_run_description_failure(const struct tc_run_checks *checks)
+{
+    const struct tc_described *p = tc_described_of(checks->session->protocol);
+    return p && p->error.code ? p->error.text : NULL;
 }
 
 const char *tc_run_omitted_view(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
@@ -265,8 +275,6 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
     const struct tc_described *p = tc_described_of(checks->session->protocol);
     if (!p)
         return NULL;
-    if (p->error.code)
-        return p->error.text;
     if ((checks->session->script && find_unread(p, true, text)) || find_wrong_row(p, text))
         return text;
     /* A capture may be of an attack. */

@@ -5,6 +5,7 @@
 #include "network.h"
 #include "proxy/attach/intercept.h"
 #include "proxy/attach/lab.h"
+#include "proxy/attach/query.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/cluster/follow.h"
 
@@ -15,9 +16,17 @@
 #define PERIOD_NS        UINT64_C(100000000) /* period of queries if they are the only source of decisions */
 #define PERIOD_BESIDE_NS UINT64_C(400000000) /* period if the output of every node is read as well */
 
+/* Decisions come as the answers of one gRPC call, at the replica's own address unless `rpc` names another. */
+static bool is_called(const struct tc_run_nodes *nodes)
+{
+    return nodes->driver->rpc && nodes->driver->rpc->request;
+}
+
 static const char *find_address(void *self, uint16_t node)
 {
     const struct tc_run_nodes *nodes = self;
+    if (is_called(nodes) && !nodes->scenario->cluster.nodes[node].rpc[0])
+        return tc_run_node_address(self, node);
     if (tc_run_lab_is_made(nodes->lab))
         return tc_run_lab_rpc(nodes->lab, node);
     return nodes->launch ? tc_launch_rpc(nodes->launch, node) : nodes->scenario->cluster.nodes[node].rpc;
@@ -160,6 +169,8 @@ const char *tc_run_left_out(const struct tc_run_checks *checks, char text[static
 static void report_trouble(void *self, uint16_t node, const char *text)
 {
     const struct tc_run_checks *checks = self;
+    if (is_called(checks->nodes) && checks->session->judge)
+        tc_judge_executions_partial(checks->session->judge);
     if (!checks->silent)
         fprintf(stderr, "turncoat: rpc of replica %u: %s\n", node, text);
 }
@@ -170,17 +181,24 @@ static void report_trouble(void *self, uint16_t node, const char *text)
 static void handle_silence(void *self, uint16_t node, bool ended)
 {
     struct tc_run_checks *checks = self;
-    char text[96];
+    char text[TC_UNREAD_SIZE];
+    if (is_called(checks->nodes) && tc_nodeset_has(&checks->reading.faults.liveness, node))
+        return; /* it is down, and the next call begins where the last one ended */
+    const char *why = tc_follow_unanswered(checks->follow, node);
     const bool answered = checks->links && tc_run_network(checks)->identities[node];
     if (answered || ended)
         tc_nodeset_add(&checks->lacking, node);
     if (is_output_read(checks, node))
         return;
-    snprintf(text, sizeof text, "replica %u %s over RPC", node, answered ? "no longer answered" : "never answered");
+    if (is_called(checks->nodes))
+        snprintf(text, sizeof text, "the decisions of replica %u are not known: %s", node,
+                 why[0] ? why : "its answers were not read");
+    else
+        snprintf(text, sizeof text, "replica %u %s over RPC", node, answered ? "no longer answered" : "never answered");
     tc_judge_executions_partial(checks->session->judge);
     if (ended)
         tc_judge_unsure(checks->session->judge, text);
-    else
+    else if (!is_called(checks->nodes))
         report_trouble(self, node,
                        answered ? "no answer for a second; decisions are taken from the wire, too"
                                 : "no answer yet; decisions are taken from the wire, too");
@@ -206,7 +224,9 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
         .env = &checks->session->env,
         .address = find_address,
         .address_self = checks->nodes,
-        .from_start = checks->scenario->cluster.start,
+        .from_start =
+            checks->scenario->cluster.start || (is_called(checks->nodes) && tc_run_has_commands(checks->nodes)),
+        .identity = tc_run_query_identity,
         .socket = tc_run_lab_is_made(checks->nodes->lab) ? tc_run_lab_socket : NULL,
         .period_ns = is_all_output_read(checks) ? PERIOD_BESIDE_NS : PERIOD_NS,
     };
@@ -217,6 +237,8 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
         tc_run_network(checks)->bypass = tc_run_bypass_new(checks->session->cluster.n);
     if (can_bypass && !tc_run_network(checks)->bypass)
         return tc_error_set(err, TC_EMEMORY, "no memory for the connections of %u nodes", checks->session->cluster.n);
+    if (is_called(checks->nodes) && tc_run_query_open(checks->nodes, err) != 0)
+        return err->code;
     const int rc = tc_follow_open(&config, loop, &sink, &checks->follow, err);
     return rc < 0 && checks->scenario->cluster.path[0] ? tc_error_wrap(err, "%s", checks->scenario->cluster.path) : rc;
 }
@@ -238,6 +260,7 @@ static void close_feed(void *self)
     struct tc_run_checks *checks = self;
     tc_follow_free(checks->follow);
     checks->follow = NULL;
+    tc_run_query_close(checks->nodes);
     if (!checks->links)
         return;
     struct tc_run_network *network = tc_run_network(checks);

@@ -76,6 +76,8 @@ static const char *find_cause(const struct tc_run_checks *checks, uint16_t node,
         return NULL;
     if (cause)
         return cause;
+    if (d && d->endpoint_type)
+        return p->error.code ? p->error.text : "the call for its decisions brought none";
     if (given->rpc[0] && checks->nodes->driver->rpc)
         return "its `rpc` address lists no new one: check the address, and what it answers";
     if (!has_others)
@@ -92,7 +94,7 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
     if (!checks->nodes->world->has_processes || checks->scenario->cluster.start)
         return NULL;
     if (p && p->decided_error.code) {
-        snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.220s", p->decided_error.text);
+        snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.480s", p->decided_error.text);
         return text;
     }
     for (uint32_t node = 0; node < checks->session->cluster.n; node++) {

@@ -54,6 +54,9 @@ static void check_message(struct tc_run_checks *checks, const struct tc_describe
     const uint32_t before = p->description->frame.before;
     const struct tc_slice front = {m->frame.data, before < m->frame.len ? before : 0};
     const size_t bucket = front.len > 0 ? tc_random_fold_bytes(1, front) % TC_UNREAD_BUCKETS : 0;
+    if (tc_described_failure(m) && !u->why[0])
+        snprintf(u->why, sizeof u->why, "a message of replica %u was forwarded unread: %s", m->from,
+                 tc_described_failure(m));
     if (m->decoded) {
         u->buckets[bucket].decoded += m->statement_count > 0 && m->statements[0].type > 0;
         return;
@@ -86,10 +89,15 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
     } else if (m && !m->touched && observation->message.sent && is_genuine(checks, m->from, m->to)) {
         check_message(checks, p, m);
     } else if (!m && !observation->is_gap && !u->why[0] && is_genuine(checks, observation->node, observation->peer)) {
-        snprintf(u->why, sizeof u->why,
-                 "what replica %u sends to replica %u is not read since %.1f s: a message is longer than 64 MiB, or "
-                 "`frame` does not fit its bytes ('turncoat protocol --trace' shows them)",
-                 observation->node, observation->peer, (double)observation->time_ns / 1e9);
+        if (p->frame_error.code)
+            snprintf(u->why, sizeof u->why, "what replica %u sends to replica %u is forwarded unread: %s",
+                     observation->node, observation->peer, p->frame_error.text);
+        else
+            snprintf(
+                u->why, sizeof u->why,
+                "what replica %u sends to replica %u is not read since %.1f s: a message is longer than 64 MiB, or "
+                "`frame` does not fit its bytes ('turncoat protocol --trace' shows them)",
+                observation->node, observation->peer, (double)observation->time_ns / 1e9);
     }
 }
 

@@ -5,7 +5,7 @@
 
 #include "injectors/network.h"
 
-#define TC_UNREAD_SIZE    256 /* bytes of a reason, with the NUL */
+#define TC_UNREAD_SIZE    512 /* bytes of a reason, with the NUL */
 #define TC_UNREAD_RECENT  16
 #define TC_UNREAD_BUCKETS 64
 

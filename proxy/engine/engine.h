@@ -149,6 +149,7 @@ struct tc_engine_config {
     const struct tc_protocol *protocol;
     struct tc_protocol_env env; /* its pointers must stay valid as long as the engine */
     struct tc_engine_transport transport;
+    struct tc_exporter exporter;      /* of links whose TLS the world ends; `read` NULL: there are none */
     const struct tc_handler *handler; /* NULL: no script */
     struct tc_ledger *ledger;         /* shared with the script layer, which signs through it; NULL without a script */
     uint64_t seed;

@@ -42,6 +42,7 @@ struct tc_lane {
     bool gap_unreported; /* … and it is not reported yet, because the connecting node is unknown */
     bool replied;        /* capture: the connecting node, still unknown, received a reply */
     bool raw;            /* no longer split into frames */
+    bool past_preamble;  /* what follows are frames */
     bool first_seen;     /* the first frame was handled */
     bool stopped;        /* TC_ACT_STOP_READ is in force on its source */
     bool eof;            /* its source sent FIN */

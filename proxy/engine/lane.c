@@ -43,10 +43,23 @@ static struct tc_slice take_input(struct tc_engine *e, struct tc_lane *lane)
     return bytes;
 }
 
-static int64_t measure_frame(struct tc_engine *e, struct tc_slice in)
+/* The length of the preamble, which is measured like a frame. If there is none, that of the first frame. */
+static int64_t measure_preamble(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_slice in)
+{
+    const int64_t len = e->protocol->preamble(e->protocol, (conn & 1) == 0, in);
+    lane->past_preamble = len == 0;
+    return len == 0 ? e->protocol->frame(e->protocol, in) : len == TC_PREAMBLE_PARTIAL ? TC_FRAME_PARTIAL : len;
+}
+
+static bool awaits_preamble(const struct tc_engine *e, const struct tc_lane *lane)
+{
+    return e->protocol->preamble && !lane->past_preamble;
+}
+
+static int64_t measure_frame(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_slice in)
 {
     const size_t most = tc_protocol_frame_max(e->protocol);
-    int64_t len = e->protocol->frame(e->protocol, in);
+    int64_t len = awaits_preamble(e, lane) ? measure_preamble(e, conn, lane, in) : e->protocol->frame(e->protocol, in);
     if (len > (int64_t)in.len || len > (int64_t)most || (len == TC_FRAME_PARTIAL && in.len >= most))
         return TC_FRAME_MALFORMED;
     return len < 0 ? TC_FRAME_MALFORMED : len;
@@ -99,7 +112,7 @@ static bool complete_frame(struct tc_engine *e, uint32_t conn, struct tc_slice *
         if (append_input(e, lane, (struct tc_slice){rest->data + taken, take}))
             return false;
         taken += take;
-        int64_t len = measure_frame(e, (struct tc_slice){lane->in, lane->in_len});
+        int64_t len = measure_frame(e, conn, lane, (struct tc_slice){lane->in, lane->in_len});
         if (len == TC_FRAME_PARTIAL)
             continue;
         /* The frame would end within bytes that were reported as incomplete before: malformed. */
@@ -135,6 +148,11 @@ static void handle_frame(struct tc_engine *e, uint32_t conn, struct tc_lane *lan
 {
     struct tc_slice *frames;
     size_t count;
+    if (awaits_preamble(e, lane)) {
+        lane->past_preamble = true;
+        forward_raw(e, conn, frame);
+        return;
+    }
     if (!e->protocol->split || !e->protocol->split(e->protocol, frame, &e->arena, &frames, &count)) {
         tc_engine_message(e, conn, lane, frame);
         return;
@@ -155,13 +173,14 @@ static void handle_frames(struct tc_engine *e, uint32_t conn, struct tc_slice re
     if (!lane->raw && lane->in_len > 0 && rest.len > 0 && complete_frame(e, conn, &rest, &frame))
         handle_frame(e, conn, lane, frame);
     while ((lane = tc_engine_lane(e, conn)) && rest.len > 0) {
+        lane->past_preamble |= lane->lost;
         if (lane->lost && !tc_engine_resynchronise(e, lane, rest))
             return;
         if (lane->raw) {
             forward_raw(e, conn, rest);
             return;
         }
-        int64_t len = measure_frame(e, rest);
+        int64_t len = measure_frame(e, conn, lane, rest);
         if (len == TC_FRAME_PARTIAL) {
             append_input(e, lane, rest);
             return;

@@ -13,7 +13,9 @@ static inline void decode_or_default(struct tc_engine *e, const struct tc_lane *
     m->from = lane->from; /* the sending node: distinguishes a signer's own message from a relayed one */
     int rc = tc_protocol_decode(e->protocol, &e->config.env, frame, arena, m);
     if (rc) {
+        const void *parts = m->parts; /* they may tell why */
         memset(m, 0, sizeof *m);
+        m->parts = parts;
         m->sender = TC_NODE_NONE;
         m->type = "other";
         if (rc == TC_ELIMIT)
@@ -273,6 +275,19 @@ static bool handle_first_frame(struct tc_engine *e, uint32_t conn, struct tc_lan
     return hello;
 }
 
+/* Forwards a message that is bound to its TLS session as its sender would have sent it on the other one. True: it was
+ * one. */
+static bool forward_rebound(struct tc_engine *e, uint32_t conn, struct tc_message *m)
+{
+    struct tc_exporter exporter = e->config.exporter;
+    exporter.came = conn;
+    exporter.goes = TC_CONN_PEER(conn);
+    if (!exporter.read || !e->protocol->rebind(e->protocol, &e->config.env, m, &exporter, &e->arena, &m->frame))
+        return false;
+    tc_engine_forward_message(e, conn, m);
+    return true;
+}
+
 static bool has_message_handler(const struct tc_engine *e, enum tc_call_kind call, const struct tc_message *m)
 {
     return tc_engine_wants(e, call) && (e->handler->kinds >> get_kind(m) & 1u);
@@ -290,6 +305,8 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
     }
     e->stats.undecodable += !m->decoded && lane->shows != TC_SHOWS_DELIVERED;
     if (!lane->first_seen && handle_first_frame(e, conn, lane, m))
+        return;
+    if (e->protocol->rebind && forward_rebound(e, conn, m))
         return;
     if (e->protocol->gather)
         m = tc_engine_gather(e, conn, m);

@@ -178,6 +178,10 @@ void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_stat
  * output has reported already is not repeated; a contradiction is noted. */
 void tc_live_tell_fact(struct tc_live *live, const struct tc_observation *observation);
 
+/* Keying material of the TLS session that turncoat has on this connection of the engine. False: it has none. */
+bool tc_live_export(struct tc_live *live, uint32_t conn, const char *label, struct tc_slice context, uint8_t *out,
+                    size_t len);
+
 /* Nanoseconds since tc_live_open. */
 uint64_t tc_live_now_ns(const struct tc_live *live);
 

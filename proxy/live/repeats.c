@@ -16,7 +16,7 @@ static struct history {
     uint32_t incarnation;
     uint64_t latest;
     struct execution kept[KEPT]; /* indexed by sequence modulo KEPT */
-} *histories[TC_REPLICAS_MAX];
+} * histories[TC_REPLICAS_MAX];
 
 static bool is_same_value(const struct tc_value *a, const struct tc_value *b)
 {

@@ -226,3 +226,10 @@ void tc_live_tls_end(struct tc_live_conn *conn)
     tc_tls_end(conn->tls, get_side(conn));
     send_output(conn);
 }
+
+bool tc_live_export(struct tc_live *live, uint32_t conn, const char *label, struct tc_slice context, uint8_t *out,
+                    size_t len)
+{
+    const struct tc_live_conn *found = tc_live_conn(live, conn);
+    return found && found->tls && tc_tls_export(found->tls, get_side(found), label, context, out, len) == 0;
+}

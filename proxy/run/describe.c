@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define KEY_FILE "replica-%u.pub"
@@ -91,6 +92,19 @@ static void add_powers(struct tc_buf *t, const struct tc_cluster *c)
         tc_buf_format(t, "%s%" PRIu64 "%s", i ? ", " : "  powers = { ", c->powers[i], i + 1 == c->n ? " },\n" : "");
 }
 
+/* For 'turncoat check --adapter'. */
+static void add_adapter(struct tc_buf *t, const struct tc_cluster_spec *spec)
+{
+    char directory[TC_PATH_MAX], whole[PATH_MAX];
+    tc_run_resolve_path(spec->path, spec->adapter.directory[0] ? spec->adapter.directory : ".", directory);
+    if (!spec->adapter.start[0] || !realpath(directory, whole))
+        return;
+    tc_buf_format(t, "  adapter = { deadline = %.9g", (double)spec->adapter.deadline_ns / 1e9);
+    add_field(t, "start", spec->adapter.start);
+    add_field(t, "directory", whole);
+    tc_buf_add(t, " },\n");
+}
+
 static void add_cluster(struct tc_buf *t, struct tc_run *run)
 {
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
@@ -115,6 +129,7 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
     if (c->waits_for_work)
         tc_buf_add(t, "  idles = true,\n");
     add_powers(t, c);
+    add_adapter(t, spec);
     tc_buf_add(t, "  replicas = {\n");
     for (uint32_t i = 0; i < c->n; i++)
         add_replica(t, run, (uint16_t)i);

@@ -144,6 +144,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_add_note(info, describe_silences(run, info->duration_ns, silent));
     tc_run_add_note(info, tc_run_unused_models(run, unused));
     tc_run_add_note(info, tc_run_tls_note(&run->nodes));
+    tc_run_add_note(info, tc_run_description_failure(&run->checks));
     if (!run->session.script)
         tc_run_add_note(info, tc_run_description_fault(&run->checks, description));
     if (run->world->add_notes)

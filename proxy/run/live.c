@@ -65,9 +65,16 @@ static int open_cluster(struct tc_run *run, struct tc_error *err)
     return result;
 }
 
+static bool export_keys(void *self, uint32_t conn, const char *label, struct tc_slice context, uint8_t *out, size_t len)
+{
+    const struct tc_run *run = self;
+    return tc_live_export(run->nodes.live, conn, label, context, out, len);
+}
+
 static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 {
     config->links_certain = tc_run_lab_is_separate(run->nodes.lab);
+    config->exporter = (struct tc_exporter){.self = run, .read = export_keys};
     config->show_plain = run->request->capture;
     config->can_dial_late = !tc_run_tls_identities(&run->nodes); /* the dialler's handshake needs the other's */
     config->broadcasts = false;

@@ -1,6 +1,7 @@
 /* One run from scenario to verdict. Components are opened in the order in which data passes through them, and closed in
  * reverse. */
 #include "internal.h"
+#include "proxy/attach/adapter.h"
 #include "proxy/attach/keys.h"
 #include "proxy/attach/settings.h"
 #include "proxy/attach/tls.h"
@@ -40,6 +41,7 @@ static int configure_calls(void *self, struct tc_transport_config *config, struc
 {
     const struct tc_run_nodes *nodes = self;
     config->http = &tc_described_of(nodes->session->protocol)->description->http;
+    config->protocol = nodes->session->protocol;
     return 0;
 }
 
@@ -139,6 +141,16 @@ static const char *format_directory_name(const struct tc_run *run, char buffer[s
     return buffer;
 }
 
+/* A capture's cluster file may be of a run directory that came from elsewhere: its command is run only on request. */
+static int start_adapter(struct tc_run *run, struct tc_error *err)
+{
+    char log[sizeof run->dir + 16];
+    if (!run->request->world->has_processes && !run->request->starts_adapter)
+        return 0;
+    snprintf(log, sizeof log, "%s/adapter.log", run->dir);
+    return tc_adapter_start(&run->scenario->cluster, run->session.protocol, log, &run->nodes.adapter, err);
+}
+
 static int open_run(struct tc_run *run, struct tc_error *err)
 {
     char name[TC_NAME_MAX + 16];
@@ -152,6 +164,8 @@ static int open_run(struct tc_run *run, struct tc_error *err)
         result = request->dir ? tc_recorder_open_at(request->dir, run->dir, &run->recorder, err)
                               : tc_recorder_open(request->out_dir, format_directory_name(run, name), request->seed,
                                                  run->dir, &run->recorder, err);
+    if (result == 0)
+        result = start_adapter(run, err);
     if (result == 0)
         result = tc_session_begin(&run->session, err);
     return result == 0 ? run->world->open(run, err) : result;
@@ -167,6 +181,7 @@ static void close_run(struct tc_run *run)
     tc_run_attack_close(run);
     tc_recorder_free(run->recorder);
     tc_session_close(&run->session);
+    tc_adapter_stop(run->nodes.adapter);
     free(run->nodes.listeners);
 }
 

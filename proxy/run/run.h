@@ -38,6 +38,7 @@ struct tc_run_request {
     bool is_repetition;    /* `turncoat replay`, also if it runs the scenario's attack in place of `replay` */
     bool ed25519;          /* Ed25519 signatures also in a world that has the keyed hash */
     bool intercept;        /* the replicas run already, and dial each other */
+    bool starts_adapter;   /* also where no replica is started or reached */
     bool capture, verify_all, quiet, verbose, color;
     bool terminal;             /* standard output is a terminal: show a progress line */
     bool judge;                /* false: decode and count only (proxy --observe messages) */

@@ -110,12 +110,16 @@ int tc_session_script(struct tc_session *s, struct tc_script **out, struct tc_er
     const char *args[TC_SCRIPT_ARGS_MAX];
     for (uint32_t i = 0; i < scenario->arg_count; i++)
         args[i] = scenario->args[i];
+    for (uint32_t i = 0; i < s->cluster.n; i++)
+        s->organisations[i] = scenario->cluster.nodes[i].organisation;
     const struct tc_script_config config = {.path = s->attack_path,
                                             .lua_dir = s->config.lua_dir,
                                             .protocol = s->protocol,
                                             .env = s->env,
                                             .ledger = s->ledger,
                                             .seed = s->config.seed,
+                                            .organisations = s->organisations,
+                                            .traitors_of = scenario->traitors_of,
                                             .args = args,
                                             .arg_count = scenario->arg_count};
     return tc_script_load(&config, out, err);

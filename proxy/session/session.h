@@ -53,8 +53,9 @@ struct tc_session {
     struct tc_cluster cluster; /* with defaults for missing values */
     struct tc_protocol_env env;
     struct tc_keyring *keys;
-    struct tc_powers *powers;      /* NULL: every replica has one vote */
-    char attack_path[TC_PATH_MAX]; /* the script's file; "": no script */
+    struct tc_powers *powers;                   /* NULL: every replica has one vote */
+    char attack_path[TC_PATH_MAX];              /* the script's file; "": no script */
+    const char *organisations[TC_REPLICAS_MAX]; /* for the script; they point into the scenario */
     struct tc_ledger own_ledger, *ledger;
     struct tc_script *script;
     struct tc_adversary *adversary;

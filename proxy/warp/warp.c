@@ -111,10 +111,15 @@ static int draw_bytes(unsigned char *bytes, int size)
     return getrandom(bytes, (size_t)size, 0) == size;
 }
 
+static int is_seeded(void)
+{
+    return 1;
+}
+
 /* OpenSSL's own generator mixes in addresses, which differ from run to run in the host. */
 static void seed_openssl(void)
 {
-    static const RAND_METHOD method = {.bytes = draw_bytes, .pseudorand = draw_bytes};
+    static const RAND_METHOD method = {.bytes = draw_bytes, .pseudorand = draw_bytes, .status = is_seeded};
     RAND_set_rand_method(&method);
 }
 

@@ -22,7 +22,9 @@ typedef int tc_parse_line_fn(const struct tc_protocol *protocol, struct tc_slice
                              struct tc_observation *out, struct tc_error *err);
 
 struct tc_driver {
-    tc_parse_line_fn *parse_line;               /* NULL: the nodes' output is not parsed */
+    tc_parse_line_fn *parse_line; /* NULL: the nodes' output is not parsed */
+    /* The next observation of the line that was parsed last. False: there is none. NULL: a line has one at most. */
+    bool (*next_of_line)(const struct tc_protocol *protocol, struct tc_observation *out);
     const struct tc_launcher_class *launcher;   /* NULL: the nodes are `turncoat replica` */
     const struct tc_homes_class *homes;         /* NULL: the nodes have no home directories */
     const struct tc_rpc_class *rpc;             /* NULL: nodes have no RPC */

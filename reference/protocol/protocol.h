@@ -14,8 +14,9 @@
 #include "proxy/base/types.h"
 #include "transport.h"
 
-#define TC_FRAME_PARTIAL   0
-#define TC_FRAME_MALFORMED (-1)
+#define TC_FRAME_PARTIAL    0
+#define TC_FRAME_MALFORMED  (-1)
+#define TC_PREAMBLE_PARTIAL (-2)
 
 /* Consequence of a message lost on a link while the connection stays open. */
 enum tc_loss {
@@ -143,6 +144,14 @@ struct tc_justifier_ops {
     void (*destroy)(struct tc_justifier *j);
 };
 
+/* Keying material of the TLS sessions of a connection (RFC 5705). `read` writes `len` bytes for the session on which a
+ * message came, or for that on which it is forwarded. False: the connection has no such session. */
+struct tc_exporter {
+    void *self;
+    bool (*read)(void *self, uint32_t conn, const char *label, struct tc_slice context, uint8_t *out, size_t len);
+    uint32_t came, goes; /* `conn` of the two sessions */
+};
+
 struct tc_protocol {
     const char *name;    /* "pbft" */
     const char *summary; /* one line for `turncoat list` */
@@ -168,6 +177,20 @@ struct tc_protocol {
      * TC_FRAME_MALFORMED if no frame can begin with these bytes or it would exceed tc_protocol_frame_max. Reads only
      * `in`. */
     int64_t (*frame)(const struct tc_protocol *self, struct tc_slice in);
+
+    /* The bytes at the start of one direction of a connection that are no frame: their number, which may be 0;
+     * TC_PREAMBLE_PARTIAL if more bytes are needed; TC_FRAME_MALFORMED. NULL: there are none. */
+    int64_t (*preamble)(const struct tc_protocol *self, bool is_dialler, struct tc_slice in);
+
+    /* For a message that is bound to its TLS session: the frame, in `arena`, that its sender would have sent on the
+     * session on which it is forwarded. That makes no node a traitor, and no script sees the message. False: it is no
+     * such message. NULL: there are none. */
+    bool (*rebind)(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
+                   const struct tc_exporter *exporter, struct tc_arena *arena, struct tc_slice *frame);
+
+    /* Why the latest call that returned TC_ESCRIPT failed: a function or program of the user's did. NULL (this field):
+     * none returns that. */
+    const char *(*failure)(const struct tc_protocol *self);
 
     /* Decodes one complete frame. On success fills envelope, sender, type, statements and `decoded` (frame is set,
      * from/to/conn/key/occurrence are left alone); memory is from `arena` or borrowed from `frame`. TC_EMALFORMED if it

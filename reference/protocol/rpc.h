@@ -53,6 +53,10 @@ struct tc_rpc_class {
     /* Writes the path and query of the next GET request. False: the round is over; the next call begins a new one. Call
      * only after `answer` or `unanswered` of the last request. */
     bool (*ask)(struct tc_rpc *rpc, char path[static TC_RPC_PATH_MAX]);
+    /* Not NULL: the request is a gRPC call with this message, which stays valid until the next one, and `answer` gets
+     * each message of the response as it comes. `time_s`: seconds since 1970. TC_ENOT_FOUND: none can be made yet;
+     * TC_ESCRIPT, TC_EMEMORY with the reason. */
+    int (*request)(struct tc_rpc *rpc, uint64_t time_s, struct tc_slice *message, struct tc_error *err);
     /* The longest valid response to the last request, in bytes. A longer one is passed to `answer` as empty. */
     size_t (*answer_max)(const struct tc_rpc *rpc);
     /* Parses the response's body. 0: its observations were passed to `tell` (none if the node has no data yet);

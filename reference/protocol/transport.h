@@ -71,6 +71,7 @@ struct tc_transport_config {
     enum tc_handshake_fault fault;
     unsigned fault_side;
     const struct tc_http_options *http; /* proxy/wire/http/http.h; NULL: its defaults; must outlive the transport */
+    const struct tc_protocol *protocol; /* of the links, if a file describes it; else NULL */
 };
 
 struct tc_transport; /* opaque, per class */

@@ -2,8 +2,8 @@
  * changed. Every frame is complete and of the right kind; requests of HTTP/1.1 give the same frames in pieces.
  *
  * The input: 1 byte (bit 0: the class of HTTP/2; it also varies what happens to frames), then records. A record has 1
- * byte (bit 0: the side; bits 1 to 3: 0 to 4 bytes arrive, 5 the side ends, 6 no frame waits, 7 a scripted frame; bit 4:
- * no attack; bit 5: two seconds pass), 1 byte of length, and so many bytes. */
+ * byte (bit 0: the side; bits 1 to 3: 0 to 4 bytes arrive, 5 the side ends, 6 no frame waits, 7 a scripted frame; bit
+ * 4: no attack; bit 5: two seconds pass), 1 byte of length, and so many bytes. */
 #include "proxy/wire/http/call.h"
 #include "proxy/wire/http/http.h"
 
@@ -98,7 +98,9 @@ static int run_record(struct run *r, unsigned side, unsigned kind, struct tc_sli
         send_delayed(r, side);
         r->class->drop_waiting(r->t, side);
     } else if (kind == 7) {
-        const struct tc_http_call call = {.part = bytes.len & 4 ? TC_CALL_SOCKET : side == 1 ? TC_CALL_REQUEST : TC_CALL_ANSWER,
+        const struct tc_http_call call = {.part = bytes.len & 4 ? TC_CALL_SOCKET
+                                                  : side == 1   ? TC_CALL_REQUEST
+                                                                : TC_CALL_ANSWER,
                                           .stream = bytes.len % 4,
                                           .path = bytes,
                                           .body = bytes};

@@ -1,5 +1,5 @@
-/* WebSocket: exact bytes, and what dropped, delayed, repeated, changed and scripted messages become. Most masks here are
- * 0x20202020, which changes the case of letters. */
+/* WebSocket: exact bytes, and what dropped, delayed, repeated, changed and scripted messages become. Most masks here
+ * are 0x20202020, which changes the case of letters. */
 #define _GNU_SOURCE /* memmem */
 #include "http_fixture.h"
 
@@ -126,10 +126,10 @@ static void test_unread(void **state)
     const struct {
         struct tc_slice bytes;
         const char *trace;
-    } rows[] = {{BYTES("\x81\x01x\xa1\x01y\x81\x01z"), "(unread)"},                /* another extension */
-                {BYTES("\x81\x01x\x80\x01y\x81\x01z"), "(unread)"},                /* a fragment of nothing */
-                {BYTES("\x81\x01x\x01\x01y\x81\x7e\0\1z"), "(unread)"},            /* a length that is not the shortest */
-                {BYTES("\x81\x01x\xc1\x01\7\x81\x01z"), "(unread)"},               /* no deflate */
+    } rows[] = {{BYTES("\x81\x01x\xa1\x01y\x81\x01z"), "(unread)"},     /* another extension */
+                {BYTES("\x81\x01x\x80\x01y\x81\x01z"), "(unread)"},     /* a fragment of nothing */
+                {BYTES("\x81\x01x\x01\x01y\x81\x7e\0\1z"), "(unread)"}, /* a length that is not the shortest */
+                {BYTES("\x81\x01x\xc1\x01\7\x81\x01z"), "(unread)"},    /* no deflate */
                 {BYTES("\x81\x01x\x82\x7f\0\0\0\0\4\0\0\0 and so on"), "(long)"}}; /* 64 MiB */
     for (size_t i = 0; i < 2 * sizeof rows / sizeof *rows; i++) {
         begin(i % 2);
@@ -153,8 +153,12 @@ static void test_incomplete_at_the_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_exact_bytes), cmocka_unit_test(test_lengths),    cmocka_unit_test(test_verdicts),
-        cmocka_unit_test(test_delayed),     cmocka_unit_test(test_compressed), cmocka_unit_test(test_unread),
+        cmocka_unit_test(test_exact_bytes),
+        cmocka_unit_test(test_lengths),
+        cmocka_unit_test(test_verdicts),
+        cmocka_unit_test(test_delayed),
+        cmocka_unit_test(test_compressed),
+        cmocka_unit_test(test_unread),
         cmocka_unit_test(test_incomplete_at_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

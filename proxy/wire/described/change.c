@@ -5,9 +5,8 @@
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
 
+#include <stdio.h>
 #include <string.h>
-
-#define SCRATCH_MAX ((size_t)16 << 20)
 
 /* What makes a new message: the parts that are changed, and the message of the first statement in them. */
 struct change {
@@ -22,7 +21,7 @@ struct change {
 /* Takes a message apart, so that its parts can be changed. */
 static int open_change(struct change *c, const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena)
 {
-    *c = (struct change){.p = (struct tc_described *)(uintptr_t)self, .arena = arena};
+    *c = (struct change){.p = (struct tc_described *)(uintptr_t)self, .arena = arena, .decoded.touched = true};
     const int rc = tc_described_decode(self, frame, arena, &c->decoded);
     if (rc != 0)
         return rc;
@@ -31,6 +30,16 @@ static int open_change(struct change *c, const struct tc_protocol *self, struct 
     c->says = first->type > 0 ? &c->p->description->says[first->type - 1] : NULL;
     c->message = first->fields;
     return c->says ? 0 : TC_EUNSUPPORTED;
+}
+
+/* For a function that changes the message. */
+static struct tc_scope make_scope(const struct change *c, const struct tc_protocol_env *env, uint16_t node)
+{
+    struct tc_scope scope = tc_parts_scope(c->parts, c->message);
+    scope.env = env;
+    scope.writable = true;
+    scope.node = node;
+    return scope;
 }
 
 /* Encodes the parts and decodes the result into `out`. */
@@ -48,7 +57,7 @@ static int close_change(const struct change *c, const struct tc_message *like, s
 int tc_described_encode(const struct tc_protocol *self, const struct tc_message *m, struct tc_arena *arena,
                         struct tc_slice *frame)
 {
-    const struct tc_described *p = (const struct tc_described *)self;
+    struct tc_described *p = tc_described_of(self);
     if (!m->decoded || !m->parts || m->statement_count == 0)
         return TC_EMALFORMED;
     struct tc_parts parts = *(const struct tc_parts *)m->parts;
@@ -86,7 +95,8 @@ static int find_signed_bytes(struct tc_described *p, const struct tc_protocol_en
     *bytes = s->body;
     if (says->signing.over.kind != TC_TERM_FUNCTION)
         return 0;
-    const struct tc_scope scope = {.env = env, .message = s->fields, .text = s->body, .node = s->signer};
+    const struct tc_scope scope = {
+        .env = env, .message = s->fields, .bytes = s->body, .is_forged = true, .node = s->signer};
     const int rc = tc_described_ask(p, says->signing.over.function, &scope, arena, &answer);
     *bytes = answer.bytes;
     return rc != 0 ? rc : answer.kind == TC_ANSWER_BYTES ? 0 : TC_EKEY; /* not known yet: as without a key */
@@ -97,7 +107,9 @@ static int add_signature(const struct change *c, const struct tc_protocol_env *e
     const struct tc_signing *signing = &c->says->signing;
     struct tc_slice bytes, signature;
     int rc = find_signed_bytes(c->p, env, c->says, &c->decoded.statements[0], c->arena, &bytes);
-    if (rc == 0)
+    if (rc == 0 && signing->by_adapter)
+        rc = tc_adapter_sign(c->p, node, c->says->key, bytes, c->arena, &signature);
+    else if (rc == 0)
         rc = tc_sign_exact(env->keys, node, &signing->form, bytes, c->arena, &signature);
     return rc != 0 ? rc : tc_signature_set(signing, c->parts, c->message, signature, c->arena);
 }
@@ -106,7 +118,7 @@ static int add_signature(const struct change *c, const struct tc_protocol_env *e
 static int fill_fields(const struct change *c, const struct tc_protocol_env *env, uint16_t node)
 {
     struct tc_answer answer;
-    const struct tc_scope scope = {.env = env, .message = c->message, .writable = true, .node = node};
+    const struct tc_scope scope = make_scope(c, env, node);
     return c->says->signing.fill > 0 ? tc_described_ask(c->p, c->says->signing.fill, &scope, c->arena, &answer) : 0;
 }
 
@@ -168,6 +180,8 @@ int tc_described_verify(const struct tc_protocol *self, const struct tc_protocol
     int rc = find_signed_bytes(p, env, says, s, &p->scratch, &bytes);
     if (rc == 0 && says->signing.in_text)
         rc = tc_text_decode(signature, says->signing.in_hex, &p->scratch, &signature);
+    if (rc == 0 && says->signing.by_adapter)
+        return tc_adapter_verify(p, s->signer, says->key, bytes, signature, &p->scratch);
     return rc != 0 ? rc : tc_verify_exact(env->keys, s->signer, &says->signing.form, bytes, signature);
 }
 
@@ -184,49 +198,39 @@ int tc_described_perturb(const struct tc_protocol *self, const struct tc_protoco
         return tc_error_set(err, TC_EUNSUPPORTED, "the protocol's file has no function 'second'");
     int rc = open_change(&c, self, proposal->frame, arena);
     if (rc != 0)
-        return tc_error_set(err, rc, "the message cannot be changed: no row of 'says' describes it, or it is too long");
-    c.p->error = (struct tc_error){0};
-    const struct tc_scope scope = {.env = env,
-                                   .message = c.message,
-                                   .writable = true,
-                                   .text = c.decoded.statements[0].body,
-                                   .hash = hash,
-                                   .value = &proposal->statements[0].value,
-                                   .node = proposal->statements[0].signer};
-    rc = tc_described_ask(c.p, second, &scope, arena, &answer);
-    if (rc != 0) {
-        *err = c.p->error;
-        return rc;
-    }
+        return tc_error_set(err, TC_EUNSUPPORTED,
+                            "the message cannot be changed: no row of 'says' describes it, or it is too long");
+    struct tc_scope scope = make_scope(&c, env, proposal->statements[0].signer);
+    scope.hash = hash;
+    scope.value = &proposal->statements[0].value;
+    if (tc_described_ask(c.p, second, &scope, arena, &answer) != 0)
+        return tc_error_set(err, TC_ESCRIPT, "%s", c.p->last.text);
     if (answer.kind == TC_ANSWER_NONE && answer.bytes.len > 0)
         return tc_error_set(err, TC_EUNSUPPORTED, "%.*s", (int)answer.bytes.len, (const char *)answer.bytes.data);
     rc = close_change(&c, proposal, out);
     if (rc != 0)
-        return tc_error_set(err, rc, "the message cannot be encoded as 'second' changed it, or is too long");
+        return tc_error_set(err, TC_ESCRIPT, "%s",
+                            rc == TC_ESCRIPT ? c.p->last.text
+                                             : "the message cannot be encoded as 'second' changed it, or is too long");
     if (memcmp(out->statements[0].value.bytes, proposal->statements[0].value.bytes, TC_VALUE_SIZE) == 0)
         return tc_error_set(err, TC_EUNSUPPORTED, "'second' left the proposal's value as it was");
     return 0;
 }
 
-/* Writes a digest into a list of bytes, signed ones if the present ones are. */
-static int set_listed(const struct change *c, const struct tc_value *value)
+/* The whole digest of a proposal, of which its value may be a hash; empty if its value is a message or a number. */
+static struct tc_slice find_digest(const struct change *c, const struct tc_message *proposal,
+                                   uint8_t buffer[static TC_DIGEST_MAX])
 {
-    struct tc_field_value element;
-    struct tc_path at = c->says->value.path;
-    struct tc_path_step *last = &at.steps[at.count - 1];
-    uint32_t count = 0;
-    bool is_signed = false;
-    for (last->element = 0; count <= TC_VALUE_SIZE && tc_path_get(&at, c->parts, c->message, &element) == 0;
-         last->element = ++count)
-        is_signed |= element.type == TC_FIELD_INT && element.int_value < 0;
-    int rc = count <= TC_VALUE_SIZE && tc_value_is_digest_size(count) ? 0 : TC_EUNSUPPORTED;
-    for (last->element = 0; rc == 0 && last->element < count; last->element++) {
-        const uint8_t byte = value->bytes[last->element];
-        element = (struct tc_field_value){
-            .type = TC_FIELD_INT, .uint_value = byte, .int_value = is_signed && byte > 127 ? byte - 256 : byte};
-        rc = tc_path_set(&at, c->parts, c->message, &element, c->arena);
+    const struct tc_statement *s = &proposal->statements[0];
+    const struct tc_term *term = s->type > 0 && proposal->parts ? &c->p->description->says[s->type - 1].value : NULL;
+    struct tc_answer answer = {0};
+    if (term && term->kind == TC_TERM_FUNCTION) {
+        struct tc_scope scope = tc_parts_scope(proposal->parts, s->fields);
+        (void)tc_described_ask(c->p, term->function, &scope, c->arena, &answer);
+    } else if (term && tc_listed_get(&term->path, proposal->parts, s->fields, c->arena, &answer.bytes) != 0) {
+        (void)tc_path_get_bytes(&term->path, proposal->parts, s->fields, &answer.bytes);
     }
-    return rc;
+    return tc_value_digest(answer.bytes, buffer);
 }
 
 /* The proposal's own field, for a value that is no digest. A message is decoded anew with the type that the vote has.
@@ -248,29 +252,125 @@ static int copy_value(const struct change *c, const struct tc_message *proposal,
                    : d->codec->decode(d->schema, present->message.descriptor, bytes, c->arena, &out->message, NULL);
 }
 
+/* Writes the proposal's value into the vote's field, in the form that this has. */
+static int set_value(const struct change *c, const struct tc_message *proposal, struct tc_slice digest)
+{
+    const struct tc_path *path = &c->says->value.path;
+    struct tc_field_value present, value;
+    struct tc_slice old = {NULL, 0};
+    uint8_t buffer[TC_DIGEST_MAX];
+    int rc = c->says->value.kind == TC_TERM_PATH ? tc_path_get(path, c->parts, c->message, &present) : TC_EUNSUPPORTED;
+    if (rc != 0)
+        return rc;
+    const bool is_listed = tc_listed_get(path, c->parts, c->message, c->arena, &old) == 0;
+    const size_t size = is_listed ? old.len : tc_value_digest(present.bytes, buffer).len;
+    /* Votes may hold a hash of what was proposed, or its beginning. */
+    if (digest.len == 0 ||
+        (size >= TC_VALUE_KEPT && size <= TC_VALUE_SIZE && digest.len > size && digest.len >= TC_VALUE_SIZE))
+        digest = (struct tc_slice){proposal->statements[0].value.bytes,
+                                   size > 0 && size < TC_VALUE_SIZE ? size : TC_VALUE_SIZE};
+    if (is_listed)
+        return tc_listed_set(path, c->parts, c->message, digest, c->arena);
+    rc = tc_value_write(digest, &present, c->arena, &value);
+    if (rc == TC_EUNSUPPORTED)
+        rc = copy_value(c, proposal, &present, &value);
+    if (rc == TC_EUNSUPPORTED && present.type == TC_FIELD_STRING && !memchr(digest.data, 0, digest.len)) {
+        value = (struct tc_field_value){.type = TC_FIELD_STRING, .bytes = digest};
+        rc = 0;
+    }
+    return rc != 0 ? rc : tc_path_set(path, c->parts, c->message, &value, c->arena);
+}
+
 int tc_described_vote_for(const struct tc_protocol *self, const struct tc_message *vote,
                           const struct tc_message *proposal, struct tc_arena *arena, struct tc_message *out)
 {
     struct change c;
-    struct tc_field_value present, value;
+    struct tc_answer answer;
+    uint8_t buffer[TC_DIGEST_MAX];
     int rc = proposal ? open_change(&c, self, vote->frame, arena) : TC_EUNSUPPORTED;
     if (rc != 0)
         return rc;
     if (vote->statements[0].value.state != TC_VALUE_BYTES || proposal->statements[0].value.state != TC_VALUE_BYTES)
         return close_change(&c, vote, out);
-    if (c.says->value.kind != TC_TERM_PATH)
-        return TC_EUNSUPPORTED;
-    rc = tc_path_get(&c.says->value.path, c.parts, c.message, &present);
-    const bool is_number = rc == 0 && (present.type == TC_FIELD_INT || present.type == TC_FIELD_UINT);
-    if (is_number && set_listed(&c, &proposal->statements[0].value) == 0)
-        return close_change(&c, vote, out);
-    if (rc == 0)
-        rc = tc_value_write(&proposal->statements[0].value, &present, arena, &value);
-    if (rc == TC_EUNSUPPORTED)
-        rc = copy_value(&c, proposal, &present, &value);
-    if (rc == 0)
-        rc = tc_path_set(&c.says->value.path, c.parts, c.message, &value, arena);
+    struct tc_scope scope = make_scope(&c, NULL, vote->statements[0].signer);
+    scope.has_other = true;
+    scope.other = proposal->statements[0].fields;
+    scope.digest = find_digest(&c, proposal, buffer);
+    if (c.says->vote_for > 0) {
+        rc = tc_described_ask(c.p, c.says->vote_for, &scope, arena, &answer);
+    } else if ((rc = set_value(&c, proposal, scope.digest)) != 0 && rc != TC_ELIMIT) {
+        return tc_described_fail(c.p, true, scope.bytes, "a vote for another proposal",
+                                 "the vote's field cannot hold the proposal's value: give its row a function vote_for");
+    }
     return rc != 0 ? rc : close_change(&c, vote, out);
+}
+
+const char *tc_described_cannot_change(const struct tc_description *d)
+{
+    if (d->frame.open > 0 && d->frame.close == 0)
+        return "changed messages: `frame` in the protocol's file has no function 'close'";
+    return d->decode > 0 && d->encode == 0 ? "changed messages: the protocol's file has no function 'encode'" : NULL;
+}
+
+const char *tc_described_cannot_vote(const struct tc_description *d)
+{
+    for (uint32_t i = 0; i < d->says_count; i++)
+        if (d->rows[i + 1].kind == TC_KIND_VOTE && d->says[i].value.kind == TC_TERM_FUNCTION &&
+            d->says[i].vote_for == 0)
+            return "votes for another proposal: a function computes their value, and the protocol's file has no "
+                   "function "
+                   "'vote_for'";
+    return NULL;
+}
+
+/* ---- other sessions ---- */
+
+/* TC_ESIGNATURE: the sender's own message would be refused, so the receiver gets it as it is. */
+static int bind_anew(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
+                     const struct tc_exporter *exporter, struct tc_arena *arena, struct tc_message *out)
+{
+    struct change c;
+    struct tc_answer answer;
+    struct tc_message bound = {0};
+    int rc = open_change(&c, self, m->frame, arena);
+    if (rc != 0)
+        return rc;
+    struct tc_scope scope = make_scope(&c, env, m->from);
+    scope.exporter = exporter;
+    rc = tc_described_ask(c.p, c.says->rebind, &scope, arena, &answer);
+    if (rc == 0)
+        rc = close_change(&c, m, &bound);
+    if (rc != 0 || !c.says->signing.given || tc_slices_equal(bound.frame, m->frame)) {
+        *out = bound;
+        return rc;
+    }
+    rc = m->statements[0].signer == m->from ? tc_described_verify(self, env, &m->statements[0]) : TC_ESIGNATURE;
+    return rc != 0 ? rc : tc_described_sign(self, env, &bound, m->from, arena, out);
+}
+
+bool tc_described_rebind(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
+                         const struct tc_exporter *exporter, struct tc_arena *arena, struct tc_slice *frame)
+{
+    struct tc_described *p = tc_described_of(self);
+    const uint32_t row = m->statement_count > 0 ? m->statements[0].type : 0;
+    struct tc_message bound = {0};
+    char part[TC_NAME_MAX + 16], why[160];
+    if (row == 0 || p->description->says[row - 1].rebind == 0)
+        return false;
+    const int rc = bind_anew(self, env, m, exporter, arena, &bound);
+    *frame = rc == 0 ? bound.frame : m->frame;
+    if (rc == 0 || m->from >= TC_REPLICAS_MAX)
+        return true;
+    snprintf(part, sizeof part, "says.%s.rebind", p->description->says[row - 1].key);
+    snprintf(why, sizeof why,
+             rc == TC_EKEY         ? "it needs the secret key of replica %u: see `key` in the cluster file"
+             : rc == TC_ESIGNATURE ? "the signature is not by the key that the cluster file gives replica %u"
+                                   : "the message of replica %u cannot be encoded",
+             m->from);
+    if (rc != TC_ESCRIPT)
+        (void)tc_described_fail(p, false, (struct tc_slice){NULL, 0}, part, why);
+    tc_described_doubt(p);
+    return true;
 }
 
 /* ---- other types ---- */
@@ -279,6 +379,8 @@ int tc_described_vote_for(const struct tc_protocol *self, const struct tc_messag
 static int set_type(const struct change *c, const struct tc_saying *says)
 {
     const struct tc_path *path = &c->p->description->type.path;
+    if (c->p->description->type.kind != TC_TERM_PATH)
+        return TC_EUNSUPPORTED;
     const uint32_t last = c->parts->layer_count - (c->says->body ? 2 : 1); /* the layer with the type field */
     const struct tc_slice key = {(const uint8_t *)says->key, strlen(says->key)};
     struct tc_field_value present, value;
@@ -288,9 +390,16 @@ static int set_type(const struct change *c, const struct tc_saying *says)
     }
     const struct tc_fields outer = c->parts->layer_count > 0 ? c->parts->layers[last].fields : c->parts->head;
     const int rc = tc_path_get(path, c->parts, outer, &present);
+    if (rc != 0)
+        return rc;
     value = (struct tc_field_value){
         .type = present.type, .uint_value = says->number, .int_value = (int64_t)says->number, .bytes = key};
-    return rc != 0 ? rc : tc_path_set(path, c->parts, outer, &value, c->arena);
+    uint8_t *filled = present.bytes.len > key.len && present.bytes.data[present.bytes.len - 1] == 0
+                          ? tc_arena_zalloc(c->arena, present.bytes.len)
+                          : NULL;
+    if (filled) /* a field of fixed size */
+        value.bytes = (struct tc_slice){memcpy(filled, key.data, key.len), present.bytes.len};
+    return tc_path_set(path, c->parts, outer, &value, c->arena);
 }
 
 /* Puts the message into the field of its message that has the other type. */

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #define ANSWER_MAX  ((size_t)1 << 20)
-#define SCRATCH_MAX ((size_t)16 << 20)
 #define TOLD_KEPT   1024 /* decisions of an endpoint that are remembered */
 #define HOLE_ROUNDS 10   /* answers in which a missing sequence number is awaited */
 
@@ -26,17 +25,14 @@ static void set_decided_value(const struct tc_described *p, const struct tc_answ
 }
 
 /* Calls `decided`, and keeps its first error. */
-static int ask_decided(struct tc_described *p, const struct tc_scope *scope, struct tc_arena *arena,
+static int ask_decided(struct tc_described *p, int function, const struct tc_scope *scope, struct tc_arena *arena,
                        struct tc_answer *out, struct tc_error *err)
 {
-    const struct tc_functions *functions = &p->description->functions;
-    *out = (struct tc_answer){0};
-    const int rc = functions->call(functions->self, p, p->description->decided, scope, arena, out, err);
-    if (rc != 0 && p->decided_error.code == 0)
-        p->decided_error = *err;
-    if (rc != 0 && p->error.code == 0)
-        p->error = *err;
-    return rc;
+    if (tc_described_ask(p, function, scope, arena, out) == 0)
+        return 0;
+    if (p->decided_error.code == 0)
+        p->decided_error = p->last;
+    return tc_error_set(err, TC_ESCRIPT, "%s", p->last.text);
 }
 
 /* The line without a CR at its end and without the escape sequences that set colours; itself if it has neither. */
@@ -68,18 +64,15 @@ int tc_described_line(struct tc_described *protocol, struct tc_slice line, struc
                       struct tc_observation *out, struct tc_error *err)
 {
     struct tc_answer answer;
-    struct tc_scope scope = {.text = strip_line(line, arena), .node = TC_NODE_NONE};
+    const struct tc_scope scope = {
+        .text = strip_line(line, arena), .bytes = line, .node = out->node, .incarnation = out->incarnation};
+    protocol->more = NULL;
     if (protocol->description->decided < 0 || protocol->description->endpoint)
         return 0;
-    int rc = ask_decided(protocol, &scope, arena, &answer, err);
-    if (rc == 0 && answer.kind != TC_ANSWER_DECISION && scope.text.len < line.len) {
-        scope.text = line; /* the pattern may name what was stripped */
-        rc = ask_decided(protocol, &scope, arena, &answer, err);
-    }
-    if (rc != 0)
+    const int rc = ask_decided(protocol, protocol->description->decided, &scope, arena, &answer, err);
+    if (rc != 0 || answer.kind != TC_ANSWER_DECISION)
         return rc;
-    if (answer.kind != TC_ANSWER_DECISION)
-        return 0;
+    protocol->more = answer.next;
     fill_execution(protocol, &answer, out);
     return 1;
 }
@@ -106,7 +99,9 @@ bool tc_described_reply(const struct tc_protocol *protocol, const struct tc_obse
 
 struct tc_rpc {
     struct tc_described *protocol;
+    const struct tc_protocol_env *env;
     struct tc_arena arena;
+    struct tc_bytes request; /* of a gRPC call */
     struct tc_rpc_identity identity;
     uint64_t next;            /* 1 + the highest sequence number that was reported; 0: none */
     uint64_t told[TOLD_KEPT]; /* 1 + a sequence number that was reported, at its remainder */
@@ -121,9 +116,10 @@ static struct tc_rpc *create(const struct tc_protocol_env *env, uint16_t node, b
     if (!rpc)
         return NULL;
     rpc->protocol = tc_described_of(env->protocol);
+    rpc->env = env;
     rpc->node = node;
     rpc->from_start = from_start;
-    tc_arena_init(&rpc->arena, SCRATCH_MAX);
+    tc_arena_init(&rpc->arena, TC_MESSAGE_ARENA_MAX);
     return rpc;
 }
 
@@ -137,7 +133,7 @@ static bool ask(struct tc_rpc *rpc, char path[static TC_RPC_PATH_MAX])
 
 static size_t get_answer_max(const struct tc_rpc *rpc)
 {
-    return ANSWER_MAX;
+    return rpc->protocol->description->endpoint_type ? TC_LARGE_FRAME_MAX : ANSWER_MAX;
 }
 
 static int compare_decisions(const void *a, const void *b)
@@ -196,21 +192,43 @@ static void tell_decisions(struct tc_rpc *rpc, const struct tc_answer *all, size
     }
 }
 
+static int make_request(struct tc_rpc *rpc, uint64_t time_s, struct tc_slice *message, struct tc_error *err)
+{
+    struct tc_described *p = rpc->protocol;
+    const struct tc_query query = {.has_next = rpc->from_start || rpc->next > 0, .next = rpc->next, .time_s = time_s};
+    const struct tc_scope scope = {.env = rpc->env, .has_no_subject = true, .query = &query, .node = rpc->node};
+    struct tc_answer made;
+    tc_arena_reset(&rpc->arena);
+    rpc->request.len = 0;
+    int rc = ask_decided(p, p->description->request, &scope, &rpc->arena, &made, err);
+    if (rc == 0 && made.kind == TC_ANSWER_NONE)
+        return TC_ENOT_FOUND;
+    if (rc == 0 && made.kind != TC_ANSWER_BYTES)
+        return tc_error_set(err, TC_ESCRIPT, "decided.request: expected the bytes of a message as its result");
+    if (rc == 0 && (rc = tc_bytes_append(&rpc->request, made.bytes)) != 0)
+        return tc_error_set(err, rc, "no memory for a request");
+    *message = tc_bytes_slice(&rpc->request);
+    return rc;
+}
+
 static int answer(struct tc_rpc *rpc, struct tc_slice body, tc_rpc_tell_fn *tell, void *self, struct tc_error *err)
 {
+    const struct tc_description *d = rpc->protocol->description;
     struct tc_answer first;
     size_t count;
-    const struct tc_scope scope = {.text = body, .node = rpc->node};
+    struct tc_scope scope = {.env = rpc->env, .text = body, .bytes = body, .node = rpc->node};
     tc_arena_reset(&rpc->arena);
-    if (tc_described_ask(rpc->protocol, rpc->protocol->description->decided, &scope, &rpc->arena, &first) != 0)
-        return tc_error_set(err, TC_EMALFORMED, "%s", rpc->protocol->error.text);
+    if (d->endpoint_type && d->codec->decode(d->schema, d->endpoint_type, body, &rpc->arena, &scope.message, NULL) != 0)
+        return tc_error_set(err, TC_EMALFORMED, "an answer of %s does not decode", d->endpoint);
+    if (tc_described_ask(rpc->protocol, d->decided, &scope, &rpc->arena, &first) != 0)
+        return tc_error_set(err, TC_EMALFORMED, "%s", rpc->protocol->last.text);
     if (first.kind == TC_ANSWER_DECISION) {
         const struct tc_answer *all = sort_decisions(&first, &rpc->arena, &count);
         if (!all)
             return tc_error_set(err, TC_EMALFORMED, "the answer lists too many decisions: %zu", count);
         tell_decisions(rpc, all, count, tell, self);
     }
-    rpc->has_answered = true;
+    rpc->has_answered |= !d->endpoint_type || first.kind == TC_ANSWER_DECISION;
     return 0;
 }
 
@@ -226,8 +244,10 @@ static const struct tc_rpc_identity *get_identity(const struct tc_rpc *rpc)
 
 static void destroy(struct tc_rpc *rpc)
 {
-    if (rpc)
-        tc_arena_free(&rpc->arena);
+    if (!rpc)
+        return;
+    tc_arena_free(&rpc->arena);
+    tc_bytes_free(&rpc->request);
     free(rpc);
 }
 
@@ -239,6 +259,25 @@ const struct tc_rpc_class tc_described_endpoint = {.create = create,
                                                    .identity = get_identity,
                                                    .destroy = destroy};
 
+const struct tc_rpc_class tc_described_call = {.create = create,
+                                               .ask = ask,
+                                               .request = make_request,
+                                               .answer_max = get_answer_max,
+                                               .answer = answer,
+                                               .unanswered = forget,
+                                               .identity = get_identity,
+                                               .destroy = destroy};
+
+static bool take_next(const struct tc_protocol *protocol, struct tc_observation *out)
+{
+    struct tc_described *p = tc_described_of(protocol);
+    if (!p->more)
+        return false;
+    fill_execution(p, p->more, out);
+    p->more = p->more->next;
+    return true;
+}
+
 static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err)
 {
@@ -248,9 +287,9 @@ static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, 
 
 const struct tc_driver *tc_described_driver(const struct tc_description *description)
 {
-    static const struct tc_driver silent = {0}, printing = {.parse_line = parse_line},
-                                  asked = {.rpc = &tc_described_endpoint};
+    static const struct tc_driver silent = {0}, printing = {.parse_line = parse_line, .next_of_line = take_next},
+                                  asked = {.rpc = &tc_described_endpoint}, called = {.rpc = &tc_described_call};
     if (description->decided < 0)
         return &silent;
-    return description->endpoint ? &asked : &printing;
+    return description->endpoint_type ? &called : description->endpoint ? &asked : &printing;
 }

@@ -56,20 +56,6 @@ int tc_described_name(const struct tc_description *d, uint16_t node, const struc
     return 0;
 }
 
-/* ---- functions ---- */
-
-int tc_described_ask(struct tc_described *p, int function, const struct tc_scope *scope, struct tc_arena *arena,
-                     struct tc_answer *out)
-{
-    struct tc_error err = {0};
-    const struct tc_functions *functions = &p->description->functions;
-    *out = (struct tc_answer){0};
-    const int rc = functions->call(functions->self, p, function, scope, arena, out, &err);
-    if (rc != 0 && p->error.code == 0)
-        p->error = err;
-    return rc;
-}
-
 /* ---- statements ---- */
 
 static struct tc_item_source make_source(const struct builder *b, uint32_t row, struct tc_fields message)
@@ -138,7 +124,8 @@ static int add_statement(struct builder *b, uint32_t row, const struct tc_saying
     s->kind = d->rows[row].kind;
     s->phase = d->rows[row].phase;
     s->fields = message;
-    s->body = b->parts->layer_count > 0 ? b->parts->layers[b->parts->layer_count - 1].bytes : b->parts->payload;
+    s->body = b->parts->layer_count > (d->plain != TC_PLAIN_PAYLOAD) ? b->parts->layers[b->parts->layer_count - 1].bytes
+                                                                     : b->parts->payload;
     if (!says)
         return index;
     struct tc_item_source from = make_source(b, row, message);
@@ -308,7 +295,7 @@ static int visit_field(struct builder *b, struct tc_fields message, const struct
 static int visit_fields(struct builder *b, struct tc_fields message, const struct tc_shape *shape, uint32_t parent,
                         uint32_t depth)
 {
-    for (uint32_t i = 0; depth < TC_FIELDS_DEPTH_MAX && i < shape->inner_count; i++) {
+    for (uint32_t i = 0; depth < TC_FIELDS_DEPTH_MADE_MAX && i < shape->inner_count; i++) {
         const int rc = visit_field(b, message, &shape->inner[i], parent, depth + 1);
         if (rc != 0)
             return rc;
@@ -371,9 +358,7 @@ int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, s
     struct tc_parts *parts = tc_arena_alloc(arena, sizeof *parts);
     struct builder b = {
         p, parts, {.arena = arena, .items = parts ? &parts->first : NULL, .room = parts ? 1 : 0}, !m->touched};
-    int rc = !parts ? TC_ELIMIT : p->description->frame.kind == TC_FRAME_RAW ? TC_EMALFORMED : 0;
-    if (rc == 0)
-        rc = tc_parts_read(p, frame, arena, parts);
+    int rc = parts ? tc_parts_read(p, frame, m->touched, arena, parts) : TC_ELIMIT;
     if (rc == 0)
         rc = add_statements(&b);
     m->frame = frame;

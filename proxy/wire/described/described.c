@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SCRATCH_MAX ((size_t)64 << 20)
-
 static struct tc_described *open_protocol(const struct tc_protocol *self)
 {
     return (struct tc_described *)(uintptr_t)self;
@@ -22,9 +20,9 @@ static uint64_t ask_number(struct tc_described *p, int function, uint64_t a, uin
     if (function < 0)
         return otherwise;
     tc_arena_reset(&p->scratch);
-    return tc_described_ask(p, function, &scope, &p->scratch, &answer) == 0 && answer.kind == TC_ANSWER_NUMBER
-               ? answer.number
-               : otherwise;
+    if (tc_described_ask(p, function, &scope, &p->scratch, &answer) != 0)
+        tc_described_doubt(p);
+    return answer.kind == TC_ANSWER_NUMBER ? answer.number : otherwise;
 }
 
 static uint16_t ask_leader(struct tc_described *p, uint32_t n, uint64_t view, uint64_t sequence)
@@ -95,7 +93,14 @@ static struct tc_protocol *clone(const struct tc_protocol *self)
     const struct tc_description *d = open_protocol(self)->description;
     const struct tc_description *own = d->clone ? d->clone(d) : NULL;
     struct tc_described *p = own ? tc_described_new(own) : NULL;
+    if (p)
+        p->adapter = open_protocol(self)->adapter;
     return p ? &p->base : NULL;
+}
+
+static const char *get_failure(const struct tc_protocol *self)
+{
+    return open_protocol(self)->last.text;
 }
 
 static void free_clone(struct tc_protocol *protocol)
@@ -114,10 +119,19 @@ static bool has_votes(const struct tc_description *d)
     return false;
 }
 
+static bool has_rebind(const struct tc_description *d)
+{
+    for (uint32_t i = 0; i < d->says_count; i++)
+        if (d->says[i].rebind > 0)
+            return true;
+    return false;
+}
+
+/* With keys that turncoat holds. */
 static bool is_anything_signed(const struct tc_description *d)
 {
     for (uint32_t i = 0; i < d->says_count; i++)
-        if (d->says[i].signing.given)
+        if (d->says[i].signing.given && !d->says[i].signing.by_adapter)
             return true;
     return false;
 }
@@ -135,8 +149,8 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         const struct tc_field_value value = {.type = TC_FIELD_UINT, .uint_value = number};
         p->rows_by_number[number] = (uint8_t)tc_described_row(description, &value, false);
     }
-    tc_arena_init(&p->scratch, SCRATCH_MAX);
-    tc_arena_init(&p->kept, SCRATCH_MAX);
+    tc_arena_init(&p->scratch, TC_MESSAGE_ARENA_MAX);
+    tc_arena_init(&p->kept, TC_MESSAGE_ARENA_MAX);
     p->base = (struct tc_protocol){
         .name = description->name,
         .summary = description->summary,
@@ -152,6 +166,9 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .is_undecoded = description->frame.kind == TC_FRAME_RAW,
         .is_whole_connection = description->frame.kind == TC_FRAME_CONNECTION,
         .frame = tc_described_frame,
+        .preamble = description->frame.preamble || description->frame.preamble_bytes ? tc_described_preamble : NULL,
+        .rebind = has_rebind(description) ? tc_described_rebind : NULL,
+        .failure = get_failure,
         .decode = tc_described_decode,
         .attribute = tc_described_attribute,
         .encode = tc_described_encode,
@@ -195,7 +212,7 @@ void tc_described_reset(struct tc_described *protocol, uint64_t audit_max)
     memset(protocol->audits, 0, sizeof protocol->audits);
     protocol->type = (struct tc_reading){0};
     protocol->strays[0] = '\0';
-    protocol->error = protocol->decided_error = (struct tc_error){0};
+    protocol->error = protocol->failure = protocol->frame_error = protocol->decided_error = (struct tc_error){0};
     protocol->audit_max = audit_max;
 }
 

@@ -2,15 +2,17 @@
  * engine, scripts and oracles treat it like a built-in one. lua/config/protocol_*.c read the file and fill struct
  * tc_description; what the file computes by functions is asked through struct tc_functions.
  *
- *   frame → head, payload → layers (a message, with a field for the bytes of the next one, …) → statements
+ *   frame → head, payload → plain → layers (a message, with a field for the bytes of the next one, …) → statements
  *
- * All of it is declared, so it also runs backwards: a changed message is encoded layer by layer.
+ * The plain bytes are the payload, unless the file's function `decode` or the user's adapter (adapter.h) translates it.
+ * All of it also runs backwards: a changed message is encoded layer by layer.
  *
  * The protocol remembers recent proposals, as votes may name only their value. So it is not const inside, and each
  * thread needs its own (tc_protocol.clone). */
 #ifndef TC_DESCRIBED_H
 #define TC_DESCRIBED_H
 
+#include "adapter.h"
 #include "proxy/wire/http/http.h"
 #include "proxy/wire/keys/keys.h"
 #include "proxy/wire/schema/codec.h"
@@ -75,7 +77,8 @@ struct tc_term {
 /* How statements are signed. */
 struct tc_signing {
     bool given;
-    bool is_common; /* that of the whole protocol: messages without its field are not signed */
+    bool is_common;  /* that of the whole protocol: messages without its field are not signed */
+    bool by_adapter; /* the user's program signs and verifies, and `form` is not used */
     struct tc_signature_form form;
     struct tc_term over;   /* the signed bytes */
     struct tc_path into;   /* the field with the signature; a list: those of a certificate's signers */
@@ -97,6 +100,8 @@ struct tc_saying {
     struct tc_term sender;  /* that of the description, for messages of this type */
     struct tc_path signers; /* certificates: a list; count 0: none */
     struct tc_signing signing;
+    int vote_for; /* a function that makes a vote name another proposal; 0: its value is written into its field */
+    int rebind;   /* a function that binds the message to the TLS session on which it is forwarded; 0: none */
 };
 
 enum tc_frame_kind {
@@ -105,6 +110,7 @@ enum tc_frame_kind {
     TC_FRAME_VARINT,     /* a length in groups of seven bits */
     TC_FRAME_DELIMITED,  /* ends with given bytes */
     TC_FRAME_CONNECTION, /* one message a connection */
+    TC_FRAME_FUNCTION,   /* as long as the function `size` says */
     TC_FRAME_CALL        /* of an HTTP transport: proxy/wire/http/call.h */
 };
 
@@ -116,6 +122,8 @@ struct tc_frame_shape {
     uint32_t trailer; /* bytes behind the payload, which belong to the frame */
     uint8_t end[4];   /* delimiter */
     uint32_t end_len;
+    uint32_t preamble_bytes;         /* that the dialler sends before its first frame */
+    int preamble, size, open, close; /* functions; 0: none */
 };
 
 /* A message and the field that holds the bytes of the next one. The type of the one behind the last of them is that of
@@ -134,27 +142,54 @@ struct tc_typed_message {
 
 #define TC_TYPED_MESSAGES_MAX 32
 
-/* What a function of the file is given. */
+/* What a function of the file is given: the numbers; or else the message or `text`, then `other`, then the context c.
+ */
 struct tc_scope {
     const struct tc_protocol_env *env; /* NULL while decoding */
     struct tc_fields message;          /* m */
     bool writable;
-    struct tc_slice text; /* encode(m) of an unchanged message */
-    const struct tc_slice *captures;
-    size_t capture_count;
+    bool has_other;      /* `other` is an argument, nil if it has no base */
+    bool has_no_subject; /* the context is the only argument */
+    bool packs;          /* a table that it returns is plain data, and no decision */
+    bool is_forged;      /* an attack made the bytes, so a failure says nothing about the function */
+    bool is_dialler;     /* c.is_dialler */
+    struct tc_fields other;
+    struct tc_fields head;  /* c.frame */
+    struct tc_slice text;   /* the first argument without a message */
+    struct tc_slice bytes;  /* c.bytes: the message, frame or line as it came */
+    struct tc_slice path;   /* c.path */
+    struct tc_slice digest; /* c.value */
     uint64_t numbers[3];
     size_t number_count;
-    uint64_t hash;                /* for choices */
-    const struct tc_value *value; /* of the proposal that is changed; or NULL */
-    uint16_t node;                /* c.node: the signer, or TC_NODE_NONE */
+    uint64_t hash;                      /* for choices */
+    const struct tc_value *value;       /* of the proposal that is changed; or NULL */
+    const struct tc_exporter *exporter; /* c:export; NULL: not available */
+    const struct tc_query *query;       /* c.next, c.time, c:sign …; NULL: not available */
+    uint32_t incarnation;
+    uint16_t node; /* c.node: the signer, or TC_NODE_NONE */
+};
+
+/* The state of a request for a replica's decisions. */
+struct tc_query {
+    bool has_next;
+    uint64_t next;   /* the first sequence number that was not reported */
+    uint64_t time_s; /* since 1970 */
 };
 
 /* What it returned. */
 struct tc_answer {
-    enum { TC_ANSWER_NONE = 0, TC_ANSWER_NUMBER, TC_ANSWER_BYTES, TC_ANSWER_FIELDS, TC_ANSWER_DECISION } kind;
+    enum {
+        TC_ANSWER_NONE = 0,
+        TC_ANSWER_NUMBER,
+        TC_ANSWER_BYTES,
+        TC_ANSWER_FIELDS,
+        TC_ANSWER_TABLE,
+        TC_ANSWER_DECISION
+    } kind;
     uint64_t number;
     struct tc_fields fields; /* a message; of a decision, its value if `base` is set */
     struct tc_slice bytes;   /* in the arena of the call; of TC_ANSWER_NONE: the reason, perhaps empty */
+    struct tc_slice packed;  /* tc_scope.packs: its first or second result, if that is a table, as MessagePack */
     bool has_view, has_sequence, is_prefix;
     uint64_t view, sequence; /* of a decision */
     struct tc_answer *next;  /* another decision; NULL: no more */
@@ -162,11 +197,12 @@ struct tc_answer {
 
 struct tc_described;
 
-/* The functions of a file. TC_ESCRIPT with the message; TC_ELIMIT. */
+/* The functions of a file. `call`: TC_ESCRIPT with the message; TC_ELIMIT. */
 struct tc_functions {
     void *self;
     int (*call)(void *self, struct tc_described *protocol, int function, const struct tc_scope *scope,
                 struct tc_arena *arena, struct tc_answer *out, struct tc_error *err);
+    const char *(*name)(const void *self, int function); /* its entry: "says.Vote.value" */
 };
 
 /* Everything that a file describes. Texts and types belong to its maker, the protocol file. */
@@ -185,6 +221,8 @@ struct tc_description {
     const struct tc_schema *head_schema;
     const void *head_type;
     struct tc_frame_shape frame;
+    enum { TC_PLAIN_PAYLOAD = 0, TC_PLAIN_BYTES, TC_PLAIN_TABLE, TC_PLAIN_ADAPTER } plain; /* what `decode` returns */
+    int decode, encode;                                                                    /* functions; 0: none */
     /* Messages that stand behind a varint with their length each: a first one, then the main one. NULL: no. */
     const void *prefix_type;
     struct tc_term call_method; /* names the remote method that is called or answered */
@@ -209,6 +247,14 @@ struct tc_description {
     int decided;                                 /* reads a decision from a line of output; -1: none */
     bool leader_proposes;                        /* the proposer of a view is its leader */
     const char *endpoint;                        /* `decided` reads the answer to this HTTP path instead; NULL: lines */
+    /* `endpoint` is a gRPC method whose answers are of this type: `request` makes the call's message, and may sign. */
+    const void *endpoint_type;
+    int request;
+    struct tc_signature_form request_form;
+    /* Patterns of files below a replica's `home`, for entries that the cluster file leaves out; NULL: none. */
+    struct tc_home_files {
+        const char *key, *public_key, *certificate, *certificate_key, *ca;
+    } home;
     bool decided_by_reply;
     bool declares_always; /* decides = "always": replicas decide also without requests */
     bool is_sparse;       /* sequence numbers have gaps */
@@ -262,6 +308,12 @@ struct tc_audit {
 #define TC_SHAPE_BUCKETS  64
 #define TC_ROWS_BY_NUMBER 64
 
+/* What the cluster file says of a replica, for the function `request`. Borrowed; empty: not given. */
+struct tc_described_node {
+    struct tc_slice organisation;
+    struct tc_slice public_key, certificate; /* the contents of the files */
+};
+
 struct tc_described {
     struct tc_protocol base; /* first: a struct tc_protocol * is a pointer to the whole */
     const struct tc_description *description;
@@ -271,12 +323,18 @@ struct tc_described {
     struct tc_shape *shapes[TC_SHAPE_BUCKETS]; /* of the types seen so far: shape.c */
     struct tc_arena kept;                      /* for them */
     struct tc_arena scratch;                   /* of functions outside of a decode */
-    struct tc_error error;                     /* the last one of a function; code 0: none */
-    struct tc_audit audits[TC_SAYS_MAX + 1];   /* by row; 0: messages that no row describes */
-    uint64_t audit_max;                        /* messages of a row that are audited; 0: none */
-    struct tc_reading type;                    /* of the field that chooses the row */
-    char strays[TC_NAMES_SIZE];                /* its values that have no row */
-    struct tc_error decided_error;             /* the first one of `decided` for a line; code 0: none */
+    struct tc_adapter adapter;                 /* set by its owner; zeroed: none runs */
+    const struct tc_described_node *nodes;     /* one for each replica, borrowed; NULL: not known */
+    /* Failures of functions and of the adapter; code 0: none. Those on bytes that an attack made are only in `last`. */
+    struct tc_error last, error;             /* the latest one; the first one */
+    struct tc_error failure;                 /* the first one that leaves safety open, whatever the message was */
+    struct tc_error frame_error;             /* the first one that ended the framing of a connection */
+    struct tc_answer *more;                  /* further decisions of the latest line, in its arena */
+    struct tc_audit audits[TC_SAYS_MAX + 1]; /* by row; 0: messages that no row describes */
+    uint64_t audit_max;                      /* messages of a row that are audited; 0: none */
+    struct tc_reading type;                  /* of the field that chooses the row */
+    char strays[TC_NAMES_SIZE];              /* its values that have no row */
+    struct tc_error decided_error;           /* the first one of `decided` for a line; code 0: none */
     uint64_t quorum_n, quorum_f;
     uint32_t quorum_votes;
 };
@@ -311,6 +369,17 @@ struct tc_undecoded {
 };
 struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, struct tc_slice frame);
 
+/* The failure of a function or of the adapter by which something vital of a decoded or undecoded message was not read;
+ * NULL: none. Valid as long as the message. */
+const char *tc_described_failure(const struct tc_message *m);
+
+/* Whether the adapter decodes or signs for it. */
+bool tc_described_needs_adapter(const struct tc_description *d);
+
+/* What keeps attacks from changing messages, or from making a vote name another proposal; NULL: nothing. Static. */
+const char *tc_described_cannot_change(const struct tc_description *d);
+const char *tc_described_cannot_vote(const struct tc_description *d);
+
 /* Whether safety is judged by messages of this kind. */
 static inline bool tc_described_is_vital(enum tc_kind kind)
 {
@@ -319,12 +388,15 @@ static inline bool tc_described_is_vital(enum tc_kind kind)
 
 /* Asks replicas over HTTP what they decided (tc_description.endpoint). */
 extern const struct tc_rpc_class tc_described_endpoint;
+/* The same by one gRPC call with an answer for each decision. */
+extern const struct tc_rpc_class tc_described_call;
 
 /* The decision that a replica's reply tells, where the file says so. False: it is none. */
 bool tc_described_reply(const struct tc_protocol *protocol, const struct tc_observation *message,
                         struct tc_observation *out);
 
-/* Reads a decision from a line of a replica's output. 1: `out` is an execution; 0: the line says nothing else. */
+/* Reads a decision from a line of the output of the replica out->node, in its out->incarnation. 1: `out` is an
+ * execution; 0: the line says nothing else. */
 int tc_described_line(struct tc_described *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err);
 

@@ -1,10 +1,12 @@
 /* Frames: what stands around the payload of a message in the byte stream. */
 #include "parts.h"
+#include "proxy/wire/schema/msgpack_codec.h"
 
 #include <string.h>
 
-#define VARINT_MAX 5 /* bytes of a length: more is longer than any frame */
-#define RAW_PIECE  65536
+#define VARINT_MAX  5 /* bytes of a length: more is longer than any frame */
+#define RAW_PIECE   65536
+#define FIRST_PIECE 1024 /* bytes that a function gets first, since most need only a head */
 
 static inline uint64_t read_number(const uint8_t *at, size_t bytes, bool little)
 {
@@ -80,11 +82,50 @@ static int64_t measure_delimited(const struct tc_frame_shape *shape, struct tc_s
     return TC_FRAME_PARTIAL;
 }
 
+/* The number that the function `size` or `preamble` returns, which is `least` or more; TC_PREAMBLE_PARTIAL if it
+ * returns none, or more than there is; TC_FRAME_MALFORMED. */
+static int64_t ask_size(struct tc_described *p, int function, bool is_dialler, struct tc_slice in, uint64_t least)
+{
+    const struct tc_functions *functions = &p->description->functions;
+    struct tc_scope scope = {.is_dialler = is_dialler, .node = TC_NODE_NONE};
+    struct tc_answer answer = {0};
+    int rc = 0;
+    for (size_t size = FIRST_PIECE; rc == 0 && answer.kind == TC_ANSWER_NONE && scope.text.len < in.len; size *= 8) {
+        scope.text = scope.bytes = (struct tc_slice){in.data, in.len < size ? in.len : size};
+        tc_arena_reset(&p->scratch);
+        rc = tc_described_ask(p, function, &scope, &p->scratch, &answer);
+    }
+    if (rc == 0 && answer.kind == TC_ANSWER_NONE)
+        return TC_PREAMBLE_PARTIAL;
+    if (rc == 0 && answer.kind == TC_ANSWER_NUMBER && answer.number >= least && answer.number <= TC_LARGE_FRAME_MAX)
+        return answer.number > in.len ? TC_PREAMBLE_PARTIAL : (int64_t)answer.number;
+    if (rc == 0)
+        (void)tc_described_fail(p, false, scope.bytes, functions->name(functions->self, function),
+                                "expected a number of bytes up to 64 MiB as its result, or nil if more are needed");
+    if (p->frame_error.code == 0)
+        p->frame_error = p->last;
+    return TC_FRAME_MALFORMED;
+}
+
+int64_t tc_described_preamble(const struct tc_protocol *self, bool is_dialler, struct tc_slice in)
+{
+    struct tc_described *p = tc_described_of(self);
+    const struct tc_frame_shape *shape = &p->description->frame;
+    const uint32_t size = is_dialler ? shape->preamble_bytes : 0;
+    if (shape->preamble > 0)
+        return ask_size(p, shape->preamble, is_dialler, in, 0);
+    return in.len < size ? TC_PREAMBLE_PARTIAL : (int64_t)size;
+}
+
 int64_t tc_described_frame(const struct tc_protocol *self, struct tc_slice in)
 {
     const struct tc_frame_shape *shape = &((const struct tc_described *)self)->description->frame;
     size_t front;
+    int64_t size;
     switch (shape->kind) {
+    case TC_FRAME_FUNCTION:
+        size = ask_size(tc_described_of(self), shape->size, false, in, 1);
+        return size == TC_PREAMBLE_PARTIAL ? TC_FRAME_PARTIAL : size;
     case TC_FRAME_LENGTH:
     case TC_FRAME_VARINT:
         return measure_length(shape, in, &front);
@@ -113,11 +154,55 @@ static int open_head(const struct tc_description *d, struct tc_arena *arena, str
     return 0;
 }
 
-int tc_parts_open(const struct tc_description *d, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts)
+/* The function `open` returns the payload, and perhaps the fields of the head. */
+static int ask_open(struct tc_described *p, struct tc_arena *arena, struct tc_parts *parts)
 {
+    const struct tc_scope scope = {.text = parts->frame,
+                                   .bytes = parts->frame,
+                                   .packs = true,
+                                   .is_forged = parts->is_forged,
+                                   .node = TC_NODE_NONE};
+    struct tc_answer answer;
+    int rc = tc_described_ask(p, p->description->frame.open, &scope, arena, &answer);
+    if (rc == 0 && answer.kind == TC_ANSWER_NONE)
+        return TC_EMALFORMED;
+    if (rc == 0 && answer.kind != TC_ANSWER_BYTES)
+        rc = tc_described_fail(p, parts->is_forged, parts->frame, "frame.open",
+                               "expected the payload or nil as its first result");
+    if (rc != 0)
+        return tc_parts_fail(p, parts, arena);
+    parts->payload = answer.bytes;
+    return answer.packed.len > 0 ? tc_msgpack_codec.decode(NULL, NULL, answer.packed, arena, &parts->head, NULL) : 0;
+}
+
+static int ask_close(struct tc_described *p, const struct tc_parts *parts, struct tc_slice payload,
+                     struct tc_arena *arena, struct tc_slice *frame)
+{
+    const struct tc_scope scope = {.text = payload,
+                                   .has_other = true,
+                                   .other = parts->head,
+                                   .bytes = parts->frame,
+                                   .is_forged = parts->is_forged,
+                                   .node = TC_NODE_NONE};
+    struct tc_answer answer;
+    if (p->description->frame.close == 0)
+        return tc_described_fail(p, true, parts->frame, "frame.close", "the protocol's file has no such function");
+    const int rc = tc_described_ask(p, p->description->frame.close, &scope, arena, &answer);
+    *frame = answer.bytes;
+    if (rc != 0 || (answer.kind == TC_ANSWER_BYTES && frame->len > 0 && frame->len <= TC_LARGE_FRAME_MAX))
+        return rc;
+    return tc_described_fail(p, parts->is_forged, parts->frame, "frame.close",
+                             "expected the bytes of a frame as its result");
+}
+
+int tc_parts_open(struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts)
+{
+    const struct tc_description *d = p->description;
     const struct tc_frame_shape *shape = &d->frame;
     size_t front = 0, back = shape->kind == TC_FRAME_DELIMITED ? shape->end_len : shape->trailer;
-    parts->frame = frame;
+    parts->frame = parts->payload = frame;
+    if (shape->open > 0)
+        return ask_open(p, arena, parts);
     if (shape->kind == TC_FRAME_CALL) {
         const int rc = tc_call_read(frame, &parts->call);
         parts->payload = parts->call.body;
@@ -170,13 +255,16 @@ static size_t write_front(const struct tc_frame_shape *shape, const struct tc_pa
     return shape->before + shape->bytes;
 }
 
-int tc_parts_close(const struct tc_description *d, const struct tc_parts *parts, struct tc_slice payload,
+int tc_parts_close(struct tc_described *p, const struct tc_parts *parts, struct tc_slice payload,
                    struct tc_arena *arena, struct tc_slice *frame)
 {
+    const struct tc_description *d = p->description;
     const struct tc_frame_shape *shape = &d->frame;
     const size_t back = shape->kind == TC_FRAME_DELIMITED ? shape->end_len : shape->trailer;
     struct tc_slice head = {NULL, 0};
     int rc = 0;
+    if (shape->open > 0 || shape->close > 0)
+        return ask_close(p, parts, payload, arena, frame);
     if (d->head_codec)
         rc = d->head_codec->encode(d->head_schema, parts->head, parts->head_bytes, arena, &head);
     const size_t inside = head.len + payload.len + back, room = shape->before + 8 + inside;

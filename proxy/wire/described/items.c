@@ -143,8 +143,10 @@ static int read_term(const struct tc_item_source *from, const struct tc_term *te
     struct tc_answer answer;
     if (term->kind == TC_TERM_PATH)
         return tc_path_get(&term->path, from->parts, from->message, out);
-    const struct tc_scope scope = {.message = from->message, .node = TC_NODE_NONE};
+    const struct tc_scope scope = tc_parts_scope(from->parts, from->message);
     const int rc = tc_described_ask(from->p, term->function, &scope, from->arena, &answer);
+    if (rc != 0 && tc_described_is_vital(from->p->description->rows[from->row].kind))
+        (void)tc_parts_fail(from->p, from->parts, from->arena);
     if (rc != 0 || answer.kind == TC_ANSWER_NONE || answer.kind == TC_ANSWER_DECISION)
         return rc != 0 ? rc : TC_ENOT_FOUND;
     *out = (struct tc_field_value){.type = answer.kind == TC_ANSWER_BYTES    ? TC_FIELD_BYTES
@@ -316,9 +318,12 @@ void tc_item_count_type(const struct tc_item_source *from)
     char name[48];
     if (from->counts && d->message_by.kind == TC_TERM_PATH && from->parts->layer_count == 0)
         count_untyped(from);
-    if (!from->counts || by->kind != TC_TERM_PATH || !from->message.base)
+    if (!from->counts || by->kind == TC_TERM_NONE || !from->message.base)
         return;
-    const bool is_found = from->row > 0 || tc_path_get(&by->path, from->parts, from->message, &value) == 0;
+    if (from->parts->has_type)
+        value = from->parts->type;
+    const bool is_found = from->row > 0 || from->parts->has_type ||
+                          (by->kind == TC_TERM_PATH && tc_path_get(&by->path, from->parts, from->message, &value) == 0);
     p->type.read += is_found;
     p->type.absent += !is_found && !is_answer;
     if (!is_found && !is_answer)

@@ -76,6 +76,8 @@ uint32_t tc_parts_row(const struct tc_described *p, const struct tc_parts *parts
     const bool is_answer = parts->call.part == TC_CALL_ANSWER;
     struct tc_field_value value;
     uint64_t number;
+    if (by->kind == TC_TERM_FUNCTION)
+        return parts->has_type ? tc_described_row(d, &parts->type, is_answer) : 0;
     if (tc_path_read_number(&by->path, parts, outer, &number) && number < TC_ROWS_BY_NUMBER && !is_answer)
         return p->rows_by_number[number];
     if (by->kind != TC_TERM_PATH)
@@ -91,13 +93,31 @@ uint32_t tc_parts_row(const struct tc_described *p, const struct tc_parts *parts
     return tc_described_row(d, &value, is_answer);
 }
 
+/* Sets parts->type by the function `type`. */
+static int ask_type(struct tc_described *p, struct tc_fields outer, struct tc_arena *arena, struct tc_parts *parts)
+{
+    const struct tc_scope scope = tc_parts_scope(parts, outer);
+    struct tc_answer answer;
+    int rc = tc_described_ask(p, p->description->type.function, &scope, arena, &answer);
+    parts->has_type = answer.kind == TC_ANSWER_BYTES || answer.kind == TC_ANSWER_NUMBER;
+    parts->type = (struct tc_field_value){.type = answer.kind == TC_ANSWER_BYTES ? TC_FIELD_STRING : TC_FIELD_UINT,
+                                          .uint_value = answer.number,
+                                          .bytes = answer.bytes};
+    if (rc == 0 && !parts->has_type && answer.kind != TC_ANSWER_NONE)
+        rc = tc_described_fail(p, parts->is_forged, scope.bytes, "type",
+                               "expected the key of a row or nil as its result");
+    return rc == 0 ? 0 : tc_parts_fail(p, parts, arena);
+}
+
 /* Decodes the layer that the message's row describes. */
-static int read_body(const struct tc_described *p, struct tc_arena *arena, struct tc_parts *parts)
+static int read_body(struct tc_described *p, struct tc_arena *arena, struct tc_parts *parts)
 {
     const struct tc_description *d = p->description;
     const uint32_t count = parts->layer_count;
     struct tc_layer *body = &parts->layers[count];
     const struct tc_fields outer = count > 0 ? parts->layers[count - 1].fields : parts->head;
+    if (d->type.kind == TC_TERM_FUNCTION && outer.base && ask_type(p, outer, arena, parts) != 0)
+        return TC_EMALFORMED;
     parts->row = tc_parts_row(p, parts, outer);
     const void *type = parts->row > 0 ? d->says[parts->row - 1].body : NULL;
     if (!type || count == 0 || tc_path_get_bytes(&d->layers[count - 1].next, parts, outer, &body->bytes) != 0)
@@ -127,7 +147,7 @@ static int read_layers(const struct tc_description *d, const void *type, struct 
 __attribute__((noinline)) static int read_prefix(const struct tc_description *d, struct tc_arena *arena,
                                                  struct tc_parts *parts, struct tc_slice *main)
 {
-    struct tc_slice rest = parts->payload;
+    struct tc_slice rest = parts->plain;
     int rc = take_prefixed(&rest, &parts->prefix_bytes);
     if (rc == 0)
         rc = d->codec->decode(d->schema, d->prefix_type, parts->prefix_bytes, arena, &parts->prefix, NULL);
@@ -136,15 +156,20 @@ __attribute__((noinline)) static int read_prefix(const struct tc_description *d,
     return rc == 0 && rest.len > 0 ? TC_EMALFORMED : rc;
 }
 
-int tc_parts_read(const struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts)
+int tc_parts_read(struct tc_described *p, struct tc_slice frame, bool is_forged, struct tc_arena *arena,
+                  struct tc_parts *parts)
 {
     const struct tc_description *d = p->description;
     const void *type;
     memset(parts, 0, offsetof(struct tc_parts, frame));
-    int rc = tc_parts_open(d, frame, arena, parts);
-    struct tc_slice bytes = parts->payload;
-    if (parts->call.status == TC_CALL_TUNNEL || tc_call_is_long(&parts->call))
-        return TC_EMALFORMED;
+    parts->is_forged = is_forged;
+    int rc = d->frame.kind == TC_FRAME_RAW ? TC_EMALFORMED : tc_parts_open(p, frame, arena, parts);
+    if (rc != 0 || parts->call.status == TC_CALL_TUNNEL || tc_call_is_long(&parts->call))
+        return rc != 0 ? rc : TC_EMALFORMED;
+    parts->plain = parts->payload;
+    if (d->plain != TC_PLAIN_PAYLOAD && (parts->payload.len > 0 || parts->call.part != TC_CALL_ANSWER))
+        rc = tc_parts_translate(p, arena, parts);
+    struct tc_slice bytes = parts->plain;
     if (rc == 0 && d->prefix_type)
         rc = read_prefix(d, arena, parts, &bytes);
     if (rc == 0)
@@ -182,13 +207,12 @@ static int join_prefix(const struct tc_description *d, const struct tc_parts *pa
     return 0;
 }
 
-int tc_parts_write(const struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena,
-                   struct tc_slice *frame)
+int tc_parts_write(struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena, struct tc_slice *frame)
 {
     const struct tc_description *d = p->description;
     struct tc_slice bytes = parts->payload; /* without layers: as it came */
     if (parts->layer_count == 0)
-        return tc_parts_close(d, parts, bytes, arena, frame);
+        return tc_parts_close(p, parts, bytes, arena, frame);
     for (uint32_t i = parts->layer_count; i-- > 0;) {
         const struct tc_layer *layer = &parts->layers[i];
         int rc = d->codec->encode(d->schema, layer->fields, layer->bytes, arena, &bytes);
@@ -199,15 +223,18 @@ int tc_parts_write(const struct tc_described *p, const struct tc_parts *parts, s
         struct tc_field_value old;
         const struct tc_fields outer = parts->layers[i - 1].fields;
         rc = tc_path_get(&d->layers[i - 1].next, parts, outer, &old);
-        if (rc == 0 &&
-            (old.bytes.len != bytes.len || (bytes.len > 0 && memcmp(old.bytes.data, bytes.data, bytes.len) != 0)))
+        if (rc == 0 && !tc_slices_equal(old.bytes, bytes))
             rc = tc_path_set(&d->layers[i - 1].next, parts, outer,
                              &(struct tc_field_value){.type = old.type, .bytes = bytes}, arena);
         if (rc != 0)
             return rc;
     }
-    const int rc = d->prefix_type ? join_prefix(d, parts, arena, &bytes) : 0;
-    return rc != 0 ? rc : tc_parts_close(d, parts, bytes, arena, frame);
+    int rc = d->prefix_type ? join_prefix(d, parts, arena, &bytes) : 0;
+    if (rc == 0 && d->plain != TC_PLAIN_PAYLOAD && tc_slices_equal(bytes, parts->plain))
+        bytes = parts->payload; /* a translator may have several forms for one message */
+    else if (rc == 0 && d->plain != TC_PLAIN_PAYLOAD)
+        rc = tc_parts_translate_back(p, parts, bytes, arena, &bytes);
+    return rc != 0 ? rc : tc_parts_close(p, parts, bytes, arena, frame);
 }
 
 /* ---- frames that do not decode ---- */
@@ -237,7 +264,8 @@ struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, 
     struct tc_parts parts = {.payload = frame};
     struct tc_arena arena;
     tc_arena_init(&arena, TC_LARGE_FRAME_MAX);
-    (void)tc_parts_open(d, frame, &arena, &parts); /* its head may be what does not decode */
+    if (d->frame.open == 0) /* else the payload would be in the arena. Its head may be what does not decode */
+        (void)tc_parts_open(tc_described_of(&protocol->base), frame, &arena, &parts);
     tc_arena_free(&arena);
     struct tc_undecoded out = {.payload = parts.payload};
     if (parts.call.status == TC_CALL_TUNNEL)

@@ -3,12 +3,10 @@
 #include "proxy/wire/schema/json.h"
 #include "reference/protocol/crypto.h"
 
-#define LISTED_MAX 64 /* bytes of the longest digest */
-
 /* The digest of what was added so far. While all of that was bytes, they are kept instead. */
 struct sum {
     uint8_t digest[32];
-    uint8_t listed[LISTED_MAX];
+    uint8_t listed[TC_DIGEST_MAX];
     size_t listed_len, count;
 };
 
@@ -76,12 +74,16 @@ void tc_value_read_message(struct tc_fields message, struct tc_value *out)
     memcpy(out->bytes, sum.digest, TC_VALUE_SIZE);
 }
 
+static bool is_byte(const struct tc_field_value *value)
+{
+    return value->type == TC_FIELD_INT ? value->int_value >= INT8_MIN && value->int_value <= UINT8_MAX
+                                       : value->type == TC_FIELD_UINT && value->uint_value <= UINT8_MAX;
+}
+
 /* Keeps the element if it is a byte, signed or not, and all before it were. */
 static bool keep_byte(struct sum *sum, const struct tc_field_value *value)
 {
-    const bool is_byte = value->type == TC_FIELD_INT ? value->int_value >= INT8_MIN && value->int_value <= UINT8_MAX
-                                                     : value->type == TC_FIELD_UINT && value->uint_value <= UINT8_MAX;
-    if (!is_byte || sum->listed_len < sum->count || sum->listed_len == LISTED_MAX)
+    if (!is_byte(value) || sum->listed_len < sum->count || sum->listed_len == TC_DIGEST_MAX)
         return false;
     sum->listed[sum->listed_len++] = (uint8_t)value->uint_value;
     return true;
@@ -127,7 +129,7 @@ int tc_value_read_path(const struct tc_path *path, const struct tc_parts *parts,
     if (!add_path(&sum, path, 0, root))
         return TC_ENOT_FOUND;
     const struct tc_slice listed = {sum.listed, sum.listed_len};
-    if (sum.count == 0 || (listed.len == sum.count && tc_value_is_digest_size(listed.len))) {
+    if (sum.count == 0 || (listed.len == sum.count && listed.len >= TC_LISTED_MIN)) {
         tc_value_read_bytes(listed, out);
         return 0;
     }
@@ -135,4 +137,63 @@ int tc_value_read_path(const struct tc_path *path, const struct tc_parts *parts,
     out->state = TC_VALUE_BYTES;
     memcpy(out->bytes, sum.digest, TC_VALUE_SIZE);
     return 0;
+}
+
+/* ---- lists of bytes ---- */
+
+/* The message that holds the list at the end of the path; base NULL: there is no such list. */
+static struct tc_fields find_holder(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message)
+{
+    struct tc_path up = *path;
+    struct tc_field_value holder = {.message = tc_path_root(path, parts, message)};
+    if (path->count == 0 || path->steps[path->count - 1].has_element)
+        return (struct tc_fields){0};
+    up.count--;
+    if ((up.count > 0 && tc_path_get(&up, parts, message, &holder) != 0) || !holder.message.base ||
+        !tc_fields_repeated(holder.message, path->steps[up.count].name))
+        return (struct tc_fields){0};
+    return holder.message;
+}
+
+int tc_listed_get(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
+                  struct tc_arena *arena, struct tc_slice *bytes)
+{
+    const struct tc_fields holder = find_holder(path, parts, message);
+    if (!holder.base)
+        return TC_ENOT_FOUND;
+    const char *name = path->steps[path->count - 1].name;
+    const ProtobufCFieldDescriptor *field = tc_fields_find(holder, name);
+    const size_t count = tc_fields_length(holder, name);
+    uint8_t *list = tc_arena_alloc(arena, count);
+    struct tc_field_value element;
+    for (size_t i = 0; list && i < count; i++) {
+        if (tc_fields_read(holder, field, i, &element) != 0 || !is_byte(&element))
+            return TC_ENOT_FOUND;
+        list[i] = (uint8_t)element.uint_value;
+    }
+    *bytes = (struct tc_slice){list, count};
+    return list ? 0 : TC_ELIMIT;
+}
+
+int tc_listed_set(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
+                  struct tc_slice bytes, struct tc_arena *arena)
+{
+    const struct tc_fields holder = find_holder(path, parts, message);
+    if (!holder.base)
+        return TC_ENOT_FOUND;
+    const char *name = path->steps[path->count - 1].name;
+    struct tc_field_value element;
+    bool is_signed = false;
+    int rc = 0;
+    for (size_t i = 0; tc_fields_get(holder, name, i, &element) == 0; i++)
+        is_signed |= element.type == TC_FIELD_INT && element.int_value < 0;
+    for (size_t count = tc_fields_length(holder, name); rc == 0 && count > bytes.len; count--)
+        rc = tc_fields_remove(holder, name, count - 1);
+    for (size_t i = 0; rc == 0 && i < bytes.len; i++) {
+        const uint8_t byte = bytes.data[i];
+        element = (struct tc_field_value){
+            .type = TC_FIELD_INT, .uint_value = byte, .int_value = is_signed && byte > 127 ? byte - 256 : byte};
+        rc = tc_fields_set(holder, name, i, &element, arena);
+    }
+    return rc;
 }

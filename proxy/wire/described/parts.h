@@ -21,17 +21,30 @@ struct tc_parts {
     uint32_t row; /* by the value of the type field; 0: none */
     uint32_t layer_count;
     void **slot; /* where the message of the first statement stands inside the last layer; NULL: it is that layer */
+    const char *failure; /* tc_described_failure */
+    bool is_forged;      /* an attack made the frame */
+    bool has_type;       /* the function `type` returned `type` */
     /* Up to here all is zeroed for each message; of the rest only what is used is set. */
     struct tc_slice frame, payload; /* payload: behind head and length, without trailer */
+    struct tc_slice plain;          /* what the codec reads */
     struct tc_slice head_bytes, prefix_bytes;
+    struct tc_field_value type;
     struct tc_statement first;                 /* most messages make one statement */
     struct tc_layer layers[TC_LAYERS_MAX + 1]; /* and the one that the row names */
 };
+
+static inline bool tc_slices_equal(struct tc_slice a, struct tc_slice b)
+{
+    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
+}
 
 /* ---- frame.c: bytes ↔ payload ---- */
 
 /* tc_protocol.frame */
 int64_t tc_described_frame(const struct tc_protocol *self, struct tc_slice in);
+
+/* tc_protocol.preamble */
+int64_t tc_described_preamble(const struct tc_protocol *self, bool is_dialler, struct tc_slice in);
 
 /* tc_protocol.fit: a call's frame gets the stream of the one that it replaces. */
 void tc_described_fit(const struct tc_protocol *self, struct tc_slice replaced, uint8_t *frame, size_t len);
@@ -44,11 +57,33 @@ int tc_varint_read(struct tc_slice in, uint64_t *value);
 size_t tc_varint_write(uint8_t *at, uint64_t value);
 
 /* Finds the payload of a frame and what stands around it. TC_EMALFORMED, TC_ELIMIT. */
-int tc_parts_open(const struct tc_description *d, struct tc_slice frame, struct tc_arena *arena,
-                  struct tc_parts *parts);
-/* The frame with this payload, and the head as it is now. TC_ELIMIT, TC_EUSAGE. */
-int tc_parts_close(const struct tc_description *d, const struct tc_parts *parts, struct tc_slice payload,
+int tc_parts_open(struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts);
+/* The frame with this payload, and the head as it is now. TC_ELIMIT, TC_EUSAGE, TC_ESCRIPT. */
+int tc_parts_close(struct tc_described *p, const struct tc_parts *parts, struct tc_slice payload,
                    struct tc_arena *arena, struct tc_slice *frame);
+
+/* ---- translate.c: payload ↔ plain bytes, by functions or the adapter ---- */
+
+/* Sets parts->plain. TC_EMALFORMED, with parts->failure if the translator failed and did not just decline. */
+int tc_parts_translate(struct tc_described *p, struct tc_arena *arena, struct tc_parts *parts);
+/* The payload for these plain bytes, which are those of the parts' first layer. TC_ESCRIPT, TC_ELIMIT. */
+int tc_parts_translate_back(struct tc_described *p, const struct tc_parts *parts, struct tc_slice plain,
+                            struct tc_arena *arena, struct tc_slice *payload);
+
+/* ---- failure.c: functions of the file, and their failures ---- */
+
+/* Calls a function of the file. TC_ESCRIPT, whatever went wrong: the reason is kept as by tc_described_fail. */
+int tc_described_ask(struct tc_described *p, int function, const struct tc_scope *scope, struct tc_arena *arena,
+                     struct tc_answer *out);
+/* Keeps a failure in p->last and, unless an attack made the bytes, in p->error. Returns TC_ESCRIPT. */
+int tc_described_fail(struct tc_described *p, bool is_forged, struct tc_slice bytes, const char *part, const char *why);
+/* The latest failure leaves safety open. */
+void tc_described_doubt(struct tc_described *p);
+/* The latest failure is the reason why this message was not read. Returns TC_EMALFORMED. */
+int tc_parts_fail(const struct tc_described *p, struct tc_parts *parts, struct tc_arena *arena);
+
+/* The scope of a function that reads `message`, which stands in these parts. */
+struct tc_scope tc_parts_scope(const struct tc_parts *parts, struct tc_fields message);
 
 /* ---- layers.c: payload ↔ messages ---- */
 
@@ -63,8 +98,10 @@ static inline const struct tc_term *tc_described_chooser(const struct tc_descrip
     return d->type.kind == TC_TERM_NONE ? &d->call_method : &d->type;
 }
 
-int tc_parts_read(const struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts);
-int tc_parts_write(const struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena,
+int tc_parts_read(struct tc_described *p, struct tc_slice frame, bool is_forged, struct tc_arena *arena,
+                  struct tc_parts *parts);
+/* Errors as tc_parts_close. */
+int tc_parts_write(struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena,
                    struct tc_slice *frame);
 
 /* ---- split.c ---- */
@@ -192,8 +229,11 @@ void tc_value_read(const struct tc_field_value *field, struct tc_value *out);
  * what is longer is hashed: a digest keeps its first TC_VALUE_KEPT bytes. Nothing is NIL. */
 void tc_value_read_bytes(struct tc_slice bytes, struct tc_value *out);
 #define TC_VALUE_KEPT 16
-/* The value in the form of the present field. TC_EUNSUPPORTED: the field's form loses it. */
-int tc_value_write(const struct tc_value *value, const struct tc_field_value *present, struct tc_arena *arena,
+#define TC_DIGEST_MAX 128 /* bytes of a digest that is written as text or as a list */
+/* The digest that the bytes stand for: decoded into `buffer`, or they themselves. */
+struct tc_slice tc_value_digest(struct tc_slice bytes, uint8_t buffer[static TC_DIGEST_MAX]);
+/* A digest in the form of the present field. TC_EUNSUPPORTED: that is text, and no digest; TC_ELIMIT. */
+int tc_value_write(struct tc_slice digest, const struct tc_field_value *present, struct tc_arena *arena,
                    struct tc_field_value *out);
 
 /* Bytes as text and back: base64, or hexadecimal digits. TC_EMALFORMED, TC_ELIMIT. */
@@ -211,14 +251,21 @@ void tc_value_read_message(struct tc_fields message, struct tc_value *out);
  * bytes as a digest has is that digest, an empty one is NIL. TC_ENOT_FOUND. */
 int tc_value_read_path(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
                        struct tc_value *out);
-bool tc_value_is_digest_size(size_t size);
+/* Copies the list of bytes, signed or not, at the end of a path into the arena. TC_ENOT_FOUND: it is none; TC_ELIMIT.
+ */
+int tc_listed_get(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
+                  struct tc_arena *arena, struct tc_slice *bytes);
+/* Replaces such a list, by signed bytes if it has some. Errors as tc_fields_set. */
+int tc_listed_set(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
+                  struct tc_slice bytes, struct tc_arena *arena);
+#define TC_LISTED_MIN 8 /* bytes of the shortest digest that is written as digits or as a list */
 
 /* ---- items.c: what a row reads from a message, and what is unknown ---- */
 
 /* A message and its row. */
 struct tc_item_source {
     struct tc_described *p;
-    const struct tc_parts *parts;
+    struct tc_parts *parts;
     struct tc_arena *arena;
     struct tc_fields message;
     uint32_t row;
@@ -243,10 +290,6 @@ int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, s
                         struct tc_message *m);
 void tc_described_attribute(const struct tc_protocol *self, const struct tc_protocol_env *env, struct tc_message *m);
 
-/* Asks a function of the file; the error is kept in p->error. */
-int tc_described_ask(struct tc_described *p, int function, const struct tc_scope *scope, struct tc_arena *arena,
-                     struct tc_answer *out);
-
 /* Whether the statement has a signature of its own. A certificate that lists those of its signers has none: they belong
  * to the statements in it. */
 bool tc_described_is_signed(const struct tc_description *d, const struct tc_statement *s);
@@ -269,6 +312,9 @@ int tc_described_perturb(const struct tc_protocol *self, const struct tc_protoco
                          struct tc_message *out, struct tc_error *err);
 int tc_described_vote_for(const struct tc_protocol *self, const struct tc_message *vote,
                           const struct tc_message *proposal, struct tc_arena *arena, struct tc_message *out);
+
+bool tc_described_rebind(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
+                         const struct tc_exporter *exporter, struct tc_arena *arena, struct tc_slice *frame);
 
 int tc_described_relabel(const struct tc_protocol *self, const struct tc_message *m, uint32_t row,
                          struct tc_arena *arena, struct tc_message *out);

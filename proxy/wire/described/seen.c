@@ -5,8 +5,8 @@
 #include <string.h>
 
 #define KEPT       1024
-#define KEPT_BYTES ((size_t)16 << 20) /* of frames; older ones lose theirs */
-#define FRAME_MAX  ((size_t)256 << 10)
+#define KEPT_BYTES ((size_t)64 << 20) /* of frames; older ones lose theirs */
+#define FRAME_MAX  ((size_t)16 << 20)
 #define BUCKETS    2048
 
 struct tc_seen {

@@ -15,26 +15,32 @@ static bool put_number(struct tc_slice number, uint8_t to[static NUMBER_SIZE])
     return true;
 }
 
+/* Bytes, text, or a list of bytes. */
 static inline int get_field(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields message,
-                            uint32_t element, struct tc_slice *out)
+                            uint32_t element, struct tc_arena *arena, struct tc_slice *out)
 {
-    if (!path->is_list)
-        return tc_path_get_bytes(path, parts, message, out);
-    const struct tc_path at = tc_path_at(path, element);
-    return tc_path_get_bytes(&at, parts, message, out);
+    struct tc_path at;
+    if (path->is_list) {
+        at = tc_path_at(path, element);
+        path = &at;
+    }
+    const int rc = tc_path_get_bytes(path, parts, message, out);
+    if (rc == 0 && out->len == 0)
+        (void)tc_listed_get(path, parts, message, arena, out);
+    return rc;
 }
 
 int tc_signature_get(const struct tc_signing *signing, const struct tc_parts *parts, struct tc_fields message,
                      uint32_t element, struct tc_arena *arena, struct tc_slice *signature)
 {
     struct tc_slice first, second;
-    int rc = get_field(&signing->into, parts, message, element, &first);
+    int rc = get_field(&signing->into, parts, message, element, arena, &first);
     if (rc != 0)
         return rc;
     *signature = first;
     if (signing->into_s.count == 0)
         return 0;
-    rc = get_field(&signing->into_s, parts, message, element, &second);
+    rc = get_field(&signing->into_s, parts, message, element, arena, &second);
     uint8_t *both = rc == 0 ? tc_arena_alloc(arena, 2 * NUMBER_SIZE) : NULL;
     if (!both)
         return rc != 0 ? rc : TC_ELIMIT;
@@ -49,6 +55,8 @@ static int set_field(const struct tc_path *path, const struct tc_parts *parts, s
     struct tc_field_value present;
     if (tc_path_get(path, parts, message, &present) != 0)
         present.type = is_text ? TC_FIELD_STRING : TC_FIELD_BYTES;
+    if (present.type == TC_FIELD_INT || present.type == TC_FIELD_UINT)
+        return tc_listed_set(path, parts, message, bytes, arena);
     return tc_path_set(path, parts, message, &(struct tc_field_value){.type = present.type, .bytes = bytes}, arena);
 }
 

@@ -10,7 +10,7 @@ static const char *find_items(const struct tc_description *d)
 {
     const struct tc_path *next = &d->layers[0].next;
     const bool is_list = d->layer_count > 0 && next->count == 1 && next->steps[0].element == TC_PATH_EVERY;
-    return is_list && !d->prefix_type ? next->steps[0].name : NULL;
+    return is_list && !d->prefix_type && d->plain == TC_PLAIN_PAYLOAD ? next->steps[0].name : NULL;
 }
 
 bool tc_described_splits(const struct tc_description *d)
@@ -19,10 +19,10 @@ bool tc_described_splits(const struct tc_description *d)
 }
 
 /* Encodes the message with its index-th item alone. */
-static int encode_one(const struct tc_description *d, const struct tc_parts *parts,
-                      const ProtobufCFieldDescriptor *field, size_t index, struct tc_arena *arena,
-                      struct tc_slice *frame)
+static int encode_one(struct tc_described *p, const struct tc_parts *parts, const ProtobufCFieldDescriptor *field,
+                      size_t index, struct tc_arena *arena, struct tc_slice *frame)
 {
+    const struct tc_description *d = p->description;
     const struct tc_fields batch = parts->layers[0].fields;
     void *count_at = tc_fields_at(&batch, field->quantifier_offset), *items_at = tc_fields_at(&batch, field->offset);
     const size_t one = 1;
@@ -37,16 +37,17 @@ static int encode_one(const struct tc_description *d, const struct tc_parts *par
     const int rc = d->codec->encode(d->schema, batch, (struct tc_slice){NULL, 0}, arena, &payload);
     memcpy(count_at, &count, sizeof count);
     memcpy(items_at, &items, sizeof items);
-    return rc != 0 ? rc : tc_parts_close(d, parts, payload, arena, frame);
+    return rc != 0 ? rc : tc_parts_close(p, parts, payload, arena, frame);
 }
 
 bool tc_described_split(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
                         struct tc_slice **frames, size_t *count)
 {
-    const struct tc_description *d = ((const struct tc_described *)self)->description;
+    struct tc_described *p = tc_described_of(self);
+    const struct tc_description *d = p->description;
     struct tc_parts parts = {0};
     struct tc_layer *batch = &parts.layers[0];
-    if (tc_parts_open(d, frame, arena, &parts) != 0 ||
+    if (tc_parts_open(p, frame, arena, &parts) != 0 ||
         d->codec->decode(d->schema, d->layers[0].type, parts.payload, arena, &batch->fields, NULL) != 0)
         return false;
     const ProtobufCFieldDescriptor *field = tc_fields_find(batch->fields, find_items(d));
@@ -55,7 +56,7 @@ bool tc_described_split(const struct tc_protocol *self, struct tc_slice frame, s
         return false;
     *frames = tc_arena_alloc(arena, *count * sizeof **frames);
     for (size_t i = 0; *frames && i < *count; i++)
-        if (encode_one(d, &parts, field, i, arena, &(*frames)[i]) != 0)
+        if (encode_one(p, &parts, field, i, arena, &(*frames)[i]) != 0)
             return false;
     return *frames != NULL;
 }

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#define DIGEST_MAX 64 /* bytes */
+#define KEPT_MAX 64 /* bytes of the longest digest whose beginning is kept in its value */
 
 enum form { FORM_PLAIN, FORM_HEX, FORM_BASE64 };
 
@@ -28,8 +28,8 @@ static int read_base64(uint8_t c)
     return c == '+' || c == '-' ? 62 : c == '/' || c == '_' ? 63 : -1;
 }
 
-/* Digests have one of these sizes; a shorter text could be a word that looks like one. */
-bool tc_value_is_digest_size(size_t size)
+/* Without padding, a word of another length could be taken for base64. */
+static bool is_usual_size(size_t size)
 {
     return size == 16 || size == 20 || size == 28 || size == 32 || size == 48 || size == 64;
 }
@@ -44,9 +44,9 @@ static bool is_hex(struct tc_slice text)
 {
     text = skip_0x(text);
     for (size_t i = 0; i < text.len; i++)
-        if (read_hex(text.data[i]) < 0)
+        if (read_hex(text.data[i]) < 0 || i == 2 * (size_t)TC_DIGEST_MAX)
             return false;
-    return text.len % 2 == 0 && tc_value_is_digest_size(text.len / 2);
+    return text.len % 2 == 0 && text.len / 2 >= TC_LISTED_MIN;
 }
 
 /* The number of bytes that base64 text stands for; 0: it is none. Bits that are left over must be 0, or two texts would
@@ -59,9 +59,11 @@ static size_t count_base64(struct tc_slice text)
     for (size_t i = 0; i < len; i++)
         if (read_base64(text.data[i]) < 0)
             return 0;
-    if (!tc_value_is_digest_size(len * 3 / 4) || text.len - len > 2 || len % 4 == 1)
+    const size_t size = len * 3 / 4;
+    const bool is_padded = len < text.len && text.len % 4 == 0 && size >= TC_LISTED_MIN && size <= TC_DIGEST_MAX;
+    if ((!is_usual_size(size) && !is_padded) || text.len - len > 2 || len % 4 == 1)
         return 0;
-    return (unsigned)read_base64(text.data[len - 1]) % (1u << (len * 6 % 8)) == 0 ? len * 3 / 4 : 0;
+    return (unsigned)read_base64(text.data[len - 1]) % (1u << (len * 6 % 8)) == 0 ? size : 0;
 }
 
 static enum form find_form(struct tc_slice bytes)
@@ -105,18 +107,22 @@ static bool is_text(struct tc_slice bytes)
     return true;
 }
 
-void tc_value_read_bytes(struct tc_slice bytes, struct tc_value *out)
+struct tc_slice tc_value_digest(struct tc_slice bytes, uint8_t buffer[static TC_DIGEST_MAX])
 {
-    uint8_t digest[DIGEST_MAX];
     const enum form form = find_form(bytes);
     if (form == FORM_HEX)
-        bytes = (struct tc_slice){digest, decode_hex(skip_0x(bytes), digest, sizeof digest)};
-    else if (form == FORM_BASE64)
-        bytes = (struct tc_slice){digest, decode_base64(bytes, digest, sizeof digest)};
+        return (struct tc_slice){buffer, decode_hex(skip_0x(bytes), buffer, TC_DIGEST_MAX)};
+    return form == FORM_BASE64 ? (struct tc_slice){buffer, decode_base64(bytes, buffer, TC_DIGEST_MAX)} : bytes;
+}
+
+void tc_value_read_bytes(struct tc_slice bytes, struct tc_value *out)
+{
+    uint8_t digest[TC_DIGEST_MAX];
+    bytes = tc_value_digest(bytes, digest);
     *out = (struct tc_value){.state = bytes.len > 0 ? TC_VALUE_BYTES : TC_VALUE_NIL};
     if (bytes.len > TC_VALUE_SIZE) {
         tc_digest_sha256(bytes, out->bytes);
-        if (bytes.len <= DIGEST_MAX && !is_text(bytes)) /* logs show the beginning of a digest */
+        if (bytes.len <= KEPT_MAX && !is_text(bytes)) /* logs show the beginning of a digest */
             memcpy(out->bytes, bytes.data, TC_VALUE_KEPT);
     } else if (bytes.len > 0) {
         memcpy(out->bytes, bytes.data, bytes.len);
@@ -195,39 +201,38 @@ static bool has_upper(struct tc_slice text)
     return false;
 }
 
-/* Changes base64 to the alphabet for URLs if `present` has that, or has no padding and no letter of the other one. */
-static void adapt_base64(struct tc_slice present, uint8_t *text)
+/* Changes base64 to the alphabet for URLs if `present` has that, or has no padding and no letter of the other one; and
+ * takes its padding off if `present` has none. Returns the new length. */
+static size_t adapt_base64(struct tc_slice present, uint8_t *text, size_t len)
 {
     const bool is_usual = memchr(present.data, '+', present.len) || memchr(present.data, '/', present.len);
     const bool is_url = memchr(present.data, '-', present.len) || memchr(present.data, '_', present.len);
-    for (size_t i = 0; (is_url || (!is_usual && present.len % 4 != 0)) && i < present.len; i++)
+    for (size_t i = 0; (is_url || (!is_usual && present.len % 4 != 0)) && i < len; i++)
         text[i] = text[i] == '+' ? '-' : text[i] == '/' ? '_' : text[i];
+    while (present.len % 4 != 0 && len > 0 && text[len - 1] == '=')
+        len--;
+    return len;
 }
 
-int tc_value_write(const struct tc_value *value, const struct tc_field_value *present, struct tc_arena *arena,
+int tc_value_write(struct tc_slice digest, const struct tc_field_value *present, struct tc_arena *arena,
                    struct tc_field_value *out)
 {
     const enum form form = find_form(present->bytes);
     const struct tc_slice digits = skip_0x(present->bytes);
-    const size_t size = form == FORM_HEX      ? digits.len / 2
-                        : form == FORM_BASE64 ? count_base64(present->bytes)
-                                              : (present->bytes.len ? present->bytes.len : TC_VALUE_SIZE);
-    if ((present->type != TC_FIELD_BYTES && form == FORM_PLAIN) || size > TC_VALUE_SIZE)
-        return TC_EUNSUPPORTED;
-    uint8_t *bytes = tc_arena_zalloc(arena, 2 * TC_VALUE_SIZE + 2);
-    if (!bytes)
+    const size_t front = present->bytes.len - digits.len;
+    *out = (struct tc_field_value){.type = present->type, .bytes = digest};
+    if (form == FORM_PLAIN)
+        return present->type == TC_FIELD_BYTES ? 0 : TC_EUNSUPPORTED;
+    uint8_t *text = tc_arena_zalloc(arena, 2 * digest.len + 4);
+    if (!text)
         return TC_ELIMIT;
-    *out = (struct tc_field_value){.type = present->type, .bytes = {bytes, present->bytes.len}};
     if (form == FORM_HEX) {
-        const size_t front = present->bytes.len - digits.len;
-        memcpy(bytes, present->bytes.data, front);
-        encode_hex(value->bytes, size, has_upper(digits), bytes + front);
-    } else if (form == FORM_BASE64) {
-        encode_base64(value->bytes, size, bytes);
-        adapt_base64(present->bytes, bytes);
+        memcpy(text, present->bytes.data, front);
+        encode_hex(digest.data, digest.len, has_upper(digits), text + front);
+        out->bytes = (struct tc_slice){text, front + 2 * digest.len};
     } else {
-        memcpy(bytes, value->bytes, size);
-        out->bytes.len = size;
+        encode_base64(digest.data, digest.len, text);
+        out->bytes = (struct tc_slice){text, adapt_base64(present->bytes, text, (digest.len + 2) / 3 * 4)};
     }
     return 0;
 }

@@ -1,0 +1,94 @@
+-- What protocol files may use beside the functions made in C.
+
+local BOOLEAN, INTEGER, OCTETS, SEQUENCE = 1, 2, 4, 0x30
+local CONSTRUCTED = 0x20 -- the bit of a tag whose content is further elements
+local DEPTH_MAX, LINES_MAX = 32, 64
+
+local function wrap(tag, content)
+  if #content < 128 then return string.char(tag, #content) .. content end
+  local size = (">I4"):pack(#content):gsub("^\0+", "")
+  return string.char(tag, 128 + #size) .. size .. content
+end
+
+---Encodes in DER: a number as INTEGER, a string as OCTET STRING, a list as SEQUENCE, and { tag = 19, "text" } with that tag.
+---@param value integer|string|boolean|table
+---@return string
+function der(value)
+  if type(value) == "string" then return wrap(OCTETS, value) end
+  if type(value) == "boolean" then return wrap(BOOLEAN, value and "\255" or "\0") end
+  if math.type(value) == "integer" then
+    local size = 1
+    while size < 8 and value >> (8 * size - 1) ~= (value < 0 and -1 >> (8 * size - 1) or 0) do size = size + 1 end
+    return wrap(INTEGER, (">i" .. size):pack(value))
+  end
+  if type(value) ~= "table" then error("der: expected a whole number, a string, a boolean or a table, found " .. type(value), 2) end
+  local tag, parts = value.tag or SEQUENCE, {}
+  if tag & CONSTRUCTED == 0 then return wrap(tag, value[1] or "") end
+  for i, member in ipairs(value) do parts[i] = der(member) end
+  return wrap(tag, table.concat(parts))
+end
+
+-- The element that begins at `at` and ends by `last`, and where the next one begins.
+local function read_element(bytes, at, last, depth)
+  if at + 1 > last or depth > DEPTH_MAX then error("from_der: expected an element at byte " .. at, 0) end
+  local tag, size = bytes:byte(at, at + 1)
+  at = at + 2
+  if size > 128 and size <= 132 and at + size - 129 <= last then
+    size, at = (">I" .. size - 128):unpack(bytes, at)
+  elseif size >= 128 then
+    size = math.maxinteger // 2
+  end
+  local after = at + size
+  if after - 1 > last or tag & 31 == 31 then error("from_der: the element before byte " .. at .. " has no valid tag or length", 0) end
+  if tag & CONSTRUCTED ~= 0 then
+    local list = { tag = tag ~= SEQUENCE and tag or nil }
+    while at < after do list[#list + 1], at = read_element(bytes, at, after - 1, depth + 1) end
+    return list, after
+  end
+  if tag == INTEGER and size >= 1 and size <= 8 then return (">i" .. size):unpack(bytes, at), after end
+  local content = bytes:sub(at, after - 1)
+  if tag == BOOLEAN then return content ~= "\0", after end
+  return tag == OCTETS and content or { tag = tag, content }, after
+end
+
+---Decodes DER into what der() takes. Raises an error if the bytes are not one element.
+---@param bytes string
+---@return integer|string|boolean|table
+function from_der(bytes)
+  local value, after = read_element(bytes, 1, #bytes, 0)
+  if after <= #bytes then error("from_der: " .. #bytes - after + 1 .. " bytes follow the element", 2) end
+  return value
+end
+
+---Reads decisions from the replicas' output: log(pattern, read [, { lines = n }]), or log(read) for whole lines. A pattern for several
+---lines is matched against the latest ones of a replica, joined by "\n"; those that it has matched are not used again.
+---@param pattern string|function
+---@param read? function gets the captures and the context; returns a decision, a list of them, or nil
+---@param options? { lines: integer }
+---@return table
+function log(pattern, read, options)
+  if type(pattern) == "function" then return { made = "log", read = pattern } end
+  if type(pattern) ~= "string" or type(read) ~= "function" then return { made = "log" } end
+  local lines = type(options) == "table" and options.lines or select(2, pattern:gsub("\n", "")) + 1
+  if math.type(lines) ~= "integer" or lines < 1 or lines > LINES_MAX then return { made = "log" } end
+  local windows = {}
+  local function match(line, c)
+    if lines == 1 then
+      local found = { line:match(pattern) }
+      return (found[1] or c.bytes == line) and found or { c.bytes:match(pattern) } -- it may name colours or a CR
+    end
+    local node = c.node or -1
+    local window = windows[node] or {}
+    window[#window + 1] = line
+    if #window > lines then table.remove(window, 1) end
+    local found = { table.concat(window, "\n"):match(pattern) }
+    windows[node] = not found[1] and window or nil
+    return found
+  end
+  return { made = "log", read = function(line, c)
+    local found = match(line, c)
+    if not found[1] then return end
+    found[#found + 1] = c
+    return read(table.unpack(found))
+  end }
+end
