@@ -136,7 +136,7 @@ static int read_handlers(struct tc_script *script, struct tc_error *err)
         lua_pop(L, 1);
     }
     int type = lua_getfield(L, script->at_attack, "traitors");
-    if (type != LUA_TNIL && type != LUA_TFUNCTION && type != LUA_TTABLE)
+    if (type != LUA_TNIL && type != LUA_TFUNCTION && type != LUA_TTABLE && type != LUA_TSTRING)
         return report_mistake(script, err, "traitors", "a function that returns a list of nodes, or a list",
                               lua_gettop(L));
     lua_pop(L, 1);

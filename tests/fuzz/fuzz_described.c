@@ -34,6 +34,16 @@ static const char *const texts[] = {
     "end },\n"
     "           Vote = vote(\"commit\", { view = \"view\", value = \"value\", signer = \"by\" }) },\n"
     "  second = function(m) m.block = m.block .. \"'\" end }",
+
+    "return protocol 'functions' { frame = custom { size = function(b) return 1 + b:byte() end,\n"
+    "    open = function(f) return f:sub(3), { kind = f:byte(2) } end,\n"
+    "    close = function(payload, head) return string.char(#payload + 1, head.kind) .. payload end },\n"
+    "  decode = function(payload) return { all = from_der(payload) } end,\n"
+    "  encode = function(m) local all = {}; for i, v in pairs(m.all) do all[i] = v end; return der(all) end,\n"
+    "  type = function(m, c) return c.frame.kind end,\n"
+    "  says = { propose { view = 'all[1]', value = 'all[2]' }, vote('commit', { view = 'all[1]', value = 'all[2]' }) "
+    "},\n"
+    "  second = function(m) m.all[2] = sha256(m.all[2]) end }",
 };
 
 static const struct tc_protocol *protocols[1 + sizeof texts / sizeof *texts];
@@ -126,7 +136,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (size == 0)
         return 0;
-    const struct tc_protocol *p = protocols[data[0] % (sizeof protocols / sizeof *protocols)];
+    const struct tc_protocol *p = protocols[data[0] >= 250 ? 3 : data[0] % 3];
     const struct tc_slice in = {data + 1, size - 1};
     const int64_t len = p->frame(p, in);
     must(len <= (int64_t)in.len);

@@ -27,7 +27,7 @@ static const struct {
     {"return protocol \"wrong\" {\n  sceham = json { } }",
      "2: unknown key 'sceham' in a protocol; did you mean 'schema'?"},
     {"return protocol \"wrong\" {\n  schema = 5 }",
-     "2: schema: expected proto { … }, json { } or layout(\"borsh\", \"types.rs\"), found the number 5"},
+     "2: schema: expected proto { … }, json { }, msgpack { } or layout(\"borsh\", \"types.rs\"), found the number 5"},
     {"return protocol \"wrong\" {\n  schema = proto { } }",
      "2: schema: expected proto { \"file.proto\", … }, found no file"},
     {"return protocol \"wrong\" {\n  schema = proto { \"absent.proto\" } }", "2: schema: absent.proto: not found"},
@@ -35,7 +35,8 @@ static const struct {
      "2: schema: unknown encoding 'cbor' (there is: borsh, bincode, bincode-varint, bcs, scale, packed, packed-big)"},
     {"return protocol \"wrong\" {\n  schema = layout(\"borsh\", \"struct A { b: u8\") }",
      "2: schema: types, line 1: expected ,, found the end"},
-    {"return protocol \"wrong\" {\n  schema = layout(\"borsh\", \"absent.rs\") }", "2: schema: cannot read absent.rs"},
+    {"return protocol \"wrong\" {\n  schema = layout(\"borsh\", \"absent.rs\") }",
+     "2: schema: cannot read absent.rs: not found"},
     {"return protocol \"wrong\" {\n  frame = length { bytes = 9 } }",
      "2: frame.bytes: expected a whole number from 1 to 8, found the number 9"},
     {"return protocol \"wrong\" {\n  frame = length { order = \"middle\" } }",
@@ -47,7 +48,8 @@ static const struct {
     {"return protocol \"wrong\" {\n  frame = delimited \"\" }",
      "2: frame: expected delimited \"\\n\" (1 to 4 bytes), found the string \"\""},
     {"return protocol \"wrong\" {\n  frame = \"length\" }",
-     "2: frame: expected length { bytes = 4 }, varint { }, delimited \"\\n\" or connection { }, found the string "
+     "2: frame: expected length { bytes = 4 }, varint { }, delimited \"\\n\", connection { } or custom { size = "
+     "function(bytes) … end }, found the string "
      "\"length\""},
     {"return protocol \"wrong\" {\n  link = http { }, frame = varint { } }",
      "2: frame: messages over HTTP have no frame of their own"},
@@ -86,17 +88,24 @@ static const struct {
     {TYPED "  says = {\n    Vote = vote(\"prepare\", { sign = ed25519 { over = \"digest\", into = \"sig\" } }) } }",
      "4: says.Vote.sign.into: demo.Vote has no field 'sig'"},
     {TYPED "  sign = ecdsa(\"P-255\", { over = \"digest\", into = \"digest\" }) }",
-     "3: ecdsa: expected \"P-256\" or \"secp256k1\", \"sha256\", \"sha512\" or \"none\", and \"raw\" for r and s "
-     "without DER; found \"P-255\""},
+     "3: ecdsa: expected \"P-256\", \"P-384\" or \"secp256k1\", a hash such as \"sha256\", \"sha1\", \"sha3-256\" or "
+     "\"none\", and \"raw\", \"recoverable\" or \"recoverable-27\" in place of DER; found \"P-255\""},
     {JSON "  node = 5 }",
      "3: node: expected a function of the replica's number, or a list of names, found the number 5"},
     {JSON "  second = \"m\" }", "3: second: expected a function, found the string \"m\""},
     {JSON "  leader = 5 }", "3: leader: expected a function or \"who proposes\", found the number 5"},
     {JSON "  loss = \"sometimes\" }",
      "3: loss: expected \"retransmitted\" or \"resynchronised\" or \"final\", found the string \"sometimes\""},
-    {JSON "  decided = \"never\" }", "3: decided: expected log(\"pattern\", function), endpoint(\"/path\", function) "
-                                     "or \"reply\", found the string \"never\""},
-    {JSON "  decided = log(\"pattern\") }", "3: decided: expected log(\"pattern\", function(…) … end)"},
+    {JSON "  decided = \"never\" }",
+     "3: decided: expected log(\"pattern\", function), endpoint(\"/path\", function), call { … } "
+     "or \"reply\", found the string \"never\""},
+    {JSON "  decided = log(\"pattern\") }", "3: decided: expected log(\"pattern\", function(…) … end), perhaps with { "
+                                            "lines = 1 to 64 }, or log(function(line, c) … end)"},
+    {"return protocol \"wrong\" {\n  frame = custom { } }",
+     "2: frame: expected the function `size` in custom { … }, and only there"},
+    {"return protocol \"wrong\" {\n  encode = function() end }", "2: encode: expected the function `decode` beside it"},
+    {JSON "  says = { v = vote(\"prepare\", { rebind = function() end }) } }",
+     "3: says.v.rebind: expected it in a row other { … }: what it signs makes no replica a traitor"},
     {JSON "  says = { v = vote(\"prepare\", { message = \"Vote\" }) } }",
      "3: says: the schema has no message type 'Vote', or several that end so"},
     {"return protocol \"wrong\" {\n  says = { v = vote(\"prepare\", { }) } }",
@@ -160,7 +169,9 @@ static void test_schemas_of_two_clusters(void **state)
     static const char *const folders[] = {"a", "b"}, *const fields[] = {"view", "epoch"},
                              *const names[] = {"protocols/shared.lua", "shared"};
     static struct tc_cluster_spec spec;
-    char prelude[128];
+    char prelude[128], second_prelude[128];
+    snprintf(second_prelude, sizeof second_prelude, "%s/protocol_prelude.lua", described_folder);
+    assert_int_equal(symlink(TC_SOURCE_LUA_DIR "/protocol_prelude.lua", second_prelude), 0);
     snprintf(prelude, sizeof prelude, "%s/prelude.lua", described_folder);
     assert_int_equal(symlink(TC_SOURCE_LUA_DIR "/prelude.lua", prelude), 0);
     write_in("protocols", "shared.lua",
@@ -188,6 +199,7 @@ static void test_schemas_of_two_clusters(void **state)
         assert_int_equal(value.uint_value, 7);
     }
     unlink(prelude);
+    unlink(second_prelude);
     remove_in("protocols", "shared.lua");
     remove_in("a", "shared.proto");
     remove_in("b", "shared.proto");
