@@ -1,4 +1,4 @@
-/* Settings from a node's own configuration file that matter to a run: timers, idling, packets. Pure:
+/* Settings from a node's own configuration file that matter to a run: timers, idling, packets, keys. Pure:
  * the driver reads the file (proxy/driver/homes.h). */
 #ifndef TC_SETTINGS_H
 #define TC_SETTINGS_H
@@ -15,6 +15,8 @@ struct tc_settings {
     uint32_t packet_bytes_max; /* largest payload of a packet */
     uint16_t peer_port;        /* on which it listens for its peers */
     uint16_t rpc_port;         /* on which it answers RPC requests; 0: none */
+    bool signs_remotely;       /* another process has its key; a key file in its home is not used */
+    char signing_file[256];    /* absolute, or below its home; "": tc_identity_class.signing_file */
 };
 
 struct tc_settings_class {

@@ -126,6 +126,7 @@ static void a_list_of_peers_may_have_several_lines(void **state)
     assert_memory_equal(places.persistent_peers.data, "a@h:1,b@h:2", 11);
     assert_int_equal(places.seeds.len, 5);
     assert_int_equal(parse("[p2p]\nseeds = \"c\\u0040h:3\"\n", &settings, NULL), TC_EUSAGE);
+    assert_int_equal(parse("[p2p]\nseeds = [\"c@h:3\"]\n", &settings, NULL), TC_EUSAGE);
 }
 
 /* One setting for both kinds of votes. */

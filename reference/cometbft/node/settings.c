@@ -75,6 +75,8 @@ static const struct key {
     PLACE("p2p.seeds", seeds, true),
     PLACE("rpc.laddr", rpc, true),
     PLACE("proxy_app", application, true),
+    PLACE("priv_validator_laddr", signer, true),
+    PLACE("priv_validator_key_file", signing_file, false),
     PLACE("version", version, false),
 };
 
@@ -398,6 +400,9 @@ static int read_value(struct reader *r, const char *name, uint32_t depth)
     const bool is_table = take(r, "{");
     if (!is_table && !take(r, "["))
         return read_scalar(r, name);
+    if (find_key(name))
+        return tc_error_set(r->err, TC_EUSAGE, "line %u: %s: expected one value, found a %s", r->line, name,
+                            is_table ? "table" : "list");
     if (depth == DEPTH_MAX)
         return tc_error_set(r->err, TC_EUSAGE, "line %u: expected at most %d nested values", r->line, DEPTH_MAX);
     while (rc == 0 && skip_gaps(r) && !is_at_any(r, "]}"))
@@ -518,6 +523,7 @@ static struct tc_settings make_settings(const struct values *v)
         .packet_bytes_max = (uint32_t)v->packet,
         .peer_port = (uint16_t)read_port(v->places->listen),
         .rpc_port = (uint16_t)read_port(v->places->rpc),
+        .signs_remotely = v->places->signer.len > 0,
     };
 }
 
@@ -543,6 +549,11 @@ int tc_cometbft_config_parse(struct tc_slice text, const struct tc_cometbft_star
         read_flags(start->arguments, &values);
     }
     *settings = make_settings(&values);
+    if (places->signing_file.len >= sizeof settings->signing_file)
+        return tc_error_set(err, TC_EUSAGE, "priv_validator_key_file: expected at most %zu bytes, found %zu",
+                            sizeof settings->signing_file - 1, places->signing_file.len);
+    if (places->signing_file.len > 0)
+        memcpy(settings->signing_file, places->signing_file.data, places->signing_file.len);
     return 0;
 }
 
