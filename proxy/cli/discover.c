@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "proxy/discover/discover.h"
 #include "command.h"
+#include "proxy/base/shell.h"
 #include "proxy/driver/launch_files.h"
 
 #include <errno.h>
@@ -60,6 +61,25 @@ static int write_new_file(const char *path, const struct tc_buf *text, struct tc
     return tc_error_set(err, TC_EIO, "%s: %s", path, written < 0 ? strerror(reason) : "the disk is full");
 }
 
+/* --intercept needs all replicas on this machine: all in networks of their own, or none. */
+static void print_next_step(const struct tc_found_cluster *cluster, const char *path)
+{
+    char word[2 * PATH_MAX] = "";
+    size_t connections = 0, apart = 0;
+    tc_shell_add(word, sizeof word, path);
+    for (size_t i = 0; i < cluster->replica_count; i++) {
+        connections += cluster->replicas[i].peers;
+        apart += cluster->replicas[i].is_apart;
+    }
+    printf("written: %s. ", path);
+    if (!cluster->replicas[0].program.protocol[0])
+        printf("Write its protocol and id into it, which are not known. ");
+    if (connections > 0 && cluster->remote_count == 0 && (apart == 0 || apart == cluster->replica_count))
+        printf("To attack the cluster as it is:\n  sudo turncoat run slow-leader --cluster %s --intercept\n", word);
+    else
+        printf("Which addresses its replicas must dial:\n  turncoat proxy --cluster %s --dry-run\n", word);
+}
+
 static int write_cluster(const struct tc_found_cluster *cluster, const char *path, struct tc_error *err)
 {
     char parent[PATH_MAX], folder[PATH_MAX];
@@ -72,16 +92,8 @@ static int write_cluster(const struct tc_found_cluster *cluster, const char *pat
     const int result = text.failed ? tc_error_set(err, TC_EMEMORY, "no memory for the cluster file")
                                    : write_new_file(path, &text, err);
     tc_buf_free(&text);
-    size_t connections = 0;
-    for (size_t i = 0; i < cluster->replica_count; i++)
-        connections += cluster->replicas[i].peers;
-    if (result == 0 && connections > 0)
-        printf(
-            "written: %s. To attack the cluster as it is:\n  sudo turncoat run slow-leader --cluster %s --intercept\n",
-            path, path);
-    else if (result == 0)
-        printf("written: %s. Which addresses its replicas must dial:\n  turncoat proxy --cluster %s --dry-run\n", path,
-               path);
+    if (result == 0)
+        print_next_step(cluster, path);
     return result;
 }
 

@@ -34,12 +34,10 @@ static void add_replica(struct tc_buf *t, const struct tc_found_cluster *cluster
     const struct tc_program *program = &replica->program;
     tc_buf_format(t, "    { id = %zu", id);
     add_field(t, "address", tc_socket_end_text(&replica->process.address, address));
-    if (!program->has_own_files) {
-        add_path(t, "home", program->home, folder);
-        add_path(t, "key", program->key, folder);
-        if (has_own_log(cluster, id))
-            add_path(t, "log", program->log, folder);
-    }
+    add_path(t, "home", program->home, folder);
+    add_path(t, "key", program->key, folder);
+    if (has_own_log(cluster, id))
+        add_path(t, "log", program->log, folder);
     if (replica->rpc.port)
         add_field(t, "rpc", tc_socket_end_text(&replica->rpc, address));
     if (program->container[0]) {
@@ -54,7 +52,7 @@ static void add_replica(struct tc_buf *t, const struct tc_found_cluster *cluster
 /* What is not known of at least one replica. */
 struct missing {
     bool numbers, keys, logs;
-    const struct tc_program *inside; /* of a replica whose files are in a container; NULL: none */
+    bool is_inside; /* its files are in a container */
 };
 
 static struct missing find_missing(const struct tc_found_cluster *cluster)
@@ -65,8 +63,7 @@ static struct missing find_missing(const struct tc_found_cluster *cluster)
         const bool has_files = program->home[0] || program->key[0];
         if (program->home[0]) /* its messages name it by its key */
             missing.numbers = false;
-        if (has_files && program->has_own_files)
-            missing.inside = program;
+        missing.is_inside |= program->has_own_files;
         missing.keys |= !has_files;
         missing.logs |= !cluster->replicas[i].rpc.port && (!program->log[0] || !has_own_log(cluster, i));
     }
@@ -78,12 +75,9 @@ static void add_missing(struct tc_buf *t, const struct tc_found_cluster *cluster
     const struct missing missing = find_missing(cluster);
     if (missing.numbers)
         tc_buf_add(t, "-- The ids follow the addresses: give each replica the number that it has itself.\n");
-    if (missing.inside) {
-        const bool is_home = missing.inside->home[0];
-        tc_buf_add(t, "-- Keys are in the containers, as in ");
-        tc_buf_escape(t, TC_ESCAPE_TERMINAL, is_home ? missing.inside->home : missing.inside->key);
-        tc_buf_format(t, ": copy them here and add %s.\n", is_home ? "home = \"DIR\"" : "key = \"FILE\"");
-    }
+    if (missing.is_inside)
+        tc_buf_add(t,
+                   "-- Paths through /proc lead into a container, as long as its process runs. A copy will do, too.\n");
     if (missing.keys)
         tc_buf_add(t,
                    "-- Keys are not known of every replica. Attacks that sign need the traitor's: key = \"FILE\", or "

@@ -144,6 +144,7 @@ static struct tc_found_replica describe_replica(const struct group *group, uint3
     const struct tc_service *s = &group->services->list[service];
     struct tc_found_replica replica = {.process = describe_process(s->pid, s->arguments, s->arguments_len),
                                        .program = s->program,
+                                       .is_apart = s->space > 0,
                                        .peers = count_peers(group, service)};
     replica.process.address = find_address(group, service, choose_end(group, service));
     replica.process.addresses = s->end_count;

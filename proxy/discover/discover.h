@@ -23,6 +23,7 @@ struct tc_found_replica {
     struct tc_socket_end rpc; /* where it answers RPC requests; port 0: it does not, or not known */
     struct tc_program program;
     uint32_t peers; /* other replicas of this machine with which it is connected directly */
+    bool is_apart;  /* it runs on this machine, in a network namespace of its own */
     bool is_guess;  /* its port is not known, but taken to be that of the others */
 };
 

@@ -3,6 +3,7 @@
 
 #include "homes.h"
 #include "proxy/sockets/processes.h"
+#include "reference/cometbft/node/rpc.h"
 #include "reference/cometbft/protocol.h"
 
 #include <dirent.h>
@@ -10,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GENESIS_HEAD ((size_t)64 << 10) /* the chain's id stands before the validators and the state */
+#define GENESIS_MAX ((size_t)64 << 20) /* bytes that are read; the file may hold the state of an application */
 
 /* The home directory: that of the consensus log, which each node has open, whatever its command line says. */
 static bool find_home(pid_t pid, const char *arguments, size_t len, char home[static TC_PATH_MAX])
@@ -33,15 +34,16 @@ static bool find_home(pid_t pid, const char *arguments, size_t len, char home[st
     return home[0] != '\0';
 }
 
-/* The text after "chain_id": in genesis.json. */
+/* Of a genesis.json that is too long, the text after its first "chain_id":. */
 static bool read_chain_id(pid_t pid, const char *home, char id[static TC_NAME_MAX])
 {
     char path[TC_PATH_MAX + 32];
     size_t len;
     snprintf(path, sizeof path, "%s/config/genesis.json", home);
-    char *text = tc_inspect_file(pid, path, GENESIS_HEAD, &len);
+    char *text = tc_inspect_file(pid, path, GENESIS_MAX, &len);
     const char *at = text ? strstr(text, "\"chain_id\"") : NULL;
-    const bool found = at && sscanf(at + strlen("\"chain_id\""), " : \"%63[^\"]\"", id) == 1;
+    const bool found = at && (tc_cometbft_genesis_chain((struct tc_slice){(const uint8_t *)text, len}, id) ||
+                              sscanf(at + strlen("\"chain_id\""), " : \"%63[^\"]\"", id) == 1);
     free(text);
     return found;
 }
