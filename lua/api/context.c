@@ -260,7 +260,8 @@ static bool can_be_traitor(const struct tc_power_set *set, uint32_t node)
     return set->of[node] > 0 && 3 * set->of[node] < set->total;
 }
 
-/* c:traitor(node): that replica or, where votes have weights and it has no power or too much, the next suitable one. */
+/* c:traitor(node): that replica or, where votes have weights and it has no power or too much, or no key for an attack
+ * that signs, the next suitable one. */
 static int context_traitor(lua_State *L)
 {
     struct tc_script *script = tc_script_running(L);
@@ -268,10 +269,11 @@ static int context_traitor(lua_State *L)
     const uint16_t wanted = tc_lua_node(L, 2);
     const struct tc_powers *powers = script->env.powers;
     const struct tc_power_set *set = powers && wanted < n ? tc_powers_at(powers, TC_SEQUENCE_LATEST) : NULL;
+    const bool needs_key = script->info.needs_keys && script->env.keys;
     lua_pushinteger(L, wanted);
     for (uint32_t i = 0; set && i < n; i++) {
         const uint32_t node = (wanted + i) % n;
-        if (!can_be_traitor(set, node))
+        if (!can_be_traitor(set, node) || (needs_key && !tc_keyring_has_secret(script->env.keys, node)))
             continue;
         lua_pushinteger(L, node);
         break;

@@ -160,13 +160,17 @@ static void read_link_ports(struct tc_reader *r, int table, const char *path, st
     lua_pop(r->L, 1);
 }
 
-/* Reads the public key at the top of the stack as lower-case text; "": not known. */
-static void read_public_key(struct tc_reader *r, const char *path, char to[static TC_PUBLIC_KEY_TEXT])
+/* Reads the public key at the top of the stack as lower-case text; "": not known. That of a validator may also be a
+ * secp256k1 key or an address (struct tc_signer_key), and `to` then has room for 66 digits. */
+static void read_public_key(struct tc_reader *r, const char *path, bool is_validator, char *to)
 {
     size_t len = 0;
     const char *text = lua_type(r->L, -1) == LUA_TSTRING ? lua_tolstring(r->L, -1, &len) : NULL;
-    if (!text || (len > 0 && len != TC_PUBLIC_KEY_TEXT - 1) || strspn(text, "0123456789abcdefABCDEF") != len) {
-        tc_read_mistake(r, path, "64 hexadecimal digits", -1);
+    const bool fits = len == 0 || len == TC_PUBLIC_KEY_TEXT - 1 || (is_validator && (len == 66 || len == 40));
+    if (!text || !fits || strspn(text, "0123456789abcdefABCDEF") != len) {
+        tc_read_mistake(r, path,
+                        is_validator ? "64 or 66 hexadecimal digits, or the 40 of an address" : "64 hexadecimal digits",
+                        -1);
         return;
     }
     for (size_t i = 0; i < len; i++)
@@ -187,7 +191,7 @@ static void read_own_public_key(struct tc_reader *r, int table, const char *path
         return;
     }
     if (lua_getfield(r->L, table, "public_key") != LUA_TNIL)
-        read_public_key(r, full, node->public_key);
+        read_public_key(r, full, known && known->transport, node->public_key);
     lua_pop(r->L, 1);
 }
 
@@ -313,7 +317,7 @@ static void read_client_keys(struct tc_reader *r, int table, struct tc_cluster_s
     for (size_t i = 1; i <= count && !r->code; i++) {
         snprintf(path, sizeof path, "client_keys[%zu]", i);
         lua_rawgeti(r->L, -1, (lua_Integer)i);
-        read_public_key(r, path, spec->client_keys[i - 1]);
+        read_public_key(r, path, false, spec->client_keys[i - 1]);
         lua_pop(r->L, 1);
     }
     lua_pop(r->L, 1);

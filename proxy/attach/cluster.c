@@ -6,6 +6,7 @@
 #include "proxy/net/listen.h"
 #include "proxy/net/listen_link.h"
 #include "proxy/wire/keys/keys.h"
+#include "rpc.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -88,7 +89,7 @@ static int check_log(const struct tc_run_nodes *nodes, const char *path, uint32_
                         path, nodes->scenario->cluster.nodes[node].log_line, node, nodes->logs[node]);
 }
 
-/* Rejects a replica with the address, rpc or public key of an earlier one. */
+/* Rejects a replica with the address or public key of an earlier one. */
 static int check_distinct(const char *path, const struct tc_cluster_spec *spec, uint32_t replica, struct tc_error *err)
 {
     const struct tc_cluster_node *node = &spec->nodes[replica];
@@ -97,7 +98,6 @@ static int check_distinct(const char *path, const struct tc_cluster_spec *spec, 
             const char *name, *own, *earlier;
             uint32_t line;
         } values[] = {{"address", places[replica].address, places[other].address, node->address_line},
-                      {"rpc", node->rpc, spec->nodes[other].rpc, node->rpc_line},
                       {"public_key", node->public_key, spec->nodes[other].public_key, node->address_line}};
         for (size_t i = 0; i < sizeof values / sizeof *values; i++)
             if (values[i].own[0] && strcmp(values[i].own, values[i].earlier) == 0)
@@ -158,7 +158,9 @@ int tc_run_listeners(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     uint32_t n = nodes->session->cluster.n;
-    const int found = tc_run_lab_is_separate(nodes->lab) ? 0 : tc_run_places(nodes, err);
+    int found = tc_run_lab_is_separate(nodes->lab) ? 0 : tc_run_places(nodes, err);
+    if (found == 0)
+        found = tc_run_rpc_open(nodes, err);
     if (found < 0)
         return found;
     if (spec->listen_mode == TC_LISTEN_PER_DESTINATION && !nodes->session->protocol->hello_names_dialler)
@@ -216,16 +218,21 @@ static bool has_foreign_keys(const struct tc_run_nodes *nodes)
     return nodes->session->protocol->foreign_keys || nodes->session->protocol->is_described;
 }
 
-/* The reader of the cluster file has checked that the text has 64 hexadecimal digits. */
-static int add_public_key(struct tc_run_nodes *nodes, uint16_t node, const char *text)
+/* The reader of the cluster file has checked that the text has hexadecimal digits, as many as a tc_signer_key may. */
+static int add_public_key(struct tc_run_nodes *nodes, uint16_t node, const char *text, struct tc_error *err)
 {
-    uint8_t key[TC_PUBLIC_KEY_SIZE] = {0};
+    struct tc_signer_key key = {0};
+    const struct tc_identity_class *identities = tc_driver_of(nodes->session->protocol)->identities;
     if (has_foreign_keys(nodes))
         return tc_keyring_add_foreign_public(nodes->session->keys, node,
-                                             (struct tc_slice){(const uint8_t *)text, strlen(text)}, NULL);
-    for (size_t i = 0; i < sizeof key; i++)
-        sscanf(text + 2 * i, "%2hhx", &key[i]);
-    return tc_keyring_add_public(nodes->session->keys, node, key);
+                                             (struct tc_slice){(const uint8_t *)text, strlen(text)}, err);
+    for (; key.len < sizeof key.bytes && key.len < strlen(text) / 2; key.len++)
+        sscanf(text + 2 * key.len, "%2hhx", &key.bytes[key.len]);
+    if (identities)
+        return identities->add_public(nodes->session->keys, node, &key, err);
+    return key.len == TC_PUBLIC_KEY_SIZE
+               ? tc_keyring_add_public(nodes->session->keys, node, key.bytes)
+               : tc_error_set(err, TC_EUSAGE, "expected 64 hexadecimal digits, found %zu", strlen(text));
 }
 
 static int add_client_keys(struct tc_run_nodes *nodes)
@@ -234,7 +241,7 @@ static int add_client_keys(struct tc_run_nodes *nodes)
     int result = 0;
     for (uint32_t i = 0; result == 0 && i < TC_NODES_MAX - TC_CLIENT_FIRST; i++)
         if (spec->client_keys[i][0])
-            result = add_public_key(nodes, (uint16_t)(TC_CLIENT_FIRST + i), spec->client_keys[i]);
+            result = add_public_key(nodes, (uint16_t)(TC_CLIENT_FIRST + i), spec->client_keys[i], NULL);
     return result;
 }
 
@@ -258,15 +265,17 @@ static int add_own_key(struct tc_run_nodes *nodes, const struct tc_cluster_node 
 {
     char path[TC_PATH_MAX];
     uint8_t seed[TC_SECRET_SEED_SIZE];
-    int result = node->public_key[0] ? add_public_key(nodes, node->id, node->public_key) : 0;
-    if (result < 0 || !node->key[0])
-        return result;
+    if (node->public_key[0] && add_public_key(nodes, node->id, node->public_key, err) < 0)
+        return tc_error_wrap(err, "%s:%u: public_key of replica %u", tc_run_cluster_path(nodes), node->address_line,
+                             node->id);
+    if (!node->key[0])
+        return 0;
     tc_run_resolve_path(nodes->scenario->cluster.path, node->key, path);
     if (access(path, F_OK) != 0 && errno == ENOENT) {
         tc_run_key_missing(nodes, node->id, path);
         return 0;
     }
-    result = tc_key_read(path, seed, err);
+    int result = tc_key_read(path, seed, err);
     if (result == 0)
         result = tc_keyring_add_secret(nodes->session->keys, node->id, seed);
     explicit_bzero(seed, sizeof seed);

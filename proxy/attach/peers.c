@@ -2,6 +2,7 @@
  * its usual id; without one it has its own identity, and the peers must be configured with that id. */
 #define _GNU_SOURCE
 #include "keys.h"
+#include "rpc.h"
 #include "settings.h"
 
 #include <errno.h>
@@ -13,14 +14,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define KEY_FILE_MAX 4096
+#define KEY_FILE_MAX 32768 /* keys of ML-DSA take 10 KB */
 
-/* Reads a key file. TC_EKEY: it does not exist or other users can read it; TC_EUSAGE: it contains no key. The message
- * never contains the content. */
-static int read_key(const struct tc_identity_class *class, const char *path, uint8_t key[static 64],
-                    struct tc_error *err)
+/* Reads a key file, and returns its length. TC_EKEY: it does not exist or other users can read it. */
+static int read_key(const char *path, uint8_t text[static KEY_FILE_MAX], struct tc_error *err)
 {
-    uint8_t text[KEY_FILE_MAX];
     struct stat st;
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -31,36 +29,58 @@ static int read_key(const struct tc_identity_class *class, const char *path, uin
                             "%s: expected mode 0600, found %04o: other users can read the key; chmod 600 it", path,
                             (unsigned)st.st_mode & 07777);
     }
-    const ssize_t len = read(fd, text, sizeof text);
+    const ssize_t len = read(fd, text, KEY_FILE_MAX);
     close(fd);
-    const int rc = len > 0 ? class->parse((struct tc_slice){text, (size_t)len}, key) : TC_EKEY;
-    explicit_bzero(text, sizeof text);
-    return rc == 0 ? 0 : tc_error_set(err, TC_EUSAGE, "%s: expected %s", path, class->expected);
+    return len > 0 ? (int)len : 0;
 }
 
-/* Reads both keys of a node from its home directory. The validator's key may be absent: attacks then cannot sign for
- * this replica. */
-static int read_home(struct tc_run_nodes *nodes, uint16_t node, const char *home, struct tc_error *err)
+static int read_link_key(struct tc_run_nodes *nodes, uint16_t node, const char *home, uint8_t text[static KEY_FILE_MAX],
+                         struct tc_error *err)
 {
-    char path[TC_PATH_MAX + 64];
-    uint8_t key[64];
+    char path[TC_RUN_HOME_PATH_MAX];
     const struct tc_identity_class *class = nodes->driver->identities;
     snprintf(path, sizeof path, "%s/%s", home, class->link_file);
-    int rc = read_key(class, path, nodes->peer_keys[node], err);
-    snprintf(path, sizeof path, "%s/%s", home, class->signing_file);
-    const bool absent = access(path, F_OK) != 0 && errno == ENOENT;
-    if (rc == 0 && absent && !tc_keyring_public(nodes->session->keys, node))
-        rc = tc_error_set(
-            err, TC_EKEY,
-            "%s: no such file, and without it the replica's votes cannot be verified: give it public_key = \"64 hex "
-            "digits\" of its validator besides home; an attack cannot sign for it then",
-            path);
-    if (rc == 0 && !absent) {
-        rc = read_key(class, path, key, err);
-        if (rc == 0)
-            rc = tc_keyring_add_secret(nodes->session->keys, node, key); /* the seed is its first half */
-        explicit_bzero(key, sizeof key);
+    const int len = read_key(path, text, err);
+    if (len >= 0 && class->parse((struct tc_slice){text, (size_t)len}, nodes->peer_keys[node]) < 0)
+        return tc_error_set(err, TC_EUSAGE, "%s: expected %s", path, class->expected);
+    return len < 0 ? len : 0;
+}
+
+/* The key may be absent: attacks then cannot sign for this replica. A node with a remote signer has a file, too, with a
+ * key that it does not use. */
+static int read_signing_key(struct tc_run_nodes *nodes, uint16_t node, uint8_t text[static KEY_FILE_MAX],
+                            struct tc_error *err)
+{
+    char path[TC_RUN_HOME_PATH_MAX];
+    tc_run_signing_file(nodes, node, path);
+    if (tc_run_signs_remotely(nodes, node)) {
+        if (!nodes->key_missing.code)
+            tc_error_set(&nodes->key_missing, TC_EKEY, "replica %u has a remote signer", node);
+        return 0;
     }
+    if (access(path, F_OK) != 0 && errno == ENOENT) {
+        tc_run_key_missing(nodes, node, path);
+        return 0;
+    }
+    const int len = read_key(path, text, err);
+    if (len < 0)
+        return len;
+    const struct tc_slice read = {text, (size_t)len};
+    if (nodes->driver->identities->add_secret(nodes->session->keys, node, read, err) < 0)
+        return tc_error_wrap(err, "%s", path);
+    if (!tc_keyring_has_secret(nodes->session->keys, node) && !nodes->key_missing.code)
+        tc_error_set(&nodes->key_missing, TC_EKEY, "%s: a key that is neither Ed25519 nor secp256k1", path);
+    return 0;
+}
+
+/* Reads both keys of a node from its home directory. No message contains what a file holds. */
+static int read_home(struct tc_run_nodes *nodes, uint16_t node, const char *home, struct tc_error *err)
+{
+    uint8_t text[KEY_FILE_MAX];
+    int rc = read_link_key(nodes, node, home, text, err);
+    if (rc == 0)
+        rc = read_signing_key(nodes, node, text, err);
+    explicit_bzero(text, sizeof text);
     return rc < 0 ? tc_error_wrap(err, "%s: home of replica %u", nodes->scenario->cluster.path, node) : 0;
 }
 
@@ -98,6 +118,37 @@ static void derive_identity(const struct tc_run_nodes *nodes, uint16_t node, uin
     explicit_bzero(seed, sizeof seed);
 }
 
+static bool lacks_key(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    return !nodes->scenario->cluster.nodes[node].public_key[0] && !tc_keyring_public(nodes->session->keys, node);
+}
+
+/* A node without a key in its home tells its public key over RPC. Without RPC, if it is the only such node, it has the
+ * only key of the genesis file that is left; its votes show if that is wrong (proxy/diagnose/cluster_file.c). */
+static int find_public_keys(struct tc_run_nodes *nodes, struct tc_error *err)
+{
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    char path[TC_RUN_HOME_PATH_MAX];
+    struct tc_signer_key key;
+    uint32_t lacking = 0;
+    for (uint16_t node = 0; node < spec->cluster.n; node++)
+        lacking += lacks_key(nodes, node);
+    for (uint16_t node = 0; node < spec->cluster.n; node++) {
+        if (!spec->nodes[node].home[0] || !lacks_key(nodes, node) || tc_run_rpc_address(nodes, node)[0])
+            continue;
+        if (lacking == 1 && tc_run_first_stranger(nodes, &key))
+            return nodes->driver->identities->add_public(nodes->session->keys, node, &key, err);
+        const bool is_remote = tc_run_signs_remotely(nodes, node);
+        tc_run_signing_file(nodes, node, path);
+        return tc_error_set(err, TC_EKEY,
+                            "%s: home of replica %u: %s%s, and the genesis file does not tell which key is this "
+                            "replica's: give it rpc, or the public_key of its validator",
+                            spec->path, node, is_remote ? "" : path,
+                            is_remote ? "it has a remote signer" : ": no such file");
+    }
+    return 0;
+}
+
 int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
@@ -125,7 +176,7 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
         if (rc < 0)
             return rc;
     }
-    return 0;
+    return find_public_keys(nodes, err);
 }
 
 int tc_run_peers_configure(void *self, struct tc_transport_config *config, struct tc_error *err)

@@ -53,11 +53,25 @@ static ssize_t read_file(const char *path, uint8_t *text, size_t size)
 }
 
 static void build_path(const struct tc_run_nodes *nodes, uint16_t node, const char *file,
-                       char path[static TC_PATH_MAX + 64])
+                       char path[static TC_RUN_HOME_PATH_MAX])
 {
     char home[TC_PATH_MAX];
     tc_run_resolve_path(nodes->scenario->cluster.path, nodes->scenario->cluster.nodes[node].home, home);
-    snprintf(path, TC_PATH_MAX + 64, "%s/%s", home, file);
+    snprintf(path, TC_RUN_HOME_PATH_MAX, "%s%s%s", *file == '/' ? "" : home, *file == '/' ? "" : "/", file);
+}
+
+void tc_run_signing_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX])
+{
+    const char *file = settings[node].signing_file;
+    build_path(nodes, node, *file ? file : nodes->driver->identities->signing_file, path);
+}
+
+bool tc_run_signs_remotely(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    struct tc_settings now;
+    const pid_t pid = nodes->live && nodes->driver->homes ? tc_run_lab_process(nodes, node) : 0;
+    return pid > 0 && nodes->driver->homes->process_settings(pid, &now) ? now.signs_remotely
+                                                                        : settings[node].signs_remotely;
 }
 
 /* 1: settings[node] is known, from the node's process if possible; 0: it is not. */
@@ -142,23 +156,38 @@ bool tc_run_may_idle(const struct tc_run_nodes *nodes)
     return nodes->driver->settings && !spec->start && !spec->idles_given && waiting > nodes->session->cluster.f;
 }
 
+/* Reads the genesis file in the home of `node` into `text`, which has GENESIS_SIZE_MAX bytes. Empty if that fails. */
+static struct tc_slice read_genesis(const struct tc_run_nodes *nodes, uint16_t node, uint8_t *text)
+{
+    char path[TC_RUN_HOME_PATH_MAX];
+    build_path(nodes, node, nodes->driver->rpc->first_members_file, path);
+    const ssize_t len = nodes->scenario->cluster.nodes[node].home[0] ? read_file(path, text, GENESIS_SIZE_MAX) : 0;
+    return (struct tc_slice){text, len > 0 && (size_t)len < GENESIS_SIZE_MAX ? (size_t)len : 0};
+}
+
 /* All nodes of a chain have the same genesis file, so the first readable one is used. */
 void tc_run_first_powers(struct tc_run_nodes *nodes)
 {
-    char path[TC_PATH_MAX + 64];
     const struct tc_rpc_class *class = nodes->driver->rpc;
     bool found = !class || !class->first_members || nodes->scenario->cluster.start;
     for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
-        found |= nodes->session->cluster.powers[node] > 0;
+        found |= nodes->scenario->cluster.cluster.powers[node] > 0;
     uint8_t *text = found ? NULL : malloc(GENESIS_SIZE_MAX);
     for (uint16_t node = 0; text && !found && node < nodes->session->cluster.n; node++) {
-        if (!nodes->scenario->cluster.nodes[node].home[0])
-            continue;
-        build_path(nodes, node, class->first_members_file, path);
-        const ssize_t len = read_file(path, text, GENESIS_SIZE_MAX);
-        found = len > 0 && (size_t)len < GENESIS_SIZE_MAX &&
-                class->first_members(&nodes->session->env, (struct tc_slice){text, (size_t)len},
-                                     nodes->session->cluster.powers);
+        const struct tc_slice genesis = read_genesis(nodes, node, text);
+        found = genesis.len > 0 && class->first_members(&nodes->session->env, genesis, nodes->session->cluster.powers);
     }
     free(text);
+}
+
+bool tc_run_first_stranger(const struct tc_run_nodes *nodes, struct tc_signer_key *key)
+{
+    const struct tc_protocol_env env = {.cluster = &nodes->session->cluster, .keys = nodes->session->keys};
+    struct tc_slice genesis = {0};
+    uint8_t *text = malloc(GENESIS_SIZE_MAX);
+    for (uint16_t node = 0; text && genesis.len == 0 && node < nodes->session->cluster.n; node++)
+        genesis = read_genesis(nodes, node, text);
+    const bool found = genesis.len > 0 && nodes->driver->identities->find_strangers(&env, genesis, key) == 1;
+    free(text);
+    return found;
 }

@@ -19,7 +19,20 @@ uint32_t tc_run_packet_bytes(uint16_t node);
 bool tc_run_finds_peers(uint16_t node);
 
 /* Reads the initial voting powers from the nodes' genesis file into session->cluster, unless the cluster file gives
- * them. For nodes that cannot be queried. Call after the keys are loaded. */
+ * them. For nodes that cannot be queried. Call after the keys are loaded, and again if one is added. */
 void tc_run_first_powers(struct tc_run_nodes *nodes);
+
+/* Finds the key of the only validator of the genesis file that has no replica's key. False: there are none or several.
+ */
+bool tc_run_first_stranger(const struct tc_run_nodes *nodes, struct tc_signer_key *key);
+
+/* True if another process signs for this node. A node that turncoat started is asked anew, as a script may have added
+ * the option. */
+bool tc_run_signs_remotely(const struct tc_run_nodes *nodes, uint16_t node);
+
+#define TC_RUN_HOME_PATH_MAX (TC_PATH_MAX + 257)
+
+/* The path of the file with the key with which a node signs, unless it signs remotely. */
+void tc_run_signing_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX]);
 
 #endif

@@ -3,7 +3,9 @@
 
 #include "lua/api/script.h"
 #include "lua/config/protocol_file.h"
+#include "proxy/attach/settings.h"
 #include "proxy/base/nodeset.h"
+#include "signers.h"
 
 /* Whether the attack signs messages, and the protocol has signatures. */
 static bool needs_keys(const struct tc_run_checks *checks)
@@ -42,22 +44,42 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
                         checks->nodes->key_missing.text);
 }
 
+static int refuse_traitor(const struct tc_run_checks *checks, uint16_t node, struct tc_error *err)
+{
+    const struct tc_cluster_node *given = &checks->scenario->cluster.nodes[node];
+    const struct tc_keyring *keys = checks->session->keys;
+    const bool has_homes = checks->nodes->driver->identities != NULL;
+    char path[TC_RUN_HOME_PATH_MAX];
+    if (given->key[0]) {
+        tc_error_set(err, TC_EKEY, "there is no file %s", given->key);
+    } else if (has_homes && tc_run_signs_remotely(checks->nodes, node)) {
+        tc_error_set(err, TC_EKEY,
+                     "it has a remote signer; name another traitor, or choose an attack that does not sign");
+    } else if (tc_keyring_public(keys, node) && !tc_keyring_can_verify(keys, node)) {
+        tc_error_set(
+            err, TC_EKEY,
+            "it is neither Ed25519 nor secp256k1; name another traitor, or choose an attack that does not sign");
+    } else if (has_homes && given->home[0]) {
+        tc_run_signing_file(checks->nodes, node, path);
+        tc_error_set(err, TC_EKEY, "expected %s", path);
+    } else {
+        tc_error_set(err, TC_EKEY, "expected %s", has_homes ? "home = \"DIR\" with its keys" : "key = \"FILE\"");
+    }
+    return tc_error_wrap(err, "attack '%s' needs the secret key of replica %u",
+                         tc_script_info(checks->session->script)->name, node);
+}
+
 int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err)
 {
-    for (uint32_t node = 0; needs_keys(checks) && node < checks->session->cluster.n; node++) {
-        const struct tc_cluster_node *given = &checks->scenario->cluster.nodes[node];
-        const char *name = tc_script_info(checks->session->script)->name;
-        if (!tc_nodeset_has(&checks->session->ledger->traitors, node) ||
-            tc_keyring_has_secret(checks->session->keys, node))
-            continue;
-        if (given->key[0])
-            return tc_error_set(err, TC_EKEY, "attack '%s' needs the secret key of replica %u: there is no file %s",
-                                name, node, given->key);
-        if (checks->nodes->driver->identities && given->home[0])
-            return tc_error_set(err, TC_EKEY, "attack '%s' needs the secret key of replica %u: expected %s/%s", name,
-                                node, given->home, checks->nodes->driver->identities->signing_file);
-        return tc_error_set(err, TC_EKEY, "attack '%s' needs the secret key of replica %u: expected %s", name, node,
-                            checks->nodes->driver->identities ? "home = \"DIR\" with its keys" : "key = \"FILE\"");
-    }
+    const uint16_t awaited = tc_run_signer_awaited(checks);
+    if (awaited != TC_NODE_NONE)
+        return tc_error_set(err, TC_EKEY,
+                            "replica %u has no key in its home, and has not reported one at rpc %s: does it run, and "
+                            "its signer? public_key in the cluster file names its validator without rpc",
+                            awaited, checks->scenario->cluster.nodes[awaited].rpc);
+    for (uint16_t node = 0; needs_keys(checks) && node < checks->session->cluster.n; node++)
+        if (tc_nodeset_has(&checks->session->ledger->traitors, node) &&
+            !tc_keyring_has_secret(checks->session->keys, node))
+            return refuse_traitor(checks, node, err);
     return 0;
 }

@@ -235,27 +235,17 @@ void tc_run_check(struct tc_run_checks *checks, const struct tc_observation *obs
         check_attack(checks);
 }
 
-static uint16_t find_holder(const struct tc_run_checks *checks, const uint8_t *public_key)
-{
-    for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
-        const uint8_t *key = tc_keyring_public(checks->session->keys, node);
-        if (key && memcmp(key, public_key, TC_PUBLIC_KEY_SIZE) == 0)
-            return node;
-    }
-    return TC_NODE_NONE;
-}
-
 void tc_run_check_identity(struct tc_run_checks *checks, uint16_t node, const char *network, const uint8_t *public_key)
 {
     const struct tc_cluster_node *given = &checks->scenario->cluster.nodes[node];
-    const uint8_t *key = tc_keyring_public(checks->session->keys, node);
+    const struct tc_keyring *keys = checks->session->keys;
+    const uint16_t holder = public_key ? tc_keyring_find(keys, checks->session->cluster.n, public_key) : node;
     if (checks->scenario->cluster.start || checks->mistake)
         return;
     if (strcmp(network, checks->session->cluster.id) != 0)
         reject_cluster(checks, TC_EUSAGE, "rpc of replica %u (%s) answers for the chain \"%s\", expected \"%s\"", node,
                        given->rpc, network, checks->session->cluster.id);
-    else if (public_key && key && memcmp(key, public_key, TC_PUBLIC_KEY_SIZE) != 0) {
-        const uint16_t holder = find_holder(checks, public_key);
+    else if (holder != node && tc_keyring_public(keys, node)) {
         char owner[48] = "not in this file";
         if (holder != TC_NODE_NONE)
             snprintf(owner, sizeof owner, "the one given for replica %u", holder);

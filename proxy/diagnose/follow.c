@@ -6,8 +6,10 @@
 #include "proxy/attach/intercept.h"
 #include "proxy/attach/lab.h"
 #include "proxy/attach/query.h"
+#include "proxy/attach/rpc.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/cluster/follow.h"
+#include "signers.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,7 +31,7 @@ static const char *find_address(void *self, uint16_t node)
         return tc_run_node_address(self, node);
     if (tc_run_lab_is_made(nodes->lab))
         return tc_run_lab_rpc(nodes->lab, node);
-    return nodes->launch ? tc_launch_rpc(nodes->launch, node) : nodes->scenario->cluster.nodes[node].rpc;
+    return nodes->launch ? tc_launch_rpc(nodes->launch, node) : tc_run_rpc_address(nodes, node);
 }
 
 static bool can_query(const struct tc_run_checks *checks, uint16_t node)
@@ -209,6 +211,7 @@ static void handle_identity(void *self, uint16_t node, const struct tc_rpc_ident
     const struct tc_run_checks *checks = self;
     if (checks->links)
         tc_run_network(checks)->identities[node] = identity;
+    tc_run_signer_reported(self, node, identity);
     tc_run_check_identity(self, node, identity->network, identity->has_key ? identity->public_key : NULL);
 }
 
@@ -227,7 +230,9 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
         .from_start =
             checks->scenario->cluster.start || (is_called(checks->nodes) && tc_run_has_commands(checks->nodes)),
         .identity = tc_run_query_identity,
-        .socket = tc_run_lab_is_made(checks->nodes->lab) ? tc_run_lab_socket : NULL,
+        .socket = tc_run_lab_is_made(checks->nodes->lab) ? tc_run_lab_socket
+                  : checks->nodes->processes             ? tc_run_rpc_socket
+                                                         : NULL,
         .period_ns = is_all_output_read(checks) ? PERIOD_BESIDE_NS : PERIOD_NS,
     };
     const struct tc_follow_sink sink = {checks, handle_fact, handle_identity, report_trouble, handle_silence};

@@ -5,6 +5,7 @@
 #include "network.h"
 #include "proxy/attach/keys.h"
 #include "proxy/attach/lab.h"
+#include "signers.h"
 
 #include "proxy/base/nodeset.h"
 #include "reference/protocol/fields.h"
@@ -35,6 +36,7 @@ struct tc_run_links {
     uint32_t n;
     struct end *ends;
     struct link *links; /* [a * n + b], a < b */
+    bool has_unknown_signers;
     struct tc_run_network network;
 };
 
@@ -82,6 +84,11 @@ bool tc_run_link_is_up(const struct tc_run_checks *checks, uint16_t a, uint16_t 
     return link && link->up;
 }
 
+bool tc_run_links_have_unknown_signers(const struct tc_run_checks *checks)
+{
+    return checks->links->has_unknown_signers;
+}
+
 /* Keeps the fields of NodeInfo that peers compare with their own. */
 static void read_node_info(struct tc_run_links *links, const struct tc_message *m)
 {
@@ -103,6 +110,7 @@ static void count_message(struct tc_run_links *links, const struct tc_message *m
     struct link *link = find_link(links, m->from, m->to);
     if (!link || m->statement_count == 0)
         return;
+    links->has_unknown_signers |= m->statements[0].signature.len > 0 && m->statements[0].signer == TC_NODE_NONE;
     if (m->type && strcmp(m->type, "node-info") == 0)
         read_node_info(links, m);
     else
@@ -342,7 +350,7 @@ bool tc_run_links_known(void *checks)
 {
     char why[TC_RUN_LINK_TEXT_MAX];
     uint32_t at = 0;
-    return !tc_run_links_missing(checks, &at, why);
+    return !tc_run_links_missing(checks, &at, why) && tc_run_signer_awaited(checks) == TC_NODE_NONE;
 }
 
 void tc_run_links_end(struct tc_run_checks *checks)

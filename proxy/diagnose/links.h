@@ -24,4 +24,7 @@ bool tc_run_links_missing(struct tc_run_checks *checks, uint32_t *at, char text[
 void tc_run_links_end(struct tc_run_checks *checks);
 void tc_run_links_close(struct tc_run_checks *checks);
 
+/* True if a vote or proposal has passed that has no replica as its signer. */
+bool tc_run_links_have_unknown_signers(const struct tc_run_checks *checks);
+
 #endif

@@ -18,7 +18,7 @@ struct tc_program {
     uint16_t peer_port;         /* on which it listens for its peers; 0: not known */
     uint16_t rpc_port;          /* 0: none, or not known */
     char key[TC_PATH_MAX], home[TC_PATH_MAX], log[TC_PATH_MAX]; /* absolute; "": not known */
-    bool has_own_files; /* it sees other files than turncoat: the paths are those inside a container */
+    bool has_own_files;                   /* it sees other files than turncoat: key or home leads through its /proc */
     char container[TC_CONTAINER_ID_SIZE]; /* the container's id; "": none, or not known */
 };
 

@@ -23,10 +23,9 @@ static void add_field(struct tc_buf *t, const char *name, const char *text)
 
 static void add_key(struct tc_buf *t, const struct tc_run *run, uint32_t node)
 {
-    const uint8_t *key = tc_keyring_public(run->session.keys, node);
+    const struct tc_signer_key key = tc_keyring_signer(run->session.keys, node);
     tc_buf_add(t, "\"");
-    if (key)
-        tc_buf_hex(t, (struct tc_slice){key, TC_PUBLIC_KEY_SIZE});
+    tc_buf_hex(t, (struct tc_slice){key.bytes, key.len});
     tc_buf_add(t, "\"");
 }
 
@@ -59,10 +58,11 @@ static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
     add_link_ports(t, run, id);
     if (get_public_key(run, id, foreign))
         snprintf(foreign, sizeof foreign, "protocol/" KEY_FILE, id);
-    add_field(t, "public_key", foreign);
     if (tc_keyring_public(run->session.keys, id)) {
         tc_buf_add(t, ",\n      public_key = ");
         add_key(t, run, id);
+    } else {
+        add_field(t, "public_key", foreign);
     }
     tc_buf_add(t, " },\n");
 }

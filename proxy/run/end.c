@@ -3,6 +3,7 @@
 #include "proxy/attach/tls.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/diagnose/follow.h"
+#include "proxy/diagnose/signers.h"
 #include "reports/index/index.h"
 #include "reports/screen.h"
 
@@ -145,6 +146,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_add_note(info, tc_run_unused_models(run, unused));
     tc_run_add_note(info, tc_run_tls_note(&run->nodes));
     tc_run_add_note(info, tc_run_description_failure(&run->checks));
+    tc_run_add_note(info, tc_run_signers_note(&run->checks));
     if (!run->session.script)
         tc_run_add_note(info, tc_run_description_fault(&run->checks, description));
     if (run->world->add_notes)

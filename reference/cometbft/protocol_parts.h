@@ -29,8 +29,6 @@
 #define TC_COMETBFT_PRECOMMIT 2u
 #define TC_COMETBFT_PROPOSAL  32u
 
-#define TC_COMETBFT_ADDRESS_SIZE 20
-
 extern const struct tc_justifier_ops tc_cometbft_justifier;
 
 extern const struct tc_message_row tc_cometbft_rows[];
@@ -71,9 +69,6 @@ int tc_cometbft_vote_bytes(const Cometbft__Vote *vote, const char *chain_id, str
                            struct tc_slice *bytes);
 int tc_cometbft_proposal_bytes(const Cometbft__Proposal *proposal, const char *chain_id, struct tc_arena *arena,
                                struct tc_slice *bytes);
-
-/* The address of a validator's key: the first 20 bytes of its SHA-256. */
-void tc_cometbft_address(const uint8_t public_key[static 32], uint8_t address[static TC_COMETBFT_ADDRESS_SIZE]);
 
 /* Encodes a changed message and decodes the result, so that all statements match their fields. */
 int tc_cometbft_reencode(const struct tc_message *m, struct tc_arena *arena, struct tc_message *out);

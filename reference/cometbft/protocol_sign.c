@@ -1,5 +1,6 @@
 /* Makes and verifies signatures. Unlike the reference protocols, CometBFT signs a canonical form, which is not sent and
  * contains the chain's id. */
+#include "keys.h"
 #include "protocol_parts.h"
 #include "proxy/base/cursor.h"
 
@@ -14,13 +15,6 @@
 #define TAG_VARINT(n) ((n) << 3 | 0)
 
 #define CANONICAL_MAX (256 + TC_NAME_MAX)
-
-void tc_cometbft_address(const uint8_t public_key[static 32], uint8_t address[static TC_COMETBFT_ADDRESS_SIZE])
-{
-    uint8_t hash[crypto_hash_sha256_BYTES];
-    crypto_hash_sha256(hash, public_key, 32);
-    memcpy(address, hash, TC_COMETBFT_ADDRESS_SIZE);
-}
 
 /* ---- canonical bytes ---- */
 
@@ -154,18 +148,6 @@ static int encode_extension(const Cometbft__Vote *vote, const char *chain_id, st
 
 /* ---- verifying ---- */
 
-static int verify_signature(const struct tc_protocol_env *env, uint16_t node, struct tc_slice signed_bytes,
-                            struct tc_slice signature)
-{
-    const uint8_t *key = tc_keyring_public(env->keys, node);
-    if (!key)
-        return TC_EKEY;
-    if (signature.len != crypto_sign_BYTES ||
-        crypto_sign_verify_detached(signature.data, signed_bytes.data, signed_bytes.len, key) != 0)
-        return TC_ESIGNATURE;
-    return 0;
-}
-
 static bool is_vote(const struct tc_statement *s)
 {
     return tc_cometbft_is(s, &cometbft__vote__descriptor);
@@ -183,6 +165,15 @@ static int encode_signed_bytes(const struct tc_protocol_env *env, const struct t
                       : tc_cometbft_proposal_bytes(s->fields.base, env->cluster->id, arena, bytes);
 }
 
+/* True if a proposal without a signer may be that of a replica with a key of an unknown scheme. */
+static bool has_unknown_scheme(const struct tc_protocol_env *env)
+{
+    for (uint32_t node = 0; env->keys && node < env->cluster->n; node++)
+        if (tc_keyring_public(env->keys, node) && !tc_keyring_can_verify(env->keys, node))
+            return true;
+    return false;
+}
+
 int tc_cometbft_verify(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_statement *s)
 {
     struct tc_arena arena;
@@ -190,27 +181,22 @@ int tc_cometbft_verify(const struct tc_protocol *self, const struct tc_protocol_
     if (!is_vote(s) && !is_proposal(s))
         return 0;
     if (s->signer == TC_NODE_NONE)
-        return TC_ESIGNATURE;
+        return is_proposal(s) && has_unknown_scheme(env) ? TC_EKEY : TC_ESIGNATURE;
     tc_arena_init(&arena, 4096);
     int rc = encode_signed_bytes(env, s, &arena, &bytes);
     if (rc == 0)
-        rc = verify_signature(env, s->signer, bytes, s->signature);
+        rc = tc_cometbft_key_verify(env->keys, s->signer, bytes, s->signature);
     tc_arena_free(&arena);
     return rc;
 }
 
 static uint16_t find_node(const struct tc_protocol_env *env, ProtobufCBinaryData address)
 {
-    for (uint16_t node = 0; address.len == TC_COMETBFT_ADDRESS_SIZE && node < env->cluster->n; node++) {
-        const uint8_t *key = tc_keyring_public(env->keys, node);
-        uint8_t own[TC_COMETBFT_ADDRESS_SIZE];
-        if (!key)
-            continue;
-        tc_cometbft_address(key, own);
-        if (memcmp(own, address.data, sizeof own) == 0)
-            return node;
-    }
-    return TC_NODE_NONE;
+    uint8_t name[TC_PUBLIC_KEY_SIZE] = {0};
+    if (address.len != TC_KEY_ADDRESS_SIZE)
+        return TC_NODE_NONE;
+    memcpy(name, address.data, address.len);
+    return tc_keyring_find(env->keys, env->cluster->n, name);
 }
 
 /* Cache of recent proposals and their signers. Gossip delivers each proposal about a dozen times, and verifying a
@@ -254,9 +240,9 @@ static uint16_t find_signer(const struct tc_protocol_env *env, struct tc_slice b
     const uint8_t *known = find_signer_key(bytes, signature);
     for (uint16_t node = 0; node < env->cluster->n; node++) {
         const uint8_t *key = tc_keyring_public(env->keys, node);
-        if (known && key && memcmp(known, key, crypto_sign_PUBLICKEYBYTES) == 0)
+        if (known && tc_keyring_can_verify(env->keys, node) && memcmp(known, key, crypto_sign_PUBLICKEYBYTES) == 0)
             return node;
-        if (!known && verify_signature(env, node, bytes, signature) == 0) {
+        if (!known && tc_cometbft_key_verify(env->keys, node, bytes, signature) == 0) {
             add_signer(bytes, signature, key);
             return node;
         }
@@ -297,22 +283,20 @@ void tc_cometbft_attribute(const struct tc_protocol *self, const struct tc_proto
 static ProtobufCBinaryData make_signature(const struct tc_protocol_env *env, uint16_t node, struct tc_slice bytes,
                                           struct tc_arena *arena)
 {
-    const uint8_t *secret = tc_keyring_signing_key(env->keys, node);
-    uint8_t *signature = secret ? tc_arena_alloc(arena, crypto_sign_BYTES) : NULL;
-    if (!signature)
+    struct tc_slice signature;
+    if (tc_cometbft_key_sign(env->keys, node, bytes, arena, &signature) != 0)
         return (ProtobufCBinaryData){0, NULL};
-    crypto_sign_detached(signature, NULL, bytes.data, bytes.len, secret);
-    return (ProtobufCBinaryData){crypto_sign_BYTES, signature};
+    return (ProtobufCBinaryData){signature.len, (uint8_t *)(uintptr_t)signature.data};
 }
 
 static int sign_vote(const struct tc_protocol_env *env, Cometbft__Vote *vote, uint16_t node, struct tc_arena *arena)
 {
     struct tc_slice bytes;
-    uint8_t *address = tc_arena_alloc(arena, TC_COMETBFT_ADDRESS_SIZE);
+    uint8_t *address = tc_arena_alloc(arena, TC_KEY_ADDRESS_SIZE);
     if (!address)
         return TC_ELIMIT;
-    tc_cometbft_address(tc_keyring_public(env->keys, node), address);
-    vote->validator_address = (ProtobufCBinaryData){TC_COMETBFT_ADDRESS_SIZE, address};
+    tc_key_address(tc_keyring_public(env->keys, node), address);
+    vote->validator_address = (ProtobufCBinaryData){TC_KEY_ADDRESS_SIZE, address};
     const bool nil = !vote->block_id || vote->block_id->hash.len == 0;
     if (nil) { /* only votes for a block have an extension */
         vote->extension = (ProtobufCBinaryData){0, NULL};

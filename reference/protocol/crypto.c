@@ -12,6 +12,7 @@
 struct key {
     bool has_public, has_secret;
     uint8_t public_key[TC_PUBLIC_KEY_SIZE];
+    struct tc_signer_key signer;                            /* len 0: `public_key` is the key itself */
     uint8_t secret_key[crypto_sign_ed25519_SECRETKEYBYTES]; /* Ed25519: seed ‖ public */
     uint8_t hash_key[32];                                   /* keyed hash: derived from the public key */
     uint64_t domains[DOMAINS_MAX];                          /* tc_keyring_domain */
@@ -91,6 +92,7 @@ int tc_keyring_add_secret(struct tc_keyring *keys, uint32_t node, const uint8_t 
         hash_labelled("turncoat keyed-hash secret", key->public_key, TC_PUBLIC_KEY_SIZE, key->hash_key);
     }
     memset(key->domains, 0, sizeof key->domains);
+    key->signer.len = 0;
     key->has_public = true;
     key->has_secret = true;
     clear_mac_keys(keys, node);
@@ -110,6 +112,56 @@ int tc_keyring_add_public(struct tc_keyring *keys, uint32_t node, const uint8_t 
     key->has_public = true;
     clear_mac_keys(keys, node);
     return 0;
+}
+
+void tc_key_address(const uint8_t name[static TC_PUBLIC_KEY_SIZE], uint8_t address[static TC_KEY_ADDRESS_SIZE])
+{
+    static const uint8_t zeros[TC_PUBLIC_KEY_SIZE - TC_KEY_ADDRESS_SIZE];
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    const bool is_address = memcmp(name + TC_KEY_ADDRESS_SIZE, zeros, sizeof zeros) == 0;
+    if (!is_address)
+        crypto_hash_sha256(hash, name, TC_PUBLIC_KEY_SIZE);
+    memcpy(address, is_address ? name : hash, TC_KEY_ADDRESS_SIZE);
+}
+
+int tc_keyring_add_signer(struct tc_keyring *keys, uint32_t node, const uint8_t name[static TC_PUBLIC_KEY_SIZE],
+                          const struct tc_signer_key *key)
+{
+    const int rc = tc_keyring_add_public(keys, node, name);
+    if (rc == 0)
+        keys->nodes[node].signer = *key;
+    return rc;
+}
+
+struct tc_signer_key tc_keyring_signer(const struct tc_keyring *keys, uint32_t node)
+{
+    struct tc_signer_key key = {0};
+    if (!tc_keyring_public(keys, node))
+        return key;
+    if (keys->nodes[node].signer.len > 0)
+        return keys->nodes[node].signer;
+    key.len = TC_PUBLIC_KEY_SIZE;
+    memcpy(key.bytes, keys->nodes[node].public_key, key.len);
+    return key;
+}
+
+bool tc_keyring_can_verify(const struct tc_keyring *keys, uint32_t node)
+{
+    return tc_keyring_public(keys, node) && keys->nodes[node].signer.len != TC_KEY_ADDRESS_SIZE;
+}
+
+uint16_t tc_keyring_find(const struct tc_keyring *keys, uint32_t n, const uint8_t name[static TC_PUBLIC_KEY_SIZE])
+{
+    uint8_t wanted[TC_KEY_ADDRESS_SIZE], address[TC_KEY_ADDRESS_SIZE];
+    tc_key_address(name, wanted);
+    for (uint16_t node = 0; node < n; node++) {
+        if (!tc_keyring_public(keys, node))
+            continue;
+        tc_key_address(keys->nodes[node].public_key, address);
+        if (memcmp(address, wanted, sizeof wanted) == 0)
+            return node;
+    }
+    return TC_NODE_NONE;
 }
 
 static bool has_own_secret(const struct tc_keyring *keys, uint32_t node)

@@ -10,6 +10,7 @@
 #define TC_SECRET_SEED_SIZE 32
 #define TC_SIGNATURE_SIZE   64
 #define TC_MAC_SIZE         16
+#define TC_KEY_ADDRESS_SIZE 20
 
 enum tc_scheme {
     TC_SCHEME_ED25519 = 0,
@@ -31,6 +32,30 @@ int tc_keyring_add_secret(struct tc_keyring *keys, uint32_t node, const uint8_t 
 
 /* Stores a public key alone. TC_EUSAGE if node ≥ TC_NODES_MAX. */
 int tc_keyring_add_public(struct tc_keyring *keys, uint32_t node, const uint8_t key[static TC_PUBLIC_KEY_SIZE]);
+
+/* Validators of a chain may have keys of several schemes, and are known by their addresses. The *name* of such a key
+ * has TC_PUBLIC_KEY_SIZE bytes, and stands wherever a public key is only compared: an Ed25519 key is its own name; that
+ * of any other is its address, followed by zeros. */
+struct tc_signer_key {
+    uint8_t len; /* 32: Ed25519; 33: secp256k1, compressed; TC_KEY_ADDRESS_SIZE: only the address; 0: no key */
+    uint8_t bytes[33];
+};
+
+/* The address in a name, or the first bytes of the SHA-256 of an Ed25519 key. */
+void tc_key_address(const uint8_t name[static TC_PUBLIC_KEY_SIZE], uint8_t address[static TC_KEY_ADDRESS_SIZE]);
+
+/* As tc_keyring_add_public: tc_keyring_public then returns `name`. */
+int tc_keyring_add_signer(struct tc_keyring *keys, uint32_t node, const uint8_t name[static TC_PUBLIC_KEY_SIZE],
+                          const struct tc_signer_key *key);
+
+/* The key of node, whichever function added it. Foreign keys do not count. */
+struct tc_signer_key tc_keyring_signer(const struct tc_keyring *keys, uint32_t node);
+
+/* False if node has no public key, or only an address. */
+bool tc_keyring_can_verify(const struct tc_keyring *keys, uint32_t node);
+
+/* The first node below `n` with the address of this name; TC_NODE_NONE: there is none. */
+uint16_t tc_keyring_find(const struct tc_keyring *keys, uint32_t n, const uint8_t name[static TC_PUBLIC_KEY_SIZE]);
 
 /* Whether node can be signed for: its secret key is here, turncoat's own or a foreign one. */
 bool tc_keyring_has_secret(const struct tc_keyring *keys, uint32_t node);
@@ -54,7 +79,7 @@ struct tc_foreign_keys *tc_keyring_foreign(const struct tc_keyring *keys);
  * that do not sign with tc_sign's domains. Ed25519 only. */
 const uint8_t *tc_keyring_signing_key(const struct tc_keyring *keys, uint32_t node);
 
-/* The public key of node, or NULL if unknown. Borrowed from the keyring. */
+/* The public key of node (its name, if it is of another scheme), or NULL if unknown. Borrowed from the keyring. */
 const uint8_t *tc_keyring_public(const struct tc_keyring *keys, uint32_t node);
 
 /* Derives a node's key seed from the cluster's 64-bit seed. The launcher and the simulation create all keys this

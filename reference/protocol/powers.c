@@ -120,8 +120,11 @@ bool tc_powers_tell(struct tc_powers *powers, const struct tc_observation *obser
         return false;
     reported->next++;
     reported->set.total += power;
-    if (observation->member.node < powers->n)
-        reported->set.of[observation->member.node] += power;
+    uint16_t node = observation->member.node;
+    if (node == TC_NODE_NONE && powers->keys) /* its key may have been learnt after this was recorded */
+        node = tc_keyring_find(powers->keys, powers->n, observation->member.public_key);
+    if (node < powers->n)
+        reported->set.of[node] += power;
     return reported->next == observation->member.count && reported->set.total > 0 &&
            add_reported_set(powers, &reported->set);
 }

@@ -25,7 +25,8 @@ struct tc_rpc_identity {
     char network[TC_NAME_MAX]; /* "" until reported */
     char id[TC_RPC_ID_SIZE];   /* as used by its peers; "": not reported */
     bool has_key;
-    uint8_t public_key[TC_PUBLIC_KEY_SIZE]; /* of its signatures */
+    uint8_t public_key[TC_PUBLIC_KEY_SIZE]; /* the name of `key` */
+    struct tc_signer_key key;               /* of its signatures */
     bool is_behind; /* it fetches blocks and does not vote: its decisions are reported once it has caught up */
     uint64_t height;
     /* Its connections, from the latest response. Each such response is reported as an empty TC_OBS_BYPASS; the caller

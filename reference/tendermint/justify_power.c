@@ -36,7 +36,7 @@ bool tc_tendermint_justify_has_correct(const struct tc_justifier *j, uint64_t he
 
 static bool has_key(const struct tc_justifier *j, uint32_t replica)
 {
-    return !j->env.keys || tc_keyring_public(j->env.keys, replica);
+    return !j->env.keys || tc_keyring_can_verify(j->env.keys, replica);
 }
 
 static bool has_keys(const struct tc_justifier *j, const struct tc_power_set *powers)

@@ -69,7 +69,7 @@ static void record_change(struct tc_members_seen *s, const struct tc_member *mem
         s->changes[s->change_count - 1] = change;
 }
 
-/* Members with keys of another scheme cannot be identified in the next set, and are left out. */
+/* Members without a key cannot be identified in the next set, and are left out. */
 static void compare_sets(struct tc_members_seen *s, const struct tc_member_set *before,
                          const struct tc_member_set *after)
 {
@@ -96,6 +96,17 @@ static void accept_set(struct tc_members_seen *s, struct tc_member_set *set)
     s->last = set;
 }
 
+/* A replica with a remote signer may tell its key only after others have reported it as a member. */
+static void name_member(struct tc_member_set *set, const struct tc_observation *o)
+{
+    for (uint32_t i = 0; set && o->member.node != TC_NODE_NONE && i < set->told; i++) {
+        struct tc_member *member = &set->members[i];
+        if (member->node == TC_NODE_NONE && is_change_known(member) &&
+            memcmp(member->key, o->member.public_key, sizeof member->key) == 0)
+            member->node = o->member.node;
+    }
+}
+
 /* Replicas report the same sets at different times. The first complete report is used, because no verdict depends on
  * it. */
 static void observe_member(struct tc_members_seen *s, const struct tc_observation *o)
@@ -103,6 +114,8 @@ static void observe_member(struct tc_members_seen *s, const struct tc_observatio
     const uint32_t index = o->member.index, count = o->member.count;
     if (o->node >= TC_REPLICAS_MAX || count == 0 || count > TC_MEMBERS_MAX || index >= count)
         return;
+    name_member(s->first, o);
+    name_member(s->last, o);
     struct tc_member_set **telling = &s->telling[o->node], *set = *telling;
     const bool is_new = !s->last || o->member.sequence > s->last->sequence;
     if (set && (index == 0 || !is_new || set->sequence != o->member.sequence || set->count != count)) {

@@ -12,7 +12,7 @@
 #define LARGEST      10 /* members listed singly */
 #define LARGEST_TEXT 4  /* … in the sentence */
 #define CHANGES_TEXT 2
-#define ADDRESS_SIZE 20
+#define ADDRESS_SIZE TC_KEY_ADDRESS_SIZE
 
 struct source {
     const struct tc_members_seen *seen;
@@ -22,18 +22,18 @@ struct source {
 
 static const struct tc_nodeset no_nodes;
 
-/* The address that nodes print: the first bytes of the key's hash. "" for a key of another scheme. */
+/* The address that nodes print; "": its key is not known. */
 static const char *format_address(const struct tc_member *member, char text[static 2 * ADDRESS_SIZE + 1])
 {
-    uint8_t hash[32], any = 0;
+    uint8_t address[ADDRESS_SIZE], any = 0;
     struct tc_text t = tc_text_begin(text, 2 * ADDRESS_SIZE + 1);
     for (size_t i = 0; i < sizeof member->key; i++)
         any |= member->key[i];
     if (!any)
         return text;
-    tc_digest_sha256((struct tc_slice){member->key, sizeof member->key}, hash);
+    tc_key_address(member->key, address);
     for (size_t i = 0; i < ADDRESS_SIZE; i++)
-        tc_text_add(&t, "%02X", hash[i]);
+        tc_text_add(&t, "%02X", address[i]);
     return text;
 }
 

@@ -1,5 +1,7 @@
-/* Arbitrary bytes as the files in a CometBFT node's home and as its log: configuration, genesis file, log lines. */
+/* Arbitrary bytes as the files in a CometBFT node's home and as its log: configuration, genesis file, keys, log lines.
+ */
 #include "reference/cometbft/node/address.h"
+#include "reference/cometbft/node/home.h"
 #include "reference/cometbft/node/lines.h"
 #include "reference/cometbft/node/rpc.h"
 #include "reference/cometbft/node/settings.h"
@@ -54,6 +56,14 @@ static void read_genesis(struct tc_slice text)
     if (!env.keys || tc_keyring_add_public(env.keys, 0, known_key) != 0)
         abort();
     tc_cometbft_rpc.first_members(&env, text, powers);
+    struct tc_signer_key key;
+    if (tc_cometbft_identities.find_strangers(&env, text, &key) > 0 &&
+        tc_cometbft_identities.add_public(env.keys, 1, &key, NULL) == 0 &&
+        tc_keyring_signer(env.keys, 1).len != key.len)
+        abort();
+    if (tc_cometbft_identities.add_secret(env.keys, 2, text, NULL) == 0 &&
+        tc_keyring_has_secret(env.keys, 2) != tc_keyring_can_verify(env.keys, 2))
+        abort();
     if (tc_cometbft_genesis_chain(text, chain) != (chain[0] != '\0'))
         abort();
     tc_keyring_free(env.keys);

@@ -62,9 +62,9 @@ static void test_genesis(void **state)
     for (size_t i = 0; i < NODES; i++) {
         const json_t *validator = json_array_get(validators, i);
         const char *address = json_string_value(json_object_get(validator, "address"));
-        uint8_t own[TC_COMETBFT_ADDRESS_SIZE];
-        char wanted[2 * TC_COMETBFT_ADDRESS_SIZE + 1];
-        tc_cometbft_address(nodes[i].validator_key + 32, own);
+        uint8_t own[TC_KEY_ADDRESS_SIZE];
+        char wanted[2 * TC_KEY_ADDRESS_SIZE + 1];
+        tc_key_address(nodes[i].validator_key + 32, own);
         for (size_t b = 0; b < sizeof own; b++)
             snprintf(wanted + 2 * b, 3, "%02X", own[b]);
         assert_string_equal(address, wanted);

@@ -263,9 +263,9 @@ static int setup(void **state)
     const json_t *list = json_object_get(json_object_get(tree, "result"), "validators");
     assert_int_equal(json_array_size(list), 4);
     for (uint16_t i = 0; i < 4; i++) {
-        uint8_t key[TC_PUBLIC_KEY_SIZE];
-        assert_true(tc_rpc_public_key(json_object_get(json_array_get(list, i), "pub_key"), key));
-        assert_int_equal(tc_keyring_add_public(env.keys, i, key), 0);
+        const struct tc_signer_key key = tc_rpc_signer(json_array_get(list, i));
+        assert_int_equal(key.len, TC_PUBLIC_KEY_SIZE);
+        assert_int_equal(tc_keyring_add_public(env.keys, i, key.bytes), 0);
     }
     json_decref(tree);
     return 0;

@@ -364,6 +364,23 @@ static void a_directory_of_homes_is_a_cluster(void **state)
     assert_int_equal(spec.cluster.n, 2);
 }
 
+static void a_home_says_where_its_key_is(void **state)
+{
+    char path[256];
+    setenv("TURNCOAT_COMETBFT", "/bin/true", 1);
+    assert_false(read_settings("start = 'node start'").signs_remotely);
+    assert_true(read_settings("start = 'signer & exec node start --priv_validator_laddr unix://s'").signs_remotely);
+    assert_true(read_settings("start = 'CMT_PRIV_VALIDATOR_LADDR=tcp://h:1 node start'").signs_remotely);
+    write_config(0, "priv_validator_key_file = \"keys/own.json\"\n");
+    assert_string_equal(read_settings("start = 'node start'").signing_file, "keys/own.json");
+    is_refused(open_directory("net"), "node0/keys/own.json: No such file");
+    write_config(0, "priv_validator_laddr = \"tcp://127.0.0.1:26659\"\n");
+    snprintf(path, sizeof path, "%s/net/node0/config/priv_validator_key.json", directory);
+    assert_int_equal(unlink(path), 0);
+    assert_false(read_settings("start = 'node start --priv_validator_laddr='").signs_remotely);
+    is_refused(open_directory("net"), "starts both the signer and the node");
+}
+
 static void other_directories_are_refused(void **state)
 {
     char path[256];
@@ -400,6 +417,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(missing_files_are_named, setup, teardown),
         cmocka_unit_test_setup_teardown(two_homes_with_one_key_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(a_directory_of_homes_is_a_cluster, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_home_says_where_its_key_is, setup, teardown),
         cmocka_unit_test_setup_teardown(other_directories_are_refused, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,6 +19,10 @@ void tc_run_check_identity(struct tc_run_checks *checks, uint16_t node, const ch
     (void)checks, (void)node, (void)network, (void)public_key;
 }
 
+void tc_run_signer_reported(struct tc_run_checks *checks, uint16_t node, const struct tc_rpc_identity *identity)
+{
+}
+
 /* ---- replacements for links.c and bypass.c ---- */
 
 struct tc_run_network *tc_run_network(const struct tc_run_checks *checks)

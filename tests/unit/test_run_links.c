@@ -20,6 +20,11 @@ const char *tc_run_dialled(void *self, uint16_t from, uint16_t to)
     return "an address";
 }
 
+uint16_t tc_run_signer_awaited(const struct tc_run_checks *checks)
+{
+    return TC_NODE_NONE;
+}
+
 void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
 {
     snprintf(id, TC_IDENTITY_ID_SIZE, "%040u", node);

@@ -8,12 +8,10 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #define DEPTH_MAX 2 /* node0, or node0/simd as Cosmos SDK chains make it */
@@ -46,21 +44,6 @@ static void find_homes(struct tc_cluster_spec *spec, const char *below, int dept
         free(entries[i]);
     }
     free(entries);
-}
-
-/* A node locks its databases as long as it runs. */
-static bool is_running(const struct tc_cluster_spec *spec, const char *home)
-{
-    char path[2 * TC_PATH_MAX + 64];
-    struct flock other = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
-    snprintf(path, sizeof path, "%s%s/data/blockstore.db/LOCK", spec->path, home);
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    const bool is_locked = (flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK) ||
-                           (fcntl(fd, F_GETLK, &other) == 0 && other.l_type != F_UNLCK);
-    close(fd);
-    return is_locked;
 }
 
 /* ---- the command of each node ---- */
@@ -98,6 +81,12 @@ static int choose_command(struct tc_cluster_spec *spec, uint32_t node, const str
             "starts both the application and the node",
             spec->path, spec->nodes[node].home, tc_cometbft_settings.file, (int)application.len,
             (const char *)application.data);
+    if (home->settings.signs_remotely)
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s%s/%s: priv_validator_laddr is %.*s, and turncoat cannot start that signer: write a "
+                            "cluster file whose 'start' starts both the signer and the node",
+                            spec->path, spec->nodes[node].home, tc_cometbft_settings.file, (int)home->places.signer.len,
+                            (const char *)home->places.signer.data);
     if (!set_arguments(start, arguments))
         return tc_error_set(err, TC_EUSAGE, "%s: path too long", program);
     if (is_default)
@@ -167,10 +156,14 @@ static int check_running(const struct tc_cluster_spec *spec, struct tc_error *er
 /* The nodes themselves would make some of these files anew, and then belong to no chain. */
 static int check_files(const struct tc_cluster_spec *spec, uint32_t node, struct tc_error *err)
 {
-    const char *const names[] = {tc_cometbft_identities.link_file, tc_cometbft_identities.signing_file,
-                                 tc_cometbft_rpc.first_members_file};
+    struct tc_settings settings = {0};
+    if (tc_cometbft_homes_settings(spec, node, &settings, err) < 0)
+        return err->code;
+    const char *signing_file = settings.signing_file[0] ? settings.signing_file : tc_cometbft_identities.signing_file;
+    const char *const names[] = {tc_cometbft_identities.link_file, tc_cometbft_rpc.first_members_file,
+                                 settings.signs_remotely || signing_file[0] == '/' ? NULL : signing_file};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (!has_file(spec, spec->nodes[node].home, names[i]))
+        if (names[i] && !has_file(spec, spec->nodes[node].home, names[i]))
             return tc_error_set(err, TC_EUSAGE, "%s%s/%s: %s", spec->path, spec->nodes[node].home, names[i],
                                 strerror(errno));
     return 0;
@@ -208,7 +201,7 @@ int tc_cometbft_directory_read(const char *path, bool intercepts, struct tc_clus
         spec->nodes[i].id = (uint16_t)i;
         if (check_files(spec, i, err) < 0)
             return err->code;
-        runs |= is_running(spec, spec->nodes[i].home);
+        runs |= tc_home_is_running(spec, i);
     }
     if (runs || intercepts)
         return intercepts ? 0 : check_running(spec, err);

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -54,6 +55,22 @@ static void unmap_file(struct tc_slice *text)
     if (text->len > 0)
         munmap((void *)(uintptr_t)text->data, text->len);
     *text = (struct tc_slice){0};
+}
+
+bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node)
+{
+    struct tc_home home = {0};
+    char path[sizeof home.path + 64];
+    struct flock other = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
+    find_home(spec, node, &home);
+    snprintf(path, sizeof path, "%s/data/blockstore.db/LOCK", home.path);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const bool is_locked = (flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK) ||
+                           (fcntl(fd, F_GETLK, &other) == 0 && other.l_type != F_UNLCK);
+    close(fd);
+    return is_locked;
 }
 
 static int read_id(struct tc_home *home, struct tc_error *err)
@@ -216,14 +233,15 @@ static bool is_loopback(const char *address)
 }
 
 /* Outside of a laboratory, a node that answers only on its machine's loopback is out of reach, unless that is this
- * machine's. */
+ * machine's. Root also reaches the loopback of a node that runs here in a network of its own. */
 static void complete_rpc(const struct tc_cluster_spec *spec, const struct tc_home *home, struct tc_cluster_node *node)
 {
     char host[TC_ADDRESS_MAX];
     const char *colon = strrchr(node->address, ':');
     snprintf(host, sizeof host, "%.*s", colon ? (int)(colon - node->address) : 0, node->address);
     if (!tc_cometbft_address_read(home->places.rpc, is_lab(spec) ? LOOPBACK : host, node->rpc, TC_ADDRESS_MAX) ||
-        (!is_lab(spec) && is_loopback(node->rpc) && !is_loopback(node->address)))
+        (!is_lab(spec) && is_loopback(node->rpc) && !is_loopback(node->address) &&
+         !(geteuid() == 0 && tc_home_is_running(spec, node->id))))
         node->rpc[0] = '\0';
 }
 

@@ -33,6 +33,9 @@ int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation
 int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
                                struct tc_error *err);
 
+/* True if a node of this machine runs with this home: it locks its databases. */
+bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node);
+
 /* True if the node is configured to dial turncoat in place of its peers. */
 bool tc_home_dials_turncoat(const struct tc_home *home);
 

@@ -1,8 +1,8 @@
 #define _GNU_SOURCE
 #include "home.h"
 
-#include "reference/cometbft/protocol_parts.h"
 #include "reference/cometbft/secret.h"
+#include "rpc_parts.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -50,8 +50,8 @@ static void append_base64(struct out *o, const uint8_t *bytes, size_t len)
 
 static void append_address(struct out *o, const struct tc_cometbft_node *node)
 {
-    uint8_t address[TC_COMETBFT_ADDRESS_SIZE];
-    tc_cometbft_address(node->validator_key + 32, address);
+    uint8_t address[TC_KEY_ADDRESS_SIZE];
+    tc_key_address(node->validator_key + 32, address);
     append(o, "\"");
     for (size_t i = 0; i < sizeof address; i++)
         append(o, "%02X", address[i]);
@@ -90,9 +90,9 @@ void tc_cometbft_node_make(struct tc_cometbft_node *node, const uint8_t validato
 
 static int compare_addresses(const void *a, const void *b)
 {
-    uint8_t left[TC_COMETBFT_ADDRESS_SIZE], right[TC_COMETBFT_ADDRESS_SIZE];
-    tc_cometbft_address(((const struct tc_cometbft_node *)a)->validator_key + 32, left);
-    tc_cometbft_address(((const struct tc_cometbft_node *)b)->validator_key + 32, right);
+    uint8_t left[TC_KEY_ADDRESS_SIZE], right[TC_KEY_ADDRESS_SIZE];
+    tc_key_address(((const struct tc_cometbft_node *)a)->validator_key + 32, left);
+    tc_key_address(((const struct tc_cometbft_node *)b)->validator_key + 32, right);
     return memcmp(left, right, sizeof left);
 }
 
@@ -179,8 +179,8 @@ int tc_cometbft_config(const struct tc_cometbft_place *place, char *out, size_t 
     return get_result(&o);
 }
 
-/* The secret key is the string after "value" inside "priv_key". */
-int tc_cometbft_key_parse(struct tc_slice text, uint8_t key[static 64])
+/* The secret key is the string after "value" inside "priv_key". A JSON parser would leave copies of it in memory. */
+static int read_secret(struct tc_slice text, uint8_t *key, size_t size)
 {
     static const char section[] = "\"priv_key\"", label[] = "\"value\"";
     const uint8_t *at = memmem(text.data, text.len, section, sizeof section - 1);
@@ -190,14 +190,51 @@ int tc_cometbft_key_parse(struct tc_slice text, uint8_t key[static 64])
     const uint8_t *close = at ? memchr(at + 1, '"', (size_t)(end - at) - 1) : NULL;
     size_t len = 0;
     if (!close ||
-        sodium_base642bin(key, 64, (const char *)at + 1, (size_t)(close - at) - 1, NULL, &len, NULL,
+        sodium_base642bin(key, size, (const char *)at + 1, (size_t)(close - at) - 1, NULL, &len, NULL,
                           sodium_base64_VARIANT_ORIGINAL) != 0 ||
-        len != 64)
+        len != size)
         return TC_EKEY;
     return 0;
 }
 
+int tc_cometbft_key_parse(struct tc_slice text, uint8_t key[static 64])
+{
+    return read_secret(text, key, 64);
+}
+
 /* ---- identities ---- */
+
+static struct tc_signer_key read_public_key(struct tc_slice text)
+{
+    static const char *const key[] = {"pub_key", NULL}, *const address[] = {"address", NULL};
+    json_t *tree = tc_rpc_parts(text, (const char *const *const[]){key, address, NULL});
+    if (!tree)
+        tree = tc_rpc_parts(text, (const char *const *const[]){key, NULL});
+    const struct tc_signer_key found = tc_rpc_signer(tree);
+    json_decref(tree);
+    return found;
+}
+
+static int add_secret(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err)
+{
+    uint8_t secret[64];
+    const struct tc_signer_key key = read_public_key(text);
+    const bool is_secp256k1 = key.len == TC_COMETBFT_SECP256K1_SIZE;
+    int rc;
+    if (key.len == TC_KEY_ADDRESS_SIZE)
+        return tc_cometbft_key_add(keys, node, &key, err);
+    if (read_secret(text, secret, is_secp256k1 ? 32 : 64) < 0)
+        rc = tc_error_set(err, TC_EUSAGE,
+                          "expected a JSON file with \"pub_key\" and \"priv_key\", as 'cometbft init' writes it");
+    else if (is_secp256k1)
+        rc = tc_cometbft_key_add(keys, node, &key, err);
+    else
+        rc = tc_keyring_add_secret(keys, node, secret); /* the seed is its first half */
+    if (rc == 0 && is_secp256k1)
+        rc = tc_cometbft_key_add_secret(keys, node, secret, err);
+    sodium_memzero(secret, sizeof secret);
+    return rc;
+}
 
 const struct tc_identity_class tc_cometbft_identities = {
     .link_file = "config/node_key.json",
@@ -206,4 +243,7 @@ const struct tc_identity_class tc_cometbft_identities = {
     .parse = tc_cometbft_key_parse,
     .make = make_key,
     .id = tc_secret_node_id,
+    .add_secret = add_secret,
+    .add_public = tc_cometbft_key_add,
+    .find_strangers = tc_cometbft_genesis_strangers,
 };

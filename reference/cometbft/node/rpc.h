@@ -10,6 +10,10 @@
  * (TC_OBS_ACCUSED) from /block. */
 extern const struct tc_rpc_class tc_cometbft_rpc;
 
+/* As tc_identity_class.find_strangers. */
+uint32_t tc_cometbft_genesis_strangers(const struct tc_protocol_env *env, struct tc_slice text,
+                                       struct tc_signer_key *key);
+
 /* Reads the chain's id from genesis.json, as the nodes sign it. False: it has none. */
 bool tc_cometbft_genesis_chain(struct tc_slice text, char id[static TC_NAME_MAX]);
 

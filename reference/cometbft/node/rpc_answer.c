@@ -37,7 +37,8 @@ static int read_status(struct tc_rpc *rpc, const json_t *result)
         return TC_EMALFORMED;
     tc_rpc_copy(node, "network", identity->network, sizeof identity->network);
     tc_rpc_copy(node, "id", identity->id, sizeof identity->id);
-    identity->has_key = tc_rpc_public_key(json_object_get(validator, "pub_key"), identity->public_key);
+    identity->key = tc_rpc_signer(validator);
+    identity->has_key = tc_cometbft_key_name(&identity->key, identity->public_key);
     identity->height = tc_rpc_number(sync, "latest_block_height");
     identity->is_behind = !rpc->from_start && json_is_true(json_object_get(sync, "catching_up"));
     rpc->height = rpc->from_start ? 0 : identity->height;
@@ -164,16 +165,6 @@ static int read_headers(struct tc_rpc *rpc, const json_t *result)
 
 /* ---- /validators ---- */
 
-uint16_t tc_rpc_find_node(const struct tc_protocol_env *env, const uint8_t key[static TC_PUBLIC_KEY_SIZE])
-{
-    for (uint16_t node = 0; node < env->cluster->n; node++) {
-        const uint8_t *own = tc_keyring_public(env->keys, node);
-        if (own && memcmp(own, key, TC_PUBLIC_KEY_SIZE) == 0)
-            return node;
-    }
-    return TC_NODE_NONE;
-}
-
 static void report_member(const struct tc_rpc *rpc, const struct tc_rpc_todo *todo, const json_t *validator,
                           uint32_t count)
 {
@@ -182,8 +173,9 @@ static void report_member(const struct tc_rpc *rpc, const struct tc_rpc_todo *to
     o.member.index = todo->members_read;
     o.member.count = count;
     o.member.power = tc_rpc_number(validator, "voting_power");
-    o.member.node = tc_rpc_public_key(json_object_get(validator, "pub_key"), o.member.public_key)
-                        ? tc_rpc_find_node(rpc->env, o.member.public_key)
+    const struct tc_signer_key key = tc_rpc_signer(validator);
+    o.member.node = tc_cometbft_key_name(&key, o.member.public_key)
+                        ? tc_keyring_find(rpc->env->keys, rpc->env->cluster->n, o.member.public_key)
                         : TC_NODE_NONE;
     report(rpc, &o);
 }

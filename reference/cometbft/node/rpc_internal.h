@@ -73,9 +73,6 @@ void tc_rpc_count_loss(struct tc_rpc *rpc, uint64_t *count, uint64_t height);
 /* The entry of the last request for members. */
 struct tc_rpc_todo *tc_rpc_get_asked(struct tc_rpc *rpc);
 
-/* The replica with this key; TC_NODE_NONE. */
-uint16_t tc_rpc_find_node(const struct tc_protocol_env *env, const uint8_t key[static TC_PUBLIC_KEY_SIZE]);
-
 /* Members of struct tc_rpc_class. */
 bool tc_rpc_first_members(const struct tc_protocol_env *env, struct tc_slice text,
                           uint64_t powers[static TC_REPLICAS_MAX]);

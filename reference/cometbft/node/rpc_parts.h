@@ -5,6 +5,7 @@
 
 #include "rpc.h"
 
+#include "reference/cometbft/keys.h"
 #include "reference/cometbft/protocol_parts.h"
 
 #include <jansson.h>
@@ -26,8 +27,9 @@ uint64_t tc_rpc_number(const json_t *object, const char *key);
 struct tc_value tc_rpc_hash(const char *text);
 /* The same for Base64. */
 struct tc_value tc_rpc_base64_hash(const char *text);
-/* Reads an Ed25519 public key: { type, value }. */
-bool tc_rpc_public_key(const json_t *object, uint8_t key[static TC_PUBLIC_KEY_SIZE]);
+/* Reads the key of a validator: { address, pub_key: { type, value } }, or a Cosmos SDK's { pubkey: { @type, key } }. Of
+ * an unknown scheme, the address. Its `len` is 0 if the key is invalid. */
+struct tc_signer_key tc_rpc_signer(const json_t *validator);
 
 /* The hash of a header, which identifies its block. ABSENT: not a header. */
 struct tc_value tc_rpc_header_hash(const json_t *header, struct tc_arena *arena);

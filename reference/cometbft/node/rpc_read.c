@@ -10,6 +10,8 @@
 #include <string.h>
 #include <time.h>
 
+#define KEY_SIZE_MAX 4096 /* bytes of a public key; one of ML-DSA has up to 2,592 */
+
 const char *tc_rpc_text(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
@@ -63,11 +65,41 @@ struct tc_value tc_rpc_base64_hash(const char *text)
     return decode_value(text, true);
 }
 
-bool tc_rpc_public_key(const json_t *object, uint8_t key[static TC_PUBLIC_KEY_SIZE])
+/* "tendermint/PubKeyEd25519", "/cosmos.crypto.ed25519.PubKey". */
+static bool is_scheme(const char *type, const char *scheme)
 {
+    const char *at = strcasestr(type, scheme);
+    return at && (at[strlen(scheme)] == '\0' || at[strlen(scheme)] == '.') && at > type && strchr("y./", at[-1]);
+}
+
+/* The address of a key of an unknown scheme: the one that is given, else the usual one, from its SHA-256. */
+static bool read_address(const json_t *validator, const char *base64, uint8_t address[static 32])
+{
+    uint8_t bytes[KEY_SIZE_MAX];
     size_t len;
-    return strstr(tc_rpc_text(object, "type"), "Ed25519") &&
-           decode(tc_rpc_text(object, "value"), true, key, TC_PUBLIC_KEY_SIZE, &len) && len == TC_PUBLIC_KEY_SIZE;
+    if (decode(tc_rpc_text(validator, "address"), false, address, 32, &len) && len == TC_KEY_ADDRESS_SIZE)
+        return true;
+    if (!decode(base64, true, bytes, sizeof bytes, &len) || len == 0)
+        return false;
+    tc_digest_sha256((struct tc_slice){bytes, len}, address);
+    return true;
+}
+
+struct tc_signer_key tc_rpc_signer(const json_t *validator)
+{
+    struct tc_signer_key key = {0};
+    const json_t *own = json_object_get(validator, "pub_key"), *sdk = json_object_get(validator, "pubkey");
+    const char *type = own ? tc_rpc_text(own, "type") : tc_rpc_text(sdk, "@type");
+    const char *value = own ? tc_rpc_text(own, "value") : tc_rpc_text(sdk, "key");
+    const size_t size = is_scheme(type, "ed25519")     ? TC_PUBLIC_KEY_SIZE
+                        : is_scheme(type, "secp256k1") ? TC_COMETBFT_SECP256K1_SIZE
+                                                       : 0;
+    size_t len;
+    if (size > 0 && decode(value, true, key.bytes, size, &len) && len == size)
+        key.len = (uint8_t)size;
+    else if (size == 0 && *type && read_address(validator, value, key.bytes))
+        key.len = TC_KEY_ADDRESS_SIZE;
+    return key;
 }
 
 /* ---- evidence ---- */
