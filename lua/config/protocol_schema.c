@@ -110,7 +110,8 @@ static void read_layout_schema(struct tc_reader *r, struct tc_protocol_file *fil
         *source = (struct tc_layout_source){words[i], {(const uint8_t *)words[i], strlen(words[i])}, is_text && i > 1};
         const int rc = is_text ? 0 : read_file(&search, words[i], &source->text);
         if (rc != 0)
-            tc_read_fail(r, "schema", "schema: cannot read %s: %s", words[i], tc_error_text(rc));
+            tc_read_fail(r, "schema", "schema: cannot read %s%s", words[i],
+                         rc == TC_ELIMIT ? ": a schema has at most 4 MiB" : "");
     }
     if (!r->code && tc_layout_load_all(encoding, &input, &file->schema, &err) != 0)
         tc_read_fail(r, "schema", "schema: %s", err.text);

@@ -38,6 +38,7 @@ struct tc_protocol_report {
     struct tc_described *protocol;
     struct sample samples[TC_SAYS_MAX + 1]; /* by row */
     char stray[LINE_SIZE];                  /* the first message without a row */
+    uint64_t empty;                         /* messages without a row and without fields */
     struct failure failures[FAILURES_MAX];
     size_t failure_count;
     uint64_t frames, undecoded, unframed, unlisted; /* the last: failures for further reasons */
@@ -171,6 +172,7 @@ void tc_protocol_report_frame(struct tc_protocol_report *report, const struct tc
         const bool is_signature = s->parent < i && m.statements[s->parent].fields.base == s->fields.base;
         if (!is_signature) /* of a certificate, which is the sample */
             add_sample(&report->samples[s->type], s);
+        report->empty += s->type == 0 && !s->fields.base;
         if (s->type == 0 && !report->stray[0] && s->fields.base)
             tc_fields_text(s->fields, report->stray, sizeof report->stray);
     }
@@ -308,6 +310,8 @@ static void print_strays(const struct tc_protocol_report *report)
 {
     const struct tc_described *p = report->protocol;
     print_counts(p, 0);
+    if (report->empty > 0)
+        printf("    %" PRIu64 " have no content, such as empty answers\n", report->empty);
     print_names("    types: ", p->strays);
     if (p->strays[0])
         putchar('\n');

@@ -56,7 +56,7 @@ static bool copy_field(struct tc_fields copy, const ProtobufCFieldDescriptor *fi
     const size_t size = tc_fields_element_size(field), count = *(const size_t *)quantifier;
     uint8_t **list = at;
     bool is_done = copy_bytes(list, count * size, &(struct region){0}, arena);
-    for (size_t i = 0; is_done && !is_number && i < count; i++)
+    for (size_t i = 0; is_done && !is_number && *list && i < count; i++)
         is_done = copy_element(field, *list + i * size, region, arena);
     return is_done;
 }
@@ -71,7 +71,7 @@ static ProtobufCMessage *copy_message(const ProtobufCMessage *message, struct re
     memcpy(copy, message, type->sizeof_message);
     if (!copy_bytes((uint8_t **)&copy->unknown_fields, unknown_size, &(struct region){0}, arena))
         return NULL;
-    for (unsigned i = 0; i < copy->n_unknown_fields; i++) {
+    for (unsigned i = 0; copy->unknown_fields && i < copy->n_unknown_fields; i++) {
         ProtobufCMessageUnknownField *unknown = &copy->unknown_fields[i];
         if (!copy_bytes(&unknown->data, unknown->len, &region, arena))
             return NULL;

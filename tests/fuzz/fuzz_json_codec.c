@@ -42,7 +42,8 @@ static void change(struct tc_fields fields, unsigned depth, struct tc_arena *are
             if (value.type != TC_FIELD_MESSAGE)
                 (void)tc_fields_set(fields, name, k, &value, arena);
         }
-        (void)(i & 1 ? tc_fields_remove(fields, name, 0) : tc_fields_duplicate(fields, name, 0, 1, arena));
+        if (depth < 3) /* each level doubles the size */
+            (void)(i & 1 ? tc_fields_remove(fields, name, 0) : tc_fields_duplicate(fields, name, 0, 1, arena));
     }
 }
 

@@ -137,6 +137,7 @@ static void test_maps_in_an_array(void **state)
     assert_int_equal(tc_fields_type(get(fields, "value", 1), "a"), TC_FIELD_STRING);
     assert_int_equal(tc_fields_set(get(fields, "value", 0), "5", 0, &yes, &arena), 0);
     assert_encodes(fields, "92 82 a161 01 05 c3 82 a161 a178 05 c2");
+    decode("92 82 01 02 03 9104 81 03 05", "{\"value\":[{\"1\":2,\"3\":{\"value\":[4]}},{\"1\":null,\"3\":5}]}");
 }
 
 static void test_malformed(void **state)

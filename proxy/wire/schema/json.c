@@ -132,7 +132,7 @@ static struct tc_slice unescape(struct tc_slice quoted, struct tc_arena *arena)
             at = unescape_unit(at, end, &out);
         } else {
             const char *letter = strchr(letters, c);
-            *out++ = letter ? meant[letter - letters] : (char)c;
+            *out++ = (char)(letter ? meant[letter - letters] : c);
         }
     }
     *out = '\0';

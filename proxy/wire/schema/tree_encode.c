@@ -123,7 +123,7 @@ static void put_list(struct writer *w, struct tc_fields fields, const ProtobufCF
         const struct tc_tree *near = tc_tree_next(&nears), *far = i + had >= count ? tc_tree_next(&fars) : NULL;
         if (near && last)
             gap = between(last, near->text.data);
-        else if (near)
+        else if (near && old)
             put_slice(w, between(old->text.data + old->head, near->text.data));
         last = near ? end_of(near) : last;
         if (i >= count)
@@ -133,7 +133,7 @@ static void put_list(struct writer *w, struct tc_fields fields, const ProtobufCF
             put_slice(w, gap);
         put_value(w, &value, is_same(w, &value, near) ? near : is_same(w, &value, far) ? far : NULL);
     }
-    put_slice(w, last ? between(last, end_of(old)) : slice_of(w->syntax->array_end));
+    put_slice(w, last && old ? between(last, end_of(old)) : slice_of(w->syntax->array_end));
 }
 
 /* ---- members ---- */
@@ -194,14 +194,14 @@ static bool is_new(struct tc_fields fields, const struct object *object, unsigne
 static void put_new_members(struct writer *w, struct tc_fields fields, const struct object *object)
 {
     const ProtobufCMessageDescriptor *type = fields.descriptor;
-    const struct tc_tree *last = object->last;
+    const struct tc_tree *last = object->last, *before = last ? object->before : NULL;
     bool is_first = !last;
     for (unsigned i = 0; i < type->n_fields; i++) {
         if (!is_new(fields, object, i))
             continue;
         if (!is_first)
-            put_slice(w, object->before ? between(end_of(object->before), last->key.data) : slice_of(w->syntax->comma));
-        if (last && !object->before)
+            put_slice(w, before ? between(end_of(before), last->key.data) : slice_of(w->syntax->comma));
+        if (last && !before)
             put_slice(w, between(object->value.text.data + object->value.head, last->key.data));
         is_first = false;
         put_slice(w, TC_TREE_KEY(&type->fields[i]));

@@ -229,10 +229,9 @@ static bool set_type(const struct maker *m, ProtobufCFieldDescriptor *field, uns
 static bool fill_field(const struct maker *m, ProtobufCFieldDescriptor *field, struct tc_tree *values)
 {
     unsigned kinds = 0, inner_kinds = 0;
-    for (struct tc_tree *value = values; value; value = value->peer) {
+    for (const struct tc_tree *value = values; value; value = value->peer) {
         kinds |= value->kind & ~(unsigned)TC_TREE_NULL;
         inner_kinds |= value->kinds;
-        value->field = field->id;
     }
     if (kinds == TC_TREE_ARRAY) {
         field->label = PROTOBUF_C_LABEL_REPEATED;
@@ -271,6 +270,8 @@ const ProtobufCMessageDescriptor *tc_tree_make_type(const struct tc_syntax *synt
         const struct tc_tree *member = groups[i].members;
         const struct tc_slice name = {(const uint8_t *)member->name, strlen(member->name) + 1};
         by_name[groups[i].rank] = i;
+        for (struct tc_tree *same = groups[i].members; same; same = same->peer)
+            same->field = i + 1;
         fields[i] = place_field((const char *)tc_arena_copy(arena, name).data, i + 1, i);
         fields[i].reserved2 = (void *)member->key.data;
         fields[i].reserved_flags = (unsigned)member->key.len;
