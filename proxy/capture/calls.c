@@ -8,6 +8,7 @@ struct tc_capture_calls {
     const struct tc_transport_class *class;
     struct tc_transport *transport;
     struct tc_transport_io io;
+    bool has_begun, has_frames;
 };
 
 struct tc_capture_calls *tc_capture_calls_new(const struct tc_transport_class *class,
@@ -51,10 +52,21 @@ static int forward_frames(struct tc_capture_calls *calls, unsigned side, struct 
     return status;
 }
 
+/* A run's own trace may begin with a frame from the server. In its place, HTTP/2 has the flags of SETTINGS, which are
+ * 0, and HTTP/1.1 a slash. */
+static bool is_frame_of_server(struct tc_slice bytes)
+{
+    return bytes.len > 4 && (bytes.data[4] == TC_CALL_ANSWER || bytes.data[4] == TC_CALL_SOCKET);
+}
+
 int tc_capture_calls_read(struct tc_capture_calls *calls, unsigned side, struct tc_slice bytes, struct tc_bytes *frames,
                           struct tc_error *err)
 {
     struct tc_bytes *made = &calls->io.frames[side];
+    calls->has_frames |= !calls->has_begun && side == 1 && is_frame_of_server(bytes);
+    calls->has_begun = true;
+    if (calls->has_frames)
+        return tc_bytes_append(frames, bytes);
     int status = calls->class->receive(calls->transport, side, bytes, &calls->io, err);
     if (status == 0)
         status = tc_bytes_append(frames, tc_bytes_slice(&calls->io.passed[side]));

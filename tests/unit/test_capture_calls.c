@@ -70,6 +70,22 @@ static void test_requests_and_answers(void **state)
     end(&r);
 }
 
+static void test_websocket(void **state)
+{
+    static const char request[] = "GET /ws HTTP/1.1\r\nUpgrade: websocket\r\n\r\n";
+    static const char answer[] = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n\r\n\x81\x01x";
+    struct reading r, trace;
+    begin(&r);
+    assert_int_equal(take(&r, 0, request, strlen(request)), 0);
+    assert_int_equal(take(&r, 1, answer, strlen(answer)), 0);
+    begin(&trace); /* a run's own has these frames */
+    assert_int_equal(take(&trace, 1, (const char *)r.frames.data, r.frames.len), 0);
+    expect_call(&r, TC_CALL_SOCKET, "/ws", "x");
+    expect_call(&trace, TC_CALL_SOCKET, "/ws", "x");
+    end(&r);
+    end(&trace);
+}
+
 static void test_other_bytes(void **state)
 {
     struct reading r;
@@ -84,6 +100,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_requests_and_answers),
+        cmocka_unit_test(test_websocket),
         cmocka_unit_test(test_other_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,9 +15,8 @@ static void begin(uint64_t delivery)
     open_link(&l, &tc_http1_transport, NULL);
     assert_int_equal(deliver(&l, 0, text("GET /ws HTTP/1.1\r\nUpgrade: websocket\r\n\r\n")), 0);
     assert_int_equal(deliver(&l, 1, text("HTTP/1.1 101 Switching Protocols\r\nupgrade: WebSocket\r\n\r\n")), 0);
-    assert_string_equal(l.trace, ">1 /ws |");
+    assert_string_equal(l.trace, "");
     l.got[0].len = l.got[1].len = 0;
-    l.trace[0] = 0;
 }
 
 static void expect_got(unsigned side, struct tc_slice expected)

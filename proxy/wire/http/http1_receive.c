@@ -97,13 +97,19 @@ static int write_flow(struct tc_transport *t, unsigned side, struct tc_transport
     return 0;
 }
 
+/* The request that opens a WebSocket is a handshake, not a message: its empty body might decode as one. */
+static bool is_handshake(const struct tc_http1_message *m)
+{
+    return m->is_websocket && !m->is_answer && get_held(m) == 0;
+}
+
 int tc_http1_flow(struct tc_transport *t, unsigned side, struct tc_transport_io *io)
 {
     const struct tc_http1_incoming *in = &t->in[side];
     const struct tc_http1_message *m = &in->message;
     const bool should_flow =
         m->state == TC_HTTP1_DONE
-            ? get_held(m) > TC_CALL_BODY_MAX
+            ? get_held(m) > TC_CALL_BODY_MAX || is_handshake(m)
             : m->head_len > 0 && (t->ended[side] || tc_body_should_flow(&m->body, get_held(m), io));
     if (!in->is_flowing && should_flow && side == 1)
         begin_answer_flow(t);
@@ -132,7 +138,7 @@ static int receive_request(struct tc_transport *t, struct tc_transport_io *io, s
 {
     struct tc_http1_incoming *in = &t->in[0];
     if (in->is_flowing)
-        return in->is_long ? 0 : hand_out(&in->message, NULL, TC_CALL_PASSED, io);
+        return in->is_long || is_handshake(&in->message) ? 0 : hand_out(&in->message, NULL, TC_CALL_PASSED, io);
     if (t->call_count >= TC_HTTP1_CALLS_MAX)
         return tc_error_set(err, TC_ELIMIT, "more than %d requests wait for their answers", TC_HTTP1_CALLS_MAX);
     struct tc_http1_call *call = tc_http1_add_call(t, &in->message);

@@ -66,6 +66,18 @@ static int write_session(struct tc_transport *t, unsigned side, struct tc_transp
     return 0;
 }
 
+static int write_controls(struct tc_transport *t, unsigned side, struct tc_transport_io *io)
+{
+    const int status = write_bytes(t, side, tc_bytes_slice(&t->controls[side]), io);
+    t->controls[side].len = 0;
+    return status;
+}
+
+int tc_http2_write(struct tc_transport *t, unsigned side)
+{
+    return write_session(t, side, t->io) ? TC_EMEMORY : write_controls(t, side, t->io);
+}
+
 /* Lets the peer send on, unless too much waits for the other side. */
 static void open_window(struct tc_transport *t, struct tc_http2_call *call, unsigned side)
 {
@@ -113,7 +125,7 @@ static int sweep_calls(struct tc_transport *t, struct tc_transport_io *io)
     return 0;
 }
 
-/* Resets, PING and GOAWAY follow the messages that came with them. */
+/* Resets, PING and GOAWAY follow the messages that came before them. */
 static int http2_flush(struct tc_transport *t, struct tc_transport_io *io)
 {
     bool has_more = true;
@@ -123,12 +135,7 @@ static int http2_flush(struct tc_transport *t, struct tc_transport_io *io)
         has_more = (is_writable(t, 0) && nghttp2_session_want_write(t->sessions[0])) ||
                    nghttp2_session_want_write(t->sessions[1]);
     }
-    for (unsigned side = 0; side < 2; side++) {
-        if (write_bytes(t, side, tc_bytes_slice(&t->controls[side]), io))
-            return TC_EMEMORY;
-        t->controls[side].len = 0;
-    }
-    return 0;
+    return write_controls(t, 0, io) ? TC_EMEMORY : write_controls(t, 1, io);
 }
 
 static int http2_receive(struct tc_transport *t, unsigned side, struct tc_slice wire, struct tc_transport_io *io,

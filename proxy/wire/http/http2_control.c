@@ -96,6 +96,8 @@ static int read_frame(struct tc_transport *t, unsigned side, struct tc_slice *wi
         status = feed_session(t, side, tc_bytes_slice(frame));
     } else {
         status = frame->data[3] == NGHTTP2_PING ? pass_ping(t, side, frame->data) : pass_goaway(t, side, frame);
+        if (status == 0 && t->io->frames[side].len == 0) /* else it waits until the engine has handled those */
+            status = tc_http2_write(t, !side);
     }
     frame->len = 0;
     return status;

@@ -96,6 +96,11 @@ struct tc_transport {
     char complaint[128];         /* … in its words, if there are any */
 };
 
+/* ---- http2.c ---- */
+
+/* Within `receive`: writes what its session and `controls` have for `side`. TC_EMEMORY. */
+int tc_http2_write(struct tc_transport *t, unsigned side);
+
 /* ---- http2_headers.c ---- */
 
 /* TC_ELIMIT: the list would exceed TC_HTTP2_HEADERS_MAX; TC_EMEMORY. */

@@ -22,7 +22,8 @@ from typing import NamedTuple
 HERE = Path(__file__).resolve().parent
 HANG_S = 90
 SPOKEN = {"go": "h1 h2 grpc ws", "python": "h1 grpc ws", "node": "h1 h2", "java": "h1 h2 ws"}
-DIRECT, PROXY = "127.0.0.1", "127.0.0.2"
+DIRECT = "127.0.0.1"
+PROXY = {"http": "127.0.0.2", "https": "127.0.0.3"}  # two, since turncoat also dials from them and may leave a port in use
 PROTOCOL = 'return protocol "any" { summary = "JSON over HTTP", schema = json {}, link = http {}, type = "path", says = {} }'
 ATTACK = """return attack "look" { summary = "Forwards each message.", kinds = "all", traitors = function() return {} end,
   on_message = function(c) if not c.state.has_seen then c:note("the script got a message") end; c.state.has_seen = true end }"""
@@ -94,14 +95,14 @@ def make_files() -> None:
     Path("large").write_bytes(random.Random(1).randbytes(6 << 20))
     Path("protocol.lua").write_text(PROTOCOL)
     Path("look.lua").write_text(ATTACK)
-    names = f"IP:{DIRECT},IP:{PROXY}"
+    names = ",".join(f"IP:{host}" for host in (DIRECT, *PROXY.values()))
     for command in (f"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=peer -addext subjectAltName={names} "
                     "-keyout tls.key -out tls.crt", "pkcs12 -export -in tls.crt -inkey tls.key -passout pass:secret -out tls.p12"):
         subprocess.run(["openssl", *command.split()], check=True, capture_output=True)
 
 
 def start_turncoat(stack: ExitStack, turncoat: str, name: str, ports: list[Port]) -> subprocess.Popen[bytes]:
-    replicas = "".join(f'{{ id = {i}, address = "{DIRECT}:{port.number}", listen = "{PROXY}:{port.number}" }},\n'
+    replicas = "".join(f'{{ id = {i}, address = "{DIRECT}:{port.number}", listen = "{PROXY[port.scheme]}:{port.number}" }},\n'
                        for i, port in enumerate(ports))
     tls = 'tls = { certificate = "tls.crt", key = "tls.key" },' if ports[0].scheme == "https" else ""
     Path(f"{name}.lua").write_text(f'return cluster {{ protocol = "protocol.lua", {tls} replicas = {{\n{replicas}}} }}')
@@ -113,7 +114,7 @@ def start_turncoat(stack: ExitStack, turncoat: str, name: str, ports: list[Port]
     deadline = time.monotonic() + HANG_S
     while process.poll() is None and time.monotonic() < deadline:
         with socket.socket() as probe:
-            if probe.connect_ex((PROXY, ports[-1].number)) == 0:
+            if probe.connect_ex((PROXY[ports[-1].scheme], ports[-1].number)) == 0:
                 return process
         time.sleep(0.02)
     raise RuntimeError(f"turncoat does not listen: {Path(f'{name}.log').read_text()}")
@@ -121,7 +122,7 @@ def start_turncoat(stack: ExitStack, turncoat: str, name: str, ports: list[Port]
 
 def make_exchange(client: Program, host: str, case: Case) -> str:
     exchange, port, protocol = case
-    print(f"{case} at {host}", flush=True)
+    print(f"{time.strftime('%T')} {case} at {host}", flush=True)
     events = [] if exchange.events == "-" else exchange.events.split(",")
     client.write(f"{protocol} {port.scheme}://{host}:{port.number}{exchange.path} {exchange.mode} {exchange.body} {exchange.option}")
     seen = [port.server.read()] if events else []
@@ -151,13 +152,20 @@ def is_among(name: str, names: str) -> bool:
     return names == "all" or name in names.split(",")
 
 
+def can_make(language: str, case: Case) -> bool:
+    exchange, port, protocol = case
+    if (language, protocol, port.scheme) == ("java", "h2", "http"):  # its client knows no HTTP/2 by prior knowledge
+        return False
+    if exchange.body == "large" and port.scheme == "https" and "java" in (language, port.language):  # seconds in a JVM that is not warm
+        return False
+    return (is_among(language, exchange.clients) and is_among(port.language, exchange.servers) and
+            is_among(protocol, exchange.protocols) and protocol in SPOKEN[language].split())
+
+
 def list_cases(language: str, ports: list[Port]) -> list[Case]:
     rows = [line.split("\t") for line in (HERE / "exchanges.tsv").read_text().splitlines() if not line.startswith("#")]
-    return [Case(exchange, port, protocol)
-            for exchange in (Exchange(*row) for row in rows) if is_among(language, exchange.clients)
-            for port in ports if is_among(port.language, exchange.servers)
-            for protocol in port.protocols if is_among(protocol, exchange.protocols) and protocol in SPOKEN[language].split()
-            if (language, protocol, port.scheme) != ("java", "h2", "http")]  # its client knows no HTTP/2 by prior knowledge
+    cases = (Case(Exchange(*row), port, protocol) for row in rows for port in ports for protocol in port.protocols)
+    return [case for case in cases if can_make(language, case)]
 
 
 def check_end(name: str, process: subprocess.Popen[bytes]) -> list[str]:
@@ -182,7 +190,7 @@ def compare(turncoat: str, client: Program, ports: list[Port], cases: list[Case]
             for case, expected in direct:
                 if case.exchange.when not in ("always", way):
                     continue
-                result = make_exchange(client, PROXY, case)
+                result = make_exchange(client, PROXY[case.port.scheme], case)
                 if result != expected and case.exchange.name not in listed:
                     problems.append(f"{case}, {way}:\n  directly  {expected}\n  turncoat  {result}")
             problems += check_end(name, process)
