@@ -174,7 +174,8 @@ def check_end(name: str, process: subprocess.Popen[bytes]) -> list[str]:
     process.wait(HANG_S)
     said = Path(f"{name}.log").read_text()
     is_attacked = "the script got a message" in said
-    is_fine = process.returncode >= 0 and is_attacked == name.startswith("attack") and not re.search("not HTTP|violated:|exceed", said)
+    complaint = re.search("not HTTP|HTTP/2 was violated|a bound was reached", said)
+    is_fine = process.returncode >= 0 and is_attacked == name.startswith("attack") and not complaint
     return [] if is_fine else [f"turncoat, {name}, exit {process.returncode}:\n{said}"]
 
 
