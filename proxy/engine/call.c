@@ -180,6 +180,9 @@ static void end_attack(struct tc_engine *e)
     tc_engine_heal_all(e);
     tc_engine_release_chunks(e);
     tc_engine_drop_held(e, UINT32_MAX);
+    for (uint32_t i = 0; i < e->pair_count; i++) /* bodies that were collected for the script flow from now on */
+        if (e->pairs[i] && e->pairs[i]->transport)
+            tc_engine_transport_dirty(e, TC_CONN_NEAR(i), e->pairs[i]);
     e->faults_dirty = true;
 }
 

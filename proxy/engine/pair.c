@@ -373,9 +373,11 @@ static bool forward_fin(struct tc_engine *e, uint32_t conn, struct tc_pair *pair
         return false;
     if (pair->is_whole && !tc_engine_whole_end(e, conn, pair))
         return !pair->open;
+    tc_engine_transport_flush(e, conn, pair);
+    if (pair->transport && pair->io.holds_end[conn & 1])
+        return false;
     lane->closed = true;
     unregister_link(e, conn, lane);
-    tc_engine_transport_flush(e, conn, pair);
     struct tc_action *close = tc_engine_add_action(e, TC_ACT_CLOSE);
     close->conn = TC_CONN_PEER(conn);
     if (!pair->lanes[~conn & 1].closed)

@@ -126,7 +126,27 @@ static void test_dropped_is_silence(void **state)
     fixture_end(&f);
 }
 
-/* A message that began to flow before the attack is observed, but the script cannot drop it. The next is collected. */
+/* The target's end would be an empty answer, so it waits until the caller gives up. */
+static void test_end_after_a_dropped_answer(void **state)
+{
+    struct fixture f;
+    begin_with(&f, NULL);
+    enter_phase(&f, TC_RUN_DURING);
+    send_bytes(&f, 0, REQUEST("a"));
+    send_bytes(&f, 1, "HTTP/1.0 200 OK\r\n\r\nx");
+    f.quiet = false;
+    clear_trace(&f);
+    closed(&f, 1, false);
+    assert_null(strstr(f.trace, "close 0\n"));
+    closed(&f, 0, false);
+    assert_non_null(strstr(f.trace, "close 0\n"));
+    assert_non_null(strstr(f.trace, "close 1\n"));
+    expect_out(&f, 0, "");
+    fixture_end(&f);
+}
+
+/* A message that began to flow before the attack is observed, but the script cannot drop it. The next is collected
+ * until the attack ends. */
 static void test_flows_until_the_attack_begins(void **state)
 {
     struct fixture f;
@@ -142,8 +162,8 @@ static void test_flows_until_the_attack_begins(void **state)
     assert_null(strstr(f.trace, "drop"));
     send_bytes(&f, 1, ANSWER(""));
     expect_out(&f, 0, "");
-    send_bytes(&f, 1, "b");
-    expect_out(&f, 0, ANSWER("b"));
+    enter_phase(&f, TC_RUN_AFTER);
+    expect_out(&f, 0, ANSWER(""));
     fixture_end(&f);
 }
 
@@ -212,10 +232,15 @@ static void test_connection(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forwarded),          cmocka_unit_test(test_dropped_is_answered_at_once),
-        cmocka_unit_test(test_delayed_waits),      cmocka_unit_test(test_held_is_answered_in_the_end),
-        cmocka_unit_test(test_dropped_is_silence), cmocka_unit_test(test_flows_until_the_attack_begins),
-        cmocka_unit_test(test_repeated),           cmocka_unit_test(test_connection),
+        cmocka_unit_test(test_forwarded),
+        cmocka_unit_test(test_dropped_is_answered_at_once),
+        cmocka_unit_test(test_delayed_waits),
+        cmocka_unit_test(test_held_is_answered_in_the_end),
+        cmocka_unit_test(test_dropped_is_silence),
+        cmocka_unit_test(test_end_after_a_dropped_answer),
+        cmocka_unit_test(test_flows_until_the_attack_begins),
+        cmocka_unit_test(test_repeated),
+        cmocka_unit_test(test_connection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
