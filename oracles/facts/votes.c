@@ -66,7 +66,7 @@ struct tc_votes *tc_votes_new(const struct tc_protocol *protocol, const struct t
     votes->table = tc_table_new(count_rows(votes), votes->row_size);
     votes->frames = tc_frames_new(FRAMES_SIZE);
     votes->current = malloc(TC_STATEMENTS_MAX * sizeof *votes->current);
-    tc_arena_init(&votes->arena, 64u << 20);
+    tc_arena_init(&votes->arena, TC_MESSAGE_ARENA_MAX);
     if (!votes->table || !votes->frames || !votes->current) {
         tc_votes_free(votes);
         return NULL;

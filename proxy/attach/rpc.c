@@ -1,8 +1,10 @@
 #define _GNU_SOURCE
 #include "rpc.h"
 
+#include "intercept.h"
 #include "lab.h"
 #include "processes.h"
+#include "proxy/lab/redirect.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -148,5 +150,7 @@ const char *tc_run_rpc_address(const struct tc_run_nodes *nodes, uint16_t node)
 int tc_run_rpc_socket(void *nodes, uint16_t node, const struct tc_endpoint *address)
 {
     const int family = address->address.ss_family;
+    if (tc_run_intercept_is_here(nodes)) /* the replica may answer at the address that is redirected */
+        return tc_redirect_socket(family, NULL);
     return places[node] == PLACE_INSIDE ? open_inside(tc_run_process(nodes, node), family) : open_socket(family);
 }

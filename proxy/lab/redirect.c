@@ -183,13 +183,20 @@ void tc_redirect_close(struct tc_redirect *redirect)
     free(redirect);
 }
 
-int tc_redirect_connect(const struct tc_endpoint *endpoint, struct tc_error *err)
+int tc_redirect_socket(int family, struct tc_error *err)
 {
     const int mark = MARK;
-    const int fd = socket(endpoint->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_MARK, &mark, sizeof mark)) {
-        close(fd);
-        return tc_error_set(err, TC_EPERMISSION, "turncoat's own connections cannot be marked: run it by sudo");
-    }
-    return tc_connect_start_on(fd, endpoint, NULL, err);
+    const int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return tc_error_set(err, TC_EIO, "no socket: %s", strerror(errno));
+    if (setsockopt(fd, SOL_SOCKET, SO_MARK, &mark, sizeof mark) == 0)
+        return fd;
+    close(fd);
+    return tc_error_set(err, TC_EPERMISSION, "turncoat's own connections cannot be marked: run it by sudo");
+}
+
+int tc_redirect_connect(const struct tc_endpoint *endpoint, struct tc_error *err)
+{
+    const int fd = tc_redirect_socket(endpoint->address.ss_family, err);
+    return fd == TC_EPERMISSION ? fd : tc_connect_start_on(fd < 0 ? -1 : fd, endpoint, NULL, err);
 }

@@ -20,6 +20,8 @@ int tc_redirect_open(const struct tc_redirect_rule *rules, size_t count, struct 
 void tc_redirect_release(struct tc_redirect *redirect);
 void tc_redirect_close(struct tc_redirect *redirect); /* safe on NULL */
 
+/* A non-blocking TCP socket whose connection is not redirected. TC_EPERMISSION: it needs CAP_NET_ADMIN; TC_EIO. */
+int tc_redirect_socket(int family, struct tc_error *err);
 /* As tc_connect_start, but not redirected. TC_EPERMISSION: it needs CAP_NET_ADMIN. */
 int tc_redirect_connect(const struct tc_endpoint *endpoint, struct tc_error *err);
 

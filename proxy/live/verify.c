@@ -13,7 +13,7 @@
 
 #define JOBS_MAX      8192
 #define JOB_BYTES_MAX ((size_t)64 << 20)
-#define ARENA_MAX     ((size_t)64 << 20)
+#define ARENA_MAX     TC_MESSAGE_ARENA_MAX
 
 enum result { GOOD, BAD, UNKNOWN };
 

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#define ARENA_MAX ((size_t)16 << 20)
+#define ARENA_MAX TC_MESSAGE_ARENA_MAX
 #define HEX_MAX   ((size_t)256 << 10)   /* bytes of a frame that are written */
 #define PAGE_ROOM ((uint64_t)384 << 10) /* space kept free for result.json and report.html */
 
