@@ -83,8 +83,8 @@ pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node);
 /* The next of the replica's first 32 different dials that failed or were for no link; false: there is none. In a
  * laboratory that turncoat made, as the next. */
 bool tc_run_lab_next_dial(const struct tc_run_nodes *nodes, uint16_t node, struct tc_lab_dial *dial);
-/* True if the dial was refused, but a node at that address has the port, now or at another time. */
-bool tc_run_lab_has_port(const struct tc_run_nodes *nodes, const struct tc_lab_dial *dial);
+/* True if the dial of `from` was refused, but a node at that address has the port, now or at another time. */
+bool tc_run_lab_has_port(const struct tc_run_nodes *nodes, uint16_t from, const struct tc_lab_dial *dial);
 
 /* Starts the clients' command, if there is one. `nodes` is a struct tc_run_nodes. */
 int tc_run_lab_start_clients(void *nodes, struct tc_error *err);

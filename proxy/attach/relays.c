@@ -302,7 +302,7 @@ static int connect_route(void *self, const struct tc_live_route *route, struct t
                    : tc_run_lab_connect(net.nodes, route->from, to, err);
     if (route->from == TC_NODE_NONE)
         return tc_connect_start_on(tc_lab_socket(lab, to, &route->address), &route->address, NULL, err);
-    if (route->from < net.n && to < net.n)
+    if (route->from < net.n && to < net.n && !is_declared(to, tc_endpoint_port(&route->address)))
         (void)tc_run_dials_add(route->from,
                                &(struct tc_lab_dial){.kind = TC_DIAL_SERVICE, .address = route->address, .member = to});
     return tc_lab_connect(lab, to, get_member(route->from), &route->address, err);

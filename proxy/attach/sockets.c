@@ -109,23 +109,28 @@ const struct tc_run_socket *tc_run_socket_at(uint16_t member, const struct tc_en
     const uint16_t port = tc_endpoint_port(address);
     uint8_t ip[16];
     tc_endpoint_ip(address, ip);
-    for (size_t i = 0; i < m->count && !(found && found->is_open); i++) {
-        const struct tc_listener *listener = &m->sockets[i].listener;
-        if (listener->local.port == port && listener->is_udp == is_udp && tc_listener_has_address(listener, ip))
-            found = &m->sockets[i];
+    for (size_t i = 0; i < m->count; i++) {
+        const struct tc_run_socket *socket = &m->sockets[i];
+        const struct tc_listener *listener = &socket->listener;
+        if (listener->local.port != port || listener->is_udp != is_udp || !tc_listener_has_address(listener, ip))
+            continue;
+        if (socket->is_open)
+            return socket;
+        found = socket;
     }
     return found;
 }
 
 /* ---- dials ---- */
 
-bool tc_run_lab_has_port(const struct tc_run_nodes *nodes, const struct tc_lab_dial *dial)
+bool tc_run_lab_has_port(const struct tc_run_nodes *nodes, uint16_t from, const struct tc_lab_dial *dial)
 {
     const uint16_t port = tc_endpoint_port(&dial->address), n = (uint16_t)nodes->scenario->cluster.cluster.n;
     for (uint16_t member = 0; member <= n && (dial->kind == TC_DIAL_REFUSED || dial->kind == TC_DIAL_DATAGRAM);
          member++) {
         const struct tc_endpoint *its = tc_run_lab_endpoint(nodes->lab, member);
-        if (!tc_endpoint_same_machine(its, &dial->address))
+        const bool is_own = member == from && tc_endpoint_is_loopback(&dial->address);
+        if (!is_own && !tc_endpoint_same_machine(its, &dial->address))
             continue;
         if (member < n && port == tc_endpoint_port(its))
             return true;

@@ -27,7 +27,7 @@ static void collect_dials(struct tc_run_checks *checks)
     const uint16_t n = (uint16_t)checks->session->cluster.n;
     for (uint16_t node = 0; node < n; node++)
         while (tc_run_lab_next_dial(checks->nodes, node, &dial))
-            if (!tc_run_lab_has_port(checks->nodes, &dial))
+            if (!tc_run_lab_has_port(checks->nodes, node, &dial))
                 add_dial(&checks->dials, node, &dial);
 }
 
@@ -75,9 +75,9 @@ static bool explain_dials(const struct tc_run_checks *checks, const struct tc_no
         const struct tc_run_dial *d = &checks->dials.list[i];
         const bool is_service = d->dial.kind == TC_DIAL_SERVICE;
         const uint16_t missed = is_service ? d->dial.member : find_missed(checks, apart, d->from);
-        const bool counts = is_service
-                                ? tc_nodeset_has(apart, d->from) || tc_nodeset_has(apart, missed)
-                                : !found && missed != TC_NODE_NONE && !tc_run_lab_has_port(checks->nodes, &d->dial);
+        const bool counts =
+            is_service ? tc_nodeset_has(apart, d->from) || tc_nodeset_has(apart, missed)
+                       : !found && missed != TC_NODE_NONE && !tc_run_lab_has_port(checks->nodes, d->from, &d->dial);
         if (!counts)
             continue;
         describe_dial(d, tc_endpoint_port(tc_run_lab_endpoint(checks->nodes->lab, missed)), why);

@@ -76,7 +76,8 @@ def main(turncoat: str, directory: str, server: str, dialler: str, host: str, *o
     through = run_in_laboratory(turncoat, Path(directory), server, dialler, host, list(options))
     problems = [f"{key}: no answer directly: {saw}" for key, saw in direct.items() if "timeout" in saw or "False" in saw]
     differing = [key for key in direct if through.get(key) != direct[key]]
-    problems += [f"{key}: directly {direct[key]}; in the laboratory {through.get(key)}" for key in differing if key.split()[0] not in listed]
+    problems += [f"{key}: directly {direct[key]}; in the laboratory {through.get(key)}"
+                 for key in differing if key.split()[0] not in listed]
     problems += [f"{name}: the manual lists a difference, but there is none"
                  for name in listed - BY_CHANCE - {key.split()[0] for key in differing}]
     print(*problems, f"{len(direct)} observations, {len(differing)} differ, {len(problems)} problems", sep="\n")

@@ -379,11 +379,11 @@ EXCHANGES: list[Exchange] = [
 
 def open_server(port: int, path: str) -> list[End]:
     with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as meeting:
-        meeting.bind(path)
-        meeting.listen()
         ends = [End(meeting, "", port + more) for more in (0, 100)]
         for end in reversed(ends):  # the replica is ready when it listens on the first
             end.datagrams, end.listener = bind(socket.SOCK_DGRAM, end.port), bind(socket.SOCK_STREAM, end.port)
+        meeting.bind(path)
+        meeting.listen()
         ends[0].control = ends[1].control = meeting.accept()[0]
     return ends
 
