@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -205,6 +206,22 @@ bool tc_adopted_can_start(const struct tc_adopted *adopted)
 bool tc_adopted_has(const struct tc_adopted *adopted, uint16_t node)
 {
     return node < TC_NODES_MAX && adopted->nodes[node].fd >= 0;
+}
+
+pid_t tc_adopted_pid(const struct tc_adopted *adopted, uint16_t node)
+{
+    char text[128];
+    long pid = 0;
+    if (!tc_adopted_has(adopted, node))
+        return 0;
+    snprintf(text, sizeof text, "/proc/self/fdinfo/%d", adopted->nodes[node].fd);
+    FILE *info = fopen(text, "re");
+    if (!info)
+        return 0;
+    while (pid == 0 && fgets(text, sizeof text, info))
+        pid = strncmp(text, "Pid:", 4) == 0 ? strtol(text + 4, NULL, 10) : 0;
+    fclose(info);
+    return pid > 0 ? (pid_t)pid : 0;
 }
 
 static int send_signal(const struct process *process, int number, struct tc_error *err)

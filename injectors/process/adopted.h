@@ -37,6 +37,9 @@ bool tc_adopted_can_start(const struct tc_adopted *adopted);
 /* True if the node has a process that has not ended. */
 bool tc_adopted_has(const struct tc_adopted *adopted, uint16_t node);
 
+/* The pid of that process; 0: it has none. */
+pid_t tc_adopted_pid(const struct tc_adopted *adopted, uint16_t node);
+
 /* TC_PAUSE, TC_RESUME, TC_STOP and TC_KILL as tc_supervisor_act. TC_ENOT_FOUND: the node has no process that runs;
  * TC_EUNSUPPORTED: TC_WIPE, and TC_RESTART if it is not known how to start it; TC_EIO. TC_RESTART ends a process that
  * runs, and starts it again when tc_adopted_next reports the exit. */

@@ -2,7 +2,9 @@
 #define _GNU_SOURCE
 #include "child.h"
 
+#include "group.h"
 #include "mounts.h"
+#include "terminal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,13 +21,17 @@
 /* True if the packet has the number of strings that it claims. */
 static bool is_valid_spawn(const struct tc_process_command *command)
 {
-    size_t strings = 0;
-    if (command->argument_count == 0 || command->argument_count > TC_PROCESS_ARGS_MAX || command->string_bytes == 0 ||
+    size_t strings = 0, arguments = 0;
+    if (command->beside_count > TC_PROCESS_BESIDE_MAX || command->argument_count == 0 ||
+        command->argument_count > TC_PROCESS_ARGS_MAX || command->string_bytes == 0 ||
         command->environment_count > TC_PROCESS_ENVIRONMENT_MAX || command->mount_count > TC_PROCESS_MOUNTS_MAX)
         return false;
     for (size_t i = 0; i < command->string_bytes; i++)
         strings += command->strings[i] == '\0';
-    return strings == 4u + command->argument_count + command->environment_count + 2u * command->mount_count &&
+    for (size_t i = 0; i <= command->beside_count; i++)
+        arguments += command->lengths[i];
+    return arguments == command->argument_count &&
+           strings == 4u + command->argument_count + command->environment_count + 2u * command->mount_count &&
            command->strings[command->string_bytes - 1] == '\0';
 }
 
@@ -43,20 +49,32 @@ static void replace_descriptor(int *kept, int fd)
     *kept = fd;
 }
 
-static void store_strings(struct tc_process_child *child, const struct tc_process_command *command, char *strings)
+/* The number of pointers in the lists of arguments and variables. */
+static size_t count_pointers(const struct tc_process_command *command)
 {
-    free(child->strings);
-    child->strings = strings;
+    return (size_t)command->argument_count + command->beside_count + 1 + command->environment_count;
+}
+
+static void store_strings(struct tc_process_child *child, const struct tc_process_command *command, char **list)
+{
+    char *strings = memcpy(list + count_pointers(command), command->strings, command->string_bytes);
+    free(child->texts);
+    child->texts = list;
     child->stderr_path = take_string(&strings);
     child->data_dir = take_string(&strings);
     child->directory = take_string(&strings);
     child->stop = take_string(&strings);
-    for (size_t i = 0; i < command->argument_count; i++)
-        child->arguments[i] = take_string(&strings);
-    child->arguments[command->argument_count] = NULL;
+    child->beside_count = command->beside_count;
+    for (size_t i = 0; i <= command->beside_count; i++) {
+        child->commands[i] = list;
+        for (size_t k = 0; k < command->lengths[i]; k++)
+            *list++ = take_string(&strings);
+        *list++ = NULL;
+    }
+    child->environment = list;
     child->environment_count = command->environment_count;
     for (size_t i = 0; i < command->environment_count; i++)
-        child->environment[i] = take_string(&strings);
+        *list++ = take_string(&strings);
     child->mount_count = command->mount_count;
     for (size_t i = 0; i < command->mount_count; i++) {
         const char *at = take_string(&strings);
@@ -70,16 +88,18 @@ bool tc_process_child_store(struct tc_process_child *child, const struct tc_proc
 {
     int *const kept[] = {&child->listen_fd, &child->net_fd, &child->files.mount_fd, &child->files.root_fd,
                          &child->files.user_fd};
-    char *strings = is_valid_spawn(command) ? malloc(command->string_bytes) : NULL;
+    char **texts =
+        is_valid_spawn(command) ? malloc(count_pointers(command) * sizeof *texts + command->string_bytes) : NULL;
     size_t next = 0;
     for (size_t i = 0; i < TC_PROCESS_DESCRIPTORS_MAX; i++) {
         const int fd = command->attached >> i & 1 && next < count ? descriptors[next++] : -1;
         replace_descriptor(kept[i], fd);
     }
-    if (!strings)
+    if (!texts)
         return false;
-    memcpy(strings, command->strings, command->string_bytes);
-    store_strings(child, command, strings);
+    store_strings(child, command, texts);
+    child->is_client = command->node >= TC_CLIENT_FIRST;
+    child->has_terminal = command->has_terminal;
     child->address_length = sizeof child->address;
     if (child->listen_fd >= 0 &&
         getsockname(child->listen_fd, (struct sockaddr *)&child->address, &child->address_length))
@@ -111,14 +131,14 @@ static void enter_namespaces(const struct tc_process_child *child, const struct 
 {
     struct tc_error err = {0};
     if (files->user_fd >= 0 && setns(files->user_fd, CLONE_NEWUSER))
-        give_up("enter the laboratory with", child->arguments[0], errno);
+        give_up("enter the laboratory with", child->commands[0][0], errno);
     if (child->mount_count > 0 && tc_mounts_enter(files, child->mounts, child->mount_count, child->wiped, &err) < 0) {
         dprintf(STDERR_FILENO, "turncoat: %s\n", err.text);
         _exit(127);
     }
     /* The network comes last, because the mounts look for the machine's Unix sockets. */
     if (net_fd >= 0 && setns(net_fd, CLONE_NEWNET))
-        give_up("enter the laboratory with", child->arguments[0], errno);
+        give_up("enter the laboratory with", child->commands[0][0], errno);
 }
 
 /* ---- executing ---- */
@@ -169,17 +189,19 @@ _Noreturn void tc_process_child_execute(const struct tc_process_child *child, in
         give_up("change to the directory", child->directory, errno);
     for (size_t i = 0; i < child->environment_count; i++)
         putenv(child->environment[i]);
-    execvp(child->arguments[0], child->arguments);
-    give_up("start", child->arguments[0], errno);
+    if (child->has_terminal)
+        tc_terminal_hide_from_static();
+    char *const *arguments = child->beside_count > 0 ? tc_process_group_start(child) : child->commands[0];
+    execvp(arguments[0], arguments);
+    give_up("start", arguments[0], errno);
 }
 
 _Noreturn void tc_process_child_stop(struct tc_process_child *child, pid_t supervisor_pid)
 {
     char shell[] = "/bin/sh", option[] = "-c";
-    child->arguments[0] = shell;
-    child->arguments[1] = option;
-    child->arguments[2] = (char *)(uintptr_t)child->stop;
-    child->arguments[3] = NULL;
+    char *const arguments[] = {shell, option, (char *)(uintptr_t)child->stop, NULL};
+    child->commands[0] = arguments;
+    child->beside_count = 0;
     child->stderr_path = "";
     child->listen_fd = -1;
     tc_process_child_execute(child, open("/dev/null", O_WRONLY), -1, supervisor_pid);

@@ -12,15 +12,16 @@ struct tc_process_child {
     uint32_t incarnation;
     bool known, start_again, wipe;
     bool wiped; /* at least once */
+    bool is_client, has_terminal;
     int listen_fd, net_fd;
     struct tc_process_files files;
     struct sockaddr_storage address; /* of listen_fd */
     socklen_t address_length;
-    char *strings; /* what the members below point to */
-    char *arguments[TC_PROCESS_ARGS_MAX + 1];
-    char *environment[TC_PROCESS_ENVIRONMENT_MAX];
+    char **texts; /* one allocation: the lists below, then the strings that all members point to */
+    char *const *commands[1 + TC_PROCESS_BESIDE_MAX]; /* each NULL-terminated */
+    char *const *environment;
     struct tc_process_mount mounts[TC_PROCESS_MOUNTS_MAX];
-    size_t environment_count, mount_count;
+    size_t beside_count, environment_count, mount_count;
     const char *stderr_path, *data_dir, *directory, *stop;
 };
 

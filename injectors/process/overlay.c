@@ -97,16 +97,24 @@ static bool add_option(char options[static OPTIONS_MAX], const char *name, const
 
 /* Each mount has a work directory of its own: a node's `stop` command mounts the copy while the node still uses it.
  * False with errno. */
-static bool mount_overlay(const struct builder *b, const struct entry *entry)
+static bool mount_with(const struct builder *b, const struct entry *entry, const char *option)
 {
     char options[OPTIONS_MAX], work[PATH_MAX];
-    snprintf(options, sizeof options, "%s", b->is_user ? "userxattr" : "");
+    snprintf(options, sizeof options, "%s", option);
     snprintf(work, sizeof work, "%s/work-XXXXXX", b->copy->by);
     if (!mkdtemp(work))
         return false;
     errno = ENAMETOOLONG;
     return add_option(options, "lowerdir", entry->source) && add_option(options, "upperdir", entry->changes) &&
            add_option(options, "workdir", work) && mount("overlay", entry->view, "overlay", 0, options) == 0;
+}
+
+/* Redirects let directories of the machine be renamed. The kernel refuses them in a user namespace. */
+static bool mount_overlay(const struct builder *b, const struct entry *entry)
+{
+    if (b->is_user)
+        return mount_with(b, entry, "userxattr");
+    return mount_with(b, entry, "redirect_dir=on") || mount_with(b, entry, "");
 }
 
 /* The tree is attached only after it has become read-only, so a failure never leaves the source writable. */

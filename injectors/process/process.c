@@ -24,6 +24,7 @@ struct tc_supervisor {
     int fd;
     bool dead;
     struct tc_nodeset known;
+    int pids[TC_NODES_MAX];
     struct waiting *first, **end; /* events received while a command waited for space in the socket */
 };
 
@@ -38,6 +39,8 @@ int tc_supervisor_start(struct tc_supervisor **out, struct tc_error *err)
         tc_error_set(err, TC_EIO, "cannot make a socket for the supervisor: %s", strerror(errno));
         goto out_free_supervisor;
     }
+    /* A packet must fit the socket's buffer, which the kernel makes twice as large as this. */
+    (void)setsockopt(pair[0], SOL_SOCKET, SO_SNDBUF, &(int){TC_PROCESS_PACKET_MAX}, sizeof(int));
     supervisor->pid = fork();
     if (supervisor->pid < 0) {
         tc_error_set(err, TC_EIO, "cannot fork the supervisor: %s", strerror(errno));
@@ -102,6 +105,8 @@ static int receive_event(struct tc_supervisor *supervisor, struct tc_process_eve
         supervisor->dead = true;
         return TC_EIO;
     }
+    if (report.up && report.node < TC_NODES_MAX)
+        supervisor->pids[report.node] = report.pid;
     *event = (struct tc_process_event){.node = report.node,
                                        .incarnation = report.incarnation,
                                        .up = report.up,
@@ -171,6 +176,20 @@ static bool append_list(struct tc_process_command *command, const char *const *l
     return fits;
 }
 
+static bool append_commands(struct tc_process_command *command, const struct tc_process_spec *spec)
+{
+    bool fits = spec->beside_count <= TC_PROCESS_BESIDE_MAX;
+    const char *const *list = spec->argv;
+    for (size_t i = 0; fits && i <= spec->beside_count; i++) {
+        fits = append_list(command, list, TC_PROCESS_ARGS_MAX - command->argument_count, &command->lengths[i]) &&
+               command->lengths[i] > 0;
+        command->argument_count += command->lengths[i];
+        list = i == 0 ? spec->beside : list + command->lengths[i] + 1;
+    }
+    command->beside_count = (uint16_t)spec->beside_count;
+    return fits;
+}
+
 static bool append_mounts(struct tc_process_command *command, const struct tc_process_spec *spec)
 {
     bool fits = spec->mount_count <= TC_PROCESS_MOUNTS_MAX;
@@ -188,10 +207,9 @@ static bool append_spec(struct tc_process_command *command, const struct tc_proc
     return spec->node < TC_NODES_MAX && append_string(command, "", spec->stderr_path ? spec->stderr_path : "-") &&
            append_string(command, "", spec->data_dir ? spec->data_dir : "") &&
            append_string(command, "", spec->directory ? spec->directory : "") &&
-           append_string(command, "", spec->stop ? spec->stop : "") &&
-           append_list(command, spec->argv, TC_PROCESS_ARGS_MAX, &command->argument_count) &&
+           append_string(command, "", spec->stop ? spec->stop : "") && append_commands(command, spec) &&
            append_list(command, spec->environment, TC_PROCESS_ENVIRONMENT_MAX, &command->environment_count) &&
-           append_mounts(command, spec) && command->argument_count > 0;
+           append_mounts(command, spec);
 }
 
 int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_process_spec *spec, struct tc_error *err)
@@ -206,6 +224,7 @@ int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_proces
         return tc_error_set(err, TC_EMEMORY, "no memory to start a process");
     command->op = TC_PROCESS_SPAWN;
     command->node = spec->node;
+    command->has_terminal = spec->has_terminal;
     for (size_t i = 0; i < TC_PROCESS_DESCRIPTORS_MAX; i++) {
         if (offered[i] < 0)
             continue;
@@ -252,6 +271,11 @@ int tc_supervisor_terminate(struct tc_supervisor *supervisor, uint16_t node)
         return TC_ENOT_FOUND;
     const struct tc_process_command command = {.op = TC_PROCESS_TERMINATE, .node = node};
     return send_command(supervisor, &command, NULL, 0, NULL);
+}
+
+int tc_supervisor_pid(const struct tc_supervisor *supervisor, uint16_t node)
+{
+    return node < TC_NODES_MAX ? supervisor->pids[node] : 0;
 }
 
 int tc_supervisor_fd(const struct tc_supervisor *supervisor)

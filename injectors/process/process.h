@@ -29,10 +29,19 @@ struct tc_process_files {
 };
 #define TC_PROCESS_FILES_NONE ((struct tc_process_files){-1, -1, -1})
 
+#define TC_PROCESS_BESIDE_MAX 16
+/* Begins the line on a node's standard error that names a command of `beside` that failed. */
+#define TC_PROCESS_BESIDE_FAILED "turncoat: the command \""
+
 /* What to execute and where. Strings and lists are copied; NULL or zero: as turncoat's own. */
 struct tc_process_spec {
     uint16_t node;
     const char *const *argv; /* NULL-terminated; argv[0] is a path, or a name that PATH has */
+    /* Further commands in the same process group, with the same namespaces and output: lists like argv, one after the
+     * other. One that fails ends the node with its status. */
+    const char *const *beside;
+    size_t beside_count;
+    bool has_terminal;       /* its standard output looks like a terminal (terminal.h) */
     int listen_fd;           /* bound socket, inherited as fd 3, kept for restarts; -1: none */
     const char *stderr_path; /* output is appended; "": /dev/null; NULL: a pipe, as standard output */
     const char *data_dir;    /* emptied by a wipe; "": none */
@@ -95,6 +104,9 @@ int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_v
 /* Sends SIGTERM to a process. TC_ENOT_FOUND if it does not run. Only used by tests of processes that handle SIGTERM,
  * since tc_supervisor_stop ends all processes. */
 int tc_supervisor_terminate(struct tc_supervisor *supervisor, uint16_t node);
+
+/* The pid, and so the process group, that tc_supervisor_next last reported of this node. 0: none yet. */
+int tc_supervisor_pid(const struct tc_supervisor *supervisor, uint16_t node);
 
 /* Readable (poll, epoll) when tc_supervisor_next has an event. */
 int tc_supervisor_fd(const struct tc_supervisor *supervisor);

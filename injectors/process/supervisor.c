@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "child.h"
 #include "pass.h"
+#include "terminal.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -175,7 +176,8 @@ static void start_child(struct supervisor *supervisor, uint16_t id)
     pid_t pid = -1;
     if (observer)
         observer->starting(id);
-    if (pipe2(output, O_CLOEXEC) == 0 && (!has_errors || pipe2(errors, O_CLOEXEC) == 0))
+    const int opened = node->has_terminal ? tc_terminal_open(output, observer != NULL) : pipe2(output, O_CLOEXEC);
+    if (opened == 0 && (!has_errors || pipe2(errors, O_CLOEXEC) == 0))
         pid = fork();
     if (pid == 0)
         tc_process_child_execute(node, output[1], errors[1], own);

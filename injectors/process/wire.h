@@ -4,9 +4,9 @@
 
 #include "process.h"
 
-#define TC_PROCESS_PACKET_MAX      65536 /* a command with all its strings */
-#define TC_PROCESS_ARGS_MAX        256
-#define TC_PROCESS_ENVIRONMENT_MAX 256
+#define TC_PROCESS_PACKET_MAX      (288 * 1024) /* a command with all its strings */
+#define TC_PROCESS_ARGS_MAX        2048         /* of all commands of a node */
+#define TC_PROCESS_ENVIRONMENT_MAX 1024
 #define TC_PROCESS_MOUNTS_MAX      16
 
 enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_PROCESS_SCRATCH };
@@ -15,13 +15,16 @@ enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_
  * three of a tc_process_files. */
 #define TC_PROCESS_DESCRIPTORS_MAX 5
 
-/* A command. SPAWN: `strings` holds stderr_path, data_dir, directory, stop, the arguments, the environment, and for
- * each mount its kind (one digit) with `at`, then `by`; each NUL-terminated. SCRATCH: the path. */
+/* A command. SPAWN: `strings` holds stderr_path, data_dir, directory, stop, the arguments of each command, the
+ * environment, and for each mount its kind (one digit) with `at`, then `by`; each NUL-terminated. SCRATCH: the path. */
 struct tc_process_command {
     enum tc_process_op op;
     enum tc_verb verb;
     uint16_t node;
     uint16_t argument_count, environment_count, mount_count;
+    uint16_t beside_count,
+        lengths[1 + TC_PROCESS_BESIDE_MAX]; /* arguments of each command; argument_count is their sum */
+    bool has_terminal;
     uint16_t attached; /* bit i: descriptor i is attached */
     uint32_t string_bytes;
     char strings[];

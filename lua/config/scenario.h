@@ -31,22 +31,40 @@
 #define TC_CLUSTER_N_MIN      2
 #define TC_CLUSTER_QUORUM_MIN 2
 
-#define TC_PORTS_MAX   16
-#define TC_COMMAND_MAX 1024 /* bytes of a command with its arguments */
+#define TC_PORTS_MAX         16
+#define TC_COMMAND_MAX       65536 /* bytes of a command with its arguments; of those beside it together; of variables */
+#define TC_COMMAND_WORDS_MAX 1024  /* arguments of a command; of those beside it together; variables */
+#define TC_BESIDE_MAX        16
 
-/* How a process of a foreign cluster is started. Texts in a row each end with a NUL. */
-struct tc_start_spec {
-    uint32_t argument_count;      /* 0: no command */
-    char command[TC_COMMAND_MAX]; /* the arguments in a row */
-    char stop[TC_PATH_MAX];       /* line for the shell that ends it; "" = SIGTERM */
-    char directory[TC_PATH_MAX];  /* "" = that of the cluster file */
-    uint32_t environment_count;
-    char environment[TC_COMMAND_MAX]; /* NAME=value in a row */
-    char data[TC_PATH_MAX];           /* what a wipe empties; "" = nothing */
-    char ready[TC_PATH_MAX];          /* text in its output, or a path that begins with / and answers over HTTP */
-    uint16_t ready_port;              /* 0 = that of its address */
-    uint32_t line;                    /* of `start` in the cluster file */
+/* A further command of a process. */
+struct tc_beside_spec {
+    uint32_t argument_count;
+    const char *command;
 };
+
+/* How a process of a foreign cluster is started. Texts in a row each end with a NUL. The pointers are those of
+ * tc_start_keep; NULL if their count is 0. */
+struct tc_start_spec {
+    uint32_t argument_count; /* 0: no command */
+    char *command;           /* the arguments in a row */
+    uint32_t beside_count;
+    struct tc_beside_spec beside[TC_BESIDE_MAX];
+    const char *stop;            /* line for the shell that ends it; NULL or "" = SIGTERM */
+    char directory[TC_PATH_MAX]; /* "" = that of the cluster file */
+    uint32_t environment_count;
+    const char *environment; /* NAME=value in a row */
+    char data[TC_PATH_MAX];  /* what a wipe empties; "" = nothing */
+    char ready[TC_PATH_MAX]; /* text in its output, or a path that begins with / and answers over HTTP */
+    uint16_t ready_port;     /* 0 = that of its address */
+    uint32_t line;           /* of `start` in the cluster file */
+};
+
+/* A copy of `size` bytes that lasts as long as the process; equal ones are shared. NULL: out of memory. Not
+ * thread-safe. */
+const char *tc_start_keep(const char *row, size_t size);
+
+/* Points `list` to each of `count` texts in a row, followed by NULL. Returns the place after that. */
+const char **tc_start_list(const char *row, uint32_t count, const char **list);
 
 /* The files of a node's TLS certificate, relative to the cluster file. */
 struct tc_tls_spec {
@@ -73,7 +91,7 @@ struct tc_cluster_node {
     uint16_t link_ports[TC_REPLICAS_MAX]; /* by dialler: port of the proxy's listener for it; 0 = not given */
     char key[TC_PATH_MAX];                /* file with its secret key, for foreign keys perhaps FILE#FIELD; "" = none */
     char public_key[TC_PATH_MAX];         /* hex, for foreign keys perhaps a file; "" = not given */
-    char log[TC_PATH_MAX];                /* file or FIFO with its JSON lines; "" = none */
+    char log[TC_PATH_MAX];                /* file or FIFO with its lines, or a pattern with *; "" = none */
     char rpc[TC_PATH_MAX];
     bool rpc_given;                                         /* in the cluster file, perhaps as "": none */
     uint32_t address_line, listen_line, log_line, rpc_line; /* lines in the cluster file */
@@ -149,6 +167,9 @@ struct tc_cluster_spec {
     bool checkpoints_given;           /* cluster.checkpoint_interval is set in the file */
     bool view_timeout_given;          /* set in the file, so the value that nodes report is ignored */
     uint64_t recovery_bound_ns;       /* if the scenario has none; 0 = the protocol's */
+    uint64_t ready_timeout_ns;        /* only with commands; 0 = the default */
+    bool decision_timeout_given;      /* set in the file: */
+    uint64_t decision_timeout_ns;     /* for the first decision; 0 = it is not awaited */
     uint32_t vote_extensions;         /* CometBFT: first height with vote extensions; 0 none */
     char data_dir[TC_PATH_MAX];       /* for replica state; "" = tmpfs if there is one */
     char note[256];                   /* what turncoat chose for a cluster without a cluster file; "" = nothing */

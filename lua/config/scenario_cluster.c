@@ -380,6 +380,9 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
     spec->view_timeout_given = tc_read_seconds(r, table, "", "view_timeout", 0.001, 3600, &cluster->view_timeout_ns);
     tc_read_seconds(r, table, "", "view_timeout_max", 0.001, 86400, &cluster->view_timeout_max_ns);
     tc_read_seconds(r, table, "", "recovery_bound", 0, 86400, &spec->recovery_bound_ns);
+    tc_read_seconds(r, table, "", "ready_timeout", 0.001, 86400, &spec->ready_timeout_ns);
+    spec->decision_timeout_given =
+        tc_read_seconds(r, table, "", "decision_timeout", 0, 86400, &spec->decision_timeout_ns);
     if (tc_read_choice(r, table, "", "authentication", ways, 2, &way))
         cluster->request_authentication = (enum tc_authentication)way;
     if (tc_read_choice(r, table, "", "loss", losses, 2, &way))

@@ -1,4 +1,4 @@
-/* Reads how the replicas of a foreign cluster are started: start, stop, directory, environment, data, ready. */
+/* Reads how the replicas of a foreign cluster are started: start, beside, stop, directory, environment, data, ready. */
 #include "scenario_read.h"
 
 #include <stdio.h>
@@ -27,63 +27,129 @@ void tc_start_inherit(struct tc_reader *r, int cluster, int replica, uint32_t id
     }
 }
 
-/* Appends the string at the top of the stack, with its NUL, to texts in a row. */
-static void append_text(struct tc_reader *r, const char *path, char row[static TC_COMMAND_MAX], size_t *used,
-                        const char *expected)
+/* Texts in a row, while they are read. */
+struct row {
+    char bytes[TC_COMMAND_MAX];
+    size_t used;
+    uint32_t count;
+};
+
+/* Static, because it is large: one row is read at a time. */
+static struct row *begin_row(void)
+{
+    static struct row row;
+    row.used = row.count = 0;
+    return &row;
+}
+
+/* Appends the string at the top of the stack, with its NUL, and pops it. */
+static void append_text(struct tc_reader *r, const char *path, struct row *row, const char *expected)
 {
     size_t len = 0;
     const char *text = lua_type(r->L, -1) == LUA_TSTRING ? lua_tolstring(r->L, -1, &len) : NULL;
-    if (!text || strlen(text) != len)
+    if (!text || strlen(text) != len) {
         tc_read_mistake(r, path, expected, -1);
-    else if (len + 1 > TC_COMMAND_MAX - *used)
-        tc_read_fail(r, path, "%s: expected at most %d bytes; put a longer command into a script", path,
-                     TC_COMMAND_MAX - 1);
-    if (r->code)
-        return;
-    memcpy(row + *used, text, len + 1);
-    *used += len + 1;
+    } else if (len + 1 > TC_COMMAND_MAX - row->used || row->count == TC_COMMAND_WORDS_MAX) {
+        tc_read_fail(r, path, "%s: expected at most %d bytes in %d texts, found more", path, TC_COMMAND_MAX - 1,
+                     TC_COMMAND_WORDS_MAX);
+    } else {
+        memcpy(row->bytes + row->used, text, len + 1);
+        row->used += len + 1;
+        row->count++;
+    }
+    lua_pop(r->L, 1);
 }
 
-/* A line for the shell, or a list of arguments, which no shell reads. */
-static void read_command(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+/* The row from its byte `from` on. */
+static const char *keep_row(struct tc_reader *r, const char *path, const struct row *row, size_t from)
+{
+    const char *kept = r->code ? NULL : tc_start_keep(row->bytes + from, row->used - from);
+    if (!kept)
+        tc_read_fail(r, path, "%s: no memory", path);
+    return kept;
+}
+
+/* Appends the command at the top of the stack: a line for the shell, or a list of arguments, which no shell reads. */
+static struct tc_beside_spec append_command(struct tc_reader *r, const char *path, struct row *row)
 {
     static const char expected[] = "a command, or a list like { \"./node\", \"--id\", \"1\" }";
+    const size_t from = row->used;
+    const uint32_t before = row->count;
+    if (lua_type(r->L, -1) == LUA_TSTRING) {
+        lua_pushliteral(r->L, "/bin/sh");
+        append_text(r, path, row, expected);
+        lua_pushliteral(r->L, "-c");
+        append_text(r, path, row, expected);
+        lua_pushvalue(r->L, -1);
+        append_text(r, path, row, expected);
+    }
+    for (size_t i = 1; lua_istable(r->L, -1) && i <= lua_rawlen(r->L, -1) && !r->code; i++) {
+        lua_rawgeti(r->L, -1, (lua_Integer)i);
+        append_text(r, path, row, expected);
+    }
+    if (!r->code && row->used - from == row->count - before) /* no argument, or only empty ones */
+        tc_read_mistake(r, path, expected, -1);
+    const char *command = keep_row(r, path, row, from);
+    return (struct tc_beside_spec){command ? row->count - before : 0, command};
+}
+
+static void read_command(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+{
     char full[160];
-    size_t used = 0;
     if (r->code)
         return;
     snprintf(full, sizeof full, "%s.start", path);
-    const int type = lua_getfield(r->L, table, "start");
-    if (type == LUA_TSTRING) {
-        static const char shell[] = "/bin/sh\0-c";
-        memcpy(start->command, shell, sizeof shell);
-        used = sizeof shell;
-        append_text(r, full, start->command, &used, expected);
-        start->argument_count = 3;
-    } else if (type == LUA_TTABLE) {
-        start->argument_count = (uint32_t)lua_rawlen(r->L, -1);
-        for (uint32_t i = 1; i <= start->argument_count && !r->code; i++) {
-            lua_rawgeti(r->L, -1, (lua_Integer)i);
-            append_text(r, full, start->command, &used, expected);
-            lua_pop(r->L, 1);
-        }
+    if (lua_getfield(r->L, table, "start") != LUA_TNIL) {
+        const struct tc_beside_spec read = append_command(r, full, begin_row());
+        start->argument_count = read.argument_count;
+        start->command = (char *)(uintptr_t)read.command;
     }
-    if (!r->code && type != LUA_TNIL && (start->argument_count == 0 || used == start->argument_count))
-        tc_read_mistake(r, full, expected, -1);
     lua_pop(r->L, 1);
+}
+
+static void read_beside(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+{
+    static const char expected[] = "a list of commands like { \"./worker --id 1\", { \"./monitor\", \"-v\" } }";
+    char full[160];
+    if (!tc_read_table(r, table, path, "beside", expected))
+        return;
+    snprintf(full, sizeof full, "%s.beside", path);
+    tc_read_list(r, lua_gettop(r->L), full);
+    const size_t count = lua_rawlen(r->L, -1);
+    struct row *row = begin_row();
+    if (count > TC_BESIDE_MAX)
+        tc_read_fail(r, full, "%s: expected at most %d commands, found %zu", full, TC_BESIDE_MAX, count);
+    if (count > 0 && start->argument_count == 0)
+        tc_read_fail(r, full, "%s: expected a start beside which these commands run, found none", full);
+    for (size_t i = 1; i <= count && !r->code; i++) {
+        if (lua_rawgeti(r->L, -1, (lua_Integer)i) == LUA_TSTRING && lua_tostring(r->L, -1)[0] == '-')
+            tc_read_mistake(r, full, expected, -1); /* the arguments of one command */
+        start->beside[start->beside_count++] = append_command(r, full, row);
+        lua_pop(r->L, 1);
+    }
+    lua_pop(r->L, 1);
+}
+
+static void read_stop(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+{
+    struct row *row = begin_row();
+    if (!tc_read_string(r, table, path, "stop", row->bytes, sizeof row->bytes))
+        return;
+    row->used = strlen(row->bytes) + 1;
+    start->stop = keep_row(r, path, row, 0);
 }
 
 static void read_environment(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
 {
     char full[160];
-    size_t used = 0;
+    struct row *row = begin_row();
+    snprintf(full, sizeof full, "%s.environment", path);
     if (!tc_read_table(r, table, path, "environment", "a table like { LOG = \"debug\" }"))
         return;
     const int variables = lua_gettop(r->L);
     const size_t count = tc_lua_keys(r->L, variables);
     for (size_t i = 1; i <= count && !r->code; i++) {
         lua_rawgeti(r->L, -1, (lua_Integer)i);
-        snprintf(full, sizeof full, "%s.environment", path);
         if (lua_type(r->L, -1) != LUA_TSTRING) {
             tc_read_mistake(r, full, "names with values, like { LOG = \"debug\" }", -1);
             break;
@@ -93,10 +159,11 @@ static void read_environment(struct tc_reader *r, int table, const char *path, s
         if (lua_type(r->L, -1) != LUA_TSTRING && lua_type(r->L, -1) != LUA_TNUMBER)
             tc_read_mistake(r, full, "a string or a number for each name", -1);
         lua_pushfstring(r->L, "%s=%s", name, r->code ? "" : lua_tostring(r->L, -1));
-        append_text(r, full, start->environment, &used, "names with values");
-        lua_pop(r->L, 3);
+        append_text(r, full, row, "names with values");
+        lua_pop(r->L, 2);
     }
-    start->environment_count = (uint32_t)count;
+    start->environment = keep_row(r, full, row, 0);
+    start->environment_count = start->environment ? row->count : 0;
     lua_settop(r->L, variables - 1);
 }
 
@@ -142,7 +209,8 @@ void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_s
     snprintf(full, sizeof full, "%s.start", path);
     *start = (struct tc_start_spec){.line = tc_source_line(r->source, full, r->line)};
     read_command(r, table, path, start);
-    tc_read_string(r, table, path, "stop", start->stop, sizeof start->stop);
+    read_beside(r, table, path, start);
+    read_stop(r, table, path, start);
     tc_read_string(r, table, path, "directory", start->directory, sizeof start->directory);
     read_environment(r, table, path, start);
     tc_read_string(r, table, path, "data", start->data, sizeof start->data);

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "intercept.h"
 #include "processes.h"
+#include "proxy/base/pattern.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,21 +18,13 @@
 
 /* What the new process needs; made before the fork, since another thread may hold a lock then. */
 struct start {
-    char *arguments[TC_COMMAND_MAX + 1];
-    char *environment[TC_COMMAND_MAX + 1];
-    char text[2 * TC_COMMAND_MAX], directory[TC_PATH_MAX];
+    const char *arguments[TC_COMMAND_WORDS_MAX + 1], *environment[TC_COMMAND_WORDS_MAX + 1];
+    char directory[TC_PATH_MAX];
     char home[TC_PATH_MAX + 8]; /* "": as turncoat's */
     const char *log;
     const struct tc_process_user *user;
     int report[2]; /* a pipe, for the new process's pid */
 };
-
-static void list_texts(char *text, uint32_t count, char **list)
-{
-    for (uint32_t i = 0; i < count; i++, text += strlen(text) + 1)
-        list[i] = text;
-    list[count] = NULL;
-}
 
 /* Only root can, and turncoat is root here. */
 static bool take_rights(const struct tc_process_user *user)
@@ -62,9 +55,9 @@ static _Noreturn void execute(struct start *start)
     close_range(3, ~0u, 0);
     if (start->home[0])
         putenv(start->home);
-    for (char *const *variable = start->environment; *variable; variable++)
-        putenv(*variable);
-    execvp(start->arguments[0], start->arguments);
+    for (const char *const *variable = start->environment; *variable; variable++)
+        putenv((char *)(uintptr_t)*variable);
+    execvp(start->arguments[0], (char *const *)(uintptr_t)start->arguments);
     _exit(127);
 }
 
@@ -99,13 +92,12 @@ static int start_again(void *self, uint16_t node, struct tc_error *err)
     const struct tc_run_nodes *nodes = self;
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     const struct tc_start_spec *how = &spec->nodes[node].start;
-    struct start start = {.log = nodes->logs[node][0] ? nodes->logs[node] : "/dev/null",
+    const char *log = nodes->logs[node];
+    struct start start = {.log = log[0] && !tc_is_pattern(log) ? log : "/dev/null",
                           .user = &tc_run_process(nodes, node)->user};
     find_home(&start);
-    memcpy(start.text, how->command, TC_COMMAND_MAX);
-    memcpy(start.text + TC_COMMAND_MAX, how->environment, TC_COMMAND_MAX);
-    list_texts(start.text, how->argument_count, start.arguments);
-    list_texts(start.text + TC_COMMAND_MAX, how->environment_count, start.environment);
+    tc_start_list(how->command, how->argument_count, start.arguments);
+    tc_start_list(how->environment, how->environment_count, start.environment);
     tc_run_resolve_path(spec->path, how->directory[0] ? how->directory : ".", start.directory);
     return fork_start(&start, err);
 }

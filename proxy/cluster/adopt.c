@@ -15,7 +15,7 @@
 #define PATH_SIZE   4096
 #define UNMAPPED_ID 65534
 
-static int copy_file(const char *from, const char *to, mode_t mode, struct tc_error *err)
+int tc_copy_file(const char *from, const char *to, mode_t mode, struct tc_error *err)
 {
     const int in = open(from, O_RDONLY | O_CLOEXEC), out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     ssize_t sent = in < 0 || out < 0 ? -1 : 1;
@@ -62,7 +62,7 @@ static int adopt_entry(const FTSENT *entry, const char *to, uint64_t *bytes_left
     slash = strrchr(path, '/');
     *slash = '\0';
     const int status = tc_make_directories(path, err);
-    return status < 0 ? status : copy_file(entry->fts_accpath, to, st->st_mode & 0777, err);
+    return status < 0 ? status : tc_copy_file(entry->fts_accpath, to, st->st_mode & 0777, err);
 }
 
 int tc_adopt_files(const char *from, const char *to, uint64_t bytes_max, struct tc_error *err)

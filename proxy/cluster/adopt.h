@@ -5,8 +5,13 @@
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 
+#include <sys/types.h>
+
 /* Copies from the directory `from` to `to`, as this user's own, each file and directory that the user may write and
  * that is another user's or group's. TC_EUSAGE: they have more than `bytes_max` bytes; TC_EIO (names the path). */
 int tc_adopt_files(const char *from, const char *to, uint64_t bytes_max, struct tc_error *err);
+
+/* Creates the file `to` with this mode and the contents of `from`. TC_EIO, also if it exists; a part may remain. */
+int tc_copy_file(const char *from, const char *to, mode_t mode, struct tc_error *err);
 
 #endif

@@ -3,11 +3,14 @@
 
 #include "adopt.h"
 #include "injectors/process/mounts.h"
+#include "movable.h"
+#include "proxy/base/pattern.h"
 #include "proxy/driver/launch_files.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,8 +21,10 @@
 #define TMPFS           "/dev/shm"
 #define ROOM_BYTES      ((uint64_t)256 << 20) /* less on tmpfs: the changes go to the temporary directory */
 #define ADOPTED_BYTES   ((uint64_t)256 << 20)
-#define DIRECTORIES_MAX 4 /* directory, home, data, and the cluster file's */
-#define TEMPORARY_MAX   7 /* see add_temporary */
+#define MOVABLE_BYTES   ((uint64_t)64 << 20) /* of all nodes together */
+#define MOVABLE_ENTRIES 4096                 /* that are looked at for one node */
+#define DIRECTORIES_MAX 4                    /* directory, home, data, and the cluster file's */
+#define TEMPORARY_MAX   7                    /* see add_temporary */
 
 /* A directory of the machine, and where its changes go. */
 struct changed {
@@ -146,6 +151,20 @@ static int make_shared_parents(const struct tc_commands *c, const char *director
     return found > 0 ? tc_make_directories(changes, err) : found;
 }
 
+/* Lets an ordinary user rename directories. Those in `data` and `home` are the most likely ones, and come first. */
+static void copy_movable(const struct tc_commands *c, const struct view *view, char (*directories)[TC_PATH_MAX],
+                         size_t named, size_t count)
+{
+    struct tc_movable_budget budget = {MOVABLE_BYTES / (c->spec->cluster.n + 1), MOVABLE_ENTRIES};
+    char changes[TC_PATH_MAX];
+    for (size_t k = 0; k < count; k++) {
+        const char *directory = directories[k < named ? named - 1 - k : k];
+        const bool is_again = k > 0 && strcmp(directory, directories[k < named ? named - k : 0]) == 0;
+        if (!is_again && find_changes(view->changed, view->changed_count, directory, changes, NULL) > 0)
+            tc_copy_movable(directory, changes, &budget);
+    }
+}
+
 /* The first `named` directories are those that the cluster file names. Only they are searched for files of other
  * users: the cluster file's own folder may be large, and `directory` is how a user avoids that search. */
 static int add_changed(struct tc_commands *c, size_t index, char (*directories)[TC_PATH_MAX], size_t named,
@@ -171,6 +190,8 @@ static int add_changed(struct tc_commands *c, size_t index, char (*directories)[
         if (status == 0)
             status = tc_adopt_files(directories[i], changes, ADOPTED_BYTES, err);
     }
+    if (status >= 0 && geteuid() != 0)
+        copy_movable(c, view, directories, named, count);
     return status;
 }
 
@@ -305,6 +326,26 @@ static int find_written(const struct tc_commands *c, const struct view *view, co
     return found ? found : find_changes(c->temporary, c->temporary_count, path, out, err);
 }
 
+/* Empties the files of the machine that match a pattern, in the view's copy. */
+static int empty_matches(const struct tc_commands *c, const struct view *view, const char *pattern,
+                         struct tc_error *err)
+{
+    char escaped[2 * TC_PATH_MAX], changes[TC_PATH_MAX];
+    glob_t matches = {0};
+    struct stat st;
+    int status = 0;
+    if (tc_pattern_escape(pattern, escaped, sizeof escaped))
+        (void)glob(escaped, 0, NULL, &matches);
+    for (size_t i = 0; status >= 0 && i < matches.gl_pathc; i++) {
+        const char *path = matches.gl_pathv[i];
+        status = lstat(path, &st) == 0 && S_ISREG(st.st_mode) ? find_written(c, view, path, changes, err) : 0;
+        if (status > 0)
+            status = create_empty(changes, err);
+    }
+    globfree(&matches);
+    return status;
+}
+
 int tc_commands_log(const struct tc_commands *c, uint16_t node, char out[static TC_PATH_MAX], struct tc_error *err)
 {
     const struct view *view = &c->views[get_index(c, node)];
@@ -317,16 +358,17 @@ int tc_commands_log(const struct tc_commands *c, uint16_t node, char out[static 
         found = find_written(c, view, target, out, err);
     if (found <= 0)
         return found;
+    if (tc_is_pattern(path))
+        return empty_matches(c, view, path, err);
     /* The empty file also replaces a link, so the log is where turncoat reads it. */
     return lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) ? create_empty(out, err) : 0;
 }
 
-/* Points to each of the texts in a row; ends with NULL. */
-static void list_texts(const char *row, uint32_t count, const char **list)
+/* Colours, which a program may choose for a terminal, are removed only from the lines of described protocols. */
+static bool needs_terminal(const struct tc_commands *c, uint16_t node)
 {
-    for (uint32_t i = 0; i < count; i++, row += strlen(row) + 1)
-        list[i] = row;
-    list[count] = NULL;
+    const struct tc_protocol *protocol = tc_protocol_find(c->spec->protocol);
+    return node < TC_REPLICAS_MAX && protocol && protocol->is_described;
 }
 
 int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, int user_fd, int net_fd,
@@ -334,12 +376,16 @@ int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, u
 {
     const struct tc_start_spec *start = get_start(c, node);
     const struct view *view = &c->views[get_index(c, node)];
-    const char *arguments[TC_COMMAND_MAX + 1], *environment[TC_COMMAND_MAX + 1];
+    _Static_assert(TC_BESIDE_MAX <= TC_PROCESS_BESIDE_MAX, "the supervisor takes all commands");
+    const char *arguments[TC_COMMAND_WORDS_MAX + 1], *environment[TC_COMMAND_WORDS_MAX + 1];
+    const char *beside[TC_COMMAND_WORDS_MAX + TC_BESIDE_MAX], **next = beside;
     struct tc_process_mount mounts[TEMPORARY_MAX + DIRECTORIES_MAX + 3];
     char hosts[TC_PATH_MAX + 16], resolver[TC_PATH_MAX + 16];
     size_t count = 0;
-    list_texts(start->command, start->argument_count, arguments);
-    list_texts(start->environment, start->environment_count, environment);
+    tc_start_list(start->command, start->argument_count, arguments);
+    tc_start_list(start->environment, start->environment_count, environment);
+    for (uint32_t i = 0; i < start->beside_count; i++)
+        next = tc_start_list(start->beside[i].command, start->beside[i].argument_count, next);
     for (size_t i = 0; i < c->temporary_count; i++)
         mounts[count++] = (struct tc_process_mount){TC_MOUNT_SHARED, c->temporary[i].at, c->temporary[i].by};
     const int status = c->files.mount_fd < 0 ? tc_mounts_open(mounts, count, user_fd, &c->files, err) : 0;
@@ -359,6 +405,9 @@ int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, u
     const struct tc_process_spec spec = {
         .node = node,
         .argv = arguments,
+        .beside = beside,
+        .beside_count = start->beside_count,
+        .has_terminal = needs_terminal(c, node),
         .listen_fd = -1,
         .data_dir = view->wiped,
         .directory = view->directory,

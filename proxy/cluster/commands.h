@@ -12,8 +12,8 @@ struct tc_commands;
  * TC_EIO, TC_EMEMORY. */
 int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands **out, struct tc_error *err);
 
-/* Where turncoat finds the log of replica `node` if that writes it itself. It begins empty: lines from before are no
- * facts of this run. TC_EUSAGE, TC_EIO with the path. */
+/* Where turncoat finds the log of replica `node` if that writes it itself. It begins empty, as do all files that match
+ * a pattern: lines from before are no facts of this run. TC_EUSAGE, TC_EIO with the path. */
 int tc_commands_log(const struct tc_commands *commands, uint16_t node, char out[static TC_PATH_MAX],
                     struct tc_error *err);
 

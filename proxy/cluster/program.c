@@ -318,18 +318,45 @@ static int choose_program(struct command *c, struct choice *out, struct word pla
                         c->spec->path, c->start->line);
 }
 
-static int replace_word(struct tc_start_spec *start, const struct word *old, const char *word, struct tc_error *err)
+/* Replaces `count` words of a command, which are in their order. `*command` is kept anew. */
+static int replace_words(const char **command, uint32_t argument_count, const struct word *places, size_t count,
+                         const char *word, struct tc_error *err)
 {
-    const char *end = start->command;
-    for (uint32_t i = 0; i < start->argument_count; i++)
+    static char row[TC_COMMAND_MAX];
+    const char *from = *command, *end = from;
+    size_t used = 0;
+    for (uint32_t i = 0; i < argument_count; i++)
         end += strlen(end) + 1;
-    const size_t before = (size_t)(old->at - start->command), len = strlen(word);
-    const size_t after = (size_t)(end - old->at) - old->len;
-    if (before + len + after > sizeof start->command)
-        return tc_error_set(err, TC_EUSAGE, "the command becomes longer than %d bytes", TC_COMMAND_MAX - 1);
-    memmove(start->command + before + len, old->at + old->len, after);
-    memcpy(start->command + before, word, len); /* NOLINT(bugprone-not-null-terminated-result): the rest follows */
+    for (size_t i = 0; i <= count; i++) {
+        const size_t kept = (size_t)((i < count ? places[i].at : end) - from), len = i < count ? strlen(word) : 0;
+        if (kept + len > sizeof row - used)
+            return tc_error_set(err, TC_EUSAGE, "the command becomes longer than %d bytes", TC_COMMAND_MAX - 1);
+        memcpy(row + used, from, kept);
+        memcpy(row + used + kept, word, len); /* NOLINT(bugprone-not-null-terminated-result): the rest follows */
+        used += kept + len;
+        from = i < count ? places[i].at + places[i].len : end;
+    }
+    const char *replaced = tc_start_keep(row, used);
+    if (!replaced)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a command");
+    *command = replaced;
     return 0;
+}
+
+/* A command beside the replica's may run the same program in another role, such as that of a worker. */
+static int replace_beside(const struct tc_cluster_spec *spec, struct tc_beside_spec *beside, const struct word *program,
+                          const char *quoted, struct tc_error *err)
+{
+    const struct tc_start_spec start = {.argument_count = beside->argument_count,
+                                        .command = (char *)(uintptr_t)beside->command};
+    struct command c = {.spec = spec, .start = &start};
+    size_t count = 0;
+    split_command(&c);
+    for (size_t i = 0; i < c.count; i++)
+        if (is_same_word(&c.words[i], program))
+            c.words[count++] = c.words[i];
+    return replace_words(&beside->command, beside->argument_count, c.words, count, c.is_line ? quoted : spec->program,
+                         err);
 }
 
 /* `named` is the other program as the user wrote it, spec->program its file. */
@@ -350,8 +377,10 @@ static int replace_program(struct tc_cluster_spec *spec, struct tc_start_spec *s
     if (!choice.is_script && access(spec->program, X_OK) != 0)
         return tc_error_set(err, TC_EUSAGE, "expected an executable file");
     tc_shell_add(quoted, sizeof quoted, spec->program);
-    while (status == 0 && count > 0) /* from the end, so that the other places stay valid */
-        status = replace_word(start, &places[--count], c.is_line ? quoted : spec->program, err);
+    status = replace_words((const char **)(uintptr_t)&start->command, start->argument_count, places, count,
+                           c.is_line ? quoted : spec->program, err);
+    for (uint32_t i = 0; status == 0 && i < start->beside_count; i++)
+        status = replace_beside(spec, &start->beside[i], &choice.word, quoted, err);
     return status;
 }
 

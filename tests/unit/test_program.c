@@ -19,7 +19,7 @@ static struct tc_cluster_spec spec;
 
 static void set_command(struct tc_start_spec *start, const char *row, size_t size, uint32_t count)
 {
-    memcpy(start->command, row, size);
+    start->command = (char *)(uintptr_t)tc_start_keep(row, size);
     start->argument_count = count;
 }
 
@@ -43,19 +43,38 @@ static void first_word_is_replaced(void **state)
     assert_string_equal(word + 6, "--home");
     assert_string_equal(word + 13, "data 0");
     assert_string_equal(spec.nodes[1].start.command, program);
-    assert_int_equal(spec.nodes[2].start.command[0], 0); /* it has no command */
+    assert_null(spec.nodes[2].start.command); /* it has no command */
+}
+
+static void the_same_program_is_replaced_beside(void **state)
+{
+    static const char first[] = "./node\0primary", worker[] = "/bin/sh\0-c\0./node worker", other[] = "./monitor\0-v";
+    struct tc_start_spec *start = &spec.nodes[0].start;
+    struct tc_error err = {0};
+    char expected[sizeof spec.program + 8];
+    memset(&spec, 0, sizeof spec);
+    spec.commands = true;
+    spec.cluster.n = 1;
+    set_command(start, first, sizeof first, 2);
+    start->beside[start->beside_count++] = (struct tc_beside_spec){3, worker};
+    start->beside[start->beside_count++] = (struct tc_beside_spec){2, other};
+    assert_int_equal(tc_cluster_program(&spec, SHELL, &err), 0);
+    snprintf(expected, sizeof expected, "%s worker", spec.program);
+    assert_string_equal(start->beside[0].command + sizeof "/bin/sh\0-c", expected);
+    assert_memory_equal(start->beside[1].command, other, sizeof other);
 }
 
 /* A line for the shell, as `start` has it if it is a text. */
-static const char *set_line(const char *line)
+static void set_line(const char *line)
 {
     static const char shell[] = "/bin/sh\0-c";
     memset(&spec, 0, sizeof spec);
     spec.commands = true;
     spec.cluster.n = 1;
-    spec.nodes[0].start.argument_count = 3;
-    memcpy(spec.nodes[0].start.command, shell, sizeof shell);
-    return strcpy(spec.nodes[0].start.command + sizeof shell, line);
+    char row[256];
+    memcpy(row, shell, sizeof shell);
+    snprintf(row + sizeof shell, sizeof row - sizeof shell, "%s", line);
+    set_command(&spec.nodes[0].start, row, sizeof shell + strlen(line) + 1, 3);
 }
 
 /* `wanted` has up to two places for the program; NULL: it is refused. */
@@ -63,8 +82,10 @@ static void replace_by(const char *program, const char *line, const char *wanted
 {
     struct tc_error err = {0};
     char expected[TC_COMMAND_MAX];
-    const char *changed = set_line(line);
-    if (tc_cluster_program(&spec, program, &err) != (wanted ? 0 : TC_EUSAGE))
+    set_line(line);
+    const int status = tc_cluster_program(&spec, program, &err);
+    const char *changed = spec.nodes[0].start.command + sizeof "/bin/sh\0-c";
+    if (status != (wanted ? 0 : TC_EUSAGE))
         fail_msg("%s: %s%s", line, changed, err.text);
     if (!wanted)
         return;
@@ -168,6 +189,7 @@ static void refused_programs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_same_program_is_replaced_beside),
         cmocka_unit_test(first_word_is_replaced),
         cmocka_unit_test(program_of_a_line_is_replaced),
         cmocka_unit_test(preparations_and_wrappers_stay),
