@@ -2,6 +2,7 @@
  * printed a text. */
 #define _GNU_SOURCE
 #include "lab.h"
+#include "proxy/live/start.h"
 #include "proxy/sockets/processes.h"
 
 #include <dirent.h>
@@ -12,8 +13,10 @@
 #include <unistd.h>
 
 #define READY_TIMEOUT_NS UINT64_C(30000000000)
-#define LISTENING        10 /* the state in /proc/PID/net/tcp, 0A there */
-#define GROUP_MAX        64 /* processes of one command that are looked at */
+#define UDP_ONLY_NS      UINT64_C(2000000000) /* that a replica with a UDP socket gets to listen on TCP, too */
+#define LISTENING        10                   /* the state of a TCP socket in /proc/PID/net/tcp, 0A there */
+#define UNCONNECTED      7                    /* that of a UDP socket that takes datagrams from all */
+#define GROUP_MAX        64                   /* processes of one command that are looked at */
 
 /* There is one run at a time. */
 static struct watch {
@@ -21,11 +24,34 @@ static struct watch {
     bool is_done; /* it was ready */
     int http_fd;  /* a question under way; 0: none */
 } watches[TC_REPLICAS_MAX];
+static uint64_t udp_since_ns; /* when a replica first had its port for UDP alone; 0: none had */
+
+static uint64_t get_timeout_ns(const struct tc_run_nodes *nodes)
+{
+    const uint64_t given_ns = nodes->scenario->cluster.ready_timeout_ns;
+    return given_ns ? given_ns : READY_TIMEOUT_NS;
+}
 
 static void record_process(void *self, uint16_t node, int pid)
 {
     if (node < TC_REPLICAS_MAX)
         watches[node].pid = pid;
+}
+
+/* True if the text follows at `at`, perhaps with escape sequences for colours in it. */
+static bool is_text_at(struct tc_slice line, size_t at, const char *text)
+{
+    for (; *text && at < line.len; at++) {
+        if (line.data[at] == (uint8_t)*text) {
+            text++;
+            continue;
+        }
+        if (line.data[at] != '\033' || ++at == line.len || line.data[at] != '[')
+            return false;
+        for (at++; at < line.len && line.data[at] < '@';)
+            at++;
+    }
+    return *text == '\0';
 }
 
 static void check_line(void *self, uint16_t node, struct tc_slice line)
@@ -34,31 +60,83 @@ static void check_line(void *self, uint16_t node, struct tc_slice line)
     if (node >= nodes->session->cluster.n || watches[node].is_done)
         return;
     const char *text = nodes->scenario->cluster.nodes[node].start.ready;
-    watches[node].is_done = text[0] && text[0] != '/' && memmem(line.data, line.len, text, strlen(text)) != NULL;
+    for (size_t at = 0; text[0] && text[0] != '/' && at < line.len && !watches[node].is_done; at++)
+        watches[node].is_done = line.data[at] == (uint8_t)text[0] && is_text_at(line, at, text);
 }
 
 /* ---- a port ---- */
 
-/* Reads the kernel's table of the process's network: no connection disturbs the replica. */
-static void add_ports(int pid, const char *table, struct tc_run_ports *ports)
+/* Reads the kernel's table of the process's network: no connection disturbs the replica. The sockets of `others` are
+ * left out; NULL: none is. */
+static void add_ports(int pid, const char *table, const struct tc_processes *others, struct tc_run_ports *ports)
 {
     char path[64], line[256];
+    const unsigned wanted = table[0] == 't' ? LISTENING : UNCONNECTED;
     snprintf(path, sizeof path, "/proc/%d/net/%s", pid, table);
     FILE *file = fopen(path, "re");
     while (file && fgets(line, sizeof line, file)) {
-        unsigned local, state;
-        if (sscanf(line, " %*d: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x", &local, &state) == 2 && state == LISTENING)
+        unsigned local, state, inode;
+        size_t holders;
+        if (sscanf(line, " %*d: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x %*s %*s %*s %*s %*s %u", &local, &state, &inode) == 3 &&
+            state == wanted && !(others && tc_processes_holders(others, inode, &holders)))
             ports->bits[(uint16_t)local / 8] |= (uint8_t)(1u << local % 8);
     }
     if (file)
         fclose(file);
 }
 
-void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports)
+static void read_ports(uint16_t node, bool is_udp, const struct tc_processes *others, struct tc_run_ports *ports)
 {
     *ports = (struct tc_run_ports){0};
-    add_ports(watches[node].pid, "tcp", ports);
-    add_ports(watches[node].pid, "tcp6", ports);
+    add_ports(watches[node].pid, is_udp ? "udp" : "tcp", others, ports);
+    add_ports(watches[node].pid, is_udp ? "udp6" : "tcp6", others, ports);
+}
+
+void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports)
+{
+    read_ports(node, false, NULL, ports);
+}
+
+/* Appends the ports on which the replica does listen. In its network turncoat listens, too, in place of its peers. */
+static void describe_ports(uint16_t node, char text[static 200])
+{
+    struct tc_processes own = {0};
+    struct tc_run_ports ports;
+    size_t len = strlen(text);
+    const char *before = " but on";
+    const bool is_read = tc_processes_read(&own, &(pid_t){getpid()}, 1, NULL) == 0;
+    for (int is_udp = 0; is_read && is_udp < 2; is_udp++) {
+        read_ports(node, is_udp, &own, &ports);
+        for (unsigned port = 0; port <= UINT16_MAX && len < 90; port++) {
+            if (!tc_run_ports_has(&ports, (uint16_t)port))
+                continue;
+            len += (size_t)snprintf(text + len, 200 - len, "%s %u%s", before, port, is_udp ? " (UDP)" : "");
+            before = ",";
+        }
+    }
+    tc_processes_free(&own);
+}
+
+/* Replicas that have both UDP and TCP may open the UDP socket first, so that one counts only after a while. */
+static bool check_port(const struct tc_run_nodes *nodes, uint16_t node, uint16_t port, char text[static 200])
+{
+    const uint64_t now_ns = tc_live_now_ns(nodes->live), timeout_ns = get_timeout_ns(nodes);
+    struct tc_run_ports ports;
+    read_ports(node, false, NULL, &ports);
+    if (tc_run_ports_has(&ports, port)) {
+        udp_since_ns = 0;
+        return true;
+    }
+    read_ports(node, true, NULL, &ports);
+    if (tc_run_ports_has(&ports, port)) {
+        udp_since_ns = udp_since_ns ? udp_since_ns : now_ns;
+        if (now_ns - udp_since_ns >= UDP_ONLY_NS || now_ns >= timeout_ns)
+            return true;
+    }
+    snprintf(text, 200, "it does not listen on port %u", port);
+    if (now_ns >= timeout_ns && tc_run_lab_is_made(nodes->lab)) /* in this machine's network others listen, too */
+        describe_ports(node, text);
+    return false;
 }
 
 /* ---- the process ---- */
@@ -121,14 +199,17 @@ static bool ask_http(struct tc_run_nodes *nodes, uint16_t node)
 
 /* ---- all of them ---- */
 
+/* That of its address. */
+static uint16_t get_port(struct tc_run_nodes *nodes, uint16_t node)
+{
+    const char *colon = strrchr(tc_run_node_address(nodes, node), ':');
+    return colon ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0;
+}
+
 /* True if it is ready; else `text` says what is missing. */
 static bool check_replica(struct tc_run_nodes *nodes, uint16_t node, char text[static 200])
 {
     const struct tc_start_spec *start = &nodes->scenario->cluster.nodes[node].start;
-    const char *colon = strrchr(tc_run_node_address(nodes, node), ':');
-    unsigned port = start->ready_port;
-    if (port == 0 && colon)
-        sscanf(colon + 1, "%u", &port);
     if (watches[node].pid == 0) {
         snprintf(text, 200, "it was not started");
         return false;
@@ -141,18 +222,15 @@ static bool check_replica(struct tc_run_nodes *nodes, uint16_t node, char text[s
         snprintf(text, 200, "it did not print \"%.150s\"", start->ready);
         return false;
     }
+    return check_port(nodes, node, start->ready_port ? start->ready_port : get_port(nodes, node), text);
+}
+
+static void check_udp(struct tc_run_nodes *nodes, uint16_t node)
+{
     struct tc_run_ports ports;
-    tc_run_lab_ports(node, &ports);
-    int len = snprintf(text, 200, "it does not listen on port %u", port);
-    const char *before = " but on";
-    /* In this machine's network others listen, too. */
-    for (unsigned other = 0; tc_run_lab_is_made(nodes->lab) && other <= UINT16_MAX && len < 90; other++) {
-        if (!tc_run_ports_has(&ports, (uint16_t)other))
-            continue;
-        len += snprintf(text + len, (size_t)(200 - len), "%s %u", before, other);
-        before = ",";
-    }
-    return tc_run_ports_has(&ports, (uint16_t)port);
+    read_ports(node, true, NULL, &ports);
+    if (tc_run_ports_has(&ports, get_port(nodes, node)))
+        tc_live_start_mark_udp(nodes->live, node);
 }
 
 static bool check_all(void *self, uint16_t *node, char text[static 200])
@@ -164,14 +242,17 @@ static bool check_all(void *self, uint16_t *node, char text[static 200])
         if (!watch->is_done)
             return false;
     }
+    for (uint16_t other = 0; other < nodes->session->cluster.n; other++)
+        check_udp(nodes, other);
     return true;
 }
 
 struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes)
 {
     memset(watches, 0, sizeof watches);
+    udp_since_ns = 0;
     if (!tc_run_has_commands(nodes))
         return (struct tc_live_starting){0};
     return (struct tc_live_starting){nodes,     record_process,           check_line,
-                                     check_all, tc_run_lab_start_clients, READY_TIMEOUT_NS};
+                                     check_all, tc_run_lab_start_clients, get_timeout_ns(nodes)};
 }

@@ -31,6 +31,19 @@ static void report_unread(void *self, uint16_t node, const char *text)
         tc_judge_executions_unread(checks->session->judge);
 }
 
+/* While the first decision is awaited, replicas that run already are intercepted, and their encrypted links come up. */
+static void set_first_wait(const struct tc_run_checks *checks, struct tc_world_plan *plan)
+{
+    const struct tc_cluster_spec *spec = &checks->scenario->cluster;
+    const bool is_started = spec->start || tc_run_has_commands(checks->nodes);
+    const bool may_skip = is_started || (!checks->nodes->intercept && !plan->linked);
+    if (spec->decision_timeout_ns > 0)
+        plan->start_timeout_ns = spec->decision_timeout_ns;
+    if ((is_started && plan->phase_ns[TC_RUN_BEFORE] == 0) ||
+        (spec->decision_timeout_given && spec->decision_timeout_ns == 0 && may_skip))
+        plan->wait_first_decision = false;
+}
+
 void tc_run_logs_configure(struct tc_run_checks *checks, struct tc_live_config *config)
 {
     config->say = print_message;
@@ -40,6 +53,7 @@ void tc_run_logs_configure(struct tc_run_checks *checks, struct tc_live_config *
     config->plan.decides_always =
         checks->session->protocol->decides_always && !checks->session->cluster.waits_for_work && !checks->pass_through;
     config->plan.decision_wait_ns = checks->session->cluster.decision_wait_ns;
+    set_first_wait(checks, &config->plan);
 }
 
 void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observation *observation)
@@ -85,6 +99,30 @@ static const char *find_cause(const struct tc_run_checks *checks, uint16_t node,
     return d && d->endpoint ? "give its `rpc` address in the cluster file" : "give its `log` in the cluster file";
 }
 
+/* A program that buffers its decisions looks halted. True, with the reason, if its lines came in blocks or not at all,
+ * unless the votes have stopped where the lines have. */
+static bool may_hold_back(const struct tc_run_checks *checks, const struct tc_description *description,
+                          char why[static TC_UNREAD_SIZE])
+{
+    const struct tc_run_unread *u = &checks->reading;
+    const bool has_none = tc_nodeset_count(&u->deciders) == 0;
+    const bool has_more_votes = has_none ? u->voted_count >= MISSED_MIN : u->voted > u->decided + 1;
+    const bool knows_votes = has_none ? description->says_count > 0 : u->voted_count > 0;
+    if (!checks->nodes->live || description->decided < 0 || description->endpoint || (knows_votes && !has_more_votes))
+        return false;
+    snprintf(why, TC_UNREAD_SIZE,
+             "no decision was read from any replica, but some may be in a buffer: flush each line");
+    for (uint32_t node = 0; !has_none && node < checks->session->cluster.n; node++) {
+        if (!tc_live_log_is_buffered(checks->nodes->live, (uint16_t)node))
+            continue;
+        snprintf(why, TC_UNREAD_SIZE,
+                 "replica %u writes its decisions in blocks, and may hold the latest in a buffer: flush each line",
+                 node);
+        return true;
+    }
+    return has_none;
+}
+
 const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
 {
     const struct tc_run_unread *u = &checks->reading;
@@ -93,11 +131,24 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
     char buffer[TC_LIVE_CAUSE_SIZE];
     if (!checks->nodes->world->has_processes || checks->scenario->cluster.start)
         return NULL;
+    const bool is_held = p && may_hold_back(checks, p->description, text);
+    if (is_held && checks->session->judge)
+        tc_judge_excuse(checks->session->judge, text);
+    if (is_held && !has_none && u->voted > u->decided && u->voted - u->decided > u->voted_count / 2)
+        return text; /* most of the run was not read */
     if (p && p->decided_error.code) {
         snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.480s", p->decided_error.text);
         return text;
     }
     for (uint32_t node = 0; node < checks->session->cluster.n; node++) {
+        if (p && tc_nodeset_has(&checks->unread, node) && tc_nodeset_has(&u->deciders, node) &&
+            tc_nodeset_count(&checks->unread) == checks->session->cluster.n && !tc_run_can_query(checks)) {
+            snprintf(text, TC_UNREAD_SIZE,
+                     "replica %u told its first decisions long after it had voted for them: if it has a buffer, flush "
+                     "each line",
+                     node);
+            return text;
+        }
         /* Without any decision, rising votes show that there were some. */
         const uint64_t missed = has_none ? u->voted_count : u->missed[node];
         if (tc_nodeset_has(&u->deciders, node) || tc_nodeset_has(&u->faults.signed_for, node) || missed < MISSED_MIN)

@@ -3,18 +3,24 @@
 #define _GNU_SOURCE
 #include "log.h"
 
-#include "internal.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/pattern.h"
+#include "source.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define PEEK_MAX     ((size_t)64 << 10)
 #define AHEAD        2  /* decisions that a log may lag behind if the protocol decides one after another */
+#define AHEAD_ALL    8  /* … and all logs together, under an attack */
 #define AHEAD_WINDOW 64 /* … and if it decides many concurrently */
+/* Of a pattern from which no line came. */
+#define NO_MATCH                                                                                                       \
+    "matches no file with new lines that the replica's process has open or has its pid in the name: is each line "     \
+    "flushed?"
 
 void tc_live_log_count(struct tc_live_source *source, int result, const struct tc_observation *observation,
                        const struct tc_error *err)
@@ -32,20 +38,10 @@ void tc_live_log_count(struct tc_live_source *source, int result, const struct t
         snprintf(log->broken, sizeof log->broken, "%s", err->text);
 }
 
-void tc_live_log_compare(struct tc_live_source *source)
-{
-    struct stat own, other_info;
-    if (source->node >= TC_REPLICAS_MAX || fstat(source->fd, &own))
-        return;
-    for (struct tc_live_source *other = source->live->sources; other; other = other->next)
-        if (other != source && other->path && other->fd >= 0 && other->node < TC_REPLICAS_MAX &&
-            fstat(other->fd, &other_info) == 0 && own.st_dev == other_info.st_dev && own.st_ino == other_info.st_ino)
-            source->log.is_shared = other->log.is_shared = true;
-}
-
 void tc_live_log_peek(struct tc_live_source *source, uint64_t size)
 {
     struct tc_live *live = source->live;
+    struct tc_live_source *log = tc_live_stream_of(source)->owner;
     static uint8_t bytes[PEEK_MAX]; /* static: only one thread opens the live world */
     const uint64_t from = size > PEEK_MAX ? size - PEEK_MAX : 0;
     const ssize_t got = live->config.parse_line ? pread(source->fd, bytes, PEEK_MAX, (off_t)from) : 0;
@@ -59,9 +55,9 @@ void tc_live_log_peek(struct tc_live_source *source, uint64_t size)
         const int result =
             live->config.parse_line(live->config.line_protocol, (struct tc_slice){at, (size_t)(newline - at)},
                                     &live->line_arena, &observation, &err);
-        tc_live_log_count(source, result, &observation, &err);
+        tc_live_log_count(log, result, &observation, &err);
     }
-    source->log.executions = source->log.valueless = 0; /* executions before the run do not count */
+    log->log.executions = log->log.valueless = 0; /* executions before the run do not count */
 }
 
 /* True if this node has decided more, since it first voted, than its log may lag behind. A node that only fetches
@@ -79,9 +75,14 @@ static const char *find_log_fault(const struct tc_live_source *source, char text
     if (!source->path)
         return tc_nodeset_has(&source->live->printers, source->node) || !has_decided(source->live, source->node)
                    ? NULL
-                   : "tells none of its decisions in a form that turncoat knows; if a file does, name it as its `log`";
+                   : "tells none of its decisions in a form that turncoat knows; if a file does, name it as its `log`; "
+                     "if it has a buffer, flush each line";
     if (log->is_replaced && !log->is_written)
         return NULL;
+    const bool is_early =
+        source->live->config.starting.ready && !source->live->draining && !has_decided(source->live, source->node);
+    if (log->trouble == ENOENT && is_early)
+        return NULL; /* the replica may create it with its first decision */
     if (log->trouble) {
         snprintf(text, 320, "cannot be read: %s", strerror(log->trouble));
         return text;
@@ -97,8 +98,10 @@ static const char *find_log_fault(const struct tc_live_source *source, char text
         return NULL;
     if (log->valueless > 0)
         return "tells no block hashes";
+    if (log->lines == 0 && tc_is_pattern(source->path))
+        return NO_MATCH;
     if (log->lines == 0)
-        return "stays empty, though the node decides: is it the log of this node?";
+        return "stays empty, though the node decides: is it the log of this node? Is each line flushed?";
     snprintf(text, 320, "tells no decisions, though the node makes some: is its log level lower than info?%s%s",
              log->broken[0] ? " One line has " : "", log->broken);
     return text;
@@ -120,6 +123,8 @@ const char *tc_live_log_cause(const struct tc_live *live, uint16_t node, char te
         return "its log is that of another replica as well: each needs a file of its own";
     else if (log->valueless > 0)
         return "its log tells no block hashes: give its `rpc` address in the cluster file";
+    else if (log->lines == 0 && source->path && tc_is_pattern(source->path))
+        return "its log " NO_MATCH;
     else if (log->lines == 0 && source->path)
         return "its log stays empty: is it the right file, and is each line flushed?";
     else if (log->lines == 0)
@@ -131,6 +136,14 @@ const char *tc_live_log_cause(const struct tc_live *live, uint16_t node, char te
                  log->lines, source->path ? "log" : "output",
                  source->path ? "" : "; flush each line; if decisions go to a file, name that as its `log`");
     return text;
+}
+
+bool tc_live_log_is_buffered(const struct tc_live *live, uint16_t node)
+{
+    for (struct tc_live_source *source = live->sources; source; source = source->next)
+        if (source->node == node && tc_live_stream_of(source)->blocks > tc_live_stream_of(source)->singles)
+            return true;
+    return false;
 }
 
 static void report_log_fault(struct tc_live_source *source, const char *fault)
@@ -170,4 +183,20 @@ void tc_live_logs_check(struct tc_live *live)
         if (fault)
             report_log_fault(sources[i], fault);
     }
+}
+
+void tc_live_logs_check_silence(struct tc_live *live)
+{
+    const struct tc_protocol *protocol = live->config.line_protocol;
+    bool has_votes = false;
+    if (!protocol || protocol->is_described || !tc_nodeset_empty(&live->printers))
+        return;
+    for (const struct tc_live_source *source = live->sources; source; source = source->next) {
+        if (source->log.executions > 0)
+            return;
+        has_votes |= source->node < TC_REPLICAS_MAX &&
+                     live->votes[source->node].last - live->votes[source->node].first >= AHEAD_ALL;
+    }
+    if (has_votes)
+        tc_live_logs_check(live);
 }

@@ -1,12 +1,14 @@
 /* The phases of a run: waiting for the first decision, before, during, after, end. */
 #include "internal.h"
 #include "proxy/base/nodeset.h"
+#include "start.h"
 
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#define PROBE_MS 500
+#define PROBE_MS   500
+#define WAIT_ENTRY "(decision_timeout in the cluster file sets this wait)"
 /* Nanoseconds after the first decision for which the run waits for replicas that do not vote yet and links that are not
  * up. After a link broke, nodes reconnect after seconds, CometBFT after five to eight. */
 #define LATE_NS UINT64_C(9000000000)
@@ -118,18 +120,19 @@ static void handle_start_timeout(struct tc_live *live)
     const double wait_s = (double)get_start_timeout_ns(live) / 1e9;
     for (size_t i = 0; i < live->config.listener_count; i++) {
         const uint16_t node = live->config.listeners[i].to;
-        if (is_listening(live, node, &why))
+        if ((live->config.starting.ready && tc_nodeset_has(&live->reached, node)) || is_listening(live, node, &why))
             continue;
         const char *address = live->config.node_address(live->config.node_self, node);
         tc_error_set(&err, TC_EUNREACHABLE,
-                     "nothing decided within %g s, and node %u at %s does not accept connections (%s): is it running?",
+                     "nothing decided within %g s, and node %u at %s does not accept connections (%s): is it "
+                     "running? " WAIT_ENTRY,
                      wait_s, (unsigned)node, address && *address ? address : "no address", why.text);
         tc_live_fail(live, TC_EUNREACHABLE, &err);
         return;
     }
     if (!live->config.supervisor && !live->stats.accepted) {
         tc_error_set(
-            &err, TC_EUNREACHABLE, "no node connected to turncoat within %g s: %s", wait_s,
+            &err, TC_EUNREACHABLE, "no node connected to turncoat within %g s: %s " WAIT_ENTRY, wait_s,
             live->config.unconnected
                 ? live->config.unconnected
                 : "configure the nodes to connect to turncoat's addresses ('turncoat proxy --cluster FILE --dry-run' "
@@ -139,7 +142,8 @@ static void handle_start_timeout(struct tc_live *live)
         tc_live_fail(live, TC_EUNREACHABLE, &err);
         return;
     }
-    tc_live_note(live, TC_OBS_NOTE, TC_NODE_NONE, "no decision within %g s: the phases begin all the same", wait_s);
+    tc_live_note(live, TC_OBS_NOTE, TC_NODE_NONE, "no decision within %g s: the phases begin all the same " WAIT_ENTRY,
+                 wait_s);
     start_phases(live);
 }
 
@@ -187,6 +191,26 @@ static void enter_next_phase(struct tc_live *live)
     tc_live_step(live, &(struct tc_event){.kind = TC_EV_PHASE, .phase = phase});
 }
 
+void tc_live_phase_attack_early(struct tc_live *live)
+{
+    live->phase_next = TC_RUN_AFTER;
+    tc_live_step(live, &(struct tc_event){.kind = TC_EV_PHASE, .phase = TC_RUN_DURING});
+    tc_live_resume_accepting(live);
+}
+
+/* Starts the time of the phases. */
+static void begin_phases(struct tc_live *live, uint64_t now_ns)
+{
+    const uint64_t length_ns = live->config.plan.phase_ns[TC_RUN_DURING];
+    live->phase_begun = true;
+    if (live->phase_next != TC_RUN_AFTER || live->is_phase_cut) {
+        live->phase_end_ns = now_ns;
+        return;
+    }
+    live->phase_end_ns = length_ns > TC_NEVER_NS - now_ns ? TC_NEVER_NS : now_ns + length_ns; /* it began early */
+    tc_live_pace_begin(live, TC_RUN_DURING);
+}
+
 uint64_t tc_live_phase_deadline_ns(const struct tc_live *live)
 {
     if (!live->all_ready)
@@ -213,10 +237,8 @@ void tc_live_phase_turn(struct tc_live *live)
     }
     if (!live->seen_start || live->status)
         return;
-    if (!live->phase_begun) {
-        live->phase_begun = true;
-        live->phase_end_ns = now_ns;
-    }
+    if (!live->phase_begun)
+        begin_phases(live, now_ns);
     while (live->phase_end_ns <= now_ns && !live->status) {
         const bool is_in_phase = live->phase_next > TC_RUN_BEFORE;
         const enum tc_run_phase phase = (enum tc_run_phase)(is_in_phase ? live->phase_next - 1 : 0);

@@ -18,6 +18,14 @@ static struct history {
     struct execution kept[KEPT]; /* indexed by sequence modulo KEPT */
 } * histories[TC_REPLICAS_MAX];
 
+static uint8_t stream_counts[TC_NODES_MAX];
+
+uint8_t tc_live_repeats_stream(uint16_t node)
+{
+    assert(node < TC_NODES_MAX);
+    return (uint8_t)(1u << stream_counts[node]++ % 8);
+}
+
 static bool is_same_value(const struct tc_value *a, const struct tc_value *b)
 {
     return a->state == b->state && memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
@@ -64,4 +72,5 @@ void tc_live_repeats_free(void)
         free(histories[node]);
         histories[node] = NULL;
     }
+    memset(stream_counts, 0, sizeof stream_counts);
 }

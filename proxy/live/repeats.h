@@ -12,8 +12,10 @@ enum tc_live_repeat {
     TC_REPEAT_EARLIER, /* an earlier one that this stream has shown, or one that is too old to be compared */
 };
 
-/* Compares an execution of a replica with those recorded. `stream` is one bit that tells the replica's streams apart.
- */
+/* A bit for a new stream of a node, other than those of its last seven. */
+uint8_t tc_live_repeats_stream(uint16_t node);
+
+/* Compares an execution of a replica with those recorded. */
 enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution, uint8_t stream);
 
 /* Records it as the replica's latest. Without memory it is not recorded, and its repetitions are reported. */

@@ -1,9 +1,13 @@
 /* Waits until the replicas that were started with the run are ready. */
+#include "start.h"
+
 #include "internal.h"
 #include "proxy/base/names.h"
+#include "proxy/base/nodeset.h"
 
 #include <ctype.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,6 +30,23 @@ static const char *find_reason(const char *text, size_t len)
     return newline && newline[1] ? newline + 1 : tail; /* the first line is cut */
 }
 
+/* Removes colours, and replaces what would control the terminal. Returns the new length; a NUL follows. */
+static size_t make_plain(char *text, size_t len)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (text[i] == '\033' && i + 1 < len && text[i + 1] == '[') {
+            for (i += 2; i < len && text[i] < '@' && text[i] >= ' ';)
+                i++;
+            continue;
+        }
+        const bool is_control = iscntrl((unsigned char)text[i]) && text[i] != '\n' && text[i] != '\t';
+        text[kept++] = is_control ? '?' : text[i];
+    }
+    text[kept] = '\0';
+    return kept;
+}
+
 /* Writes the node's last lines, each on a line of its own. */
 static void read_tail(const struct tc_live *live, uint16_t node, char tail[static TAIL_MAX + 1])
 {
@@ -41,11 +62,7 @@ static void read_tail(const struct tc_live *live, uint16_t node, char tail[stati
         close(fd);
     while (len > 0 && isspace((unsigned char)text[len - 1]))
         len--;
-    text[len] = '\0';
-    for (char *at = text; at < text + len; at++) /* no colours, and no control of the terminal */
-        if (iscntrl((unsigned char)*at) && *at != '\n' && *at != '\t')
-            *at = '?';
-    snprintf(tail, TAIL_MAX + 1, "%s", find_reason(text, len));
+    snprintf(tail, TAIL_MAX + 1, "%s", find_reason(text, make_plain(text, len)));
 }
 
 static void fail_start(struct tc_live *live, uint16_t node, const char *what)
@@ -58,21 +75,68 @@ static void fail_start(struct tc_live *live, uint16_t node, const char *what)
     tc_live_fail(live, TC_EUNREACHABLE, &err);
 }
 
+void tc_live_start_mark_udp(struct tc_live *live, uint16_t node)
+{
+    tc_nodeset_add(&live->reached, node);
+}
+
+static bool is_first_slot_attacked(const struct tc_live *live)
+{
+    const struct tc_world_plan *plan = &live->config.plan;
+    return !plan->wait_first_decision && plan->phase_ns[TC_RUN_BEFORE] == 0 && plan->phase_ns[TC_RUN_DURING] > 0 &&
+           plan->phase_ns[TC_RUN_DURING] != TC_NEVER_NS;
+}
+
+/* True also while replicas are awaited, after tc_live_phase_attack_early. */
+static bool has_begun(const struct tc_live *live)
+{
+    return live->seen_start || live->phase_next > TC_RUN_BEFORE;
+}
+
+bool tc_live_start_may_accept(const struct tc_live *live)
+{
+    if (live->all_ready || has_begun(live))
+        return true;
+    return !is_first_slot_attacked(live) && tc_live_time_ns(live) - live->start_ns > TC_LIVE_HELD_NS;
+}
+
+static bool has_waiting_connection(const struct tc_live *live)
+{
+    for (size_t i = 0; i < live->config.listener_count; i++)
+        if (poll(&(struct pollfd){.fd = live->ports[i].fd, .events = POLLIN}, 1, 0) > 0)
+            return true;
+    return false;
+}
+
+/* A replica is not ready; `text` says why. True: the run goes on without it. */
+static bool handle_unready(struct tc_live *live, uint16_t node, const char *text)
+{
+    const uint64_t timeout_ns = live->config.starting.timeout_ns, waited_ns = tc_live_time_ns(live) - live->start_ns;
+    char what[360];
+    /* It may be ready only once it has heard from its peers. */
+    if (waited_ns >= timeout_ns / 2 && !has_begun(live) && is_first_slot_attacked(live) && has_waiting_connection(live))
+        tc_live_phase_attack_early(live);
+    if (waited_ns < timeout_ns)
+        return false;
+    snprintf(what, sizeof what, "was not ready after %g s: %s (ready_timeout in the cluster file sets this wait)",
+             (double)timeout_ns / 1e9, text);
+    if (has_begun(live)) /* the attack may be the reason */
+        tc_live_note_not_carried(live, node, "replica %u %s", (unsigned)node, what);
+    else
+        fail_start(live, node, what);
+    return has_begun(live);
+}
+
 bool tc_live_start_turn(struct tc_live *live)
 {
     const struct tc_live_starting *starting = &live->config.starting;
-    char text[200], what[260];
+    char text[200];
     uint16_t node = 0;
     struct tc_error err = {0};
     if (live->all_ready)
         return true;
-    if (!starting->ready(starting->self, &node, text)) {
-        if (tc_live_time_ns(live) - live->start_ns < starting->timeout_ns)
-            return false;
-        snprintf(what, sizeof what, "was not ready after %g s: %s", (double)starting->timeout_ns / 1e9, text);
-        fail_start(live, node, what);
+    if (!starting->ready(starting->self, &node, text) && !handle_unready(live, node, text))
         return false;
-    }
     live->all_ready = true;
     live->start_ns = tc_live_time_ns(live); /* from here on a decision is due */
     tc_live_resume_accepting(live);
@@ -83,7 +147,7 @@ bool tc_live_start_turn(struct tc_live *live)
 
 bool tc_live_start_halted(struct tc_live *live, uint16_t node, enum tc_observation_kind kind)
 {
-    if (!live->config.starting.ready || live->seen_start || (kind != TC_OBS_HALTED && kind != TC_OBS_PANICKED))
+    if (!live->config.starting.ready || has_begun(live) || (kind != TC_OBS_HALTED && kind != TC_OBS_PANICKED))
         return false;
     if (kind == TC_OBS_HALTED) /* its process may go on; one that panicked exits, once it has said why */
         fail_start(live, node, "cannot continue, before the run began");
@@ -92,11 +156,16 @@ bool tc_live_start_halted(struct tc_live *live, uint16_t node, enum tc_observati
 
 bool tc_live_start_exited(struct tc_live *live, uint16_t node, int status)
 {
-    char what[200];
+    char what[400];
     const bool is_client = node >= TC_CLIENT_FIRST; /* which may have sent all that it wanted to */
-    if (!live->config.starting.ready || live->seen_start || (is_client && status == 0))
+    /* Where no decision is awaited, the run begins with the clients' command. These codes are the shell's. */
+    const bool is_missing = is_client && !live->config.plan.wait_first_decision && (status == 126 || status == 127);
+    const char *reason = tc_live_panic_text(live, node);
+    if (!live->config.starting.ready || (has_begun(live) && !is_missing) || (is_client && status == 0))
         return false;
-    if (status == 0)
+    if (strncmp(reason, "the command ", strlen("the command ")) == 0)
+        snprintf(what, sizeof what, "ended before the run began: %s", reason);
+    else if (status == 0)
         snprintf(what, sizeof what, "ended at once, with exit code 0: 'start' must run it in the foreground");
     else if (status < 0)
         snprintf(what, sizeof what, "was ended by signal %d before the run began", -status);
