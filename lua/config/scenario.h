@@ -46,7 +46,7 @@ struct tc_beside_spec {
  * tc_start_keep; NULL if their count is 0. */
 struct tc_start_spec {
     uint32_t argument_count; /* 0: no command */
-    char *command;           /* the arguments in a row */
+    const char *command;     /* the arguments in a row */
     uint32_t beside_count;
     struct tc_beside_spec beside[TC_BESIDE_MAX];
     const char *stop;            /* line for the shell that ends it; NULL or "" = SIGTERM */

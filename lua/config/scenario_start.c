@@ -102,7 +102,7 @@ static void read_command(struct tc_reader *r, int table, const char *path, struc
     if (lua_getfield(r->L, table, "start") != LUA_TNIL) {
         const struct tc_beside_spec read = append_command(r, full, begin_row());
         start->argument_count = read.argument_count;
-        start->command = (char *)(uintptr_t)read.command;
+        start->command = read.command;
     }
     lua_pop(r->L, 1);
 }

@@ -63,19 +63,6 @@ int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err);
 /* The clients' command follows when all are ready: ready.c. {0} for a cluster without commands. */
 struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes);
 
-/* A set of TCP ports. */
-struct tc_run_ports {
-    uint8_t bits[8192];
-};
-
-static inline bool tc_run_ports_has(const struct tc_run_ports *ports, uint16_t port)
-{
-    return ports->bits[port / 8] >> port % 8 & 1;
-}
-
-/* The ports on which something listens in the network of a replica that runs. Takes milliseconds. */
-void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports);
-
 /* Of the processes of a replica's command, the one with the most sockets: the node rather than its shell or its
  * application. 0: none has any, or no command was started. */
 pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node);

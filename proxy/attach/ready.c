@@ -66,9 +66,19 @@ static void check_line(void *self, uint16_t node, struct tc_slice line)
 
 /* ---- a port ---- */
 
+/* A set of ports. */
+struct ports {
+    uint8_t bits[8192];
+};
+
+static bool has_port(const struct ports *ports, uint16_t port)
+{
+    return ports->bits[port / 8] >> port % 8 & 1;
+}
+
 /* Reads the kernel's table of the process's network: no connection disturbs the replica. The sockets of `others` are
  * left out; NULL: none is. */
-static void add_ports(int pid, const char *table, const struct tc_processes *others, struct tc_run_ports *ports)
+static void add_ports(int pid, const char *table, const struct tc_processes *others, struct ports *ports)
 {
     char path[64], line[256];
     const unsigned wanted = table[0] == 't' ? LISTENING : UNCONNECTED;
@@ -85,30 +95,25 @@ static void add_ports(int pid, const char *table, const struct tc_processes *oth
         fclose(file);
 }
 
-static void read_ports(uint16_t node, bool is_udp, const struct tc_processes *others, struct tc_run_ports *ports)
+static void read_ports(uint16_t node, bool is_udp, const struct tc_processes *others, struct ports *ports)
 {
-    *ports = (struct tc_run_ports){0};
+    *ports = (struct ports){0};
     add_ports(watches[node].pid, is_udp ? "udp" : "tcp", others, ports);
     add_ports(watches[node].pid, is_udp ? "udp6" : "tcp6", others, ports);
-}
-
-void tc_run_lab_ports(uint16_t node, struct tc_run_ports *ports)
-{
-    read_ports(node, false, NULL, ports);
 }
 
 /* Appends the ports on which the replica does listen. In its network turncoat listens, too, in place of its peers. */
 static void describe_ports(uint16_t node, char text[static 200])
 {
     struct tc_processes own = {0};
-    struct tc_run_ports ports;
+    struct ports ports;
     size_t len = strlen(text);
     const char *before = " but on";
     const bool is_read = tc_processes_read(&own, &(pid_t){getpid()}, 1, NULL) == 0;
     for (int is_udp = 0; is_read && is_udp < 2; is_udp++) {
         read_ports(node, is_udp, &own, &ports);
         for (unsigned port = 0; port <= UINT16_MAX && len < 90; port++) {
-            if (!tc_run_ports_has(&ports, (uint16_t)port))
+            if (!has_port(&ports, (uint16_t)port))
                 continue;
             len += (size_t)snprintf(text + len, 200 - len, "%s %u%s", before, port, is_udp ? " (UDP)" : "");
             before = ",";
@@ -121,14 +126,14 @@ static void describe_ports(uint16_t node, char text[static 200])
 static bool check_port(const struct tc_run_nodes *nodes, uint16_t node, uint16_t port, char text[static 200])
 {
     const uint64_t now_ns = tc_live_now_ns(nodes->live), timeout_ns = get_timeout_ns(nodes);
-    struct tc_run_ports ports;
+    struct ports ports;
     read_ports(node, false, NULL, &ports);
-    if (tc_run_ports_has(&ports, port)) {
+    if (has_port(&ports, port)) {
         udp_since_ns = 0;
         return true;
     }
     read_ports(node, true, NULL, &ports);
-    if (tc_run_ports_has(&ports, port)) {
+    if (has_port(&ports, port)) {
         udp_since_ns = udp_since_ns ? udp_since_ns : now_ns;
         if (now_ns - udp_since_ns >= UDP_ONLY_NS || now_ns >= timeout_ns)
             return true;
@@ -227,9 +232,9 @@ static bool check_replica(struct tc_run_nodes *nodes, uint16_t node, char text[s
 
 static void check_udp(struct tc_run_nodes *nodes, uint16_t node)
 {
-    struct tc_run_ports ports;
+    struct ports ports;
     read_ports(node, true, NULL, &ports);
-    if (tc_run_ports_has(&ports, get_port(nodes, node)))
+    if (has_port(&ports, get_port(nodes, node)))
         tc_live_start_mark_udp(nodes->live, node);
 }
 

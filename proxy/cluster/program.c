@@ -347,8 +347,7 @@ static int replace_words(const char **command, uint32_t argument_count, const st
 static int replace_beside(const struct tc_cluster_spec *spec, struct tc_beside_spec *beside, const struct word *program,
                           const char *quoted, struct tc_error *err)
 {
-    const struct tc_start_spec start = {.argument_count = beside->argument_count,
-                                        .command = (char *)(uintptr_t)beside->command};
+    const struct tc_start_spec start = {.argument_count = beside->argument_count, .command = beside->command};
     struct command c = {.spec = spec, .start = &start};
     size_t count = 0;
     split_command(&c);
@@ -377,8 +376,8 @@ static int replace_program(struct tc_cluster_spec *spec, struct tc_start_spec *s
     if (!choice.is_script && access(spec->program, X_OK) != 0)
         return tc_error_set(err, TC_EUSAGE, "expected an executable file");
     tc_shell_add(quoted, sizeof quoted, spec->program);
-    status = replace_words((const char **)(uintptr_t)&start->command, start->argument_count, places, count,
-                           c.is_line ? quoted : spec->program, err);
+    status =
+        replace_words(&start->command, start->argument_count, places, count, c.is_line ? quoted : spec->program, err);
     for (uint32_t i = 0; status == 0 && i < start->beside_count; i++)
         status = replace_beside(spec, &start->beside[i], &choice.word, quoted, err);
     return status;

@@ -1,6 +1,7 @@
 /* Accepting connections. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "start.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -130,7 +131,8 @@ void tc_live_port_watch(struct tc_live_port *port)
 {
     struct tc_live *live = port->live;
     const bool has_datagrams = tc_carries_datagrams(port->route.carriage);
-    if (tc_loop_watching(&port->watch) || port->state == TC_PORT_CLOSED || (live->accept_paused && !port->is_added))
+    const bool can_wait = !port->is_added || (has_datagrams && tc_live_start_awaits_attack(live));
+    if (tc_loop_watching(&port->watch) || port->state == TC_PORT_CLOSED || (live->accept_paused && can_wait))
         return;
     if (tc_loop_add(live->loop, &port->watch, port->fd, EPOLLIN,
                     has_datagrams ? tc_live_flows_read : accept_connections, port))

@@ -11,7 +11,9 @@
  *  - transit.c: links with conditions, such as latency
  *  - tls.c: links with TLS
  *  - phase.c: the phases of a run, and its end
- *  - source.c: the output of nodes: pipes, log files, FIFOs
+ *  - source.c: the output of nodes, line by line
+ *  - logfile.c: the files and FIFOs of logs
+ *  - repeats.c: executions that a node prints again
  *  - panic.c: why a replica's process ended, in its own words
  *  - log.c: checks that the logs of external nodes can be parsed
  *  - pace.c: the rate of decisions, and how it extends phases
@@ -150,8 +152,8 @@ struct tc_live_source {
     struct tc_live *live;
     struct tc_live_source *next;
     uint16_t node;
-    uint32_t incarnation; /* 0: the log of an external node */
-    int fd;               /* -1: a log that does not exist yet */
+    uint32_t incarnation; /* 0: turncoat did not start the node */
+    int fd;               /* -1: a log, of which each file has its own */
     const char *path;     /* path of a log; NULL: a pipe */
     bool is_file;         /* a regular file, which epoll does not support: read when inotify reports it */
     int watch_number;     /* inotify watch of a file; -1: none, polled by the periodic chores */
@@ -423,8 +425,6 @@ const char *tc_live_panic_text(const struct tc_live *live, uint16_t node); /* ""
 
 /* Parses the end of what was written before the run, to check the format. Reports no observations. */
 void tc_live_log_peek(struct tc_live_source *source, uint64_t size);
-/* Marks both logs if another replica's log is the same file. */
-void tc_live_log_compare(struct tc_live_source *source);
 /* Counts a line by the result of parse_line. */
 void tc_live_log_count(struct tc_live_source *source, int result, const struct tc_observation *observation,
                        const struct tc_error *err);

@@ -3,6 +3,7 @@
 #include "live.h"
 
 #include "internal.h"
+#include "start.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -76,7 +77,7 @@ static void run_chores(struct tc_live *live)
     if (now_ns >= live->tick_ns) {
         check_held_up(live, now_ns - live->tick_ns);
         live->tick_ns = now_ns + TC_LIVE_CHORE_NS;
-        if (live->all_ready || now_ns - live->start_ns > TC_LIVE_HELD_NS)
+        if (tc_live_start_may_accept(live))
             tc_live_resume_accepting(live);
         tc_live_dial_check(live);
         tc_live_sources_poll(live);

@@ -101,7 +101,8 @@ struct tc_live_config {
         *log_where[TC_NODES_MAX]; /* "file:line: " where the log is configured, for error messages; NULL: unknown */
     /* Parses one line of a node's output. NULL: lines are only stored. */
     tc_parse_line_fn *parse_line;
-    const struct tc_protocol *line_protocol; /* its first argument */
+    bool (*next_of_line)(const struct tc_protocol *protocol, struct tc_observation *out); /* as in struct tc_driver */
+    const struct tc_protocol *line_protocol;                                              /* their first argument */
     /* Called before the attack begins if this node's executions are missing from its log, because it cannot be read or
      * parsed, or lacks them. `text` names the file and the reason. TC_OBS_UNREAD follows, unless the log still shows
      * when the node halts. NULL: not needed. */

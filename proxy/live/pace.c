@@ -71,6 +71,8 @@ bool tc_live_pace_lengthen(struct tc_live *live)
         pace->top - pace->phase_top >= DECISIONS_WANTED)
         return false;
     const uint64_t known_ns = get_interval_ns(pace);
+    if (!known_ns && !wait_ns && now_ns - pace->top_ns >= UNKNOWN_NS)
+        return false; /* an earlier phase has waited in vain */
     uint64_t most_ns = known_ns || wait_ns ? OVERDUE_FACTOR * (known_ns ? known_ns : wait_ns + ROUND_NS) : UNKNOWN_NS;
     if (most_ns > LENGTHEN_MAX_NS)
         most_ns = LENGTHEN_MAX_NS;

@@ -175,10 +175,16 @@ static void handle_line(struct tc_live_stream *stream, struct tc_slice line)
         log->log.is_replaced = true;
     if (result == TC_LINE_FETCHED)
         tc_live_dedup_gap(live, source->node);
-    if (source->log.is_shared || (result != 0 && !parse_full_disk(source, line, &observation)))
+    if (source->log.is_shared || (result != 0 && !parse_full_disk(source, line, &observation))) {
         live->stats.lines_ignored++;
-    else if (!tc_live_start_halted(live, source->node, observation.kind))
+        return;
+    }
+    if (tc_live_start_halted(live, source->node, observation.kind))
+        return;
+    do
         report_line(stream, line, &observation);
+    while (result == 0 && live->config.next_of_line &&
+           live->config.next_of_line(live->config.line_protocol, &observation));
 }
 
 static bool append_line(struct tc_live_source *source, struct tc_slice part)

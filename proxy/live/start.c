@@ -93,6 +93,11 @@ static bool has_begun(const struct tc_live *live)
     return live->seen_start || live->phase_next > TC_RUN_BEFORE;
 }
 
+bool tc_live_start_awaits_attack(const struct tc_live *live)
+{
+    return !live->all_ready && !has_begun(live) && is_first_slot_attacked(live);
+}
+
 bool tc_live_start_may_accept(const struct tc_live *live)
 {
     if (live->all_ready || has_begun(live))
@@ -104,6 +109,9 @@ static bool has_waiting_connection(const struct tc_live *live)
 {
     for (size_t i = 0; i < live->config.listener_count; i++)
         if (poll(&(struct pollfd){.fd = live->ports[i].fd, .events = POLLIN}, 1, 0) > 0)
+            return true;
+    for (const struct tc_live_port *port = live->added; port; port = port->next)
+        if (poll(&(struct pollfd){.fd = port->fd, .events = POLLIN}, 1, 0) > 0)
             return true;
     return false;
 }

@@ -16,6 +16,9 @@ void tc_live_start_mark_udp(struct tc_live *live, uint16_t node);
  * first slot is attacked, until the attack has begun. */
 bool tc_live_start_may_accept(const struct tc_live *live);
 
+/* True while the first slot is to be attacked and the attack has not begun. Datagrams wait in the kernel meanwhile. */
+bool tc_live_start_awaits_attack(const struct tc_live *live);
+
 /* phase.c: begins the attack although a replica is not ready. Its time runs from when all are. */
 void tc_live_phase_attack_early(struct tc_live *live);
 

@@ -207,6 +207,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .reload = tc_run_reload,
         .reload_self = run,
         .parse_line = run->nodes.driver->parse_line,
+        .next_of_line = run->nodes.driver->next_of_line,
         .line_protocol = run->session.protocol,
         .feed = tc_run_feed(&run->checks),
         .starting = tc_run_lab_starting(&run->nodes),

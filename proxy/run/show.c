@@ -1,6 +1,7 @@
 /* Output on the terminal during a run, and the sink that feeds oracles, metrics and recorder. */
 #include "internal.h"
 #include "proxy/attach/tls.h"
+#include "proxy/base/pattern.h"
 #include "proxy/diagnose/links.h"
 
 #include "oracles/facts/text.h"
@@ -53,7 +54,7 @@ static void show_logs(const struct tc_run *run)
 {
     for (uint32_t i = 0; i < run->session.cluster.n && !tc_run_has_commands(&run->nodes); i++) {
         const char *log = run->nodes.logs[i];
-        if (log[0] && access(log, R_OK) != 0)
+        if (log[0] && !tc_is_pattern(log) && access(log, R_OK) != 0)
             printf("warning   the log of node %u, %s, does not exist (yet)\n", i, log);
     }
     if (!run->scenario->cluster.start && !tc_run_has_commands(&run->nodes) && !run->request->interrupt_ends)
@@ -170,7 +171,10 @@ static void show_links(struct tc_run *run, const struct tc_observation *observat
     const bool hidden = tc_run_is_quiet(run);
     if (tc_run_links_observe(&run->checks, observation, text) && !hidden)
         printf("link      %s\n", text);
-    for (uint32_t at = 0; begins && !hidden && tc_run_links_missing(&run->checks, &at, text);)
+    /* An attack on the first slot begins before any link is up. */
+    const bool is_first = run->scenario->phase_ns[TC_RUN_BEFORE] == 0 &&
+                          (run->scenario->cluster.start || tc_run_has_commands(&run->nodes));
+    for (uint32_t at = 0; begins && !is_first && !hidden && tc_run_links_missing(&run->checks, &at, text);)
         printf("link      %s\n", text);
 }
 

@@ -1,8 +1,10 @@
 /* The table of system calls: those that wait, tell the time, draw random bytes or show the machine. All others go to
  * the kernel unseen. tests/unit/test_warp_calls.c has a test for each row. */
 #define _GNU_SOURCE
+#include "injectors/process/terminal.h"
 #include "internal.h"
 
+#include <asm/termbits.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -10,12 +12,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/personality.h>
 #include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/wait.h>
 
 #define NUMBERS_MAX 1024
+#define PTS_MAJOR   136 /* the device number of pseudo-terminals */
 #define ALL         UINT32_MAX
 
 /* The C library names temporary files with GRND_NONBLOCK, and those of the host must differ from other runs'. */
@@ -92,6 +98,42 @@ static enum tc_warp_next on_unemulated(struct tc_warp_thread *t)
 {
     tc_warp_count(TC_VIRTUAL_UNEMULATED, t->process->name, t->call->name);
     return GO_ON;
+}
+
+/* True if the thread's standard output is a pipe that stands for a terminal. */
+static bool has_terminal(const struct tc_warp_thread *t, struct stat *file)
+{
+    const int copy = tc_warp_borrow(t->process, STDOUT_FILENO);
+    const bool is_marked = fstat(copy, file) == 0 && file->st_mode == (S_IFIFO | TC_TERMINAL_PIPE_MODE);
+    close(copy);
+    return is_marked;
+}
+
+static enum tc_warp_next on_output_status(struct tc_warp_thread *t)
+{
+    struct stat file;
+    if ((t->call->flags && !(t->args[t->call->flags] & AT_EMPTY_PATH)) || !has_terminal(t, &file))
+        return GO_ON;
+    file.st_mode = S_IFCHR | TC_TERMINAL_PIPE_MODE;
+    file.st_rdev = makedev(PTS_MAJOR, 0);
+    file.st_atim = file.st_mtim = file.st_ctim = (struct timespec){0};
+    return tc_warp_answer(t, tc_warp_poke(t, t->args[t->call->flags ? 2 : 1], &file, sizeof file) ? 0 : -EFAULT);
+}
+
+/* The terminal is raw, has no size, and ignores other settings. */
+static enum tc_warp_next on_output_control(struct tc_warp_thread *t)
+{
+    static const struct termios2 zeros;
+    const uint32_t request = (uint32_t)t->args[1];
+    const size_t size = request == TCGETS       ? sizeof(struct termios)
+                        : request == TCGETS2    ? sizeof(struct termios2)
+                        : request == TIOCGWINSZ ? sizeof(struct winsize)
+                                                : 0;
+    const bool is_setting = (request >= TCSETS && request <= TCSETSF) || (request >= TCSETS2 && request <= TCSETSF2);
+    struct stat file;
+    if ((size == 0 && !is_setting) || !has_terminal(t, &file))
+        return GO_ON;
+    return tc_warp_answer(t, is_setting || tc_warp_poke(t, t->args[2], &zeros, size) ? 0 : -EFAULT);
 }
 
 static enum tc_warp_next on_command(struct tc_warp_thread *t)
@@ -178,6 +220,9 @@ static const struct tc_warp_call calls[] = {
     {"syncfs",             tc_warp_on_sync,          .unit = NO_TIME},
     {"sync_file_range",    tc_warp_on_sync,          .unit = NO_TIME},
     {"msync",              tc_warp_on_sync,          .only = {2, MS_SYNC, MS_SYNC}},
+    {"fstat",              on_output_status,         .only = {0, ALL, STDOUT_FILENO}},
+    {"newfstatat",         on_output_status,         .flags = 3, .only = {0, ALL, STDOUT_FILENO}},
+    {"ioctl",              on_output_control,        .only = {0, ALL, STDOUT_FILENO}},
     {"flock",              on_lock,                  .only = {1, LOCK_NB | LOCK_UN, 0}},
     {"fcntl",              on_lock,                  .only = {1, ALL, F_SETLKW}},
     /* processes and signals */

@@ -17,7 +17,8 @@ enum tc_line_silence {
 };
 
 /* Parses one line of a node's output into `arena`. 0: `out` is its observation; positive: enum tc_line_silence;
- * TC_EUNSUPPORTED: not a line of this program; other errors, with the reason in `err`: the line is broken. */
+ * TC_EUNSUPPORTED: not a line of this program; other errors, with the reason in `err`: the line is broken. On entry
+ * `out` is zeroed, except for the `node` that printed the line and the `incarnation` of its process. */
 typedef int tc_parse_line_fn(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
                              struct tc_observation *out, struct tc_error *err);
 

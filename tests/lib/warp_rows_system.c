@@ -1,12 +1,15 @@
 /* The rows of proxy/warp/calls.c for files, processes, signals and the machine. */
 #define _GNU_SOURCE
+#include "injectors/process/terminal.h"
 #include "warp_case.h"
 
 #include <sched.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 
 #define BAD_ADDRESS    8
@@ -301,6 +304,28 @@ static void row_rseq(void)
     check(raw("rseq") == -EINVAL || errno == ENOSYS);
 }
 
+static bool is_output_terminal(void)
+{
+    struct stat file;
+    if (warp_is("ioctl"))
+        return raw("ioctl", STDOUT_FILENO, TCGETS, (char[64]){0}) == 0;
+    check_equal(warp_is("fstat") ? raw("fstat", STDOUT_FILENO, &file)
+                                 : raw("newfstatat", STDOUT_FILENO, "", &file, AT_EMPTY_PATH),
+                0);
+    return S_ISCHR(file.st_mode);
+}
+
+static void row_terminal(void)
+{
+    int ends[2];
+    check_equal(pipe(ends), 0);
+    check_equal(dup2(ends[1], STDOUT_FILENO), STDOUT_FILENO);
+    check(!is_output_terminal());
+    check_equal(tc_terminal_open(ends, true), 0);
+    check_equal(dup2(ends[1], STDOUT_FILENO), STDOUT_FILENO);
+    check(is_output_terminal());
+}
+
 static void row_unemulated(void)
 {
     check(raw(warp_name(), -1) < 0);
@@ -323,6 +348,9 @@ const struct warp_case warp_system_rows[] = {
     {"syncfs", .node = row_sync, BAD_DISK},
     {"sync_file_range", .node = row_sync, BAD_DISK},
     {"msync", .node = row_sync, BAD_DISK},
+    {"fstat", .node = row_terminal},
+    {"newfstatat", .node = row_terminal},
+    {"ioctl", .node = row_terminal},
     {"flock", .node = row_lock},
     {"fcntl", .node = row_lock},
     {"wait4", .node = row_wait},

@@ -8,7 +8,6 @@
 -- Nothing is signed. The lock in a status or view change stands for a certificate and is believed, so an attack may forge only
 -- proposals and votes. Each message has the time and random bytes, which no replica reads: two runs with different clocks or
 -- random numbers differ on the wire.
--- luacheck: read globals json delimited request reply propose vote view_change sync log hex from_hex sha256
 local slot = { view = "view", sequence = "seq", value = "value", signer = "node" }
 
 return protocol "small-pbft" {

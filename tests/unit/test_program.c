@@ -19,7 +19,7 @@ static struct tc_cluster_spec spec;
 
 static void set_command(struct tc_start_spec *start, const char *row, size_t size, uint32_t count)
 {
-    start->command = (char *)(uintptr_t)tc_start_keep(row, size);
+    start->command = tc_start_keep(row, size);
     start->argument_count = count;
 }
 

@@ -51,16 +51,18 @@ static void find_homes(struct tc_cluster_spec *spec, const char *below, int dept
 /* Puts the arguments in a row. False: there is no room for all. */
 static bool set_arguments(struct tc_start_spec *start, const char *const *arguments)
 {
+    static char row[TC_COMMAND_MAX];
     size_t used = 0;
     for (; *arguments; arguments++) {
         const size_t size = strlen(*arguments) + 1;
-        if (size > sizeof start->command - used)
+        if (size > sizeof row - used)
             return false;
-        memcpy(start->command + used, *arguments, size);
+        memcpy(row + used, *arguments, size);
         used += size;
         start->argument_count++;
     }
-    return true;
+    start->command = tc_start_keep(row, used);
+    return start->command != NULL;
 }
 
 /* The application of a new home answers on a socket, if at all. In its place the node runs the built-in noop: the other

@@ -1,6 +1,5 @@
 -- small-pbft.lua without its messages. turncoat does not decode a message of more than 4 MiB: a description that names messages
 -- leaves the safety of a cluster with larger ones open.
--- luacheck: read globals log from_hex
 return protocol "small-pbft-decisions" {
   summary = "the decisions of small-pbft",
   leader  = function(view, n) return view % n end,

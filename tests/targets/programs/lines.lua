@@ -1,5 +1,4 @@
 -- The protocol of logging_replica.py.
--- luacheck: read globals json delimited propose vote log from_hex
 local slot = { view = "view", sequence = "seq", value = "digest", signer = "node" }
 return protocol "lines" {
   summary = "Three phases, a JSON line for each message.",
