@@ -2,7 +2,9 @@
 from __future__ import annotations
 
 import binascii
+import hashlib
 import json
+import marshal
 import struct
 from typing import Any, Callable, NamedTuple
 
@@ -25,8 +27,14 @@ class Encoding:
     schema = ""  # entries of the protocol file
     files: dict[str, str] = {}  # what these entries name
     second = "m.digest = other"  # Lua: writes the 32 bytes `other` into the message m
-    has_types = False  # each kind of message is a type of the schema; else the field `kind` tells it
-    is_read = True  # False: a spelling that turncoat need not understand
+    value, vote_for = "", ""  # Lua: the functions of a row, if the field `digest` is not the value
+    type_entry = '"kind"'  # Lua: `type`; "": each kind of message is a type of the schema
+    is_keyed = False  # the fields are in a member that is named after the kind
+    has_adapter = False
+
+    def compute_value(self, digest: bytes) -> bytes:
+        """The value of a message with this digest, which is also printed for a decision."""
+        return digest
 
     def encode(self, message: Message) -> bytes:
         raise NotImplementedError
@@ -39,8 +47,8 @@ class Json(Encoding):
     schema = "schema = json {}"
 
     def __init__(self, write: Callable[[bytes], Any] = bytes.hex, read: Callable[[Any], bytes] = bytes.fromhex,
-                 second: str = "m.digest = hex(other)", number: type = int, is_read: bool = True) -> None:
-        self.write, self.read, self.second, self.number, self.is_read = write, read, second, number, is_read
+                 second: str = "m.digest = hex(other)", number: type = int) -> None:
+        self.write, self.read, self.second, self.number = write, read, second, number
 
     def encode(self, message: Message) -> bytes:
         fields = message._asdict()
@@ -51,6 +59,74 @@ class Json(Encoding):
         fields = json.loads(body)
         fields.update(view=int(fields["view"]), seq=int(fields["seq"]), digest=self.read(fields["digest"]))
         return Message(**fields)
+
+
+class KeyedJson(Json):
+    """As serde writes an enum: the only key is the kind."""
+
+    type_entry = "function(m) for key in pairs(m) do return key end end"
+    is_keyed = True
+
+    def encode(self, message: Message) -> bytes:
+        fields = json.loads(super().encode(message))
+        return json.dumps({fields.pop("kind"): fields}).encode()
+
+    def decode(self, body: bytes) -> Message:
+        (kind, fields), = json.loads(body).items()
+        fields.update(kind=kind, digest=self.read(fields["digest"]))
+        return Message(**fields)
+
+
+class WideJson(Json):
+    """Digests have 64 bytes. Two that differ only in their last byte still do."""
+
+    def __init__(self) -> None:
+        super().__init__(lambda digest: self.compute_value(digest).hex(), self.narrow, "m.digest = hex(sha256(other:sub(1, -2)) .. other)")
+
+    def compute_value(self, digest: bytes) -> bytes:
+        return hashlib.sha256(digest[:-1]).digest() + digest
+
+    def narrow(self, text: str) -> bytes:
+        digest = bytes.fromhex(text)[32:]
+        if self.write(digest) != text:
+            raise ValueError(f"no digest of 64 bytes: {text}")
+        return digest
+
+
+class Msgpack(Encoding):
+    """A map with the names of the fields."""
+
+    schema = "schema = msgpack {}"
+
+    def encode(self, message: Message) -> bytes:
+        out = bytes([0x80 | len(message)])
+        for item in (item for pair in message._asdict().items() for item in pair):
+            if isinstance(item, str):
+                out += bytes([0xa0 | len(item)]) + item.encode()
+            elif isinstance(item, bytes):
+                out += bytes([0xc4, len(item)]) + item
+            else:
+                out += bytes([item]) if item < 0x80 else struct.pack(">BI", 0xce, item)
+        return out
+
+    def decode(self, body: bytes) -> Message:
+        items: list[Any] = []
+        at = 1
+        while at < len(body):
+            tag, at, size = body[at], at + 1, 0
+            if tag < 0x80:
+                items.append(tag)
+            elif tag & 0xe0 == 0xa0:
+                size = tag & 0x1f
+                items.append(body[at:at + size].decode())
+            elif tag == 0xc4:
+                size = 1 + body[at]
+                items.append(body[at + 1:at + size])
+            else:
+                size = {0xcc: 1, 0xcd: 2, 0xce: 4, 0xcf: 8}[tag]
+                items.append(int.from_bytes(body[at:at + size], "big"))
+            at += size
+        return Message(**dict(zip(items[::2], items[1::2])))
 
 
 def write_varint(number: int) -> bytes:
@@ -74,7 +150,7 @@ class Protobuf(Encoding):
     """As proto3 has it, a field that is 0 is left out."""
 
     schema = 'schema = proto { "stand-in.proto" }, message = "Message"'
-    has_types = True
+    type_entry = ""
     files = {"stand-in.proto": "\n".join([
         'syntax = "proto3";',
         *(f"message {kind} {{ uint32 node = 1; uint64 view = 2; uint64 seq = 3; bytes digest = 4; uint64 lock = 5; uint32 mac = 6; }}"
@@ -104,6 +180,16 @@ class Protobuf(Encoding):
         return Message(*fields)
 
 
+class Computed(Protobuf):
+    """No message has its value: it is the hash of a field."""
+
+    value = "function(m) return sha256(m.digest) end"
+    vote_for = "function(m, proposal) m.digest = proposal.digest end"
+
+    def compute_value(self, digest: bytes) -> bytes:
+        return hashlib.sha256(digest).digest()
+
+
 class Layout(Encoding):
     """A Rust struct. `tag`: how the encoding writes an enum, as a letter of the module struct."""
 
@@ -123,14 +209,52 @@ struct Message {{ kind: Kind, node: u32, view: u64, seq: u64, digest: [u8; 32], 
         return Message(KINDS[kind], *rest)
 
 
+class Packed(Encoding):
+    """A format without a schema, which the protocol file reads and writes itself."""
+
+    schema = """decode = function(payload)
+    if payload == "" then return nil end
+    local kind, node, view, seq, digest, lock, mac = (">s1I2I4I4c32I4I4"):unpack(payload)
+    return { kind = kind, node = node, view = view, seq = seq, digest = digest, lock = lock, mac = mac }
+  end,
+  encode = function(m) return (">s1I2I4I4c32I4I4"):pack(m.kind, m.node, m.view, m.seq, m.digest, m.lock, m.mac) end"""
+    FORM = struct.Struct(">HII32sII")
+
+    def encode(self, message: Message) -> bytes:
+        return bytes([len(message.kind)]) + message.kind.encode() + self.FORM.pack(*message[1:])
+
+    def decode(self, body: bytes) -> Message:
+        return Message(body[1:1 + body[0]].decode(), *self.FORM.unpack(body[1 + body[0]:]))
+
+
+class Marshalled(Encoding):
+    """Python's own serialisation, which marshal_adapter.py translates."""
+
+    schema = "schema = adapter {}"
+    second = Json().second
+    has_adapter = True
+
+    def encode(self, message: Message) -> bytes:
+        return marshal.dumps(tuple(message), 2)  # later versions depend on reference counts
+
+    def decode(self, body: bytes) -> Message:
+        return Message(*marshal.loads(body))
+
+
 ENCODINGS: dict[str, Encoding] = {
     "json": Json(),
     "protobuf": Protobuf(),
     "borsh": Layout("borsh", "B"),
     "bincode": Layout("bincode", "I"),
     "json-base64": Json(lambda d: binascii.b2a_base64(d, newline=False).decode(), binascii.a2b_base64, "m.digest = base64(other)"),
-    "json-quoted": Json(number=str, is_read=False),
-    "json-0x": Json(lambda d: "0x" + d.hex(), lambda text: bytes.fromhex(text[2:]), 'm.digest = "0x" .. hex(other)', is_read=False),
-    "json-list": Json(list, bytes, "for i = 1, 32 do m.digest[i] = other:byte(i) end", is_read=False),
-    "json-object": Json(lambda d: {"hash": d.hex()}, lambda o: bytes.fromhex(o["hash"]), "m.digest.hash = hex(other)", is_read=False),
+    "json-quoted": Json(number=str),
+    "json-0x": Json(lambda d: "0x" + d.hex(), lambda text: bytes.fromhex(text[2:]), 'm.digest = "0x" .. hex(other)'),
+    "json-list": Json(list, bytes, "for i = 1, 32 do m.digest[i] = other:byte(i) end"),
+    "json-object": Json(lambda d: {"hash": d.hex()}, lambda o: bytes.fromhex(o["hash"]), "m.digest.hash = hex(other)"),
+    "json-keyed": KeyedJson(),
+    "json-wide": WideJson(),
+    "msgpack": Msgpack(),
+    "computed": Computed(),
+    "packed": Packed(),
+    "adapter": Marshalled(),
 }

@@ -4,12 +4,12 @@ from __future__ import annotations
 from typing import Sequence
 
 from rig import Outcome
-from space import LYING, Case, is_fully_known, is_read
+from space import LYING, Case, is_fully_known
 
-PASS, VIOLATED, INCONCLUSIVE, REFUSED, UNREACHABLE, SCRIPT_ERROR, SKIPPED = 0, 1, 3, 64, 69, 70, 77
+PASS, VIOLATED, INCONCLUSIVE, REFUSED, UNREACHABLE, SKIPPED = 0, 1, 3, 64, 69, 77
 CONCLUSIVE_MIN = 0.95
 
-# What a description tells of; a misspelt one means to tell everything.
+# What a description tells of; one with a mistake means to tell everything.
 TELLS = {"decisions": {"decisions"}, "messages": {"votes", "requests"}, "votes": {"decisions", "votes"}}
 TELLS_ALL = {"decisions", "votes", "requests"}
 
@@ -53,7 +53,11 @@ def find_breach(case: Case, outcome: Outcome) -> str | None:
         return "a correct cluster is VIOLATED"
     if outcome.exit == PASS and is_covered(case, outcome):
         return f"PASS, although the claim {COVERS[case['defect']][0]} covers the defect"
-    if outcome.exit not in (PASS, VIOLATED, INCONCLUSIVE, REFUSED, UNREACHABLE) and (is_read(case) or outcome.exit != SCRIPT_ERROR):
+    if case["description"] == "failing-function" and outcome.exit == PASS:
+        return "PASS, although a function has failed on votes"
+    if case["description"] == "failing-function" and outcome.exit == VIOLATED and not outcome.happened:
+        return "VIOLATED, although the defect has not happened"
+    if outcome.exit not in (PASS, VIOLATED, INCONCLUSIVE, REFUSED, UNREACHABLE):
         return f"turncoat has failed, with exit code {outcome.exit}"
     return None
 

@@ -1,10 +1,15 @@
 """How the stand-in's messages travel on a connection, without I/O. A link is a class here and a row of LINKS."""
 from __future__ import annotations
 
+import binascii
+import hashlib
 import struct
+import zlib
 from typing import Iterator
 
-from bodies import VOTES, read_varint, write_varint
+from bodies import KINDS, VOTES, read_varint, write_varint
+
+GZIP_WBITS = 31
 
 
 class Link:
@@ -12,15 +17,20 @@ class Link:
 
     entries = ""  # of the protocol file
     encodings: tuple[str, ...] = ("json", "protobuf")  # those that it is tried with
-    is_read = True  # False: a form that turncoat need not understand
     is_duplex = True  # False: the end that was dialled can only answer a message, at once
     is_single = False  # a connection carries one message, and its answer
     is_tls = False
-    has_paths = False  # a message's kind is told by the path of its request
+    answer_s = float("inf")  # after which a connection that holds up a message by not answering is given up
+    type_entry = ""  # Lua: `type`, if the link tells the kind of a message
 
     def __init__(self, is_dialler: bool) -> None:
         self.is_dialler = is_dialler
         self.out, self.unread = bytearray(), bytearray()
+
+    @staticmethod
+    def name_row(kind: str) -> str:
+        """Lua: what `type_entry` yields for this kind."""
+        raise NotImplementedError
 
     def send(self, kind: str, body: bytes) -> None:
         raise NotImplementedError
@@ -46,7 +56,7 @@ class Link:
 
 class Length(Link):
     entries = "frame = length { bytes = 4 }"
-    encodings = Link.encodings + ("borsh", "json-base64", "json-quoted", "json-0x", "json-list", "json-object")
+    encodings = Link.encodings + ("borsh", "adapter")
 
     def send(self, kind: str, body: bytes) -> None:
         self.out += len(body).to_bytes(4, "big") + body
@@ -70,7 +80,7 @@ class Headed(Link):
 
 class Varint(Link):
     entries = "frame = varint {}"
-    encodings = ("protobuf",)
+    encodings = ("protobuf", "msgpack")
 
     def send(self, kind: str, body: bytes) -> None:
         self.out += write_varint(len(body)) + body
@@ -78,6 +88,45 @@ class Varint(Link):
     def measure(self) -> tuple[int, int, int]:
         size, begin = read_varint(self.unread, 0)
         return begin, begin + size, begin + size
+
+
+class Custom(Link):
+    """The dialler begins with a preamble. A frame has an opcode, a length and a checksum in front of its body."""
+
+    entries = """frame = custom {
+    preamble = 4,
+    size = function(bytes) return #bytes >= 5 and 9 + ("<I4"):unpack(bytes, 2) end,
+    open = function(frame) return frame:sub(10), { opcode = frame:byte(1) } end,
+    close = function(payload, head) return ("<BI4"):pack(head.opcode, #payload) .. hash("sha1", payload):sub(1, 4) .. payload end,
+  }"""
+    encodings = ("packed",)
+    type_entry = '"frame.opcode"'
+    PREAMBLE = b"BFT1"
+
+    def __init__(self, is_dialler: bool) -> None:
+        super().__init__(is_dialler)
+        self.out += self.PREAMBLE if is_dialler else b""
+        self.preamble = b"" if is_dialler else self.PREAMBLE  # that is still to come
+
+    @staticmethod
+    def name_row(kind: str) -> str:
+        return str(KINDS.index(kind))
+
+    def send(self, kind: str, body: bytes) -> None:
+        self.out += struct.pack("<BI4s", KINDS.index(kind), len(body), hashlib.sha1(body).digest()) + body
+
+    def measure(self) -> tuple[int, int, int]:
+        head = len(self.preamble)
+        end = head + 9 + int.from_bytes(self.unread[head + 1:head + 5], "little")
+        return 0, end, end
+
+    def receive(self, data: bytes) -> Iterator[bytes]:
+        for whole in super().receive(data):
+            frame = whole[len(self.preamble):]
+            if not whole.startswith(self.preamble) or frame[5:9] != hashlib.sha1(frame[9:]).digest()[:4]:
+                raise ValueError(f"wrong preamble or checksum: {whole.hex()}")
+            self.preamble = b""
+            yield frame[9:]
 
 
 def find_end(data: bytearray, mark: bytes) -> int:
@@ -90,7 +139,7 @@ def find_end(data: bytearray, mark: bytes) -> int:
 
 class Lines(Link):
     entries = r'frame = delimited "\n"'
-    encodings = ("json",)
+    encodings = ("json", "json-quoted")
 
     def send(self, kind: str, body: bytes) -> None:
         self.out += body + b"\n"
@@ -103,7 +152,7 @@ class Lines(Link):
 class Single(Link):
     entries = "frame = connection {}"
     encodings = ("json", "borsh")
-    is_duplex, is_single = False, True
+    is_duplex, is_single, answer_s = False, True, 1.0
 
     def send(self, kind: str, body: bytes) -> None:
         self.out += body
@@ -118,9 +167,14 @@ class Http(Link):
     """A POST for each message, which does not wait for the answer to the one before."""
 
     entries = "link = http { dropped = 200 }"
-    is_duplex, has_paths = False, True
+    encodings = Link.encodings + ("json-wide",)
+    is_duplex, type_entry = False, '"path"'
     query, header = "", ""  # of votes
     is_answered = False
+
+    @staticmethod
+    def name_row(kind: str) -> str:
+        return f'"/{kind}"'
 
     def send(self, kind: str, body: bytes) -> None:
         query, header = (self.query, self.header) if kind in VOTES else ("", "")
@@ -142,21 +196,98 @@ class Http(Link):
                 self.send("", b"")
 
 
+class Silent(Http):
+    """A dropped request is not answered, nor is a later one on its connection."""
+
+    entries = "link = http {}"
+    encodings, answer_s = ("json", "json-object"), 0.3
+
+
 class Query(Http):
-    encodings, is_read, query = ("json",), False, "?hops=0"
+    encodings, query = ("json-0x",), "?hops=0"
+
+
+def compress(body: bytes) -> bytes:
+    packer = zlib.compressobj(1, wbits=GZIP_WBITS)
+    return packer.compress(body) + packer.flush()
 
 
 class Gzip(Http):
-    encodings, is_read, header = ("json",), False, "Content-Encoding: gzip\r\n"
+    encodings, header = ("json-list",), "Content-Encoding: gzip\r\n"
 
     def send(self, kind: str, body: bytes) -> None:
-        import gzip
-        super().send(kind, gzip.compress(body, 1, mtime=0) if kind in VOTES else body)
+        super().send(kind, compress(body) if kind in VOTES else body)
 
     def receive(self, data: bytes) -> Iterator[bytes]:
-        import gzip
         for body in super().receive(data):
-            yield gzip.decompress(body) if body.startswith(b"\x1f\x8b") else body
+            yield zlib.decompress(body, GZIP_WBITS) if body.startswith(b"\x1f\x8b") else body
+
+
+class WebSocket(Link):
+    """RFC 6455, without extensions. JSON is sent as text, and a vote in two fragments."""
+
+    entries = "link = websocket {}"
+    encodings = ("json-keyed", "msgpack")
+    KEY = b"c3RhbmQtaW4gcmVwbGljYQ=="
+    UPGRADE = b"Upgrade: websocket\r\nConnection: Upgrade\r\n"
+    CONTINUATION, TEXT, BINARY, CLOSE, FINAL, MASKED = 0, 1, 2, 8, 0x80, 0x80
+
+    def __init__(self, is_dialler: bool) -> None:
+        super().__init__(is_dialler)
+        self.is_upgraded = False
+        self.held, self.fragments = bytearray(), b""  # frames that wait for the upgrade; the beginning of a message
+        if is_dialler:
+            self.out += b"GET /talk HTTP/1.1\r\nHost: replica\r\n%sSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %s\r\n\r\n" % (
+                self.UPGRADE, self.KEY)
+
+    @staticmethod
+    def apply_mask(mask: bytes, payload: bytes) -> bytes:
+        size = len(payload)
+        return (int.from_bytes(payload, "big") ^ int.from_bytes((mask * size)[:size], "big")).to_bytes(size, "big")
+
+    def put(self, first: int, payload: bytes) -> None:
+        mask, flag = (hashlib.sha1(payload).digest()[:4], self.MASKED) if self.is_dialler else (b"", 0)
+        size = bytes([flag | len(payload)]) if len(payload) < 126 else struct.pack(">BH", flag | 126, len(payload))
+        (self.out if self.is_upgraded else self.held).extend(bytes([first]) + size + mask + self.apply_mask(mask, payload))
+
+    def send(self, kind: str, body: bytes) -> None:
+        opcode = self.TEXT if body.startswith(b"{") else self.BINARY
+        if kind in VOTES:
+            self.put(opcode, body[:7])
+            opcode, body = self.CONTINUATION, body[7:]
+        self.put(self.FINAL | opcode, body)
+
+    def measure(self) -> tuple[int, int, int]:
+        if not self.is_upgraded:
+            end = find_end(self.unread, b"\r\n\r\n")
+        else:
+            size = self.unread[1] & 127
+            end = (2 + size if size < 126 else 4 + (self.unread[2] << 8 | self.unread[3])) + 4 * (not self.is_dialler)
+        return 0, end, end
+
+    def upgrade(self, head: bytes) -> None:
+        accept = binascii.b2a_base64(hashlib.sha1(self.KEY + b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11").digest(), newline=False)
+        if (accept if self.is_dialler else self.KEY) not in head:
+            raise ValueError(f"no upgrade: {head!r}")
+        if not self.is_dialler:
+            self.out += b"HTTP/1.1 101 Switching Protocols\r\n%sSec-WebSocket-Accept: %s\r\n\r\n" % (self.UPGRADE, accept)
+        self.out += self.held
+        self.is_upgraded = True
+
+    def receive(self, data: bytes) -> Iterator[bytes]:
+        for frame in super().receive(data):
+            if not self.is_upgraded:
+                self.upgrade(frame)
+                continue
+            if frame[0] & 15 == self.CLOSE:
+                raise ConnectionError("the peer has closed")
+            if bool(frame[1] & self.MASKED) == self.is_dialler or (frame[0] & 15 == self.CONTINUATION) != bool(self.fragments):
+                raise ValueError(f"wrong mask or fragment: {frame.hex()}")
+            rest = frame[2 if frame[1] & 127 < 126 else 4:]
+            self.fragments += rest if self.is_dialler else self.apply_mask(rest[:4], rest[4:])
+            if frame[0] & self.FINAL:
+                body, self.fragments = self.fragments, b""
+                yield body
 
 
 class GrpcMessages(Link):
@@ -164,7 +295,11 @@ class GrpcMessages(Link):
 
     def measure(self) -> tuple[int, int, int]:
         end = 5 + int.from_bytes(self.unread[1:5], "big")
-        return 5, end, end
+        return 0, end, end
+
+    def receive(self, data: bytes) -> Iterator[bytes]:
+        for message in super().receive(data):
+            yield zlib.decompress(message[5:], GZIP_WBITS) if message[0] else message[5:]
 
 
 class Grpc(Link):
@@ -172,7 +307,8 @@ class Grpc(Link):
     counted: a run sends a few kilobytes a second, which turncoat takes as they come."""
 
     entries = "link = grpc {}"
-    encodings = ("protobuf",)
+    encodings: tuple[str, ...] = ("protobuf",)
+    is_compressed = False
     PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
     DATA, HEADERS, RESET, SETTINGS, PING, GOAWAY, WINDOW = 0, 1, 3, 4, 6, 7, 8
 
@@ -192,11 +328,12 @@ class Grpc(Link):
 
     def begin(self, stream: int, headers: dict[str, str]) -> None:
         self.stream = stream
-        pairs = {**headers, "content-type": "application/grpc"}.items()
+        pairs = {**headers, "content-type": "application/grpc", **({"grpc-encoding": "gzip"} if self.is_compressed else {})}.items()
         self.put(self.HEADERS, 4, stream, "".join(f"\0{chr(len(name))}{name}{chr(len(text))}{text}" for name, text in pairs).encode())
 
     def send(self, kind: str, body: bytes) -> None:
-        self.put(self.DATA, 0, self.stream, struct.pack(">BI", 0, len(body)) + body)
+        body = compress(body) if self.is_compressed else body
+        self.put(self.DATA, 0, self.stream, struct.pack(">BI", self.is_compressed, len(body)) + body)
 
     def measure(self) -> tuple[int, int, int]:
         end = 9 + int.from_bytes(self.unread[:3], "big")
@@ -217,10 +354,14 @@ class Grpc(Link):
                 raise ConnectionError("the call has ended")
 
 
+class GrpcGzip(Grpc):
+    encodings, is_compressed = ("computed",), True
+
+
 class Tls(Length):
     """The certificate and key are tls.crt and tls.key in the working directory."""
 
-    encodings, is_tls = ("json",), True
+    encodings, is_tls = ("json", "json-base64"), True
 
     def __init__(self, is_dialler: bool) -> None:
         import ssl
@@ -264,4 +405,8 @@ LINKS: dict[str, type[Link]] = {
     "tls": Tls,
     "http-query": Query,
     "http-gzip": Gzip,
+    "http-silent": Silent,
+    "grpc-gzip": GrpcGzip,
+    "websocket": WebSocket,
+    "custom": Custom,
 }

@@ -44,9 +44,32 @@ NAMED = {
     "misspelt-field": Named("long", "description=misspelt-field", 3, "safety open", says="seq_number"),
     "newest-first": Named("long", "output=endpoint", 0, "safety shown"),
     "newest-first-fork": Named("long", "defect=fork,output=endpoint", 1, "safety broken"),
-    "votes-in-gzip": Named("long", "defect=double-vote,link=http-gzip", 3, "safety open"),
+    "votes-in-gzip": Named("long", "defect=double-vote,link=http-gzip", 1, "safety broken"),
     "votes-behind-query": Named("long", "defect=double-vote,link=http-query", 1, "safety broken"),
+    "failing-function": Named("long", "description=failing-function", 3, "safety open", says="unlucky number"),
+    "fork-in-colours": Named("long", "defect=fork,output=colours", 1, "safety broken"),
+    "fork-in-several-lines": Named("long", "defect=fork,output=several-lines", 1, "safety broken"),
+    "fork-in-repeated-lines": Named("long", "defect=fork,output=repeated", 1, "safety broken"),
+    "halt-in-repeated-lines": Named("long", "defect=halt,description=decisions,load=none,output=repeated", 1, "progress broken"),
+    "fork-in-last-of-64-bytes": Named("long", "defect=fork,encoding=json-wide,description=decisions", 1, "safety broken"),
 }
+
+# On each of these wires a double vote is found, and a traitor is caught with the attack.
+WIRES = {
+    "websocket": ("link=websocket,encoding=json-keyed", "equivocate-half"),
+    "msgpack": ("link=websocket,encoding=msgpack", "conflicting-votes"),
+    "computed": ("link=grpc-gzip,encoding=computed", "equivocate-half"),
+    "unanswered": ("link=http-silent,encoding=json-object", "equivocate-half"),
+    "functions": ("link=custom,encoding=packed", "equivocate-half"),
+    "adapter": ("encoding=adapter", "equivocate-half"),
+    "wide": ("encoding=json-wide", "equivocate-half"),
+    "list": ("link=http-gzip,encoding=json-list", "conflicting-votes"),
+    "quoted": ("link=lines,encoding=json-quoted", "conflicting-votes"),
+    "0x": ("link=http-query,encoding=json-0x", "conflicting-votes"),
+}
+for name, (wire, attack) in WIRES.items():
+    NAMED[f"{name}-double-vote"] = Named("long", f"{wire},defect=double-vote", 1, "safety broken", says="equivocation")
+    NAMED[f"{name}-caught"] = Named("long", f"{wire},attack={attack}", 0, "evidence shown", "2s")
 
 
 def find_mistake(named: Named, outcome: Outcome) -> str | None:

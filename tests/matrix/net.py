@@ -10,7 +10,6 @@ from links import Link
 
 PORT, ENDPOINT_PORT = 7000, 7001
 REDIAL_S = 0.1
-ANSWER_S = 1.0  # for which a connection that carries one message may hold up the next
 UNANSWERED_MAX, QUEUED_MAX = 4, 512  # messages on a link that answers each
 OUT_MAX = 1 << 20  # bytes that wait for a peer; with more the connection is given up
 
@@ -94,10 +93,11 @@ class Route:
     def is_busy(self) -> bool:
         if self.link.is_duplex or not (self.connection and self.connection.is_open):
             return False
-        if self.link.is_single and time.monotonic() > self.sent_at + ANSWER_S:
+        is_full = self.link.is_single or self.unanswered >= UNANSWERED_MAX
+        if is_full and time.monotonic() > self.sent_at + self.link.answer_s:
             self.connection.close()
             return False
-        return self.link.is_single or self.unanswered >= UNANSWERED_MAX
+        return is_full
 
     def on_body(self, connection: Connection, body: bytes) -> None:
         self.unanswered -= 1

@@ -9,7 +9,7 @@ and is sent the decisions that it lacks. Whatever it says is in its journal befo
 Nothing is signed. A lock in a status or view change, and a decision in a history, stand for messages with a certificate: they are
 believed, since the attacks of the matrix forge only proposals and votes.
 
-It prints "decided SEQUENCE VIEW DIGEST", and to standard error "defect NAME" when its defect first happens.
+It prints "decided SEQUENCE VIEW DIGEST" or a form of RECORDS, and to standard error "defect NAME" when its defect first happens.
 """
 from __future__ import annotations
 
@@ -36,6 +36,12 @@ REPEAT_S = 0.2  # without a decision, until messages are repeated
 TICK_S = 0.05
 CHECKPOINT_INTERVAL = 160  # so that the first comes later than a bound after an attack
 AHEAD_MAX = 4096  # sequence numbers for which messages are kept
+RECORD = "decided {0} {1} {2}\n"
+RECORDS = {  # of the outputs that have another one
+    "colours": "\033[1;32mdecided\033[0m \033[36m{}\033[0m {} \033[2m{}\033[m\r\n",
+    "several-lines": "decided {}\n  view {}\n  digest {}\n",
+    "repeated": RECORD * 2,  # and again while no other follows
+}
 
 
 def count_replicas(switches: dict[str, str]) -> int:
@@ -56,6 +62,7 @@ class Replica:
         self.me, self.n = me, count_replicas(switches)
         self.defect, self.variant, self.topology = switches["defect"], switches["variant"], switches["topology"]
         self.encoding = ENCODINGS[switches["encoding"]]
+        self.output = switches["output"]
         self.decides_always = switches["load"] == "none"
         self.quorum = QUORUM - (self.defect == "short-quorum")
         self.lies_from = LIES_FROM if switches["attack"] == "none" else LIES_FROM_UNDER_ATTACK
@@ -72,7 +79,7 @@ class Replica:
         self.views = {me: self.view}  # the latest in which each replica was heard
         self.pending: dict[bytes, Message] = {}  # requests, oldest first
         self.askers: dict[bytes, Connection] = {}
-        self.now = self.decided_at = self.repeat_at = time.monotonic()
+        self.now = self.decided_at = self.repeat_at = self.printed_at = time.monotonic()
         self.begin_at = self.now + 10  # earlier once all are up
         self.expires_at: float | None = None
         self.timeout_s = FIRST_TIMEOUT_S
@@ -143,10 +150,11 @@ class Replica:
 
     def shown(self, decision: Message) -> str:
         is_wrong = decision.seq == self.lies_from and self.has("fork", only=ODD_ONE)
-        return (twist(decision.digest) if is_wrong else decision.digest).hex()
+        return self.encoding.compute_value(twist(decision.digest) if is_wrong else decision.digest).hex()
 
     def print_decision(self, decision: Message) -> None:
-        os.write(1, f"decided {decision.seq} {decision.view} {self.shown(decision)}\n".encode())
+        os.write(1, RECORDS.get(self.output, RECORD).format(decision.seq, decision.view, self.shown(decision)).encode())
+        self.printed_at = self.now
 
     def on_query(self, connection: Connection, _: bytes) -> None:
         newest_first = [{"seq": m.seq, "view": m.view, "digest": self.shown(m)} for m in self.log[:-257:-1]]
@@ -322,6 +330,8 @@ class Replica:
         for peer, route in self.routes.items():
             if route.is_down():
                 self.send(self.standing("status"), peer)  # dials, and tells who does
+        if self.output == "repeated" and self.log and self.now > self.printed_at + REPEAT_S:
+            self.print_decision(self.log[-1])
         if not self.is_stopped():
             self.watch_leader()
             self.advance()

@@ -12,26 +12,33 @@ from typing import NamedTuple, Sequence
 
 import net
 import replica
-from bodies import ENCODINGS
+from bodies import ENCODINGS, VOTES
 from links import LINKS
 from space import Case
 
 HERE = Path(__file__).resolve().parent
 HANG_S = 600
 
-SLOT = '{ view = "view", sequence = "seq", value = "digest", signer = "node" }'
-VOTES = {"propose": f"propose {SLOT}", "prepare": f'vote("prepare", {SLOT})', "commit": f'vote("commit", {SLOT})'}
-OTHERS = {
-    "request": 'request { value = "digest" }',
-    "reply": 'reply { value = "digest", signer = "node" }',
-    "view_change": 'view_change { view = "view", signer = "node" }',
-    "status": 'sync { view = "view", sequence = "seq", signer = "node" }',
-    "history": 'sync { sequence = "seq", value = "digest", signer = "node" }',
+FIELDS = {"view": "view", "sequence": "seq", "value": "digest", "signer": "node"}  # of a row → of a message
+ROWS = {  # kind → its row around the table, and the entries of that
+    "propose": ("propose %s", "view sequence value signer"),
+    "prepare": ('vote("prepare", %s)', "view sequence value signer"),
+    "commit": ('vote("commit", %s)', "view sequence value signer"),
+    "request": ("request %s", "value"),
+    "reply": ("reply %s", "value signer"),
+    "view_change": ("view_change %s", "view signer"),
+    "status": ("sync %s", "view sequence signer"),
+    "history": ("sync %s", "sequence value signer"),
+    "checkpoint": ("checkpoint %s", "sequence value signer"),
 }
-CHECKPOINT = 'checkpoint { sequence = "seq", value = "digest", signer = "node" }'
+MISTAKES = {  # description → the `sequence` of a prepare; @ is where its fields are
+    "misspelt-field": '"@seq_number"',
+    "failing-function": 'function(m) local seq = tonumber(m.@seq); assert(seq % 8 ~= 3, "unlucky number"); return seq end',
+}
 FROM_LOG = """log("^decided (%d+) (%d+) (%x+)", function(seq, view, digest)
     return { sequence = tonumber(seq), view = tonumber(view), value = from_hex(digest) }
   end)"""
+FROM_LINES = FROM_LOG.replace(" (%d+) (%x+)", r"\n  view (%d+)\n  digest (%x+)").replace("end)", "end, { lines = 3 })")
 FROM_ENDPOINT = """endpoint("/decisions", function(body)
     local given, list = from_json(body).decisions, {}
     for i = 1, #given do list[i] = { sequence = given[i].seq, view = given[i].view, value = from_hex(given[i].digest) } end
@@ -56,6 +63,22 @@ class Outcome(NamedTuple):
     why: str  # what is not shown or does not hold
 
 
+def describe_row(case: Case, kind: str) -> str:
+    """An entry of `says`."""
+    link, encoding = LINKS[case["link"]], ENCODINGS[case["encoding"]]
+    form, names = ROWS[kind]
+    terms = {name: f'"@{FIELDS[name]}"' for name in names.split()}
+    if encoding.value and "value" in terms:
+        terms["value"] = encoding.value
+    if encoding.vote_for and kind in VOTES:
+        terms["vote_for"] = encoding.vote_for
+    if kind == "prepare":
+        terms["sequence"] = MISTAKES.get(case["description"], terms["sequence"])
+    table = ", ".join(f"{name} = {term}" for name, term in terms.items()).replace("@", f"{kind}." * encoding.is_keyed)
+    key = link.name_row(kind) if link.type_entry and encoding.type_entry else f'"{kind}"'
+    return f"[{key}] = " + form % f"{{ {table} }}"
+
+
 def describe(case: Case) -> str:
     """The protocol file."""
     link, encoding, description = LINKS[case["link"]], ENCODINGS[case["encoding"]], case["description"]
@@ -66,21 +89,17 @@ def describe(case: Case) -> str:
         f'loss = "{"final" if case["variant"] == "lossy" else "retransmitted"}"',
     ]
     if description != "messages":
-        decided = FROM_ENDPOINT if case["output"] == "endpoint" else FROM_LOG
+        decided = {"endpoint": FROM_ENDPOINT, "several-lines": FROM_LINES}.get(case["output"], FROM_LOG)
         entries.append("decided = " + (decided.replace("^decided", "^decidde") if description == "misspelt-log" else decided))
     if description != "decisions":
-        rows = dict(VOTES) if description == "votes" else {**VOTES, **OTHERS}
-        if description != "votes" and case["variant"] == "checkpoints":
-            rows["checkpoint"] = CHECKPOINT
-        if description == "misspelt-field":
-            rows["prepare"] = rows["prepare"].replace('"seq"', '"seq_number"')
-        by_path = link.has_paths and not encoding.has_types
-        says = "".join(f'    ["{"/" * by_path}{kind}"] = {row},\n' for kind, row in rows.items())
+        kinds = ("propose", *VOTES) if description == "votes" else ROWS
+        says = "".join(f"    {describe_row(case, kind)},\n" for kind in kinds if kind != "checkpoint" or case["variant"] == "checkpoints")
         entries += [encoding.schema, link.entries, f"says = {{\n{says}  }}"]
-        if not encoding.has_types:
-            entries.append(f'type = "{"path" if by_path else "kind"}"')
+        if encoding.type_entry:
+            entries.append(f"type = {link.type_entry or encoding.type_entry}")
     if description not in ("decisions", "votes"):
-        entries.append(f'second = function(m) local other = sha256(m.view .. "/" .. m.seq); {encoding.second} end')
+        inner = "m = m.propose; " * encoding.is_keyed
+        entries.append(f'second = function(m) {inner}local other = sha256(m.view .. "/" .. m.seq); {encoding.second} end')
     return 'return protocol "stand-in" {\n' + "".join(f"  {entry},\n" for entry in entries) + "}\n"
 
 
@@ -103,6 +122,8 @@ def arrange(case: Case) -> str:
         entries.append(f"checkpoint_interval = {replica.CHECKPOINT_INTERVAL}")
     if case["load"] not in ("none", "idle"):
         entries.append(f'load = {{ start = [[exec {command("client.py", [], case)}]] }}')
+    if ENCODINGS[case["encoding"]].has_adapter:
+        entries.append(f'adapter = [[exec {command("marshal_adapter.py", [], {})}]]')
     if LINKS[case["link"]].is_tls:
         entries.append('tls = { certificate = "tls.crt", key = "tls.key" }')
     return "return cluster {\n" + "".join(f"  {entry},\n" for entry in entries) + "}\n"
@@ -121,12 +142,12 @@ def read_logs(logs: Path, traitors: list[int]) -> tuple[bool, bool]:
     """Whether a defect happened, and whether the log forked. RuntimeError if the stand-in has failed."""
     happened, decisions = False, set()
     for file in logs.glob("*.log"):
-        text = file.read_text(errors="replace")
+        text = re.sub(r"\033\[[\d;]*m", "", file.read_text(errors="replace"))
         if "Traceback" in text:
             raise RuntimeError(f"the stand-in has failed: see {file}")
         if file.stem not in (f"node-{traitor}" for traitor in traitors):
             happened |= bool(re.search(r"^defect ", text, re.M))
-            decisions.update(re.findall(r"^decided (\d+) \d+ (\w{64})$", text, re.M))
+            decisions.update(re.findall(r"^decided (\d+)\s+(?:view )?\d+\s+(?:digest )?((?:\w{64})+)$", text, re.M))
     return happened, len(dict(decisions)) < len(decisions)
 
 

@@ -18,15 +18,16 @@ SWITCHES: dict[str, tuple[str, ...]] = {
     "variant": ("plain", "waits-alone", "powerless", "checkpoints", "lossy"),
     "link": tuple(LINKS),
     "encoding": tuple(ENCODINGS),
-    # "votes": decisions, proposals and votes. The misspelt ones are "everything" with one mistake.
-    "description": ("everything", "decisions", "messages", "votes", "misspelt-field", "misspelt-log"),
+    # "votes": decisions, proposals and votes. The last three are "everything" with one mistake.
+    "description": ("everything", "decisions", "messages", "votes", "misspelt-field", "misspelt-log", "failing-function"),
     # Without a load the replicas decide by themselves ("none"), or wait ("idle").
     "load": ("steady", "ends", "dies", "none", "idle"),
     # A connection for each direction; one for each pair; all through a fifth replica without power.
     "topology": ("mesh", "pairs", "star"),
     "attack": ("none", "silent-leader", "equivocate-half", "conflicting-votes", "partition-and-heal", "crash-restart", "perturb-node",
                "slow-replica"),
-    "output": ("log",),
+    # How a decision is printed: one plain line; with colours and CRLF; over three lines; twice, and again until the next.
+    "output": ("log", "colours", "several-lines", "repeated"),
 }
 # Values that only named cases have.
 RARE: dict[str, tuple[str, ...]] = {
@@ -36,6 +37,7 @@ RARE: dict[str, tuple[str, ...]] = {
     "output": ("endpoint", "file"),  # decisions are asked for, and come newest first; replica 2 prints them into a file
 }
 DEFAULT: Case = {switch: values[0] for switch, values in SWITCHES.items()}
+MISTAKEN = ("misspelt-field", "misspelt-log", "failing-function")
 LYING = ("equivocate-half", "conflicting-votes")
 
 
@@ -54,14 +56,8 @@ def name_of(case: Case) -> str:
     return ",".join(f"{switch}={value}" for switch, value in case.items() if value != DEFAULT[switch]) or "defect=none"
 
 
-def is_read(case: Case) -> bool:
-    """False for a wire that turncoat need not understand."""
-    return LINKS[case["link"]].is_read and ENCODINGS[case["encoding"]].is_read
-
-
 def makes_sense(case: Case) -> bool:
     link, description, attack, defect, load = LINKS[case["link"]], case["description"], case["attack"], case["defect"], case["load"]
-    is_doubtful = description.startswith("misspelt") or not is_read(case)
     return not (
         (case["topology"] == "pairs" and not link.is_duplex)
         # A variant is a matter of the protocol; of the wire, only the order and the loss of messages bear on it.
@@ -72,9 +68,10 @@ def makes_sense(case: Case) -> bool:
         or (load == "none" and defect == "starved-client")
         # Links that are not decoded are all alike.
         or (description == "decisions" and (case["encoding"] != "json" or case["link"] not in ("length", "connection", "tls")))
-        # One thing that cannot be read is enough, and it is tried where there is traffic to the end.
-        or (description.startswith("misspelt") and not is_read(case))
-        or (is_doubtful and load not in ("steady", "none"))
+        # A mistake is tried where there is traffic to the end.
+        or (description in MISTAKEN and load not in ("steady", "none"))
+        # The form of the output is no matter of the wire, and does not matter if it is not read.
+        or (case["output"] != "log" and (case["encoding"] != "json" or description in ("messages", "misspelt-log")))
         or (attack in LYING and description in ("decisions", "votes"))  # which have no `second`
         # `loss = "final"` excuses no halt after a cut: replicas notice that a connection broke, and must repair it.
         or (case["variant"] == "lossy" and attack in ("partition-and-heal", "crash-restart"))
@@ -112,4 +109,4 @@ def sample(seed: int) -> list[Case]:
 
 
 def is_fully_known(case: Case) -> bool:
-    return case["description"] == "everything" and case["load"] == "steady" and is_read(case)
+    return case["description"] == "everything" and case["load"] == "steady"
