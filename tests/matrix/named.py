@@ -47,6 +47,7 @@ NAMED = {
     "votes-in-gzip": Named("long", "defect=double-vote,link=http-gzip", 1, "safety broken"),
     "votes-behind-query": Named("long", "defect=double-vote,link=http-query", 1, "safety broken"),
     "failing-function": Named("long", "description=failing-function", 3, "safety open", says="unlucky number"),
+    "unanswered-leader-replaced": Named("long", "link=http-silent,attack=silent-leader", 0, "premise shown", "3s"),
     "fork-in-colours": Named("long", "defect=fork,output=colours", 1, "safety broken"),
     "fork-in-several-lines": Named("long", "defect=fork,output=several-lines", 1, "safety broken"),
     "fork-in-repeated-lines": Named("long", "defect=fork,output=repeated", 1, "safety broken"),
