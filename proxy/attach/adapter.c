@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -16,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,7 +26,7 @@
 #define READ_BYTES     65536
 #define KEPT           1024 /* answers */
 #define KEPT_BYTES_MAX ((size_t)64 << 20)
-#define SHOWN_MAX      80
+#define SHOWN_MAX      160
 
 /* A message is decoded for each of its receivers, and again when an oracle looks at it. */
 struct kept {
@@ -47,9 +49,9 @@ struct tc_adapter_process {
 
 static int write_some(struct tc_adapter_process *a, struct tc_slice request, size_t *written)
 {
-    const bool is_last = *written == request.len;
-    const ssize_t count = write(a->in_fd, is_last ? (const uint8_t *)"\n" : request.data + *written,
-                                is_last ? 1 : request.len - *written);
+    const struct iovec parts[2] = {{(void *)(uintptr_t)(request.data + *written), request.len - *written},
+                                   {(char[]){'\n'}, 1}};
+    const ssize_t count = writev(a->in_fd, parts, 2);
     if (count < 0 && errno != EAGAIN && errno != EINTR)
         return tc_error_set(&a->ended, TC_EIO, "it has ended, or closed its input");
     *written += count > 0 ? (size_t)count : 0;
@@ -93,7 +95,8 @@ static int exchange(struct tc_adapter_process *a, struct tc_slice request, uint6
     int rc = write_some(a, request, &written);
     while (rc == 0) {
         const bool is_asked = written > request.len;
-        struct pollfd ready[2] = {{.fd = a->out_fd, .events = POLLIN},
+        /* A reader of JSON may answer before the newline, which is still to be written. */
+        struct pollfd ready[2] = {{.fd = written == request.len ? -1 : a->out_fd, .events = POLLIN},
                                   {.fd = is_asked ? -1 : a->in_fd, .events = POLLOUT}};
         const uint64_t now_ns = tc_loop_clock_ns();
         const int count = poll(ready, 2, now_ns < until_ns ? (int)((until_ns - now_ns) / 1000000) + 1 : 0);
@@ -137,7 +140,9 @@ static int ask(void *self, struct tc_slice request, bool is_pure, struct tc_aren
     pthread_mutex_lock(&a->lock);
     const bool is_known =
         is_pure && kept->request.len == request.len && memcmp(kept->request.data, request.data, request.len) == 0;
-    if (!is_known && (a->ended.code != 0 || exchange(a, request, a->deadline_ns) != 0))
+    if (!is_known && a->ended.code != 0)
+        rc = tc_error_set(err, TC_EIO, "not asked after an earlier failure: %s", a->ended.text);
+    else if (!is_known && exchange(a, request, a->deadline_ns) != 0)
         rc = tc_error_set(err, TC_EIO, "%s", a->ended.text);
     else if (!(*answer = tc_arena_copy(arena, tc_bytes_slice(is_known ? &kept->answer : &a->line))).data)
         rc = tc_error_set(err, TC_ELIMIT, "its answer is too long");
@@ -205,6 +210,21 @@ static const char *read_last_words(const char *log, char text[static 400])
     return text;
 }
 
+/* Leaves the reason for a failure in a->ended. */
+static int greet(struct tc_adapter_process *a, uint32_t replicas)
+{
+    char request[64];
+    const int len = snprintf(request, sizeof request, "{\"op\":\"start\",\"replicas\":%u}", replicas);
+    int rc = exchange(a, (struct tc_slice){(const uint8_t *)request, (size_t)len}, START_NS);
+    if (rc != 0)
+        return rc;
+    json_t *answer = json_loadb((const char *)a->line.data, a->line.len, 0, NULL);
+    if (!answer || json_string_length(json_object_get(answer, "error")) > 0)
+        rc = refuse_output(a, "a JSON object without \"error\"");
+    json_decref(answer);
+    return rc;
+}
+
 int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protocol *protocol, const char *log,
                      struct tc_adapter_process **out, struct tc_error *err)
 {
@@ -222,15 +242,14 @@ int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protoco
     *a = (struct tc_adapter_process){
         .protocol = described, .deadline_ns = spec->adapter.deadline_ns, .lock = PTHREAD_MUTEX_INITIALIZER};
     int rc = spawn(a, spec, log, err);
-    const int len = snprintf(text, sizeof text, "{\"op\":\"start\",\"replicas\":%u}", spec->cluster.n);
-    if (rc == 0 && exchange(a, (struct tc_slice){(const uint8_t *)text, (size_t)len}, START_NS) != 0)
+    if (rc == 0 && greet(a, spec->cluster.n) != 0)
         rc = tc_error_set(err, TC_EUSAGE, "%s: the adapter '%.200s' did not start: %s%s", spec->path,
                           spec->adapter.start, a->ended.text, read_last_words(log, text));
     if (rc != 0) {
         tc_adapter_stop(a);
         return rc;
     }
-    described->adapter = (struct tc_adapter){a, ask};
+    described->adapter = (struct tc_adapter){.self = a, .ask = ask};
     *out = a;
     return 0;
 }

@@ -70,7 +70,7 @@ static void add_string(struct tc_adapter_request *request, const char *name, str
     add_text(request, "\"");
 }
 
-int tc_adapter_fail(const struct tc_adapter_request *request, const char *why)
+static int fail(const struct tc_adapter_request *request, const char *why)
 {
     char part[48];
     snprintf(part, sizeof part, "the adapter's %s", request->op);
@@ -85,10 +85,10 @@ static int fail_with(const struct tc_adapter_request *request, const char *what,
     for (size_t i = 0; i < text.len && i < most && len + 1 < sizeof why; i++)
         why[len++] = (char)(text.data[i] >= ' ' && text.data[i] <= '~' ? text.data[i] : '?');
     why[len] = '\0';
-    return tc_adapter_fail(request, why);
+    return fail(request, why);
 }
 
-static int fail_expecting(const struct tc_adapter_request *request, const char *member)
+int tc_adapter_fail_expecting(const struct tc_adapter_request *request, const char *member)
 {
     char what[96];
     snprintf(what, sizeof what, "expected an answer with %s, found ", member);
@@ -112,8 +112,9 @@ int tc_adapter_send(struct tc_adapter_request *request, bool is_pure)
         rc = adapter->ask(adapter->self, tc_bytes_slice(&request->text), is_pure, request->arena, &line, &err);
     tc_bytes_free(&request->text);
     if (rc != 0) {
-        (void)tc_adapter_fail(request, err.text);
-        if (rc == TC_EIO) /* later messages are not read either */
+        request->is_forged &= rc != TC_EIO; /* later messages are not read either */
+        (void)fail(request, err.text);
+        if (rc == TC_EIO)
             tc_described_doubt(request->p);
         return TC_ESCRIPT;
     }
@@ -132,7 +133,7 @@ int tc_adapter_take_bytes(const struct tc_adapter_request *request, const char *
         tc_text_decode(value.bytes, false, request->arena, bytes) == 0)
         return 0;
     snprintf(member, sizeof member, "\"%s\" in base64", name);
-    return fail_expecting(request, member);
+    return tc_adapter_fail_expecting(request, member);
 }
 
 bool tc_described_needs_adapter(const struct tc_description *d)
@@ -172,7 +173,7 @@ int tc_adapter_decode(struct tc_described *p, struct tc_parts *parts, struct tc_
         return rc;
     if (tc_json_member(request.answer, "message", arena, &parts->plain) != 0 || parts->plain.len == 0 ||
         (parts->plain.data[0] != '{' && parts->plain.data[0] != 'n'))
-        return fail_expecting(&request, "\"message\", an object or null");
+        return tc_adapter_fail_expecting(&request, "\"message\", an object or null");
     return parts->plain.data[0] == '{' ? 0 : TC_EMALFORMED;
 }
 
@@ -206,20 +207,20 @@ int tc_adapter_sign(struct tc_described *p, uint16_t node, const char *type, str
     return rc != 0 ? rc : tc_adapter_take_bytes(&request, "signature", signature);
 }
 
+/* Oracles ask for it where a replica may have contradicted itself, so a failure leaves safety open. */
 int tc_adapter_verify(struct tc_described *p, uint16_t node, const char *type, struct tc_slice bytes,
                       struct tc_slice signature, struct tc_arena *arena)
 {
-    struct tc_adapter_request request = {.p = p, .arena = arena, .op = "verify", .about = bytes, .is_forged = true};
-    struct tc_field_value valid;
+    struct tc_adapter_request request = {.p = p, .arena = arena, .op = "verify", .about = bytes};
     struct tc_slice text;
     add_signed(&request, node, type);
     tc_adapter_add_bytes(&request, "signature", signature);
-    const int rc = tc_adapter_send(&request, true);
-    if (rc != 0)
-        return rc;
-    if (tc_fields_get(request.answer, "valid", 0, &valid) == 0 && valid.type == TC_FIELD_BOOL)
-        return valid.uint_value ? 0 : TC_ESIGNATURE;
-    if (tc_json_member(request.answer, "valid", arena, &text) == 0 && text.len > 0 && text.data[0] == 'n')
-        return TC_EKEY;
-    return fail_expecting(&request, "\"valid\": true, false or null");
+    if (tc_adapter_send(&request, true) == 0) {
+        const int first = tc_json_member(request.answer, "valid", arena, &text) == 0 && text.len > 0 ? text.data[0] : 0;
+        if (first == 't' || first == 'f' || first == 'n')
+            return first == 't' ? 0 : first == 'f' ? TC_ESIGNATURE : TC_EKEY;
+        (void)tc_adapter_fail_expecting(&request, "\"valid\": true, false or null");
+    }
+    tc_described_doubt(p);
+    return TC_ESCRIPT;
 }

@@ -14,6 +14,8 @@ struct tc_adapter {
      * deadline, and is not asked again; TC_ELIMIT. */
     int (*ask)(void *self, struct tc_slice request, bool is_pure, struct tc_arena *arena, struct tc_slice *answer,
                struct tc_error *err);
+    /* Of tc_adapter_transport: it has reset a connection between replicas, or of a client. */
+    bool has_lost_replica, has_lost_client;
 };
 
 struct tc_described;
@@ -27,7 +29,8 @@ int tc_adapter_decode(struct tc_described *p, struct tc_parts *parts, struct tc_
 int tc_adapter_encode(struct tc_described *p, const struct tc_parts *parts, struct tc_slice json,
                       struct tc_arena *arena, struct tc_slice *payload);
 
-/* `type`: the name of the message's row. TC_ESIGNATURE: the signature is wrong; TC_EKEY: the adapter cannot tell. */
+/* `type`: the name of the message's row. TC_ESIGNATURE: the signature is wrong; TC_EKEY: the adapter cannot tell.
+ * A failure to verify leaves safety open. */
 int tc_adapter_sign(struct tc_described *p, uint16_t node, const char *type, struct tc_slice bytes,
                     struct tc_arena *arena, struct tc_slice *signature);
 int tc_adapter_verify(struct tc_described *p, uint16_t node, const char *type, struct tc_slice bytes,
@@ -51,8 +54,8 @@ void tc_adapter_add_json(struct tc_adapter_request *request, const char *name, s
 int tc_adapter_send(struct tc_adapter_request *request, bool is_pure);
 /* Reads a member of the answer that holds base64. TC_ESCRIPT as above. */
 int tc_adapter_take_bytes(const struct tc_adapter_request *request, const char *name, struct tc_slice *bytes);
-/* Keeps a failure of the request. Returns TC_ESCRIPT. */
-int tc_adapter_fail(const struct tc_adapter_request *request, const char *why);
+/* Keeps the failure that the answer lacks this member. Returns TC_ESCRIPT. */
+int tc_adapter_fail_expecting(const struct tc_adapter_request *request, const char *member);
 
 /* Connections whose encoding has a state, such as Go's gob or one ObjectOutputStream of Java for many objects: the
  * adapter reads and writes each direction as a whole. A frame is a message as JSON behind its length, four bytes
