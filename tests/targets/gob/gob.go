@@ -1,0 +1,1 @@
+../../../reference/adapters/gob.go
