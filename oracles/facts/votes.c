@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 #include "votes_internal.h"
@@ -13,6 +14,15 @@ static uint8_t find_column(const struct tc_votes *votes, enum tc_kind kind, enum
     if ((unsigned)kind >= TC_KIND_COUNT || (unsigned)phase >= TC_PHASE_COUNT)
         return TC_NO_COLUMN;
     return votes->column_of[kind][phase];
+}
+
+/* What findings call the row's messages. An opcode is no name for a sentence. */
+static const char *find_column_name(const struct tc_message_row *row)
+{
+    if (row->name[strspn(row->name, "0123456789")] != '\0')
+        return row->name;
+    return row->kind == TC_KIND_VOTE && row->phase != TC_PHASE_NONE ? tc_phase_name(row->phase)
+                                                                    : tc_kind_name(row->kind);
 }
 
 static void init_columns(struct tc_votes *votes, const struct tc_protocol *protocol)
@@ -26,7 +36,8 @@ static void init_columns(struct tc_votes *votes, const struct tc_protocol *proto
             continue;
         assert(votes->column_count < TC_COLUMNS_MAX);
         votes->column_of[row->kind][row->phase] = votes->column_count;
-        votes->columns[votes->column_count] = (struct column){row->kind, row->phase, row->name, row->is_signed};
+        votes->columns[votes->column_count] =
+            (struct column){row->kind, row->phase, find_column_name(row), row->is_signed};
         votes->column_count++;
     }
 }
