@@ -9,4 +9,4 @@ read_globals = {    -- of protocol files (reference/README.md)
   "adapter", "ed25519", "ecdsa", "rsa", "hmac", "endpoint", "call", "log", "from_hex", "base64", "from_base64", "sha256", "crc32",
   "from_der",
 }
-files["lua/protocol_prelude.lua"] = { globals = { "der", "from_der", "log" } }
+files["lua/protocol_prelude.lua"] = { ignore = { "121" } } -- it defines some of them

@@ -50,7 +50,9 @@ end
 local function rebind(m, c)
   local context = sha256(m.version .. seconds(m) .. m.from .. m.to .. m.channel)
   local goes, came = c:export("orderer v3 authentication label", context, 32)
-  if m.from ~= c.node + 1 then error(("replica %d is the consenter %d: expected the IDs 1 to n, in this order"):format(c.node, m.from), 0) end
+  if m.from ~= c.node + 1 then
+    error(("replica %d is the consenter %d: expected the IDs 1 to n, in this order"):format(c.node, m.from), 0)
+  end
   channel = channel or m.channel
   if m.channel ~= channel then error(("the orderers serve the channels %s and %s: expected one"):format(channel, m.channel), 0) end
   if m.binding == came then m.binding = goes end
@@ -76,7 +78,9 @@ local function seek(c)
       channel_header = message("ChannelHeader", {
         type = SEEK_INFO, timestamp = message("Time", { seconds = c.time }), channel_id = channel, tls_cert_hash = sha256(certificate),
       }),
-      signature_header = message("SignatureHeader", { creator = message("Identity", { mspid = c.organisation, certificate = c.public_key }) }),
+      signature_header = message("SignatureHeader", {
+        creator = message("Identity", { mspid = c.organisation, certificate = c.public_key }),
+      }),
     }),
     data = encode(message("SeekInfo", { start = start, stop = at(math.maxinteger) })),
   }))
@@ -85,7 +89,9 @@ end
 
 -- A block without its signatures is what was proposed.
 local function delivered(m, c)
-  if not m.block and m.status == FORBIDDEN then error(("the orderer refuses a reader of %s: is that its MSP ID?"):format(c.organisation), 0) end
+  if not m.block and m.status == FORBIDDEN then
+    error(("the orderer refuses a reader of %s: is that its MSP ID?"):format(c.organisation), 0)
+  end
   local header = m.block and m.block.header
   if not header or header.number == 0 then return end
   local metadata = decode("BlockMetadata", encode(m.block.metadata))
@@ -121,7 +127,9 @@ return protocol "fabric" {
       signer = "signature.signer", vote_for = commit_for, sign = ecdsa("P-256", { over = committed, into = "signature.value" }),
     }),
     ViewChange     = view_change { view = "next_view" },
-    SignedViewData = view_change { view = next_view, signer = "signer", sign = ecdsa("P-256", { over = "raw_view_data", into = "signature" }) },
+    SignedViewData = view_change {
+      view = next_view, signer = "signer", sign = ecdsa("P-256", { over = "raw_view_data", into = "signature" }),
+    },
     NewView        = new_view { view = function(m) return next_view(m.signed_view_data[1]) end },
     HeartBeat      = other { view = "view", sequence = "seq" },
     StateTransferRequest  = sync {},

@@ -1,7 +1,7 @@
-/* Connects libcurl's multi interface to the event loop. libcurl requests sockets and a timeout, and is called when one
- * of them is ready. One timerfd serves libcurl's timeout and the beginnings of rounds. */
+/* Asks the nodes in rounds, with libcurl. */
 #define _GNU_SOURCE
 #include "follow.h"
+#include "transfers.h"
 
 #include "reference/protocol/transport.h"
 
@@ -10,13 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
 #define ANSWER_TIMEOUT_MS  3000L
 #define CONNECT_TIMEOUT_MS 1000L
-#define MILLISECOND_NS     UINT64_C(1000000)
 #define URL_MAX            512
 #define SILENT_NS          UINT64_C(1000000000)
 #define SLOW_NS            UINT64_C(5000000) /* if parsing an answer takes longer than this, */
@@ -45,54 +43,16 @@ struct node {
     char unanswered[CURL_ERROR_SIZE]; /* why the last question failed; "": it was answered */
 };
 
-/* A socket of libcurl. Freed after libcurl has released it. */
-struct watched {
-    struct tc_loop_watch watch;
-    struct tc_follow *follow;
-    struct watched *next;
-    curl_socket_t fd;
-    bool is_dead;
-};
-
 struct tc_follow {
     struct tc_follow_config config;
     struct tc_follow_sink sink;
-    struct tc_loop *loop;
-    CURLM *multi;
+    struct tc_transfers *transfers;
+    CURLM *multi; /* of `transfers` */
     struct curl_slist *grpc_headers;
-    struct tc_loop_watch timer_watch;
-    int timer_fd;
-    uint64_t curl_ns; /* libcurl's timeout; TC_NEVER_NS: none */
-    struct watched *sockets;
     struct node *nodes;
     uint32_t count;
     bool is_ending;
 };
-
-/* ---- the timer ---- */
-
-static void arm_timer(struct tc_follow *f)
-{
-    uint64_t at_ns = f->curl_ns;
-    for (uint32_t i = 0; i < f->count; i++)
-        if (!f->nodes[i].is_asking && f->nodes[i].next_ns < at_ns)
-            at_ns = f->nodes[i].next_ns;
-    struct itimerspec when = {0};
-    if (at_ns != TC_NEVER_NS) {
-        at_ns = at_ns ? at_ns : 1; /* 0 would disarm the timer */
-        when.it_value.tv_sec = (time_t)(at_ns / 1000000000u);
-        when.it_value.tv_nsec = (long)(at_ns % 1000000000u);
-    }
-    timerfd_settime(f->timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
-}
-
-/* Called from inside libcurl, which must not be called back here: a timeout of 0 waits for the timer, too. */
-static int set_curl_timer(CURLM *multi, long timeout_ms, void *self)
-{
-    struct tc_follow *f = self;
-    f->curl_ns = timeout_ms < 0 ? TC_NEVER_NS : tc_loop_clock_ns() + (uint64_t)timeout_ms * MILLISECOND_NS;
-    return 0;
-}
 
 /* ---- questions and answers ---- */
 
@@ -315,9 +275,19 @@ static void handle_end(struct node *node, CURLcode code)
         send_question(node);
 }
 
-/* Handles finished transfers, then starts the rounds that are due. Must not be called from inside libcurl. */
-static void run_transfers(struct tc_follow *f)
+static void arm_timer(struct tc_follow *f)
 {
+    uint64_t at_ns = TC_NEVER_NS;
+    for (uint32_t i = 0; i < f->count; i++)
+        if (!f->nodes[i].is_asking && f->nodes[i].next_ns < at_ns)
+            at_ns = f->nodes[i].next_ns;
+    tc_transfers_wake_at(f->transfers, at_ns);
+}
+
+/* Handles finished transfers, then starts the rounds that are due. Must not be called from inside libcurl. */
+static void run_transfers(void *self)
+{
+    struct tc_follow *f = self;
     CURLMsg *message;
     int left;
     while ((message = curl_multi_info_read(f->multi, &left))) {
@@ -339,87 +309,6 @@ static void run_transfers(struct tc_follow *f)
         if (!f->nodes[i].is_asking && f->nodes[i].next_ns <= now_ns)
             send_question(&f->nodes[i]);
     arm_timer(f);
-}
-
-/* ---- sockets ---- */
-
-static void free_dead_sockets(struct tc_follow *f)
-{
-    for (struct watched **at = &f->sockets; *at;) {
-        struct watched *socket = *at;
-        if (!socket->is_dead) {
-            at = &socket->next;
-            continue;
-        }
-        *at = socket->next;
-        free(socket);
-    }
-}
-
-static void run_socket(struct tc_follow *f, curl_socket_t fd, int what)
-{
-    int running;
-    curl_multi_socket_action(f->multi, fd, what, &running);
-    free_dead_sockets(f);
-    run_transfers(f);
-}
-
-static void handle_socket(void *self, uint32_t events)
-{
-    struct watched *socket = self;
-    const int what = (events & (EPOLLIN | EPOLLHUP) ? CURL_CSELECT_IN : 0) |
-                     (events & EPOLLOUT ? CURL_CSELECT_OUT : 0) | (events & EPOLLERR ? CURL_CSELECT_ERR : 0);
-    run_socket(socket->follow, socket->fd, what);
-}
-
-static void handle_timer(void *self, uint32_t events)
-{
-    struct tc_follow *f = self;
-    uint64_t ignored;
-    if (read(f->timer_fd, &ignored, sizeof ignored) < 0)
-        return;
-    if (f->curl_ns <= tc_loop_clock_ns()) {
-        f->curl_ns = TC_NEVER_NS;
-        run_socket(f, CURL_SOCKET_TIMEOUT, 0);
-    } else {
-        run_transfers(f);
-    }
-}
-
-static struct watched *add_socket(struct tc_follow *f, curl_socket_t fd)
-{
-    struct watched *socket = calloc(1, sizeof *socket);
-    if (!socket)
-        return NULL;
-    socket->follow = f;
-    socket->fd = fd;
-    socket->next = f->sockets;
-    f->sockets = socket;
-    curl_multi_assign(f->multi, fd, socket);
-    return socket;
-}
-
-/* Starts, changes or stops watching a socket for libcurl. If it cannot be watched, its transfer times out. */
-static int update_socket(CURL *easy, curl_socket_t fd, int what, void *self, void *of_socket)
-{
-    struct tc_follow *f = self;
-    struct watched *socket = of_socket;
-    if (what == CURL_POLL_REMOVE) {
-        if (socket) {
-            tc_loop_remove(f->loop, &socket->watch);
-            socket->is_dead = true; /* not freed here, because its own callback may be running */
-            curl_multi_assign(f->multi, fd, NULL);
-        }
-        return 0;
-    }
-    const uint32_t events = (what & CURL_POLL_IN ? EPOLLIN : 0) | (what & CURL_POLL_OUT ? EPOLLOUT : 0);
-    if (!socket && !(socket = add_socket(f, fd)))
-        return 0;
-    if (tc_loop_watching(&socket->watch))
-        tc_loop_mod(f->loop, &socket->watch, events);
-    else
-        tc_loop_add(f->loop, &socket->watch, fd, events, handle_socket, socket);
-    return 0;
 }
 
 /* ---- opening ---- */
@@ -519,20 +408,6 @@ static int open_node(struct tc_follow *f, uint16_t number, const char *address, 
     return set ? 0 : tc_error_set(err, TC_EIO, "libcurl lacks an option that is needed to ask nodes");
 }
 
-static int open_curl(struct tc_follow *f, struct tc_error *err)
-{
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !(f->multi = curl_multi_init()))
-        return tc_error_set(err, TC_EMEMORY, "no memory to ask nodes");
-    f->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-    if (f->timer_fd < 0 || tc_loop_add(f->loop, &f->timer_watch, f->timer_fd, EPOLLIN, handle_timer, f))
-        return tc_error_set(err, TC_EIO, "no timer to ask nodes");
-    bool set = curl_multi_setopt(f->multi, CURLMOPT_SOCKETFUNCTION, update_socket) == CURLM_OK;
-    set &= curl_multi_setopt(f->multi, CURLMOPT_SOCKETDATA, f) == CURLM_OK;
-    set &= curl_multi_setopt(f->multi, CURLMOPT_TIMERFUNCTION, set_curl_timer) == CURLM_OK;
-    set &= curl_multi_setopt(f->multi, CURLMOPT_TIMERDATA, f) == CURLM_OK;
-    return set ? 0 : tc_error_set(err, TC_EIO, "libcurl lacks an option that is needed to ask nodes");
-}
-
 int tc_follow_open(const struct tc_follow_config *config, struct tc_loop *loop, const struct tc_follow_sink *sink,
                    struct tc_follow **out, struct tc_error *err)
 {
@@ -540,7 +415,7 @@ int tc_follow_open(const struct tc_follow_config *config, struct tc_loop *loop, 
     struct tc_follow *f = calloc(1, sizeof *f);
     if (!f)
         return tc_error_set(err, TC_EMEMORY, "no memory to ask nodes");
-    *f = (struct tc_follow){.config = *config, .sink = *sink, .loop = loop, .timer_fd = -1, .curl_ns = TC_NEVER_NS};
+    *f = (struct tc_follow){.config = *config, .sink = *sink};
     int rc = 0;
     f->nodes = calloc(config->env->cluster->n, sizeof *f->nodes);
     if (!f->nodes)
@@ -552,7 +427,7 @@ int tc_follow_open(const struct tc_follow_config *config, struct tc_loop *loop, 
         const char *address = config->address(config->address_self, i);
         if (!address || !*address)
             continue;
-        rc = f->multi ? 0 : open_curl(f, err);
+        rc = f->transfers ? 0 : tc_transfers_open(loop, run_transfers, f, &f->transfers, &f->multi, err);
         if (rc == 0)
             rc = open_node(f, i, address, err);
     }
@@ -621,19 +496,7 @@ void tc_follow_free(struct tc_follow *f)
         tc_bytes_free(&node->body);
         tc_bytes_free(&node->request);
     }
-    if (f->multi) {
-        curl_multi_cleanup(f->multi);
-        curl_global_cleanup();
-    }
-    while (f->sockets) { /* connections that libcurl kept open for reuse */
-        struct watched *socket = f->sockets;
-        f->sockets = socket->next;
-        tc_loop_remove(f->loop, &socket->watch);
-        free(socket);
-    }
-    tc_loop_remove(f->loop, &f->timer_watch);
-    if (f->timer_fd >= 0)
-        close(f->timer_fd);
+    tc_transfers_free(f->transfers);
     curl_slist_free_all(f->grpc_headers);
     free(f->nodes);
     free(f);

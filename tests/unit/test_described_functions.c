@@ -39,7 +39,7 @@ static struct tc_slice make_frame(const char *digits)
     uint8_t digest[TC_HASH_MAX];
     const struct tc_slice frame = read_hex(digits);
     assert_int_equal(tc_hash("sha1", (struct tc_slice){frame.data + 3, frame.len - 3}, digest), 20);
-    ((uint8_t *)(uintptr_t)frame.data)[2] = digest[0];
+    ((uint8_t *)(uintptr_t)frame.data)[2] = digest[0]; /* NOLINT(performance-no-int-to-ptr) */
     return frame;
 }
 
