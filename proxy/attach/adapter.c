@@ -21,12 +21,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define START_NS       UINT64_C(60000000000) /* for its first answer: it may be compiled first */
-#define LINE_BYTES_MAX (3 * (size_t)TC_LARGE_FRAME_MAX)
-#define READ_BYTES     65536
-#define KEPT           1024 /* answers */
-#define KEPT_BYTES_MAX ((size_t)64 << 20)
-#define SHOWN_MAX      160
+#define START_NS         UINT64_C(60000000000) /* for its first answer: it may be compiled first */
+#define LINE_BYTES_MAX   (3 * (size_t)TC_LARGE_FRAME_MAX)
+#define READ_BYTES       65536
+#define BANNER_BYTES_MAX 65536
+#define KEPT             1024 /* answers */
+#define KEPT_BYTES_MAX   ((size_t)64 << 20)
+#define SHOWN_MAX        160
 
 /* A message is decoded for each of its receivers, and again when an oracle looks at it. */
 struct kept {
@@ -36,7 +37,8 @@ struct kept {
 struct tc_adapter_process {
     struct tc_described *protocol;
     pid_t pid;
-    int in_fd, out_fd; /* its standard input and output */
+    int in_fd, out_fd, log_fd; /* its standard input, output and error */
+    size_t banner_left;        /* bytes of other lines that may still come before its first answer */
     uint64_t deadline_ns;
     pthread_mutex_t lock; /* of everything below */
     struct tc_bytes line;
@@ -67,6 +69,19 @@ static int refuse_output(struct tc_adapter_process *a, const char *expected)
                         (const char *)a->line.data);
 }
 
+/* Runtimes and build tools print banners and warnings before the program runs. Such lines go to its log. */
+static void skip_banner(struct tc_adapter_process *a)
+{
+    while (a->line.len > 0 && a->line.data[0] != '{') {
+        const uint8_t *end = memchr(a->line.data, '\n', a->line.len);
+        const size_t len = end ? (size_t)(end - a->line.data) + 1 : 0;
+        if (len == 0 || len > a->banner_left || write(a->log_fd, a->line.data, len) < 0)
+            return;
+        a->banner_left -= len;
+        tc_bytes_drop(&a->line, len);
+    }
+}
+
 /* 1: the line is complete. After anything but one object, later answers might belong to other requests. */
 static int read_some(struct tc_adapter_process *a, bool is_asked)
 {
@@ -79,8 +94,11 @@ static int read_some(struct tc_adapter_process *a, bool is_asked)
     if (count <= 0)
         return tc_error_set(&a->ended, TC_EIO, "it has ended, or closed its output");
     a->line.len += (size_t)count;
-    const uint8_t *end = memchr(to, '\n', (size_t)count);
-    if (end && (!is_asked || end != to + count - 1 || a->line.data[0] != '{'))
+    if (a->banner_left > 0)
+        skip_banner(a);
+    const size_t fresh = (size_t)count < a->line.len ? (size_t)count : a->line.len;
+    const uint8_t *stop = a->line.data + a->line.len, *end = memchr(stop - fresh, '\n', fresh);
+    if (end && (!is_asked || end + 1 != stop || a->line.data[0] != '{'))
         return refuse_output(a, "one JSON object for each request, and nothing else,");
     a->line.len -= end != NULL;
     return end != NULL;
@@ -154,7 +172,7 @@ static int ask(void *self, struct tc_slice request, bool is_pure, struct tc_aren
 
 /* ---- the process ---- */
 
-static _Noreturn void become_adapter(const char *command, const char *directory, const char *log, int in_fd, int out_fd)
+static _Noreturn void become_adapter(const char *command, const char *directory, int in_fd, int out_fd, int log_fd)
 {
     sigset_t none;
     sigemptyset(&none);
@@ -162,9 +180,7 @@ static _Noreturn void become_adapter(const char *command, const char *directory,
     (void)signal(SIGPIPE, SIG_DFL);
     setpgid(0, 0); /* an interrupt at the terminal is for turncoat, which still judges */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    const int log_fd = log ? open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644) : -1;
-    if (log_fd >= 0)
-        dup2(log_fd, STDERR_FILENO);
+    dup2(log_fd, STDERR_FILENO);
     if (dup2(in_fd, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 && chdir(directory) == 0)
         execl("/bin/sh", "sh", "-c", command, (char *)NULL);
     perror(directory);
@@ -178,10 +194,12 @@ static int spawn(struct tc_adapter_process *a, const struct tc_cluster_spec *spe
     int in[2] = {-1, -1}, out[2] = {-1, -1};
     tc_run_resolve_path(spec->path, spec->adapter.directory[0] ? spec->adapter.directory : ".", directory);
     (void)signal(SIGPIPE, SIG_IGN);
-    a->pid = pipe2(in, O_CLOEXEC) == 0 && pipe2(out, O_CLOEXEC) == 0 ? fork() : -1;
+    a->log_fd =
+        log ? open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644) : fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+    a->pid = a->log_fd >= 0 && pipe2(in, O_CLOEXEC) == 0 && pipe2(out, O_CLOEXEC) == 0 ? fork() : -1;
     const int cause = errno;
     if (a->pid == 0)
-        become_adapter(spec->adapter.start, directory, log, in[0], out[1]);
+        become_adapter(spec->adapter.start, directory, in[0], out[1], a->log_fd);
     close(in[0]);
     close(out[1]);
     a->in_fd = in[1];
@@ -215,7 +233,9 @@ static int greet(struct tc_adapter_process *a, uint32_t replicas)
 {
     char request[64];
     const int len = snprintf(request, sizeof request, "{\"op\":\"start\",\"replicas\":%u}", replicas);
+    a->banner_left = BANNER_BYTES_MAX;
     int rc = exchange(a, (struct tc_slice){(const uint8_t *)request, (size_t)len}, START_NS);
+    a->banner_left = 0;
     if (rc != 0)
         return rc;
     json_t *answer = json_loadb((const char *)a->line.data, a->line.len, 0, NULL);
@@ -261,6 +281,7 @@ void tc_adapter_stop(struct tc_adapter_process *adapter)
     adapter->protocol->adapter = (struct tc_adapter){0};
     close(adapter->in_fd);
     close(adapter->out_fd);
+    close(adapter->log_fd);
     if (adapter->pid > 0) {
         kill(-adapter->pid, SIGKILL);
         waitpid(adapter->pid, NULL, 0);

@@ -240,12 +240,13 @@ static void a_forged_message_that_is_refused_harms_no_other(void **state)
 
 /* ---- the process ---- */
 
+/* The script runs after two lines of a banner and the first answer. */
 static struct tc_adapter_process *start(struct tc_described *p, const char *script, uint64_t deadline_ms)
 {
     static struct tc_cluster_spec spec = {.path = "/cluster.lua", .cluster.n = 4};
     struct tc_adapter_process *process = NULL;
     struct tc_error err = {0};
-    snprintf(spec.adapter.start, sizeof spec.adapter.start, "read -r line; echo '{}'; %s", script);
+    snprintf(spec.adapter.start, sizeof spec.adapter.start, "echo; read -r line; printf '\\n{}\\n'; %s", script);
     spec.adapter.deadline_ns = deadline_ms * 1000000;
     if (tc_adapter_start(&spec, &p->base, NULL, &process, &err) != 0)
         fail_msg("%s", err.text);
