@@ -51,8 +51,7 @@ struct tc_adapter_process {
 
 static int write_some(struct tc_adapter_process *a, struct tc_slice request, size_t *written)
 {
-    const struct iovec parts[2] = {{(void *)(uintptr_t)(request.data + *written), request.len - *written},
-                                   {(char[]){'\n'}, 1}};
+    const struct iovec parts[2] = {{(uint8_t *)request.data + *written, request.len - *written}, {(char[]){'\n'}, 1}};
     const ssize_t count = writev(a->in_fd, parts, 2);
     if (count < 0 && errno != EAGAIN && errno != EINTR)
         return tc_error_set(&a->ended, TC_EIO, "it has ended, or closed its input");
