@@ -69,7 +69,7 @@ end
 function log(pattern, read, options)
   if type(pattern) == "function" then return { made = "log", read = pattern } end
   if type(pattern) ~= "string" or type(read) ~= "function" then return { made = "log" } end
-  local lines = type(options) == "table" and options.lines or select(2, pattern:gsub("\n", "")) + 1
+  local lines = type(options) == "table" and options.lines or 1
   if math.type(lines) ~= "integer" or lines < 1 or lines > LINES_MAX then return { made = "log" } end
   local windows = {}
   local function match(line, c)

@@ -188,7 +188,7 @@ static bool find_body(lua_State *L, int value, struct tc_fields *body)
 }
 
 /* A written value may have any size, so the neutral parts must be decoded again. */
-static void mark_changed(struct tc_decoded *decoded)
+void tc_lua_mark_changed(struct tc_decoded *decoded)
 {
     decoded->changed = decoded->dirty = true;
     decoded->fresh = false;
@@ -206,7 +206,7 @@ void tc_lua_set_field(lua_State *L, struct tc_fields fields, struct tc_decoded *
     read_field_value(L, fields, name, value, &stored);
     if (stored.type == TC_FIELD_BYTES)
         tc_sandbox_charge(L, stored.bytes.len / 8);
-    mark_changed(decoded);
+    tc_lua_mark_changed(decoded);
     int rc = tc_fields_set(fields, name, index, &stored, &decoded->arena);
     /* The first message of a list: only now is it known whether the list contains envelopes or bodies. */
     if (rc == TC_EUSAGE && luaL_testudata(L, value, TC_META_MESSAGE) && find_body(L, value, &stored.message))
@@ -235,7 +235,7 @@ void tc_lua_set_whole(lua_State *L, struct tc_fields fields, struct tc_decoded *
         if (rc)
             luaL_error(L, "field '%s': %s", name, tc_error_text(rc));
     }
-    mark_changed(decoded);
+    tc_lua_mark_changed(decoded);
     for (size_t i = 0; i < count; i++) {
         lua_rawgeti(L, value, (lua_Integer)i + 1);
         tc_lua_set_field(L, fields, decoded, name, i, lua_gettop(L));
@@ -317,7 +317,7 @@ static int list_remove(lua_State *L)
     int rc = tc_fields_remove(handle->fields, handle->name, (size_t)at - 1);
     if (rc)
         return luaL_error(L, "field '%s': %s", handle->name, tc_error_text(rc));
-    mark_changed(handle->decoded);
+    tc_lua_mark_changed(handle->decoded);
     return 0;
 }
 
@@ -330,7 +330,7 @@ static int list_insert(lua_State *L)
     lua_Integer at = lua_gettop(L) >= 3 ? luaL_checkinteger(L, 2) : (lua_Integer)count + 1;
     luaL_argcheck(L, at >= 1 && at <= (lua_Integer)count + 1, 2, "position out of bounds");
     tc_sandbox_charge(L, count + 1);
-    mark_changed(handle->decoded);
+    tc_lua_mark_changed(handle->decoded);
     if ((size_t)at <= count) {
         int rc =
             tc_fields_duplicate(handle->fields, handle->name, (size_t)at - 1, (size_t)at - 1, &handle->decoded->arena);

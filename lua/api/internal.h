@@ -191,6 +191,8 @@ void tc_lua_set_field(lua_State *L, struct tc_fields fields, struct tc_decoded *
 /* The same for a whole field: a repeated one takes a table { value, … }, which may be empty and replaces all its
  * elements. */
 void tc_lua_set_whole(lua_State *L, struct tc_fields fields, struct tc_decoded *decoded, const char *name, int value);
+/* Call it before fields of the message are set. */
+void tc_lua_mark_changed(struct tc_decoded *decoded);
 
 /* The value of m.slot: for proposals and votes one number for each decision (view and sequence), whatever their type;
  * otherwise the statement's own conflict key. 0: none. */

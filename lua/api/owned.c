@@ -342,6 +342,20 @@ static void set_message_value(lua_State *L, const struct tc_statement *s, struct
     tc_lua_set_whole(L, s->fields, decoded, role ? role : "value", index);
 }
 
+/* Sets a view or sequence number that is none of the body's own fields. False: no field has it. */
+static bool set_outer_place(lua_State *L, struct tc_decoded *decoded, const char *name, int index)
+{
+    const struct tc_protocol *p = tc_script_of(L)->protocol;
+    const bool is_view = strcmp(name, "view") == 0;
+    if (!p->set_place || (!is_view && strcmp(name, "sequence") != 0) || !lua_isinteger(L, index))
+        return false;
+    tc_lua_mark_changed(decoded);
+    const int rc = p->set_place(p, &decoded->message, is_view, (uint64_t)lua_tointeger(L, index), &decoded->arena);
+    if (rc != 0 && rc != TC_ENOT_FOUND)
+        luaL_error(L, "field '%s': %s", name, tc_lua_error_text(rc));
+    return rc == 0;
+}
+
 /* Sets every key of the table at `table` in the body of the decoded message, in the order of keys. */
 static void set_fields(lua_State *L, struct tc_decoded *decoded, int table)
 {
@@ -362,7 +376,7 @@ static void set_fields(lua_State *L, struct tc_decoded *decoded, int table)
         const char *role = find_role_field(script->protocol, s->type, name);
         if (strcmp(name, "value") == 0)
             set_message_value(L, s, decoded, role, lua_gettop(L));
-        else
+        else if (role || !set_outer_place(L, decoded, name, lua_gettop(L)))
             tc_lua_set_whole(L, s->fields, decoded, role ? role : name, lua_gettop(L));
         lua_pop(L, 2);
     }

@@ -4,7 +4,9 @@
 
 #include "nodes.h"
 #include "proxy/base/random.h"
+#include "proxy/live/live.h"
 #include "proxy/net/loop.h"
+#include "proxy/warp/warp.h"
 #include "proxy/wire/described/described.h"
 
 #include <errno.h>
@@ -125,6 +127,7 @@ static int exchange(struct tc_adapter_process *a, struct tc_slice request, uint6
             rc = tc_error_set(&a->ended, TC_EIO, "no answer within %g s (is its output flushed after each line?)",
                               (double)limit_ns / 1e9);
     }
+    tc_live_note_progress(); /* one step may have thousands of requests */
     return rc < 0 ? rc : 0;
 }
 
@@ -174,6 +177,7 @@ static int ask(void *self, struct tc_slice request, bool is_pure, struct tc_aren
 static _Noreturn void become_adapter(const char *command, const char *directory, int in_fd, int out_fd, int log_fd)
 {
     sigset_t none;
+    tc_warp_take_environment();
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     (void)signal(SIGPIPE, SIG_DFL);

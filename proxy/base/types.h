@@ -103,6 +103,7 @@ struct tc_statement {
     struct tc_slice body;      /* the bytes a signature covers, without the domain prefix */
     struct tc_slice signature; /* empty if unsigned */
     struct tc_fields fields;   /* decoded body */
+    const void *parts;         /* as tc_message.parts; valid as long as `fields` */
 };
 
 /* One frame between two nodes. Borrowed from the arena that it was decoded into. */

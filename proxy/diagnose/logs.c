@@ -140,7 +140,7 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
         snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.480s", p->decided_error.text);
         return text;
     }
-    for (uint32_t node = 0; node < checks->session->cluster.n; node++) {
+    for (uint32_t node = 0; node < checks->session->cluster.n && node < TC_REPLICAS_MAX; node++) {
         if (p && tc_nodeset_has(&checks->unread, node) && tc_nodeset_has(&u->deciders, node) &&
             tc_nodeset_count(&checks->unread) == checks->session->cluster.n && !tc_run_can_query(checks)) {
             snprintf(text, TC_UNREAD_SIZE,

@@ -254,6 +254,8 @@ void tc_engine_transport_send(struct tc_engine *e, uint32_t conn, struct tc_pair
             note->text =
                 status == TC_ENOT_FOUND
                     ? "a message that is too long to decode can be forwarded once, and not be changed: nothing was sent"
+                : e->config.transport.class->refusal
+                    ? e->config.transport.class->refusal
                     : "a connection carries requests from its dialler, and one answer to each: nothing was sent";
         }
         show_plaintext(e, conn, frame, false);

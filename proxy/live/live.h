@@ -204,4 +204,7 @@ void tc_live_stats(const struct tc_live *live, struct tc_live_stats *out);
 /* Closes every socket. Does not touch the engine or the supervisor. Safe on NULL. */
 void tc_live_free(struct tc_live *live);
 
+/* Restarts the watchdog's limit for the current step, after a wait that has a deadline of its own. Any thread. */
+void tc_live_note_progress(void);
+
 #endif

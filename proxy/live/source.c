@@ -173,7 +173,7 @@ static void handle_line(struct tc_live_stream *stream, struct tc_slice line)
         tc_live_panic_read(source, line);
     if (log && result >= 0)
         log->log.is_replaced = true;
-    if (result == TC_LINE_FETCHED)
+    if (result == TC_LINE_FETCHED || result == TC_ESCRIPT) /* a line that was not read may be a decision */
         tc_live_dedup_gap(live, source->node);
     if (source->log.is_shared || (result != 0 && !parse_full_disk(source, line, &observation))) {
         live->stats.lines_ignored++;

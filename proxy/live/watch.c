@@ -23,6 +23,13 @@ struct tc_live_watch {
     bool ending; /* under lock */
 };
 
+static _Atomic uint64_t progress_ns; /* of the latest tc_live_note_progress */
+
+void tc_live_note_progress(void)
+{
+    atomic_store_explicit(&progress_ns, tc_loop_clock_ns(), memory_order_relaxed);
+}
+
 void tc_live_watch_begin(struct tc_live_watch *watch, uint64_t now_ns)
 {
     if (watch)
@@ -46,8 +53,9 @@ static void *run_watchdog(void *self)
         const struct timespec until = {(time_t)(at_ns / UINT64_C(1000000000)), (long)(at_ns % UINT64_C(1000000000))};
         pthread_cond_timedwait(&watch->wake, &watch->lock, &until);
         const uint64_t began_ns = atomic_load_explicit(&watch->began_ns, memory_order_relaxed);
-        const uint64_t now_ns = tc_loop_clock_ns();
-        if (has_reported || watch->ending || began_ns == 0 || now_ns < began_ns || now_ns - began_ns < watch->limit_ns)
+        const uint64_t noted_ns = atomic_load_explicit(&progress_ns, memory_order_relaxed);
+        const uint64_t since_ns = noted_ns > began_ns ? noted_ns : began_ns, now_ns = tc_loop_clock_ns();
+        if (has_reported || watch->ending || began_ns == 0 || now_ns < since_ns || now_ns - since_ns < watch->limit_ns)
             continue;
         has_reported = true;
         pthread_mutex_unlock(&watch->lock);

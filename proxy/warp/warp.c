@@ -75,9 +75,14 @@ void tc_warp_set_poll(uint64_t poll_ns)
     tc_warp.shared->record.poll_ns = poll_ns;
 }
 
-void tc_warp_start_node(uint16_t node)
+void tc_warp_take_environment(void)
 {
     environ = nodes_environment ? nodes_environment : environ;
+}
+
+void tc_warp_start_node(uint16_t node)
+{
+    tc_warp_take_environment();
     command(COMMAND_START_NODE, node);
 }
 

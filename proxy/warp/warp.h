@@ -43,6 +43,10 @@ void tc_warp_record_file(const char *path, bool is_program);
  * the nodes' environment. */
 void tc_warp_start_node(uint16_t node);
 
+/* Gives the calling process the nodes' environment, which in a replay has the recording's shape. Else it does nothing.
+ */
+void tc_warp_take_environment(void);
+
 /* Names a directory that is removed with its contents at the end, however the run ends. A later call replaces it. */
 void tc_warp_set_scratch(const char *path);
 

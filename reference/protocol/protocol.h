@@ -249,6 +249,12 @@ struct tc_protocol {
     int (*vote_for)(const struct tc_protocol *self, const struct tc_message *vote, const struct tc_message *proposal,
                     struct tc_arena *arena, struct tc_message *out);
 
+    /* Writes the view, or the sequence number, into the decoded fields of m, where its row has no view_field or
+     * sequence_field since that stands deeper or outside the body. TC_ENOT_FOUND: no field has it; other errors as
+     * tc_fields_set. NULL: the rows name all such fields. */
+    int (*set_place)(const struct tc_protocol *self, const struct tc_message *m, bool is_view, uint64_t number,
+                     struct tc_arena *arena);
+
     /* m as a message of another type, `row` of the table, with the same body and signature: a receiver that accepts it
      * does not check that the signature covers the type. TC_EUNSUPPORTED: the types have different fields. NULL: as if
      * always. */

@@ -78,6 +78,7 @@ struct tc_transport; /* opaque, per class */
 
 struct tc_transport_class {
     const char *name;
+    const char *refusal; /* what TC_EUNSUPPORTED of `send` means, for the user; NULL: an answer without a call */
     /* Copies the configuration. NULL: out of memory. */
     struct tc_transport *(*create)(const struct tc_transport_config *config);
     /* Both sides are connected: the handshakes begin. Errors as `receive`. */

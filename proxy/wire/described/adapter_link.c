@@ -237,6 +237,8 @@ static void destroy(struct tc_transport *t)
 }
 
 const struct tc_transport_class tc_adapter_transport = {.name = "adapter",
+                                                        .refusal =
+                                                            "the adapter did not write a message: nothing was sent",
                                                         .create = create,
                                                         .start = start,
                                                         .receive = receive,

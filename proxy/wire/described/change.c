@@ -5,6 +5,7 @@
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -69,6 +70,27 @@ int tc_described_encode(const struct tc_protocol *self, const struct tc_message 
     return tc_parts_write(p, &parts, arena, frame);
 }
 
+int tc_described_set_place(const struct tc_protocol *self, const struct tc_message *m, bool is_view, uint64_t number,
+                           struct tc_arena *arena)
+{
+    const struct tc_described *p = tc_described_of(self);
+    const struct tc_statement *s = m->statements;
+    const struct tc_saying *says = s->type > 0 ? &p->description->says[s->type - 1] : NULL;
+    const struct tc_term *term = !says ? NULL : is_view ? &says->view : &says->sequence;
+    struct tc_field_value value;
+    char digits[24];
+    if (!term || term->kind != TC_TERM_PATH || tc_path_get(&term->path, m->parts, s->fields, &value) != 0)
+        return TC_ENOT_FOUND;
+    value = (struct tc_field_value){.type = value.type, .uint_value = number, .int_value = (int64_t)number};
+    if (value.type == TC_FIELD_STRING) {
+        const int len = snprintf(digits, sizeof digits, "%" PRIu64, number);
+        value.bytes = tc_arena_copy(arena, (struct tc_slice){(const uint8_t *)digits, (size_t)len});
+        if (!value.bytes.data)
+            return TC_ELIMIT;
+    }
+    return tc_path_set(&term->path, m->parts, s->fields, &value, arena);
+}
+
 /* ---- signatures ---- */
 
 bool tc_described_is_signed(const struct tc_description *d, const struct tc_statement *s)
@@ -95,8 +117,11 @@ static int find_signed_bytes(struct tc_described *p, const struct tc_protocol_en
     *bytes = s->body;
     if (says->signing.over.kind != TC_TERM_FUNCTION)
         return 0;
-    const struct tc_scope scope = {
-        .env = env, .message = s->fields, .bytes = s->body, .is_forged = true, .node = s->signer};
+    struct tc_scope scope = s->parts ? tc_parts_scope(s->parts, s->fields) : (struct tc_scope){.message = s->fields};
+    scope.env = env;
+    scope.bytes = s->body;
+    scope.is_forged = true;
+    scope.node = s->signer;
     const int rc = tc_described_ask(p, says->signing.over.function, &scope, arena, &answer);
     *bytes = answer.bytes;
     return rc != 0 ? rc : answer.kind == TC_ANSWER_BYTES ? 0 : TC_EKEY; /* not known yet: as without a key */

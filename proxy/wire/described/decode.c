@@ -124,6 +124,7 @@ static int add_statement(struct builder *b, uint32_t row, const struct tc_saying
     s->kind = d->rows[row].kind;
     s->phase = d->rows[row].phase;
     s->fields = message;
+    s->parts = b->parts;
     s->body = b->parts->layer_count > (d->plain != TC_PLAIN_PAYLOAD) ? b->parts->layers[b->parts->layer_count - 1].bytes
                                                                      : b->parts->payload;
     if (!says)

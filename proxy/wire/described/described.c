@@ -179,6 +179,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .verify = tc_described_verify,
         .perturb = tc_described_perturb,
         .vote_for = tc_described_vote_for,
+        .set_place = tc_described_set_place,
         .relabel = tc_described_relabel,
         .build = refuse_build,
         .certificate = refuse_certificate,

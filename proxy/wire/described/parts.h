@@ -316,6 +316,9 @@ int tc_described_vote_for(const struct tc_protocol *self, const struct tc_messag
 bool tc_described_rebind(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
                          const struct tc_exporter *exporter, struct tc_arena *arena, struct tc_slice *frame);
 
+int tc_described_set_place(const struct tc_protocol *self, const struct tc_message *m, bool is_view, uint64_t number,
+                           struct tc_arena *arena);
+
 int tc_described_relabel(const struct tc_protocol *self, const struct tc_message *m, uint32_t row,
                          struct tc_arena *arena, struct tc_message *out);
 
