@@ -40,6 +40,7 @@ struct tc_script_info {
     bool needs_keys;            /* it signs messages: the traitors' secret keys are needed */
     bool tells_kinds;           /* it tells them apart; else any one of its kinds will do */
     bool needs_second;          /* it asks for second proposals (m:perturb) */
+    bool needs_slots;           /* it is of the library, and chooses messages by their view or slot */
     bool needs_vote_for;        /* it makes votes name other proposals (m:vote_for) */
     bool needs_build;           /* it makes messages of its own (c:build, c:certificate) */
     uint32_t processes;         /* what it does to processes with its arguments: bit set of enum tc_verb */

@@ -29,6 +29,15 @@ static bool knows_fields(const struct tc_script_info *attack, const struct tc_pr
     return attack->protocol_count == 0;
 }
 
+static bool lacks_slots(const struct tc_description *d, const struct tc_script_info *attack)
+{
+    const uint32_t kinds = attack->kinds == TC_SCRIPT_KINDS_ALL ? 0 : attack->kinds & ~attack->kinds_optional;
+    if (!(kinds >> TC_KIND_VOTE & 1u))
+        return false;
+    return !tc_described_has_slots(d, TC_KIND_VOTE) ||
+           (kinds >> TC_KIND_PROPOSE & 1u && !tc_described_has_slots(d, TC_KIND_PROPOSE));
+}
+
 const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack)
 {
     static char text[64 + TC_NAME_MAX];
@@ -57,6 +66,8 @@ const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct t
         return tc_described_cannot_change(described->description);
     if (described && attack->needs_vote_for && tc_described_cannot_vote(described->description))
         return tc_described_cannot_vote(described->description);
+    if (described && attack->needs_slots && lacks_slots(described->description, attack))
+        return "`view` or `sequence` in the rows of proposals and votes";
     if (described && attack->needs_build)
         return "messages of its own making, which described protocols do not have";
     return NULL;

@@ -77,11 +77,11 @@ static void check_key(struct tc_run_checks *checks, const struct tc_message *m)
         return;
     tc_nodeset_add(&checks->keys_checked, m->from);
     if (wrong)
-        reject_cluster(
-            checks, TC_EUSAGE,
-            "replica %u: the signature of its %s does not verify: its key (or public_key) or the cluster's id "
-            "is wrong",
-            m->from, m->type);
+        reject_cluster(checks, TC_EUSAGE,
+                       "replica %u: the signature of its %s does not verify: its key (or public_key) or %s is wrong",
+                       m->from, m->type,
+                       checks->session->protocol->is_described ? "`sign` in the protocol file (over, into, as)"
+                                                               : "the cluster's id");
 }
 
 static bool has_all_keys(const struct tc_run_checks *checks)

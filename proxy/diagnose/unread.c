@@ -11,6 +11,8 @@
 #define PAYLOAD_MIN     16 /* bytes: shorter messages that do not decode are acknowledgements and the like */
 #define UNDECODED_MIN   8  /* messages */
 #define UNDECODED_SHARE 20 /* one in so many */
+#define STALLED_NS      UINT64_C(2000000000)
+#define SHOWN_BYTES     24
 
 /* The protocol, if its description has rows by which safety is judged; else NULL. */
 static const struct tc_described *find_judged(const struct tc_run_checks *checks)
@@ -54,6 +56,7 @@ static void check_message(struct tc_run_checks *checks, const struct tc_describe
     const uint32_t before = p->description->frame.before;
     const struct tc_slice front = {m->frame.data, before < m->frame.len ? before : 0};
     const size_t bucket = front.len > 0 ? tc_random_fold_bytes(1, front) % TC_UNREAD_BUCKETS : 0;
+    u->has_failed |= tc_described_failure(m) != NULL;
     if (tc_described_failure(m) && !u->why[0])
         snprintf(u->why, sizeof u->why, "a message of replica %u was forwarded unread: %s", m->from,
                  tc_described_failure(m));
@@ -134,11 +137,47 @@ const char *tc_run_unread_messages(const struct tc_run_checks *checks, char text
     return text;
 }
 
-const char *tc_run_unread_end(struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
+/* Whether a function of the frame holds bytes back, since it finds no end of their message. */
+static bool is_stalled(const struct tc_run_checks *checks, const struct tc_frame_shape *shape, uint64_t now_ns,
+                       char text[static TC_UNREAD_SIZE])
+{
+    struct tc_partial_frame held;
+    char shown[2 * SHOWN_BYTES + 1] = "";
+    if ((shape->kind != TC_FRAME_FUNCTION && shape->preamble <= 0) || !checks->session->engine ||
+        !tc_engine_oldest_partial(checks->session->engine, &held) || now_ns < held.since_ns + STALLED_NS)
+        return false;
+    for (size_t i = 0; i < held.bytes.len && i < SHOWN_BYTES; i++)
+        snprintf(shown + 2 * i, 3, "%02x", held.bytes.data[i]);
+    snprintf(text, TC_UNREAD_SIZE,
+             "the functions of `frame` find no end of a message in %zu bytes (%s%s) of replica %u, which have not "
+             "reached replica %u since %.1f s",
+             held.bytes.len, shown, held.bytes.len > SHOWN_BYTES ? "…" : "", held.from, held.to,
+             (double)held.since_ns / 1e9);
+    return true;
+}
+
+/* What a failing function or adapter has hidden or held back looks like a replica that does nothing. */
+static void excuse_failures(const struct tc_run_checks *checks, const struct tc_described *p, uint64_t now_ns)
+{
+    char text[TC_UNREAD_SIZE];
+    struct tc_judge *judge = checks->session->judge;
+    if (is_stalled(checks, &p->description->frame, now_ns, text)) {
+        tc_judge_unread(judge, text);
+        tc_judge_excuse(judge, text);
+    }
+    if (checks->reading.has_failed)
+        tc_judge_excuse(judge, checks->reading.why);
+    if (p->failure.code || p->decided_error.code)
+        tc_judge_excuse(judge, p->failure.code ? p->failure.text : p->decided_error.text);
+}
+
+const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, char text[static TC_UNREAD_SIZE])
 {
     const struct tc_described *p = tc_described_of(checks->session->protocol);
     if (checks->pass_through || !checks->session->judge)
         return NULL;
+    if (p)
+        excuse_failures(checks, p, now_ns);
     if (tc_run_unread_messages(checks, text) || (p && tc_run_described_unread(p, text)))
         tc_judge_unread(checks->session->judge, text);
     if (tc_run_unread_decisions(checks, text))

@@ -23,6 +23,7 @@ struct tc_run_unread {
     } buckets[TC_UNREAD_BUCKETS];
     uint64_t recent[TC_UNREAD_RECENT]; /* hashes of messages that did not decode */
     uint32_t recent_next;
+    bool has_failed; /* a function or the adapter, on such a message */
     /* logs.c */
     struct tc_nodeset deciders;       /* replicas of which a decision was read, with its value */
     uint64_t decided, voted;          /* 1 + the highest sequence number of decisions; of votes */
@@ -35,7 +36,7 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
 
 /* Tells the judge what was not read. Call it before tc_judge_finish, while the world is open. Returns a note for the
  * report, in `text`, or NULL. */
-const char *tc_run_unread_end(struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE]);
+const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, char text[static TC_UNREAD_SIZE]);
 
 /* Each of these returns the reason in `text`, or NULL if everything was read. */
 

@@ -198,6 +198,16 @@ void tc_engine_ends(const struct tc_engine *e, uint32_t conn, uint16_t *from, ui
 /* The error that ended the run, code 0 if none. Borrowed. */
 const struct tc_error *tc_engine_error(const struct tc_engine *e);
 
+/* Bytes that are not forwarded until the rest of their frame has come. */
+struct tc_partial_frame {
+    uint16_t from, to;
+    uint64_t since_ns;
+    struct tc_slice bytes; /* valid until the next step */
+};
+
+/* Finds the oldest of them between two replicas. False: there is none. */
+bool tc_engine_oldest_partial(const struct tc_engine *e, struct tc_partial_frame *out);
+
 const struct tc_engine_stats *tc_engine_stats(const struct tc_engine *e);
 const struct tc_faults *tc_engine_faults(const struct tc_engine *e);
 

@@ -50,6 +50,7 @@ struct tc_lane {
     bool was_held;       /* a message on hold was released or dropped, and the lane is not updated yet */
     uint8_t *in;         /* buffered bytes, which wait for the far side to connect or for the rest of their frame */
     size_t in_len, in_size;
+    uint64_t partial_ns;           /* when the incomplete frame in `in` began */
     size_t queued;                 /* bytes in the world's queue, as last reported */
     size_t held;                   /* bytes of messages on hold */
     uint32_t chunks_held;          /* of these, messages that are chunks of an unframed lane */

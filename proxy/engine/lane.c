@@ -182,6 +182,7 @@ static void handle_frames(struct tc_engine *e, uint32_t conn, struct tc_slice re
         }
         int64_t len = measure_frame(e, conn, lane, rest);
         if (len == TC_FRAME_PARTIAL) {
+            lane->partial_ns = e->now_ns;
             append_input(e, lane, rest);
             return;
         }
@@ -245,4 +246,17 @@ void tc_engine_lane_flush(struct tc_engine *e, uint32_t conn)
         tc_engine_message(e, conn, lane, take_input(e, lane));
     else
         forward_raw(e, conn, take_input(e, lane));
+}
+
+bool tc_engine_oldest_partial(const struct tc_engine *e, struct tc_partial_frame *out)
+{
+    out->since_ns = TC_NEVER_NS;
+    for (uint32_t conn = 0; conn < 2 * e->pair_count; conn++) {
+        const struct tc_pair *pair = e->pairs[conn / 2];
+        const struct tc_lane *lane = pair && pair->open && pair->dialled ? &pair->lanes[conn & 1] : NULL;
+        if (lane && lane->in_len > 0 && !lane->stopped && lane->from < TC_REPLICAS_MAX && lane->to < TC_REPLICAS_MAX &&
+            lane->partial_ns < out->since_ns)
+            *out = (struct tc_partial_frame){lane->from, lane->to, lane->partial_ns, {lane->in, lane->in_len}};
+    }
+    return out->since_ns != TC_NEVER_NS;
 }

@@ -187,7 +187,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     memset(&input, 0, sizeof input);
     memset(&summary, 0, sizeof summary);
     uint64_t now_ns = run->world->now_ns(run);
-    const char *assumed = tc_run_unread_end(&run->checks, unread);
+    const char *assumed = tc_run_unread_end(&run->checks, now_ns, unread);
     finish_judging(run, now_ns);
     int threshold_error = judge_thresholds(run, &input, &missed, &err);
     if (threshold_error < 0 && ended == 0) {

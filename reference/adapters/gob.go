@@ -1,5 +1,7 @@
+//go:build go1.23
+
 // An adapter for connections that carry interface values in gob, as after encoder.Encode(&message). A message is
-// {"type": "Prepare", "body": {…}}. Import your package, and list the types that it registers. Needs Go 1.23.
+// {"type": "Prepare", "body": {…}}. Import your package, and list the types that it registers.
 package main
 
 import (

@@ -189,6 +189,8 @@ static int send_frame(struct tc_transport *t, unsigned side, struct tc_slice fra
         if (tc_adapter_send(&request, false) != 0 || tc_adapter_take_bytes(&request, "bytes", &bytes) != 0) {
             if (!is_forged)
                 give_up(t, stream);
+            else if (t->p->error.code == 0)
+                t->p->error = t->p->last;
             return stream->state == STREAM_RAW ? 0 : TC_EUNSUPPORTED;
         }
     }

@@ -124,6 +124,8 @@ static int find_signed_bytes(struct tc_described *p, const struct tc_protocol_en
     scope.node = s->signer;
     const int rc = tc_described_ask(p, says->signing.over.function, &scope, arena, &answer);
     *bytes = answer.bytes;
+    if (rc == 0 && answer.kind != TC_ANSWER_BYTES && answer.kind != TC_ANSWER_NONE)
+        return tc_described_fail(p, true, s->body, "over", "expected bytes or nil as its result");
     return rc != 0 ? rc : answer.kind == TC_ANSWER_BYTES ? 0 : TC_EKEY; /* not known yet: as without a key */
 }
 
@@ -203,6 +205,9 @@ int tc_described_verify(const struct tc_protocol *self, const struct tc_protocol
         return TC_EKEY;
     tc_arena_reset(&p->scratch);
     int rc = find_signed_bytes(p, env, says, s, &p->scratch, &bytes);
+    if (rc == TC_ESCRIPT && s->parts && !((const struct tc_parts *)s->parts)->is_forged &&
+        s->signer < TC_REPLICAS_MAX && tc_described_is_vital(s->kind))
+        tc_described_doubt(p); /* the oracles drop a finding that they cannot verify */
     if (rc == 0 && says->signing.in_text)
         rc = tc_text_decode(signature, says->signing.in_hex, &p->scratch, &signature);
     if (rc == 0 && says->signing.by_adapter)
@@ -335,6 +340,15 @@ const char *tc_described_cannot_change(const struct tc_description *d)
     if (d->frame.open > 0 && d->frame.close == 0)
         return "changed messages: `frame` in the protocol's file has no function 'close'";
     return d->decode > 0 && d->encode == 0 ? "changed messages: the protocol's file has no function 'encode'" : NULL;
+}
+
+bool tc_described_has_slots(const struct tc_description *d, enum tc_kind kind)
+{
+    for (uint32_t i = 0; i < d->says_count; i++)
+        if (d->rows[i + 1].kind == kind &&
+            (d->says[i].view.kind != TC_TERM_NONE || d->says[i].sequence.kind != TC_TERM_NONE))
+            return true;
+    return false;
 }
 
 const char *tc_described_cannot_vote(const struct tc_description *d)

@@ -380,6 +380,9 @@ bool tc_described_needs_adapter(const struct tc_description *d);
 const char *tc_described_cannot_change(const struct tc_description *d);
 const char *tc_described_cannot_vote(const struct tc_description *d);
 
+/* Whether a row of this kind has a view or a sequence number. */
+bool tc_described_has_slots(const struct tc_description *d, enum tc_kind kind);
+
 /* Whether safety is judged by messages of this kind. */
 static inline bool tc_described_is_vital(enum tc_kind kind)
 {
