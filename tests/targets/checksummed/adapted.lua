@@ -5,7 +5,8 @@ local MAGIC, HEAD, HEAD_SIZE = 0x48535446, "<I4BI4c4", 13
 
 local signed = {
   sequence = "seq", value = "value",
-  sign = adapter { into = "signature", as = "base64", over = function(m) return ("<BI2I8"):pack(m.kind, m.sender, m.seq) .. from_hex(m.value) end },
+  sign = adapter { into = "signature", as = "base64",
+                   over = function(m) return ("<BI2I8"):pack(m.kind, m.sender, m.seq) .. from_hex(m.value) end },
 }
 
 return protocol "adapted" {

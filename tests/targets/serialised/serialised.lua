@@ -8,7 +8,8 @@ end
 local slot = { sequence = "sequence", value = "value" }
 local signed = {
   sequence = "sequence", value = "value",
-  sign = adapter { into = "signature", over = function(m) return ("%s %d %d %s"):format(m.kind, m.sender, m.sequence, digits(m.value)) end },
+  sign = adapter { into = "signature",
+                   over = function(m) return ("%s %d %d %s"):format(m.kind, m.sender, m.sequence, digits(m.value)) end },
 }
 
 return protocol "serialised" {
