@@ -70,10 +70,14 @@ struct tc_supervisor;
 struct tc_supervisor_observer {
     void (*starting)(uint16_t node);   /* in the supervisor: its next child is this node's */
     void (*scratch)(const char *path); /* a directory that is to be removed at the end has been made */
+    void (*environment)(void);         /* gives the calling process the nodes' environment */
 };
 
 /* Applies to the supervisors that are started later. The observer is borrowed. */
 void tc_supervisor_observe(const struct tc_supervisor_observer *observer);
+
+/* For a forked child that is no node: takes the nodes' environment from the observer, if there is one. */
+void tc_process_take_environment(void);
 
 /* Tells the observer, if there is one, of such a directory. */
 void tc_process_report_scratch(const char *path);

@@ -39,6 +39,12 @@ void tc_supervisor_observe(const struct tc_supervisor_observer *by)
     observer = by;
 }
 
+void tc_process_take_environment(void)
+{
+    if (observer)
+        observer->environment();
+}
+
 void tc_process_report_scratch(const char *path)
 {
     if (observer)

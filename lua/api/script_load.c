@@ -312,8 +312,8 @@ int tc_script_check(struct tc_script *script, struct tc_error *err)
     script->info.tells_kinds = tc_source_uses(&script->source, "kind");
     script->info.needs_second = tc_source_calls(&script->source, "perturb");
     script->info.needs_vote_for = tc_source_calls(&script->source, "vote_for");
-    script->info.needs_slots = script->is_of_library && script->info.tells_kinds &&
-                               (tc_source_uses(&script->source, "view") || tc_source_uses(&script->source, "slot"));
+    script->info.needs_slots =
+        script->is_of_library && (tc_source_uses(&script->source, "view") || tc_source_uses(&script->source, "slot"));
     script->info.needs_build =
         tc_source_calls(&script->source, "build") || tc_source_calls(&script->source, "certificate");
     return 0;

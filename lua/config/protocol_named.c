@@ -32,7 +32,7 @@ static bool knows_fields(const struct tc_script_info *attack, const struct tc_pr
 static bool lacks_slots(const struct tc_description *d, const struct tc_script_info *attack)
 {
     const uint32_t kinds = attack->kinds == TC_SCRIPT_KINDS_ALL ? 0 : attack->kinds & ~attack->kinds_optional;
-    if (!(kinds >> TC_KIND_VOTE & 1u))
+    if (!(kinds >> TC_KIND_VOTE & 1u) || (!attack->tells_kinds && kinds != 1u << TC_KIND_VOTE))
         return false;
     return !tc_described_has_slots(d, TC_KIND_VOTE) ||
            (kinds >> TC_KIND_PROPOSE & 1u && !tc_described_has_slots(d, TC_KIND_PROPOSE));

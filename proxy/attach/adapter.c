@@ -2,11 +2,11 @@
 #define _GNU_SOURCE
 #include "adapter.h"
 
+#include "injectors/process/process.h"
 #include "nodes.h"
 #include "proxy/base/random.h"
 #include "proxy/live/live.h"
 #include "proxy/net/loop.h"
-#include "proxy/warp/warp.h"
 #include "proxy/wire/described/described.h"
 
 #include <errno.h>
@@ -177,7 +177,7 @@ static int ask(void *self, struct tc_slice request, bool is_pure, struct tc_aren
 static _Noreturn void become_adapter(const char *command, const char *directory, int in_fd, int out_fd, int log_fd)
 {
     sigset_t none;
-    tc_warp_take_environment();
+    tc_process_take_environment();
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     (void)signal(SIGPIPE, SIG_DFL);

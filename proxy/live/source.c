@@ -89,10 +89,12 @@ static bool is_repeated(struct tc_live_stream *stream, const struct tc_observati
 }
 
 /* False: the execution is known. */
-static bool accept_execution(struct tc_live_stream *stream, struct tc_slice line,
-                             const struct tc_observation *execution)
+static bool accept_execution(struct tc_live_stream *stream, struct tc_slice line, struct tc_observation *execution)
 {
     const bool is_new = !is_repeated(stream, execution);
+    if (is_new && stream->has_unread && execution->executed.origin == TC_EXEC_EXECUTED)
+        execution->executed.origin = TC_EXEC_TRANSFERRED;
+    stream->has_unread &= !is_new;
     if (is_new && stream->may_skip)
         tc_live_dedup_gap(stream->source.live, stream->source.node);
     stream->may_skip = false;
@@ -173,7 +175,8 @@ static void handle_line(struct tc_live_stream *stream, struct tc_slice line)
         tc_live_panic_read(source, line);
     if (log && result >= 0)
         log->log.is_replaced = true;
-    if (result == TC_LINE_FETCHED || result == TC_ESCRIPT) /* a line that was not read may be a decision */
+    stream->has_unread |= result == TC_ESCRIPT;
+    if (result == TC_LINE_FETCHED)
         tc_live_dedup_gap(live, source->node);
     if (source->log.is_shared || (result != 0 && !parse_full_disk(source, line, &observation))) {
         live->stats.lines_ignored++;

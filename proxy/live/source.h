@@ -20,6 +20,7 @@ struct tc_live_stream {
     size_t decision_len;          /* bytes of the latest line with a decision; 0: none yet */
     bool is_rereading;            /* it began anew, and has not shown a new execution since: known ones are ignored */
     bool is_rewritten;            /* it was truncated, written anew, or took the place of a file that was removed */
+    bool has_unread;              /* the parser failed on a line since the last execution: it may have told one */
     bool may_skip;                /* since then it has shown no execution: those of a version in between may be lost */
     bool is_dump;                 /* it is written anew with the earlier executions in it */
     /* The bytes that could be read at once. */

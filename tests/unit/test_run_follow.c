@@ -71,6 +71,11 @@ const struct tc_rpc_left_out *tc_follow_left_out(const struct tc_follow *follow,
     return &left[node];
 }
 
+const char *tc_follow_unanswered(const struct tc_follow *follow, uint16_t node)
+{
+    return "";
+}
+
 void tc_follow_free(struct tc_follow *follow)
 {
 }

@@ -13,7 +13,7 @@ local HEAD_SIZE, BODY_SIZE = HEAD:packsize(), BODY:packsize()
 local slot = { sequence = "seq", value = "value" }
 local signed = {
   sequence = "seq", value = "value",
-  sign = rsa("sha256", { into = "signature", over = function(m, c) return string.char(m.opcode) .. c.bytes:sub(1, BODY_SIZE) end }),
+  sign = rsa("sha256", { into = "signature", over = function(_, c) return string.char(c.frame.opcode) .. c.bytes:sub(1, BODY_SIZE) end }),
 }
 
 return protocol "checksummed" {
@@ -23,10 +23,10 @@ return protocol "checksummed" {
     open  = function(frame) return frame:sub(HEAD_SIZE + 1), { opcode = frame:byte(5) } end,
     close = function(payload, head) return HEAD:pack(MAGIC, head.opcode, #payload, hash("sha1", payload):sub(1, 4)) .. payload end,
   },
-  decode  = function(payload, c)
+  decode  = function(payload)
     if #payload < BODY_SIZE then return nil end
     local sender, seq, value = BODY:unpack(payload)
-    return { opcode = c.frame.opcode, sender = sender, seq = seq, value = value, signature = payload:sub(BODY_SIZE + 1) }
+    return { sender = sender, seq = seq, value = value, signature = payload:sub(BODY_SIZE + 1) }
   end,
   encode  = function(m) return BODY:pack(m.sender, m.seq, m.value) .. m.signature end,
   type    = "frame.opcode",
