@@ -267,7 +267,8 @@ static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct 
     }
     struct tc_text shown = tc_text_begin(result->shown, sizeof result->shown);
     tc_text_number(&shown, o->served);
-    tc_text_add(&shown, " requests were served, and none was passed over for long");
+    tc_text_add(&shown, " requests were %s, and none was passed over for long",
+                o->env->protocol->is_described ? "proposed or served" : "served");
     for (uint32_t i = 0; i < o->watch_count && !result->untested[0]; i++) {
         const struct watch *w = &o->watches[i];
         const enum standing standing = weigh_watch(o, w, now_ns);

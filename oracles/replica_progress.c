@@ -469,8 +469,8 @@ static void describe_shown(const struct tc_oracle *o, const struct tc_nodeset ex
                                           [LATER_VIEW] = "in a later view"};
     const bool decides = o->fronts[DECIDING].step_ns > 0,
                votes = o->fronts[VOTING].step_ns > 0 && o->env->links_complete;
-    tc_text_add(t, "each correct replica went on %s%s%s", decides ? "deciding" : "", decides && votes ? " and " : "",
-                votes ? "voting" : "");
+    tc_text_add(t, "no correct replica fell behind in %s%s%s", decides ? "deciding" : "",
+                decides && votes ? " or " : "", votes ? "voting" : "");
     for (int standing = FAULTY; standing <= LATER_VIEW; standing++) {
         if (tc_nodeset_empty(&excused[standing]))
             continue;

@@ -8,7 +8,7 @@ return attack "clock-step" {
     every  = { 1.0, "mean seconds between two steps", min = 0.001 },
   },
   expect   = { safety = true, liveness = true },
-  verdict  = "holds  replica-progress  each correct replica went on deciding and voting",
+  verdict  = "holds  replica-progress  no correct replica fell behind in deciding or voting",
 
   on_start = function(c, a)
     local victim = a.victim >= 0 and a.victim or c:leader(c.view)

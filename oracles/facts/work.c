@@ -34,9 +34,9 @@ static const struct {
     [IDLE] = {TC_WORK_NONE, "no client sent a request: load = { start = \"…\" } in the cluster file starts one"},
     [UNSTEADY] = {TC_WORK_UNKNOWN,
                   "the replicas never decided steadily, and no request is known to wait (in the protocol file, add a "
-                  "row request { … }, or decides = \"always\" if the replicas need none)"},
+                  "row request { value = … }, or decides = \"always\" if the replicas need none)"},
     [OUTSIDE] = {TC_WORK_UNKNOWN, "it is not known whether clients still send requests (in the protocol file, add a "
-                                  "row request { … }, or decides = \"always\" if the replicas need none)"},
+                                  "row request { value = … }, or decides = \"always\" if the replicas need none)"},
 };
 
 struct request {

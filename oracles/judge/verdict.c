@@ -172,6 +172,11 @@ static const struct tc_claim *find_open(const struct tc_judge *judge, bool of_ev
 static bool describe_inconclusive(struct tc_text *t, const struct tc_judge *judge)
 {
     const struct tc_claim *open = find_open(judge, false);
+    /* What was not read may be why other claims are open. */
+    for (size_t i = 0; judge->unread[0] && i < judge->claim_count; i++)
+        if (strcmp(judge->claims[i].name, "safety") == 0 && judge->claims[i].outcome == TC_OPEN &&
+            !judge->claims[i].is_waived && open && strcmp(open->name, "premise") == 0)
+            open = &judge->claims[i];
     if (open)
         tc_text_add(t, "inconclusive: %s%s%s", open->oracle ? open->oracle : "", open->oracle ? ": " : "", open->text);
     return open != NULL;
