@@ -461,7 +461,7 @@ void tc_warp_trap_features(struct tc_warp_thread *t);
 /* If the thread stands at such an instruction: executes it, and returns true. */
 bool tc_warp_emulate_instruction(struct tc_warp_thread *t);
 /* A hash of the registers, `deeply` also of vector registers and the top of the stack. 0 if the next instruction is a
- * system call. */
+ * system call, pushf or popf. */
 uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply);
 /* A hash of the processor's model and features. */
 uint64_t tc_warp_hash_processor(void);

@@ -22,6 +22,8 @@
 
 #define NATIVE_SEGMENT  0x33
 #define SYSCALL_CODE    0x050f
+#define PUSHF_CODE      0x9c
+#define POPF_CODE       0x9d
 #define BREAKPOINT_CODE 0xcc
 #define TRACE_FLAGS     0x10100 /* TF and RF, which stepping sets */
 #define RED_ZONE        128
@@ -193,7 +195,9 @@ uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply)
         struct user_fpregs_struct vector;
         uint8_t stack[RED_ZONE + 512];
     } state = {.r = *get_registers(t)};
-    if ((ptrace(PTRACE_PEEKTEXT, t->tid, state.r.rip, 0) & 0xffff) == SYSCALL_CODE)
+    const long code = ptrace(PTRACE_PEEKTEXT, t->tid, state.r.rip, 0);
+    /* A step over pushf or popf would leave the trap flag with the program, which then ends by SIGTRAP. */
+    if ((code & 0xffff) == SYSCALL_CODE || (code & 0xff) == PUSHF_CODE || (code & 0xff) == POPF_CODE)
         return 0;
     state.r.eflags &= ~(uint64_t)TRACE_FLAGS;
     state.r.orig_rax = 0;

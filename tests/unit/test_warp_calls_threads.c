@@ -356,6 +356,19 @@ static void a_computation_takes_no_virtual_time(void)
     check_range(warp_lap_ns(), 0, WARP_MS);
 }
 
+/* A JVM saves the flags at each safepoint, and restores them later. */
+static UNCHECKED void probing_leaves_no_trap_flag(void)
+{
+#ifdef __x86_64__
+    uint64_t all = 0, flags;
+    for (int i = 0; i < 40000000; i++) {
+        __asm__ volatile("lea -128(%%rsp), %%rsp; pushf; pop %0; lea 128(%%rsp), %%rsp" : "=r"(flags));
+        all |= flags;
+    }
+    check_equal(all & 0x100, 0);
+#endif
+}
+
 static void a_counting_loop_is_preempted(void)
 {
     warp_after(100 * WARP_MS, set_flag, 1);
@@ -383,6 +396,7 @@ int main(void)
         WARP_CASE(others_can_run_the_code_of_a_busy_loop, .event = "busy-loop"),
         WARP_CASE(a_loop_on_the_clock_ends),
         WARP_CASE(a_computation_takes_no_virtual_time),
+        WARP_CASE(probing_leaves_no_trap_flag),
         WARP_CASE(a_counting_loop_is_preempted, .event = "preempted"),
         {0},
     };
