@@ -17,6 +17,7 @@ class Ended(Exception):
 class Peer:
     def __init__(self, link: socket.socket, context: ssl.SSLContext, name: str | None, session: ssl.SSLSession | None) -> None:
         link.settimeout(HANG_S)
+        link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # else a reset may discard what was written before it
         self.link = link
         self.seen: list[str] = []
         self.incoming, self.outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
