@@ -101,6 +101,14 @@ static int read_traitor_set(lua_State *L)
     return 0;
 }
 
+static bool has_organisations(const struct tc_script *script)
+{
+    for (uint32_t node = 0; script->organisations && node < script->env.cluster->n; node++)
+        if (script->organisations[node][0])
+            return true;
+    return false;
+}
+
 /* Calls the script's function that names the traitors. */
 static void ask_traitors(lua_State *L, int context, int args, struct tc_nodeset *named)
 {
@@ -112,7 +120,7 @@ static void ask_traitors(lua_State *L, int context, int args, struct tc_nodeset 
         lua_call(L, 2, 1);
     }
     *named = (struct tc_nodeset){0};
-    if (lua_type(L, -1) == LUA_TSTRING) {
+    if (lua_type(L, -1) == LUA_TSTRING && has_organisations(tc_script_running(L))) {
         *named = tc_lua_organisation(L, lua_tostring(L, -1));
     } else if (!lua_isnil(L, -1)) {
         lua_pushcfunction(L, read_traitor_set);

@@ -111,7 +111,9 @@ static void read_layout_schema(struct tc_reader *r, struct tc_protocol_file *fil
         const int rc = is_text ? 0 : read_file(&search, words[i], &source->text);
         if (rc != 0)
             tc_read_fail(r, "schema", "schema: cannot read %s%s", words[i],
-                         rc == TC_ELIMIT ? ": a schema has at most 4 MiB" : "");
+                         rc == TC_ELIMIT       ? ": a schema has at most 4 MiB"
+                         : rc == TC_ENOT_FOUND ? ": not found"
+                                               : "");
     }
     if (!r->code && tc_layout_load_all(encoding, &input, &file->schema, &err) != 0)
         tc_read_fail(r, "schema", "schema: %s", err.text);

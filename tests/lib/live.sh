@@ -58,7 +58,8 @@ agrees() {
   "$turncoat" check "$run/trace.pcap" --cluster "$run/cluster.lua" --observations "$run/observations.jsonl" --quiet \
     --out "$out/checked/$1" --color never >"$logs/check-$1.log" 2>&1
   differing=$(join -t "$(printf '\t')" <(statuses "$run" | sort) <(statuses "$out/checked/$1/check/latest" | sort) |
-    awk -F '\t' '{n++} $2 != $3 && ($2 == "violated" || $3 != "not judged" && $2 != "not judged") {print $1 ": run " $2 ", check " $3}
+    awk -F '\t' '{n++} $1 == "replica-progress" && $3 == "not judged" {next} # a trace does not show what was lost
+                 $2 != $3 && ($2 == "violated" || $3 != "not judged" && $2 != "not judged") {print $1 ": run " $2 ", check " $3}
                  END {if (n < 15) print "only " n " oracles"}')
   rm -rf "$out/checked/$1"
   [ -z "$differing" ] || fail "check of the trace of $1: $(echo "$differing" | tr '\n' ';')"
