@@ -307,7 +307,7 @@ void tc_protocol_layers(struct tc_reader *r, struct tc_protocol_file *file, int 
     if (!d->codec)
         tc_read_fail(r, "layers", "layers: expected schema = … beside it, which says how messages are encoded");
     d->layer_count = 0;
-    for (size_t i = 0; i < count && !r->code; i++)
+    for (size_t i = 0; d->codec && i < count && !r->code; i++)
         read_layer(r, file, layers[i]);
     lua_pop(r->L, 1);
 }

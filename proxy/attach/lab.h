@@ -47,7 +47,7 @@ void tc_run_lab_ports_close(void); /* tc_run_lab_close calls it */
 bool tc_run_lab_find_link(uint16_t node, struct tc_endpoint *address);
 
 /* Prints where on this machine's loopback the replicas can be reached. */
-void tc_run_lab_show(const struct tc_run_nodes *nodes);
+void tc_run_lab_show(struct tc_run_nodes *nodes);
 
 /* Callback of struct tc_live_config: `nodes` is a struct tc_run_nodes. */
 int tc_run_lab_connect(void *nodes, uint16_t from, uint16_t to, struct tc_error *err);

@@ -247,8 +247,8 @@ static bool check_all(void *self, uint16_t *node, char text[static 200])
         if (!watch->is_done)
             return false;
     }
-    for (uint16_t other = 0; other < nodes->session->cluster.n; other++)
-        check_udp(nodes, other);
+    for (uint32_t other = 0; other < nodes->session->cluster.n; other++)
+        check_udp(nodes, (uint16_t)other);
     return true;
 }
 

@@ -403,12 +403,12 @@ void tc_run_lab_ports_close(void)
     tc_run_sockets_reset();
 }
 
-void tc_run_lab_show(const struct tc_run_nodes *nodes)
+void tc_run_lab_show(struct tc_run_nodes *nodes)
 {
     char text[TC_ENDPOINT_TEXT_MAX];
     for (uint16_t node = 0; net.owners && node < net.n; node++) {
         printf("%-9s replica %u at %s for clients", node == 0 ? "reach" : "", node,
-               tc_run_dialled((void *)(uintptr_t)nodes, TC_NODE_NONE, node));
+               tc_run_dialled(nodes, TC_NODE_NONE, node));
         uint16_t port;
         for (size_t i = 1; (port = tc_run_declared_port(nodes, node, i)); i++) {
             const struct relay *relay = net.owners[node].relays[OUTSIDE];
