@@ -304,6 +304,15 @@ static void a_decision_may_span_lines_of_its_replica(void **state)
     assert_true(read_line(p, 1, "") == -1 && read_line(p, 1, "") == -1 && read_line(p, 1, "digest: late") == -1);
 }
 
+static void a_pattern_has_one_line_unless_it_says_otherwise(void **state)
+{
+    struct tc_described *p = describe_with("decided = log('^executed (%d+) ([^\\r\\n]+)', function(seq, op)\n"
+                                           "  return { sequence = seq, value = op } end)");
+    assert_int_equal(read_line(p, 0, "noise"), -1);
+    assert_int_equal(read_line(p, 0, "executed 1 a"), 1);
+    assert_int_equal(read_line(p, 0, "executed 2 b"), 2);
+}
+
 static void each_replica_has_a_state(void **state)
 {
     struct tc_described *p =
@@ -342,6 +351,7 @@ int main(void)
         cmocka_unit_test(an_endless_function_is_given_up),
         cmocka_unit_test(hashes_and_der_give_the_known_values),
         cmocka_unit_test(a_decision_may_span_lines_of_its_replica),
+        cmocka_unit_test(a_pattern_has_one_line_unless_it_says_otherwise),
         cmocka_unit_test(each_replica_has_a_state),
         cmocka_unit_test(a_line_may_have_several_decisions),
     };
