@@ -140,6 +140,9 @@ struct tc_justifier_ops {
      * follow. finish: the run has ended, and what was held back is judged. */
     void (*set_time)(struct tc_justifier *j, uint64_t now_ns);
     void (*finish)(struct tc_justifier *j);
+    /* The name of a message without a description by which a step was not judged; NULL (returned, or this field): none.
+     */
+    const char *(*undescribed)(const struct tc_justifier *j);
     const char *unjudged; /* why statements are not judged that are not late; NULL: messages were no longer stored */
     void (*destroy)(struct tc_justifier *j);
 };
@@ -151,6 +154,8 @@ struct tc_exporter {
     bool (*read)(void *self, uint32_t conn, const char *label, struct tc_slice context, uint8_t *out, size_t len);
     uint32_t came, goes; /* `conn` of the two sessions */
 };
+
+struct tc_editor;
 
 struct tc_protocol {
     const char *name;    /* "pbft" */
@@ -280,6 +285,10 @@ struct tc_protocol {
     /* Votes that make a certificate for any n and f. */
     uint32_t (*quorum)(const struct tc_protocol *self, const struct tc_cluster *cluster);
 
+    /* The same for statements of one kind and phase: votes, view changes. 0, or NULL (this field): `quorum`. */
+    uint32_t (*quorum_of)(const struct tc_protocol *self, const struct tc_cluster *cluster, enum tc_kind kind,
+                          enum tc_phase phase);
+
     /* Replica-to-replica messages that one failure-free decision costs with n replicas (theory: 2n(n-1) for PBFT),
      * and by message in `by_row` (may be NULL): counts in the order of `rows`, self-messages excluded. */
     uint64_t (*cost)(const struct tc_protocol *self, uint32_t n, uint64_t *by_row);
@@ -292,6 +301,9 @@ struct tc_protocol {
                                   uint64_t timeout_now_ns);
 
     const struct tc_justifier_ops *justifier; /* NULL: justification is not judged */
+    /* Its rules as an expression in the words of lua/rules, from which probes derive their questions; NULL: none. */
+    const char *rules;
+    const struct tc_editor *editor; /* changes signers and signatures (editor.h); NULL: scripts cannot */
 
     enum tc_lock_rule lock;
 
