@@ -1,10 +1,12 @@
 #include "ballots.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define BALLOTS_MAX 4096 /* of one slot: they are searched one by one */
+#define LISTED_MAX  8    /* replicas in a text */
 
 struct tc_ballots {
     struct tc_ballots_options options;
@@ -145,4 +147,25 @@ struct tc_ballot *tc_ballots_add(const struct tc_ballots *store, struct tc_ballo
     slot->newest = b;
     slot->ballot_count++;
     return b;
+}
+
+struct tc_ballots_text tc_ballots_list(const struct justify_set *set)
+{
+    struct tc_ballots_text out = {"none"};
+    const uint32_t count = justify_count(set);
+    int used = count ? snprintf(out.text, sizeof out.text, count == 1 ? "replica" : "replicas") : 0;
+    for (uint32_t i = 0, listed = 0; listed < count && listed < LISTED_MAX; i++)
+        if (justify_has(set, i))
+            used += snprintf(out.text + used, sizeof out.text - (size_t)used, listed++ ? ", %u" : " %u", i);
+    if (count > LISTED_MAX)
+        snprintf(out.text + used, sizeof out.text - (size_t)used, ", …");
+    return out;
+}
+
+struct tc_ballots_text tc_ballots_tally(const struct justify_set *set)
+{
+    struct tc_ballots_text out = {"none"};
+    if (justify_count(set) > 0)
+        snprintf(out.text, sizeof out.text, "those of %u (%.56s)", justify_count(set), tc_ballots_list(set).text);
+    return out;
 }

@@ -82,4 +82,15 @@ void *tc_ballots_alloc(struct tc_ballot_slot *slot, size_t size);
 
 bool tc_ballots_is_same_value(const struct tc_value *a, const struct tc_value *b);
 
+/* Words for findings. Returned by value: `tc_ballots_list(&set).text` is valid until the end of the expression. */
+struct tc_ballots_text {
+    char text[88];
+};
+
+/* "none", "replica 3" or "replicas 0, 2"; after eight of them ", …". */
+struct tc_ballots_text tc_ballots_list(const struct justify_set *set);
+
+/* Completes "it needs prepares of 3 replicas, and was offered …": "none" or "those of 1 (replica 3)". */
+struct tc_ballots_text tc_ballots_tally(const struct justify_set *set);
+
 #endif
