@@ -1,0 +1,100 @@
+-- The words in which a protocol's rules are written. README.md explains them; the other files here are presets.
+
+---@class Premise
+---@field word string
+---@field of? string a phase, "view_change", "new_view" or "anything"
+---@field length? integer
+
+---@alias Rules table<string, any>
+
+-- What rules without a preset begin with.
+local DEFAULTS = { proposal_votes = false, rounds = false, blocks = false, lock = false, leaves = false, reports = false,
+                   adopts = false, window = false }
+
+local words = { proposal = { word = "proposal" } }
+
+for _, word in ipairs { "quorum", "some", "carried", "previous", "later" } do
+  words[word] = function(of)
+    if type(of) ~= "string" then error(("%s: expected the name of a phase, found %s"):format(word, type(of)), 2) end
+    return { word = word, of = of }
+  end
+end
+
+for _, word in ipairs { "any", "all" } do
+  words[word] = function(premises)
+    if type(premises) ~= "table" or premises.word or #premises == 0 then error(word .. ": expected a list of premises", 2) end
+    return table.move(premises, 1, #premises, 1, { word = word })
+  end
+end
+
+---@param length integer
+---@return Premise
+function words.chain(length)
+  if math.type(length) ~= "integer" or length < 1 or length > 8 then error("chain: expected a length of 1 to 8", 2) end
+  return { word = "chain", length = length }
+end
+
+words.predicate = { word = "predicate" } -- what scripts see in place of a function
+
+-- A copy of an entry, with the phases renamed.
+local function rename(entry, names)
+  if type(entry) ~= "table" then return entry end
+  local copy = {}
+  for key, value in pairs(entry) do copy[key] = key == "of" and names[value] or rename(value, names) end
+  return copy
+end
+
+---Makes a preset: a function that gives its rules with the user's changes. `phases` among those renames the preset's phases.
+---@param name string
+---@return fun(rules: Rules): fun(changes?: Rules): Rules
+function words.preset(name)
+  return function(rules)
+    return function(changes)
+      if changes ~= nil and type(changes) ~= "table" then error(("expected %s { … }, found %s"):format(name, type(changes)), 2) end
+      local names, result = {}, { preset = name }
+      local phases = changes and type(changes.phases) == "table" and changes.phases or {}
+      for i, phase in ipairs(#phases == #rules.phases and rules.phases or {}) do names[phase] = phases[i] end
+      for key, value in pairs(rules) do result[names[key] or key] = key == "lock" and names[value] or rename(value, names) end
+      for key, value in pairs(changes or {}) do result[key] = value end
+      return result
+    end
+  end
+end
+
+local function quote(text)
+  return '"' .. text:gsub('[%c"\\]', function(c) return ("\\%03d"):format(c:byte()) end) .. '"'
+end
+
+-- An entry as it is written.
+local function spell(entry, depth)
+  if type(entry) == "function" then return "predicate" end
+  if type(entry) == "string" then return quote(entry) end
+  if math.type(entry) or type(entry) == "boolean" then return tostring(entry) end
+  if type(entry) ~= "table" or depth > 16 then return "nil" end
+  if entry.of then return entry.word .. " " .. quote(entry.of) end
+  if entry.length then return ("chain(%d)"):format(entry.length) end
+  if entry.word and #entry == 0 then return entry.word end
+  local parts = {}
+  for i, part in ipairs(entry) do parts[i] = spell(part, depth + 1) end
+  return (entry.word and entry.word .. " " or "") .. (#parts > 0 and "{ " .. table.concat(parts, ", ") .. " }" or "{}")
+end
+
+-- The rest is for turncoat itself.
+return {
+  words = words,
+  spell = function(entry) return spell(entry, 0) end,
+  -- The rules with their defaults.
+  complete = function(rules)
+    local result = {}
+    for key, value in pairs(DEFAULTS) do result[key] = value end
+    for key, value in pairs(rules) do result[key] = value end
+    return result
+  end,
+  -- An expression that gives the rules again, without their functions.
+  text = function(rules)
+    local entries = {}
+    for key, value in pairs(rules) do entries[#entries + 1] = ("[%s] = %s"):format(quote(key), spell(value, 0)) end
+    table.sort(entries)
+    return "{ " .. table.concat(entries, ", ") .. " }"
+  end,
+}
