@@ -22,7 +22,7 @@ const struct tc_protocol *const tc_protocols[] = {
 _Static_assert(BUILT_IN_COUNT + TC_PROTOCOLS_ADDED_MAX <= TC_PROTOCOLS_MAX, "raise TC_PROTOCOLS_MAX");
 
 static struct tc_registry_row rows[TC_PROTOCOLS_MAX] = {
-#define TC_PROTOCOL(protocol, replica, client, bugs, driver) {&(protocol), replica, client, bugs, NULL},
+#define TC_PROTOCOL(protocol, replica, client, bugs, driver) {&(protocol), replica, client, bugs, NULL, NULL},
 #include "protocols.def"
 #undef TC_PROTOCOL
 };
@@ -74,6 +74,18 @@ int tc_registry_add(const struct tc_registry_row *row, struct tc_error *err)
     return 0;
 }
 
+bool tc_registry_borrow(struct tc_registry_row *row, const char *name)
+{
+    const size_t index = find_index(name);
+    if (index >= BUILT_IN_COUNT || !rows[index].replica)
+        return false;
+    row->built_in = rows[index].protocol;
+    row->replica = rows[index].replica;
+    row->client = rows[index].client;
+    row->bugs = rows[index].bugs;
+    return true;
+}
+
 const struct tc_registry_row *tc_registry_at(size_t index)
 {
     return index < row_count ? &rows[index] : NULL;
@@ -100,8 +112,9 @@ const struct tc_replica_class *tc_replica_find(const char *protocol)
 
 static const struct tc_bug_row *find_bug(const struct tc_registry_row *row, const char *name)
 {
+    const char *protocol = (row->built_in ? row->built_in : row->protocol)->name;
     for (const struct tc_bug_row *bug = row->bugs; bug && bug->name; bug++)
-        if (strcmp(bug->name, name) == 0 && (!bug->only || strcmp(bug->only, row->protocol->name) == 0))
+        if (strcmp(bug->name, name) == 0 && (!bug->only || strcmp(bug->only, protocol) == 0))
             return bug;
     return NULL;
 }

@@ -15,7 +15,14 @@ struct tc_registry_row {
     const struct tc_node_wire *client;      /* NULL if and only if `replica` is */
     const struct tc_bug_row *bugs;          /* of the replica, ended by a NULL name; NULL: none */
     const struct tc_driver *driver;         /* read it with tc_driver_of: in built-in rows it is NULL (protocols.def) */
+    /* Of a described protocol whose nodes are the reference replicas of a built-in one: that one. NULL: they are not.
+     */
+    const struct tc_protocol *built_in;
 };
+
+/* Gives `row`, of a described protocol, the replica, the client and the seeded bugs of the built-in protocol `name`.
+ * False, and the row is unchanged: there is none of this name, or it has no replica. */
+bool tc_registry_borrow(struct tc_registry_row *row, const char *name);
 
 /* Adds a copy of `row`, or replaces the added row of the same name. The row must have a driver. What it points to is
  * borrowed for the life of the process. After an error the registry is unchanged, and `err` has the reason.

@@ -244,6 +244,11 @@ void tc_scenario_name_on(const char *protocol, const char *scenario, char name[s
 /* Makes the scenario run on `protocol`, with the name and summary of that. False if it does not list the protocol. */
 bool tc_scenario_choose(struct tc_scenario *scenario, const char *protocol);
 
+/* Gives the scenario's reference replicas another protocol: a built-in one, or a protocol file with `replicas`.
+ * TC_EUSAGE: the cluster has other programs, or the protocol has no reference replica or lacks the scenario's bug;
+ * errors of tc_protocol_named. */
+int tc_scenario_set_protocol(const char *lua_dir, const char *name, struct tc_scenario *scenario, struct tc_error *err);
+
 /* Reads a scenario. `name` is a scenario's name or path, the name of one on another protocol, or an attack's name (with
  * default settings). TC_EUSAGE: names file, line, what was expected and found; TC_ESCRIPT, TC_ENOT_FOUND. */
 int tc_scenario_load(const char *lua_dir, const char *name, struct tc_scenario *out, struct tc_error *err);

@@ -1,6 +1,9 @@
-/* Entries of a cluster file that only protocols in a file have: the adapter, and the files in a node's home. */
+/* Entries of a cluster file that only protocols in a file have: the adapter, and the files in a node's home. And
+ * such a protocol in place of a scenario's own. */
 #define _GNU_SOURCE
+#include "protocol_file.h"
 #include "proxy/wire/described/described.h"
+#include "reference/registry.h"
 #include "scenario_read.h"
 
 #include <glob.h>
@@ -95,4 +98,27 @@ void tc_adapter_spec_read(struct tc_reader *r, int cluster, struct tc_adapter_sp
         tc_read_string(r, cluster, "", "adapter", adapter->start, sizeof adapter->start);
     }
     lua_settop(r->L, top);
+}
+
+int tc_scenario_set_protocol(const char *lua_dir, const char *name, struct tc_scenario *scenario, struct tc_error *err)
+{
+    struct tc_cluster_spec *spec = &scenario->cluster;
+    const struct tc_protocol *protocol;
+    if (!spec->start || scenario->sweep.protocol_count > 0)
+        return tc_error_set(err, TC_EUSAGE,
+                            "--protocol expects one cluster of turncoat's own reference replicas; a cluster file or a "
+                            "sweep names its protocol itself");
+    const int rc = tc_protocol_named(lua_dir, name, &protocol, err);
+    if (rc != 0)
+        return tc_error_wrap(err, "--protocol");
+    if (!tc_replica_find(protocol->name))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--protocol: %s has no reference replica; expected a built-in protocol that has one, or a "
+                            "protocol file with an entry like replicas = \"%s\"",
+                            protocol->name, tc_protocols[0]->name);
+    if (spec->bug[0] && !tc_bug_bit_of(protocol->name, spec->bug))
+        return tc_error_set(err, TC_EUSAGE, "--protocol: the replicas of %s do not have the scenario's bug '%s'",
+                            protocol->name, spec->bug);
+    snprintf(spec->protocol, sizeof spec->protocol, "%s", protocol->name);
+    return 0;
 }

@@ -17,6 +17,12 @@ static bool has_script(const struct tc_session *s)
     return !s->config.idle && !s->config.handler && !s->config.strategy && s->config.scenario->attack[0];
 }
 
+/* The leaders of a described protocol are those of its file. */
+static bool has_dictated_leaders(const struct tc_session *s)
+{
+    return s->config.strategy && s->config.strategy->settle && !s->protocol->is_described;
+}
+
 int tc_session_open(struct tc_session *s, const struct tc_session_config *config, struct tc_error *err)
 {
     const struct tc_scenario *scenario = config->scenario;
@@ -31,7 +37,7 @@ int tc_session_open(struct tc_session *s, const struct tc_session_config *config
     if (!s->keys)
         return tc_error_set(err, TC_EMEMORY, "no memory for keys");
     s->env = (struct tc_protocol_env){.cluster = &s->cluster, .keys = s->keys, .protocol = s->protocol};
-    if (config->strategy && config->strategy->settle)
+    if (has_dictated_leaders(s))
         s->env.leader = tc_protocol_dictated_leader;
     return has_script(s) ? tc_script_find(config->lua_dir, "attacks", scenario->attack, s->attack_path, err) : 0;
 }
@@ -97,10 +103,9 @@ static struct tc_adversary_config make_adversary_config(const struct tc_session 
 
 static int choose_leaders(struct tc_session *s, struct tc_error *err)
 {
-    const struct tc_adversary_class *strategy = s->config.strategy;
     const struct tc_adversary_config config = make_adversary_config(s);
-    if (strategy && strategy->settle)
-        strategy->settle(&config, &s->cluster);
+    if (has_dictated_leaders(s))
+        s->config.strategy->settle(&config, &s->cluster);
     return 0;
 }
 

@@ -23,7 +23,7 @@ static void send_to_all(struct tc_sim *sim, uint16_t node)
 
 static uint16_t presumed_primary(const struct tc_sim *sim, const struct tc_sim_client *client)
 {
-    return tc_protocol_leader(sim->protocol, &sim->config.env, client->view);
+    return tc_protocol_leader(sim->spoken, &sim->config.env, client->view);
 }
 
 static void schedule_client(struct tc_sim *sim, uint16_t node)

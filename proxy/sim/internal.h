@@ -141,7 +141,8 @@ struct tc_sim {
     struct tc_sim_config config;
     struct tc_sim_memory *memory; /* the configuration's, or its own */
     const struct tc_cluster *cluster;
-    const struct tc_protocol *protocol;
+    const struct tc_protocol *protocol; /* the engine's */
+    const struct tc_protocol *spoken;   /* the nodes': the same, or the built-in one that `protocol` describes */
     const struct tc_replica_class *replica_class;
     const struct tc_node_wire *wire;
     uint64_t now_ns, next_order;

@@ -362,6 +362,7 @@ static int open_parts(struct tc_sim *sim, struct tc_error *err)
     if (!row || !row->replica)
         return tc_error_set(err, TC_EUNSUPPORTED, "protocol %s has no reference replica to simulate",
                             sim->protocol->name);
+    sim->spoken = row->built_in ? row->built_in : sim->protocol;
     sim->replica_class = row->replica;
     sim->wire = row->client;
     sim->memory = config->memory ? config->memory : tc_sim_memory_new();

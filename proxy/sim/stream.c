@@ -117,8 +117,8 @@ static void handle_hello(struct tc_sim *sim, uint32_t conn, struct tc_slice fram
     struct tc_message m = {0};
     uint16_t peer;
     tc_arena_reset(&sim->memory->arena);
-    if (sim->protocol->decode(sim->protocol, frame, &sim->memory->arena, &m) < 0 ||
-        sim->protocol->hello(sim->protocol, &m, &peer) < 0) {
+    if (sim->spoken->decode(sim->spoken, frame, &sim->memory->arena, &m) < 0 ||
+        sim->spoken->hello(sim->spoken, &m, &peer) < 0) {
         refuse_connection(sim, conn, "its first frame is no hello");
     } else if (!tc_keyring_public(sim->config.env.keys, peer) || peer == side->node) {
         refuse_connection(sim, conn, "its hello names no node of the cluster");
@@ -154,7 +154,7 @@ static size_t receive_frames(struct tc_sim *sim, uint32_t conn, uint32_t use, st
         if (!side || side->node_gone)
             return bytes.len;
         const struct tc_slice rest = {bytes.data + at, bytes.len - at};
-        const int64_t len = sim->protocol->frame(sim->protocol, rest);
+        const int64_t len = sim->spoken->frame(sim->spoken, rest);
         if (len < 0 || len > (int64_t)TC_FRAME_MAX) {
             tc_sim_complain(sim, side->node, side->named, "connection ended: malformed frame");
             tc_sim_node_close(sim, conn);

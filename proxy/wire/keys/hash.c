@@ -1,6 +1,8 @@
 /* Hash functions by name. */
 #include "hash.h"
 
+#include "reference/protocol/crypto.h"
+
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <string.h>
@@ -35,6 +37,10 @@ size_t tc_hash(const char *name, struct tc_slice bytes, uint8_t digest[static TC
     size_t size = 0;
     if (strcmp(name, "keccak-256") == 0 || strcmp(name, "keccak256") == 0)
         return hash_keccak(bytes, digest);
+    if (strcmp(name, "blake2b-256") == 0) {
+        tc_digest(bytes, digest);
+        return TC_VALUE_SIZE;
+    }
     ERR_set_mark();
     if (!EVP_Q_digest(NULL, name, NULL, bytes.data, bytes.len, digest, &size))
         size = 0;

@@ -81,7 +81,9 @@ void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char 
 int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struct tc_slice secret);
 
 /* Signs `bytes` as node, into `arena`. 0; TC_EKEY without a secret key for this scheme; TC_ELIMIT if the arena is full;
- * TC_EMEMORY. An HMAC takes the secret of the pair, else that of all, else the node's own key. */
+ * TC_EMEMORY. An HMAC takes the secret of the pair, else that of all, else the node's own key. A keyring
+ * without any foreign key signs and verifies as the reference replicas do (tc_sign), if the form is Ed25519 and the
+ * bytes have a zero byte behind a domain. */
 int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
                   struct tc_slice bytes, struct tc_arena *arena, struct tc_slice *signature);
 

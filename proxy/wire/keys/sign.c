@@ -51,6 +51,34 @@ static int make_hmac(const struct tc_foreign_keys *f, uint32_t node, uint32_t pe
     return 0;
 }
 
+/* ---- keys of the reference replicas ---- */
+
+/* Their signatures are Ed25519 over `domain ‖ 0 ‖ text`, or in a simulation a keyed hash of both. Finds the text;
+ * the domain is the string with which `bytes` begin. False: this is no such signature. */
+static bool find_text(const struct tc_signature_form *form, struct tc_slice bytes, struct tc_slice *text)
+{
+    const uint8_t *end = bytes.len > 0 ? memchr(bytes.data, 0, bytes.len) : NULL;
+    if (form->scheme != TC_SIGNATURE_ED25519 || !end)
+        return false;
+    *text = (struct tc_slice){end + 1, bytes.len - (size_t)(end + 1 - bytes.data)};
+    return true;
+}
+
+static int sign_own(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
+                    struct tc_slice bytes, uint8_t out[static TC_SIGNATURE_SIZE], size_t *len)
+{
+    struct tc_slice text;
+    *len = TC_SIGNATURE_SIZE;
+    return find_text(form, bytes, &text) ? tc_sign(keys, node, (const char *)bytes.data, text, out) : TC_EKEY;
+}
+
+static int verify_own(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
+                      struct tc_slice bytes, struct tc_slice signature)
+{
+    struct tc_slice text;
+    return find_text(form, bytes, &text) ? tc_verify(keys, node, (const char *)bytes.data, text, signature) : TC_EKEY;
+}
+
 /* ---- signing ---- */
 
 static int sign_ecdsa(const struct tc_foreign_keys *f, const struct tc_foreign_key *key,
@@ -101,10 +129,11 @@ int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_
     const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
     uint8_t out[TC_RSA_SIZE_MAX];
     size_t len = crypto_auth_hmacsha256_BYTES;
-    if (!f || node >= TC_NODES_MAX)
+    if (node >= TC_NODES_MAX)
         return TC_EKEY;
-    const int rc = form->scheme == TC_SIGNATURE_HMAC ? make_hmac(f, node, form->peer, bytes, out)
-                                                     : sign_bytes(f, &f->nodes[node], form, bytes, out, &len);
+    const int rc = !f                                  ? sign_own(keys, node, form, bytes, out, &len)
+                   : form->scheme == TC_SIGNATURE_HMAC ? make_hmac(f, node, form->peer, bytes, out)
+                                                       : sign_bytes(f, &f->nodes[node], form, bytes, out, &len);
     if (rc < 0)
         return rc;
     *signature = tc_arena_copy(arena, (struct tc_slice){out, len});
@@ -155,8 +184,10 @@ int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct t
 {
     const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
     uint8_t mac[crypto_auth_hmacsha256_BYTES];
-    if (!f || node >= TC_NODES_MAX)
+    if (node >= TC_NODES_MAX)
         return TC_EKEY;
+    if (!f)
+        return verify_own(keys, node, form, bytes, signature);
     if (form->scheme != TC_SIGNATURE_HMAC)
         return verify_bytes(f, &f->nodes[node], form, bytes, signature);
     const int rc = make_hmac(f, node, form->peer, bytes, mac);
