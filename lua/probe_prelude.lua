@@ -1,0 +1,159 @@
+-- The frame of probes: makes an attack of `probe "name" { … }`, which asks one question after the other.
+--
+-- `turncoat probe` reads two kinds of notes from the run: "question NAME" before a question, and after it "answer WORD",
+-- followed by lines "KEY VALUE" (proxy/probe/answers.c).
+
+local QUESTIONS_MAX, EVIDENCE_MAX = 1000, 32
+local PAUSE = 0.001 -- seconds between two questions, so that each has the budget of a call of its own
+
+local answers = { refused = true, accepted = true, stuck = true, inconclusive = true, skipped = true }
+
+-- The keys that a probe shares with attacks.
+local shared = { "summary", "source", "tags", "kinds", "protocols",
+                 "on_start", "on_message", "on_hear", "on_decide", "on_view", "on_timer", "on_phase", "on_end" }
+
+local function fail(where, format, ...)
+  error(where .. ": " .. format:format(...), 0)
+end
+
+local function check_type(where, what, value, wanted, is_optional)
+  if type(value) == wanted or is_optional and value == nil then return end
+  fail(where, "%s: expected a %s, found %s", what, wanted, value == nil and "nothing" or "a " .. type(value))
+end
+
+-- Names are made of the protocol's words, which may contain anything.
+local function clean_name(name)
+  return (name:gsub("[^%w._-]", "-"))
+end
+
+local function describe_question(where, given, numbers)
+  check_type(where, "a question", given, "table")
+  check_type(where, "the name of a question", given.name, "string")
+  local name = clean_name(given.name)
+  if #name > 63 or not name:find("%a") then
+    fail(where, "expected a question's name of at most 63 bytes with a letter, found '%s'", given.name)
+  end
+  if numbers[name] then fail(where, "two questions have the name '%s'", name) end
+  for key, wanted in pairs { text = "string", unless = "string", group = "string", limit = "number" } do
+    check_type(where, key .. " of question " .. name, given[key], wanted, true)
+  end
+  return { name = name, text = given.text or name, group = given.group, alone = not not given.alone,
+           restarts = not not given.restarts, unless = given.unless and numbers[clean_name(given.unless)], given = given }
+end
+
+-- The questions as tc_script_questions reads them, and their numbers by name.
+local function list_questions(where, probe, c)
+  local given = probe.questions { n = c.n, f = c.f, quorum = c.quorum, replicas = c.replicas, protocol = c.protocol,
+                                  gossips = c.gossips, rules = c.rules }
+  check_type(where, "the result of questions", given, "table")
+  if #given > QUESTIONS_MAX then fail(where, "expected at most %d questions, found %d", QUESTIONS_MAX, #given) end
+  if #given == 0 and next(given) then fail(where, "questions: expected a list of tables, found one table") end
+  local list, numbers = {}, {}
+  for i = 1, #given do
+    list[i] = describe_question(where, given[i], numbers)
+    numbers[list[i].name] = i
+  end
+  return list, numbers
+end
+
+-- The questions that the argument `ask` names, by name or number; all if it is empty.
+local function choose_questions(where, list, numbers, wanted)
+  if wanted == "" then return list end
+  local chosen = {}
+  for word in wanted:gmatch("[^,]+") do
+    chosen[#chosen + 1] = list[numbers[word] or tonumber(word)] or fail(where, "there is no question '%s'", word)
+  end
+  return chosen
+end
+
+-- "prepare 1→2, signer 1, view 0, sequence 14, value 5a5a5a5a…: FIELDS"
+local function describe_message(m)
+  local is_routed = m:has("from") and m:has("to")
+  local parts = { m.type .. (is_routed and (" %d→%d"):format(m.from, m.to) or "") }
+  for _, key in ipairs { "signer", "view", "sequence", "value" } do
+    local value = m:has(key) and tostring(m[key])
+    if value then parts[#parts + 1] = key .. " " .. (#value > 20 and value:sub(1, 8) .. "…" or value) end
+  end
+  return table.concat(parts, ", ") .. ": " .. m:text()
+end
+
+local function report_answer(c, q, answer, details)
+  local lines = { "answer " .. answer }
+  local function add(key, value)
+    if value ~= nil then lines[#lines + 1] = key .. " " .. tostring(value):sub(1, 1000):gsub("%c", " ") end
+  end
+  for _, key in ipairs { "replica", "view", "sequence", "text" } do add(key, details[key]) end
+  for i, item in ipairs(details.evidence or {}) do
+    if i > EVIDENCE_MAX then break end
+    add("evidence", type(item) == "userdata" and describe_message(item) or item)
+  end
+  c:note(table.concat(lines, "\n"))
+  local sentence = ("%s: %s%s"):format(answer, q.text, details.text and "; " .. tostring(details.text) or "")
+  if answer == "accepted" or answer == "stuck" then c:check("probe", false, sentence) end
+  if answer == "inconclusive" then c:check("control", nil, sentence) end
+end
+
+local function ask_question(where, probe, c, q)
+  local limit, is_open = q.given.limit or math.min(30 + 100 * c.pace, 3600), true
+  c:note("question " .. q.name)
+  c:after(limit, function(now)
+    if not is_open then return end
+    is_open = false
+    report_answer(now, q, "inconclusive", { text = ("no answer within %.0f s"):format(limit) })
+    now:finish()
+  end)
+  local answer, details = probe.ask(c, q.given)
+  if not is_open then return nil end
+  is_open = false
+  if not answers[answer] then
+    fail(where, "question %s: expected ask to return \"refused\", \"accepted\", \"stuck\", \"inconclusive\" or " ..
+         "\"skipped\", found %s", q.name, tostring(answer))
+  end
+  if type(details) == "string" then details = { text = details } end
+  check_type(where, "the details of an answer", details, "table", true)
+  check_type(where, "the evidence of an answer", details and details.evidence, "table", true)
+  c:intercept(nil)
+  c:release()
+  report_answer(c, q, answer, details or {})
+  return answer
+end
+
+-- The run ends where the next answer would depend on this question. A control that fails after other questions may be
+-- their doing: `turncoat probe` then asks again, on a fresh cluster.
+local function ask_questions(where, probe, c, wanted)
+  local list, numbers = list_questions(where, probe, c)
+  for i, q in ipairs(choose_questions(where, list, numbers, wanted)) do
+    local answer = ask_question(where, probe, c, q)
+    local can_go_on = answer == "refused" and not q.alone or answer == "skipped" or
+                      answer == "inconclusive" and i == 1 and not q.alone
+    if not can_go_on then break end
+    c:await(PAUSE)
+  end
+  c:finish()
+end
+
+---@param name string
+---@param probe table as its file declares it
+---@param where string file and line of the declaration
+---@return table attack
+---@return fun(c: table): table[] list the questions
+return function(name, probe, where)
+  local made = {
+    kinds     = "all",
+    args      = { ask = { "", "the questions, by name or number and with commas between them; all if empty" } },
+    expect    = { safety = true },
+    processes = function() return {} end,
+    run       = function(c, a) ask_questions(where, probe, c, a.ask) end,
+  }
+  local known = { questions = true, ask = true }
+  for _, key in ipairs(shared) do
+    known[key] = true
+    if probe[key] ~= nil then made[key] = probe[key] end
+  end
+  for key in pairs(probe) do
+    if not known[key] then fail(where, "unknown key '%s' in a probe; see 'turncoat help probe'", tostring(key)) end
+  end
+  check_type(where, "questions", probe.questions, "function")
+  check_type(where, "ask", probe.ask, "function")
+  return attack(name)(made), function(c) return (list_questions(where, probe, c)) end
+end
