@@ -47,6 +47,23 @@ int tc_ledger_weigh(const struct tc_ledger *ledger, const struct tc_protocol_env
         100.0 * (double)tc_powers_sum(set, &ledger->traitors) / (double)set->total);
 }
 
+int tc_ledger_extend(struct tc_ledger *ledger, const struct tc_protocol_env *env, const struct tc_nodeset *added,
+                     struct tc_error *err)
+{
+    struct tc_ledger extended = *ledger;
+    struct tc_nodeset all = ledger->traitors;
+    if (tc_nodeset_subset(added, &all))
+        return 0;
+    tc_nodeset_union(&all, added);
+    extended.frozen = false;
+    int rc = tc_ledger_freeze(&extended, &all, err);
+    if (rc == 0)
+        rc = tc_ledger_weigh(&extended, env, err);
+    if (rc == 0)
+        *ledger = extended;
+    return rc;
+}
+
 int tc_ledger_sign(struct tc_ledger *ledger, uint32_t node, struct tc_error *err)
 {
     if (!ledger->frozen || !tc_nodeset_has(&ledger->traitors, node))

@@ -8,7 +8,7 @@
 #include "reference/protocol/protocol.h"
 
 struct tc_ledger {
-    struct tc_nodeset traitors;   /* frozen when the attack begins */
+    struct tc_nodeset traitors;   /* frozen when the attack begins; then only tc_ledger_extend adds some */
     struct tc_nodeset signed_for; /* only grows; with twins and wiped nodes this is the Byzantine set */
     uint32_t traitors_max;        /* number of traitors that the scenario allows */
     bool beyond_meant; /* the scenario deliberately exceeds the number of faults that the cluster tolerates */
@@ -22,6 +22,10 @@ int tc_ledger_freeze(struct tc_ledger *ledger, const struct tc_nodeset *traitors
 /* Checks that an attack by these traitors can prove anything. TC_EPOINTLESS if one of them has no vote, or if together
  * they exceed what the cluster tolerates and the scenario does not request that. For protocols with weighted votes. */
 int tc_ledger_weigh(const struct tc_ledger *ledger, const struct tc_protocol_env *env, struct tc_error *err);
+
+/* Adds traitors during the attack. Errors as tc_ledger_freeze and tc_ledger_weigh; the ledger is unchanged then. */
+int tc_ledger_extend(struct tc_ledger *ledger, const struct tc_protocol_env *env, const struct tc_nodeset *added,
+                     struct tc_error *err);
 
 /* Records a signature for `node`. TC_EREFUSED if it is not a traitor. */
 int tc_ledger_sign(struct tc_ledger *ledger, uint32_t node, struct tc_error *err);

@@ -49,7 +49,7 @@ struct tc_op {
     enum tc_verb verb;     /* SEND … REPAIR */
     uint16_t from, to;     /* SEND, SEVER, HANDSHAKE (TC_NODE_NONE, TC_NODE_NONE: none) */
     uint16_t node;         /* PAUSE … WIPE, STOP … REPAIR */
-    struct tc_slice frame; /* SEND */
+    struct tc_slice frame; /* SEND; RELEASE: only the messages with these ids (tc_held_id), sorted; empty = all */
     const char *name;      /* RELEASE: hold name; NULL = all */
     /* PARTITION: nodes in different blocks cannot communicate: connections between them are reset and new ones refused,
      * until HEAL or the end of the attack. Replicas that are in no block form one more block; clients that are in no
@@ -84,7 +84,7 @@ struct tc_plan {
     struct tc_script_check checks[TC_CHECKS_MAX];
     uint32_t check_count;
     bool finish;                /* the attack is to end now */
-    struct tc_nodeset traitors; /* BEGIN: the traitors (fixed from then on; ignored after a reload) */
+    struct tc_nodeset traitors; /* BEGIN: the traitors (ignored after a reload); later calls: further ones */
     struct tc_arena *arena;
 };
 
@@ -102,6 +102,20 @@ enum tc_call_kind {
 struct tc_leaders; /* reference/protocol/leaders.h */
 struct tc_links;   /* network.h */
 
+/* A message on hold. Borrowed for the call. */
+struct tc_held_message {
+    const char *name;
+    uint16_t from, to;
+    uint32_t occurrence;
+    uint64_t key;
+    struct tc_slice frame;
+};
+
+#define TC_HELD_ID_SIZE 8
+
+/* Identifies the message by its key, link and occurrence, so that a replay releases the same one. */
+void tc_held_id(const struct tc_held_message *held, uint8_t id[static TC_HELD_ID_SIZE]);
+
 /* The arguments of a call. Borrowed for the call. */
 struct tc_call {
     enum tc_call_kind kind;
@@ -111,7 +125,9 @@ struct tc_call {
     const struct tc_links *linked;    /* links that have been up; NULL or empty: not known */
     /* Whether a message that is sent now would reach `to` on the link from `from`. NULL: every link is connected. */
     bool (*is_connected)(void *engine, uint16_t from, uint16_t to);
-    void *engine;                             /* its first argument */
+    /* The messages on hold, from index 0, oldest first. False: there are not so many. NULL: there are none. */
+    bool (*get_held)(void *engine, size_t index, struct tc_held_message *out);
+    void *engine;                             /* their first argument */
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_message *message;         /* MESSAGE, HEAR */

@@ -167,7 +167,7 @@ static void record_answer(struct tc_tape *tape, const struct tc_call *call, cons
 {
     const bool on_message = call->kind == TC_CALL_MESSAGE || call->kind == TC_CALL_HEAR;
     const bool verdict = on_message && is_verdict(&plan->verdict);
-    const bool named = call->kind == TC_CALL_BEGIN;
+    const bool named = call->kind == TC_CALL_BEGIN || !tc_nodeset_empty(&plan->traitors);
     const bool signs = tc_nodeset_count(newly) > 0;
     if (!named && !signs && !verdict && !plan->finish &&
         (plan->op_count | plan->timer_count | plan->note_count | plan->check_count) == 0)

@@ -1,4 +1,4 @@
-/* Context functions that act beside the current message: send, release, after, note, check, finish. Their effects are
+/* Context functions that act beside the current message: send, after, note, check, finish. Their effects are
  * collected in the plan. */
 #include "internal.h"
 
@@ -134,13 +134,21 @@ static uint16_t read_endpoint(lua_State *L, const char *name, uint16_t otherwise
     return node;
 }
 
-/* c:send(m, { from = …, to = … }): `from` defaults to the sender that m names; `to` is a node or a list. */
+/* c:send(m, { from = …, to = … }): `from` defaults to the sender that m names; `to` is a node or a list. c:send(m): on
+ * the link on which it came. */
 static int context_send(lua_State *L)
 {
     struct tc_lua_message *handle;
     tc_script_running(L);
-    luaL_checktype(L, 3, LUA_TTABLE);
     const struct tc_message *m = tc_lua_message_neutral(L, 2, &handle);
+    if (lua_isnone(L, 3) && handle->from != TC_NODE_NONE && handle->to != TC_NODE_NONE) {
+        lua_createtable(L, 0, 2);
+        lua_pushinteger(L, handle->from);
+        lua_setfield(L, 3, "from");
+        lua_pushinteger(L, handle->to);
+        lua_setfield(L, 3, "to");
+    }
+    luaL_checktype(L, 3, LUA_TTABLE);
     uint16_t sender = m->decoded ? m->sender : handle->from;
     uint16_t from = read_endpoint(L, "from", sender);
     if (from == TC_NODE_NONE)
@@ -162,23 +170,23 @@ static int context_send(lua_State *L)
     return 0;
 }
 
-/* c:release(name): sends the messages held under the name; without a name, all held messages. */
-static int context_release(lua_State *L)
-{
-    const char *name = luaL_optstring(L, 2, NULL);
-    struct tc_op *op = tc_plan_op(L, TC_RELEASE);
-    op->name = name ? tc_plan_text(L, name) : NULL;
-    return 0;
-}
-
-/* The step budget of a timer's call. A timer that sets itself again at once is a loop, so all its calls share one
- * budget. */
-static int64_t timer_budget(lua_State *L, uint64_t wait_ns)
+int64_t tc_timer_budget(lua_State *L, uint64_t wait_ns)
 {
     if (wait_ns >= TC_SOON_NS)
         return (int64_t)tc_sandbox_of(L)->steps_max;
     tc_sandbox_charge(L, 1000);
     return tc_sandbox_of(L)->steps_left;
+}
+
+uint64_t tc_plan_timer(lua_State *L, uint64_t due_ns)
+{
+    struct tc_script *script = tc_script_running(L);
+    struct tc_plan *plan = script->plan;
+    if (plan->timer_count == sizeof plan->timers / sizeof plan->timers[0])
+        luaL_error(L, "too many timers (32 in one call, %d pending)", TC_TIMERS_MAX);
+    plan->timers[plan->timer_count].due_ns = due_ns;
+    plan->timers[plan->timer_count++].token = ++script->token_next;
+    return script->token_next;
 }
 
 /* c:after(seconds, function or name): the function is called as f(c, args); a name goes to on_timer(c, name, args). */
@@ -193,15 +201,12 @@ static int context_after(lua_State *L)
         return luaL_error(L, "after: the attack has no on_timer to take \"%s\"", lua_tostring(L, 3));
     if (plan->timer_count == sizeof plan->timers / sizeof plan->timers[0] || script->timer_count == TC_TIMERS_MAX)
         return luaL_error(L, "after: too many timers (32 in one call, %d pending)", TC_TIMERS_MAX);
-    uint64_t token = ++script->token_next;
+    uint64_t token = tc_plan_timer(L, script->call->now_ns + wait_ns);
     lua_rawgetp(L, LUA_REGISTRYINDEX, &timers_key);
     lua_pushvalue(L, 3);
     lua_rawseti(L, -2, (lua_Integer)token);
-    lua_pushinteger(L, timer_budget(L, wait_ns));
+    lua_pushinteger(L, tc_timer_budget(L, wait_ns));
     lua_rawseti(L, -2, -(lua_Integer)token);
-    plan->timers[plan->timer_count].due_ns = script->call->now_ns + wait_ns;
-    plan->timers[plan->timer_count].token = token;
-    plan->timer_count++;
     script->timer_count++;
     return 0;
 }
@@ -227,13 +232,8 @@ int tc_timer_take(lua_State *L, uint64_t token)
 
 void tc_api_act_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"note", context_note},
-                                       {"check", context_check},
-                                       {"finish", context_finish},
-                                       {"send", context_send},
-                                       {"release", context_release},
-                                       {"after", context_after},
-                                       {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"note", context_note}, {"check", context_check}, {"finish", context_finish},
+                                       {"send", context_send}, {"after", context_after}, {NULL, NULL}};
     lua_newtable(L);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &timers_key);
     tc_lua_register(L, methods);

@@ -15,6 +15,8 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
         [TC_API_CONTEXT] = "the context c",
         [TC_API_MESSAGE] = "a message m (what it does not have is an error: ask m:has(name))",
         [TC_API_EVENT] = "an event e, of on_decide and on_view",
+        [TC_API_PROBE] = "a probe file, for 'turncoat probe': return probe \"name\" { … }",
+        [TC_API_QUESTION] = "a question of a probe",
         [TC_API_SCENARIO] = "a scenario file: return scenario \"name\" { … }",
         [TC_API_CLUSTER] = "a cluster file: return cluster { … } or reference { … }",
         [TC_API_REPLICA] = "a replica, in a cluster's replicas",

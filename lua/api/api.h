@@ -11,6 +11,8 @@ enum tc_api_scope {
     TC_API_CONTEXT,
     TC_API_MESSAGE,
     TC_API_EVENT,
+    TC_API_PROBE,
+    TC_API_QUESTION,
     TC_API_SCENARIO,
     TC_API_CLUSTER,
     TC_API_REPLICA,

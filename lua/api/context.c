@@ -21,7 +21,12 @@ enum field {
     F_REPLICAS,
     F_PROTOCOL,
     F_GOSSIPS,
-    F_PHASE
+    F_PHASE,
+    F_TYPES,
+    F_RULES,
+    F_WINDOW,
+    F_VIEW_TIMEOUT,
+    F_RECOVERY_BOUND
 };
 
 static const struct {
@@ -39,7 +44,12 @@ static const struct {
               {"replicas", F_REPLICAS},
               {"protocol", F_PROTOCOL},
               {"gossips", F_GOSSIPS},
-              {"phase", F_PHASE}};
+              {"phase", F_PHASE},
+              {"types", F_TYPES},
+              {"rules", F_RULES},
+              {"window", F_WINDOW},
+              {"view_timeout", F_VIEW_TIMEOUT},
+              {"recovery_bound", F_RECOVERY_BOUND}};
 
 struct tc_script *tc_script_running(lua_State *L)
 {
@@ -230,7 +240,7 @@ static int context_backups(lua_State *L)
 /* The current traitors: those of the engine, or those that the script has just named. */
 static const struct tc_nodeset *current_traitors(const struct tc_script *script)
 {
-    bool told = script->call && script->call->traitors && tc_nodeset_count(script->call->traitors);
+    bool told = script->call && script->call->traitors && !tc_nodeset_subset(script->call->traitors, &script->traitors);
     return told ? script->call->traitors : &script->traitors;
 }
 
@@ -349,6 +359,23 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
     case F_GOSSIPS:
         lua_pushboolean(L, script->protocol->gossips);
         break;
+    case F_RULES:
+        tc_lua_push_rules(L);
+        break;
+    case F_WINDOW:
+        lua_pushinteger(L, cluster->window);
+        break;
+    case F_VIEW_TIMEOUT:
+        lua_pushnumber(L, (lua_Number)cluster->view_timeout_ns / 1e9);
+        break;
+    case F_RECOVERY_BOUND:
+        lua_pushnumber(
+            L,
+            (lua_Number)script->protocol->recovery_bound_ns(script->protocol, cluster, cluster->view_timeout_ns) / 1e9);
+        break;
+    case F_TYPES:
+        tc_lua_push_types(L);
+        break;
     case F_PHASE:
         lua_pushstring(L, tc_run_phase_name(script->call->phase));
         break;
@@ -366,10 +393,10 @@ static int context_index(lua_State *L)
         push_context_field(L, tc_script_running(L), (enum field)lua_tointeger(L, -1));
         return 1;
     }
-    const char *words[64], *name = luaL_tolstring(L, 2, NULL);
+    const char *words[96], *name = luaL_tolstring(L, 2, NULL);
     size_t count = 0;
     lua_pushnil(L);
-    while (lua_next(L, lua_upvalueindex(1)) && count < 64) {
+    while (lua_next(L, lua_upvalueindex(1)) && count < 96) {
         lua_pop(L, 1);
         words[count++] = lua_tostring(L, -1);
     }
@@ -424,6 +451,9 @@ void tc_api_context_open(lua_State *L)
     tc_api_machine_methods(L);
     tc_api_build_methods(L);
     tc_api_heard_methods(L);
+    tc_api_await_methods(L);
+    tc_api_release_methods(L);
+    tc_api_member_methods(L);
     lua_pushcclosure(L, context_index, 1);
     lua_setfield(L, -2, "__index");
     lua_pushcfunction(L, context_newindex);

@@ -2,7 +2,6 @@
  * `heard`, so that others have no cost. */
 #include "internal.h"
 
-#include "proxy/base/names.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,73 +41,14 @@ void tc_heard_free(struct tc_script *script)
     script->heard = NULL;
 }
 
-/* Whether field `name` of the filter at 2 is missing or equal to the number. */
-static bool matches_number(lua_State *L, const char *name, bool has, uint64_t value)
-{
-    bool wanted = true;
-    if (lua_getfield(L, 2, name) != LUA_TNIL)
-        wanted = has && lua_isinteger(L, -1) && (uint64_t)lua_tointeger(L, -1) == value;
-    lua_pop(L, 1);
-    return wanted;
-}
-
-static bool matches_text(lua_State *L, const char *name, const char *value)
-{
-    bool wanted = true;
-    if (lua_getfield(L, 2, name) != LUA_TNIL)
-        wanted = lua_type(L, -1) == LUA_TSTRING && strcmp(lua_tostring(L, -1), value) == 0;
-    lua_pop(L, 1);
-    return wanted;
-}
-
-static bool matches_value(lua_State *L, const struct tc_value *value)
-{
-    bool wanted = true;
-    if (lua_getfield(L, 2, "value") != LUA_TNIL) {
-        tc_lua_push_value(L, value);
-        wanted = value->state != TC_VALUE_ABSENT && lua_rawequal(L, -1, -2);
-        lua_pop(L, 1);
-    }
-    lua_pop(L, 1);
-    return wanted;
-}
-
-static bool matches_filter(lua_State *L, const struct tc_heard *heard)
-{
-    const struct tc_message *m = &heard->neutral;
-    const struct tc_statement *s = &heard->first;
-    return matches_text(L, "kind", tc_kind_name(s->kind)) && matches_text(L, "phase", tc_phase_name(s->phase)) &&
-           matches_text(L, "type", m->type ? m->type : "") && matches_number(L, "view", s->has_view, s->view) &&
-           matches_number(L, "sequence", s->has_sequence, s->sequence) &&
-           matches_number(L, "slot", tc_lua_slot(s) != 0, tc_lua_slot(s)) &&
-           matches_number(L, "signer", s->signer != TC_NODE_NONE, s->signer) &&
-           matches_number(L, "from", true, m->from) && matches_number(L, "to", true, m->to) &&
-           matches_value(L, &s->value);
-}
-
-static void check_filter(lua_State *L)
-{
-    static const char *const known[] = {"kind",   "phase", "type", "view",  "sequence", "slot",
-                                        "signer", "from",  "to",   "value", "limit",    "each_link"};
-    luaL_checktype(L, 2, LUA_TTABLE);
-    lua_pushnil(L);
-    while (lua_next(L, 2)) {
-        lua_pop(L, 1);
-        const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "?";
-        bool found = false;
-        for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
-            found |= strcmp(known[i], name) == 0;
-        if (!found)
-            luaL_error(L, "heard: unknown filter '%s'", name);
-    }
-}
-
 /* c:heard{ kind = …, limit = 64 }: copies of the last `limit` matching messages, oldest first. A broadcast counts once
  * unless each_link = true. */
 static int context_heard(lua_State *L)
 {
+    static const char *const own_keys[] = {"limit", "each_link", NULL};
     struct tc_script *script = tc_script_running(L);
-    check_filter(L);
+    luaL_checktype(L, 2, LUA_TTABLE);
+    tc_filter_check_keys(L, 2, "heard", true, own_keys);
     lua_getfield(L, 2, "limit");
     lua_Integer limit = luaL_optinteger(L, -1, 64);
     lua_getfield(L, 2, "each_link");
@@ -121,7 +61,7 @@ static int context_heard(lua_State *L)
     for (uint32_t i = 1; script->heard && i <= TC_HEARD_MAX && i <= script->heard_next && count < limit; i++) {
         const struct tc_heard *heard = &script->heard[(script->heard_next - i) % TC_HEARD_MAX];
         tc_sandbox_charge(L, 20);
-        if (!heard->frame || !matches_filter(L, heard))
+        if (!heard->frame || !tc_filter_matches(L, 2, &heard->neutral, &heard->first))
             continue;
         lua_pushfstring(L, "%I/%d", (lua_Integer)heard->neutral.key, (int)heard->neutral.sender);
         lua_pushvalue(L, -1);

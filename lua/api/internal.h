@@ -55,6 +55,31 @@ struct tc_script_checked {
     uint64_t why_hash;
 };
 
+/* What the coroutine of `run` waits for. */
+enum tc_awaited {
+    TC_AWAITS_NOTHING = 0, /* it has not begun, is running, or has ended */
+    TC_AWAITS_TIME,
+    TC_AWAITS_CONDITION,
+    TC_AWAITS_MESSAGE,
+    TC_AWAITS_DECIDE,
+    TC_AWAITS_VIEW
+};
+
+struct tc_routine {
+    lua_State *thread;
+    enum tc_awaited awaited;
+    uint64_t deadline_ns; /* of the wait; TC_NEVER_NS: none */
+    uint64_t timer_ns;    /* when its timer is due; TC_NEVER_NS: none is set */
+    uint64_t token;       /* of that timer */
+    int64_t steps_left;   /* its budget after the deadline */
+};
+
+/* What the events since the attack began say of a replica. */
+struct tc_progress {
+    uint64_t decided, view; /* highest sequence number; latest view */
+    bool has_decided, has_view;
+};
+
 struct tc_script {
     struct tc_sandbox box;
     struct tc_source source;
@@ -84,6 +109,11 @@ struct tc_script {
 
     struct tc_decoded *decoded[TC_DECODED_MAX]; /* reused by later calls, reset after each */
     uint32_t decoded_count;
+
+    struct tc_progress progress[TC_REPLICAS_MAX];
+    struct tc_routine routine;
+    bool has_run;        /* the attack has the function `run` */
+    bool is_intercepted; /* the function of c:intercept stands for on_message */
 
     uint64_t token_next;
     uint32_t timer_count;
@@ -124,6 +154,39 @@ int tc_script_find_processes(struct tc_script *script, struct tc_error *err);
 
 /* script_call.c */
 int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
+/* Pushes the argument of on_decide and on_view: a plain table. */
+void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool first);
+
+/* ---- await.c ---- */
+
+/* Call it after the handler, if the script has `run`: starts that, or continues it if the call ends its wait. Errors as
+ * tc_sandbox_call. */
+int tc_routine_step(struct tc_script *script, struct tc_error *err);
+/* The attack ends: `run` is not continued, and a note says where it waited. */
+void tc_routine_end(lua_State *L);
+/* Pushes the function of c:intercept. */
+void tc_lua_push_intercept(lua_State *L);
+
+/* ---- filter.c: `filter` is the absolute index of a table. An entry matches if it is missing, is the value, or is a
+ * list with the value. ---- */
+
+/* Raises on a key that is not one of `own` (ended by NULL) or, with `of_messages`, a neutral field. */
+void tc_filter_check_keys(lua_State *L, int filter, const char *what, bool of_messages, const char *const *own);
+bool tc_filter_has_number(lua_State *L, int filter, const char *name, bool has, uint64_t number);
+bool tc_filter_has_text(lua_State *L, int filter, const char *name, const char *text);
+bool tc_filter_has_value(lua_State *L, int filter, const struct tc_value *value);
+/* Compares all neutral fields. `s`: the first statement of m; NULL: it has none. */
+bool tc_filter_matches(lua_State *L, int filter, const struct tc_message *m, const struct tc_statement *s);
+/* Whether the entry `where` is missing or accepts the value on top, which stays. */
+bool tc_filter_asks(lua_State *L, int filter);
+
+/* ---- members.c ---- */
+
+const char *tc_lua_phase_name(lua_State *L, enum tc_phase phase);               /* in the script's protocol */
+enum tc_phase tc_lua_phase(lua_State *L, int index);                            /* of that name; raises */
+void tc_lua_push_types(lua_State *L);                                           /* c.types */
+void tc_lua_push_rules(lua_State *L);                                           /* c.rules */
+void tc_progress_add(struct tc_script *script, const struct tc_observation *o); /* of a DECIDE or VIEW call */
 
 /* ---- api_*.c: each makes its metatables (nothing left on the stack) ---- */
 
@@ -140,6 +203,9 @@ void tc_api_cluster_methods(lua_State *L);
 void tc_api_machine_methods(lua_State *L);
 void tc_api_act_methods(lua_State *L);
 void tc_api_heard_methods(lua_State *L);
+void tc_api_await_methods(lua_State *L);
+void tc_api_release_methods(lua_State *L);
+void tc_api_member_methods(lua_State *L);
 
 #define TC_META_MESSAGE "tc.message"
 #define TC_META_FIELDS  "tc.fields"
@@ -167,6 +233,7 @@ const struct tc_message *tc_lua_message_neutral(lua_State *L, int arg, struct tc
 /* Pushes one of the borrowed handles for `message`; pushes a new owned handle for a decoded state of this call. */
 void tc_lua_push_borrowed(struct tc_script *script, const struct tc_message *message);
 void tc_lua_push_owned(lua_State *L, struct tc_decoded *decoded, const struct tc_message *like);
+void tc_lua_push_copy(lua_State *L, const struct tc_message *m); /* owned, with m's frame and link */
 void tc_lua_push_frame(lua_State *L, struct tc_slice frame, uint16_t from, uint16_t to); /* owned, from bytes */
 
 /* A decoded state for this call; its arena is large enough for a message of `bytes`. Raises if there are too many. */
@@ -197,6 +264,8 @@ void tc_lua_mark_changed(struct tc_decoded *decoded);
 /* The value of m.slot: for proposals and votes one number for each decision (view and sequence), whatever their type;
  * otherwise the statement's own conflict key. 0: none. */
 uint64_t tc_lua_slot(const struct tc_statement *s);
+/* A proposal or vote of a protocol without views is in view 0. */
+bool tc_lua_has_view(const struct tc_statement *s);
 
 /* Pushes a value: NIL, lower-case hex. */
 bool tc_lua_is_nil_value(lua_State *L, int index); /* whether it is the constant NIL */
@@ -224,6 +293,11 @@ const char *tc_plan_text(lua_State *L, const char *text);
 struct tc_slice tc_plan_copy(lua_State *L, struct tc_slice bytes);
 struct tc_op *tc_plan_op(lua_State *L, enum tc_verb verb);
 void tc_plan_note(lua_State *L, const char *text);
+uint64_t tc_plan_timer(lua_State *L, uint64_t due_ns); /* returns its token; raises if the plan is full */
+
+/* The step budget of a call after this wait. A timer that sets itself again at once is a loop, so all its calls share
+ * one budget. */
+int64_t tc_timer_budget(lua_State *L, uint64_t wait_ns);
 
 /* act.c: pushes the function or name that c:after registered under the token, and removes it. Returns its type,
  * LUA_TNIL if unknown. The call gets the rest of its budget. */

@@ -91,15 +91,14 @@ void tc_lua_push_value(lua_State *L, const struct tc_value *value)
         lua_pushstring(L, tc_value_text(value, TC_VALUE_SIZE, text));
 }
 
-/* A proposal or vote of a protocol without views is in view 0. */
-static bool has_view(const struct tc_statement *s)
+bool tc_lua_has_view(const struct tc_statement *s)
 {
     return s->has_view || ((s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE) && s->has_sequence && s->slot != 0);
 }
 
 uint64_t tc_lua_slot(const struct tc_statement *s)
 {
-    bool decides = (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE) && has_view(s);
+    bool decides = (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE) && tc_lua_has_view(s);
     if (!decides)
         return s->slot;
     uint64_t h = tc_random_mix(tc_random_mix(s->epoch, s->view), s->has_sequence ? s->sequence : 0);
@@ -187,11 +186,11 @@ static bool push_of_statement(lua_State *L, const struct tc_statement *s, enum f
         lua_pushstring(L, tc_kind_name(s->kind));
         return true;
     case F_PHASE:
-        lua_pushstring(L, tc_phase_name(s->phase));
+        lua_pushstring(L, tc_lua_phase_name(L, s->phase));
         return true;
     case F_VIEW:
         lua_pushinteger(L, (lua_Integer)s->view);
-        return has_view(s);
+        return tc_lua_has_view(s);
     case F_SEQUENCE:
         lua_pushinteger(L, (lua_Integer)s->sequence);
         return s->has_sequence;

@@ -192,6 +192,12 @@ void tc_lua_push_owned(lua_State *L, struct tc_decoded *decoded, const struct tc
         encode_message(L, -1, decoded);
 }
 
+void tc_lua_push_copy(lua_State *L, const struct tc_message *m)
+{
+    push_owned_handle(L, m);
+    store_frame(L, -1, m->frame);
+}
+
 void tc_lua_push_frame(lua_State *L, struct tc_slice frame, uint16_t from, uint16_t to)
 {
     struct tc_message like = {.from = from, .to = to};
@@ -242,8 +248,7 @@ static int message_copy(lua_State *L)
 {
     struct tc_lua_message *handle = tc_lua_message_check(L, 1);
     if (!handle->owned && handle->statement == 0) { /* nothing needs to be decoded */
-        push_owned_handle(L, handle->message);
-        store_frame(L, -1, handle->message->frame);
+        tc_lua_push_copy(L, handle->message);
         return 1;
     }
     struct tc_slice frame = tc_lua_frame(L, 1);

@@ -197,11 +197,12 @@ int tc_script_questions(struct tc_script *script, struct tc_question **questions
 {
     static const struct tc_call no_call; /* the frame reads only what the context knows before a run */
     struct listing list = {0};
-    int rc = tc_script_is_probe(script)
-                 ? 0
-                 : tc_error_set(err, TC_EUSAGE,
-                                "%s:%u: expected 'return probe \"name\" { … }', found an attack; 'turncoat run' runs it",
-                                script->source.chunk, script->box.declared_line);
+    int rc =
+        tc_script_is_probe(script)
+            ? 0
+            : tc_error_set(err, TC_EUSAGE,
+                           "%s:%u: expected 'return probe \"name\" { … }', found an attack; 'turncoat run' runs it",
+                           script->source.chunk, script->box.declared_line);
     script->call = &no_call;
     tc_sandbox_arm(&script->box);
     if (rc == 0)

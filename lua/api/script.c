@@ -1,6 +1,7 @@
 /* Loads, checks and frees a script, and provides its handler. */
 #include "internal.h"
 
+#include "probe.h"
 #include "proxy/base/random.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,13 +77,21 @@ static void fill_handler(struct tc_script *script)
     for (int call = 0; call <= TC_CALL_END; call++)
         if (script->at_handler[call])
             calls |= 1u << call;
+    if (script->has_run)
+        calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_VIEW | 1u << TC_CALL_END;
+    if (script->has_run || tc_source_calls(&script->source, "intercept"))
+        calls |= 1u << TC_CALL_MESSAGE;
+    if (tc_source_calls(&script->source, "decided"))
+        calls |= 1u << TC_CALL_DECIDE;
+    if (tc_source_calls(&script->source, "view_of"))
+        calls |= 1u << TC_CALL_VIEW;
     script->handler.calls = calls;
 }
 
 void tc_api_open(lua_State *L)
 {
-    static void (*const parts[])(lua_State * L) = {tc_api_message_open, tc_api_fields_open, tc_api_verdict_open,
-                                                   tc_api_state_open, tc_api_context_open};
+    static void (*const parts[])(lua_State * L) = {tc_api_message_open, tc_api_fields_open,  tc_api_verdict_open,
+                                                   tc_api_state_open,   tc_api_context_open, tc_api_probe_open};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         lua_settop(L, 2);
         parts[i](L); /* verdict: adds drop, delay, … and NIL to the environment on top */
@@ -131,7 +140,7 @@ static int load_script(const struct tc_script_config *config, struct tc_script *
             return tc_error_set(err, TC_EMEMORY, "no memory for the messages of c:heard");
     }
     fill_handler(script);
-    return 0;
+    return tc_probe_finish_load(script, err);
 }
 
 int tc_script_load(const struct tc_script_config *config, struct tc_script **out, struct tc_error *err)

@@ -41,11 +41,19 @@ static int read_call_verdict(struct tc_script *script, struct tc_error *err)
     return tc_sandbox_call(&script->box, 2, 0, err);
 }
 
+static bool is_intercepted(const struct tc_script *script)
+{
+    return script->is_intercepted && script->call->kind == TC_CALL_MESSAGE;
+}
+
 static int call_message(struct tc_script *script, struct tc_error *err)
 {
     lua_State *L = script->box.L;
     const struct tc_call *call = script->call;
-    lua_pushvalue(L, script->at_handler[call->kind]);
+    if (is_intercepted(script))
+        tc_lua_push_intercept(L);
+    else
+        lua_pushvalue(L, script->at_handler[call->kind]);
     lua_pushvalue(L, script->at_context);
     tc_lua_push_borrowed(script, call->message);
     lua_pushvalue(L, script->at_args);
@@ -61,8 +69,7 @@ static void set_integer(lua_State *L, const char *name, uint64_t value)
     lua_setfield(L, -2, name);
 }
 
-/* Pushes the argument of on_decide and on_view: a plain table. */
-static void push_observation(lua_State *L, const struct tc_observation *o, bool first)
+void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool first)
 {
     lua_createtable(L, 0, 6);
     set_integer(L, "node", o->node);
@@ -175,7 +182,7 @@ static int push_other_arguments(lua_State *L, struct tc_script *script)
     switch (call->kind) {
     case TC_CALL_DECIDE:
     case TC_CALL_VIEW:
-        push_observation(L, call->observation, call->first);
+        tc_lua_push_observation(L, call->observation, call->first);
         return 1;
     case TC_CALL_PHASE:
         lua_pushstring(L, tc_run_phase_name(call->phase));
@@ -209,6 +216,10 @@ static int call_other(lua_State *L)
     struct tc_script *script = tc_script_of(L);
     if (script->call->kind == TC_CALL_BEGIN)
         begin_attack(L, script, 2, 3);
+    if (script->call->kind == TC_CALL_DECIDE || script->call->kind == TC_CALL_VIEW)
+        tc_progress_add(script, script->call->observation);
+    if (script->call->kind == TC_CALL_END)
+        tc_routine_end(L);
     if (script->call->kind == TC_CALL_TIMER) {
         call_timer(L, script, 1, 2, 3);
         return 0;
@@ -294,8 +305,10 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
     int rc = 0;
     if (!message)
         rc = call_rest(script, err);
-    else if (script->at_handler[call->kind])
+    else if (script->at_handler[call->kind] || is_intercepted(script))
         rc = call_message(script, err);
+    if (rc == 0 && script->has_run)
+        rc = tc_routine_step(script, err);
     if (rc == 0 && message && script->unreturned &&
         !script->unreturned_noted) /* other handlers may keep a verdict for later */
         rc = tc_sandbox_protect(&script->box, note_unreturned, NULL, err);

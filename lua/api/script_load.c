@@ -99,14 +99,15 @@ static bool add_kind(struct tc_script_info *info, const char *word)
     return true;
 }
 
-/* kinds = { "propose", "vote" }, or "all". Required only with on_message or on_hear. */
+/* kinds = { "propose", "vote" }, or "all". Required only with on_message or on_hear; `run` gets all by default. */
 static int read_kinds(struct tc_script *script, struct tc_error *err)
 {
     lua_State *L = script->box.L;
     static const char expected[] = "a list of kinds (request, propose, vote, certificate, new_view, view_change, "
                                    "checkpoint, reply, sync, other), or \"all\"";
     int type = lua_getfield(L, script->at_attack, "kinds");
-    if (type == LUA_TSTRING && strcmp(lua_tostring(L, -1), "all") == 0) {
+    const bool is_unlimited = type == LUA_TNIL && (script->has_run || tc_source_calls(&script->source, "intercept"));
+    if (is_unlimited || (type == LUA_TSTRING && strcmp(lua_tostring(L, -1), "all") == 0)) {
         script->info.kinds = TC_SCRIPT_KINDS_ALL;
     } else if (type == LUA_TTABLE) {
         size_t count = lua_rawlen(L, -1);
@@ -135,7 +136,12 @@ static int read_handlers(struct tc_script *script, struct tc_error *err)
             return report_mistake(script, err, handlers[call], "a function", lua_gettop(L));
         lua_pop(L, 1);
     }
-    int type = lua_getfield(L, script->at_attack, "traitors");
+    int type = lua_getfield(L, script->at_attack, "run");
+    if (type != LUA_TNIL && type != LUA_TFUNCTION)
+        return report_mistake(script, err, "run", "a function", lua_gettop(L));
+    script->has_run = type == LUA_TFUNCTION;
+    lua_pop(L, 1);
+    type = lua_getfield(L, script->at_attack, "traitors");
     if (type != LUA_TNIL && type != LUA_TFUNCTION && type != LUA_TTABLE && type != LUA_TSTRING)
         return report_mistake(script, err, "traitors", "a function that returns a list of nodes, or a list",
                               lua_gettop(L));

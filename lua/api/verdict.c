@@ -168,13 +168,17 @@ static void refuse_result(lua_State *L, const struct tc_script *script, int inde
     const char *found = tc_lua_found(L, index);
     bool hear = script->call->kind == TC_CALL_HEAR;
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
-    lua_getfield(L, -1, hear ? "on_hear" : "on_message");
+    const char *handler = hear ? "on_hear" : script->is_intercepted ? "function of c:intercept" : "on_message";
+    if (!hear && script->is_intercepted)
+        tc_lua_push_intercept(L);
+    else
+        lua_getfield(L, -1, handler);
     if (!lua_isfunction(L, -1) || !lua_getinfo(L, ">S", &at))
         at.linedefined = (int)script->box.declared_line;
     luaL_error(L,
                "%s:%d: a handler returns a verdict (drop(), delay(seconds), replace(m), …) or nothing; this %s "
                "returned %s",
-               script->source.chunk, at.linedefined, hear ? "on_hear" : "on_message", found);
+               script->source.chunk, at.linedefined, handler, found);
 }
 
 void tc_verdict_take(lua_State *L, int index)

@@ -16,6 +16,11 @@
 
 static void exhausted_hook(lua_State *L, lua_Debug *at);
 
+static lua_State *running_thread(const struct tc_sandbox *box)
+{
+    return box->resumed ? box->resumed : box->L;
+}
+
 /* Memory errors have no traceback, so the place is recorded when an allocation is refused. Allocates nothing. From Lua
  * 5.4.6 on an allocation may occur while the stack must not be read: the place is then unknown. */
 static void note_place(struct tc_sandbox *box)
@@ -23,8 +28,8 @@ static void note_place(struct tc_sandbox *box)
     lua_Debug at;
     if (LUA_VERSION_RELEASE_NUM >= 50406)
         return;
-    for (int level = 0; box->L && lua_getstack(box->L, level, &at); level++) {
-        if (!lua_getinfo(box->L, "Sl", &at) || at.currentline < 1)
+    for (int level = 0; box->L && lua_getstack(running_thread(box), level, &at); level++) {
+        if (!lua_getinfo(running_thread(box), "Sl", &at) || at.currentline < 1)
             continue;
         snprintf(box->refused_at, sizeof box->refused_at, "%s:%d", at.short_src, at.currentline);
         return;
@@ -53,7 +58,7 @@ static void *allocate(void *self, void *old, size_t old_size, size_t new_size)
     if (new_size > PAY_ALLOC_MIN && new_size > old_size) {
         box->steps_left -= (int64_t)(new_size / 32);
         if (box->steps_left <= 0 && box->L)
-            lua_sethook(box->L, exhausted_hook, LUA_MASKCOUNT, 1);
+            lua_sethook(running_thread(box), exhausted_hook, LUA_MASKCOUNT, 1);
     }
     return made;
 }
@@ -187,6 +192,44 @@ int tc_sandbox_protect(struct tc_sandbox *box, lua_CFunction function, void *arg
     return tc_sandbox_call(box, 1, 0, err);
 }
 
+static int end_thread(lua_State *L, int status, lua_KContext context)
+{
+    return status == LUA_OK || status == LUA_YIELD ? 0 : lua_error(L);
+}
+
+/* The body of a coroutine: calls its first argument with the others, with the message handler of every call. */
+static int run_thread(lua_State *L)
+{
+    lua_pushcfunction(L, append_traceback);
+    lua_insert(L, 1);
+    return end_thread(L, lua_pcallk(L, lua_gettop(L) - 2, 0, 1, 0, end_thread), 0);
+}
+
+lua_State *tc_sandbox_new_thread(lua_State *L)
+{
+    lua_State *thread = lua_newthread(L);
+    lua_pushcfunction(thread, run_thread);
+    return thread;
+}
+
+void tc_sandbox_resume(lua_State *L, lua_State *thread, int arguments)
+{
+    struct tc_sandbox *box = tc_sandbox_of(L);
+    int results;
+    tc_sandbox_charge(L, 1);
+    if (!lua_checkstack(thread, arguments))
+        luaL_error(L, "no memory to continue a coroutine");
+    lua_xmove(L, thread, arguments);
+    lua_sethook(thread, slice_hook, LUA_MASKCOUNT, SLICE);
+    box->resumed = thread;
+    const int status = lua_resume(thread, L, arguments, &results);
+    box->resumed = NULL;
+    if (status == LUA_OK || status == LUA_YIELD)
+        return;
+    lua_xmove(thread, L, 1);
+    lua_error(L);
+}
+
 /* Hints for missing globals. */
 static const struct {
     const char *name, *advice;
@@ -200,7 +243,7 @@ static const struct {
     {"dofile", "a script is one file"},
     {"loadfile", "a script is one file"},
     {"loadstring", "scripts cannot compile code"},
-    {"coroutine", "use c:after(seconds, function)"},
+    {"coroutine", "use c:await in the attack's `run`, or c:after(seconds, function)"},
     {"collectgarbage", "scripts must not depend on garbage collection"},
     {"_G", "globals are not a table here; use locals or c.state"},
     {"xpcall", "use pcall; errors carry a traceback"},

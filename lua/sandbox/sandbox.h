@@ -60,6 +60,7 @@ uint32_t tc_source_text_line(const struct tc_source *source, const char *text, u
 
 struct tc_sandbox {
     lua_State *L;
+    lua_State *resumed; /* the coroutine that is running; NULL: L is */
     size_t memory_used, memory_max;
     uint64_t steps_max;
     int64_t steps_left;
@@ -103,11 +104,21 @@ int tc_sandbox_call(struct tc_sandbox *box, int arguments, int results, struct t
 /* Runs a C function in protected mode with `argument` as light userdata at 1. Errors as tc_sandbox_call. */
 int tc_sandbox_protect(struct tc_sandbox *box, lua_CFunction function, void *argument, struct tc_error *err);
 
+/* Pushes a new coroutine. Its first tc_sandbox_resume passes a function and its arguments. */
+lua_State *tc_sandbox_new_thread(lua_State *L);
+
+/* Moves `arguments` values from L to the coroutine and runs it, on the present budget, until it yields or ends. Raises
+ * its error, which has its traceback; it must not be resumed after that or after its end. */
+void tc_sandbox_resume(lua_State *L, lua_State *thread, int arguments);
+
 /* Loads and runs source and leaves its one result on the stack. Arms the budget. */
 int tc_sandbox_run(struct tc_sandbox *box, const struct tc_source *source, struct tc_error *err);
 
 /* Raises "expected …, found …" for argument `arg`, which may also be a stack index, for an element of a list. */
 int tc_lua_expected(lua_State *L, int arg, const char *expected);
+
+/* Pushes nil and the reason, the results of a function that cannot do what was asked. Returns 2. */
+int tc_lua_refuse(lua_State *L, const char *why);
 
 /* Describes the value at an index for error messages: "a string", "the number 3", … Pushes the text and returns it. */
 const char *tc_lua_found(lua_State *L, int index);

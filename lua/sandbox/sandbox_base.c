@@ -51,11 +51,33 @@ int tc_lua_expected(lua_State *L, int arg, const char *expected)
     return luaL_argerror(L, arg, text);
 }
 
+int tc_lua_refuse(lua_State *L, const char *why)
+{
+    lua_pushnil(L);
+    lua_pushstring(L, why);
+    return 2;
+}
+
 static int base_tostring(lua_State *L)
 {
     luaL_checkany(L, 1);
     tc_lua_text(L, 1);
     return 1;
+}
+
+static int end_pcall(lua_State *L, int status, lua_KContext context)
+{
+    struct tc_sandbox *box = tc_sandbox_of(L);
+    const bool has_succeeded = status == LUA_OK || status == LUA_YIELD;
+    if (status == LUA_ERRMEM)
+        box->exhausted = true;
+    if (box->exhausted)
+        return has_succeeded ? luaL_error(L, "the call used up its budget") : lua_error(L);
+    if (has_succeeded)
+        return lua_gettop(L);
+    lua_pushboolean(L, 0);
+    lua_insert(L, -2);
+    return 2;
 }
 
 /* pcall(f, …): as the library's, but passes on the error of an exhausted budget or memory. */
@@ -64,17 +86,7 @@ static int base_pcall(lua_State *L)
     luaL_checkany(L, 1);
     lua_pushboolean(L, 1);
     lua_insert(L, 1);
-    struct tc_sandbox *box = tc_sandbox_of(L);
-    int status = lua_pcall(L, lua_gettop(L) - 2, LUA_MULTRET, 0);
-    if (status == LUA_ERRMEM)
-        box->exhausted = true;
-    if (box->exhausted)
-        return status == LUA_OK ? luaL_error(L, "the call used up its budget") : lua_error(L);
-    if (status == LUA_OK)
-        return lua_gettop(L);
-    lua_pushboolean(L, 0);
-    lua_insert(L, -2);
-    return 2;
+    return end_pcall(L, lua_pcallk(L, lua_gettop(L) - 2, LUA_MULTRET, 0, 0, end_pcall), 0);
 }
 
 static bool is_environment(lua_State *L, int index)

@@ -69,11 +69,14 @@ bool tc_engine_set_rule(struct tc_engine *e, const char *name)
     return true;
 }
 
-/* The set of traitors is fixed when the attack begins: a script that is loaded later cannot change it. */
+/* The first traitors are named when the attack begins: a script that is loaded later keeps them. */
 static int fix_traitors(struct tc_engine *e)
 {
-    if (e->begun)
+    if (e->begun) {
+        if (e->config.ledger) /* its `run` may have added some */
+            e->traitors = e->config.ledger->traitors;
         return 0;
+    }
     if (e->config.ledger) {
         int rc = tc_ledger_freeze(e->config.ledger, &e->plan->traitors, &e->error);
         if (rc == 0)
@@ -83,6 +86,17 @@ static int fix_traitors(struct tc_engine *e)
     }
     e->traitors = e->plan->traitors;
     e->begun = true;
+    e->faults_dirty = true;
+    return 0;
+}
+
+static int add_traitors(struct tc_engine *e)
+{
+    const int rc =
+        e->config.ledger ? tc_ledger_extend(e->config.ledger, &e->config.env, &e->plan->traitors, &e->error) : 0;
+    if (rc)
+        return rc;
+    tc_nodeset_union(&e->traitors, &e->plan->traitors);
     e->faults_dirty = true;
     return 0;
 }
@@ -143,6 +157,7 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .leaders = &e->leaders,
                                  .linked = &e->linked,
                                  .is_connected = is_link_connected,
+                                 .get_held = tc_engine_get_held,
                                  .engine = e,
                                  .pace_ns = e->pace_ns ? e->pace_ns : e->longest_ns,
                                  .traitors = &e->traitors,
@@ -157,6 +172,8 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
     int rc = e->handler->call(e->handler->self, &call, e->plan, &e->error);
     if (rc >= 0 && kind == TC_CALL_BEGIN)
         rc = fix_traitors(e);
+    else if (rc >= 0 && !tc_nodeset_empty(&e->plan->traitors))
+        rc = add_traitors(e);
     if (rc < 0) {
         if (e->error.code == 0)
             tc_error_set(&e->error, rc, "%s: %s", e->rule, tc_error_text(rc));

@@ -53,6 +53,9 @@ bool tc_engine_hold(struct tc_engine *e, uint32_t conn, const struct tc_message 
     if (!pending)
         goto full;
     e->held[e->held_count++] = (struct tc_held){.conn = conn,
+                                                .from = m->from,
+                                                .to = m->to,
+                                                .key = m->key,
                                                 .occurrence = m->occurrence,
                                                 .pending = pending,
                                                 .name = name,
@@ -141,13 +144,48 @@ static bool forward_held(struct tc_engine *e, const struct tc_held *held)
     return true;
 }
 
-/* Forwards what is on hold under the name with this index (NO_NAME: any); `chunks`: only bytes that are not decoded. */
-static uint32_t release_held(struct tc_engine *e, uint32_t name, bool chunks)
+bool tc_engine_get_held(void *engine, size_t index, struct tc_held_message *out)
+{
+    const struct tc_engine *e = engine;
+    if (index >= e->held_count)
+        return false;
+    const struct tc_held *held = &e->held[index];
+    *out = (struct tc_held_message){.name = e->hold_names[held->name],
+                                    .from = held->from,
+                                    .to = held->to,
+                                    .occurrence = held->occurrence,
+                                    .key = held->key,
+                                    .frame = {held->bytes, held->len}};
+    return true;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return memcmp(a, b, TC_HELD_ID_SIZE);
+}
+
+/* Bytes that are not decoded must stay in order, so they are never selected singly. */
+static bool is_selected(struct tc_engine *e, size_t index, struct tc_slice ids)
+{
+    struct tc_held_message held;
+    uint8_t id[TC_HELD_ID_SIZE];
+    if (ids.len == 0)
+        return true;
+    if (e->held[index].is_chunk || !tc_engine_get_held(e, index, &held))
+        return false;
+    tc_held_id(&held, id);
+    return bsearch(id, ids.data, ids.len / sizeof id, sizeof id, compare_ids) != NULL;
+}
+
+/* Forwards what is on hold under the name with this index (NO_NAME: any) and has one of the ids (none: any); `chunks`:
+ * only bytes that are not decoded. */
+static uint32_t release_held(struct tc_engine *e, uint32_t name, struct tc_slice ids, bool chunks)
 {
     uint32_t released = 0;
     size_t kept = 0;
     for (size_t i = 0; i < e->held_count; i++) {
-        if ((name != NO_NAME && e->held[i].name != name) || (chunks && !e->held[i].is_chunk)) {
+        if ((name != NO_NAME && e->held[i].name != name) || (chunks && !e->held[i].is_chunk) ||
+            !is_selected(e, i, ids)) {
             e->held[kept++] = e->held[i];
             continue;
         }
@@ -159,15 +197,15 @@ static uint32_t release_held(struct tc_engine *e, uint32_t name, bool chunks)
     return released;
 }
 
-uint32_t tc_engine_release(struct tc_engine *e, const char *name)
+uint32_t tc_engine_release(struct tc_engine *e, const struct tc_op *op)
 {
-    const uint32_t index = name ? find_hold_name(e, name, false) : NO_NAME;
-    return name && index == NO_NAME ? 0 : release_held(e, index, false);
+    const uint32_t index = op->name ? find_hold_name(e, op->name, false) : NO_NAME;
+    return op->name && index == NO_NAME ? 0 : release_held(e, index, op->frame, false);
 }
 
 void tc_engine_release_chunks(struct tc_engine *e)
 {
-    release_held(e, NO_NAME, true);
+    release_held(e, NO_NAME, (struct tc_slice){NULL, 0}, true);
 }
 
 /* A message that was withheld and then dropped never reached its receiver, so the hold took effect. */

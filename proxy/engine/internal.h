@@ -127,6 +127,8 @@ struct tc_pending {
 /* A message on hold. */
 struct tc_held {
     uint32_t conn; /* the connection it arrived on */
+    uint16_t from, to;
+    uint64_t key;
     uint32_t occurrence;
     uint32_t pending;
     uint32_t name; /* index into hold_names */
@@ -512,9 +514,10 @@ bool tc_engine_chunk(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, s
 
 /* Stores a copy under the verdict's name until it is released or the attack ends. */
 bool tc_engine_hold(struct tc_engine *e, uint32_t conn, const struct tc_message *m, const struct tc_verdict *verdict,
-                    const struct tc_decision *decision);           /* false: no room, and an overflow was reported */
-uint32_t tc_engine_release(struct tc_engine *e, const char *name); /* number of released messages; NULL: all names */
-void tc_engine_drop_held(struct tc_engine *e, uint32_t conn);      /* UINT32_MAX: all */
+                    const struct tc_decision *decision); /* false: no room, and an overflow was reported */
+uint32_t tc_engine_release(struct tc_engine *e, const struct tc_op *op);          /* number of released messages */
+bool tc_engine_get_held(void *engine, size_t index, struct tc_held_message *out); /* tc_call.get_held */
+void tc_engine_drop_held(struct tc_engine *e, uint32_t conn);                     /* UINT32_MAX: all */
 /* Stores bytes behind a chunk on hold, until that is released. False: no room, and an overflow was reported. */
 bool tc_engine_hold_behind(struct tc_engine *e, uint32_t conn, struct tc_slice bytes);
 void tc_engine_release_chunks(struct tc_engine *e); /* all: dropped ones would damage their streams */

@@ -233,7 +233,8 @@ void tc_engine_run_ops(struct tc_engine *e)
             d = start_decision(e, op);
             d.from = TC_NODE_NONE;
             d.to = TC_NODE_NONE;
-            d.count = tc_engine_release(e, op->name);
+            d.bytes = op->frame;
+            d.count = tc_engine_release(e, op);
             d.effective = d.count > 0;
             tc_engine_resolve(e, &d);
             break;

@@ -228,5 +228,6 @@ const struct tc_protocol tc_cometbft = {
     .quorum = get_quorum,
     .cost = count_messages,
     .recovery_bound_ns = get_recovery_bound_ns,
+    .rules = "tendermint { unlocks = true, enter = any { previous 'precommit', quorum 'anything' } }",
     .justifier = &tc_cometbft_justifier,
 };

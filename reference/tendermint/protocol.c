@@ -120,6 +120,7 @@ const struct tc_protocol tc_tendermint = {
     .quorum = get_quorum,
     .cost = cost,
     .recovery_bound_ns = recovery_bound_ns,
+    .rules = "tendermint { justify = 'pol_round' }",
     .lock = TC_LOCK_ROUNDS,
     .justifier = &tc_tendermint_justifier,
     .operation = tc_store_operation_read,

@@ -1,0 +1,186 @@
+/* What scripts know of the protocol and its members: types of messages, rules, quorums, powers, progress; later
+ * traitors. */
+#include "internal.h"
+
+#include "proxy/base/names.h"
+#include "rules.h"
+#include <string.h>
+
+const char *tc_lua_phase_name(lua_State *L, enum tc_phase phase)
+{
+    return tc_phase_name(phase);
+}
+
+enum tc_phase tc_lua_phase(lua_State *L, int index)
+{
+    const char *name = lua_type(L, index) == LUA_TSTRING ? lua_tostring(L, index) : "?";
+    const int phase = name[0] ? tc_phase_parse(name) : TC_PHASE_NONE;
+    if (phase < 0)
+        luaL_error(L, "expected a phase of the protocol (see c.types), found %s", tc_lua_found(L, index));
+    return (enum tc_phase)phase;
+}
+
+void tc_lua_push_types(lua_State *L)
+{
+    const struct tc_protocol *protocol = tc_script_of(L)->protocol;
+    tc_sandbox_charge(L, 10 * protocol->row_count);
+    lua_createtable(L, (int)protocol->row_count, 0);
+    for (size_t i = 0; i < protocol->row_count; i++) {
+        const struct tc_message_row *row = &protocol->rows[i];
+        lua_createtable(L, 0, 4);
+        lua_pushstring(L, row->name);
+        lua_setfield(L, -2, "name");
+        lua_pushstring(L, tc_kind_name(row->kind));
+        lua_setfield(L, -2, "kind");
+        lua_pushstring(L, tc_lua_phase_name(L, row->phase));
+        lua_setfield(L, -2, "phase");
+        lua_pushboolean(L, row->is_signed);
+        lua_setfield(L, -2, "signed");
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+}
+
+void tc_lua_push_rules(lua_State *L)
+{
+    static const char rules_key;
+    if (lua_rawgetp(L, LUA_REGISTRYINDEX, &rules_key) != LUA_TNIL)
+        return;
+    tc_rules_push(L, tc_script_of(L)->protocol->rules);
+    lua_pushvalue(L, -1);
+    lua_rawsetp(L, LUA_REGISTRYINDEX, &rules_key);
+}
+
+/* The statements that the word at `arg` names: votes of a phase, or view changes. */
+static enum tc_kind read_counted(lua_State *L, int arg, enum tc_phase *phase)
+{
+    const char *word = luaL_optstring(L, arg, NULL);
+    *phase = TC_PHASE_NONE;
+    if (word && strcmp(word, "view_change") == 0)
+        return TC_KIND_VIEW_CHANGE;
+    if (word)
+        *phase = tc_lua_phase(L, arg);
+    return TC_KIND_VOTE;
+}
+
+static uint64_t read_sequence(lua_State *L, int arg)
+{
+    if (lua_isnoneornil(L, arg))
+        return TC_SEQUENCE_LATEST;
+    const lua_Integer sequence = luaL_checkinteger(L, arg);
+    luaL_argcheck(L, sequence >= 0, arg, "expected a sequence number from 0");
+    return (uint64_t)sequence;
+}
+
+static uint16_t read_replica(lua_State *L, int arg)
+{
+    const uint16_t node = tc_lua_node(L, arg);
+    if (node >= TC_CLIENT_FIRST)
+        tc_lua_expected(L, arg, "a replica");
+    return node;
+}
+
+/* c:power(replica [, sequence]) */
+static int context_power(lua_State *L)
+{
+    const struct tc_powers *powers = tc_script_running(L)->env.powers;
+    const uint16_t node = read_replica(L, 2);
+    const uint64_t sequence = read_sequence(L, 3);
+    const struct tc_power_set *set = powers ? tc_powers_at(powers, sequence) : NULL;
+    lua_pushinteger(L, set ? (lua_Integer)set->of[node] : 1);
+    return 1;
+}
+
+/* c:quorum_of(phase) */
+static int context_quorum_of(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    enum tc_phase phase;
+    read_counted(L, 2, &phase);
+    lua_pushinteger(L, tc_protocol_quorum(script->protocol, script->env.cluster));
+    return 1;
+}
+
+/* c:is_quorum(nodes [, phase [, sequence]]) */
+static int context_is_quorum(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    struct tc_nodeset nodes;
+    enum tc_phase phase;
+    tc_lua_nodeset(L, 2, &nodes);
+    read_counted(L, 3, &phase);
+    for (uint32_t client = TC_CLIENT_FIRST; client < TC_NODES_MAX; client++)
+        tc_nodeset_remove(&nodes, client);
+    lua_pushboolean(L, tc_is_quorum(script->protocol, &script->env, &nodes, read_sequence(L, 4)));
+    return 1;
+}
+
+void tc_progress_add(struct tc_script *script, const struct tc_observation *o)
+{
+    if (o->node >= TC_REPLICAS_MAX)
+        return;
+    struct tc_progress *progress = &script->progress[o->node];
+    if (o->kind == TC_OBS_VIEW) {
+        progress->view = o->view.view;
+        progress->has_view = true;
+    } else if (!progress->has_decided || o->executed.sequence > progress->decided) {
+        progress->decided = o->executed.sequence;
+        progress->has_decided = true;
+    }
+}
+
+/* c:decided(replica) */
+static int context_decided(lua_State *L)
+{
+    const struct tc_progress *progress = &tc_script_running(L)->progress[read_replica(L, 2)];
+    if (progress->has_decided)
+        lua_pushinteger(L, (lua_Integer)progress->decided);
+    else
+        lua_pushnil(L);
+    return 1;
+}
+
+/* c:view_of(replica) */
+static int context_view_of(lua_State *L)
+{
+    const struct tc_progress *progress = &tc_script_running(L)->progress[read_replica(L, 2)];
+    if (progress->has_view)
+        lua_pushinteger(L, (lua_Integer)progress->view);
+    else
+        lua_pushnil(L);
+    return 1;
+}
+
+/* c:betray(replica): true, or nil and the reason. */
+static int context_betray(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    const uint16_t node = read_replica(L, 2);
+    const char *organisation = script->traitors_of ? script->traitors_of : "";
+    struct tc_nodeset added = {0};
+    struct tc_error err = {0};
+    if (script->ledger && !script->ledger->frozen)
+        return luaL_error(L, "betray works once the attack has begun; `traitors` names the first ones");
+    tc_nodeset_add(&added, node);
+    if (organisation[0] && script->organisations && strcmp(script->organisations[node], organisation) != 0)
+        tc_error_set(&err, TC_EREFUSED, "replica %u is not of the organisation %s", node, organisation);
+    else if (script->ledger)
+        tc_ledger_extend(script->ledger, &script->env, &added, &err);
+    if (err.code)
+        return tc_lua_refuse(L, err.text);
+    tc_nodeset_add(&script->traitors, node);
+    script->plan->traitors = script->traitors;
+    lua_pushboolean(L, true);
+    return 1;
+}
+
+void tc_api_member_methods(lua_State *L)
+{
+    static const luaL_Reg methods[] = {{"power", context_power},
+                                       {"quorum_of", context_quorum_of},
+                                       {"is_quorum", context_is_quorum},
+                                       {"decided", context_decided},
+                                       {"view_of", context_view_of},
+                                       {"betray", context_betray},
+                                       {NULL, NULL}};
+    tc_lua_register(L, methods);
+}
