@@ -11,11 +11,6 @@ struct tc_oracle {
     bool is_undecided; /* a second quorum had votes that could not be verified */
 };
 
-static bool has_signed_quorum(const struct tc_oracle *o, const struct tc_slot *slot, const struct tc_nodeset *signers)
-{
-    return tc_is_quorum(o->env->protocol, &o->env->protocol_env, signers, slot->sequence);
-}
-
 /* Drops votes with invalid signatures, then counts again. */
 static bool is_certified(struct tc_oracle *o, struct tc_slot *slot, uint8_t column, uint8_t value)
 {
@@ -35,10 +30,10 @@ static bool is_certified(struct tc_oracle *o, struct tc_slot *slot, uint8_t colu
             o->spent |= status == TC_ELIMIT;
         }
     }
-    if (has_signed_quorum(o, slot, &proven))
+    if (tc_votes_is_quorum(votes, slot, column, &proven))
         return true;
     const struct tc_nodeset left = tc_votes_signers(votes, slot, column, value, true);
-    o->is_undecided |= has_signed_quorum(o, slot, &left);
+    o->is_undecided |= tc_votes_is_quorum(votes, slot, column, &left);
     return false;
 }
 
@@ -94,8 +89,8 @@ static void check_certified(struct tc_oracle *o, const struct tc_vote *vote, uin
         if (other == vote->value || !tc_votes_are_rivals(votes, vote->slot, vote->column, other, vote->value))
             continue;
         struct tc_nodeset signers = tc_votes_signers(votes, vote->slot, vote->column, other, true);
-        if (has_signed_quorum(o, vote->slot, &signers) && is_certified(o, vote->slot, vote->column, other) &&
-            is_certified(o, vote->slot, vote->column, vote->value))
+        if (tc_votes_is_quorum(votes, vote->slot, vote->column, &signers) &&
+            is_certified(o, vote->slot, vote->column, other) && is_certified(o, vote->slot, vote->column, vote->value))
             report_two_certificates(o, vote, other, now_ns);
     }
 }

@@ -1,7 +1,6 @@
 /* Loads protocol files. */
 #include "protocol_read.h"
 #include "protocol_schema.h"
-#include "reference/registry.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -106,7 +105,17 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     d->declares_always = pace == 1;
     lua_getfield(r->L, table, "sparse");
     d->is_sparse = lua_toboolean(r->L, -1);
+    lua_getfield(r->L, table, "rounds");
+    d->has_rounds = lua_toboolean(r->L, -1);
     lua_settop(r->L, table + 1);
+}
+
+static void read_replicas(struct tc_reader *r, struct tc_protocol_file *file, int table)
+{
+    char name[TC_NAME_MAX];
+    if (tc_read_string(r, table, "", "replicas", name, sizeof name) && !tc_registry_borrow(&file->row, name))
+        tc_read_fail(r, "replicas", "replicas: expected a built-in protocol with reference replicas, found \"%s\"",
+                     name);
 }
 
 /* The arguments of the protected reading. */
@@ -137,7 +146,12 @@ static int read_protocol(lua_State *L)
     tc_protocol_decided(r, file, 1);
     read_home(r, file, 1);
     file->vote_for = tc_protocol_entry(r, file, 1, "vote_for");
+    tc_protocol_phase_names(r, file, 1);
     tc_protocol_says(r, file, 1);
+    if (tc_read_table(r, 1, "", "phases", "a list like { \"echo\", \"ready\" }"))
+        tc_protocol_phase_order(r, file, "phases", lua_gettop(L));
+    lua_settop(L, 2);
+    read_replicas(r, file, 1);
     tc_protocol_check_types(r, &file->description);
     return 0;
 }
@@ -263,8 +277,9 @@ static bool is_taken(const struct tc_protocol_file *file)
 
 static int add_row(const struct tc_protocol_file *file, struct tc_error *err)
 {
-    const struct tc_registry_row row = {.protocol = &file->protocol->base,
-                                        .driver = tc_described_driver(&file->description)};
+    struct tc_registry_row row = file->row;
+    row.protocol = &file->protocol->base;
+    row.driver = row.driver ? row.driver : tc_described_driver(&file->description);
     return tc_registry_add(&row, err);
 }
 

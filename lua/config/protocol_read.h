@@ -4,6 +4,7 @@
 
 #include "protocol_file.h"
 #include "proxy/wire/described/described.h"
+#include "reference/registry.h"
 #include "scenario_read.h"
 
 #include <limits.h>
@@ -30,6 +31,7 @@ struct tc_protocol_file {
     const void *type_names;        /* the enum of the type field; NULL: it is none */
     struct tc_signing signing;     /* of the rows that do not say otherwise */
     char where[256];               /* leads to the table that is read, for errors: "says.Vote."; "": the whole file's */
+    struct tc_registry_row row;    /* with the replicas that `replicas` names; zeroed: none */
     struct tc_described *protocol; /* made from the description; NULL: a clone's is its owner's */
     struct tc_decoded change;      /* what a function of the file writes to */
     struct tc_decoded made;        /* the same, in messages that it decoded itself */
@@ -74,6 +76,15 @@ const char *tc_protocol_text(struct tc_reader *r, struct tc_protocol_file *file,
 
 /* Records an error for a member of a made table (length { … }, vote("prepare", { … })) that is not in `scope`. */
 void tc_protocol_keys(struct tc_reader *r, int table, const char *path, const char *what, enum tc_api_scope scope);
+
+/* ---- protocol_phases.c ---- */
+
+/* The phase with this name, which becomes one of the file's own if it is new. `path` leads to it, for errors. */
+enum tc_phase tc_protocol_phase(struct tc_reader *r, struct tc_protocol_file *file, const char *path, const char *name);
+/* Makes the names in `phases` of the table known. */
+void tc_protocol_phase_names(struct tc_reader *r, struct tc_protocol_file *file, int table);
+/* Makes the list at `list` the order of voting, unless the file has stated one. Call it after `says` was read. */
+void tc_protocol_phase_order(struct tc_reader *r, struct tc_protocol_file *file, const char *path, int list);
 
 /* ---- protocol_fields.c ---- */
 

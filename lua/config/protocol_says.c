@@ -252,7 +252,8 @@ static void fill_row(const struct tc_saying *says, uint32_t number, enum tc_kind
                                    .view_field = find_own_field(&says->view),
                                    .sequence_field = find_own_field(&says->sequence),
                                    .value_field = find_own_field(&says->value),
-                                   .is_signed = says->signing.given};
+                                   .is_signed = says->signing.given,
+                                   .has_signers = says->signers.count > 0 || says->signing.into.is_list};
 }
 
 /* What the key stands for: a type of message, a remote method, or a value of the type field. */
@@ -293,7 +294,7 @@ static void read_saying(struct tc_reader *r, struct tc_protocol_file *file, cons
 {
     struct tc_description *d = &file->description;
     struct tc_saying *says = &d->says[d->says_count];
-    char made[32] = "", phase[32] = "";
+    char made[32] = "", phase[64] = "";
     const int table = lua_gettop(r->L);
     const bool is_made = lua_istable(r->L, table) && tc_read_string(r, table, "says", "made", made, sizeof made);
     const int kind = is_made ? tc_kind_parse(made) : -1;
@@ -318,9 +319,9 @@ static void read_saying(struct tc_reader *r, struct tc_protocol_file *file, cons
     if (lua_type(r->L, -1) == LUA_TSTRING)
         snprintf(phase, sizeof phase, "%s", lua_tostring(r->L, -1));
     lua_pop(r->L, 1);
-    if (tc_phase_parse(phase) < 0)
-        tc_read_fail(r, tc_protocol_key(file, "").text,
-                     "%s: expected a phase (prepare, precommit, commit, decide, prevote), found \"%s\"", key, phase);
+    char path[sizeof file->where];
+    snprintf(path, sizeof path, "%.*s", (int)strlen(file->where) - 1, file->where);
+    const enum tc_phase number = tc_protocol_phase(r, file, path, phase);
     tc_protocol_term(r, file, table, "view", &says->view);
     tc_protocol_term(r, file, table, "sequence", &says->sequence);
     tc_protocol_term(r, file, table, "value", &says->value);
@@ -333,7 +334,7 @@ static void read_saying(struct tc_reader *r, struct tc_protocol_file *file, cons
     tc_protocol_resolve_row(r, file, says);
     d->says_count++;
     file->where[0] = '\0';
-    fill_row(says, d->says_count, (enum tc_kind)kind, (enum tc_phase)tc_phase_parse(phase), &d->rows[d->says_count]);
+    fill_row(says, d->says_count, (enum tc_kind)kind, number, &d->rows[d->says_count]);
 }
 
 void tc_protocol_says(struct tc_reader *r, struct tc_protocol_file *file, int table)

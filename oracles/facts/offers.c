@@ -9,22 +9,18 @@
 #define ROWS_MAX    32768
 #define FRAMES_SIZE (2u << 20)
 #define NO_SEQUENCE UINT64_MAX
-#define RANK_ALL    7 /* above every phase: that of an execution */
-
-/* Phases in the order in which they follow each other. */
-static const uint8_t ranks[TC_PHASE_COUNT] = {[TC_PHASE_NONE] = 0,      [TC_PHASE_PREVOTE] = 1, [TC_PHASE_PREPARE] = 2,
-                                              [TC_PHASE_PRECOMMIT] = 3, [TC_PHASE_COMMIT] = 4,  [TC_PHASE_DECIDE] = 5};
+#define RANK_ALL    TC_PHASE_COUNT /* above every phase: that of an execution */
 
 /* What one replica was offered for one value and sequence number. */
 struct row {
-    uint64_t carried;      /* key of a bad certificate that a proposal of this value carried; 0: none */
-    uint8_t good, unknown; /* bit sets of the ranks of its certificates */
-    bool is_unanimous;     /* a good one names all replicas, which may decide by itself (a fast path) */
-    bool is_clean;         /* it was proposed without a bad certificate */
-    bool has_bad;          /* the members below describe the bad certificates of the highest rank */
-    bool has_view, has_sequence;
-    uint8_t rank;
-    uint64_t view, sequence, time_ns;
+    uint64_t carried;       /* key of a bad certificate that a proposal of this value carried; 0: none */
+    uint16_t good, unknown; /* bit sets of the ranks of its certificates */
+    bool is_unanimous;      /* a good one names all replicas, which may decide by itself (a fast path) */
+    bool is_clean;          /* it was proposed without a bad certificate */
+    bool has_bad;           /* the members below describe the bad certificates of the highest rank */
+    bool has_view, has_sequence, has_epoch;
+    uint8_t rank, phase;
+    uint64_t epoch, view, sequence, time_ns;
     uint64_t frame, text; /* references into `frames` */
     struct tc_value value;
     struct tc_nodeset voters;
@@ -42,7 +38,8 @@ struct tc_offers {
     struct tc_frames *frames;
     struct replica replicas[TC_REPLICAS_MAX];
     uint64_t unwatched;
-    uint8_t last_rank; /* of the protocol's last vote */
+    uint8_t ranks[TC_PHASE_COUNT]; /* tc_protocol_phase_rank */
+    uint8_t last_rank;             /* of the protocol's last vote */
     bool has_bad;
 };
 
@@ -52,10 +49,12 @@ struct tc_offers *tc_offers_new(const struct tc_oracle_env *env)
     if (!offers)
         return NULL;
     offers->env = env;
+    for (int phase = 0; phase < TC_PHASE_COUNT; phase++)
+        offers->ranks[phase] = tc_protocol_phase_rank(env->protocol, (enum tc_phase)phase);
     for (size_t i = 0; i < env->protocol->row_count; i++) {
         const struct tc_message_row *row = &env->protocol->rows[i];
-        if (row->kind == TC_KIND_VOTE && ranks[row->phase] > offers->last_rank)
-            offers->last_rank = ranks[row->phase];
+        if (row->kind == TC_KIND_VOTE && offers->ranks[row->phase] > offers->last_rank)
+            offers->last_rank = offers->ranks[row->phase];
     }
     offers->rows = tc_table_new(ROWS_MAX, sizeof(struct row));
     offers->frames = tc_frames_new(FRAMES_SIZE);
@@ -103,16 +102,19 @@ static void record_bad(struct tc_offers *offers, const struct tc_observation *ob
                        const struct tc_certificate_flaw *flaw)
 {
     const struct tc_message *m = observation->message.message;
-    const bool is_final = m->statements[0].kind != TC_KIND_PROPOSE && ranks[s->phase] >= offers->last_rank;
+    const bool is_final = m->statements[0].kind != TC_KIND_PROPOSE && offers->ranks[s->phase] >= offers->last_rank;
     offers->has_bad = true;
     offers->unwatched += s->value.state == TC_VALUE_ABSENT || (is_final && !offers->env->has_executions);
     struct row *row = put_row(offers, m->to, s);
-    if (row->has_bad && ranks[s->phase] == row->rank)
+    if (row->has_bad && offers->ranks[s->phase] == row->rank)
         tc_nodeset_union(&row->voters, &flaw->members);
-    if (row->has_bad && ranks[s->phase] <= row->rank)
+    if (row->has_bad && offers->ranks[s->phase] <= row->rank)
         return;
     row->has_bad = true;
-    row->rank = ranks[s->phase];
+    row->rank = offers->ranks[s->phase];
+    row->phase = (uint8_t)s->phase;
+    row->has_epoch = s->has_epoch;
+    row->epoch = s->epoch;
     row->has_view = s->has_view;
     row->view = s->view;
     row->has_sequence = s->has_sequence;
@@ -143,9 +145,9 @@ static void record_certificate(struct tc_offers *offers, const struct tc_observa
     struct row *row = put_row(offers, m->to, s);
     /* a correct sender has verified it */
     if (grounds == TC_GROUNDS_GOOD || (!m->touched && tc_oracle_judges(offers->env, m->from)))
-        row->good |= 1u << ranks[s->phase];
+        row->good |= 1u << offers->ranks[s->phase];
     else
-        row->unknown |= 1u << ranks[s->phase];
+        row->unknown |= 1u << offers->ranks[s->phase];
     row->is_unanimous |= tc_nodeset_count(&s->signers) >= offers->env->protocol_env.cluster->n;
     if (s->has_sequence && s->sequence > offers->replicas[m->to].certified)
         offers->replicas[m->to].certified = s->sequence;
@@ -205,14 +207,14 @@ static bool has_quorum_in(const struct tc_offers *offers, const struct row *row,
     for (uint8_t column = 0; column < tc_votes_column_count(env->votes); column++) {
         const enum tc_phase phase = tc_votes_column_phase(env->votes, column);
         if (tc_votes_column_kind(env->votes, column) != TC_KIND_VOTE ||
-            ranks[phase] < (row->rank < offers->last_rank ? row->rank : offers->last_rank))
+            offers->ranks[phase] < (row->rank < offers->last_rank ? row->rank : offers->last_rank))
             continue;
-        struct tc_nodeset voters = ranks[phase] <= row->rank ? row->voters : (struct tc_nodeset){0};
+        struct tc_nodeset voters = offers->ranks[phase] <= row->rank ? row->voters : (struct tc_nodeset){0};
         tc_nodeset_add(&voters, replica);
         add_offered(offers, slot, column, value, replica, &voters);
         if (phase == TC_PHASE_PREPARE && propose != TC_NO_COLUMN)
             add_offered(offers, slot, propose, value, replica, &voters);
-        if (tc_is_quorum(env->protocol, &env->protocol_env, &voters, row->sequence))
+        if (tc_votes_is_quorum(env->votes, slot, column, &voters))
             return true;
     }
     return false;
@@ -225,7 +227,13 @@ static enum tc_grounds find_grounds(const struct tc_offers *offers, const struct
     const struct replica *r = &offers->replicas[replica];
     struct tc_nodeset voters = row->voters;
     tc_nodeset_add(&voters, replica);
-    if (row->good >> row->rank || tc_is_quorum(env->protocol, &env->protocol_env, &voters, row->sequence))
+    const struct tc_statement what = {.kind = TC_KIND_VOTE,
+                                      .phase = row->phase,
+                                      .epoch = row->epoch,
+                                      .sequence = row->sequence,
+                                      .has_epoch = row->has_epoch,
+                                      .has_sequence = row->has_sequence};
+    if (row->good >> row->rank || tc_is_quorum_for(env->protocol, &env->protocol_env, &voters, &what))
         return TC_GROUNDS_GOOD;
     uint64_t since_ns = row->time_ns; /* no transfer can hold the value before it is first seen */
     struct tc_slot *slot;
@@ -255,7 +263,7 @@ static struct row *find_basis(const struct tc_offers *offers, uint64_t key, cons
         return NULL;
     const bool is_vote = act->kind == TC_KIND_VOTE;
     const bool is_other_view = is_vote && act->has_view && row->has_view && act->view != row->view;
-    if (row->has_bad && !is_other_view && row->rank < (is_vote ? ranks[act->phase] : RANK_ALL))
+    if (row->has_bad && !is_other_view && row->rank < (is_vote ? offers->ranks[act->phase] : RANK_ALL))
         return row;
     /* a later vote may follow from a certificate for the proposal itself */
     const bool is_carried = is_vote && row->carried && !row->is_clean && !row->good && !row->unknown;

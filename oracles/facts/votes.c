@@ -17,11 +17,14 @@ static uint8_t find_column(const struct tc_votes *votes, enum tc_kind kind, enum
 }
 
 /* What findings call the row's messages. An opcode is no name for a sentence. */
-static const char *find_column_name(const struct tc_message_row *row)
+static const char *find_column_name(const struct tc_protocol *protocol, const struct tc_message_row *row)
 {
-    if (row->name[strspn(row->name, "0123456789")] != '\0')
+    bool is_shared = false; /* by rows of several phases */
+    for (size_t i = 0; i < protocol->row_count; i++)
+        is_shared |= protocol->rows[i].phase != row->phase && strcmp(protocol->rows[i].name, row->name) == 0;
+    if (!is_shared && row->name[strspn(row->name, "0123456789")] != '\0')
         return row->name;
-    return row->kind == TC_KIND_VOTE && row->phase != TC_PHASE_NONE ? tc_phase_name(row->phase)
+    return row->kind == TC_KIND_VOTE && row->phase != TC_PHASE_NONE ? tc_protocol_phase_name(protocol, row->phase)
                                                                     : tc_kind_name(row->kind);
 }
 
@@ -37,7 +40,8 @@ static void init_columns(struct tc_votes *votes, const struct tc_protocol *proto
         assert(votes->column_count < TC_COLUMNS_MAX);
         votes->column_of[row->kind][row->phase] = votes->column_count;
         votes->columns[votes->column_count] =
-            (struct column){row->kind, row->phase, find_column_name(row), row->is_signed};
+            (struct column){row->kind, row->phase, find_column_name(protocol, row), row->is_signed,
+                            tc_protocol_quorum_of(protocol, votes->env->cluster, row->kind, row->phase)};
         votes->column_count++;
     }
 }
@@ -69,7 +73,6 @@ struct tc_votes *tc_votes_new(const struct tc_protocol *protocol, const struct t
     votes->env = env;
     votes->n = env->cluster->n;
     assert(votes->n > 0 && votes->n <= TC_REPLICAS_MAX);
-    votes->quorum = tc_protocol_quorum(protocol, env->cluster);
     votes->words = (votes->n + 63) / 64;
     init_columns(votes, protocol);
     votes->values_max = count_values(votes);
@@ -192,6 +195,7 @@ static struct tc_slot *put_slot(struct tc_votes *votes, const struct tc_statemen
         slot->view = s->view;
         slot->sequence = s->sequence;
         slot->has_view = s->has_view;
+        slot->has_epoch = s->has_epoch;
         slot->has_sequence = s->has_sequence;
         slot->first_ns = now_ns;
         votes->slots++;
@@ -238,12 +242,12 @@ static bool is_at_quorum(const struct tc_votes *votes, const struct tc_slot *slo
     const uint64_t *more = proposer ? votes_set(votes, slot, VOTE_SIGNERS, propose, value) : set;
     if (votes->env->powers) {
         const struct tc_nodeset signers = tc_votes_signers(votes, slot, column, value, true);
-        return tc_is_quorum(votes->protocol, votes->env, &signers, slot->sequence);
+        return tc_votes_is_quorum(votes, slot, column, &signers);
     }
     uint32_t count = 0;
     for (uint32_t i = 0; i < votes->words; i++)
         count += tc_bits_count(set[i] | more[i]);
-    return count >= votes->quorum;
+    return count >= votes->columns[column].quorum;
 }
 
 /* Stores the position of a vote's copy: plane 0 for the first value of this signer, 1 for the second. */

@@ -26,7 +26,7 @@ enum tc_vote_flag {
  * the arrays that follow it. */
 struct tc_slot {
     uint64_t key, epoch, view, sequence, first_ns;
-    bool has_view, has_sequence;
+    bool has_view, has_sequence, has_epoch;
     bool by_view; /* the row is for one epoch, view and sequence (else for one conflict key of the protocol) */
     uint8_t value_count;
     bool sifted;              /* its forged votes were dropped when it was full */
@@ -90,6 +90,10 @@ bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view);
  * stands for the primary's prepare). Not verified. */
 struct tc_nodeset tc_votes_signers(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column,
                                    uint8_t value, bool proposer);
+
+/* Whether these signers are a quorum of the column in the slot. */
+bool tc_votes_is_quorum(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column,
+                        const struct tc_nodeset *signers);
 
 /* Whether the store has that vote; whether its signer sent it on its own link, unchanged. */
 bool tc_votes_knows(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t value,

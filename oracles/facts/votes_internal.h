@@ -30,6 +30,7 @@ struct column {
     enum tc_phase phase;
     const char *name;
     bool is_signed;
+    uint32_t quorum; /* where every replica has one vote */
 };
 
 /* Where the copy of a vote is. It is short because every message reads one. */
@@ -54,7 +55,7 @@ struct tc_votes {
     struct tc_nodeset signed_for;   /* at any time of a recorded run */
     const struct tc_protocol *protocol;
     const struct tc_protocol_env *env;
-    uint32_t n, quorum, words;
+    uint32_t n, words;
     uint8_t column_of[TC_KIND_COUNT][TC_PHASE_COUNT];
     struct column columns[TC_COLUMNS_MAX];
     uint8_t column_count, values_max;

@@ -103,6 +103,18 @@ bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view)
     return votes->protocol->is_described ? tc_views_outlast(&votes->views, view) : !votes->protocol->views_restart;
 }
 
+bool tc_votes_is_quorum(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column,
+                        const struct tc_nodeset *signers)
+{
+    const struct tc_statement what = {.kind = votes->columns[column].kind,
+                                      .phase = votes->columns[column].phase,
+                                      .epoch = slot->epoch,
+                                      .sequence = slot->sequence,
+                                      .has_epoch = slot->has_epoch,
+                                      .has_sequence = slot->has_sequence};
+    return tc_is_quorum_for(votes->protocol, votes->env, signers, &what);
+}
+
 bool tc_votes_knows(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t value,
                     uint16_t signer)
 {

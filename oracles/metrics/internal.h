@@ -7,13 +7,12 @@
 #include "oracles/facts/growth.h"
 #include "oracles/facts/table.h"
 
-#define METRICS_MAX     192
-#define VIEW_STEPS_MAX  8192
-#define SEQUENCES_MAX   16384
-#define VOTE_SLOTS_MAX  2048 /* small enough for a processor's cache, because every message reads this table */
-#define SIGNERS_MAX     TC_REPLICAS_MAX
-#define SIGNER_WORDS    (SIGNERS_MAX / 64)
-#define VOTE_PHASES_MAX TC_PHASE_COUNT
+#define METRICS_MAX    192
+#define VIEW_STEPS_MAX 8192
+#define SEQUENCES_MAX  16384
+#define VOTE_SLOTS_MAX 2048 /* small enough for a processor's cache, because every message reads this table */
+#define SIGNERS_MAX    TC_REPLICAS_MAX
+#define SIGNER_WORDS   (SIGNERS_MAX / 64)
 
 /* One sequence number on its way to its decision. */
 struct sequence_row {
@@ -72,9 +71,11 @@ struct decisions {
 struct tc_metrics {
     const struct tc_protocol *protocol;
     struct tc_protocol_env env;
-    uint32_t n, f, quorum;
-    uint32_t set_words;       /* length of a set in a vote_row */
-    enum tc_phase last_phase; /* of the votes that decide */
+    uint32_t n, f;
+    uint32_t phase_count;             /* the common phases and the protocol's own */
+    uint32_t quorums[TC_PHASE_COUNT]; /* of votes */
+    uint32_t set_words;               /* length of a set in a vote_row */
+    enum tc_phase last_phase;         /* of the votes that decide */
 
     enum tc_run_phase phase;
     uint64_t begin_ns[TC_RUN_PHASE_COUNT], end_ns;
@@ -84,7 +85,7 @@ struct tc_metrics {
     struct decisions lines, wire; /* by execution lines; by quorums of the last votes */
     uint64_t operations[TC_RUN_PHASE_COUNT];
     struct tc_histogram client_latency[TC_RUN_PHASE_COUNT];
-    struct tc_histogram quorum_time[TC_PHASE_COUNT];
+    struct tc_histogram *quorum_time; /* [phase_count] */
     uint64_t client_failures[TC_RUN_PHASE_COUNT];
 
     uint64_t messages[TC_RUN_PHASE_COUNT][TC_KIND_COUNT], bytes[TC_RUN_PHASE_COUNT][TC_KIND_COUNT];

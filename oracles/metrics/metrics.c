@@ -11,7 +11,8 @@ static enum tc_phase last_phase(const struct tc_protocol *protocol)
 {
     enum tc_phase phase = TC_PHASE_NONE;
     for (size_t i = 0; i < protocol->row_count; i++)
-        if (protocol->rows[i].kind == TC_KIND_VOTE)
+        if (protocol->rows[i].kind == TC_KIND_VOTE &&
+            tc_protocol_phase_rank(protocol, protocol->rows[i].phase) >= tc_protocol_phase_rank(protocol, phase))
             phase = protocol->rows[i].phase;
     return phase;
 }
@@ -27,7 +28,10 @@ struct tc_metrics *tc_metrics_new(const struct tc_protocol *protocol, const stru
     m->env = *env;
     m->n = env->cluster->n;
     m->f = env->cluster->f;
-    m->quorum = tc_protocol_quorum(protocol, env->cluster);
+    m->phase_count = TC_PHASE_OWN + (uint32_t)protocol->own_phase_count;
+    for (uint32_t i = 0; i < m->phase_count; i++)
+        m->quorums[i] = tc_protocol_quorum_of(protocol, env->cluster, TC_KIND_VOTE, (enum tc_phase)i);
+    m->quorum_time = calloc(m->phase_count, sizeof *m->quorum_time);
     m->last_phase = last_phase(protocol);
     m->bucket_ns = bucket_ns;
     m->recovered_ns = TC_NEVER_NS;
@@ -38,11 +42,11 @@ struct tc_metrics *tc_metrics_new(const struct tc_protocol *protocol, const stru
     m->timeout_ns = m->timeout_max_ns = env->cluster->view_timeout_ns;
     m->sequences = tc_table_new(SEQUENCES_MAX, sizeof(struct sequence_row));
     m->set_words = (m->n + 63) / 64;
-    const size_t row_words = m->set_words + (size_t)VOTE_PHASES_MAX * (1 + m->set_words);
+    const size_t row_words = m->set_words + (size_t)m->phase_count * (1 + m->set_words);
     m->slots = tc_table_new(VOTE_SLOTS_MAX, sizeof(struct vote_row) + row_words * sizeof(uint64_t));
     m->buckets = calloc(TC_METRICS_SECONDS_MAX, sizeof *m->buckets);
     m->views = calloc(VIEW_STEPS_MAX, sizeof *m->views);
-    if (!m->sequences || !m->slots || !m->buckets || !m->views) {
+    if (!m->sequences || !m->slots || !m->buckets || !m->views || !m->quorum_time) {
         tc_metrics_free(m);
         return NULL;
     }
@@ -57,6 +61,7 @@ void tc_metrics_free(struct tc_metrics *m)
     tc_table_free(m->slots);
     free(m->buckets);
     free(m->views);
+    free(m->quorum_time);
     free(m);
 }
 
@@ -388,6 +393,6 @@ const struct tc_histogram *tc_metrics_latency(const struct tc_metrics *m, enum t
 
 const struct tc_histogram *tc_metrics_quorum_time(const struct tc_metrics *m, enum tc_phase protocol_phase)
 {
-    assert((unsigned)protocol_phase < TC_PHASE_COUNT);
-    return &m->quorum_time[protocol_phase];
+    static struct tc_histogram empty;
+    return (unsigned)protocol_phase < m->phase_count ? &m->quorum_time[protocol_phase] : &empty;
 }

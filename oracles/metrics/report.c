@@ -139,11 +139,11 @@ void tc_metrics_make_list(struct tc_metrics *m)
     add_whole(m);
     for (int phase = 0; phase < TC_RUN_ENDED; phase++)
         add_phase(m, phase);
-    for (int phase = 1; phase < TC_PHASE_COUNT; phase++) {
+    for (int phase = 1; phase < (int)m->phase_count; phase++) {
         if (m->quorum_time[phase].count == 0)
             continue;
         char tags[96];
-        snprintf(tags, sizeof tags, "vote:%s", tc_phase_name(phase));
+        snprintf(tags, sizeof tags, "vote:%s", tc_protocol_phase_name(m->protocol, phase));
         add_histogram(m, "quorum_time", tags, &m->quorum_time[phase]);
     }
 }

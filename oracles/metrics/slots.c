@@ -71,7 +71,7 @@ static void record_quorum(struct tc_metrics *m, const struct tc_statement *s, ui
 
 static void record_vote(struct tc_metrics *m, const struct tc_statement *s, uint64_t now_ns)
 {
-    if (s->signer >= m->n || !s->slot || s->value.state == TC_VALUE_ABSENT || (unsigned)s->phase >= TC_PHASE_COUNT)
+    if (s->signer >= m->n || !s->slot || s->value.state == TC_VALUE_ABSENT || (unsigned)s->phase >= m->phase_count)
         return;
     bool fresh;
     struct vote_row *row = tc_table_put(m->slots, vote_key(s), &fresh);
@@ -80,7 +80,7 @@ static void record_vote(struct tc_metrics *m, const struct tc_statement *s, uint
         return;
     if (!phase[0])
         phase[0] = now_ns + 1;
-    if (count_voters(m, row, s->phase) >= m->quorum) {
+    if (count_voters(m, row, s->phase) >= m->quorums[s->phase]) {
         row->quorums |= bit;
         record_quorum(m, s, phase[0], now_ns);
     }

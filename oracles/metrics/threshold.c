@@ -215,13 +215,13 @@ static int gather_histogram(const struct tc_metrics *m, const struct selector *s
                             struct tc_error *err)
 {
     if (strcmp(s->name, "quorum_time") == 0) {
-        int phase = strncmp(s->tags, "vote:", 5) == 0 ? tc_phase_parse(s->tags + 5) : -1;
+        int phase = strncmp(s->tags, "vote:", 5) == 0 ? tc_protocol_phase_find(m->protocol, s->tags + 5) : -1;
         if (phase <= 0 && s->tags[0])
             return tc_error_set(err, TC_EUSAGE,
                                 "threshold metric quorum_time{%s}: expected {vote:prepare}, {vote:commit}, another "
                                 "phase of the protocol, or no tag",
                                 s->tags);
-        for (int i = 0; i < TC_PHASE_COUNT; i++)
+        for (int i = 0; i < (int)m->phase_count; i++)
             if (!s->tags[0] || phase == i)
                 tc_histogram_merge(out, &m->quorum_time[i]);
         return 0;

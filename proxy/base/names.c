@@ -6,16 +6,16 @@
 static const char *const kinds[TC_KIND_COUNT] = {
     "other", "request", "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "reply", "sync",
 };
-static const char *const phases[TC_PHASE_COUNT] = {"", "prepare", "precommit", "commit", "decide", "prevote"};
+static const char *const phases[TC_PHASE_OWN] = {"", "prepare", "precommit", "commit", "decide", "prevote"};
 static const char *const verbs[TC_VERB_COUNT] = {
     "forward",   "drop",  "delay",      "duplicate", "reorder",   "replace",   "hold",      "send",   "release",
     "partition", "sever", "heal",       "pause",     "resume",    "kill",      "restart",   "wipe",   "handshake",
     "stop",      "skew",  "step_clock", "slow_down", "slow_sync", "fail_sync", "fill_disk", "repair",
 };
 static const char *const observations[TC_OBS_COUNT] = {
-    "message",   "executed", "view",      "stable",  "requested", "replied",  "complaint", "node_up",
-    "node_exit", "link_up",  "link_down", "spliced", "overflow",  "phase",    "faults",    "note",
-    "halted",    "broken",   "accused",   "member",  "unread",    "panicked", "bypass",    "check",
+    "message", "executed",  "view",    "stable",   "requested", "replied", "complaint", "node_up", "node_exit",
+    "link_up", "link_down", "spliced", "overflow", "phase",     "faults",  "note",      "halted",  "broken",
+    "accused", "member",    "unread",  "panicked", "bypass",    "check",   "history",
 };
 static const char *const outcomes[TC_OUTCOME_COUNT] = {"shown", "open", "broken"};
 static const char *const run_phases[TC_RUN_PHASE_COUNT] = {"before", "during", "after", "ended"};
@@ -41,7 +41,7 @@ const char *tc_kind_name(enum tc_kind kind)
 
 const char *tc_phase_name(enum tc_phase phase)
 {
-    return find_name(phases, TC_PHASE_COUNT, (size_t)phase);
+    return find_name(phases, TC_PHASE_OWN, (size_t)phase);
 }
 
 const char *tc_verb_name(enum tc_verb verb)
@@ -71,7 +71,7 @@ int tc_kind_parse(const char *word)
 
 int tc_phase_parse(const char *word)
 {
-    return parse_name(phases, TC_PHASE_COUNT, word);
+    return parse_name(phases, TC_PHASE_OWN, word);
 }
 
 const char *tc_node_name(uint32_t node, char buffer[static 8])

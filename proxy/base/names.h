@@ -7,7 +7,7 @@
 /* Each returns a static lower-case word, e.g. "view_change", "prepare", "replace", "before";
  * "?" for a number outside the enum. */
 const char *tc_kind_name(enum tc_kind kind);
-const char *tc_phase_name(enum tc_phase phase); /* TC_PHASE_NONE is "" */
+const char *tc_phase_name(enum tc_phase phase); /* TC_PHASE_NONE is ""; see tc_protocol_phase_name */
 const char *tc_verb_name(enum tc_verb verb);
 const char *tc_observation_name(enum tc_observation_kind kind);
 const char *tc_run_phase_name(enum tc_run_phase phase);

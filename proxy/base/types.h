@@ -59,7 +59,8 @@ enum tc_phase {
     TC_PHASE_COMMIT,
     TC_PHASE_DECIDE,
     TC_PHASE_PREVOTE,
-    TC_PHASE_COUNT
+    TC_PHASE_OWN, /* the first of those that a protocol names itself: tc_protocol_phase_name */
+    TC_PHASE_COUNT = TC_PHASE_OWN + 10
 };
 
 /* A proposal's digest, or the value NIL (a vote for nothing), or no value at all. */
@@ -97,7 +98,7 @@ struct tc_statement {
     uint16_t signer; /* identity that it claims to be signed by; TC_NODE_NONE if unsigned */
     uint16_t parent; /* index of the statement it is embedded in; 0xffff for the first */
     uint8_t origin;  /* enum tc_origin */
-    bool has_view, has_sequence;
+    bool has_view, has_sequence, has_epoch;
     uint8_t type;              /* index into the protocol's message table */
     struct tc_nodeset signers; /* TC_KIND_CERTIFICATE: the signers; otherwise empty */
     struct tc_slice body;      /* the bytes a signature covers, without the domain prefix */
@@ -248,6 +249,8 @@ enum tc_observation_kind {
     TC_OBS_PANICKED, /* a part of a node panicked, and the node continued without it; `text` is its log line */
     TC_OBS_BYPASS,   /* `node` has a connection that does not pass through turncoat; `text` names its other end */
     TC_OBS_CHECK,    /* a script reports on one of its own claims; `text` is its reason */
+    TC_OBS_HISTORY,  /* a line about an operation of an outside client, with the client's own times; `text` is the line
+                      */
     TC_OBS_COUNT
 };
 
@@ -260,6 +263,19 @@ struct tc_operation {
     uint64_t timestamp;
     uint8_t digest[TC_VALUE_SIZE]; /* of the request: equals the `value` of its REQUEST statement */
     bool fresh;                    /* false: a duplicate, answered from the reply cache, not applied */
+};
+
+/* The call of an operation on a key-value store, its return, or both. Keys and values are given by their hashes. */
+struct tc_history_entry {
+    uint64_t client;             /* hash of its name; a client has one operation in progress */
+    uint64_t call_at, return_at; /* on the clients' clock, in any unit */
+    uint64_t key, value, expected;
+    uint64_t result; /* the value that was read; 0: none */
+    char key_name[20], client_name[20];
+    uint8_t code; /* enum tc_kv_code */
+    bool has_call, has_return;
+    bool is_unknown; /* it returned without an answer, and may still take effect */
+    bool has_found, found;
 };
 
 /* A protocol-neutral fact about `node`. Borrowed: valid during the call that passes it. */
@@ -330,6 +346,7 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             enum tc_outcome outcome;
         } check;
         struct tc_faults faults;
+        struct tc_history_entry history;
     };
 };
 

@@ -144,7 +144,7 @@ int tc_help_protocol(const char *lua_dir, const char *name, struct tc_error *err
            protocol->summary);
     for (size_t i = 0; i < protocol->row_count; i++) {
         const struct tc_message_row *row = &protocol->rows[i];
-        const char *phase = tc_phase_name(row->phase);
+        const char *phase = tc_protocol_phase_name(protocol, row->phase);
         printf("\n  %s   kind %s%s%s%s\n", row->name, tc_kind_name(row->kind), *phase ? ", phase " : "", phase,
                row->is_signed ? ", signed" : "");
         if (row->descriptor)

@@ -268,7 +268,8 @@ static void print_counts(const struct tc_described *p, uint32_t row)
     bool lacks_field = false;
     for (int item = 0; row > 0 && item < TC_ITEM_COUNT; item++)
         lacks_field |= is_absent(p, row, (enum tc_item)item);
-    snprintf(kind, sizeof kind, "%s%s%s", tc_kind_name(is->kind), is->phase ? " " : "", tc_phase_name(is->phase));
+    snprintf(kind, sizeof kind, "%s%s%s", tc_kind_name(is->kind), is->phase ? " " : "",
+             tc_protocol_phase_name(&p->base, is->phase));
     if (audit->identical < audit->encoded)
         snprintf(encoded, sizeof encoded, "%" PRIu64 " differ", audit->encoded - audit->identical);
     else if (audit->messages > 0)

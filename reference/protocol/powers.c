@@ -21,7 +21,9 @@ struct tc_powers {
     struct reported_set *sources;  /* [n] */
     struct tc_power_set *sets;     /* sorted by `from`, ascending */
     size_t count, size;
-    bool assumed; /* the only set is from the cluster file; the first reported set replaces it */
+    bool assumed;                       /* the only set is from the cluster file; the first reported set replaces it */
+    const struct tc_protocol *by_epoch; /* states all sets itself, for `cluster`; NULL: they are in `sets` */
+    const struct tc_cluster *cluster;
 };
 
 static bool insert_set(struct tc_powers *powers, const struct tc_power_set *set)
@@ -67,6 +69,24 @@ struct tc_powers *tc_powers_new(const struct tc_cluster *cluster, const struct t
     }
     powers->assumed = first.total > 0;
     return powers;
+}
+
+int tc_powers_open(const struct tc_protocol *protocol, const struct tc_cluster *cluster, const struct tc_keyring *keys,
+                   struct tc_powers **out)
+{
+    bool has_powers = protocol->votes_weigh;
+    for (uint32_t i = 0; protocol->is_described && i < cluster->n; i++)
+        has_powers |= cluster->powers[i] > 0;
+    struct tc_powers *powers = *out = has_powers ? tc_powers_new(cluster, protocol->is_described ? NULL : keys) : NULL;
+    if (!powers || !protocol->is_described)
+        return has_powers && !powers ? TC_EMEMORY : 0;
+    powers->assumed = false;
+    powers->cluster = cluster;
+    powers->by_epoch = protocol->has_epochs ? protocol : NULL;
+    const bool is_stated = protocol->members && !protocol->has_epochs && powers->count == 0;
+    const struct tc_power_set *first =
+        is_stated ? protocol->members(protocol, cluster, &(struct tc_statement){.has_epoch = true}) : NULL;
+    return !first || insert_set(powers, first) ? 0 : TC_EMEMORY;
 }
 
 void tc_powers_free(struct tc_powers *powers)
@@ -131,6 +151,8 @@ bool tc_powers_tell(struct tc_powers *powers, const struct tc_observation *obser
 
 const struct tc_power_set *tc_powers_at(const struct tc_powers *powers, uint64_t sequence)
 {
+    if (powers->by_epoch)
+        return tc_powers_of(powers, &(struct tc_statement){.has_sequence = true, .sequence = sequence});
     if (powers->count == 0)
         return NULL;
     size_t low = 0, high = powers->count; /* the last set with from <= sequence is in [low, high) */
@@ -144,8 +166,17 @@ const struct tc_power_set *tc_powers_at(const struct tc_powers *powers, uint64_t
     return &powers->sets[low];
 }
 
+const struct tc_power_set *tc_powers_of(const struct tc_powers *powers, const struct tc_statement *s)
+{
+    if (powers->by_epoch)
+        return powers->by_epoch->members(powers->by_epoch, powers->cluster, s);
+    return s->has_sequence || powers->count == 1 ? tc_powers_at(powers, s->sequence) : NULL;
+}
+
 bool tc_powers_told(const struct tc_powers *powers, uint64_t sequence)
 {
+    if (powers->by_epoch)
+        return tc_powers_at(powers, sequence) != NULL;
     return powers->count > 0 && !powers->assumed && powers->sets[0].from <= sequence;
 }
 
@@ -198,11 +229,39 @@ enum tc_bound tc_bound_of(const struct tc_protocol_env *env, const struct tc_nod
     return 3 * tc_powers_sum(set, faulty) < set->total ? TC_BOUND_WITHIN : TC_BOUND_BEYOND;
 }
 
+uint64_t tc_powers_needed(const struct tc_protocol *protocol, const struct tc_power_set *set, enum tc_kind kind,
+                          enum tc_phase phase)
+{
+    return protocol->quorum_power ? protocol->quorum_power(protocol, set->total, tc_kind_counted(kind), phase)
+                                  : 2 * set->total / 3 + 1;
+}
+
+/* `set` NULL: every replica has one vote. */
+static bool is_quorum_in(const struct tc_protocol *protocol, const struct tc_cluster *cluster,
+                         const struct tc_power_set *set, const struct tc_nodeset *signers, enum tc_kind kind,
+                         enum tc_phase phase)
+{
+    if (set)
+        return tc_powers_sum(set, signers) >= tc_powers_needed(protocol, set, kind, phase);
+    return count_replicas(signers, cluster->n) >= tc_protocol_quorum_of(protocol, cluster, kind, phase);
+}
+
+bool tc_is_quorum_of(const struct tc_protocol *protocol, const struct tc_protocol_env *env,
+                     const struct tc_nodeset *signers, enum tc_kind kind, enum tc_phase phase, uint64_t sequence)
+{
+    const struct tc_power_set *set = env->powers ? tc_powers_at(env->powers, sequence) : NULL;
+    return is_quorum_in(protocol, env->cluster, set, signers, kind, phase);
+}
+
+bool tc_is_quorum_for(const struct tc_protocol *protocol, const struct tc_protocol_env *env,
+                      const struct tc_nodeset *signers, const struct tc_statement *what)
+{
+    const struct tc_power_set *set = env->powers ? tc_powers_of(env->powers, what) : NULL;
+    return is_quorum_in(protocol, env->cluster, set, signers, what->kind, what->phase);
+}
+
 bool tc_is_quorum(const struct tc_protocol *protocol, const struct tc_protocol_env *env,
                   const struct tc_nodeset *signers, uint64_t sequence)
 {
-    const struct tc_power_set *set = env->powers ? tc_powers_at(env->powers, sequence) : NULL;
-    if (set)
-        return 3 * tc_powers_sum(set, signers) > 2 * set->total;
-    return count_replicas(signers, env->cluster->n) >= tc_protocol_quorum(protocol, env->cluster);
+    return tc_is_quorum_of(protocol, env, signers, TC_KIND_OTHER, TC_PHASE_NONE, sequence);
 }

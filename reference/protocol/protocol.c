@@ -1,7 +1,9 @@
 /* Functions common to all protocols. */
 #include "protocol.h"
+#include "proxy/base/names.h"
 #include "proxy/base/random.h"
 #include <stdio.h>
+#include <string.h>
 
 #define KEY_BODY_MAX 512 /* bytes of the body in the key of a message without value; snapshots are megabytes long */
 
@@ -29,6 +31,42 @@ uint16_t tc_protocol_leader(const struct tc_protocol *protocol, const struct tc_
 uint32_t tc_protocol_quorum(const struct tc_protocol *protocol, const struct tc_cluster *cluster)
 {
     return cluster->quorum ? cluster->quorum : protocol->quorum(protocol, cluster);
+}
+
+uint32_t tc_protocol_quorum_of(const struct tc_protocol *protocol, const struct tc_cluster *cluster, enum tc_kind kind,
+                               enum tc_phase phase)
+{
+    const uint32_t own = !cluster->quorum && protocol->quorum_of
+                             ? protocol->quorum_of(protocol, cluster, tc_kind_counted(kind), phase)
+                             : 0;
+    return own ? own : tc_protocol_quorum(protocol, cluster);
+}
+
+const char *tc_protocol_phase_name(const struct tc_protocol *protocol, enum tc_phase phase)
+{
+    const bool is_own = protocol && phase >= TC_PHASE_OWN && phase - TC_PHASE_OWN < protocol->own_phase_count;
+    return is_own ? protocol->own_phases[phase - TC_PHASE_OWN] : tc_phase_name(phase);
+}
+
+int tc_protocol_phase_find(const struct tc_protocol *protocol, const char *name)
+{
+    for (int i = 0; protocol && i < protocol->own_phase_count; i++)
+        if (strcmp(protocol->own_phases[i], name) == 0)
+            return TC_PHASE_OWN + i;
+    return tc_phase_parse(name);
+}
+
+uint8_t tc_protocol_phase_rank(const struct tc_protocol *protocol, enum tc_phase phase)
+{
+    static const uint8_t usual[] = {TC_PHASE_PREVOTE, TC_PHASE_PREPARE, TC_PHASE_PRECOMMIT,
+                                    TC_PHASE_COMMIT,  TC_PHASE_DECIDE,  TC_PHASE_NONE};
+    const uint8_t *order = protocol->phase_order ? protocol->phase_order : usual;
+    uint8_t rank = 0;
+    if (phase == TC_PHASE_NONE || (!protocol->phase_order && protocol->own_phase_count > 0))
+        return phase != TC_PHASE_NONE;
+    while (order[rank] != TC_PHASE_NONE && order[rank] != phase)
+        rank++;
+    return rank + 1;
 }
 
 uint32_t tc_protocol_faults_max(uint32_t n)

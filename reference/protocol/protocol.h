@@ -70,7 +70,8 @@ struct tc_message_row {
     const void *descriptor; /* const ProtobufCMessageDescriptor * of the body */
     const char *view_field, *sequence_field, *value_field;
     bool is_signed;
-    bool sent_once; /* a lost one is sent again only on a new connection */
+    bool has_signers; /* of a described protocol: the message lists the signers, or their signatures */
+    bool sent_once;   /* a lost one is sent again only on a new connection */
 };
 
 /* Context of the protocol functions. Owned by the engine, the oracles or the replica; borrowed by the protocol. */
@@ -81,6 +82,7 @@ struct tc_protocol_env {
     uint16_t (*leader)(const struct tc_cluster *cluster, uint64_t view);
     const struct tc_powers *powers;     /* NULL: every replica has one vote */
     const struct tc_protocol *protocol; /* for what knows only its class (rpc.h); may be NULL */
+    bool is_passive;                    /* a log line may be observed before the messages that caused it */
 };
 
 /* How to handle a frame that may belong to a message of several frames (a proposal and the parts of its block). */
@@ -177,6 +179,12 @@ struct tc_protocol {
     bool is_whole_connection;                   /* a message ends with its connection: `frame` never finds one */
     const char *view_word, *sequence_word;      /* the protocol's own terms ("round"); NULL: "view", "sequence" */
     const char *prepare_word, *commit_word;     /* its names of these phases ("prevote"); NULL: "prepare", "commit" */
+    const char *const *own_phases;              /* names of the phases from TC_PHASE_OWN on */
+    uint8_t own_phase_count;
+    const uint8_t *phase_order; /* its phases in the order of voting, ended by TC_PHASE_NONE; NULL: not stated */
+    bool has_epochs;            /* `members` differ from epoch to epoch */
+    bool logs_members;          /* a described protocol's replicas report changes of members, perhaps late */
+    bool logs_history;          /* clients' operations are read from lines of output (TC_OBS_HISTORY) */
 
     /* The frame at the start of `in`: its length with delimiter (> 0), TC_FRAME_PARTIAL if more bytes are needed,
      * TC_FRAME_MALFORMED if no frame can begin with these bytes or it would exceed tc_protocol_frame_max. Reads only
@@ -216,6 +224,11 @@ struct tc_protocol {
      * `arena`. Signatures stay as they are. TC_ELIMIT if too large. */
     int (*encode)(const struct tc_protocol *self, const struct tc_message *m, struct tc_arena *arena,
                   struct tc_slice *frame);
+
+    /* The frame of a message whose envelope is embedded in `like`. TC_EUNSUPPORTED, TC_ELIMIT. NULL: `build`, then
+     * `encode`, make it. */
+    int (*wrap)(const struct tc_protocol *self, const struct tc_message *like, struct tc_fields envelope,
+                struct tc_arena *arena, struct tc_slice *frame);
 
     /* A frame with several messages as frames with one each, `count` of them in `arena`. False: it holds one, or does
      * not decode. NULL: frames always hold one. */
@@ -289,6 +302,14 @@ struct tc_protocol {
     uint32_t (*quorum_of)(const struct tc_protocol *self, const struct tc_cluster *cluster, enum tc_kind kind,
                           enum tc_phase phase);
 
+    /* The power that makes such a certificate where the members have `total`. NULL: more than two thirds. */
+    uint64_t (*quorum_power)(const struct tc_protocol *self, uint64_t total, enum tc_kind kind, enum tc_phase phase);
+
+    /* The members that the protocol itself states for the epoch of `at`, or else for its sequence number. Valid until
+     * the next call. NULL (returned, or this field): it states none, or the epoch is not known. See tc_powers_of. */
+    const struct tc_power_set *(*members)(const struct tc_protocol *self, const struct tc_cluster *cluster,
+                                          const struct tc_statement *at);
+
     /* Replica-to-replica messages that one failure-free decision costs with n replicas (theory: 2n(n-1) for PBFT),
      * and by message in `by_row` (may be NULL): counts in the order of `rows`, self-messages excluded. */
     uint64_t (*cost)(const struct tc_protocol *self, uint32_t n, uint64_t *by_row);
@@ -349,6 +370,21 @@ uint16_t tc_protocol_leader(const struct tc_protocol *protocol, const struct tc_
 
 /* cluster->quorum if set, else the protocol's rule. */
 uint32_t tc_protocol_quorum(const struct tc_protocol *protocol, const struct tc_cluster *cluster);
+
+/* The same for statements of one kind and phase. A certificate counts as its votes, a new view as its view changes. */
+uint32_t tc_protocol_quorum_of(const struct tc_protocol *protocol, const struct tc_cluster *cluster, enum tc_kind kind,
+                               enum tc_phase phase);
+
+/* The name of a common phase or of one of the protocol's own; "" for TC_PHASE_NONE, "?" if it has no such phase. It
+ * lives as long as the protocol, which may be NULL. */
+const char *tc_protocol_phase_name(const struct tc_protocol *protocol, enum tc_phase phase);
+
+/* The inverse; -1: there is no such phase. The common phases are found even if the protocol does not use them. */
+int tc_protocol_phase_find(const struct tc_protocol *protocol, const char *name);
+
+/* The place of a phase in the order of voting, 1 to TC_PHASE_COUNT - 1; 0 for TC_PHASE_NONE. Where that order is not
+ * known, all phases have the same place. */
+uint8_t tc_protocol_phase_rank(const struct tc_protocol *protocol, enum tc_phase phase);
 
 /* The largest f that n replicas tolerate: ⌊(n-1)/3⌋. */
 uint32_t tc_protocol_faults_max(uint32_t n);

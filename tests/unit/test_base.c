@@ -102,7 +102,7 @@ static void test_names_convert_both_ways(void **state)
 {
     for (int kind = 0; kind < TC_KIND_COUNT; kind++)
         assert_int_equal(tc_kind_parse(tc_kind_name((enum tc_kind)kind)), kind);
-    for (int phase = 0; phase < TC_PHASE_COUNT; phase++)
+    for (int phase = 0; phase < TC_PHASE_OWN; phase++)
         assert_int_equal(tc_phase_parse(tc_phase_name((enum tc_phase)phase)), phase);
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
         assert_string_not_equal(tc_verb_name((enum tc_verb)verb), "?");

@@ -66,7 +66,7 @@ static const struct {
      "4: Vote: expected request, propose, vote, certificate, new_view, view_change, checkpoint, reply, sync or other { "
      "… }, found a table"},
     {TYPED "  says = {\n    Vote = vote(\"prepair\", { }) } }",
-     "4: Vote: expected a phase (prepare, precommit, commit, decide, prevote), found \"prepair\""},
+     "4: says.Vote: expected a phase, found \"prepair\": write \"prepare\", or list yours in phases = { … }"},
     {TYPED "  says = {\n    Vote = vote(\"prepare\", { view = \"viwe\" }) } }",
      "4: says.Vote.view: demo.Vote has no field 'viwe'"},
     {TYPED "  says = {\n    Vote = vote(\"prepare\", { view = \"inner.viwe\" }) } }",

@@ -88,6 +88,18 @@ static int refuse_certificate(const struct tc_protocol *self, const struct tc_me
     return TC_EUNSUPPORTED;
 }
 
+static int wrap_envelope(const struct tc_protocol *self, const struct tc_message *like, struct tc_fields envelope,
+                         struct tc_arena *arena, struct tc_slice *frame)
+{
+    struct tc_described *p = open_protocol(self);
+    const struct tc_description *d = p->description;
+    struct tc_slice bytes;
+    if (d->plain != TC_PLAIN_PAYLOAD || d->prefix_type || !like->parts)
+        return TC_EUNSUPPORTED;
+    const int rc = d->codec->encode(d->schema, envelope, (struct tc_slice){NULL, 0}, arena, &bytes);
+    return rc != 0 ? rc : tc_parts_close(p, like->parts, bytes, arena, frame);
+}
+
 static struct tc_protocol *clone(const struct tc_protocol *self)
 {
     const struct tc_description *d = open_protocol(self)->description;
@@ -160,6 +172,10 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .transport = description->transport,
         .has_gaps = description->is_sparse,
         .is_described = true,
+        .views_restart = description->has_rounds,
+        .own_phases = description->own_phases,
+        .own_phase_count = description->own_phase_count,
+        .phase_order = description->phase_order[0] ? description->phase_order : NULL,
         .foreign_keys = is_anything_signed(description),
         /* While it has work (oracles/facts/work.h); where decisions cannot be seen, none is awaited. */
         .decides_always = description->decided >= 0 || description->decided_by_reply || has_votes(description),
@@ -172,6 +188,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .decode = tc_described_decode,
         .attribute = tc_described_attribute,
         .encode = tc_described_encode,
+        .wrap = wrap_envelope,
         .split = tc_described_splits(description) ? tc_described_split : NULL,
         .fit = description->frame.kind == TC_FRAME_CALL ? tc_described_fit : NULL,
         .head = description->frame.kind == TC_FRAME_CALL ? tc_described_head : NULL,
@@ -215,6 +232,12 @@ void tc_described_reset(struct tc_described *protocol, uint64_t audit_max)
     protocol->strays[0] = '\0';
     protocol->error = protocol->failure = protocol->frame_error = protocol->decided_error = (struct tc_error){0};
     protocol->audit_max = audit_max;
+}
+
+int tc_described_phase(const struct tc_description *d, const char *name)
+{
+    const struct tc_protocol named = {.own_phases = d->own_phases, .own_phase_count = d->own_phase_count};
+    return tc_protocol_phase_find(&named, name);
 }
 
 struct tc_described *tc_described_of(const struct tc_protocol *protocol)

@@ -196,6 +196,7 @@ struct tc_answer {
 };
 
 struct tc_described;
+struct tc_rules;
 
 /* The functions of a file. `call`: TC_ESCRIPT with the message; TC_ELIMIT. */
 struct tc_functions {
@@ -239,6 +240,11 @@ struct tc_description {
     struct tc_saying says[TC_SAYS_MAX];
     struct tc_message_row rows[TC_SAYS_MAX + 1]; /* the same, and first "other" */
     uint32_t says_count;
+    const char *own_phases[TC_PHASE_COUNT - TC_PHASE_OWN]; /* as in struct tc_protocol */
+    uint8_t own_phase_count;
+    uint8_t phase_order[TC_PHASE_COUNT]; /* empty: not stated */
+    bool has_rounds;                     /* views restart with each sequence number */
+    const struct tc_rules *rules;        /* NULL: none */
     /* What replicas are called on the wire: a number or a text for each; none: their own numbers. */
     bool has_names;
     uint64_t name_numbers[TC_REPLICAS_MAX];
@@ -379,6 +385,10 @@ bool tc_described_needs_adapter(const struct tc_description *d);
 /* What keeps attacks from changing messages, or from making a vote name another proposal; NULL: nothing. Static. */
 const char *tc_described_cannot_change(const struct tc_description *d);
 const char *tc_described_cannot_vote(const struct tc_description *d);
+
+/* The phase with this name, common or the file's own; -1: there is none. A row has one phase: an entry of `says` that
+ * reads its phase from a field is several rows with the same key. */
+int tc_described_phase(const struct tc_description *d, const char *name);
 
 /* Whether a row of this kind has a view or a sequence number. */
 bool tc_described_has_slots(const struct tc_description *d, enum tc_kind kind);
