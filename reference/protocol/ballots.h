@@ -10,6 +10,11 @@
 #include "justify_set.h"
 #include "proxy/base/arena.h"
 
+#include <string.h>
+
+#define TC_BALLOTS_MAX     4096 /* of one slot */
+#define TC_BALLOTS_BUCKETS 8
+
 struct tc_ballot_key {
     uint64_t view;
     uint64_t tag;          /* the justifier's own: what else tells two statements apart; 0: nothing */
@@ -19,8 +24,9 @@ struct tc_ballot_key {
 
 struct tc_ballot {
     struct tc_ballot *older; /* of the same slot */
+    struct tc_ballot *_next; /* of the same bucket */
     struct tc_ballot_key key;
-    void *data;                   /* the justifier's own, in the slot's arena; NULL at first */
+    void *data;                   /* the justifier's own, in the slot's arena; see `ballot_data` */
     struct justify_set sent;      /* signers that sent it on their own links */
     struct justify_set strange;   /* replicas that were offered it from signers that cannot be told */
     struct justify_set offered[]; /* [n] by replica: the signers whose statement it was offered */
@@ -32,14 +38,17 @@ struct tc_ballot_slot {
     bool is_partial; /* a statement about it was not kept, so a missing one proves nothing */
     uint32_t ballot_count;
     struct tc_ballot *newest;
-    void *data; /* the justifier's own, in `arena`; NULL at first */
+    void *data; /* the justifier's own, in `arena`; see `slot_data` */
     struct tc_arena arena;
+    struct tc_ballot *_buckets[TC_BALLOTS_BUCKETS]; /* by view */
 };
 
 struct tc_ballots_options {
     uint32_t n, f;
     uint32_t slots;    /* of the ring, a power of two; half of them may lie ahead of the replicas */
     size_t slot_bytes; /* of one slot's arena */
+    /* Bytes, zeroed, to which `data` of a new slot and of a new ballot points; 0: `data` is NULL at first. */
+    size_t slot_data, ballot_data;
     /* Called before a slot is closed for a later one; may be NULL. It must not open slots. */
     void (*on_close)(void *self, struct tc_ballot_slot *slot);
     void *self;
@@ -51,8 +60,13 @@ struct tc_ballots;
 struct tc_ballots *tc_ballots_new(const struct tc_ballots_options *options);
 void tc_ballots_free(struct tc_ballots *store); /* safe on NULL */
 
+/* ---- slots ---- */
+
 /* Notes that the replica itself sent a statement about this slot. */
 void tc_ballots_reach(struct tc_ballots *store, uint16_t replica, uint64_t number);
+
+/* Counts the number as reached on one replica's word, for an observation that begins while the cluster runs. */
+void tc_ballots_skip_to(struct tc_ballots *store, uint64_t number);
 
 /* The highest number that more than f replicas have reached; 0 before. */
 uint64_t tc_ballots_reached(const struct tc_ballots *store);
@@ -64,27 +78,76 @@ struct tc_ballot_slot *tc_ballots_open(struct tc_ballots *store, uint64_t number
 /* The slot if it is open, else NULL. */
 struct tc_ballot_slot *tc_ballots_slot(const struct tc_ballots *store, uint64_t number);
 
-/* Whether all that was added about this number is still there. True also if nothing ever was. */
+/* The open slot with the lowest number above this one, or NULL. */
+struct tc_ballot_slot *tc_ballots_after(const struct tc_ballots *store, uint64_t number);
+
+/* Whether all that was added about this number is still there. True also if nothing ever was, unless the number lies
+ * between two refused ones that are equal to it modulo 64. */
 bool tc_ballots_is_complete(const struct tc_ballots *store, uint64_t number);
 
 /* The highest number of a slot that was opened; 0 before. */
 uint64_t tc_ballots_top(const struct tc_ballots *store);
 
+/* Zeroed bytes that live as long as the slot is open. NULL: the slot is full, and so partial. */
+void *tc_ballots_alloc(struct tc_ballot_slot *slot, size_t size);
+
+/* ---- ballots ---- */
+
+static inline bool tc_ballots_is_same_value(const struct tc_value *a, const struct tc_value *b)
+{
+    return a->state == b->state && (a->state != TC_VALUE_BYTES || memcmp(a->bytes, b->bytes, TC_VALUE_SIZE) == 0);
+}
+
+/* The ballots of one step and view, newest first: the one after `after`, which is NULL at first. NULL: no more. */
+static inline struct tc_ballot *tc_ballots_next(const struct tc_ballot_slot *slot, const struct tc_ballot *after,
+                                                uint32_t step, uint64_t view)
+{
+    struct tc_ballot *b = after ? after->_next : slot->_buckets[view % TC_BALLOTS_BUCKETS];
+    while (b && (b->key.step != step || b->key.view != view))
+        b = b->_next;
+    return b;
+}
+
 /* The ballot with this key, or NULL. */
-struct tc_ballot *tc_ballots_find(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key);
+static inline struct tc_ballot *tc_ballots_find(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key)
+{
+    for (struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, key->step, key->view));)
+        if (b->key.tag == key->tag && tc_ballots_is_same_value(&b->key.value, &key->value))
+            return b;
+    return NULL;
+}
 
 /* The same, made if necessary. NULL: the slot is full, and so partial. */
 struct tc_ballot *tc_ballots_add(const struct tc_ballots *store, struct tc_ballot_slot *slot,
                                  const struct tc_ballot_key *key);
 
-/* Zeroed bytes that live as long as the slot is open. NULL: the slot is full, and so partial. */
-void *tc_ballots_alloc(struct tc_ballot_slot *slot, size_t size);
+/* The signers that were offered to the replica, and those that sent, in all ballots of a step and view that have this
+ * value (NULL: any). */
+struct justify_set tc_ballots_offered(const struct tc_ballot_slot *slot, uint32_t step, uint64_t view,
+                                      const struct tc_value *value, uint16_t replica);
+struct justify_set tc_ballots_sent(const struct tc_ballot_slot *slot, uint32_t step, uint64_t view,
+                                   const struct tc_value *value);
 
-bool tc_ballots_is_same_value(const struct tc_value *a, const struct tc_value *b);
+/* A ballot of the key's step and view, with another value, that the replica sent; NULL: none. */
+const struct tc_ballot *tc_ballots_sent_other(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
+                                              uint16_t replica);
 
-/* Words for findings. Returned by value: `tc_ballots_list(&set).text` is valid until the end of the expression. */
+/* What is known of a replica's own vote. Votes need not cross the wire, and links have no common order, so an unseen
+ * one counts if the replica could rightly have cast it: the justifier then checks its premise. */
+enum tc_own_vote {
+    TC_OWN_VOTE_SEEN,  /* it sent the vote, or was offered it */
+    TC_OWN_VOTE_OTHER, /* it sent only votes for other values in that step and view */
+    TC_OWN_VOTE_UNSEEN
+};
+
+enum tc_own_vote tc_ballots_own_vote(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
+                                     uint16_t replica);
+
+/* ---- words for findings ---- */
+
+/* Returned by value: `tc_ballots_list(&set).text` is valid until the end of the expression. */
 struct tc_ballots_text {
-    char text[88];
+    char text[112];
 };
 
 /* "none", "replica 3" or "replicas 0, 2"; after eight of them ", …". */
@@ -92,5 +155,9 @@ struct tc_ballots_text tc_ballots_list(const struct justify_set *set);
 
 /* Completes "it needs prepares of 3 replicas, and was offered …": "none" or "those of 1 (replica 3)". */
 struct tc_ballots_text tc_ballots_tally(const struct justify_set *set);
+
+/* The same for a set that has the replica if its own vote counts: "none", "none besides its own", "those of 1 (replica
+ * 3) besides its own" or "those of 2 (replicas 0, 3), with none of its own". */
+struct tc_ballots_text tc_ballots_tally_own(const struct justify_set *set, uint16_t replica);
 
 #endif

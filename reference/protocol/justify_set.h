@@ -25,6 +25,12 @@ static inline void justify_drop(struct justify_set *set, uint32_t node)
         set->words[node / 64] &= ~(UINT64_C(1) << (node % 64));
 }
 
+static inline void justify_join(struct justify_set *set, const struct justify_set *other)
+{
+    for (size_t i = 0; i < TC_REPLICAS_MAX / 64; i++)
+        set->words[i] |= other->words[i];
+}
+
 static inline uint32_t justify_count(const struct justify_set *set)
 {
     return tc_bits_count(set->words[0]) + tc_bits_count(set->words[1]);
