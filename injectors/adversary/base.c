@@ -15,6 +15,26 @@ bool tc_adversary_may_join(const struct tc_protocol_env *env, const struct tc_no
     return !set || (set->of[replica] > 0 && 3 * (tc_powers_sum(set, traitors) + set->of[replica]) < set->total);
 }
 
+bool tc_adversary_has_phases(const struct tc_protocol *protocol)
+{
+    const struct tc_message_row *first = NULL;
+    for (size_t i = 0; i < protocol->row_count; i++) {
+        const struct tc_message_row *row = &protocol->rows[i];
+        if (row->kind == TC_KIND_VOTE && first && row->phase != first->phase)
+            return true;
+        first = !first && row->kind == TC_KIND_VOTE ? row : first;
+    }
+    return false;
+}
+
+bool tc_adversary_has_stable_leader(const struct tc_protocol *protocol)
+{
+    for (size_t i = 0; i < protocol->row_count; i++)
+        if (protocol->rows[i].kind == TC_KIND_NEW_VIEW && tc_mutate_is_signed(&protocol->rows[i]))
+            return true;
+    return false;
+}
+
 /* Chooses as many replicas as may be faulty; in every eighth run also a client, which may forge requests. */
 static void choose_traitors(struct tc_adversary_base *base)
 {

@@ -38,6 +38,12 @@ void tc_adversary_deinit(struct tc_adversary_base *base);
  * must have less than a third of the power. */
 bool tc_adversary_may_join(const struct tc_protocol_env *env, const struct tc_nodeset *traitors, uint32_t replica);
 
+/* Whether the protocol's votes are of several phases. */
+bool tc_adversary_has_phases(const struct tc_protocol *protocol);
+
+/* Whether a leader keeps its view for many slots: a view begins with a message of its own. */
+bool tc_adversary_has_stable_leader(const struct tc_protocol *protocol);
+
 /* A random number below `bound`, determined by the seed, `what` and `which`. */
 static inline uint64_t tc_adversary_draw(const struct tc_adversary_base *base, uint64_t what, uint64_t which,
                                          uint64_t bound)

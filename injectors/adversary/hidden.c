@@ -7,7 +7,7 @@
 void tc_strategic_draw_hidden(struct tc_adversary *a)
 {
     const struct tc_protocol *protocol = a->base.config.protocol;
-    a->hides = protocol->lock == TC_LOCK_ROUNDS && a->base.traitor != TC_NODE_NONE &&
+    a->hides = protocol->views_restart && a->base.traitor != TC_NODE_NONE &&
                tc_adversary_draw(&a->base, DRAW_HIDDEN, 0, 2) == 0;
 }
 
@@ -42,7 +42,8 @@ void tc_strategic_hide(struct tc_adversary *a, const struct tc_message *m, const
         return;
     } else if (tc_adversary_is_traitor_message(base, m)) {
         tc_adversary_drop(plan, "hidden");
-    } else if (s->phase == TC_PHASE_PREVOTE && s->value.state == TC_VALUE_BYTES && a->shown != slot) {
+    } else if ((s->phase == TC_PHASE_PREVOTE || s->phase == TC_PHASE_PREPARE) && s->value.state == TC_VALUE_BYTES &&
+               a->shown != slot) {
         a->shown = slot;
         show_vote(a, m, slot, plan);
     }

@@ -48,7 +48,7 @@ static const struct tc_message_row *find_row(const struct tc_protocol *protocol,
 {
     for (size_t i = 0; i < protocol->row_count; i++) {
         const struct tc_message_row *row = &protocol->rows[i];
-        if (!row->is_signed || row->kind == TC_KIND_REQUEST || row->kind == TC_KIND_CERTIFICATE)
+        if (!tc_mutate_is_signed(row) || row->kind == TC_KIND_REQUEST || row->kind == TC_KIND_CERTIFICATE)
             continue;
         if (number-- == 0) {
             *index = (uint32_t)i;

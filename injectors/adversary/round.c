@@ -6,13 +6,7 @@
 
 void tc_rounds_init(struct tc_rounds *rounds, const struct tc_protocol *protocol)
 {
-    uint32_t votes = 0, phases = 0;
-    *rounds = (struct tc_rounds){.count = 0};
-    for (size_t i = 0; i < protocol->row_count; i++) {
-        votes += protocol->rows[i].kind == TC_KIND_VOTE;
-        phases += protocol->rows[i].kind == TC_KIND_VOTE && protocol->rows[i].phase != TC_PHASE_NONE;
-    }
-    rounds->without_phases = votes == 1 && phases == 0;
+    *rounds = (struct tc_rounds){.without_phases = !tc_adversary_has_phases(protocol)};
 }
 
 /* The round of the key. A new key gets the next number, up to TC_ROUNDS_MAX. */

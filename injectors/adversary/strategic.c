@@ -282,15 +282,6 @@ static void draw_parameters(struct tc_adversary *a)
         a->dark = TC_NODE_NONE;
 }
 
-static bool has_row(const struct tc_protocol *protocol, enum tc_kind kind, bool phased)
-{
-    for (size_t i = 0; i < protocol->row_count; i++)
-        if (protocol->rows[i].kind == kind && protocol->rows[i].is_signed &&
-            (!phased || protocol->rows[i].phase != TC_PHASE_NONE))
-            return true;
-    return false;
-}
-
 static struct tc_adversary *strategic_create(const struct tc_adversary_config *config)
 {
     struct tc_adversary *a = calloc(1, sizeof *a);
@@ -301,8 +292,8 @@ static struct tc_adversary *strategic_create(const struct tc_adversary_config *c
     a->base.act = strategic_call;
     tc_arena_init(&a->arena, 1u << 20);
     a->base.handler.calls |= 1u << TC_CALL_TIMER | 1u << TC_CALL_VIEW | 1u << TC_CALL_DECIDE;
-    a->stable_leader = has_row(config->protocol, TC_KIND_NEW_VIEW, false);
-    a->phased = has_row(config->protocol, TC_KIND_VOTE, true);
+    a->stable_leader = tc_adversary_has_stable_leader(config->protocol);
+    a->phased = tc_adversary_has_phases(config->protocol);
     draw_parameters(a);
     tc_strategic_draw_absence(a);
     tc_strategic_draw_hidden(a);

@@ -387,8 +387,7 @@ static bool twins_open(struct tc_adversary *a)
             return false;
         tc_nodeset_add(&a->base.traitors, i);
     }
-    for (size_t i = 0; i < config->protocol->row_count; i++)
-        a->stable_leader |= config->protocol->rows[i].kind == TC_KIND_NEW_VIEW && config->protocol->rows[i].is_signed;
+    a->stable_leader = tc_adversary_has_stable_leader(config->protocol);
     a->rounds = build_scenario(config, a, NULL);
     return true;
 }

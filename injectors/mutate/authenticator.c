@@ -43,7 +43,7 @@ int tc_mutate_authenticator(const struct tc_mutator *mutator, uint64_t hash, con
     const size_t entry = authenticator.len / cluster->n;
     if (m->statements[0].kind != TC_KIND_REQUEST || entry < ENTRY_MIN || entry * cluster->n != authenticator.len)
         return TC_EUNSUPPORTED;
-    int rc = tc_mutate_copy(m, arena, &edited);
+    int rc = tc_mutate_copy(mutator, m, arena, &edited);
     const char *name = rc == 0 ? find_authenticator_field(&edited, authenticator) : NULL;
     if (!name)
         return rc ? rc : TC_EUNSUPPORTED;

@@ -4,21 +4,28 @@
 
 #include <stddef.h>
 
-/* Only the protocol can create frames: encodes the envelope in place of that of an empty message, and decodes the
- * frame. */
-int tc_mutate_open(const struct tc_mutation *mutation, struct tc_fields envelope, struct tc_message *out)
+/* Only the protocol can create frames. Without its `wrap`, the envelope is encoded in place of an empty message's. */
+static int wrap_envelope(const struct tc_mutation *mutation, struct tc_fields envelope, struct tc_slice *frame)
 {
     const struct tc_protocol *protocol = mutation->mutator->protocol;
     struct tc_message blank;
-    struct tc_slice frame;
-    int rc = protocol->build(protocol, mutation->original->type, mutation->arena, &blank);
+    if (protocol->wrap)
+        return protocol->wrap(protocol, mutation->original, envelope, mutation->arena, frame);
+    const int rc = protocol->build(protocol, mutation->original->type, mutation->arena, &blank);
     if (rc)
         return rc;
     blank.envelope = envelope;
-    rc = protocol->encode(protocol, &blank, mutation->arena, &frame);
+    return protocol->encode(protocol, &blank, mutation->arena, frame);
+}
+
+int tc_mutate_open(const struct tc_mutation *mutation, struct tc_fields envelope, struct tc_message *out)
+{
+    const struct tc_protocol *protocol = mutation->mutator->protocol;
+    struct tc_slice frame;
+    const int rc = wrap_envelope(mutation, envelope, &frame);
     if (rc)
         return rc;
-    *out = (struct tc_message){.from = mutation->original->from, .to = mutation->original->to};
+    *out = (struct tc_message){.from = mutation->original->from, .to = mutation->original->to, .touched = true};
     return protocol->decode(protocol, frame, mutation->arena, out);
 }
 

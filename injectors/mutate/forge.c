@@ -26,7 +26,7 @@ struct place {
 static const struct tc_message_row *find_certificate_row(const struct tc_protocol *protocol, const void *descriptor)
 {
     for (size_t i = 0; descriptor && i < protocol->row_count; i++)
-        if (protocol->rows[i].descriptor == descriptor && !protocol->rows[i].is_signed &&
+        if (protocol->rows[i].descriptor == descriptor && !tc_mutate_is_signed(&protocol->rows[i]) &&
             protocol->rows[i].kind == TC_KIND_CERTIFICATE)
             return &protocol->rows[i];
     return NULL;
@@ -223,7 +223,8 @@ static int change_messages(const struct tc_mutation *mutation, struct tc_fields 
             struct tc_message inner, copy, sealed;
             if (tc_fields_get(certificate, name, i, &value) ||
                 value.message.descriptor != mutation->edited->envelope.descriptor ||
-                tc_mutate_open(mutation, value.message, &inner) || tc_mutate_copy(&inner, mutation->arena, &copy))
+                tc_mutate_open(mutation, value.message, &inner) ||
+                tc_mutate_copy(mutation->mutator, &inner, mutation->arena, &copy))
                 return TC_EUNSUPPORTED;
             rc = change_certified_value(mutation, copy.statements[0].fields, tc_mutate_row(mutation->mutator, &copy));
             if (rc == 0)
@@ -329,7 +330,7 @@ int tc_mutate_rebase(const struct tc_mutator *mutator, const struct tc_message *
     struct tc_slice frame;
     struct tc_error err = {0};
     ProtobufCMessage *base;
-    int rc = tc_mutate_copy(proposal, arena, &edited);
+    int rc = tc_mutate_copy(mutator, proposal, arena, &edited);
     if (rc)
         return rc;
     struct tc_mutation mutation = {.mutator = mutator, .edited = &edited, .original = proposal, .arena = arena};

@@ -32,11 +32,18 @@ const char *tc_operator_name(enum tc_operator op)
     return (unsigned)op < TC_OP_COUNT ? operators[op].name : "?";
 }
 
-int tc_mutate_copy(const struct tc_message *m, struct tc_arena *arena, struct tc_message *out)
+int tc_mutate_copy(const struct tc_mutator *mutator, const struct tc_message *m, struct tc_arena *arena,
+                   struct tc_message *out)
 {
     if (!m->decoded || m->statement_count == 0 || !m->statements[0].fields.base || !m->envelope.base)
         return TC_EUNSUPPORTED;
     *out = *m;
+    if (m->parts) { /* it is encoded from these, so it needs its own */
+        out->touched = true;
+        const int rc = mutator->protocol->decode(mutator->protocol, m->frame, arena, out);
+        out->sender = m->sender;
+        return rc;
+    }
     out->statements = tc_arena_alloc(arena, sizeof *out->statements);
     if (!out->statements)
         return TC_ELIMIT;
@@ -69,7 +76,7 @@ int tc_mutate_recall(const struct tc_mutator *mutator, const struct tc_memory_it
 {
     const struct tc_slice frame =
         tc_arena_copy(arena, item->frame); /* copied, because the memory may replace the item */
-    *out = (struct tc_message){.from = item->from, .to = TC_NODE_NONE};
+    *out = (struct tc_message){.from = item->from, .to = TC_NODE_NONE, .touched = true};
     return frame.data ? mutator->protocol->decode(mutator->protocol, frame, arena, out) : TC_ELIMIT;
 }
 
@@ -100,7 +107,7 @@ static int mutate_body(const struct tc_mutator *mutator, enum tc_operator op, ui
 {
     struct tc_message edited, sealed;
     struct tc_slice plain;
-    int rc = tc_mutate_copy(m, arena, &edited);
+    int rc = tc_mutate_copy(mutator, m, arena, &edited);
     if (rc)
         return rc;
     struct tc_mutation *mutation = tc_arena_alloc(arena, sizeof *mutation);

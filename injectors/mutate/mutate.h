@@ -39,6 +39,12 @@ struct tc_mutator {
     const struct tc_memory *delivered; /* NULL: no earlier messages */
 };
 
+/* Whether messages of the row have a signature of their sender's. Certificates have only those of others. */
+static inline bool tc_mutate_is_signed(const struct tc_message_row *row)
+{
+    return row->is_signed && !row->has_signers;
+}
+
 /* "nudge", static; "?" outside the enum. */
 const char *tc_operator_name(enum tc_operator op);
 
@@ -65,7 +71,8 @@ int tc_mutate_authenticator(const struct tc_mutator *mutator, uint64_t hash, con
 
 /* Copies m, with body and envelope, to `arena`, so that it can be changed. TC_ELIMIT, TC_EUNSUPPORTED (it has no
  * body). */
-int tc_mutate_copy(const struct tc_message *m, struct tc_arena *arena, struct tc_message *out);
+int tc_mutate_copy(const struct tc_mutator *mutator, const struct tc_message *m, struct tc_arena *arena,
+                   struct tc_message *out);
 
 /* Changes the certificate that a proposal extends to `certificate` (bytes as from protocol->certificate or
  * tc_mutate_pack). The fields that depend on it (the parent's digest, the height) are updated, and the digest is

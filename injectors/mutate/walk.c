@@ -8,7 +8,7 @@ static bool is_certificate_type(const struct tc_mutator *mutator, const void *de
     const struct tc_protocol *protocol = mutator->protocol;
     for (size_t i = 0; i < protocol->row_count; i++) {
         const struct tc_message_row *row = &protocol->rows[i];
-        if (row->descriptor == descriptor && !row->is_signed &&
+        if (row->descriptor == descriptor && !tc_mutate_is_signed(row) &&
             (row->kind == TC_KIND_CERTIFICATE || row->kind == TC_KIND_NEW_VIEW))
             return true;
     }

@@ -349,7 +349,7 @@ int tc_command_hunt(const struct tc_arguments *a, struct tc_error *err)
         status = make_hunt_dir(&place, request.seed, err);
         tc_hunt_init_result(&request, &result);
     }
-    if (status < 0)
+    if (status < 0 || (status = tc_hunt_find_unprovoked(&request, &request.unprovoked, err)) < 0)
         return status;
     write_hunt_command(a, &run, &request);
     snprintf(result.command, sizeof result.command, "%s", request.repeat);

@@ -6,7 +6,7 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/driver/launch_files.h"
 #include "proxy/net/listen.h"
-#include "reference/replica/bugs.h"
+#include "reference/registry.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -91,7 +91,9 @@ static int fill_config(struct tc_launch *launch, struct tc_error *err)
     if (c->cluster.client_count < s->load.clients)
         c->cluster.client_count = s->load.clients;
     tc_cluster_defaults(&c->cluster);
-    (void)snprintf(c->protocol, sizeof c->protocol, "%s", s->cluster.protocol);
+    const struct tc_registry_row *row = tc_registry_find(s->cluster.protocol);
+    (void)snprintf(c->protocol, sizeof c->protocol, "%s",
+                   row && row->built_in ? row->built_in->name : s->cluster.protocol);
     launch->replicas = c->cluster.n;
     launch->clients = c->cluster.client_count;
     if (launch->replicas > TC_REPLICAS_MAX || launch->clients > TC_NODES_MAX - TC_CLIENT_FIRST)

@@ -139,14 +139,19 @@ static double count_seconds(const struct hunt *h)
 }
 
 /* Once stop_after kinds of violations are found, lowers the limit to the run that completes them, counted by number and
- * not by time, so that the result does not depend on how fast each worker is. */
+ * not by time, so that the result does not depend on how fast each worker is. Rules that are broken without any attack
+ * do not count. */
 static void stop_after_kinds(struct hunt *h)
 {
-    const uint32_t kinds = h->request->stop_after;
-    if (kinds == 0 || h->result->group_count < kinds)
-        return;
-    tc_hunt_sort(h->result);
-    send_limit(h, h->result->groups[kinds - 1].all.index + 1);
+    const struct tc_hunt_result *r = h->result;
+    for (uint32_t i = 0; h->request->stop_after > 0 && i < r->group_count; i++) {
+        const uint64_t index = r->groups[i].provoked_in;
+        uint32_t kinds = 0;
+        for (uint32_t k = 0; k < r->group_count; k++)
+            kinds += r->groups[k].provoked_in <= index;
+        if (index != TC_HUNT_NEVER && kinds >= h->request->stop_after)
+            send_limit(h, index + 1);
+    }
 }
 
 static void add_violation(struct hunt *h, const struct tc_hunt_record *record)
@@ -170,7 +175,10 @@ static void add_violation(struct hunt *h, const struct tc_hunt_record *record)
         snprintf(group->text, sizeof group->text, "%s", record->text);
         snprintf(group->because, sizeof group->because, "%s", record->because);
         group->seed = tc_hunt_seed(h->request->seed, record->index);
+        group->is_unprovoked = record->is_unprovoked;
     }
+    if (!record->is_unprovoked && record->index < group->provoked_in)
+        group->provoked_in = record->index;
     tc_hunt_count(&group->all, record->index, at);
     tc_hunt_count(&group->by[s], record->index, at);
     if (group->all.runs == 1) {

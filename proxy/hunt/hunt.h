@@ -9,6 +9,13 @@
 #include "proxy/session/trial_greedy.h"
 #include "reports/hunt/hunt.h"
 
+/* Rules that are broken without any attack. */
+struct tc_hunt_rules {
+    bool is_described; /* false: a built-in protocol, whose violations all count alike */
+    uint32_t count;
+    char names[TC_HUNT_GROUPS_MAX][96];
+};
+
 struct tc_hunt_request {
     const struct tc_scenario *scenario;
     const struct tc_run_request *run;  /* lua_dir, program, named, repeat_with, bug, ed25519, color, quiet, terminal */
@@ -21,9 +28,10 @@ struct tc_hunt_request {
     uint32_t stop_after; /* number of different violations; 0: do not stop after violations */
     bool find_only;      /* violations are counted, but not examined */
     struct tc_adversary_limits limits;
-    struct tc_greedy *greedy;       /* measurements of the strategy performance; each process makes its own */
-    const char *dir;                /* directory of the hunt */
-    char repeat[TC_SHELL_LINE_MAX]; /* the command that repeats the hunt, for the report */
+    struct tc_greedy *greedy;        /* measurements of the strategy performance; each process makes its own */
+    struct tc_hunt_rules unprovoked; /* from tc_hunt_find_unprovoked */
+    const char *dir;                 /* directory of the hunt */
+    char repeat[TC_SHELL_LINE_MAX];  /* the command that repeats the hunt, for the report */
 };
 
 /* Runs the hunt, starting from the next[] and the sums in `result` (see tc_hunt_init_result). Fills in `result` and
@@ -52,6 +60,15 @@ int tc_hunt_open_trial(const struct tc_hunt_request *request, uint32_t strategy,
 int tc_hunt_measure(const struct tc_hunt_request *request, uint64_t index, struct tc_trial *trial,
                     struct tc_error *err);
 
+/* ---- unprovoked.c ---- */
+
+/* Finds the rules of a described protocol that are broken in some runs without the attack. They depend only on the
+ * hunt's seed and scenario. Errors of tc_trial_new and tc_trial_run. */
+int tc_hunt_find_unprovoked(const struct tc_hunt_request *request, struct tc_hunt_rules *out, struct tc_error *err);
+
+/* Whether the finding is of one of these rules, or says itself that no attack preceded it. */
+bool tc_hunt_is_unprovoked(const struct tc_hunt_rules *rules, const struct tc_finding *finding);
+
 /* ---- worker.c ---- */
 
 /* A message from a worker to the hunt. It fits into one atomic write to a pipe. */
@@ -62,6 +79,7 @@ struct tc_hunt_record {
     uint64_t index;                                  /* FOUND, FAILED: the run */
     char oracle[TC_NAME_MAX], rule[96];              /* FOUND: of the first violation */
     char text[512], because[768];                    /* FOUND; FAILED: text is the error */
+    bool is_unprovoked;                              /* FOUND: tc_hunt_is_unprovoked; the run may have more records */
     uint32_t round;                                  /* SLOWEST: of the greedy search, from 1 */
     struct tc_greedy_round slowest;                  /* SLOWEST */
     uint64_t

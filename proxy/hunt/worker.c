@@ -106,22 +106,61 @@ static bool read_limit(struct worker *w)
     }
 }
 
-static void send_violation(struct worker *w, uint64_t index, const struct tc_trial_result *result)
+/* `first` may be NULL. The violated oracles are sent with the first record of a run only. */
+static void send_finding(struct worker *w, const struct tc_trial_result *result, const struct tc_finding *first,
+                         bool is_unprovoked)
 {
     struct tc_hunt_record *r = &w->record;
-    const struct tc_finding *first = result->summary.first;
-    memset(r->violated, 0, sizeof r->violated);
-    r->index = index;
+    r->is_unprovoked = is_unprovoked;
     snprintf(r->oracle, sizeof r->oracle, "%s", first ? first->oracle : "unknown");
     snprintf(r->text, sizeof r->text, "%s", first ? first->text : result->summary.sentence);
     snprintf(r->because, sizeof r->because, "%s", first ? first->because : "");
     r->rule[0] = 0;
     if (first)
         tc_run_rule(first, r->rule, sizeof r->rule);
+    send_record(w, TC_HUNT_FOUND);
+    memset(r->violated, 0, sizeof r->violated);
+}
+
+static bool is_first_of_rule(const struct tc_judgement *j, size_t at)
+{
+    char rule[96], other[96];
+    tc_run_rule(&j->findings[at], rule, sizeof rule);
+    for (size_t i = 0; i < at; i++)
+        if (strcmp(tc_run_rule(&j->findings[i], other, sizeof other), rule) == 0)
+            return false;
+    return true;
+}
+
+/* Sends each rule of the run that is broken without any attack. Returns the earliest of the other findings, or NULL. */
+static const struct tc_finding *send_unprovoked(struct worker *w, const struct tc_trial_result *result)
+{
+    const struct tc_finding *first = NULL;
+    for (size_t i = 0; i < tc_judge_count(result->judge); i++) {
+        const struct tc_judgement *j = tc_judge_get(result->judge, i);
+        for (size_t k = 0; j->status == TC_VIOLATED && k < j->finding_count; k++) {
+            const struct tc_finding *f = &j->findings[k];
+            if (!is_first_of_rule(j, k))
+                continue;
+            if (tc_hunt_is_unprovoked(&w->request->unprovoked, f))
+                send_finding(w, result, f, true);
+            else if (!first || f->order < first->order)
+                first = f;
+        }
+    }
+    return first;
+}
+
+static void send_violation(struct worker *w, uint64_t index, const struct tc_trial_result *result)
+{
+    struct tc_hunt_record *r = &w->record;
+    const struct tc_finding *first = result->summary.first;
+    r->index = index;
     for (size_t i = 0; i < TC_HUNT_ORACLES_MAX && tc_oracle_classes[i]; i++)
         if (tc_hunt_is_violated(result, tc_oracle_classes[i]->name, ""))
             r->violated[i / 64] |= UINT64_C(1) << (i % 64);
-    send_record(w, TC_HUNT_FOUND);
+    if (!first || !tc_hunt_is_unprovoked(&w->request->unprovoked, first) || (first = send_unprovoked(w, result)))
+        send_finding(w, result, first, false);
 }
 
 static void add_run(struct tc_hunt_sum *sum, const struct tc_trial_result *result, uint64_t took_ns)

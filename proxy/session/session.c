@@ -75,9 +75,9 @@ static int add_keys(struct tc_session *s, struct tc_error *err)
 static int open_powers(struct tc_session *s, struct tc_error *err)
 {
     tc_powers_free(s->powers);
-    s->powers = s->protocol->votes_weigh ? tc_powers_new(&s->cluster, s->keys) : NULL;
+    const int status = tc_powers_open(s->protocol, &s->cluster, s->keys, &s->powers);
     s->env.powers = s->powers;
-    return s->powers || !s->protocol->votes_weigh ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for voting powers");
+    return status == 0 ? 0 : tc_error_set(err, status, "no memory for voting powers");
 }
 
 static int open_ledger(struct tc_session *s, struct tc_error *err)

@@ -44,13 +44,6 @@ static void store_record(struct tc_sim *sim, struct tc_sim_node *node, const str
 
 /* ---- sending outputs ---- */
 
-/* A description reads the null request as the digest that stands for it on the wire: all zeros. */
-static void use_wire_value(struct tc_observation *o)
-{
-    if (o->kind == TC_OBS_EXECUTED && o->executed.value.state == TC_VALUE_NIL)
-        o->executed.value = (struct tc_value){.state = TC_VALUE_BYTES};
-}
-
 static void send_outputs(struct tc_sim *sim, uint16_t number, const struct tc_output *outputs, size_t count)
 {
     struct tc_sim_node *node = &sim->nodes[number];
@@ -64,8 +57,6 @@ static void send_outputs(struct tc_sim *sim, uint16_t number, const struct tc_ou
             struct tc_observation observation = outputs[i].observation;
             observation.node = number;
             observation.time_ns = 0; /* by the node's own clock; the engine sets the common time */
-            if (sim->spoken != sim->protocol)
-                use_wire_value(&observation);
             tc_sim_observe(sim, &observation);
         }
     }

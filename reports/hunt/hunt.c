@@ -91,7 +91,7 @@ struct tc_hunt_group *tc_hunt_group(struct tc_hunt_result *r, const char *oracle
     memset(g, 0, sizeof *g);
     snprintf(g->oracle, sizeof g->oracle, "%s", oracle);
     snprintf(g->rule, sizeof g->rule, "%s", rule);
-    g->all.index = TC_HUNT_NEVER;
+    g->all.index = g->provoked_in = TC_HUNT_NEVER;
     for (size_t i = 0; i < TC_HUNT_STRATEGIES_MAX; i++)
         g->by[i].index = TC_HUNT_NEVER;
     return g;

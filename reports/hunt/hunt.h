@@ -42,12 +42,17 @@ const char *tc_hunt_cause_name(enum tc_hunt_cause cause); /* "network alone", â€
 
 #define TC_HUNT_OF_MAX 96
 
+#define TC_HUNT_UNPROVOKED                                                                                             \
+    "broken without any attack: a mistake of the program or of its description; the hunt went on past it"
+
 /* One kind of violation: all runs in which this oracle was violated first, by the same rule. */
 struct tc_hunt_group {
     char oracle[TC_NAME_MAX], rule[96], strategy[TC_NAME_MAX];
     char text[512], because[768];
     struct tc_hunt_first all, by[TC_HUNT_STRATEGIES_MAX];
-    uint64_t seed; /* of run all.index */
+    uint64_t seed;        /* of run all.index */
+    bool is_unprovoked;   /* the rule is broken without any attack, so the hunt went on past it */
+    uint64_t provoked_in; /* the first run in which it counts towards the end of the hunt; TC_HUNT_NEVER: none */
     /* set once the run was examined: */
     bool stored, minimal;
     enum tc_hunt_cause cause;

@@ -57,6 +57,7 @@ static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_g
     for (uint32_t i = 0; i < r->strategy_count; i++)
         tc_json_set(by, r->strategies[i].name, first_json(&g->by[i]));
     tc_json_set(o, "strategies", by);
+    tc_json_set(o, "without_attack", json_boolean(g->is_unprovoked));
     tc_json_set(o, "stored", json_boolean(g->stored));
     tc_json_set(o, "cause", json_integer(g->cause));
     tc_json_set(o, "cause_text", tc_json_text(tc_hunt_cause_name(g->cause)));
@@ -207,6 +208,8 @@ static void read_group(const json_t *o, struct tc_hunt_result *r, struct tc_hunt
     copy_member(o, "first_bad", g->first_bad, sizeof g->first_bad);
     copy_member(o, "dir", g->dir, sizeof g->dir);
     g->seed = read_hex_member(o, "seed");
+    g->is_unprovoked = tc_json_true(o, "without_attack");
+    g->provoked_in = g->is_unprovoked ? TC_HUNT_NEVER : g->all.index;
     g->stored = tc_json_true(o, "stored");
     g->minimal = tc_json_true(o, "minimal");
     const uint64_t cause = read_count_member(o, "cause");

@@ -105,6 +105,7 @@ static void add_group(struct tc_html *h, const struct tc_hunt_result *r, const s
     tc_html_text(h, g->text);
     tc_buf_add(h->out, "</p><dl class=\"why\">");
     tc_html_pair(h, "because", strncmp(g->because, "rule ", 5) == 0 ? "" : g->because);
+    tc_html_pair(h, "note", g->is_unprovoked ? TC_HUNT_UNPROVOKED : "");
     tc_html_pair(h, "first decision kept", g->first_bad);
     tc_html_pair(h, "cause",
                  g->cause == TC_HUNT_NETWORK && g->kept == 0 ? "no fault is needed: it also occurs without one"

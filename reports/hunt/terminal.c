@@ -90,6 +90,8 @@ void tc_hunt_group_text(const struct tc_hunt_result *r, const struct tc_hunt_gro
     tc_buf_add(out, "\n");
     if (strncmp(g->because, "rule ", 5) != 0)
         print_labelled(out, "because", g->because);
+    if (g->is_unprovoked)
+        print_labelled(out, "note", TC_HUNT_UNPROVOKED);
     print_labelled(out, "first decision", g->first_bad);
     print_cause(g, out);
     snprintf(line, sizeof line,
