@@ -1,7 +1,7 @@
 -- The frame of probes: makes an attack of `probe "name" { … }`, which asks one question after the other.
 --
--- `turncoat probe` reads two kinds of notes from the run: "question NAME" before a question, and after it "answer WORD",
--- followed by lines "KEY VALUE" (proxy/probe/answers.c).
+-- `turncoat probe` reads two kinds of notes from the run: "probe question NAME" before a question, and after it
+-- "probe answer WORD", followed by lines "KEY VALUE" (proxy/probe/answers.c).
 
 local QUESTIONS_MAX, EVIDENCE_MAX = 1000, 32
 local PAUSE = 0.001 -- seconds between two questions, so that each has the budget of a call of its own
@@ -78,11 +78,11 @@ local function describe_message(m)
 end
 
 local function report_answer(c, q, answer, details)
-  local lines = { "answer " .. answer }
+  local lines = { "probe answer " .. answer }
   local function add(key, value)
     if value ~= nil then lines[#lines + 1] = key .. " " .. tostring(value):sub(1, 1000):gsub("%c", " ") end
   end
-  for _, key in ipairs { "replica", "view", "sequence", "text" } do add(key, details[key]) end
+  for _, key in ipairs { "replica", "view", "sequence", "text", "alone" } do add(key, details[key] or nil) end
   for i, item in ipairs(details.evidence or {}) do
     if i > EVIDENCE_MAX then break end
     add("evidence", type(item) == "userdata" and describe_message(item) or item)
@@ -93,9 +93,10 @@ local function report_answer(c, q, answer, details)
   if answer == "inconclusive" then c:check("control", nil, sentence) end
 end
 
+-- Returns whether the cluster is fit for a further question.
 local function ask_question(where, probe, c, q)
   local limit, is_open = q.given.limit or math.min(30 + 100 * c.pace, 3600), true
-  c:note("question " .. q.name)
+  c:note("probe question " .. q.name)
   c:after(limit, function(now)
     if not is_open then return end
     is_open = false
@@ -103,8 +104,9 @@ local function ask_question(where, probe, c, q)
     now:finish()
   end)
   local answer, details = probe.ask(c, q.given)
-  if not is_open then return nil end
+  if not is_open then return false end
   is_open = false
+  if answer == "again" then answer = "inconclusive" end
   if not answers[answer] then
     fail(where, "question %s: expected ask to return \"refused\", \"accepted\", \"stuck\", \"inconclusive\" or " ..
          "\"skipped\", found %s", q.name, tostring(answer))
@@ -114,19 +116,16 @@ local function ask_question(where, probe, c, q)
   check_type(where, "the evidence of an answer", details and details.evidence, "table", true)
   c:intercept(nil)
   c:release()
-  report_answer(c, q, answer, details or {})
-  return answer
+  details = details or {}
+  details.alone = details.alone or q.alone and answer ~= "skipped"
+  report_answer(c, q, answer, details)
+  return (answer == "refused" or answer == "skipped") and not details.alone
 end
 
--- The run ends where the next answer would depend on this question. A control that fails after other questions may be
--- their doing: `turncoat probe` then asks again, on a fresh cluster.
 local function ask_questions(where, probe, c, wanted)
   local list, numbers = list_questions(where, probe, c)
-  for i, q in ipairs(choose_questions(where, list, numbers, wanted)) do
-    local answer = ask_question(where, probe, c, q)
-    local can_go_on = answer == "refused" and not q.alone or answer == "skipped" or
-                      answer == "inconclusive" and i == 1 and not q.alone
-    if not can_go_on then break end
+  for _, q in ipairs(choose_questions(where, list, numbers, wanted)) do
+    if not ask_question(where, probe, c, q) then break end
     c:await(PAUSE)
   end
   c:finish()

@@ -1,4 +1,4 @@
-/* The library of attacks, scenarios and suites: finds files by name and lists them. */
+/* The library of attacks, scenarios, suites and probes: finds files by name and lists them. */
 #define _GNU_SOURCE
 #include "scenario.h"
 #include "suite.h"
@@ -169,7 +169,7 @@ static size_t add_infos(const char *lua_dir, const char *kind, const char *folde
     if ((size_t)snprintf(list->path, sizeof list->path, "%s/%s.lua", folder, file) >= sizeof list->path)
         return 0;
     scenario.other_count = 0;
-    const int rc = strcmp(kind, "attacks") == 0 ? describe_attack(lua_dir, list->path, list, &err)
+    const int rc = strcmp(kind, "attacks") == 0 || strcmp(kind, "probes") == 0 ? describe_attack(lua_dir, list->path, list, &err)
                    : strcmp(kind, "suites") == 0
                        ? describe_suite(lua_dir, list, &err)
                        : describe_scenario(lua_dir, list->path, list, &is_attack, &scenario, &err);

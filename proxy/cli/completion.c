@@ -18,6 +18,7 @@ static const struct values {
 } known_values[] = {
     {"SCENARIO", "scenarios attacks", FILES, false, ""},
     {"SUITE", "suites", FILES, false, ""},
+    {"PROBE", "probes", FILES, false, ""},
     {"SCRIPT", "attacks", FILES, false, ""},
     {"ATTACK", "attacks", FILES, false, "none "},
     {"BUG", "bugs", NO_PATHS, false, ""},

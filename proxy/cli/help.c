@@ -3,6 +3,7 @@
 #include "command.h"
 
 #include "injectors/adversary/adversary.h"
+#include "lua/api/probe.h"
 #include "lua/config/protocol_file.h"
 #include "lua/config/scenario.h"
 #include "oracles/facts/oracles.h"
@@ -110,13 +111,41 @@ static void match_suite(void *self, const struct tc_script_info *info)
     query->found = true;
 }
 
-/* Explains an attack or a scenario that is not in the library, by its path. */
+static void print_probe(const struct tc_script_info *info, const char *run)
+{
+    printf("probe %s: %s\nfile      %s\nquestions turncoat probe %s --list\nrun       turncoat probe %s\n", info->name,
+           info->summary, info->path, run, run);
+}
+
+static void match_probe(void *self, const struct tc_script_info *info)
+{
+    struct query *query = self;
+    if (strcmp(info->name, query->name) != 0)
+        return;
+    printf("%s", query->found ? "\n" : "");
+    print_probe(info, info->name);
+    query->found = true;
+}
+
+static bool is_probe_file(const char *lua_dir, const char *path)
+{
+    const struct tc_script_config config = {.path = path, .lua_dir = lua_dir};
+    struct tc_error ignored = {0};
+    struct tc_script *script;
+    const bool is_probe = tc_script_load(&config, &script, &ignored) == 0 && tc_script_is_probe(script);
+    tc_script_free(script);
+    return is_probe;
+}
+
+/* Explains an attack, a probe or a scenario that is not in the library, by its path. */
 static int print_file_help(const char *lua_dir, const char *path, struct tc_error *err)
 {
     struct tc_script_info info;
     bool is_attack;
     const int rc = tc_script_describe(lua_dir, path, &info, &is_attack, err);
-    if (rc == 0 && is_attack)
+    if (rc == 0 && is_attack && is_probe_file(lua_dir, info.path))
+        print_probe(&info, info.path);
+    else if (rc == 0 && is_attack)
         print_attack(&info, info.path);
     else if (rc == 0)
         print_scenario(&info, info.path);
@@ -240,6 +269,7 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     tc_script_each(tc_command_lua_dir(a), "attacks", match_attack, &query);
     tc_script_each(tc_command_lua_dir(a), "scenarios", match_scenario, &query);
     tc_script_each(tc_command_lua_dir(a), "suites", match_suite, &query);
+    tc_script_each(tc_command_lua_dir(a), "probes", match_probe, &query);
     /* A name can have several meanings, such as 'scenario', 'replace' or 'pbft'. All are printed. */
     query.found |= print_oracle(query.name);
     query.found |= print_bug(query.name);

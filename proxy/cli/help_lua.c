@@ -20,6 +20,8 @@ static const struct {
     [TC_API_CONTEXT] = {"Context", false},
     [TC_API_MESSAGE] = {"Message", false},
     [TC_API_EVENT] = {"Event", false},
+    [TC_API_PROBE] = {"Probe: turncoat.Attack", true},
+    [TC_API_QUESTION] = {"Question", true},
     [TC_API_SCENARIO] = {"Scenario", true},
     [TC_API_CLUSTER] = {"Cluster: turncoat.Replica", true}, /* what holds for all replicas may stand in the cluster */
     [TC_API_REPLICA] = {"Replica", true},
@@ -93,6 +95,8 @@ static const struct pair declared_globals[] = {
     {"scenario",
      "---@param name string\n---@return fun(scenario: turncoat.Scenario): table\nfunction scenario(name) end"},
     {"suite", "---@param name string\n---@return fun(suite: turncoat.Suite): table\nfunction suite(name) end"},
+    {"probe", "---@class turncoat.Probes\n---@field use fun(name: string): any\n"
+              "---@overload fun(name: string): fun(probe: turncoat.Probe): table\nprobe = {}"},
     {"quarantine", "---@param list turncoat.Quarantined[]\n---@return table\nfunction quarantine(list) end"},
     {"cluster", "---@param cluster turncoat.Cluster\n---@return turncoat.Cluster\nfunction cluster(cluster) end"},
     {"reference", "---@param cluster turncoat.Cluster\n---@return turncoat.Cluster\nfunction reference(cluster) end"},

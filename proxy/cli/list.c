@@ -1,4 +1,4 @@
-/* turncoat list: attacks, scenarios, suites, protocols, oracles, bugs, strategies. */
+/* turncoat list: attacks, scenarios, suites, probes, protocols, oracles, bugs, strategies. */
 #include "command.h"
 
 #include "injectors/adversary/adversary.h"
@@ -99,6 +99,7 @@ static const struct {
 } kinds[] = {{"attacks", NULL},
              {"scenarios", NULL},
              {"suites", NULL},
+             {"probes", NULL},
              {"protocols", list_protocols},
              {"oracles", list_oracles},
              {"bugs", list_bugs},
@@ -132,7 +133,7 @@ int tc_command_list(const struct tc_arguments *a, struct tc_error *err)
     if (!is_known)
         return tc_error_set(
             err, TC_EUSAGE,
-            "'turncoat list' expects attacks, scenarios, suites, protocols, oracles, bugs or strategies, found '%s'",
+            "'turncoat list' expects attacks, scenarios, suites, probes, protocols, oracles, bugs or strategies, found '%s'",
             kind);
     return result;
 }

@@ -31,7 +31,7 @@ static tc_command_fn *const commands[TC_COMMAND_COUNT] = {
     [TC_COMMAND_CLIENT] = tc_command_client,     [TC_COMMAND_CHECK] = tc_command_check,
     [TC_COMMAND_WATCH] = tc_command_watch,       [TC_COMMAND_DISCOVER] = tc_command_discover,
     [TC_COMMAND_NEW] = tc_command_new,           [TC_COMMAND_GATE] = tc_command_gate,
-    [TC_COMMAND_COMPARE] = tc_command_compare,
+    [TC_COMMAND_COMPARE] = tc_command_compare,   [TC_COMMAND_PROBE] = tc_command_probe,
 };
 
 /* PREFIX/share/turncoat/lua if this program is PREFIX/bin/turncoat, so that an installation can be moved. NULL if there

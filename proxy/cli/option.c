@@ -110,12 +110,12 @@ static int add_value(int option, const char *value, const char **list, size_t *c
 
 static int add_name(struct tc_arguments *out, int option, const char *value, struct tc_error *err)
 {
-    char *list = option == TC_OPTION_REQUIRE ? out->required : out->waived;
-    const size_t used = strlen(list);
-    if (!*value || used + 1 + strlen(value) >= TC_OPTION_NAMES_MAX)
-        return tc_error_set(err, TC_EUSAGE, "--%s expects names of at most %d bytes together, found '%.80s'",
-                            tc_options[option].name, TC_OPTION_NAMES_MAX - 2, value);
-    snprintf(list + used, TC_OPTION_NAMES_MAX - used, "%s%s", used ? "," : "", value);
+    char *list = option == TC_OPTION_REQUIRE ? out->required : option == TC_OPTION_ASK ? out->asked : out->waived;
+    const size_t used = strlen(list), size = option == TC_OPTION_ASK ? TC_OPTION_ASKED_MAX : TC_OPTION_NAMES_MAX;
+    if (!*value || used + 1 + strlen(value) >= size)
+        return tc_error_set(err, TC_EUSAGE, "--%s expects names of at most %zu bytes together, found '%.80s'",
+                            tc_options[option].name, size - 2, value);
+    snprintf(list + used, size - used, "%s%s", used ? "," : "", value);
     out->values[option] = list;
     return 0;
 }
@@ -148,7 +148,7 @@ static int parse_option(struct tc_arguments *out, int argc, char *const *argv, i
     if (option == TC_OPTION_COLOR && strcmp(value, "auto") != 0 && strcmp(value, "always") != 0 &&
         strcmp(value, "never") != 0)
         return tc_error_set(err, TC_EUSAGE, "--color expects auto, always or never, found '%s'", value);
-    if (option == TC_OPTION_REQUIRE || option == TC_OPTION_WAIVE)
+    if (option == TC_OPTION_REQUIRE || option == TC_OPTION_WAIVE || option == TC_OPTION_ASK)
         return add_name(out, option, value, err);
     if (option == TC_OPTION_ARG)
         return add_value(option, value, out->args, &out->arg_count, TC_OPTION_ARGS_MAX, err);
@@ -202,6 +202,8 @@ int tc_arguments_parse(int argc, char *const *argv, struct tc_arguments *out, st
             out->values[TC_OPTION_HELP] = "";
         else if (!only_operands && strcmp(argv[at], "-i") == 0) /* tcpdump's name for it */
             result = parse_short_option(out, "--interface", argc, argv, &at, err);
+        else if (!only_operands && strcmp(argv[at], "-n") == 0)
+            result = parse_short_option(out, "--replicas", argc, argv, &at, err);
         else if (!only_operands && strncmp(argv[at], "--", 2) == 0)
             result = parse_option(out, argc, argv, &at, err);
         else if (out->operand_count == TC_OPERANDS_MAX)

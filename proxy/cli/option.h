@@ -23,6 +23,7 @@ enum tc_option_id {
 #define TC_OPTION_ARGS_MAX       32
 #define TC_OPTION_THRESHOLDS_MAX 16
 #define TC_OPTION_NAMES_MAX      240 /* bytes; fits into the header of decisions.jsonl */
+#define TC_OPTION_ASKED_MAX      4096 /* bytes */
 
 struct tc_command_row {
     const char *name, *operands, *summary, *detail;
@@ -49,6 +50,7 @@ struct tc_arguments {
     size_t threshold_count;
     /* `values` of --require and --waive point here: all that were given, with commas between them */
     char required[TC_OPTION_NAMES_MAX], waived[TC_OPTION_NAMES_MAX];
+    char asked[TC_OPTION_ASKED_MAX]; /* likewise for --ask */
     const char *operands[TC_OPERANDS_MAX];
     size_t operand_count;
     char line[TC_SHELL_LINE_MAX]; /* the whole line, quoted for a shell */

@@ -7,6 +7,8 @@
 #include "reports/hunt/hunt.h"
 #include "reports/out.h"
 #include "reports/page/report.h"
+#include "reports/probe/probe.h"
+#include "reports/result_read.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -113,7 +115,11 @@ static int report_hunt_result(const struct tc_hunt_result *result, const char *d
 
 static int render_run(const char *dir, struct tc_error *err)
 {
-    const int status = tc_report_render(dir, err);
+    json_t *result = tc_result_read(dir, err);
+    const int status = !result                      ? err->code
+                       : tc_probe_is_result(result) ? tc_probe_render(result, dir, NULL, err)
+                                                    : tc_report_render(dir, err);
+    json_decref(result);
     if (status == 0)
         printf("report %s/report.html\n", dir);
     return status;

@@ -121,6 +121,8 @@ static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, stru
 {
     uint64_t replicas, clients;
     int result = load_cluster(a, lua_dir, scenario, err);
+    if (result == 0 && tc_arguments_has(a, TC_OPTION_PROTOCOL))
+        result = tc_scenario_set_protocol(lua_dir, a->values[TC_OPTION_PROTOCOL], scenario, err);
     if (result < 0 || (result = apply_organisation(a, scenario, err)) < 0 ||
         (result = tc_arguments_u64(a, TC_OPTION_REPLICAS, scenario->cluster.cluster.n, &replicas, err)) < 0 ||
         (result = tc_arguments_u64(a, TC_OPTION_CLIENTS, scenario->load.clients, &clients, err)) < 0)
@@ -190,7 +192,7 @@ static const enum tc_option_id repeated_options[] = {
     TC_OPTION_CLUSTER,    TC_OPTION_ATTACK,     TC_OPTION_BUG,       TC_OPTION_REPLICAS,    TC_OPTION_CLIENTS,
     TC_OPTION_BEFORE,     TC_OPTION_DURING,     TC_OPTION_AFTER,     TC_OPTION_DURATION,    TC_OPTION_WORLD,
     TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM,     TC_OPTION_MAX_WAIT,
-    TC_OPTION_REQUIRE,    TC_OPTION_WAIVE,      TC_OPTION_POLL,      TC_OPTION_ORGANISATION};
+    TC_OPTION_REQUIRE,    TC_OPTION_WAIVE,      TC_OPTION_POLL,      TC_OPTION_ORGANISATION, TC_OPTION_PROTOCOL};
 _Static_assert(sizeof repeated_options / sizeof *repeated_options + 3 + TC_SCRIPT_ARGS_MAX + TC_OPTION_THRESHOLDS_MAX <=
                    TC_DECISIONS_OPTIONS_MAX,
                "options in a header");
@@ -297,6 +299,7 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .junit_path = a->values[TC_OPTION_JUNIT],
         .dir = a->values[TC_OPTION_RUN_DIR],
         .drop_logs = tc_arguments_has(a, TC_OPTION_DROP_LOGS),
+        .is_unrendered = tc_arguments_has(a, TC_OPTION_NO_REPORT),
         .bug = scenario->cluster.bug,
         .repeat_with = repeat_with,
         .capture = !tc_arguments_has(a, TC_OPTION_NO_CAPTURE),

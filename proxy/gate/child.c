@@ -19,10 +19,11 @@
 
 #define WORDS_MAX  (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 48)
 #define OUTPUT_MAX ((size_t)64 << 10) /* bytes of its end that are searched for the last line */
+#define PREFIX "turncoat: " /* of an error */
 
 /* The command line of a run. Texts are borrowed, or in `texts`. */
 struct line {
-    char *words[WORDS_MAX];
+    const char *words[WORDS_MAX];
     size_t count;
     char seed[24], times[TC_RUN_ENDED + 1][32], texts[TC_THRESHOLDS_MAX][260];
 };
@@ -30,7 +31,7 @@ struct line {
 static void add_word(struct line *line, const char *word)
 {
     assert(line->count + 1 < WORDS_MAX);
-    line->words[line->count++] = (char *)(uintptr_t)word; /* exec takes char *, and leaves it alone */
+    line->words[line->count++] = word;
 }
 
 static void add_option(struct line *line, const char *name, const char *value)
@@ -98,6 +99,24 @@ static _Noreturn void execute(const char *program, char *const *words, int outpu
     _exit(70);
 }
 
+int tc_gate_spawn(const char *program, const char *const *words, struct tc_gate_child *child, struct tc_error *err)
+{
+    const int output = memfd_create("turncoat-run", MFD_CLOEXEC);
+    const pid_t gate = getpid(), pid = output < 0 ? -1 : fork();
+    if (pid == 0)
+        execute(program, (char *const *)(uintptr_t)words, output, gate); /* exec leaves the words alone */
+    if (pid < 0) {
+        tc_error_set(err, TC_EIO, "cannot start a run: %s", strerror(errno));
+        if (output >= 0)
+            close(output);
+        return TC_EIO;
+    }
+    child->pid = pid;
+    child->output = output;
+    child->began_ns = tc_loop_clock_ns();
+    return 0;
+}
+
 int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_case *what, const char *dir,
                   struct tc_gate_run *run, struct tc_gate_child *child, struct tc_error *err)
 {
@@ -113,20 +132,7 @@ int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_c
     add_word(&line, "--quiet");
     add_word(&line, "--drop-logs"); /* CI stores the runs of many commits */
     line.words[line.count] = NULL;
-    const int output = memfd_create("turncoat-run", MFD_CLOEXEC);
-    const pid_t gate = getpid(), pid = output < 0 ? -1 : fork();
-    if (pid == 0)
-        execute(request->program, line.words, output, gate);
-    if (pid < 0) {
-        tc_error_set(err, TC_EIO, "cannot start a run: %s", strerror(errno));
-        if (output >= 0)
-            close(output);
-        return TC_EIO;
-    }
-    child->pid = pid;
-    child->output = output;
-    child->began_ns = tc_loop_clock_ns();
-    return 0;
+    return tc_gate_spawn(request->program, line.words, child, err);
 }
 
 bool tc_gate_has_ended(const struct tc_gate_child *child, int *status)
@@ -134,9 +140,9 @@ bool tc_gate_has_ended(const struct tc_gate_child *child, int *status)
     return waitpid(child->pid, status, WNOHANG) == child->pid;
 }
 
-void tc_gate_read_output(struct tc_gate_child *child, char text[static 1024])
+/* The end of what the process printed, without the last line end; static. Closes the output. */
+static const char *take_output(struct tc_gate_child *child)
 {
-    static const char prefix[] = "turncoat: ";
     static char end[OUTPUT_MAX + 1];
     const off_t size = lseek(child->output, 0, SEEK_END);
     const off_t from = size > (off_t)OUTPUT_MAX ? size - (off_t)OUTPUT_MAX : 0;
@@ -144,10 +150,34 @@ void tc_gate_read_output(struct tc_gate_child *child, char text[static 1024])
     while (len > 0 && (end[len - 1] == '\n' || end[len - 1] == ' '))
         len--;
     end[len > 0 ? len : 0] = '\0';
-    const char *line = strrchr(end, '\n');
-    line = line ? line + 1 : end;
-    snprintf(text, 1024, "%s", strncmp(line, prefix, strlen(prefix)) == 0 ? line + strlen(prefix) : line);
     close(child->output);
     child->output = -1;
     child->pid = 0;
+    return end;
+}
+
+static bool describe_signal(int status, char text[static 1024])
+{
+    if (WIFSIGNALED(status))
+        snprintf(text, 1024, "the run was ended by signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status)));
+    return WIFSIGNALED(status);
+}
+
+void tc_gate_read_output(struct tc_gate_child *child, int status, char text[static 1024])
+{
+    const char *end = take_output(child), *line = strrchr(end, '\n');
+    line = line ? line + 1 : end;
+    if (!describe_signal(status, text))
+        snprintf(text, 1024, "%s", strncmp(line, PREFIX, strlen(PREFIX)) == 0 ? line + strlen(PREFIX) : line);
+}
+
+void tc_gate_read_error(struct tc_gate_child *child, int status, char text[static 1024])
+{
+    const char *end = take_output(child), *error = "";
+    for (const char *at = strstr(end, PREFIX); at && !*error; at = strstr(at + 1, PREFIX))
+        if (at == end || at[-1] == '\n')
+            error = at + strlen(PREFIX);
+    const char *blank = strstr(error, "\n\n");
+    if (!describe_signal(status, text))
+        snprintf(text, 1024, "%.*s", (int)(blank ? (size_t)(blank - error) : strlen(error)), error);
 }

@@ -92,10 +92,7 @@ static int end_child(struct gate *g, struct tc_gate_child *child, int wait_statu
     struct tc_gate_run *run = &g->result->runs[child->run];
     run->seconds = (double)(tc_loop_clock_ns() - child->began_ns) / 1e9;
     run->exit_code = WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 70;
-    tc_gate_read_output(child, last_line);
-    if (WIFSIGNALED(wait_status))
-        snprintf(last_line, sizeof last_line, "the run was ended by signal %d (%s)", WTERMSIG(wait_status),
-                 strsignal(WTERMSIG(wait_status)));
+    tc_gate_read_output(child, wait_status, last_line);
     g->running--;
     g->is_exclusive = false;
     tc_gate_read_outcome(g->request, last_line, g->result, child->run);

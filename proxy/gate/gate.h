@@ -70,14 +70,19 @@ struct tc_gate_child {
     uint64_t began_ns;
 };
 
-/* Starts the run as a process in a group of its own, so that only turncoat interrupts it. `dir` is its run directory.
+/* Starts the program with these words, which end with NULL, as a process in a group of its own, so that only turncoat
+ * interrupts it. It gets SIGTERM if this process ends. TC_EIO. */
+int tc_gate_spawn(const char *program, const char *const *words, struct tc_gate_child *child, struct tc_error *err);
+/* Starts the run in that way. `dir` is its run directory.
  * Sets run->repeat to the command without the directory. TC_EIO. */
 int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_case *what, const char *dir,
                   struct tc_gate_run *run, struct tc_gate_child *child, struct tc_error *err);
 /* Whether the process has ended; *status is then as waitpid gives it. */
 bool tc_gate_has_ended(const struct tc_gate_child *child, int *status);
-/* Reads the last line that the run printed, without "turncoat: ", and closes its output. */
-void tc_gate_read_output(struct tc_gate_child *child, char line[static 1024]);
+/* Reads the last line that the run printed, without "turncoat: ", and closes its output. If `status` says that a signal ended the run, the line says that. */
+void tc_gate_read_output(struct tc_gate_child *child, int status, char line[static 1024]);
+/* The same for the first error that the run printed, with all its lines; "" if there is none. */
+void tc_gate_read_error(struct tc_gate_child *child, int status, char text[static 1024]);
 
 /* ---- outcome.c ---- */
 

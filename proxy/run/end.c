@@ -207,6 +207,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     tc_run_add_note(&info, assumed);
     input.info = &info;
     input.drop_logs = run->request->drop_logs && info.exit_code == 0;
+    input.is_unrendered = run->request->is_unrendered;
     input.judge = run->session.judge;
     input.summary = &summary;
     input.metrics = run->session.metrics;

@@ -45,6 +45,8 @@ void tc_ci_show_run(const char *command, const char *name, const char *dir);
 
 /* The same for a gate: its cases, each with the run that gave it its verdict. */
 void tc_ci_show_gate(const struct tc_gate_result *gate);
+/* The same for the questions of `turncoat probe`, given as the cases of a gate. */
+void tc_ci_show_questions(const struct tc_gate_result *questions);
 
 /* Shows an error that ended the command before it had a verdict. */
 void tc_ci_error(const char *text);

@@ -48,7 +48,8 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
     return all;
 }
 
-void tc_ci_show_gate(const struct tc_gate_result *gate)
+/* `are_questions`: the cases have no time of their own, and none is in quarantine: such a case was skipped. */
+static void show_cases(const struct tc_gate_result *gate, bool are_questions)
 {
     struct tc_ci ci = {.remarks = list_remarks(gate),
                        .verdict = gate->interrupted ? "interrupted" : tc_gate_verdict_name(tc_gate_total(gate))};
@@ -62,9 +63,11 @@ void tc_ci_show_gate(const struct tc_gate_result *gate)
         set_text(item, "name", c->name);
         set_text(item, "protocol", c->protocol);
         set_text(item, "world", c->world);
-        set_text(item, "verdict", tc_gate_verdict_name(c->verdict));
+        set_text(item, "verdict",
+                 tc_gate_verdict_name(are_questions && c->verdict == TC_GATE_QUARANTINED ? TC_GATE_SKIPPED : c->verdict));
         set_text(item, "file", c->file);
-        set_time(item, gate, i);
+        if (!are_questions)
+            set_time(item, gate, i);
         if (!run || c->verdict == TC_GATE_PASSED)
             continue;
         set_text(item, "finding", run->finding);
@@ -80,5 +83,15 @@ void tc_ci_show_gate(const struct tc_gate_result *gate)
         set_text(item, "verdict", tc_gate_verdict_name(TC_GATE_INCONCLUSIVE));
         set_text(item, "text", tc_gate_why(gate));
     }
-    tc_ci_write(&ci, "gate", gate->name);
+    tc_ci_write(&ci, are_questions ? "probe" : "gate", gate->name);
+}
+
+void tc_ci_show_gate(const struct tc_gate_result *gate)
+{
+    show_cases(gate, false);
+}
+
+void tc_ci_show_questions(const struct tc_gate_result *questions)
+{
+    show_cases(questions, true);
 }

@@ -55,8 +55,9 @@ static int search_below(struct search *search, const char *dir, int levels, stru
         search->count++;
         return search->found(search->self, dir, result, err);
     }
+    const bool is_probe = tc_json_has(result, "questions"); /* its runs measure nothing */
     json_decref(result);
-    const int count = levels > 0 ? scandir(dir, &list, is_entry, alphasort) : 0;
+    const int count = levels > 0 && !is_probe ? scandir(dir, &list, is_entry, alphasort) : 0;
     for (int i = count; i-- > 0;) { /* the newest first */
         if (status == 0 && snprintf(path, sizeof path, "%s/%s", dir, list[i]->d_name) < (int)sizeof path &&
             stat(path, &info) == 0 && S_ISDIR(info.st_mode))

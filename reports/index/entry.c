@@ -8,6 +8,7 @@ static const char *choose_kind(const json_t *result)
 {
     return tc_json_has(result, "hunt")     ? "hunt"
            : tc_json_has(result, "gate")   ? "gate"
+           : tc_json_has(result, "questions") ? "probe"
            : tc_json_has(result, "points") ? "sweep"
                                            : "run";
 }
@@ -152,6 +153,8 @@ json_t *tc_index_entry(const json_t *result)
         set_hunt_text(entry, result);
     else if (strcmp(kind, "gate") == 0)
         set_gate_text(entry, result);
+    else if (strcmp(kind, "probe") == 0)
+        set_text(entry, "text", tc_json_string(result, "sentence"));
     else
         set_run_text(entry, result);
     set_measured(entry, result);

@@ -124,7 +124,7 @@ int tc_report_write(struct tc_recorder *recorder, const struct tc_report_input *
 {
     struct tc_error late = {0};
     tc_recorder_finish(recorder, input);
-    if (recorder->result)
+    if (recorder->result && !input->is_unrendered)
         tc_render(recorder->dir, recorder->result, &late);
     return tc_recorder_outcome(recorder, &late, err);
 }

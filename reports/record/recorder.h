@@ -117,6 +117,7 @@ struct tc_report_input {
     } thresholds[32];
     size_t threshold_count;
     bool drop_logs; /* keep neither observations.jsonl nor trace.pcap, by far the largest files */
+    bool is_unrendered; /* make no plots and no page */
 };
 
 /* Ends observations.jsonl with {"t":…,"e":"end"}, so that a truncated file can be recognised, and writes messages.tsv,

@@ -1,0 +1,255 @@
+/* Reads what a run found: the notes of the frame (lua/probe_prelude.lua) and the ends of replicas in
+ * observations.jsonl, and the oracles' findings in result.json. */
+#define _GNU_SOURCE
+#include "probe.h"
+
+#include "proxy/base/names.h"
+#include "reports/result_read.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define OWN_CHECK  "probe: "            /* how the finding begins that the frame reports for an answer */
+#define UNPROVOKED "without any attack" /* in the finding of a rule that the cluster breaks by itself */
+
+/* A question, from its note to the next one's. */
+struct span {
+    uint64_t begin_ns;
+    json_t *answer;          /* NULL: the frame gave none */
+    char crash[320];         /* how the first correct replica ended meanwhile; "": none did */
+    int64_t crashed;         /* that replica */
+    const json_t *violation; /* the first finding of an oracle meanwhile; NULL: none */
+};
+
+struct reading {
+    const json_t *result; /* NULL: the run wrote none */
+    struct span spans[TC_PROBE_LANE_MAX];
+    uint32_t count;
+};
+
+static const char *skip_prefix(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+/* ---- observations.jsonl ---- */
+
+/* Takes one line "KEY VALUE" of an answer's note. */
+static void read_detail(json_t *answer, char *line)
+{
+    static const char *const numbers[] = {"replica", "view", "sequence"};
+    char *value = strchr(line, ' '), *end;
+    if (!value)
+        return;
+    *value++ = '\0';
+    if (strcmp(line, "answer") == 0 || strcmp(line, "text") == 0)
+        tc_json_set(answer, *line == 'a' ? "answer" : "detail", tc_json_text(value));
+    if (strcmp(line, "alone") == 0)
+        tc_json_set(answer, "alone", json_true());
+    if (strcmp(line, "evidence") == 0 && !tc_json_has(answer, "evidence"))
+        tc_json_set(answer, "evidence", json_array());
+    if (strcmp(line, "evidence") == 0)
+        json_array_append_new(json_object_get(answer, "evidence"), tc_json_text(value));
+    const long long number = strtoll(value, &end, 10);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        if (strcmp(line, numbers[i]) == 0 && end != value && !*end)
+            tc_json_set(answer, numbers[i], json_integer(number));
+}
+
+static void read_note(struct reading *r, const json_t *note)
+{
+    const char *text = skip_prefix(tc_json_string(note, "text"), "probe ");
+    struct span *last = r->count > 0 ? &r->spans[r->count - 1] : NULL;
+    if (!text || tc_json_has(note, "node"))
+        return;
+    if (skip_prefix(text, "question ") && r->count < TC_PROBE_LANE_MAX)
+        r->spans[r->count++] = (struct span){.begin_ns = tc_json_ns(note, "t")};
+    if (!skip_prefix(text, "answer ") || !last || last->answer)
+        return;
+    char *lines = strdup(text), *rest = lines;
+    last->answer = lines ? json_object() : NULL;
+    while (rest)
+        read_detail(last->answer, strsep(&rest, "\n"));
+    free(lines);
+}
+
+static bool is_correct_replica(const struct reading *r, int64_t node)
+{
+    const json_t *traitor;
+    size_t i;
+    json_array_foreach(json_object_get(r->result, "traitors"), i, traitor)
+    {
+        if (json_integer_value(traitor) == node)
+            return false;
+    }
+    return node < TC_CLIENT_FIRST;
+}
+
+static void read_end(struct reading *r, const json_t *end, const char *verb)
+{
+    struct span *last = r->count > 0 ? &r->spans[r->count - 1] : NULL;
+    const char *text = tc_json_string(end, "text");
+    if (!last || last->crash[0] || tc_json_true(end, "asked") || !tc_json_has(end, "node") ||
+        !is_correct_replica(r, tc_json_integer(end, "node")))
+        return;
+    last->crashed = tc_json_integer(end, "node");
+    snprintf(last->crash, sizeof last->crash, "it %s%s%.*s", verb, *text ? ": " : "", (int)strcspn(text, "\n"), text);
+}
+
+/* Most lines are of other kinds, and are not parsed. */
+static void read_line(struct reading *r, const char *line)
+{
+    static const struct {
+        enum tc_observation_kind kind;
+        const char *verb;
+    } kinds[] = {
+        {TC_OBS_NOTE, NULL}, {TC_OBS_NODE_EXIT, "exited"}, {TC_OBS_PANICKED, "panicked"}, {TC_OBS_HALTED, "halted"}};
+    const char *name = strstr(line, "\"e\":\"");
+    for (size_t i = 0; name && i < sizeof kinds / sizeof *kinds; i++) {
+        const char *rest = skip_prefix(name + strlen("\"e\":\""), tc_observation_name(kinds[i].kind));
+        json_t *observation = rest && *rest == '"' ? json_loads(line, 0, NULL) : NULL;
+        if (observation && kinds[i].verb)
+            read_end(r, observation, kinds[i].verb);
+        else if (observation)
+            read_note(r, observation);
+        json_decref(observation);
+    }
+}
+
+static void read_observations(struct reading *r, const char *dir)
+{
+    char path[1024], *line = NULL;
+    size_t size = 0;
+    snprintf(path, sizeof path, "%s/observations.jsonl", dir);
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return;
+    while (getline(&line, &size, file) > 0)
+        read_line(r, line);
+    free(line);
+    (void)fclose(file);
+}
+
+/* ---- result.json ---- */
+
+static void set_violation(json_t *to, const json_t *finding)
+{
+    struct tc_buf text = {0};
+    tc_buf_format(&text, "%s: %s", tc_json_string(finding, "oracle"), tc_json_string(finding, "text"));
+    tc_json_set(to, "oracle", tc_json_text(tc_json_string(finding, "oracle")));
+    tc_json_set(to, "violation", tc_json_text(tc_buf_get(&text)));
+    if (*tc_json_string(finding, "because"))
+        tc_json_set(to, "because", tc_json_text(tc_json_string(finding, "because")));
+    tc_buf_free(&text);
+}
+
+/* Gives the finding to the question of its time, or else to the run. */
+static void place_finding(struct reading *r, const json_t *finding, json_t *others)
+{
+    const uint64_t time_ns = tc_json_ns(finding, "time_ns");
+    const char *text = tc_json_string(finding, "text");
+    uint32_t begun = 0;
+    if (strcmp(tc_json_string(finding, "oracle"), "checks") == 0 && skip_prefix(text, OWN_CHECK))
+        return;
+    while (begun < r->count && r->spans[begun].begin_ns <= time_ns)
+        begun++;
+    if (begun == 0 || strstr(text, UNPROVOKED)) {
+        json_t *other = json_object();
+        set_violation(other, finding);
+        json_array_append_new(others, other);
+        return;
+    }
+    struct span *span = &r->spans[begun - 1];
+    if (!span->violation || time_ns < tc_json_ns(span->violation, "time_ns"))
+        span->violation = finding;
+}
+
+static void read_findings(struct reading *r, json_t *others)
+{
+    const json_t *oracle, *finding;
+    size_t i, k;
+    json_array_foreach(json_object_get(r->result, "oracles"), i, oracle)
+    {
+        const char *status = tc_json_string(oracle, "status");
+        if (strcmp(status, "violated") != 0 && (strcmp(status, "expected") != 0 || !tc_json_beyond(r->result)))
+            continue;
+        json_array_foreach(json_object_get(oracle, "findings"), k, finding)
+        {
+            place_finding(r, finding, others);
+        }
+    }
+}
+
+/* The claims that say that the description failed, or that the run was not carried out as planned. */
+static void read_doubts(const struct reading *r, json_t **notes)
+{
+    const json_t *claim;
+    size_t i;
+    json_array_foreach(json_object_get(r->result, "claims"), i, claim)
+    {
+        const char *name = tc_json_string(claim, "name");
+        if (strcmp(tc_json_string(claim, "outcome"), "open") == 0 && !tc_json_true(claim, "waived") &&
+            (strcmp(name, "description") == 0 || strcmp(name, "run") == 0))
+            tc_probe_note(notes, "%s: %s", name, tc_json_string(claim, "text"));
+    }
+}
+
+/* ---- answers ---- */
+
+static void overrule(json_t *answer, enum tc_answer by, const char *detail)
+{
+    tc_json_set(answer, "answer", tc_json_text(tc_answer_name(by)));
+    if (detail)
+        tc_json_set(answer, "detail", tc_json_text(detail));
+}
+
+/* Completes the frame's answer by what else happened. `error`: what ended the run during this question, or "". */
+static void settle_span(struct span *span, const char *error)
+{
+    if (!span->answer)
+        span->answer = tc_probe_answer(TC_ANSWER_INCONCLUSIVE, "the run ended before the answer");
+    if (*error && !tc_answer_is_finding(tc_answer_of(span->answer)))
+        overrule(span->answer, TC_ANSWER_ERROR, error);
+    if (span->crash[0] && tc_answer_of(span->answer) != TC_ANSWER_ACCEPTED) {
+        overrule(span->answer, TC_ANSWER_STUCK, span->crash);
+        tc_json_set(span->answer, "replica", json_integer(span->crashed));
+    }
+    if (span->violation)
+        set_violation(span->answer, span->violation);
+    if (span->violation && !tc_answer_is_finding(tc_answer_of(span->answer)))
+        overrule(span->answer, TC_ANSWER_VIOLATED, NULL);
+}
+
+void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out)
+{
+    struct tc_error unread = {0};
+    json_t *result = tc_result_read(dir, &unread);
+    struct reading r = {.result = result};
+    const bool has_failed = !result || exit_code > 3 || *tc_json_string(result, "error");
+    const char *error = *printed ? printed : !result ? unread.text : tc_json_string(result, "sentence");
+    char first_line[TC_ERROR_TEXT_MAX];
+    bool is_fit = true;
+    *out = (struct tc_probe_outcome){.answers = json_array(), .findings = json_array()};
+    snprintf(first_line, sizeof first_line, "%.*s", (int)strcspn(error, "\n"), *error ? error : "the run failed");
+    read_observations(&r, dir);
+    read_findings(&r, out->findings);
+    read_doubts(&r, &out->notes);
+    for (uint32_t i = 0; i < r.count; i++) {
+        settle_span(&r.spans[i], has_failed && i + 1 == r.count ? first_line : "");
+        if (is_fit)
+            json_array_append(out->answers, r.spans[i].answer);
+        is_fit = is_fit && tc_answer_of(r.spans[i].answer) <= TC_ANSWER_REFUSED;
+        json_decref(r.spans[i].answer);
+    }
+    if (r.count == 0)
+        snprintf(out->error, sizeof out->error, "%s", *error ? error : "a run ended before its first question");
+    json_decref(result);
+}
+
+void tc_probe_outcome_free(struct tc_probe_outcome *outcome)
+{
+    json_decref(outcome->answers);
+    json_decref(outcome->findings);
+    json_decref(outcome->notes);
+}

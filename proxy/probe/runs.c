@@ -1,0 +1,67 @@
+/* The directories of a probe's runs: only those with a finding are worth plots and a page. */
+#define _GNU_SOURCE
+#include "probe.h"
+
+#include "reports/page/report.h"
+
+#include <dirent.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define OPEN_DIRECTORIES 16
+
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *at)
+{
+    return remove(path);
+}
+
+void tc_probe_remove_run(const char *dir, const char *run)
+{
+    char path[1024];
+    snprintf(path, sizeof path, "%s/%s", dir, run);
+    (void)nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+/* The heaviest answer that names the run; TC_ANSWER_SKIPPED if none does. */
+static enum tc_answer weigh_run(const json_t *result, const char *run)
+{
+    enum tc_answer heaviest = strcmp(tc_json_string(result, "run"), run) == 0 ? TC_ANSWER_ERROR : TC_ANSWER_SKIPPED;
+    const json_t *item;
+    size_t i;
+    json_array_foreach(json_object_get(result, "findings"), i, item)
+    {
+        if (strcmp(tc_json_string(item, "run"), run) == 0)
+            return TC_ANSWER_VIOLATED;
+    }
+    json_array_foreach(json_object_get(result, "questions"), i, item)
+    {
+        if (strcmp(tc_json_string(item, "run"), run) == 0 && tc_answer_of(item) > heaviest)
+            heaviest = tc_answer_of(item);
+    }
+    return heaviest;
+}
+
+void tc_probe_finish_runs(const char *dir, const json_t *result, bool keeps_runs)
+{
+    char parent[640], run[300], path[1024];
+    snprintf(parent, sizeof parent, "%s/runs", dir);
+    DIR *list = opendir(parent);
+    if (!list)
+        return;
+    for (const struct dirent *entry; (entry = readdir(list));) {
+        struct tc_error err = {0};
+        if (strspn(entry->d_name, "0123456789") != strlen(entry->d_name))
+            continue;
+        snprintf(run, sizeof run, "runs/%s", entry->d_name);
+        snprintf(path, sizeof path, "%s/%s", dir, run);
+        const enum tc_answer answer = weigh_run(result, run);
+        if (!keeps_runs && answer <= TC_ANSWER_REFUSED)
+            tc_probe_remove_run(dir, run);
+        else if ((keeps_runs || tc_answer_is_finding(answer)) && tc_report_render(path, &err) < 0)
+            (void)fprintf(stderr, "turncoat: the page of a run is missing: %s\n", err.text);
+    }
+    closedir(list);
+    (void)rmdir(parent); /* fails if runs are left */
+}

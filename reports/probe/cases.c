@@ -1,0 +1,132 @@
+/* The questions as the cases of a gate, from which junit.xml and the annotations of CI are made. */
+#include "probe.h"
+
+#include "reports/ci/ci.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CASE_NAME_MAX (2 * TC_NAME_MAX + 32)
+
+struct cases {
+    struct tc_gate_result gate;
+    char (*names)[CASE_NAME_MAX];
+};
+
+static enum tc_gate_verdict choose_verdict(const json_t *result, enum tc_answer answer)
+{
+    const bool has_ended_early = *tc_json_string(result, "error");
+    switch (answer) {
+    case TC_ANSWER_REFUSED:
+        return TC_GATE_PASSED;
+    case TC_ANSWER_SKIPPED:
+        return TC_GATE_QUARANTINED; /* a skipped test that fails nothing */
+    case TC_ANSWER_NOT_ASKED:
+        return has_ended_early ? TC_GATE_NOT_RUN : TC_GATE_QUARANTINED;
+    case TC_ANSWER_INCONCLUSIVE:
+        return TC_GATE_INCONCLUSIVE;
+    case TC_ANSWER_ERROR:
+        return TC_GATE_ERROR;
+    default:
+        return TC_GATE_VIOLATED;
+    }
+}
+
+static void set_evidence(const json_t *item, struct tc_gate_run *run)
+{
+    struct tc_buf text = {0};
+    const json_t *line;
+    size_t i;
+    json_array_foreach(json_object_get(item, "evidence"), i, line)
+    {
+        tc_buf_format(&text, "%s%s", i > 0 ? "; " : "", json_is_string(line) ? json_string_value(line) : "");
+    }
+    tc_gate_set_text(&run->evidence, tc_buf_get(&text));
+    tc_buf_free(&text);
+}
+
+/* Adds a case with one run, for a question or a finding. False: out of memory. */
+static bool add_case(struct cases *c, const json_t *result, const char *dir, const json_t *item)
+{
+    const bool is_question = tc_json_has(item, "answer");
+    const uint32_t at = c->gate.case_count;
+    struct tc_gate_run *run = tc_gate_add_run(&c->gate);
+    struct tc_buf text = {0};
+    char path[1024];
+    if (!run)
+        return false;
+    snprintf(c->names[at], CASE_NAME_MAX, "%s/%s", is_question ? tc_json_string(item, "probe") : "outside of questions",
+             tc_json_string(item, is_question ? "name" : "oracle"));
+    c->gate.cases[at] = (struct tc_gate_case){.name = c->names[at], .world = tc_json_string(result, "world")};
+    snprintf(c->gate.cases[at].protocol, sizeof c->gate.cases[at].protocol, "%s", tc_json_string(result, "protocol"));
+    c->gate.case_count++;
+    run->at = at;
+    run->verdict = is_question ? choose_verdict(result, tc_answer_of(item)) : TC_GATE_VIOLATED;
+    if (is_question)
+        tc_probe_add_sentence(item, &text);
+    if (tc_json_has(item, "violation"))
+        tc_buf_format(&text, "%s%s", is_question ? "; " : "", tc_json_string(item, "violation"));
+    tc_gate_set_text(&run->text, tc_buf_get(&text));
+    tc_buf_free(&text);
+    tc_gate_set_text(&run->finding, tc_json_string(item, is_question ? "answer" : "oracle"));
+    tc_gate_set_text(&run->because, tc_json_string(item, "because"));
+    tc_gate_set_text(&run->repeat, tc_json_string(item, "repeat"));
+    set_evidence(item, run);
+    snprintf(path, sizeof path, "%s/%s", dir, tc_json_string(item, "run"));
+    tc_gate_set_text(&run->dir, run->verdict == TC_GATE_VIOLATED && tc_json_has(item, "run") ? path : NULL);
+    return true;
+}
+
+static void free_cases(struct cases *c)
+{
+    tc_gate_result_free(&c->gate);
+    free(c->names);
+}
+
+/* The cases borrow from `result`. False: out of memory. Free them in every case. */
+static bool make_cases(const json_t *result, const char *dir, struct cases *c)
+{
+    const json_t *const lists[] = {json_object_get(result, "questions"), json_object_get(result, "findings")};
+    const size_t count = json_array_size(lists[0]) + json_array_size(lists[1]);
+    const json_t *item;
+    size_t i;
+    memset(c, 0, sizeof *c);
+    c->gate.cases = calloc(count + 1, sizeof *c->gate.cases);
+    c->names = calloc(count + 1, sizeof *c->names);
+    bool is_whole = c->gate.cases && c->names;
+    for (size_t k = 0; k < 2; k++)
+        for (i = 0; is_whole && i < json_array_size(lists[k]); i++)
+            is_whole = add_case(c, result, dir, json_array_get(lists[k], i));
+    snprintf(c->gate.name, sizeof c->gate.name, "%s", tc_json_string(result, "name"));
+    snprintf(c->gate.started, sizeof c->gate.started, "%s", tc_json_string(result, "started"));
+    c->gate.seconds = tc_json_number(result, "seconds");
+    c->gate.interrupted = strcmp(tc_json_string(result, "verdict"), "interrupted") == 0;
+    json_array_foreach(json_object_get(result, "notes"), i, item)
+    {
+        tc_gate_note(&c->gate, "%s", json_is_string(item) ? json_string_value(item) : "");
+    }
+    if (*tc_json_string(result, "error"))
+        tc_gate_note(&c->gate, "%s", tc_json_string(result, "error"));
+    if (is_whole)
+        tc_gate_judge(&c->gate);
+    return is_whole;
+}
+
+void tc_probe_junit(const json_t *result, const char *dir, struct tc_buf *out)
+{
+    static struct cases c;
+    if (make_cases(result, dir, &c))
+        tc_gate_junit(&c.gate, out);
+    else
+        out->failed = true;
+    free_cases(&c);
+}
+
+void tc_probe_show_ci(const json_t *result, const char *dir)
+{
+    static struct cases c;
+    if (make_cases(result, dir, &c))
+        tc_ci_show_questions(&c.gate);
+    free_cases(&c);
+}

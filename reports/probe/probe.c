@@ -1,0 +1,127 @@
+/* The verdict of `turncoat probe`, and its files. */
+#include "probe.h"
+
+#include "reports/gate/gate.h"
+#include "reports/out.h"
+
+#include <string.h>
+
+#define INTERRUPTED 130
+
+const char *tc_answer_name(enum tc_answer answer)
+{
+    static const char *const names[TC_ANSWERS] = {
+        [TC_ANSWER_SKIPPED] = "skipped",           [TC_ANSWER_REFUSED] = "refused",
+        [TC_ANSWER_NOT_ASKED] = "not asked",       [TC_ANSWER_ERROR] = "error",
+        [TC_ANSWER_INCONCLUSIVE] = "inconclusive", [TC_ANSWER_VIOLATED] = "violated",
+        [TC_ANSWER_STUCK] = "stuck",               [TC_ANSWER_ACCEPTED] = "accepted"};
+    return names[answer];
+}
+
+enum tc_answer tc_answer_of(const json_t *question)
+{
+    for (int answer = 0; answer < TC_ANSWERS; answer++)
+        if (strcmp(tc_json_string(question, "answer"), tc_answer_name((enum tc_answer)answer)) == 0)
+            return (enum tc_answer)answer;
+    return TC_ANSWER_ERROR;
+}
+
+bool tc_probe_is_result(const json_t *result)
+{
+    return tc_json_has(result, "questions");
+}
+
+size_t tc_probe_count(const json_t *result, enum tc_answer answer)
+{
+    const json_t *question;
+    size_t i, count = 0;
+    json_array_foreach(json_object_get(result, "questions"), i, question)
+    {
+        count += tc_answer_of(question) == answer;
+    }
+    return count;
+}
+
+static int choose_exit(const json_t *result, int ended)
+{
+    size_t findings = json_array_size(json_object_get(result, "findings"));
+    for (int answer = TC_ANSWER_VIOLATED; answer < TC_ANSWERS; answer++)
+        findings += tc_probe_count(result, (enum tc_answer)answer);
+    if (ended == INTERRUPTED || findings > 0)
+        return ended == INTERRUPTED ? ended : 1;
+    if (ended || tc_probe_count(result, TC_ANSWER_ERROR) > 0)
+        return ended ? ended : 70;
+    return tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) > 0 || tc_probe_count(result, TC_ANSWER_REFUSED) == 0 ? 3 : 0;
+}
+
+/* "41 questions: 1 accepted, 38 refused, 2 skipped" */
+static void add_sums(const json_t *result, struct tc_buf *out)
+{
+    const size_t all = json_array_size(json_object_get(result, "questions"));
+    const size_t others = json_array_size(json_object_get(result, "findings"));
+    const char *before = ": ";
+    tc_buf_format(out, "%zu question%s", all, all == 1 ? "" : "s");
+    for (int answer = TC_ANSWERS - 1; answer >= 0; answer--) {
+        const size_t count = tc_probe_count(result, (enum tc_answer)answer);
+        if (count == 0)
+            continue;
+        tc_buf_format(out, "%s%zu %s", before, count, tc_answer_name((enum tc_answer)answer));
+        before = ", ";
+    }
+    if (others > 0)
+        tc_buf_format(out, "; %zu violation%s outside of questions", others, others == 1 ? "" : "s");
+    if (tc_probe_count(result, TC_ANSWER_SKIPPED) + tc_probe_count(result, TC_ANSWER_NOT_ASKED) == all)
+        tc_buf_add(out, "; nothing was asked");
+}
+
+int tc_probe_judge(json_t *result, int ended)
+{
+    struct tc_buf sentence = {0};
+    const int code = choose_exit(result, ended);
+    add_sums(result, &sentence);
+    tc_json_set(result, "exit", json_integer(code));
+    tc_json_set(result, "verdict",
+                tc_json_text(code == 0             ? "holds"
+                             : code == 1           ? "violated"
+                             : code == 3           ? "inconclusive"
+                             : code == INTERRUPTED ? "interrupted"
+                                                   : "error"));
+    tc_json_set(result, "sentence", tc_json_text(tc_buf_get(&sentence)));
+    tc_buf_free(&sentence);
+    return code;
+}
+
+void tc_probe_add_place(const json_t *question, struct tc_buf *out)
+{
+    static const char *const parts[] = {"replica", "view", "sequence"};
+    const size_t before = out->len;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (tc_json_has(question, parts[i]))
+            tc_buf_format(out, "%s%s %lld", out->len > before ? ", " : "", parts[i],
+                          (long long)tc_json_integer(question, parts[i]));
+    if (*tc_json_string(question, "detail"))
+        tc_buf_format(out, "%s%s", out->len > before ? ": " : "", tc_json_string(question, "detail"));
+}
+
+void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
+{
+    struct tc_buf place = {0};
+    tc_probe_add_place(question, &place);
+    tc_buf_format(out, place.len > 0 ? "%s (%s)" : "%s%s", tc_json_string(question, "text"), tc_buf_get(&place));
+    tc_buf_free(&place);
+}
+
+int tc_probe_render(const json_t *result, const char *dir, const char *junit, struct tc_error *err)
+{
+    struct tc_buf tests = {0}, page = {0};
+    tc_probe_junit(result, dir, &tests);
+    tc_probe_page(result, &page);
+    int status = tc_out_file(dir, "junit.xml", &tests, err);
+    if (status == 0)
+        status = tc_out_file(dir, "report.html", &page, err);
+    if (status == 0 && junit)
+        status = tc_gate_write_named(junit, &tests, err);
+    tc_buf_free(&tests);
+    tc_buf_free(&page);
+    return status;
+}

@@ -1,0 +1,57 @@
+/* The result of `turncoat probe`: one JSON object, from which the table, the page and junit.xml are made.
+ * lua/probes/README.md lists its members. It may have been edited since it was written. */
+#ifndef TC_PROBE_RESULT_H
+#define TC_PROBE_RESULT_H
+
+#include "reports/json.h"
+
+/* By weight. From TC_ANSWER_VIOLATED on an answer is a finding. */
+enum tc_answer {
+    TC_ANSWER_SKIPPED = 0, /* the question does not apply, is waived, or would add nothing */
+    TC_ANSWER_REFUSED,
+    TC_ANSWER_NOT_ASKED, /* the cluster could not be renewed, or the command ended early */
+    TC_ANSWER_INCONCLUSIVE,
+    TC_ANSWER_ERROR,
+    TC_ANSWER_VIOLATED, /* not accepted, but an oracle found a violation meanwhile */
+    TC_ANSWER_STUCK,
+    TC_ANSWER_ACCEPTED,
+    TC_ANSWERS
+};
+
+/* "refused", "not asked", … Static. */
+const char *tc_answer_name(enum tc_answer answer);
+/* The member `answer` of a question; TC_ANSWER_ERROR for an unknown word. */
+enum tc_answer tc_answer_of(const json_t *question);
+
+static inline bool tc_answer_is_finding(enum tc_answer answer)
+{
+    return answer >= TC_ANSWER_VIOLATED;
+}
+
+/* Whether a result.json is that of `turncoat probe`. */
+bool tc_probe_is_result(const json_t *result);
+/* How many questions have this answer. */
+size_t tc_probe_count(const json_t *result, enum tc_answer answer);
+
+/* Sets `exit`, `verdict` and `sentence` from the questions and findings, and returns the exit code. `ended`: 0, or the
+ * exit code of what ended the command early. An interrupt outweighs a finding, that an error, that an open question. */
+int tc_probe_judge(json_t *result, int ended);
+
+/* Adds "replica 2, sequence 14: DETAIL" of a question, as far as it has these parts. Not escaped. */
+void tc_probe_add_place(const json_t *question, struct tc_buf *out);
+/* Adds the question's text, and behind it what tc_probe_add_place adds. Not escaped. */
+void tc_probe_add_sentence(const json_t *question, struct tc_buf *out);
+
+/* Adds the table for the terminal. `dir` is the result's directory. */
+void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct tc_buf *out);
+/* Adds report.html. */
+void tc_probe_page(const json_t *result, struct tc_buf *out);
+/* Adds junit.xml: a test for each question and each finding outside of questions. */
+void tc_probe_junit(const json_t *result, const char *dir, struct tc_buf *out);
+/* Shows the result in GitHub or GitLab, as tc_ci_write does. */
+void tc_probe_show_ci(const json_t *result, const char *dir);
+
+/* Writes DIR/junit.xml and DIR/report.html, and junit.xml also to `junit` unless it is NULL. TC_EIO, TC_EMEMORY. */
+int tc_probe_render(const json_t *result, const char *dir, const char *junit, struct tc_error *err);
+
+#endif
