@@ -211,6 +211,11 @@ static void read_common(struct tc_reader *r, int table, const char *suite, struc
         for (uint32_t i = 0; i < e->attack_count; i++)
             resolve_name(r, suite, "attacks", e->attacks[i]);
     lua_pop(r->L, 1);
+    read_texts(r, table, "probes", TC_SUITE_ATTACKS_MAX, e->probes[0], sizeof e->probes[0], &e->probe_count);
+    if (lua_getfield(r->L, table, "probes") != LUA_TNIL)
+        for (uint32_t i = 0; i < e->probe_count; i++)
+            resolve_name(r, suite, "probes", e->probes[i]);
+    lua_pop(r->L, 1);
     read_args(r, table, e);
     read_seeds(r, table, e);
     read_world(r, table, e);
@@ -235,6 +240,28 @@ static uint32_t find_entry_line(const struct tc_reader *r, const struct tc_suite
     for (uint32_t i = 0; i < s->entry_count; i++)
         nth += strcmp(s->entries[i].scenario, name) == 0;
     return tc_source_text_line(r->source, name, nth, r->line);
+}
+
+/* The entry "probe" and those of scenarios take different keys. */
+static void check_entry_kind(struct tc_reader *r, int entry, const struct tc_suite_entry *e)
+{
+    static const char *const keys[] = {"probes", "attacks", "args", "thresholds", "require", "max_wait", "phases"};
+    const bool is_probe = strcmp(e->scenario, TC_SUITE_PROBE) == 0;
+    for (size_t i = is_probe; i < (is_probe ? sizeof keys / sizeof *keys : 1) && !r->code; i++) {
+        if (lua_getfield(r->L, entry, keys[i]) != LUA_TNIL)
+            tc_read_fail(r, keys[i], "%s: %s the entry \"" TC_SUITE_PROBE "\"", keys[i],
+                         is_probe ? "it has no meaning for" : "it has a meaning only for");
+        lua_pop(r->L, 1);
+    }
+}
+
+static void check_probes_used(struct tc_reader *r, const struct tc_suite *s, const struct tc_suite_entry *common)
+{
+    uint32_t at = 0;
+    while (at < s->entry_count && strcmp(s->entries[at].scenario, TC_SUITE_PROBE) != 0)
+        at++;
+    if (!r->code && common->probe_count > 0 && at == s->entry_count)
+        tc_read_fail(r, "probes", "probes: no entry asks them; add \"" TC_SUITE_PROBE "\" to scenarios");
 }
 
 /* Reads the entry on top as the suite's last: a name, or a table with the name at 1. */
@@ -262,6 +289,7 @@ static void read_entry(struct tc_reader *r, struct tc_suite *s)
         lua_rawseti(L, entry, 1);
         tc_read_api_keys(r, entry, "", "an entry of scenarios", TC_API_ENTRY);
         lua_rawseti(L, entry, 1);
+        check_entry_kind(r, entry, e);
         read_common(r, entry, s->path, e);
     }
     r->line = suite_line;
@@ -334,6 +362,7 @@ static int read_suite(lua_State *L)
         note_replaced(s, &common, &s->entries[i]);
         lua_pop(L, 1);
     }
+    check_probes_used(r, s, &common);
     /* Their lines are found by the names as they stand in the file, so paths are resolved last. */
     for (uint32_t i = 0; i < s->entry_count && !r->code; i++) {
         r->line = s->entries[i].line;

@@ -25,6 +25,8 @@
 #define TC_QUARANTINE_MAX     200
 #define TC_SUITE_PROTOCOL_MAX (TC_SCENARIO_OTHERS_MAX + 1)
 
+#define TC_SUITE_PROBE "probe" /* the entry that stands for `turncoat probe`, and for no scenario */
+
 /* A time that replaces the scenario's own if it is given. */
 struct tc_suite_time {
     bool is_given;
@@ -39,6 +41,8 @@ struct tc_suite_entry {
     uint32_t protocol_count; /* 0: the scenario's own */
     char attacks[TC_SUITE_ATTACKS_MAX][TC_PATH_MAX];
     uint32_t attack_count;              /* 0: the scenario's own */
+    char probes[TC_SUITE_ATTACKS_MAX][TC_PATH_MAX]; /* of the entry TC_SUITE_PROBE */
+    uint32_t probe_count; /* 0: all of the library */
     char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value, sorted by name; values of one name are alternatives */
     uint32_t arg_count;
     uint32_t seed_count;
@@ -88,7 +92,8 @@ struct tc_suite_case {
     const char *attack;                   /* for --attack; NULL: the scenario's own */
     const char *args[TC_SCRIPT_ARGS_MAX]; /* for --arg */
     uint32_t arg_count;
-    const struct tc_world *world;
+    const struct tc_world *world; /* of a probe whose entry names none: the one that it will probably choose */
+    bool is_probe; /* it runs `turncoat probe`; `scenario` is "", and so is `protocol` if the entry names none */
 };
 
 /* Lists the suite's cases; *cases is malloc'ed, borrows from the suite, and is freed by the caller. TC_EUSAGE: names

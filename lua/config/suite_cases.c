@@ -1,6 +1,7 @@
 /* Lists the cases of a suite: scenarios × protocols × attacks × arguments. */
 #include "suite.h"
 
+#include "lua/api/probe.h"
 #include "reference/replica/replica.h"
 
 #include <stdio.h>
@@ -87,8 +88,7 @@ static void write_case_name(struct tc_suite_case *c, const char *scenario)
 }
 
 /* Adds a copy of `made` with its name. */
-static int add_case(struct list *l, const struct tc_suite_case *made, const struct tc_scenario *scenario,
-                    struct tc_error *err)
+static int add_case(struct list *l, const struct tc_suite_case *made, const char *name, struct tc_error *err)
 {
     if (l->count == TC_SUITE_CASES_MAX)
         return tc_error_set(err, TC_EUSAGE, "a suite has at most %d cases", TC_SUITE_CASES_MAX);
@@ -102,7 +102,7 @@ static int add_case(struct list *l, const struct tc_suite_case *made, const stru
     }
     struct tc_suite_case *c = &l->cases[l->count];
     *c = *made;
-    write_case_name(c, scenario->name);
+    write_case_name(c, name);
     l->count++;
     return 0;
 }
@@ -121,7 +121,7 @@ static int add_combinations(struct list *l, struct tc_suite_case *c, uint32_t fr
     uint32_t end = from;
     if (from == e->arg_count) {
         const int rc = check_attack(l, c, scenario, err);
-        return rc ? rc : add_case(l, c, scenario, err);
+        return rc ? rc : add_case(l, c, scenario->name, err);
     }
     const size_t len = measure_name(e->args[from]);
     while (end < e->arg_count && measure_name(e->args[end]) == len && memcmp(e->args[end], e->args[from], len) == 0)
@@ -149,6 +149,39 @@ static int add_protocol(struct list *l, const struct tc_suite_entry *e, const st
     for (uint32_t i = 0; rc == 0 && i < (e->attack_count ? e->attack_count : 1); i++) {
         c.attack = e->attack_count ? e->attacks[i] : NULL;
         rc = add_combinations(l, &c, 0, scenario, err);
+    }
+    return rc;
+}
+
+static int check_probe(const struct list *l, const char *name, struct tc_error *err)
+{
+    char path[512];
+    struct tc_script *script = NULL;
+    const struct tc_script_config config = {.path = path, .lua_dir = l->lua_dir};
+    int rc = tc_script_find(l->lua_dir, "probes", name, path, err);
+    if (rc == 0)
+        rc = tc_script_load(&config, &script, err);
+    if (rc == 0 && !tc_script_is_probe(script))
+        rc = tc_error_set(err, TC_EUSAGE, "probes: %s is an attack, and no probe", name);
+    tc_script_free(script);
+    return rc;
+}
+
+/* The cases of the entry "probe": one for its cluster, or for each of its protocols. */
+static int add_probes(struct list *l, const struct tc_suite_entry *e, struct tc_error *err)
+{
+    static struct tc_suite_case c;
+    const uint32_t protocols = e->cluster[0] ? 0 : e->protocol_count;
+    int rc = 0;
+    for (uint32_t i = 0; rc == 0 && i < e->probe_count; i++)
+        rc = check_probe(l, e->probes[i], err);
+    for (uint32_t i = 0; rc == 0 && i < (protocols ? protocols : 1); i++) {
+        c = (struct tc_suite_case){.entry = e, .is_probe = true};
+        snprintf(c.protocol, sizeof c.protocol, "%s", protocols ? e->protocols[i] : "");
+        snprintf(c.run_name, sizeof c.run_name, TC_SUITE_PROBE "%s%s", protocols ? "-" : "", c.protocol);
+        const bool is_simulated = protocols ? tc_replica_find(c.protocol) != NULL : !e->cluster[0];
+        c.world = e->world ? e->world : is_simulated ? TC_WORLD(sim) : TC_WORLD(virtual);
+        rc = add_case(l, &c, c.run_name, err);
     }
     return rc;
 }
@@ -262,7 +295,8 @@ int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_
     struct list l = {.suite = suite, .lua_dir = lua_dir};
     int rc = 0;
     for (uint32_t i = 0; rc == 0 && i < suite->entry_count; i++) {
-        rc = add_entry(&l, &suite->entries[i], err);
+        const bool is_probe = strcmp(suite->entries[i].scenario, TC_SUITE_PROBE) == 0;
+        rc = (is_probe ? add_probes : add_entry)(&l, &suite->entries[i], err);
         if (rc)
             rc = report_entry(&l, &suite->entries[i], err);
     }

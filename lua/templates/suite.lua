@@ -12,6 +12,7 @@ return suite "NAME" {
     "correct",
     "equivocate-half",
     { "silent-leader", seeds = 2, protocols = { "pbft", "hotstuff" } },
+    -- "probe", -- the questions of 'turncoat probe'
   },
 
   -- Your replicas in place of turncoat's own ('turncoat new cluster mycluster'): live, one run at a time.

@@ -137,7 +137,8 @@ static int write_commands(const struct tc_arguments *a, struct parts *p, struct 
     int64_t date_s = tc_virtual_default_date(time(NULL));
     if (tc_arguments_has(a, TC_OPTION_DATE) && tc_virtual_parse_date(a->values[TC_OPTION_DATE], &date_s, err) < 0)
         return TC_EUSAGE;
-    if (!p->world->has_machines && (tc_arguments_has(a, TC_OPTION_DATE) || tc_arguments_has(a, TC_OPTION_POLL)))
+    const bool wants_date = tc_arguments_has(a, TC_OPTION_DATE) && tc_arguments_has(a, TC_OPTION_WORLD);
+    if (!p->world->has_machines && (wants_date || tc_arguments_has(a, TC_OPTION_POLL)))
         return tc_error_set(err, TC_EUSAGE, "--date and --poll expect --world virtual");
     p->request.run_words[0] = "turncoat";
     p->request.run_words[1] = "run";

@@ -1,4 +1,4 @@
-/* One run of a gate: a process `turncoat run …`. */
+/* One run of a gate: a process `turncoat run …`, or `turncoat probe …`. */
 #define _GNU_SOURCE
 #include "gate.h"
 
@@ -25,7 +25,7 @@
 struct line {
     const char *words[WORDS_MAX];
     size_t count;
-    char seed[24], times[TC_RUN_ENDED + 1][32], texts[TC_THRESHOLDS_MAX][260];
+    char seed[24], jobs[12], times[TC_RUN_ENDED + 1][32], texts[TC_THRESHOLDS_MAX][260];
 };
 
 static void add_word(struct line *line, const char *word)
@@ -54,14 +54,23 @@ static void add_time(struct line *line, const char *name, const struct tc_suite_
     add_option(line, name, text);
 }
 
-/* The command as a user would type it, to repeat the run. */
-static void write_command(const struct tc_gate_request *request, const struct tc_suite_case *c, uint64_t seed,
-                          struct line *line)
+static void add_probe_words(const struct tc_gate_request *request, const struct tc_suite_case *c, struct line *line)
+{
+    const struct tc_suite_entry *e = c->entry;
+    add_word(line, "probe");
+    for (uint32_t i = 0; i < e->probe_count; i++)
+        add_word(line, e->probes[i]);
+    add_option(line, "--protocol", c->protocol);
+    add_option(line, "--cluster", e->cluster);
+    add_option(line, "--bug", request->bug);
+    add_option(line, "--world", e->world ? e->world->name : NULL);
+    add_option(line, "--date", c->world->has_machines ? request->date : NULL);
+}
+
+static void add_run_words(const struct tc_gate_request *request, const struct tc_suite_case *c, struct line *line)
 {
     static const char *const phases[TC_RUN_ENDED] = {"--before", "--during", "--after"};
     const struct tc_suite_entry *e = c->entry;
-    *line = (struct line){0};
-    add_word(line, "turncoat");
     add_word(line, "run");
     add_word(line, c->scenario);
     add_option(line, "--attack", c->attack);
@@ -79,7 +88,16 @@ static void write_command(const struct tc_gate_request *request, const struct tc
         add_time(line, phases[i], &e->phases[i], line->times[i]);
     add_time(line, "--max-wait", &e->max_wait, line->times[TC_RUN_ENDED]);
     add_option(line, "--require", e->require);
-    add_option(line, "--waive", e->waive);
+}
+
+/* The command as a user would type it, to repeat the run. */
+static void write_command(const struct tc_gate_request *request, const struct tc_suite_case *c, uint64_t seed,
+                          struct line *line)
+{
+    *line = (struct line){0};
+    add_word(line, "turncoat");
+    (c->is_probe ? add_probe_words : add_run_words)(request, c, line);
+    add_option(line, "--waive", c->entry->waive);
     add_option(line, "--lua-dir", request->lua_dir);
     snprintf(line->seed, sizeof line->seed, "0x%" PRIx64, seed);
     add_option(line, "--seed", line->seed);
@@ -130,7 +148,11 @@ int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_c
     add_option(&line, "--run-dir", dir);
     add_option(&line, "--color", "never");
     add_word(&line, "--quiet");
-    add_word(&line, "--drop-logs"); /* CI stores the runs of many commits */
+    snprintf(line.jobs, sizeof line.jobs, "%u", request->jobs);
+    if (what->is_probe)
+        add_option(&line, "--jobs", line.jobs);
+    else
+        add_word(&line, "--drop-logs"); /* CI stores the runs of many commits */
     line.words[line.count] = NULL;
     return tc_gate_spawn(request->program, line.words, child, err);
 }

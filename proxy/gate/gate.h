@@ -90,6 +90,11 @@ void tc_gate_read_error(struct tc_gate_child *child, int status, char text[stati
 void tc_gate_read_outcome(const struct tc_gate_request *request, const char *last_line, struct tc_gate_result *result,
                           uint32_t run);
 
+/* ---- questions.c ---- */
+
+/* Takes from the result of `turncoat probe` which replicas ran, and the questions that fail the case. */
+void tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, struct tc_gate_run *run);
+
 /* ---- quarantine.c ---- */
 
 /* The quarantine's part of tc_gate_check. `metrics` has measured nothing. */

@@ -3,6 +3,7 @@
 
 #include "reports/json.h"
 #include "reports/out.h"
+#include "reports/probe/probe.h"
 #include "reports/result_read.h"
 #include "reports/virtual.h"
 
@@ -247,6 +248,14 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
     struct tc_gate_case *what = &result->cases[run->at];
     if (*tc_json_string(json, "protocol"))
         snprintf(what->protocol, sizeof what->protocol, "%s", tc_json_string(json, "protocol"));
+    if (tc_probe_is_result(json)) {
+        tc_gate_read_questions(json, what, run);
+        judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"), run);
+        if (run->exit_code == 77)
+            run->verdict = TC_GATE_SKIPPED;
+        json_decref(json);
+        return;
+    }
     const char *repeat = json_string_value(json_array_get(json_object_get(json, "repeat"), 0));
     tc_gate_set_text(&run->repeat, repeat ? repeat : run->repeat);
     read_claims(json, run);

@@ -1,0 +1,56 @@
+/* Reads the result of a case that ran `turncoat probe`. */
+#include "gate.h"
+
+#include "reports/probe/probe.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define REMARKS_MAX 24 /* findings and open questions that the gate shows; the probe's own page has all */
+
+/* A question that fails the case is a reason of its verdict. */
+static void add_question(const json_t *question, struct tc_gate_run *run)
+{
+    const enum tc_answer answer = tc_answer_of(question);
+    struct tc_buf text = {0};
+    tc_probe_add_sentence(question, &text);
+    if (answer >= TC_ANSWER_INCONCLUSIVE && json_array_size(run->remarks) < REMARKS_MAX)
+        tc_gate_remark(&run->remarks, tc_answer_is_finding(answer) ? TC_GATE_BROKEN : TC_GATE_OPEN,
+                       tc_json_string(question, "name"), "%s: %s", tc_answer_name(answer), tc_buf_get(&text));
+    else if (answer == TC_ANSWER_SKIPPED && strcmp(tc_json_string(question, "detail"), "waived") == 0)
+        tc_gate_remark(&run->remarks, TC_GATE_WAIVED, tc_json_string(question, "name"), "question %s",
+                       tc_json_string(question, "name"));
+    tc_buf_free(&text);
+}
+
+void tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, struct tc_gate_run *run)
+{
+    const json_t *item, *first = NULL, *questions = json_object_get(result, "questions");
+    const size_t unasked = tc_probe_count(result, TC_ANSWER_NOT_ASKED);
+    size_t i;
+    snprintf(what->whose, sizeof what->whose, "%s", tc_json_string(result, "subject"));
+    what->world = tc_world_of(tc_json_string(result, "world"))->name;
+    for (int answer = TC_ANSWERS - 1; answer >= 0; answer--)
+        json_array_foreach(questions, i, item)
+        {
+            if ((int)tc_answer_of(item) != answer)
+                continue;
+            first = first || !tc_answer_is_finding(tc_answer_of(item)) ? first : item;
+            add_question(item, run);
+        }
+    json_array_foreach(json_object_get(result, "findings"), i, item)
+    {
+        first = first ? first : item;
+        tc_gate_remark(&run->remarks, TC_GATE_BROKEN, NULL, "%s", tc_json_string(item, "violation"));
+    }
+    json_array_foreach(json_object_get(result, "notes"), i, item)
+    {
+        tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_is_string(item) ? json_string_value(item) : "");
+    }
+    if (run->exit_code == 0 || unasked > 0)
+        tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "sentence"));
+    if (!first)
+        return;
+    tc_gate_set_text(&run->finding, "probe");
+    tc_gate_set_text(&run->repeat, tc_json_string(first, "repeat"));
+}
