@@ -150,7 +150,7 @@ return function(name, probe, where)
     if probe[key] ~= nil then made[key] = probe[key] end
   end
   for key in pairs(probe) do
-    if not known[key] then fail(where, "unknown key '%s' in a probe; 'turncoat help api' lists them", tostring(key)) end
+    if not known[key] then fail(where, "unknown key '%s' in a probe; 'turncoat help questions' lists them", tostring(key)) end
   end
   check_type(where, "questions", probe.questions, "function")
   check_type(where, "ask", probe.ask, "function")

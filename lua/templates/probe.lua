@@ -4,7 +4,7 @@
 --   turncoat probe FILE --cluster mycluster.lua    asks your replicas
 --   turncoat probe FILE --list                     its questions
 --
--- 'turncoat help api' explains all that a probe can use.
+-- 'turncoat help questions' explains the entries of a probe, 'turncoat help api' all that it can use.
 return probe "NAME" {
   summary = "Does a backup vote for a proposal of a later view?",
 

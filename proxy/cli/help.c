@@ -166,6 +166,7 @@ static void print_observations(const struct tc_oracle_class *oracle)
         [TC_OBS_NODE_EXIT] = "exits of processes",
         [TC_OBS_ACCUSED] = "evidence in decided blocks",
         [TC_OBS_CHECK] = "checks of the attack",
+        [TC_OBS_HISTORY] = "clients' histories",
     };
     int shown = 0;
     for (int kind = 0; kind < TC_OBS_COUNT; kind++)
