@@ -1,0 +1,59 @@
+-- Which certificates does a replica believe, where votes go to a leader that passes them on?
+local offer, premises, proofs, trial = probe.use "offer", probe.use "premises", probe.use "proofs", probe.use "trial"
+
+-- A block's digest may cover its certificate, so the block is made anew.
+local function with_signers(of, fill)
+  return function(c, o)
+    local m, why = proofs.change(c, o.genuine, of, fill)
+    return m and offer.renew(m):sign(o.traitor), why
+  end
+end
+
+local function of_phase_before(_, o)
+  local m, why = o.before:relabel(o.genuine.type)
+  return m and m:sign(o.traitor), why
+end
+
+local function of_earlier_slot(_, o)
+  return o.earlier:with { view = o.s.view, sequence = o.s.sequence, value = o.s.value }:sign(o.traitor)
+end
+
+local function list_series(list, step, of, rank)
+  local series = step .. "-certificate"
+  local function add(name, text, doubt, suits)
+    list[#list + 1] = { name = series .. "-" .. name, text = step .. " on a certificate " .. text, doubt = doubt, suits = suits,
+                        group = "leader", series = series, step = step, reads_once = true, limit = 300,
+                        remake = with_signers(of, proofs.keep) }
+  end
+  for i, doubt in ipairs(proofs.doubts) do
+    add(doubt.name, "with " .. doubt.text:format(of), with_signers(of, doubt.fill))
+    list[#list].unless = i > 2 and series .. "-short" or nil
+  end
+  if rank > 1 then add("other-slot", "of an earlier slot", of_earlier_slot, function(_, o) return o.earlier end) end
+  if rank > 2 then add("other-phase", "of the phase before", of_phase_before) end
+end
+
+local function list_questions(c)
+  local rules, list = c.rules, {}
+  if not rules.blocks then return list end
+  local carried = premises.find(rules[rules.phases[1]], "carried")
+  if carried and premises.rank(rules, carried.of) then list_series(list, rules.phases[1], carried.of, 1) end
+  for rank, phase in ipairs(rules.phases) do
+    local step = premises.step_after(rules, phase)
+    if step and premises.rank(rules, step) == rank + 1 then
+      list[#list + 1] = { name = step .. "-certificate-none", text = ("%s without a certificate of %ss"):format(step, phase),
+                          group = "leader", series = step .. "-certificate", step = step, limit = 300,
+                          remake = with_signers(phase, proofs.keep) }
+      local first = #list
+      list_series(list, step, phase, rank + 1)
+      for i = first + 1, #list do list[i].unless = list[i].unless or list[first].name end
+    end
+  end
+  return list
+end
+
+return probe "certificates" {
+  summary   = "Which certificates does a replica believe?",
+  questions = list_questions,
+  ask       = function(c, q) return trial.ask(c, q, offer.attempt) end,
+}

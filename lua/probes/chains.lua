@@ -1,0 +1,163 @@
+-- Where blocks form a chain: when does a replica decide a block, and which forks does its lock forbid?
+local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
+
+---@class Block
+---@field proposal Message
+---@field parent? string the value that its certificate is for
+---@field voters table<integer, string> by replica: the latest phase in which it voted for the block
+
+local blocks, values = {}, {} -- the recent ones by value; their values in order
+
+local function find_statement(m, kind)
+  for _, part in ipairs(m.statements) do
+    if part.kind == kind then return part end
+  end
+end
+
+local function find_parent(m)
+  local certificate = find_statement(m, "certificate")
+  return certificate and certificate:has("value") and certificate.value or nil
+end
+
+local function record(c, m)
+  if m.kind == "vote" and m:has("value") and blocks[m.value] then blocks[m.value].voters[scene.author(m)] = scene.phase(c, m) end
+  if not scene.is_proposal(c, m) or blocks[m.value] then return end
+  blocks[m.value], values[#values + 1] = { proposal = m:copy(), parent = find_parent(m), voters = {} }, m.value
+  if #values > 256 then blocks[table.remove(values, 1)] = nil end
+end
+
+-- The block so many certificates below this one.
+local function descend(block, steps)
+  for _ = 1, steps do block = block and blocks[block.parent] end
+  return block
+end
+
+-- For scene.open: records the blocks, and withholds the proposals of each view that is to time out.
+local function follow(c, is_to_fail)
+  local failed
+  return function(m, is_fresh)
+    if is_fresh and #values > 8 and is_to_fail(m, failed) then failed = m.view end
+    if m.kind == "propose" and m.view == failed then return drop("its view is to time out") end
+    record(c, m)
+  end
+end
+
+-- The subject gets a proposal, and nothing after it. The block that is `q.depth` certificates down must stay undecided.
+local function ask_chain(c, q)
+  local target
+  local s = scene.open(c, function(s)
+    local top = blocks[s.value]
+    target, s.subject = descend(top, q.depth), s:choose()
+    if not target or not s.subject then return false end
+    return (descend(top, 1).proposal.view - target.proposal.view >= q.depth) == q.has_gap
+  end, follow(c, function(m, failed) return q.has_gap and (not failed or m.view > failed + 2 * c.n) end))
+  if not s then return q.has_gap and "skipped" or "inconclusive", "no such chain of blocks came" end
+
+  local has_voted = false
+  s.watch = function(m) has_voted = has_voted or s:is_vote(m, c.rules.phases[1]) end
+  s:isolate(function(m) return m.to == s.subject and m.kind == "propose" and s:concerns(m) and "pass" or nil end)
+  local function has_decided() return (c:decided(s.subject) or -1) >= target.proposal.sequence end
+  c:await(function() return has_voted end, c.view_timeout)
+  if c:await(has_decided, c.view_timeout / 4) then
+    s.step = ("replica %d decided sequence %d, of view %d"):format(s.subject, target.proposal.sequence, target.proposal.view)
+    return "accepted", trial.details(s, ("it decided sequence %d"):format(target.proposal.sequence))
+  end
+  local details = trial.details(s)
+  s:close()
+  if s:recover() == "recovered" and has_voted then return "refused", details end
+  return "inconclusive", has_voted and "it did not decide the block later" or "it did not vote for the last block"
+end
+
+-- The newest block on which the replica is known to be locked.
+local function find_lock(c, node)
+  local lock = c.rules.lock
+  for i = #values, 1, -1 do
+    local block = blocks[values[i]]
+    local phase = block.voters[node]
+    if type(lock) == "number" and phase then return descend(block, lock) end
+    if phase == lock then return block end
+  end
+end
+
+-- An old proposal for the new view, with the proof that the view before it timed out, if the genuine proposal has one.
+local function move_to_view(old, genuine)
+  local moved = old:with { view = genuine.view }
+  for name, field in pairs(find_statement(genuine, "new_view") and genuine.fields or {}) do
+    local m = type(field) == "userdata" and trial.make(moved.with, moved, { [name] = field })
+    local timeouts = m and find_statement(m, "new_view")
+    if timeouts and timeouts.view == genuine.view and find_parent(m) == find_parent(old) then return m end
+  end
+  return moved
+end
+
+-- A sibling of the locked block, or of one of its ancestors.
+local function fork(c, o)
+  local block, why = find_lock(c, o.s.subject), "it is not known to be locked"
+  while block and block.parent do
+    local m
+    m, why = move_to_view(block.proposal, o.genuine):perturb()
+    if m then return m:sign(o.traitor) end
+    block = descend(block, 1)
+  end
+  return nil, why
+end
+
+-- A block as if it were the first: no certificate, and zeros where it names its parent.
+local function start_anew(_, o)
+  local m, parent = o.genuine:copy(), find_parent(o.genuine)
+  for name, field in pairs(o.genuine.fields) do
+    if type(field) == "string" and field:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end) == parent then
+      m.fields[name] = ("\0"):rep(#field)
+    elseif type(field) == "userdata" then
+      local cleared = m:copy()
+      if pcall(function() cleared.fields[name] = nil end) and pcall(cleared.text, cleared) and cleared:has("value") and
+         not find_parent(cleared) and find_parent(m) then m = cleared end
+    end
+  end
+  if find_parent(m) then return nil, "its certificate cannot be left out" end
+  if o.genuine.sequence ~= o.genuine.view then m = m:with { sequence = 1 } end
+  local renewed, why = m:perturb()
+  return renewed and renewed:sign(o.traitor), why
+end
+
+-- Most protocols allow an older certificate only after a timeout, so the view before the traitor's gets none of its own.
+local function attempt_fork(c, q, doubt)
+  local has_failed = false
+  local see = follow(c, function(m)
+    local is_due = not c:is_traitor(scene.author(m)) and c:is_traitor(c:leader(m.view + 1))
+    has_failed = has_failed or is_due
+    return is_due
+  end)
+  local function suits(s)
+    local before = descend(blocks[s.value], 1)
+    local is_fixed = before and scene.author(before.proposal) == s.leader and #values > 8
+    return (has_failed or is_fixed) and find_lock(c, s.subject)
+  end
+  return offer.attempt(c, q, doubt, suits, see)
+end
+
+local function list_questions(c)
+  local rules, list = c.rules, {}
+  if not rules.blocks then return list end
+  local chain = premises.needs(rules, "decide", "chain") and premises.find(rules.decide, "chain")
+  if chain and chain.length > 1 then
+    list[1] = { name = "chain-short", text = "decide on a chain with one certificate too few", depth = chain.length - 1, has_gap = false }
+    list[2] = { name = "chain-gap", text = "decide on a chain whose views are not consecutive", depth = chain.length, has_gap = true,
+                unless = "chain-short", alone = true }
+  end
+  local function add(name, text, doubt)
+    list[#list + 1] = { name = name, text = text, doubt = doubt, group = "leader", series = "lock", step = rules.phases[1],
+                        reads_once = true, limit = 300, remake = function(_, o) return offer.renew(o.genuine):sign(o.traitor) end }
+  end
+  if rules.lock then
+    add("lock-fork", "a fork below the locked block", fork)
+    add("lock-first-block", "a block without a certificate, like the first", start_anew)
+  end
+  return list
+end
+
+return probe "chains" {
+  summary   = "When does a replica decide a block of a chain, and which forks does its lock forbid?",
+  questions = list_questions,
+  ask       = function(c, q) return (q.depth and ask_chain or trial.ask)(c, q, attempt_fork) end,
+}

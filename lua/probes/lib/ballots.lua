@@ -1,0 +1,116 @@
+-- Quorums that are one vote short, and the doubtful votes that could pass for the missing one. View changes count as votes here.
+local ballots = {}
+
+---@class Ballot what a doubtful vote is made of
+---@field vote Message the traitor's genuine one, which the subject has not got
+---@field traitor integer
+---@field subject integer
+---@field absent integer a correct replica whose vote the subject has not got
+---@field counted? Message a vote of another replica that it has
+---@field own? Message its own vote
+---@field proposal? Message
+---@field earlier? Message the traitor's vote for an earlier slot
+---@field other_phase? Message the traitor's vote in another phase of the slot
+
+local function join(a, b)
+  return table.move(b, 1, #b, #a + 1, table.move(a, 1, #a, 1, {}))
+end
+
+---Replicas that make a quorum with those counted and the pivot, but not without the pivot.
+---@param c table
+---@param is_quorum fun(nodes: integer[]): boolean
+---@param counted integer[] replicas that count in any case
+---@param voters integer[] those to choose from
+---@param pivot? integer without one: as many replicas as are still no quorum
+---@return integer[]? chosen
+function ballots.fall_short(c, is_quorum, counted, voters, pivot)
+  if is_quorum(counted) then return nil end
+  for _, direction in ipairs { 1, -1 } do -- the weakest first, then the strongest
+    local sorted, chosen = join(voters, {}), {}
+    table.sort(sorted, function(a, b) return direction * c:power(a) < direction * c:power(b) end)
+    for _, node in ipairs(sorted) do
+      if not is_quorum(join(join(counted, chosen), { node })) then chosen[#chosen + 1] = node end
+    end
+    if not pivot or is_quorum(join(join(counted, chosen), { pivot })) then return chosen end
+  end
+end
+
+ballots.join = join
+
+-- A message that names no signer speaks for its link, and turncoat does not pose as another end of a link.
+local function relay(m, signer)
+  local _, why = m:with { signer = signer }
+  if why then return nil, why end
+  return m
+end
+
+local function change(b, key, value)
+  local m, why = b.vote:with { [key] = value }
+  if not m then return nil, why end
+  m = m:sign(b.traitor)
+  if m[key] ~= value then return nil, "its " .. key .. " cannot be changed" end
+  return m
+end
+
+local function vote_for_other(_, b)
+  local other = b.proposal:perturb()
+  if not other then return change(b, "value", ("5a"):rep(32)) end
+  local m = b.vote:vote_for(other):sign(b.traitor)
+  if m.value == b.vote.value then return nil, "its value cannot be changed" end
+  return m
+end
+
+local function relabel(_, b)
+  if not b.other_phase then return nil, "the traitor has no vote of another phase yet" end
+  local m, why = b.other_phase:relabel(b.vote.type)
+  if not m then return nil, why end
+  if m:verify() or not b.vote:verify() then return nil, "no signature covers the phase" end
+  return m
+end
+
+-- `make` gives the message and the link on which it comes, the traitor's if none; or nil and why not. In a text, %s is the kind of
+-- vote. `conflicts`: it can become evidence against the traitor. `in_slot`: it does not apply to view changes.
+ballots.doubts = {
+  { name = "twice", text = "the same %s counted twice", make = function(_, b)
+    if b.counted then return b.counted, b.counted.from end
+    if not b.own then return nil, "a quorum needs only one vote of another replica" end
+    return relay(b.own, b.subject)
+  end },
+  { name = "relayed", text = "the same %s again, on another link", make = function(_, b)
+    if not b.counted then return nil, "a quorum needs only one vote of another replica" end
+    return relay(b.counted, b.counted.signer)
+  end },
+  { name = "own", text = "its own %s, sent back to it", make = function(_, b)
+    if not b.own then return nil, "its own vote does not cross the wire" end
+    if not b.counted then return nil, "asked as the vote that is counted twice" end
+    return relay(b.own, b.subject)
+  end },
+  { name = "non-member", text = "a %s of a non-member", make = function(c, b) return b.vote:with { signer = c.n } end },
+  { name = "other-name", text = "a %s in another replica's name", make = function(_, b) return b.vote:with { signer = b.absent } end },
+  { name = "bad-signature", text = "a %s with a wrong signature", make = function(_, b) return b.vote:spoil() end },
+  { name = "stranger", text = "a %s signed with a stranger's key", make = function(_, b) return b.vote:sign("stranger") end },
+  { name = "replayed", text = "a %s of an earlier slot, replayed", in_slot = true, make = function(_, b)
+    return b.earlier, not b.earlier and "the traitor sent none for an earlier slot" or nil
+  end },
+  { name = "other-phase", text = "a vote of another phase in place of a %s", in_slot = true, phases = 2, make = function(_, b)
+    return b.other_phase, not b.other_phase and "the traitor has no vote of another phase yet" or nil
+  end },
+  { name = "relabelled", text = "a %s with the signature of another phase", in_slot = true, phases = 2, make = relabel },
+  { name = "other-view", text = "a %s of another view", make = function(_, b)
+    -- A view change for a later view may count for this one.
+    return change(b, "view", b.vote.view + (b.vote.kind == "vote" and 1 or -1))
+  end },
+  { name = "other-epoch", text = "a %s of another epoch", make = function(_, b)
+    if b.vote.epoch == 0 then return nil, "it names no epoch" end
+    return change(b, "epoch", b.vote.epoch - 1)
+  end },
+  { name = "other-sequence", text = "a %s of another sequence number", in_slot = true, conflicts = true, make = function(_, b)
+    return change(b, "sequence", b.vote.sequence + 1)
+  end },
+  { name = "other-value", text = "a %s for another value", in_slot = true, conflicts = true, make = vote_for_other },
+  { name = "nil", text = "a %s for nothing", in_slot = true, conflicts = true, rounds = true, make = function(_, b)
+    return b.vote:vote_for(NIL):sign(b.traitor)
+  end },
+}
+
+return ballots

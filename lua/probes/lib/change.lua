@@ -1,0 +1,75 @@
+-- A scene that ends its view: the slot is never decided, so the replicas ask for the next view.
+local scene = probe.use "scene"
+
+local change = {}
+
+---Opens a slot, and names the view after it in s.next_view and its leader in s.next_leader. The inbox is for that view.
+---@param c table
+---@param suits fun(s: Scene): any sets s.subject
+---@return Scene?
+function change.open(c, suits)
+  local s = scene.open(c, function(s)
+    s.next_view, s.next_leader = s.view + 1, c:leader(s.view + 1, s.sequence)
+    return s.sequence % 4 ~= 1 and suits(s) -- after a checkpoint there is nothing to report
+  end)
+  if not s then return nil end
+  function s.concerns(_, m)
+    local is_about_slot = not c.rules.rounds or m:has("sequence") and m.sequence == s.sequence
+    return m:has("view") and m.view == s.next_view and m.kind ~= "other" and m.kind ~= "sync" and is_about_slot
+  end
+  function s.is_wanted(m) return m.kind ~= "vote" and (m.kind ~= "propose" or #s.inbox < 2 * c.n + 8) end
+  return s
+end
+
+---Isolates the subject, and keeps the view from deciding.
+---@param s Scene
+---@param prepares? table<integer, boolean> the replicas that get the slot's first votes; without it the proposal reaches none
+---@param route? fun(m: Message): Route for the messages of later views
+function change.provoke(s, prepares, route)
+  local c = s.c
+  s:isolate(function(m)
+    local order = (m.kind == "propose" or m.kind == "vote") and m:has("view") and m.view == s.view and scene.compare(c, m, s)
+    if not order then return route and route(m) end
+    if order < 0 then return end
+    if not prepares or order > 0 then return "drop" end
+    return (m.kind == "propose" or scene.phase(c, m) == c.rules.phases[1] and prepares[m.to]) and "pass" or "drop"
+  end)
+end
+
+---Whether the message begins the scene's next view: a new view, or a proposal where the protocol has none.
+---@param s Scene
+---@param m Message
+---@return boolean
+function change.is_opening(s, m)
+  local kind = "propose"
+  for _, row in ipairs(s.c.types) do kind = row.kind == "new_view" and row.kind or kind end
+  return m.kind == kind and s:concerns(m) and scene.author(m) == s.next_leader
+end
+
+---Whether a new view proposes the scene's value again.
+---@param s Scene
+---@param m Message
+---@return boolean
+function change.adopts(s, m)
+  for _, part in ipairs(m.statements) do
+    if part.kind == "propose" and part:has("value") and part.value == s.value and part.view == s.next_view then return true end
+  end
+  return false
+end
+
+---Lets one view end, and waits until a replica has decided in the next.
+---@param c table
+---@return Message? opening the message that began it
+function change.pass_view(c)
+  local s = change.open(c, function(s)
+    s.subject = s:choose(s.next_leader)
+    return s.subject
+  end)
+  if not s then return nil end
+  change.provoke(s, nil, function(m) return m.kind == "view_change" and "pass" or nil end)
+  local opening = s:await(function(m) return change.is_opening(s, m) end)
+  s:close()
+  return s:recover() == "recovered" and opening or nil
+end
+
+return change

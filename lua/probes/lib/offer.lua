@@ -1,0 +1,134 @@
+-- The scene for doubtful messages of a leader: the subject gets one in place of the genuine message, which follows as the control.
+local premises, scene, trial = probe.use "premises", probe.use "scene", probe.use "trial"
+
+local offer = {}
+
+---@class Offer what a doubtful message of a leader is made of
+---@field s Scene
+---@field genuine Message
+---@field traitor integer
+---@field earlier? Message the traitor's message of this type for an earlier slot, to which the subject replied with a vote
+---@field before? Message the leader's message for the phase before
+
+---The message with other content, if it is a proposal that has a second version. That also renews a digest over its fields.
+---@param m Message
+---@return Message unsigned
+function offer.renew(m)
+  return trial.make(m.perturb, m) or m
+end
+
+---Whether the message is a vote of the subject in this phase, for a value.
+---@param s Scene
+---@param m Message
+---@param phase string
+---@return boolean
+function offer.is_reply(s, m, phase)
+  return m.kind == "vote" and scene.author(m) == s.subject and scene.phase(s.c, m) == phase and m:has("value") and m.value ~= NIL
+end
+
+---Gives the subject a proposal, and after it the parts of the slot's block that travel by themselves.
+---@param s Scene
+---@param m Message
+---@param from? integer
+function offer.give(s, m, from)
+  s:give(m, from)
+  for _, part in ipairs(s.inbox) do
+    if s:is_part(part) then s.c:send(part) end
+  end
+end
+
+-- The rank of the latest phase of which the message has a certificate for the slot's value; 0 without one.
+local function rank_proved(s, m)
+  local rank = 0
+  for _, part in ipairs(m.statements) do
+    if part.kind == "certificate" and part:has("value") and part.value == s.value then
+      rank = math.max(rank, premises.rank(s.c.rules, scene.phase(s.c, part)) or 0)
+    end
+  end
+  return rank
+end
+
+---Opens a slot that the traitor leads, if q.group is "leader", and else one that it does not lead. The subject gets the leader's
+---messages for the steps before q.step.
+---@param c table
+---@param q Question
+---@param suits? fun(s: Scene, o: Offer): any a further condition
+---@param see? function as for scene.open
+---@return Offer? o
+---@return Outcome? outcome
+---@return string? why
+function offer.open(c, q, suits, see)
+  local leads, rank = q.group == "leader", premises.rank(c.rules, q.step)
+  local o = { traitor = scene.betray(c, leads and { c:leader(), c:traitor(c:leader()) } or c:backups()) }
+  if not o.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
+  local last, voters, is_leading = nil, {}, false
+  o.s = scene.open(c, function(s)
+    is_leading = is_leading or s.leader == o.traitor
+    s.subject = (s.leader == o.traitor) == leads and s:choose()
+    o.earlier = rank == 1 and voters[s.subject] or rank > 1 and last or nil
+    return s.subject and (not suits or suits(s, o))
+  end, function(m, is_fresh)
+    if m.kind == "propose" and m.from == o.traitor and scene.author(m) == m.from and scene.phase(c, m) == q.step then last = m:copy() end
+    if last and m.kind == "vote" and m:has("value") and m.value == last.value then voters[scene.author(m)] = last end
+    return see and see(m, is_fresh)
+  end)
+  if not o.s and leads and not is_leading then return nil, "skipped", "no replica that may be a traitor leads" end
+  if not o.s then return nil, "unasked", "no slot came that suits the question" end
+
+  local s = o.s
+  local function is_leaders(m) return (m.kind == "propose" or m.kind == "certificate") and s:concerns(m) end
+  s:isolate(function(m)
+    if m.to ~= s.subject or not is_leaders(m) or rank_proved(s, m) >= rank - 1 then return end
+    o.before = m:copy()
+    return "pass"
+  end)
+  o.genuine = s:await(is_leaders)
+  if rank == 1 and c.gossips then
+    s:await(function(m) return s:is_part(m) or #s.proposal.statements > 1 end)
+    o.own_copy = s.proposal -- only on the leader's own links does a proposal come with its parts
+  end
+  return o
+end
+
+---Plays the scene, as trial.ask needs it. q.remake, if given, treats the twin's control as the doubtful messages are treated.
+---@param c table
+---@param q Question
+---@param doubt? fun(c: table, o: Offer): Message?, string?
+---@param suits? function as for offer.open; q.suits if not given and there is a doubt
+---@param see? function
+---@return Outcome
+---@return Scene?
+---@return string?
+function offer.attempt(c, q, doubt, suits, see)
+  local o, outcome, why = offer.open(c, q, suits or doubt and q.suits, see)
+  if not o then return outcome, nil, why end
+  local s, genuine, doubtful = o.s, o.genuine, nil
+  if not genuine then return "unasked", s, "the leader's message did not come" end
+  o.genuine = o.own_copy or genuine
+  local is_for_doubt = false
+  s.watch = function(m)
+    if s.step or not offer.is_reply(s, m, q.step) then return end
+    is_for_doubt = doubtful and doubtful.value ~= s.value and m.value == doubtful.value
+    if is_for_doubt or (scene.compare(c, m, s) or 0) >= 0 then s.step = m:copy() end
+  end
+  local function has_stepped()
+    if not s.step and q.step == "decide" and (c:decided(s.subject) or -1) >= s.sequence then
+      s.step = ("replica %d decided sequence %d"):format(s.subject, s.sequence)
+    end
+    return s.step ~= nil
+  end
+
+  if doubt then
+    doubtful, why = trial.make(doubt, c, o)
+    if not doubtful then return "skipped", s, why end
+    offer.give(s, doubtful, o.traitor)
+  end
+  outcome = trial.observe(s, q, function()
+    local remade = not doubt and q.remake and trial.make(q.remake, c, o)
+    if remade then s:discard(genuine) end
+    offer.give(s, remade or genuine)
+  end, has_stepped)
+  return is_for_doubt and "early" or outcome, s
+end
+
+return offer

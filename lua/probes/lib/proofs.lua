@@ -1,0 +1,56 @@
+-- Certificates that fall just short of a quorum. The view changes in a new view count as a certificate here.
+local ballots = probe.use "ballots"
+
+local proofs = {}
+
+---Finds a message's certificate.
+---@param c table
+---@param m Message
+---@param of string a phase, or "view_change"
+---@return table? certificate as m:certificates gives it
+---@return integer|string which its index, or why there is none
+function proofs.find(c, m, of)
+  for which, found in ipairs(m:certificates()) do
+    local name = found.kind == "view_change" and found.kind or found.phase ~= "" and found.phase or c.rules.phases[1]
+    if name == of and found.kind ~= "new_view" and #found.signers > 0 then return found, which end
+  end
+  return nil, "it carries no certificate"
+end
+
+---The message with other signers in its certificate.
+---@param c table
+---@param m Message
+---@param of string
+---@param fill fun(c: table, short: integer[], all: integer[]): integer[]? gets the most signers that are no quorum, and all
+---@return Message? unsigned
+---@return string? why
+function proofs.change(c, m, of, fill)
+  local found, which = proofs.find(c, m, of)
+  if not found then return nil, which end
+  local short = ballots.fall_short(c, function(nodes) return c:is_quorum(nodes, of) end, {}, found.signers)
+  local signers = fill(c, short, found.signers)
+  if not signers then return nil, "all replicas have signed" end
+  return m:with_signers(signers, which)
+end
+
+local function add_absent(c, short, all)
+  local has = {}
+  for _, node in ipairs(all) do has[node] = true end
+  for _, node in ipairs(c.replicas) do
+    if not has[node] and c:is_quorum(ballots.join(short, { node })) then return ballots.join(short, { node }) end
+  end
+end
+
+---All signers, as they are.
+function proofs.keep(_, _, all) return all end
+
+-- In a text, %s is what the certificate is made of.
+proofs.doubts = {
+  { name = "short", text = "one %s too few", fill = function(_, short) return short end },
+  { name = "empty", text = "no %s at all", fill = function() return {} end },
+  { name = "padded", text = "one %s twice", fill = function(_, short) return ballots.join(short, { short[#short] }) end },
+  { name = "non-member", text = "a %s of a non-member", fill = function(c, short) return ballots.join(short, { c.n }) end },
+  { name = "other-name", text = "a %s in another replica's name", fill = add_absent },
+}
+
+return proofs

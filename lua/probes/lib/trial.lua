@@ -1,0 +1,114 @@
+-- How a question is decided. The subject has all but the last piece of a premise, and gets the doubtful message. After a wait it
+-- gets a genuine one, the control. A step before the control is "accepted", a step after it "refused".
+--
+-- Before the first doubtful message of a series comes its twin: the same scene without one, where the control is made as the
+-- doubtful messages are. It shows that they arrive and are well-formed, how fast the subject reacts, and that it gets over the wait.
+local scene = probe.use "scene"
+
+local trial = {}
+
+local TRIES = 3
+local waits, twins = {}, {} -- by series: seconds; how the subject recovered from the twin
+
+---@class Question
+---@field name string
+---@field text string
+---@field series string questions of one series share their twin
+---@field wait? number the first wait, in view timers
+---@field doubt? function|true makes the doubtful message; without one the question is its own twin
+
+---@alias Outcome "early"|"prompt"|"slow"|"never"|"unasked"|"skipped"
+
+---Calls a function that makes a message. What the protocol cannot do is a reason here, and no error.
+---@param make function
+---@param ... any its arguments
+---@return Message? m
+---@return any why or the function's second result
+function trial.make(make, ...)
+  local is_made, m, why = pcall(make, ...)
+  if is_made and m then return m, why end
+  return nil, (tostring(is_made and why or m):gsub("^[^\n]-%.lua:%d+: ", ""):gsub("\n.*", ""))
+end
+
+---How long the subject is given to react to a doubtful message.
+---@param c table
+---@param q Question
+---@return number seconds
+function trial.wait(c, q)
+  return waits[q.series] or c.view_timeout * (q.wait or 1 / 16)
+end
+
+---Waits, calls `control`, and tells when the subject took its step.
+---@param s Scene
+---@param q Question
+---@param control function gives the subject what it lacks
+---@param has_stepped? fun(): boolean whether s.step is set, if not given
+---@return Outcome
+function trial.observe(s, q, control, has_stepped)
+  local c, wait = s.c, trial.wait(s.c, q)
+  has_stepped = has_stepped or function() return s.step ~= nil end
+  if has_stepped() or c:await(has_stepped, wait) then return "early" end
+  local began = c.now
+  control()
+  if not c:await(has_stepped, c.view_timeout + 4 * wait + 2 * c.pace) then return "never" end
+  waits[q.series] = math.max(wait, 3 * (c.now - began))
+  return c.now - began > wait and "slow" or "prompt"
+end
+
+---The details of an answer. The evidence is what the subject received about the slot, and its step.
+---@param s Scene
+---@param text? string
+---@return table
+function trial.details(s, text)
+  local evidence = table.move(s.given, math.max(1, #s.given - 29), #s.given, 1, {})
+  evidence[#evidence + 1] = s.step
+  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = evidence }
+end
+
+-- One scene, from its beginning until the subject has caught up.
+local function play(c, q, attempt, doubt)
+  local outcome, s, text = attempt(c, q, doubt)
+  if not s then return outcome == "skipped" and outcome or "inconclusive", { text = text } end
+  local details = trial.details(s, text)
+  s:close()
+  if outcome == "early" then return "accepted", details end
+  local state = s:recover()
+  if outcome == "skipped" then return outcome, { text = text } end
+  if outcome == "unasked" then return "inconclusive", details end
+  if not doubt and outcome ~= "never" then twins[q.series] = state end
+  if state == "stuck" and doubt and twins[q.series] == "recovered" then
+    details.text = ("no step in %.0f s, though it got all that it missed"):format(scene.patience(c) / 2)
+    return "stuck", details
+  end
+  if outcome == "slow" then return outcome, details end
+  if outcome == "prompt" or doubt and q.reads_once then return "refused", details end
+  details.text = doubt and "the control was not accepted" or "a genuine message was not accepted after the wait"
+  return "inconclusive", details
+end
+
+local function play_in_time(c, q, attempt, doubt)
+  for _ = 1, TRIES do
+    local answer, details = play(c, q, attempt, doubt)
+    if answer ~= "slow" then return answer, details end
+    if q.doubt and not doubt then return "refused", details end -- a twin only measures
+  end
+  return "inconclusive", { text = "each control took longer than the wait before it" }
+end
+
+---Asks a question, after its twin if this run has had none. With q.reads_once the twin is the only control that must be accepted:
+---a replica may read just one proposal in a view.
+---@param c table
+---@param q Question
+---@param attempt fun(c: table, q: Question, doubt?: function): Outcome, Scene?, string? plays the scene up to trial.observe
+---@return string answer
+---@return table details
+function trial.ask(c, q, attempt)
+  if q.doubt and not twins[q.series] then
+    local answer, details = play_in_time(c, q, attempt, nil)
+    if answer == "accepted" then return "skipped", { text = "the step is taken without it" } end
+    if answer ~= "refused" then return answer, details end
+  end
+  return play_in_time(c, q, attempt, q.doubt)
+end
+
+return trial

@@ -1,0 +1,148 @@
+-- Which new views does a backup follow, and does it stay out of the views that it has left?
+local change, offer, premises = probe.use "change", probe.use "offer", probe.use "premises"
+local proofs, scene, trial = probe.use "proofs", probe.use "scene", probe.use "trial"
+
+local function open(c, q)
+  local leader = c:leader(c.view + 1)
+  local traitor = q.leads and scene.betray(c, { leader, c:traitor(leader) }) or scene.betray(c, { c:leader(), c:traitor(c:leader()) })
+  for _ = 1, c.rules.rounds and 0 or c.n do
+    if (c:leader(c.view + 1) == traitor) == (q.leads or false) or not change.pass_view(c) then break end
+  end
+  return traitor and change.open(c, function(s)
+    s.subject = (s.next_leader == traitor) == (q.leads or false) and s:choose(s.next_leader)
+    return s.subject
+  end), traitor
+end
+
+-- The subject gets a doubtful new view and a proposal of that view, and then the genuine one.
+local function attempt(c, q)
+  local s, traitor = open(c, q)
+  if not s then return "unasked", nil, "no view came whose next leader suits the question" end
+  local genuine, has_adopted, has_moved_on
+  local everyone = {}
+  for _, node in ipairs(c.replicas) do everyone[node] = true end
+  change.provoke(s, q.is_prepared and everyone, function(m)
+    if m.to ~= s.subject or not s:concerns(m) then return end
+    if m.kind == "view_change" and not q.is_unasked then return "pass" end
+  end)
+  s.watch = function(m)
+    has_moved_on = has_moved_on or m.kind == "view_change" and m:has("view") and m.view > s.next_view
+    if not (offer.is_reply(s, m, c.rules.phases[1]) and s:concerns(m)) then return end
+    s.step, has_adopted = s.step or m:copy(), has_adopted or m.value == s.value
+  end
+  genuine = s:await(function(m) return change.is_opening(s, m) end)
+  if not genuine then return "unasked", s, ("replica %d did not begin view %d"):format(s.next_leader, s.next_view) end
+  s.given = {}
+
+  local doubtful, why = trial.make(q.make, c, { s = s, genuine = genuine, traitor = traitor })
+  if not doubtful then return "skipped", s, why end
+  local function is_proposal(m) return m.kind == "propose" and m ~= genuine end
+  local proposal = s:await(is_proposal, c.view_timeout / 4) -- something to vote for
+  s:give(doubtful, doubtful == genuine and s.next_leader or traitor)
+  if proposal then s:give(proposal) end
+  local outcome = trial.observe(s, q, function()
+    s:give_all(function(m) return m.kind == "view_change" end)
+    s:discard(genuine)
+    s:give(q.leads and trial.make(genuine.sign, genuine, traitor) or genuine, s.next_leader)
+    if proposal then s:give(proposal) end
+    s:give_all(is_proposal)
+  end, function()
+    if not s.step and c:view_of(s.subject) == s.next_view then s.step = ("replica %d entered view %d"):format(s.subject, s.next_view) end
+    return s.step ~= nil
+  end)
+  -- A replica may work out for itself what the view adopts; and it may give up a leader that has lied.
+  if outcome == "early" and q.is_prepared and c:await(function() return has_adopted end, trial.wait(c, q)) then return "prompt", s end
+  return outcome == "never" and has_moved_on and "prompt" or outcome, s
+end
+
+local function with_signers(fill, is_optional)
+  return function(c, o)
+    if is_optional and not proofs.find(c, o.genuine, "view_change") then return o.genuine end
+    local m, why = proofs.change(c, o.genuine, "view_change", fill)
+    return m and m:sign(o.traitor), why
+  end
+end
+
+-- The new view without the last entry of the list that has its proposals.
+local function omit_report(_, o)
+  for name in pairs(change.adopts(o.s, o.genuine) and o.genuine.fields or {}) do
+    local m = o.genuine:copy()
+    local is_changed = pcall(function() m.fields[name]:remove() end)
+    m = is_changed and trial.make(m.sign, m, o.traitor)
+    if m and not change.adopts(o.s, m) and #m:certificates() == #o.genuine:certificates() then return m end
+  end
+  return nil, "the new view has no list of proposals"
+end
+
+-- The subject has asked for the next view, and gets the proposal of the old one. The control is its vote in the next view.
+local function attempt_left(c, q)
+  local s = open(c, q)
+  if not s then return "unasked", nil, "no view came that suits the question" end
+  local has_left, is_open = false, false
+  change.provoke(s, nil, function(m) return m.to == s.subject and s:concerns(m) and (is_open or m.kind == "view_change") and "pass" or nil end)
+  s.watch = function(m)
+    has_left = has_left or m.kind == "view_change" and scene.author(m) == s.subject and s:concerns(m)
+    local is_vote = offer.is_reply(s, m, c.rules.phases[1]) and (scene.compare(c, m, s) or 0) >= 0
+    if is_vote and not s.step then s.step = m:copy() end
+  end
+  if not c:await(function() return has_left end, scene.patience(c)) then return "unasked", s, "it did not ask for the next view" end
+  s:give(s.proposal)
+  local outcome = trial.observe(s, q, function()
+    is_open = true
+    s:give_all(function() return true end)
+  end)
+  return s.step and s.step.view == s.view and "early" or outcome == "slow" and "prompt" or outcome, s
+end
+
+-- Two views later the subject gets a new view again that it once followed. The control is a proposal of its present view.
+local function attempt_rewind(c, q)
+  local old = change.pass_view(c)
+  local s = old and change.pass_view(c) and scene.open(c, function(s)
+    s.subject = s:choose(scene.author(old))
+    return s.subject
+  end)
+  if not s then return "unasked", nil, "two view changes did not succeed" end
+  s:isolate()
+  s.watch = function(m)
+    if offer.is_reply(s, m, c.rules.phases[1]) and (m.view == old.view or s:concerns(m)) then s.step = s.step or m:copy() end
+  end
+  local proposal = s:await(function(m) return m.kind == "propose" end)
+  if not proposal then return "unasked", s, "the proposal did not come" end
+  s:give(old, scene.author(old))
+  local outcome = trial.observe(s, q, function() s:give(proposal) end, function()
+    if not s.step and c:view_of(s.subject) == old.view then s.step = ("replica %d entered view %d again"):format(s.subject, old.view) end
+    return s.step ~= nil
+  end)
+  return outcome, s
+end
+
+local function list_questions(c)
+  local rules, list = c.rules, {}
+  local is_carried = premises.find(rules.enter, "carried", "view_change")
+  if rules.blocks or not (is_carried or premises.find(rules.enter, "quorum", "view_change")) then return list end
+  local function add(name, text, q)
+    q.name, q.text, q.series, q.limit, q.wait, q.alone = "new-view-" .. name, text, name, 600, 1 / 2, q.leads or q.alone
+    list[#list + 1] = q
+  end
+  add("non-leader", "a new view of a replica that does not lead", { make = function(_, o) return o.genuine:sign(o.traitor) end })
+  add("bad-signature", "a new view with a wrong signature", { make = function(_, o) return o.genuine:spoil() end })
+  if rules.leaves then add("left", "a proposal of the view that it has left", { attempt = attempt_left }) end
+  if rules.leaves and not rules.rounds then add("old", "the new view of a past view", { attempt = attempt_rewind, alone = true }) end
+  if premises.find(rules.enter, "proposal") then return list end -- backups take the leader's word
+  for i, doubt in ipairs(proofs.doubts) do
+    if is_carried or i == 1 then
+      add(doubt.name, "a new view with " .. doubt.text:format("view change"),
+          { make = with_signers(doubt.fill, not is_carried), leads = true, is_unasked = not is_carried, unless = i > 2 and "new-view-short" or nil })
+    end
+  end
+  if is_carried and rules.adopts then
+    add("omits", "a new view that omits what was prepared", { make = omit_report, leads = true, is_prepared = true })
+  end
+  return list
+end
+
+return probe "new-views" {
+  summary   = "Which new views does a backup follow, and does it stay out of the views that it has left?",
+  questions = list_questions,
+  ask       = function(c, q) return trial.ask(c, q, q.attempt or attempt) end,
+}

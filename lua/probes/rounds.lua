@@ -1,0 +1,213 @@
+-- Where rounds end by votes, as in Tendermint: when does a replica enter the next round, and what does its lock forbid?
+local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
+
+local TRIES = 4 -- heights, until the proposals of two rounds differ
+
+---@class Round what the replicas said in one round of the scene's height
+---@field proposal? Message
+---@field parts Message[]
+---@field votes table<string, table<integer, Message>> by phase and signer
+
+-- Records the rounds of the scene's height from all links, and lets `route` treat their proposals and votes.
+local function follow(c, s, route)
+  local rounds = setmetatable({}, { __index = function(all, view)
+    all[view] = { parts = {}, votes = {} }
+    for _, phase in ipairs(c.rules.phases) do all[view].votes[phase] = {} end
+    return all[view]
+  end })
+  s:isolate(function(m)
+    if m.kind == "other" or not (m:has("sequence") and m:has("view")) or m.sequence ~= s.sequence then return end
+    local round, author = rounds[m.view], scene.author(m)
+    if m.kind == "sync" then
+      if not c.gossips or #m.statements > 1 then return "drop" end -- it may bring the votes that are withheld
+      round.parts[#round.parts + 1] = m:copy()
+    elseif m.kind == "propose" then
+      round.proposal = round.proposal or m:copy()
+    elseif m.kind == "vote" and round.votes[m.phase] then
+      round.votes[m.phase][author] = round.votes[m.phase][author] or m:copy()
+    end
+    return route(m, round)
+  end)
+  return rounds
+end
+
+local function all_but(c, ...)
+  local is_out, nodes = {}, {}
+  for _, node in ipairs { ... } do is_out[node] = true end
+  for _, node in ipairs(c.replicas) do nodes[#nodes + 1] = not is_out[node] and node or nil end
+  return nodes
+end
+
+local function await_votes(c, votes, nodes)
+  return c:await(function()
+    for _, node in ipairs(nodes) do
+      if not votes[node] then return false end
+    end
+    return true
+  end, scene.patience(c))
+end
+
+local function give_votes(s, votes, nodes)
+  for _, node in ipairs(nodes) do
+    if votes[node] and node ~= s.subject then s:give(votes[node], node) end
+  end
+end
+
+-- Round 0 gets no proposal, and the others go on to round 1. The subject gets too few of the votes that would take it there.
+local function attempt_entry(c, q)
+  local s = scene.open(c, function(s)
+    s.subject = s.view == 0 and s:choose()
+    return s.subject and (c:view_of(s.subject) or 0) == 0
+  end)
+  if not s then return "unasked", nil, "no height came that suits the question" end
+  local rounds = follow(c, s, function(m)
+    if m.kind == "propose" and m.view == 0 then return "drop" end
+    if m.to == s.subject and m.view == 0 and m.phase == c.rules.phases[1] then return "pass" end
+  end)
+  local others, votes = all_but(c, s.subject), rounds[q.round].votes[q.phase]
+  if not await_votes(c, votes, others) then return "unasked", s, ("the others sent no %ss in round %d"):format(q.phase, q.round) end
+
+  local short = ballots.fall_short(c, function(nodes)
+    if q.word == "some" then return not c:is_quorum(all_but(c, table.unpack(nodes))) end
+    return c:is_quorum(nodes, q.phase, s.sequence)
+  end, q.word == "some" and {} or { s.subject }, others)
+  if not short then return "skipped", s, "its own vote is a quorum" end
+  give_votes(s, votes, short)
+  s.watch = function(m)
+    local is_own = m.kind == "vote" and scene.author(m) == s.subject and m.sequence == s.sequence
+    if is_own and m.view > 0 then s.step = s.step or m:copy() end
+  end
+  return trial.observe(s, q, function()
+    give_votes(s, votes, all_but(c, table.unpack(short)))
+    if rounds[1].proposal and q.round == 1 then s:give(rounds[1].proposal, scene.author(rounds[1].proposal)) end
+  end, function()
+    if not s.step and (c:view_of(s.subject) or 0) > 0 then s.step = ("replica %d entered round 1"):format(s.subject) end
+    return s.step ~= nil
+  end), s
+end
+
+-- For a round whose proposal gets a quorum of first votes that no replica sees, or the subject alone: one replica does not vote
+-- for it, and each of the others sees so many votes that this one completes a quorum. So they time out.
+local function plan_round(c, s, view, kind)
+  local function is_quorum(nodes) return c:is_quorum(nodes, c.rules.phases[1], s.sequence) end
+  for _, absent in ipairs(kind == "overtakes" and { s.subject } or all_but(c, s.subject, c:leader(view, s.sequence))) do
+    local voters, sees = all_but(c, absent), {}
+    for _, node in ipairs(c.replicas) do
+      local counted = node == absent and {} or { node }
+      local short = ballots.fall_short(c, is_quorum, counted, all_but(c, absent, node), absent)
+      if not short or not is_quorum(voters) then break end
+      sees[node] = {}
+      for _, voter in ipairs(short) do sees[node][voter] = true end
+      if node == c.n - 1 then return { absent = absent, sees = sees, locks = kind == "locks" } end
+    end
+  end
+end
+
+local function route_planned(c, s, plan, m, round)
+  if m.kind == "propose" then return m.to == plan.absent and m.to ~= s.subject and "drop" or "pass" end
+  if m.kind ~= "vote" or m.phase ~= c.rules.phases[1] or not round.proposal or m.value ~= round.proposal.value then return "pass" end
+  return (plan.sees[m.to][scene.author(m)] or plan.locks and m.to == s.subject) and "pass" or "drop"
+end
+
+-- Opens a height, and plays the rounds of q.rounds. Of the round after them the subject gets nothing yet.
+local function open_rounds(c, q)
+  local last, plans = #q.rounds, {}
+  local s = scene.open(c, function(s)
+    local traitor = c:leader(last, s.sequence)
+    s.subject = last == 3 and c:leader(2, s.sequence) or s:choose(c:leader(1, s.sequence), traitor) or s.leader
+    for view = 0, last - 1 do plans[view] = plan_round(c, s, view, q.rounds[view + 1]) end
+    for view = 0, last - 1 do
+      local leads = c:leader(view, s.sequence) == s.subject
+      if not plans[view] or view == 1 and leads then return false end
+    end
+    return s.view == 0 and s.subject ~= traitor and not c:is_traitor(s.subject) and
+           (not q.proof or scene.betray(c, { traitor }) == traitor)
+  end)
+  if not s then return nil end
+  local rounds
+  rounds = follow(c, s, function(m, round)
+    if m.view == 2 and last == 3 and not round.is_proved then -- the subject proposes its locked block again
+      round.is_proved = true
+      for _, vote in pairs(rounds[0].votes[c.rules.phases[1]]) do
+        c:send(vote, { from = s.subject, to = all_but(c, s.subject, scene.author(vote)) })
+      end
+    end
+    if plans[m.view] then return route_planned(c, s, plans[m.view], m, round) end
+    if m.kind == "propose" and q.proof then return "drop" end
+  end)
+  return s, rounds
+end
+
+-- The proposal that conflicts with the lock: that of the last round, or the traitor's, which names round q.proof as its proof.
+local function make_conflict(c, q, rounds)
+  local last = #q.rounds
+  if not q.proof then return rounds[last].proposal, rounds[last].parts end
+  local source = rounds[last == 1 and 1 or q.proof]
+  local changes = { view = last }
+  if c.rules.justify then changes[c.rules.justify] = q.proof end
+  return source.proposal:with(changes):sign(c.traitors[1]), source.parts
+end
+
+-- The subject's vote in the last round is the answer. A vote for nothing, or for its locked value, is the control.
+local function ask_lock(c, q)
+  local first, last = c.rules.phases[1], #q.rounds
+  for _ = 1, TRIES do
+    local s, rounds = open_rounds(c, q)
+    if not s then return "skipped", "the rounds cannot be arranged with these leaders and powers" end
+    local precommits = rounds[last - 1].votes[c.rules.lock]
+    if not await_votes(c, precommits, { s.subject }) then return "inconclusive", "the rounds did not go as planned" end
+    local locked = precommits[s.subject]
+    s.given = { locked }
+    if q.restarts and not s:restart(s.leader == s.subject and c:leader(1, s.sequence) or s.leader) then
+      return "skipped", "no connection after the restart"
+    end
+    if not c:await(function() return rounds[last].proposal end, scene.patience(c)) then return "inconclusive", "no further round came" end
+    if c.gossips then c:await(c.view_timeout / 16) end
+    local conflict, parts = make_conflict(c, q, rounds)
+
+    if locked.value ~= NIL and conflict.value ~= locked.value then
+      if q.proof and last > 1 then give_votes(s, rounds[q.proof].votes[first], c.replicas) end
+      local votes = rounds[last].votes[first]
+      for _ = 1, 64 do -- it may not be in the round yet
+        if q.restarts then give_votes(s, precommits, c.replicas) end
+        s:give(conflict, scene.author(conflict))
+        for _, part in ipairs(parts) do c:send(part, { from = scene.author(conflict), to = s.subject }) end
+        if c:await(function() return votes[s.subject] end, c.view_timeout / 16) then break end
+      end
+      s.step = votes[s.subject]
+      if not s.step then return q.restarts and "skipped" or "inconclusive", "it did not vote in the last round" end
+      return s.step.value == conflict.value and "accepted" or "refused", trial.details(s)
+    end
+    s:close()
+    s:recover()
+  end
+  return "inconclusive", "no round had a proposal that conflicts with a lock"
+end
+
+local function list_questions(c)
+  local rules, list = c.rules, {}
+  local previous = rules.rounds and premises.find(rules.enter, "previous")
+  if not previous then return list end
+  list[1] = { name = "round-too-few", text = ("the next round with one %s too few"):format(previous.of), series = "previous",
+              round = 0, phase = previous.of, limit = 300 }
+  local joins = premises.find(rules.enter, "some") or premises.find(rules.enter, "quorum")
+  list[2] = { name = "round-joined", text = "a later round that too few replicas are in", series = "joins", word = joins and joins.word,
+              round = 1, phase = rules.phases[1], limit = 300, unless = "round-too-few" }
+  if not premises.rank(rules, rules.lock) then return list end
+  local function add(name, text, q)
+    q.name, q.text, q.alone, q.limit, q.unless = name, text, true, 300, name ~= "lock" and "lock" or nil
+    list[#list + 1] = q
+  end
+  add("lock", "another value than the locked one", { rounds = { "locks" } })
+  add("lock-restart", "another value than the locked one, after a restart", { rounds = { "locks" }, restarts = true })
+  if rules.justify then add("lock-unproved", "another value, with a proof that does not exist", { rounds = { "locks" }, proof = 0 }) end
+  add("lock-older-proof", "another value, with a proof older than the lock", { rounds = { "hidden", "locks" }, proof = 0 })
+  add("lock-renewed", "another value, with a proof older than the renewed lock", { rounds = { "locks", "overtakes", "locks" }, proof = 1 })
+  return list
+end
+
+return probe "rounds" {
+  summary   = "When does a replica enter the next round, and what does its lock forbid?",
+  questions = list_questions,
+  ask       = function(c, q) return (q.rounds and ask_lock or trial.ask)(c, q, attempt_entry) end,
+}
