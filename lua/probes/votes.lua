@@ -4,7 +4,8 @@ local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises
 local function list_series(c, list, phase, step)
   local rules, series = c.rules, step or "certify-" .. phase
   local function add(name, text, q)
-    q.name, q.text, q.series, q.phase, q.step, q.limit = series .. "-" .. name, text:format(phase), series, phase, step, 300
+    q.name, q.text, q.phase, q.step, q.limit = series .. "-" .. name, text:format(phase), phase, step, 300
+    q.series = q.by_heads and q.name or series
     q.unless = name ~= "too-few" and series .. "-too-few" or nil
     list[#list + 1] = q
   end
@@ -15,7 +16,7 @@ local function list_series(c, list, phase, step)
       add(doubt.name, doubt.text, { doubt = doubt.make, alone = doubt.conflicts and rules.rounds })
     end
   end
-  if rules.rounds then add("by-heads", "%ss of most replicas, with too little power", { by_heads = true, doubt = true }) end
+  if rules.rounds then add("by-heads", "%ss of most replicas, with too little power", { by_heads = true }) end
   add("restart", "the same %s before and after a restart", { doubt = true, restarts = true, alone = true })
   if rules.proposal_votes and phase == rules.phases[1] then
     add("leader", "the leader's %s beside its proposal", { group = "leader", doubt = function(_, b) return b.vote:sign(b.traitor) end })
@@ -153,13 +154,13 @@ local function attempt(c, q, doubt)
   local chosen = divide(c, s, q, b)
   if not chosen and b.vote then return "skipped", s, "the traitor's vote cannot be the one that is missing" end
   if not chosen then return "unasked", s, ("too few replicas sent a %s"):format(q.phase) end
-  if q.by_heads and doubt and #chosen + 1 < c.quorum then return "skipped", s, "most replicas always have most of the power" end
+  if q.by_heads and #chosen + 1 < c.quorum then return "skipped", s, "most replicas always have most of the power" end
   for _, node in ipairs(chosen) do s:give(b.votes[node]) end
   complete(c, s, q, b, chosen)
 
   if doubt and q.restarts then
     if not repeat_after_restart(c, s, q, b) then return "skipped", s, "no connection after the restart" end
-  elseif doubt and not q.by_heads then
+  elseif doubt then
     local m, link_or_why = trial.make(doubt, c, b)
     if not m then return "skipped", s, link_or_why end
     s:give(m, link_or_why or b.traitor)
