@@ -1,9 +1,10 @@
 -- Which proposals does a replica vote for?
-local offer, premises, trial = probe.use "offer", probe.use "premises", probe.use "trial"
+local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
 
 local function sign(_, o) return o.genuine:sign(o.traitor) end
 
 local function for_later_view(c, o)
+  if premises.find(c.rules.enter, "proposal") and not scene.has_kind(c, "new_view") then return nil, "a proposal begins its view" end
   for view = o.s.view + 1, o.s.view + 2 * c.n do
     if c:leader(view, o.s.sequence) == o.traitor then return offer.renew(o.genuine:with { view = view }):sign(o.traitor) end
   end
@@ -88,9 +89,7 @@ local function list_questions(c)
   add("leader", "past-slot", "another proposal for a past slot", for_past_slot,
       { suits = has_second(function(_, o) return o.earlier end) })
   if rules.window then add("leader", "beyond-window", "a proposal beyond the window", beyond_window) end
-  if rules.enter and not premises.find(rules.enter, "proposal") then
-    add("leader", "later-view", "a proposal of a view that has not begun", for_later_view)
-  end
+  if rules.enter then add("leader", "later-view", "a proposal of a view that has not begun", for_later_view) end
   add("leader", "second", "a second proposal for one slot", nil, { ask = ask_second, alone = true })
   add("leader", "second-restart", "a second proposal after a restart", nil,
       { ask = ask_second, alone = true, restarts = true, unless = "proposal-second" })

@@ -41,9 +41,8 @@ end
 ---@param m Message
 ---@return boolean
 function change.is_opening(s, m)
-  local kind = "propose"
-  for _, row in ipairs(s.c.types) do kind = row.kind == "new_view" and row.kind or kind end
-  return m.kind == kind and s:concerns(m) and scene.author(m) == s.next_leader
+  if m.kind ~= "new_view" and (m.kind ~= "propose" or scene.has_kind(s.c, "new_view")) then return false end
+  return s:concerns(m) and scene.author(m) == s.next_leader
 end
 
 ---Whether a new view proposes the scene's value again.

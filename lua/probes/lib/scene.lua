@@ -50,6 +50,17 @@ function scene.phase(c, m)
   return m.phase ~= "" and m.phase or c.rules.phases[1]
 end
 
+---Whether the protocol has messages of this kind.
+---@param c table
+---@param kind string
+---@return boolean
+function scene.has_kind(c, kind)
+  for _, row in ipairs(c.types) do
+    if row.kind == kind then return true end
+  end
+  return false
+end
+
 ---Whether it proposes a value; a leader's messages of later phases do not.
 ---@param c table
 ---@param m Message
