@@ -95,6 +95,8 @@ static bool take_value(lua_State *L, int index, struct tc_arena *arena, struct t
 {
     if (lua_type(L, index) == LUA_TSTRING) {
         out->bytes = take_bytes(L, index, arena);
+    } else if (luaL_testudata(L, index, TC_META_NIL)) {
+        out->bytes = (struct tc_slice){NULL, 0};
     } else if (luaL_testudata(L, index, TC_META_LIST)) {
         out->bytes = take_list(L, index, arena);
     } else if (luaL_testudata(L, index, TC_META_FIELDS)) {
@@ -185,6 +187,15 @@ struct job {
     struct tc_answer *out;
 };
 
+static void push_powers(lua_State *L, const uint64_t *powers, int count)
+{
+    lua_createtable(L, count, 0);
+    for (int i = 0; i < count; i++) {
+        lua_pushinteger(L, (lua_Integer)powers[i]);
+        lua_rawseti(L, -2, i + 1);
+    }
+}
+
 static int run_function(lua_State *L)
 {
     const struct job *job = lua_touserdata(L, 1);
@@ -195,6 +206,8 @@ static int run_function(lua_State *L)
     const int base = lua_gettop(L);
     for (size_t i = 0; i < scope->number_count; i++)
         lua_pushinteger(L, (lua_Integer)scope->numbers[i]);
+    if (scope->powers)
+        push_powers(L, scope->powers, (int)scope->numbers[1]);
     if (scope->message.base)
         tc_lua_push_fields(L, scope->message, scope->writable ? &file->change : NULL);
     else if (scope->number_count == 0 && !scope->has_no_subject)
@@ -206,7 +219,10 @@ static int run_function(lua_State *L)
     if (scope->number_count == 0)
         tc_protocol_context_push(L);
     lua_call(L, lua_gettop(L) - base, 2);
-    take_answer(L, scope->packs, file->arena, job->out);
+    if (scope->result == TC_RESULT_ANY)
+        take_answer(L, scope->packs, file->arena, job->out);
+    else if (scope->result == TC_RESULT_TRUTH)
+        *job->out = (struct tc_answer){.kind = TC_ANSWER_NUMBER, .number = (uint64_t)lua_toboolean(L, -2)};
     return 0;
 }
 

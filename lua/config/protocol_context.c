@@ -102,6 +102,7 @@ enum member {
     BYTES,
     PATH,
     FRAME,
+    ENVELOPE,
     VALUE,
     IS_DIALLER,
     STATE,
@@ -114,10 +115,10 @@ enum member {
     MEMBER_COUNT
 };
 
-static const char *const members[MEMBER_COUNT] = {"proposal", "earlier", "export",       "sign",       "node",
-                                                  "n",        "id",      "random",       "bytes",      "path",
-                                                  "frame",    "value",   "is_dialler",   "state",      "restarts",
-                                                  "next",     "time",    "organisation", "public_key", "certificate"};
+static const char *const members[MEMBER_COUNT] = {
+    "proposal", "earlier",  "export", "sign",  "node",         "n",          "id",
+    "random",   "bytes",    "path",   "frame", "envelope",     "value",      "is_dialler",
+    "state",    "restarts", "next",   "time",  "organisation", "public_key", "certificate"};
 
 /* Pushes what the cluster file says of the node, or nothing. */
 static void push_of_node(lua_State *L, const struct tc_protocol_file *file, enum member member)
@@ -153,6 +154,8 @@ static void push_member(lua_State *L, const struct tc_protocol_file *file, enum 
         push_bytes(L, member == PATH ? scope->path : scope->digest);
     else if (member == FRAME && scope->head.base)
         tc_lua_push_fields(L, scope->head, scope->writable ? &tc_protocol_file_of(L)->change : NULL);
+    else if (member == ENVELOPE && scope->envelope.base)
+        tc_lua_push_fields(L, scope->envelope, scope->writable ? &tc_protocol_file_of(L)->change : NULL);
     else if (member == IS_DIALLER)
         lua_pushboolean(L, scope->is_dialler);
     else if (member == STATE)

@@ -5,14 +5,20 @@
 #include <string.h>
 
 /* log(…) of the prelude has made the function `read`, if its arguments were right. */
-static void read_log(struct tc_reader *r, struct tc_protocol_file *file, int decided)
+int tc_protocol_log(struct tc_reader *r, struct tc_protocol_file *file, int index, const char *key)
 {
-    if (lua_getfield(r->L, decided, "read") == LUA_TFUNCTION)
-        file->description.decided = tc_protocol_function(r, file, "decided");
-    else
-        tc_read_fail(r, "decided",
-                     "decided: expected log(\"pattern\", function(…) … end), perhaps with { lines = 1 to 64 }, or "
-                     "log(function(line, c) … end)");
+    char made[16] = "";
+    if (!lua_istable(r->L, index) || !tc_read_string(r, index, key, "made", made, sizeof made) ||
+        strcmp(made, "log") != 0)
+        return 0;
+    if (lua_getfield(r->L, index, "read") == LUA_TFUNCTION)
+        return tc_protocol_function(r, file, key);
+    lua_pop(r->L, 1);
+    tc_read_fail(r, key,
+                 "%s: expected log(\"pattern\", function(…) … end), perhaps with { lines = 1 to 64 }, or "
+                 "log(function(line, c) … end)",
+                 key);
+    return 0;
 }
 
 static void read_endpoint(struct tc_reader *r, struct tc_protocol_file *file, int decided)
@@ -70,7 +76,7 @@ void tc_protocol_decided(struct tc_reader *r, struct tc_protocol_file *file, int
     if (type == LUA_TTABLE)
         tc_read_string(r, decided, "", "made", made, sizeof made);
     if (strcmp(made, "log") == 0)
-        read_log(r, file, decided);
+        d->decided = tc_protocol_log(r, file, decided, "decided");
     else if (strcmp(made, "endpoint") == 0)
         read_endpoint(r, file, decided);
     else if (strcmp(made, "call") == 0)

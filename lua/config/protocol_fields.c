@@ -3,9 +3,8 @@
 #include "protocol_read.h"
 #include "proxy/wire/described/parts.h"
 
-/* `message` is the type in which the path begins. */
-static void resolve_path(struct tc_reader *r, const struct tc_protocol_file *file, const char *key,
-                         struct tc_path *path, const void *message)
+void tc_protocol_resolve_path(struct tc_reader *r, const struct tc_protocol_file *file, const char *key,
+                              struct tc_path *path, const void *message)
 {
     const struct tc_path_step *step = tc_path_resolve(&file->description, path, message);
     const ProtobufCMessageDescriptor *type = step ? step->type : NULL;
@@ -20,13 +19,23 @@ static void resolve_term(struct tc_reader *r, const struct tc_protocol_file *fil
                          struct tc_term *term, const void *message)
 {
     if (term->kind == TC_TERM_PATH)
-        resolve_path(r, file, key, &term->path, message);
+        tc_protocol_resolve_path(r, file, key, &term->path, message);
 }
 
 /* The type of the innermost layer; NULL: rows name it, or the encoding describes itself. */
 static const void *find_last_type(const struct tc_description *d)
 {
     return d->layer_count > 0 ? d->layers[d->layer_count - 1].type : NULL;
+}
+
+const void *tc_protocol_row_type(const struct tc_description *d, const struct tc_saying *says)
+{
+    return says->type ? says->type : says->body ? says->body : find_last_type(d);
+}
+
+const void *tc_protocol_last_field(const struct tc_path *path)
+{
+    return path->count > 0 ? path->steps[path->count - 1].field : NULL;
 }
 
 /* The field before a further layer holds bytes: a message there is found without one. */
@@ -44,7 +53,7 @@ void tc_protocol_resolve_layers(struct tc_reader *r, struct tc_protocol_file *fi
 {
     struct tc_description *d = &file->description;
     for (uint32_t i = 0; i < d->layer_count; i++) {
-        resolve_path(r, file, "layers", &d->layers[i].next, d->layers[i].type);
+        tc_protocol_resolve_path(r, file, "layers", &d->layers[i].next, d->layers[i].type);
         if (i + 1 < d->layer_count)
             check_layer(r, &d->layers[i]);
     }
@@ -54,12 +63,19 @@ void tc_protocol_resolve_layers(struct tc_reader *r, struct tc_protocol_file *fi
 void tc_protocol_resolve_row(struct tc_reader *r, struct tc_protocol_file *file, struct tc_saying *says)
 {
     const struct tc_description *d = &file->description;
-    const void *message = says->type ? says->type : says->body ? says->body : find_last_type(d);
+    const void *message = tc_protocol_row_type(d, says);
     resolve_term(r, file, "view", &says->view, message);
     resolve_term(r, file, "sequence", &says->sequence, message);
     resolve_term(r, file, "value", &says->value, message);
     resolve_term(r, file, "signer", &says->signer, message);
-    resolve_path(r, file, "signers", &says->signers, message);
+    tc_protocol_resolve_path(r, file, "signers", &says->signers, message);
+    resolve_term(r, file, "epoch", &says->epoch, message);
+    resolve_term(r, file, "phase", &says->phase, message);
+    resolve_term(r, file, "parent", &says->parent, message);
+    resolve_term(r, file, "when", &says->when, message);
+    const ProtobufCFieldDescriptor *bits = tc_protocol_last_field(&says->signers);
+    if (says->bitmap.word_bits == 0)
+        says->bitmap.word_bits = bits && tc_fields_element_size(bits) == sizeof(uint64_t) ? 64 : 8;
     says->sender = d->sender;
     (void)tc_path_resolve(d, &says->sender.path, message); /* messages without it are their link's */
     if (says->signing.is_common && tc_path_resolve(d, &says->signing.into, message))
@@ -67,6 +83,6 @@ void tc_protocol_resolve_row(struct tc_reader *r, struct tc_protocol_file *file,
     if (!says->signing.given)
         return;
     resolve_term(r, file, "sign.over", &says->signing.over, message);
-    resolve_path(r, file, "sign.into", &says->signing.into, message);
-    resolve_path(r, file, "sign.into", &says->signing.into_s, message);
+    tc_protocol_resolve_path(r, file, "sign.into", &says->signing.into, message);
+    tc_protocol_resolve_path(r, file, "sign.into", &says->signing.into_s, message);
 }

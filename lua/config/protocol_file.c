@@ -97,7 +97,6 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
         d->leader_proposes = strcmp(lua_tostring(r->L, -1), "who proposes") == 0;
     lua_settop(r->L, table + 1);
     d->leader = d->leader_proposes ? -1 : read_function(r, file, table, "leader");
-    d->quorum = read_function(r, file, table, "quorum");
     d->second = read_function(r, file, table, "second");
     tc_read_choice(r, table, "", "loss", losses, 3, &loss);
     d->loss = loss_of[loss];
@@ -146,11 +145,13 @@ static int read_protocol(lua_State *L)
     tc_protocol_decided(r, file, 1);
     read_home(r, file, 1);
     file->vote_for = tc_protocol_entry(r, file, 1, "vote_for");
+    tc_protocol_null(r, file, 1, &file->null);
     tc_protocol_phase_names(r, file, 1);
     tc_protocol_says(r, file, 1);
     if (tc_read_table(r, 1, "", "phases", "a list like { \"echo\", \"ready\" }"))
         tc_protocol_phase_order(r, file, "phases", lua_gettop(L));
     lua_settop(L, 2);
+    tc_protocol_members(r, file, 1);
     read_replicas(r, file, 1);
     tc_protocol_check_types(r, &file->description);
     return 0;

@@ -1,7 +1,9 @@
-/* Reads the phases of a protocol file: their names and their order. */
+/* Reads the phases of a protocol file: their names, their order, and the fields that tell them. */
 #include "protocol_read.h"
 #include "proxy/base/names.h"
 
+#include <protobuf-c/protobuf-c.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define NAME_MAX_LEN 24
@@ -60,7 +62,7 @@ void tc_protocol_phase_names(struct tc_reader *r, struct tc_protocol_file *file,
     lua_settop(r->L, list - 1);
 }
 
-static bool has_phase(const struct tc_description *d, int phase)
+bool tc_protocol_has_phase(const struct tc_description *d, int phase)
 {
     for (uint32_t i = 1; i <= d->says_count; i++)
         if ((int)d->rows[i].phase == phase)
@@ -75,7 +77,7 @@ void tc_protocol_phase_order(struct tc_reader *r, struct tc_protocol_file *file,
     for (size_t i = 0; i < count && !r->code; i++) {
         const bool is_text = lua_rawgeti(r->L, list, (lua_Integer)i + 1) == LUA_TSTRING;
         const int phase = is_text ? tc_described_phase(d, lua_tostring(r->L, -1)) : -1;
-        if (phase <= 0 || !has_phase(d, phase))
+        if (phase <= 0 || !tc_protocol_has_phase(d, phase))
             tc_read_mistake(r, path, "phases that rows of `says` have", -1);
         else if (memchr(d->phase_order, phase, i))
             tc_read_fail(r, path, "%s: \"%s\" stands twice in the list", path, lua_tostring(r->L, -1));
@@ -83,4 +85,63 @@ void tc_protocol_phase_order(struct tc_reader *r, struct tc_protocol_file *file,
             d->phase_order[i] = (uint8_t)phase;
         lua_pop(r->L, 1);
     }
+}
+
+/* ---- phases from a field ---- */
+
+/* The key on top is a number, the name of an enum's value, or a text. */
+static void read_phase_key(struct tc_reader *r, struct tc_protocol_file *file, const char *path, struct tc_saying *says)
+{
+    const ProtobufCFieldDescriptor *field = tc_protocol_last_field(&says->phase.path);
+    const ProtobufCEnumDescriptor *names = field && field->type == PROTOBUF_C_TYPE_ENUM ? field->descriptor : NULL;
+    says->has_phase_number = lua_isinteger(r->L, -1);
+    says->phase_number = (uint64_t)lua_tointeger(r->L, -1);
+    says->phase_key = tc_protocol_text(r, file, luaL_tolstring(r->L, -1, NULL));
+    lua_pop(r->L, 1);
+    const ProtobufCEnumValue *value =
+        names ? protobuf_c_enum_descriptor_get_value_by_name(names, says->phase_key) : NULL;
+    if (value) {
+        says->has_phase_number = true;
+        says->phase_number = (uint64_t)(int64_t)value->value;
+    }
+    if (field && !says->has_phase_number && field->type != PROTOBUF_C_TYPE_STRING &&
+        field->type != PROTOBUF_C_TYPE_BYTES)
+        tc_read_fail(r, path, "%s: expected values of the field '%s' as keys, found \"%s\"", path, field->name,
+                     says->phase_key);
+}
+
+void tc_protocol_variants(struct tc_reader *r, struct tc_protocol_file *file, int table)
+{
+    struct tc_description *d = &file->description;
+    const uint32_t first = d->says_count - 1;
+    const struct tc_protocol_key path = tc_protocol_key(file, "phases");
+    const int top = lua_gettop(r->L);
+    const bool has_list = lua_getfield(r->L, table, "phases") == LUA_TTABLE;
+    const size_t count = has_list ? tc_lua_keys(r->L, top + 1) : 0;
+    if (d->says[first].phase.kind == TC_TERM_NONE && !lua_isnil(r->L, top + 1))
+        tc_read_fail(r, path.text, "%s: expected phase = … beside it, the field or function that chooses one",
+                     path.text);
+    else if (d->says[first].phase.kind != TC_TERM_NONE && (count == 0 || d->rows[first + 1].phase != TC_PHASE_NONE))
+        tc_read_fail(r, tc_protocol_key(file, "phase").text,
+                     "%sphase: expected phases = { [1] = \"prevote\", … } beside it, the phase for each of its values, "
+                     "and no phase in front of the row",
+                     file->where);
+    else if (first + count > TC_SAYS_MAX)
+        tc_read_fail(r, path.text, "says: expected at most %d rows; each phase is one", TC_SAYS_MAX);
+    for (size_t i = 0; i < count && !r->code; i++) {
+        if (i > 0) {
+            d->says[first + i] = d->says[first];
+            d->rows[first + i + 1] = d->rows[first + 1];
+            d->rows[first + i + 1].wire_type = ++d->says_count;
+        }
+        lua_rawgeti(r->L, top + 2, (lua_Integer)i + 1);
+        read_phase_key(r, file, path.text, &d->says[first + i]);
+        if (lua_rawget(r->L, top + 1) == LUA_TSTRING)
+            d->rows[first + i + 1].phase = tc_protocol_phase(r, file, path.text, lua_tostring(r->L, -1));
+        else
+            tc_read_mistake(r, path.text, "names of phases", -1);
+        lua_pop(r->L, 1);
+    }
+    d->says[first].variant_count = (uint8_t)count;
+    lua_settop(r->L, top);
 }

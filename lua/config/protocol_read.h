@@ -29,6 +29,7 @@ struct tc_protocol_file {
     } functions[TC_FUNCTIONS_MAX + 1];
     int vote_for;                  /* of the rows of votes that have none of their own; 0: none */
     const void *type_names;        /* the enum of the type field; NULL: it is none */
+    struct tc_value null;          /* of the rows that do not say otherwise */
     struct tc_signing signing;     /* of the rows that do not say otherwise */
     char where[256];               /* leads to the table that is read, for errors: "says.Vote."; "": the whole file's */
     struct tc_registry_row row;    /* with the replicas that `replicas` names; zeroed: none */
@@ -69,6 +70,17 @@ int tc_protocol_function(struct tc_reader *r, struct tc_protocol_file *file, con
 int tc_protocol_entry(struct tc_reader *r, struct tc_protocol_file *file, int table, const char *key);
 /* Reads `sign` of the table at `table`. */
 void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing);
+/* Reads `null` of the table. */
+void tc_protocol_null(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_value *null);
+/* Where an entry stands: in `says` (NULL), or in `carries`. */
+struct tc_protocol_inline {
+    const void *type; /* of the messages there; NULL: not known */
+    bool is_same;     /* it reads the message of its carrier */
+};
+/* Reads the entry on top, except for its `carries`; file->where leads to it. Returns its first row, 0 after an error.
+ */
+uint32_t tc_protocol_saying(struct tc_reader *r, struct tc_protocol_file *file, const char *key,
+                            const struct tc_protocol_inline *in);
 /* Reads `says`. */
 void tc_protocol_says(struct tc_reader *r, struct tc_protocol_file *file, int table);
 /* A text that lives as long as the file. */
@@ -77,7 +89,28 @@ const char *tc_protocol_text(struct tc_reader *r, struct tc_protocol_file *file,
 /* Records an error for a member of a made table (length { … }, vote("prepare", { … })) that is not in `scope`. */
 void tc_protocol_keys(struct tc_reader *r, int table, const char *path, const char *what, enum tc_api_scope scope);
 
+/* ---- protocol_carries.c ---- */
+
+/* Reads `carries` of the entry at `table`, whose first row is `row`; file->where leads to it. */
+void tc_protocol_carries(struct tc_reader *r, struct tc_protocol_file *file, int table, uint32_t row);
+/* For the short forms in `rules`, after `says` was read; `key` is named in errors, behind file->where. The first makes
+ * that entry of the table the `parent` of proposals that have none. The second makes `path`, in the rows of the kind
+ * `carrier` that have such a field, hold statements of the first row of the kind `carried`. */
+void tc_protocol_set_parent(struct tc_reader *r, struct tc_protocol_file *file, const char *key, int table);
+void tc_protocol_set_carries(struct tc_reader *r, struct tc_protocol_file *file, const char *key, const char *path,
+                             enum tc_kind carrier, enum tc_kind carried);
+
+/* ---- protocol_members.c ---- */
+
+/* Reads `quorum`, `powers`, `members` and `epochs`, after `says`. */
+void tc_protocol_members(struct tc_reader *r, struct tc_protocol_file *file, int table);
+
 /* ---- protocol_phases.c ---- */
+
+/* Whether a row has the phase. */
+bool tc_protocol_has_phase(const struct tc_description *d, int phase);
+/* Makes the latest row one for each entry in `phases` of the table, if it has a `phase`. */
+void tc_protocol_variants(struct tc_reader *r, struct tc_protocol_file *file, int table);
 
 /* The phase with this name, which becomes one of the file's own if it is new. `path` leads to it, for errors. */
 enum tc_phase tc_protocol_phase(struct tc_reader *r, struct tc_protocol_file *file, const char *path, const char *name);
@@ -88,6 +121,13 @@ void tc_protocol_phase_order(struct tc_reader *r, struct tc_protocol_file *file,
 
 /* ---- protocol_fields.c ---- */
 
+/* The type of a row's messages; NULL: the encoding describes itself, or the type is chosen for each message. */
+const void *tc_protocol_row_type(const struct tc_description *d, const struct tc_saying *says);
+/* The field at the end of a resolved path; NULL: not known. A `const ProtobufCFieldDescriptor *`. */
+const void *tc_protocol_last_field(const struct tc_path *path);
+/* Finds the fields of a path that begins in a message of this type. `key` is named in errors. */
+void tc_protocol_resolve_path(struct tc_reader *r, const struct tc_protocol_file *file, const char *key,
+                              struct tc_path *path, const void *message);
 /* Finds the fields that `layers` and `type` name, and those of a row. */
 void tc_protocol_resolve_layers(struct tc_reader *r, struct tc_protocol_file *file);
 void tc_protocol_resolve_row(struct tc_reader *r, struct tc_protocol_file *file, struct tc_saying *says);
@@ -122,6 +162,8 @@ void tc_protocol_type_names(struct tc_reader *r, struct tc_protocol_file *file);
 
 /* ---- protocol_decided.c ---- */
 
+/* Keeps the function of the value at `index`, which stands under `key`, if that is log(…); else returns 0. */
+int tc_protocol_log(struct tc_reader *r, struct tc_protocol_file *file, int index, const char *key);
 /* Reads `decided`. */
 void tc_protocol_decided(struct tc_reader *r, struct tc_protocol_file *file, int table);
 

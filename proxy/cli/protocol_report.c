@@ -236,22 +236,23 @@ static bool is_absent(const struct tc_described *p, uint32_t row, enum tc_item i
 
 static void print_item(const struct tc_described *p, uint32_t row, enum tc_item item)
 {
-    static const char *const keys[TC_ITEM_COUNT] = {"view",   "sequence", "value",     "signer",
-                                                    "sender", "signers",  "sign.over", "sign.into"};
+    const char *key = tc_described_item_key(item);
     const struct tc_reading *reading = &p->audits[row].items[item];
     const struct tc_term term = tc_described_term(&p->description->says[row - 1], item);
-    if (reading->sample[0]) {
-        printf("    %s: expected a whole number, found %s\n", keys[item], reading->sample);
+    if (item == TC_ITEM_CARRIES && reading->unknown > 0) {
+        printf("    %s: %" PRIu64 " messages there do not decode\n", key, reading->unknown);
+    } else if (item == TC_ITEM_PHASE && reading->sample[0]) {
+        printf("    %s: `phases` has no entry for %s\n", key, reading->sample);
+    } else if (reading->sample[0]) {
+        printf("    %s: expected a whole number, found %s\n", key, reading->sample);
     } else if (!is_absent(p, row, item)) {
         return;
     } else if (term.kind != TC_TERM_PATH) {
-        printf("    %s: the function %s for every message\n", keys[item],
-               reading->absent ? "returned nothing" : "failed");
+        printf("    %s: the function %s for every message\n", key, reading->absent ? "returned nothing" : "failed");
     } else if (reading->absent == 0) {
-        printf("    %s: %s\n", keys[item],
-               item == TC_ITEM_SIGNERS ? "these are no names of replicas" : "cannot be read");
+        printf("    %s: %s\n", key, item == TC_ITEM_SIGNERS ? "these are no names of replicas" : "cannot be read");
     } else {
-        printf("    %s: no message has the field '", keys[item]);
+        printf("    %s: no message has the field '", key);
         for (uint8_t i = 0; i <= reading->step && i < term.path.count; i++)
             printf("%s%s", i > 0 ? "." : "", term.path.steps[i].name);
         putchar('\'');

@@ -65,9 +65,6 @@ static const char *get_missing_name(const struct tc_path *path, const struct tc_
 
 /* ---- what was not read ---- */
 
-static const char *const item_keys[TC_ITEM_COUNT] = {"view",   "sequence", "value",     "signer",
-                                                     "sender", "signers",  "sign.over", "sign.into"};
-
 /* Whether it is a mistake that no message of the row had the item. Beside votes and proposals there are messages with
  * optional fields; replica 0, view 0 and a signature for all rows may be left out of some rows. */
 static bool is_needed(const struct tc_described *p, uint32_t row, enum tc_item item, const struct tc_term *term,
@@ -99,17 +96,24 @@ static const char *find_wrong_item(const struct tc_described *p, uint32_t row, e
     const bool is_absent = reading->read == 0 && reading->absent > 0 && is_needed(p, row, item, &term, hint.is_near);
     if (is_early && !(is_absent && hint.is_near && reading->absent >= UNDESCRIBED_MIN))
         return NULL;
-    const int len = snprintf(text, TC_UNREAD_SIZE, "says.%.60s.%s: ", name, item_keys[item]);
+    const int len = snprintf(text, TC_UNREAD_SIZE, "says.%.60s.%s: ", name, tc_described_item_key(item));
     char *rest = text + len;
     const size_t size = TC_UNREAD_SIZE - (size_t)len;
-    const bool is_common =
-        tc_described_is_vital(p->description->rows[row].kind) && reading->unknown * UNKNOWN_SHARE > reading->read;
+    const bool is_common = (tc_described_is_vital(p->description->rows[row].kind) || item == TC_ITEM_CARRIES) &&
+                           reading->unknown * UNKNOWN_SHARE > reading->read;
     if (!is_absent && !is_common)
         return NULL;
     if (is_absent && term.kind == TC_TERM_PATH)
         snprintf(rest, size, "no such message has a field '%s': %s", field, hint.text);
     else if (is_absent)
         snprintf(rest, size, "the function returned nothing for any message");
+    else if (item == TC_ITEM_CARRIES)
+        snprintf(rest, size, "what stands there does not decode: is it an envelope (true), or the message of a row?");
+    else if (item == TC_ITEM_PHASE && reading->sample[0])
+        snprintf(rest, size, "`phases` has no entry for %s: add one, or leave such messages out with `when`",
+                 reading->sample);
+    else if (item == TC_ITEM_SIGNERS && p->description->says[row - 1].bitmap.order != TC_BITS_NONE)
+        snprintf(rest, size, "this is no bitmap: a text needs as = \"hex\" or \"base64\", unless it is like \"1011\"");
     else if (item == TC_ITEM_SIGNERS)
         snprintf(rest, size, "these are not the names of replicas: list them as node = { … }");
     else if (reading->sample[0])

@@ -77,7 +77,7 @@ int tc_powers_open(const struct tc_protocol *protocol, const struct tc_cluster *
     bool has_powers = protocol->votes_weigh;
     for (uint32_t i = 0; protocol->is_described && i < cluster->n; i++)
         has_powers |= cluster->powers[i] > 0;
-    struct tc_powers *powers = *out = has_powers ? tc_powers_new(cluster, protocol->is_described ? NULL : keys) : NULL;
+    struct tc_powers *powers = *out = has_powers ? tc_powers_new(cluster, keys) : NULL;
     if (!powers || !protocol->is_described)
         return has_powers && !powers ? TC_EMEMORY : 0;
     powers->assumed = false;

@@ -61,6 +61,8 @@ void tc_described_audit(struct tc_described *protocol, const struct tc_protocol_
         if (audit->messages++ >= protocol->audit_max)
             continue;
         audit_signature(protocol, env, s, audit);
+        if (i == 0 && protocol->base.parent)
+            (void)protocol->base.parent(&protocol->base, m, &(struct tc_value){0});
         if (i == 0)
             audit_encoding(protocol, m, audit);
     }

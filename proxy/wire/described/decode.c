@@ -1,20 +1,13 @@
 /* From the parts of a frame to statements: a message says what its row in the description says, and so does every
  * message inside it that has a row. */
-#include "parts.h"
+#include "decode.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/base.h"
+#include "proxy/base/random.h"
 #include "reference/protocol/fields.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-struct builder {
-    struct tc_described *p;
-    struct tc_parts *parts;
-    struct tc_statements list;
-    bool counts; /* see struct tc_item_source */
-};
 
 /* ---- names of replicas ---- */
 
@@ -58,7 +51,7 @@ int tc_described_name(const struct tc_description *d, uint16_t node, const struc
 
 /* ---- statements ---- */
 
-static struct tc_item_source make_source(const struct builder *b, uint32_t row, struct tc_fields message)
+static struct tc_item_source make_source(const struct tc_builder *b, uint32_t row, struct tc_fields message)
 {
     return (struct tc_item_source){
         .p = b->p, .parts = b->parts, .arena = b->list.arena, .message = message, .row = row, .counts = b->counts};
@@ -69,7 +62,8 @@ static struct tc_item_source make_source(const struct builder *b, uint32_t row, 
 static void set_place(struct tc_item_source *from, const struct tc_saying *says, struct tc_statement *s)
 {
     const struct tc_seen *seen = from->p->seen;
-    const bool asks = (says->view.kind == TC_TERM_OF_VALUE || says->sequence.kind == TC_TERM_OF_VALUE) &&
+    const bool asks = (says->view.kind == TC_TERM_OF_VALUE || says->sequence.kind == TC_TERM_OF_VALUE ||
+                       says->epoch.kind == TC_TERM_OF_VALUE) &&
                       s->value.state == TC_VALUE_BYTES;
     const struct tc_seen_proposal *proposal =
         asks ? tc_seen_find(seen, (struct tc_slice){s->value.bytes, TC_VALUE_SIZE}) : NULL;
@@ -78,6 +72,12 @@ static void set_place(struct tc_item_source *from, const struct tc_saying *says,
         s->view = proposal->view;
     } else {
         s->has_view = tc_item_number(from, TC_ITEM_VIEW, &s->view);
+    }
+    if (says->epoch.kind == TC_TERM_OF_VALUE && proposal) {
+        s->has_epoch = proposal->has_epoch;
+        s->epoch = proposal->epoch;
+    } else if (says->epoch.kind != TC_TERM_NONE) {
+        s->has_epoch = tc_item_number(from, TC_ITEM_EPOCH, &s->epoch);
     }
     if (!proposal && s->has_view && asks && tc_seen_once_a_view(seen))
         proposal = tc_seen_in_view(seen, s->view);
@@ -90,13 +90,56 @@ static void set_place(struct tc_item_source *from, const struct tc_saying *says,
     }
 }
 
+/* What the row takes from the statement that carries this one. */
+static void inherit(const struct tc_saying *says, const struct tc_statement *carrier, struct tc_statement *s)
+{
+    if (says->view.kind == TC_TERM_OF_CARRIER) {
+        s->has_view = carrier->has_view;
+        s->view = carrier->view;
+    }
+    if (says->sequence.kind == TC_TERM_OF_CARRIER) {
+        s->has_sequence = carrier->has_sequence;
+        s->sequence = carrier->sequence;
+    }
+    if (says->epoch.kind == TC_TERM_OF_CARRIER) {
+        s->has_epoch = carrier->has_epoch;
+        s->epoch = carrier->epoch;
+    }
+    if (says->value.kind == TC_TERM_OF_CARRIER)
+        s->value = carrier->value;
+}
+
+/* An embedded statement has the slot that it would have as a message of its own. */
+void tc_builder_set_slot(const struct tc_builder *b, struct tc_statement *s)
+{
+    const uint8_t row = s->type, plain = s->parent != TC_PARENT_NONE ? b->p->plain_rows[s->kind][s->phase] : 0;
+    s->type = plain > 0 ? plain : row;
+    tc_statement_set_place(s);
+    s->type = row;
+    if (s->slot != 0 && s->epoch != 0)
+        s->slot = tc_random_mix(s->slot, s->epoch) | 1;
+}
+
+/* Whether `sender` names the signer of a statement: it is in the statement's own envelope, or in its own message. */
+static bool has_sender(const struct tc_builder *b, const struct tc_saying *says, uint32_t index)
+{
+    const struct tc_term *sender = &says->sender;
+    const bool is_inside = sender->kind == TC_TERM_PATH && sender->path.root == TC_PATH_MESSAGE;
+    if (b->list.items[index].parent == TC_PARENT_NONE)
+        return true;
+    if (index != b->first)
+        return index == b->carried && is_inside && !says->is_inline;
+    return is_inside || sender->kind == TC_TERM_FUNCTION || sender->path.root == TC_PATH_LAYER;
+}
+
 /* The claimed signer, and the signature. Those of certificates belong to the statements in them. */
-static void set_signature(struct tc_item_source *from, const struct tc_saying *says, struct tc_statement *s)
+static void set_signature(struct tc_item_source *from, const struct tc_saying *says, bool by_sender,
+                          struct tc_statement *s)
 {
     const struct tc_signing *signing = &says->signing;
     const bool has_signer = says->signer.kind != TC_TERM_NONE;
     struct tc_slice bytes;
-    if (has_signer || s->parent == TC_PARENT_NONE)
+    if (has_signer || by_sender)
         s->signer = tc_item_node(from, has_signer ? TC_ITEM_SIGNER : TC_ITEM_SENDER);
     if (signing->given && !signing->into.is_list) {
         const int rc = tc_signature_get(signing, from->parts, s->fields, 0, from->arena, &bytes);
@@ -112,7 +155,7 @@ static void set_signature(struct tc_item_source *from, const struct tc_saying *s
 
 /* `says` is the row's; NULL: row 0, "other". A statement of which something is unknown has no slot, so that it neither
  * contradicts nor confirms another. */
-static int add_statement(struct builder *b, uint32_t row, const struct tc_saying *says, struct tc_fields message,
+static int add_statement(struct tc_builder *b, uint32_t row, const struct tc_saying *says, struct tc_fields message,
                          uint32_t parent)
 {
     const struct tc_description *d = b->p->description;
@@ -127,16 +170,19 @@ static int add_statement(struct builder *b, uint32_t row, const struct tc_saying
     s->parts = b->parts;
     s->body = b->parts->layer_count > (d->plain != TC_PLAIN_PAYLOAD) ? b->parts->layers[b->parts->layer_count - 1].bytes
                                                                      : b->parts->payload;
+    s->body = b->body.data ? b->body : s->body;
     if (!says)
         return index;
     struct tc_item_source from = make_source(b, row, message);
     tc_item_value(&from, &s->value);
-    if (s->value.state == TC_VALUE_NIL && s->kind != TC_KIND_VOTE)
+    if (s->value.state == TC_VALUE_NIL && s->kind != TC_KIND_VOTE && says->null.state == TC_VALUE_ABSENT)
         s->value.state = TC_VALUE_ABSENT;
     set_place(&from, says, s);
-    set_signature(&from, says, s);
+    set_signature(&from, says, has_sender(b, says, (uint32_t)index), s);
+    if (parent != TC_PARENT_NONE)
+        inherit(says, &b->list.items[parent], s);
     if ((s->has_view || s->has_sequence) && !from.is_unknown)
-        tc_statement_set_place(s);
+        tc_builder_set_slot(b, s);
     return index;
 }
 
@@ -145,7 +191,7 @@ static int add_statement(struct builder *b, uint32_t row, const struct tc_saying
 /* The signers of a certificate, and their signatures. */
 struct signed_list {
     const struct tc_description *d;
-    bool by_place;
+    bool by_place, is_unreadable;
     uint32_t count;
     struct signed_element {
         uint16_t node; /* TC_NODE_NONE: no replica */
@@ -169,14 +215,32 @@ static const struct tc_path *find_signers(const struct tc_saying *says)
     return is_named ? &says->signers : &says->signing.into;
 }
 
-static void read_signatures(struct builder *b, const struct tc_saying *says, struct tc_fields message,
+/* Signatures stand in the order of the bits, unless each replica has its place. */
+static void add_bits(struct tc_builder *b, const struct tc_saying *says, struct tc_fields message,
+                     struct signed_list *list)
+{
+    struct tc_nodeset signers;
+    const int rc = tc_bitmap_read(says, b->parts, message, b->list.arena, &signers);
+    list->is_unreadable = rc != 0 && rc != TC_ENOT_FOUND;
+    for (uint16_t node = 0; rc == 0 && node < TC_REPLICAS_MAX; node++) {
+        if (!tc_nodeset_has(&signers, node))
+            continue;
+        list->count = says->signing.into.by_place ? node + 1u : list->count + 1;
+        list->elements[list->count - 1].node = node;
+    }
+}
+
+static void read_signatures(struct tc_builder *b, const struct tc_saying *says, struct tc_fields message,
                             struct signed_list *list)
 {
     const struct tc_path *signers = find_signers(says);
     *list = (struct signed_list){.d = b->p->description, .by_place = signers->by_place};
     for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
         list->elements[i].node = TC_NODE_NONE;
-    tc_path_each(signers, b->parts, message, add_signer, list);
+    if (says->bitmap.order != TC_BITS_NONE)
+        add_bits(b, says, message, list);
+    else
+        tc_path_each(signers, b->parts, message, add_signer, list);
     for (uint32_t i = 0; says->signing.given && says->signing.into.is_list && i < list->count; i++)
         if (tc_signature_get(&says->signing, b->parts, message, i, b->list.arena, &list->elements[i].signature) != 0)
             list->elements[i].signature = (struct tc_slice){NULL, 0};
@@ -190,7 +254,7 @@ static void count_signers(const struct tc_item_source *from, const struct tc_say
         has_replica |= list->elements[i].node != TC_NODE_NONE;
         has_signature |= list->elements[i].signature.len > 0;
     }
-    if (says->signers.count > 0 && list->count > 0 && !has_replica)
+    if (list->is_unreadable || (says->signers.count > 0 && list->count > 0 && !has_replica))
         from->p->audits[from->row].items[TC_ITEM_SIGNERS].unknown += from->counts;
     else if (says->signers.count > 0)
         tc_item_count(from, TC_ITEM_SIGNERS, has_replica);
@@ -198,16 +262,8 @@ static void count_signers(const struct tc_item_source *from, const struct tc_say
         tc_item_count(from, TC_ITEM_INTO, has_signature);
 }
 
-/* What one signer of a certificate says. */
-static enum tc_kind find_signed_kind(enum tc_kind certificate)
-{
-    return certificate == TC_KIND_NEW_VIEW      ? TC_KIND_VIEW_CHANGE
-           : certificate == TC_KIND_CERTIFICATE ? TC_KIND_VOTE
-                                                : certificate;
-}
-
 /* Adds a statement for each signature: the signer says the same as the certificate. */
-static int add_signed(struct builder *b, uint32_t certificate, const struct signed_list *list)
+static int add_signed(struct tc_builder *b, uint32_t certificate, const struct signed_list *list)
 {
     for (uint32_t i = 0; i < list->count; i++) {
         const struct signed_element *element = &list->elements[i];
@@ -221,19 +277,21 @@ static int add_signed(struct builder *b, uint32_t certificate, const struct sign
         struct tc_statement *s = &b->list.items[index];
         const uint8_t origin = s->origin;
         *s = b->list.items[certificate];
-        s->kind = find_signed_kind(s->kind);
+        s->kind = tc_kind_counted(s->kind);
         s->signers = (struct tc_nodeset){0};
         s->parent = (uint16_t)certificate;
         s->origin = origin;
         s->signer = element->node;
         s->signature = element->signature;
+        if (s->slot != 0)
+            tc_builder_set_slot(b, s);
     }
     return 0;
 }
 
 /* Adds the statement of a certificate, and those of the signatures in it. That of the first block, which needs no
  * signatures, says nothing: *index is -1. It is for view 0, or its value is none. */
-__attribute__((noinline)) static int add_certificate(struct builder *b, uint32_t row, struct tc_fields message,
+__attribute__((noinline)) static int add_certificate(struct tc_builder *b, uint32_t row, struct tc_fields message,
                                                      uint32_t parent, int *index)
 {
     const struct tc_saying *says = &b->p->description->says[row - 1];
@@ -243,7 +301,7 @@ __attribute__((noinline)) static int add_certificate(struct builder *b, uint32_t
     *index = -1;
     read_signatures(b, says, message, &list);
     count_signers(&from, says, &list);
-    if (list.count == 0 && tc_item_number(&from, TC_ITEM_VIEW, &view) && view == 0)
+    if (list.count == 0 && !says->carried && tc_item_number(&from, TC_ITEM_VIEW, &view) && view == 0)
         return 0;
     const int added = add_statement(b, row, says, message, parent);
     if (added < 0)
@@ -256,22 +314,32 @@ __attribute__((noinline)) static int add_certificate(struct builder *b, uint32_t
     return add_signed(b, (uint32_t)added, &list);
 }
 
-/* Adds what a row says. *index: its statement, or -1 without one. */
-static inline int add_row(struct builder *b, uint32_t row, struct tc_fields message, uint32_t parent, int *index)
+/* Adds what a row says, and what it carries. *index: its statement, or -1 without one. */
+static inline int add_row(struct tc_builder *b, uint32_t row, struct tc_fields message, uint32_t parent, int *index)
 {
     const struct tc_saying *says = &b->p->description->says[row - 1];
-    if (find_signers(says)->is_list)
-        return add_certificate(b, row, message, parent, index);
-    *index = add_statement(b, row, says, message, parent);
-    return *index < 0 ? *index : 0;
+    int rc = 0;
+    *index = -1;
+    if (says->variant_count > 0 || says->when.kind != TC_TERM_NONE) {
+        struct tc_item_source from = make_source(b, row, message);
+        if ((row = tc_item_row(&from)) == 0)
+            return from.is_unknown && parent != TC_PARENT_NONE ? tc_builder_add_other(b, message, parent) : 0;
+        says = &b->p->description->says[row - 1];
+    }
+    if (find_signers(says)->is_list || says->bitmap.order != TC_BITS_NONE)
+        rc = add_certificate(b, row, message, parent, index);
+    else if ((*index = add_statement(b, row, says, message, parent)) < 0)
+        rc = *index;
+    return rc == 0 && *index >= 0 && says->carried ? tc_builder_add_carried(b, (uint32_t)*index) : rc;
 }
 
 /* ---- messages inside messages ---- */
 
-static int visit_message(struct builder *b, void **slot, const struct tc_shape *shape, uint32_t parent, uint32_t depth);
+static int visit_message(struct tc_builder *b, void **slot, const struct tc_shape *shape, uint32_t parent,
+                         uint32_t depth);
 
-static int visit_field(struct builder *b, struct tc_fields message, const struct tc_shape_field *inner, uint32_t parent,
-                       uint32_t depth)
+static int visit_field(struct tc_builder *b, struct tc_fields message, const struct tc_shape_field *inner,
+                       uint32_t parent, uint32_t depth)
 {
     const ProtobufCFieldDescriptor *field = inner->field;
     uint8_t *at = (uint8_t *)message.base + field->offset;
@@ -293,7 +361,7 @@ static int visit_field(struct builder *b, struct tc_fields message, const struct
     return 0;
 }
 
-static int visit_fields(struct builder *b, struct tc_fields message, const struct tc_shape *shape, uint32_t parent,
+static int visit_fields(struct tc_builder *b, struct tc_fields message, const struct tc_shape *shape, uint32_t parent,
                         uint32_t depth)
 {
     for (uint32_t i = 0; depth < TC_FIELDS_DEPTH_MADE_MAX && i < shape->inner_count; i++) {
@@ -305,7 +373,8 @@ static int visit_fields(struct builder *b, struct tc_fields message, const struc
 }
 
 /* Adds a statement if the message has a row, and looks for others inside it. */
-static int visit_message(struct builder *b, void **slot, const struct tc_shape *shape, uint32_t parent, uint32_t depth)
+static int visit_message(struct tc_builder *b, void **slot, const struct tc_shape *shape, uint32_t parent,
+                         uint32_t depth)
 {
     if (!*slot)
         return 0;
@@ -325,31 +394,42 @@ static int visit_message(struct builder *b, void **slot, const struct tc_shape *
 
 /* ---- the message ---- */
 
-static int add_statements(struct builder *b)
+int tc_builder_add_message(struct tc_builder *b, uint32_t row, struct tc_fields message, uint32_t parent)
+{
+    const struct tc_description *d = b->p->description;
+    const bool is_again = parent != TC_PARENT_NONE && b->list.items[parent].fields.base == message.base;
+    int index;
+    const int rc = add_row(b, row, message, parent, &index);
+    /* Rows of types are looked for once in each decoded message, by its outermost statement. */
+    const bool is_outermost = message.base == b->decoded && !is_again;
+    if (rc != 0 || !b->p->has_typed_rows || !is_outermost || !message.descriptor || d->codec->describes_itself)
+        return rc;
+    const struct tc_shape *shape = tc_shape_find(b->p, message.descriptor);
+    return shape ? visit_fields(b, message, shape, index >= 0 ? (uint32_t)index : parent, 0) : TC_ELIMIT;
+}
+
+int tc_builder_add_other(struct tc_builder *b, struct tc_fields message, uint32_t parent)
+{
+    const int index = add_statement(b, 0, NULL, message, parent);
+    return index < 0 ? index : 0;
+}
+
+int tc_builder_add_parts(struct tc_builder *b, uint32_t parent)
 {
     struct tc_parts *parts = b->parts;
     struct tc_fields last = parts->layer_count > 0 ? parts->layers[parts->layer_count - 1].fields : parts->head;
-    uint32_t parent = TC_PARENT_NONE;
     const struct tc_item_source from = make_source(b, parts->row, last);
-    tc_item_count_type(&from);
-    if (parts->row > 0) {
-        int index;
-        const int rc = add_row(b, parts->row, last, parent, &index);
-        if (rc != 0)
-            return rc;
-        parent = index >= 0 ? (uint32_t)index : parent;
-    }
+    const uint32_t count = b->list.count;
     int rc = 0;
-    if (b->p->has_typed_rows && last.descriptor) {
+    tc_item_count_type(&from);
+    b->decoded = last.base;
+    if (parts->row > 0) {
+        rc = tc_builder_add_message(b, parts->row, last, parent);
+    } else if (b->p->has_typed_rows && last.descriptor) {
         const struct tc_shape *shape = tc_shape_find(b->p, last.descriptor);
-        rc = !shape           ? TC_ELIMIT
-             : parts->row > 0 ? visit_fields(b, last, shape, parent, 0)
-                              : visit_message(b, &last.base, shape, parent, 0);
+        rc = shape ? visit_message(b, &last.base, shape, parent, 0) : TC_ELIMIT;
     }
-    if (rc != 0 || b->list.count > 0)
-        return rc;
-    const int index = add_statement(b, 0, NULL, last, TC_PARENT_NONE);
-    return index < 0 ? index : 0;
+    return rc != 0 || b->list.count > count ? rc : tc_builder_add_other(b, last, parent);
 }
 
 int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
@@ -357,11 +437,14 @@ int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, s
 {
     struct tc_described *p = (struct tc_described *)(uintptr_t)self;
     struct tc_parts *parts = tc_arena_alloc(arena, sizeof *parts);
-    struct builder b = {
-        p, parts, {.arena = arena, .items = parts ? &parts->first : NULL, .room = parts ? 1 : 0}, !m->touched};
+    struct tc_builder b = {.p = p,
+                           .parts = parts,
+                           .list = {.arena = arena, .items = parts ? &parts->first : NULL, .room = parts ? 1 : 0},
+                           .counts = !m->touched,
+                           .carried = UINT32_MAX};
     int rc = parts ? tc_parts_read(p, frame, m->touched, arena, parts) : TC_ELIMIT;
     if (rc == 0)
-        rc = add_statements(&b);
+        rc = tc_builder_add_parts(&b, TC_PARENT_NONE);
     m->frame = frame;
     m->parts = parts;
     m->decoded = rc == 0;
@@ -389,6 +472,10 @@ static void attribute_statement(const struct tc_description *d, const struct tc_
         s->signer = m->from;
     else if ((!is_first || s->signer != m->from) && !tc_described_is_signed(d, s))
         s->signer = TC_NODE_NONE;
+    /* The signatures of a certificate have its row, but their own signers. */
+    if (!is_first && s->type > 0 && d->says[s->type - 1].signer.kind == TC_TERM_OF_CARRIER &&
+        m->statements[s->parent].type != s->type)
+        s->signer = m->statements[s->parent].signer;
     if (is_first)
         s->origin = s->signer == m->from ? TC_ORIGIN_DIRECT : TC_ORIGIN_RELAYED;
 }
@@ -404,12 +491,16 @@ void tc_described_attribute(const struct tc_protocol *self, const struct tc_prot
             tc_seen_add(p->seen, &(struct tc_seen_proposal){.value = s->value,
                                                             .has_view = s->has_view,
                                                             .has_sequence = s->has_sequence,
+                                                            .has_epoch = s->has_epoch,
+                                                            .epoch = s->epoch,
                                                             .is_unplaced = s->slot == 0,
                                                             .view = s->view,
                                                             .sequence = s->sequence,
                                                             .signer = s->signer,
                                                             .frame = m->frame});
     }
+    if (!m->touched && m->from < TC_REPLICAS_MAX && m->statement_count > 0 && m->statements[0].has_epoch)
+        tc_members_note(p->known, &m->statements[0]);
     if (m->sender == TC_NODE_NONE)
         m->sender = m->from;
     if (p->audit_max > 0 && !m->touched)

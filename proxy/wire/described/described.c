@@ -12,22 +12,15 @@ static struct tc_described *open_protocol(const struct tc_protocol *self)
     return (struct tc_described *)(uintptr_t)self;
 }
 
-/* Asks a function for a number; `otherwise` without one, or after an error. */
-static uint64_t ask_number(struct tc_described *p, int function, uint64_t a, uint64_t b, uint64_t c, uint64_t otherwise)
+/* `powers`: NULL without any. */
+static uint16_t ask_leader(struct tc_described *p, uint32_t n, uint64_t view, uint64_t sequence,
+                           const struct tc_power_set *powers)
 {
-    struct tc_answer answer;
-    const struct tc_scope scope = {.numbers = {a, b, c}, .number_count = 3, .node = TC_NODE_NONE};
-    if (function < 0)
-        return otherwise;
-    tc_arena_reset(&p->scratch);
-    if (tc_described_ask(p, function, &scope, &p->scratch, &answer) != 0)
-        tc_described_doubt(p);
-    return answer.kind == TC_ANSWER_NUMBER ? answer.number : otherwise;
-}
-
-static uint16_t ask_leader(struct tc_described *p, uint32_t n, uint64_t view, uint64_t sequence)
-{
-    const uint64_t leader = ask_number(p, p->description->leader, view, n, sequence, view % n);
+    const struct tc_scope scope = {
+        .numbers = {view, n, sequence}, .number_count = 3, .powers = powers ? powers->of : NULL, .node = TC_NODE_NONE};
+    uint64_t leader;
+    if (p->description->leader < 0 || !tc_described_ask_number(p, p->description->leader, &scope, &leader))
+        leader = view % n;
     return leader < n ? (uint16_t)leader : TC_NODE_NONE;
 }
 
@@ -38,36 +31,59 @@ static uint16_t find_leader(const struct tc_protocol *self, const struct tc_clus
     const struct tc_seen_proposal *proposal = tc_seen_in_view(p->seen, view);
     if (p->description->leader_proposes)
         return proposal ? proposal->signer : TC_NODE_NONE;
-    return ask_leader(p, cluster->n, view, proposal ? proposal->sequence : 0);
+    return ask_leader(p, cluster->n, view, proposal ? proposal->sequence : 0, NULL);
 }
 
 static uint16_t find_proposer(const struct tc_protocol *self, const struct tc_protocol_env *env, uint64_t view,
                               uint64_t sequence)
 {
     struct tc_described *p = open_protocol(self);
-    return p->description->leader_proposes ? TC_NODE_NONE : ask_leader(p, env->cluster->n, view, sequence);
+    if (p->description->leader_proposes)
+        return TC_NODE_NONE;
+    return ask_leader(p, env->cluster->n, view, sequence, env->powers ? tc_powers_at(env->powers, sequence) : NULL);
 }
 
-/* Asked for every message, so the answer is kept. */
-static uint32_t find_quorum(const struct tc_protocol *self, const struct tc_cluster *cluster)
-{
-    struct tc_described *p = open_protocol(self);
-    if (p->quorum_votes == 0 || p->quorum_n != cluster->n || p->quorum_f != cluster->f) {
-        const uint32_t usual = tc_protocol_majority(self, cluster);
-        const uint64_t votes = ask_number(p, p->description->quorum, cluster->n, cluster->f, 0, usual);
-        p->quorum_votes = votes > 0 && votes <= cluster->n ? (uint32_t)votes : usual;
-        p->quorum_n = cluster->n;
-        p->quorum_f = cluster->f;
-    }
-    return p->quorum_votes;
-}
-
-/* No formula is described. */
+/* 0 if no row has a formula. */
 static uint64_t count_messages(const struct tc_protocol *self, uint32_t n, uint64_t *by_row)
 {
-    for (size_t i = 0; by_row && i < self->row_count; i++)
-        by_row[i] = 0;
-    return 0;
+    struct tc_described *p = open_protocol(self);
+    const struct tc_scope scope = {.numbers = {n}, .number_count = 1, .node = TC_NODE_NONE};
+    uint64_t total = 0;
+    for (size_t i = 0; i < self->row_count; i++) {
+        const int function = i > 0 ? p->description->says[i - 1].cost : 0;
+        uint64_t count;
+        if (function == 0 || !tc_described_ask_number(p, function, &scope, &count) || count > UINT32_MAX)
+            count = 0;
+        if (by_row)
+            by_row[i] = count;
+        total += count;
+    }
+    return total;
+}
+
+static bool find_parent(const struct tc_protocol *self, const struct tc_message *proposal, struct tc_value *parent)
+{
+    struct tc_described *p = open_protocol(self);
+    const struct tc_statement *s = proposal->statements;
+    if (proposal->statement_count == 0 || s->type == 0 || !s->parts || !s->fields.base)
+        return false;
+    struct tc_parts parts = *(const struct tc_parts *)s->parts; /* a failure is noted in the scratch arena */
+    struct tc_item_source from = {.p = p,
+                                  .parts = &parts,
+                                  .arena = &p->scratch,
+                                  .message = s->fields,
+                                  .row = s->type,
+                                  .counts = !parts.is_forged};
+    tc_arena_reset(&p->scratch);
+    return tc_item_parent(&from, parent);
+}
+
+static int read_hello(const struct tc_protocol *self, const struct tc_message *m, uint16_t *node)
+{
+    const uint32_t row = m->statement_count > 0 ? m->statements[0].type : 0;
+    *node = m->sender;
+    return row > 0 && open_protocol(self)->description->says[row - 1].is_hello && *node != TC_NODE_NONE ? 0
+                                                                                                        : TC_EMALFORMED;
 }
 
 static uint64_t find_recovery_bound(const struct tc_protocol *self, const struct tc_cluster *cluster,
@@ -148,6 +164,40 @@ static bool is_anything_signed(const struct tc_description *d)
     return false;
 }
 
+static void add_members(struct tc_protocol *base, const struct tc_description *d)
+{
+    base->quorum_of = tc_described_quorum_of;
+    base->quorum_power = tc_described_quorum_power;
+    base->members = d->power > 0 ? tc_described_members : NULL;
+    base->votes_weigh = d->power > 0 || d->logs_members;
+    base->has_epochs = d->has_epochs;
+    base->logs_members = d->logs_members;
+    base->logs_history = d->history > 0;
+}
+
+/* Sets what depends on single rows. */
+static void index_rows(struct tc_described *p)
+{
+    const struct tc_description *d = p->description;
+    for (uint32_t row = 1; row <= d->says_count; row++) {
+        const struct tc_saying *says = &d->says[row - 1];
+        uint8_t *plain = &p->plain_rows[d->rows[row].kind][d->rows[row].phase];
+        if (!says->is_inline && (*plain == 0 || (d->says[*plain - 1].type && !says->type)))
+            *plain = (uint8_t)row;
+        p->has_typed_rows |= says->type != NULL;
+        if (says->parent.kind != TC_TERM_NONE)
+            p->base.parent = find_parent;
+        if (says->is_hello) {
+            p->base.hello = read_hello;
+            p->base.hello_names_dialler = true;
+        }
+    }
+    for (uint32_t number = 0; number < TC_ROWS_BY_NUMBER; number++) {
+        const struct tc_field_value value = {.type = TC_FIELD_UINT, .uint_value = number};
+        p->rows_by_number[number] = (uint8_t)tc_described_row(d, &value, false);
+    }
+}
+
 struct tc_described *tc_described_new(const struct tc_description *description)
 {
     struct tc_described *p = calloc(1, sizeof *p);
@@ -155,12 +205,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         return NULL;
     p->description = description;
     p->seen = tc_seen_new();
-    for (uint32_t i = 0; i < description->says_count; i++)
-        p->has_typed_rows |= description->says[i].type != NULL;
-    for (uint32_t number = 0; number < TC_ROWS_BY_NUMBER; number++) {
-        const struct tc_field_value value = {.type = TC_FIELD_UINT, .uint_value = number};
-        p->rows_by_number[number] = (uint8_t)tc_described_row(description, &value, false);
-    }
+    p->known = tc_members_new();
     tc_arena_init(&p->scratch, TC_MESSAGE_ARENA_MAX);
     tc_arena_init(&p->kept, TC_MESSAGE_ARENA_MAX);
     p->base = (struct tc_protocol){
@@ -202,13 +247,15 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .certificate = refuse_certificate,
         .leader = find_leader,
         .proposer = find_proposer,
-        .quorum = find_quorum,
+        .quorum = tc_described_quorum,
         .cost = count_messages,
         .recovery_bound_ns = find_recovery_bound,
         .clone = clone,
         .free_clone = free_clone,
     };
-    if (p->seen)
+    add_members(&p->base, description);
+    index_rows(p);
+    if (p->seen && p->known)
         return p;
     tc_described_free(p);
     return NULL;
@@ -219,6 +266,7 @@ void tc_described_free(struct tc_described *protocol)
     if (!protocol)
         return;
     tc_seen_free(protocol->seen);
+    free(protocol->known);
     tc_arena_free(&protocol->scratch);
     tc_arena_free(&protocol->kept);
     free(protocol);
@@ -227,6 +275,7 @@ void tc_described_free(struct tc_described *protocol)
 void tc_described_reset(struct tc_described *protocol, uint64_t audit_max)
 {
     tc_seen_clear(protocol->seen);
+    tc_members_clear(protocol->known);
     memset(protocol->audits, 0, sizeof protocol->audits);
     protocol->type = (struct tc_reading){0};
     protocol->strays[0] = '\0';

@@ -64,8 +64,9 @@ struct tc_path {
 enum tc_term_kind {
     TC_TERM_NONE = 0,
     TC_TERM_PATH,
-    TC_TERM_FUNCTION, /* computed by the file */
-    TC_TERM_OF_VALUE  /* that of the proposal with this value */
+    TC_TERM_FUNCTION,  /* computed by the file */
+    TC_TERM_OF_VALUE,  /* that of the proposal with this value */
+    TC_TERM_OF_CARRIER /* that of the statement in which it is embedded */
 };
 
 struct tc_term {
@@ -87,6 +88,25 @@ struct tc_signing {
     int fill;              /* a function that sets what depends on other fields, before signing; 0: none */
 };
 
+/* Signers as one bit for each replica. */
+struct tc_bitmap {
+    enum {
+        TC_BITS_NONE = 0, /* the signers are no bitmap */
+        TC_BITS_LSB,      /* replica 0 is the lowest bit of the first byte or word */
+        TC_BITS_MSB,      /* its highest bit */
+        TC_BITS_BIG       /* the lowest bit of the last one */
+    } order;
+    bool in_text, in_hex; /* as in struct tc_signing; else a text has one character for each replica */
+    uint8_t word_bits;    /* of an element, where the field is a list of numbers */
+};
+
+/* Statements that are embedded in another: an entry of `carries`. */
+struct tc_carried {
+    struct tc_path path; /* count 0: the message itself */
+    uint32_t row;        /* 0: what stands there is read like a payload */
+    struct tc_carried *next;
+};
+
 /* What a message says: a row of `says`. */
 struct tc_saying {
     const char *key;  /* as written: a type's name, a remote method's, or a value of the type field */
@@ -98,7 +118,21 @@ struct tc_saying {
     uint64_t number; /* the key as a number, also of an enum's name */
     struct tc_term view, sequence, value, signer;
     struct tc_term sender;  /* that of the description, for messages of this type */
-    struct tc_path signers; /* certificates: a list; count 0: none */
+    struct tc_path signers; /* certificates: a list, or a bitmap; count 0: none */
+    struct tc_bitmap bitmap;
+    struct tc_term epoch, parent;
+    struct tc_term when; /* the row applies only if this is there */
+    /* An entry with a `phase` is one row for each value of it. All have the same key, and the first stands for them. */
+    struct tc_term phase;
+    uint8_t variant_count; /* of the first: these rows; else 0 */
+    const char *phase_key; /* the value for this row, as written */
+    bool has_phase_number;
+    uint64_t phase_number;
+    struct tc_value null;       /* the value that means nil; absent: none */
+    struct tc_carried *carried; /* NULL: none */
+    bool is_inline;             /* written in `carries`: no type or value of the type field chooses it */
+    bool is_hello;              /* the first message of a connection, which names its sender */
+    int cost;                   /* a function for its messages in one decision; 0: none */
     struct tc_signing signing;
     int vote_for; /* a function that makes a vote name another proposal; 0: its value is written into its field */
     int rebind;   /* a function that binds the message to the TLS session on which it is forwarded; 0: none */
@@ -153,6 +187,9 @@ struct tc_scope {
     bool packs;          /* a table that it returns is plain data, and no decision */
     bool is_forged;      /* an attack made the bytes, so a failure says nothing about the function */
     bool is_dialler;     /* c.is_dialler */
+    enum { TC_RESULT_ANY = 0, TC_RESULT_TRUTH, TC_RESULT_MEMBERS, TC_RESULT_HISTORY } result; /* what it is to return */
+    const uint64_t *powers;    /* a list of numbers[1] elements, as the argument behind the numbers; NULL: none */
+    struct tc_fields envelope; /* c.envelope */
     struct tc_fields other;
     struct tc_fields head;  /* c.frame */
     struct tc_slice text;   /* the first argument without a message */
@@ -191,9 +228,14 @@ struct tc_answer {
     struct tc_slice bytes;   /* in the arena of the call; of TC_ANSWER_NONE: the reason, perhaps empty */
     struct tc_slice packed;  /* tc_scope.packs: its first or second result, if that is a table, as MessagePack */
     bool has_view, has_sequence, is_prefix;
-    uint64_t view, sequence; /* of a decision */
-    struct tc_answer *next;  /* another decision; NULL: no more */
+    uint64_t view, sequence;             /* of a decision */
+    struct tc_answer *next;              /* another decision; NULL: no more */
+    struct tc_observation *observations; /* for TC_RESULT_MEMBERS and TC_RESULT_HISTORY, in the arena */
+    size_t observation_count;
 };
+
+/* The quorums of a description: one for the votes of each phase, then these. */
+enum { TC_QUORUM_VIEW_CHANGE = TC_PHASE_COUNT, TC_QUORUM_CHECKPOINT, TC_QUORUM_DEFAULT, TC_QUORUM_COUNT };
 
 struct tc_described;
 struct tc_rules;
@@ -249,10 +291,16 @@ struct tc_description {
     bool has_names;
     uint64_t name_numbers[TC_REPLICAS_MAX];
     struct tc_slice name_texts[TC_REPLICAS_MAX]; /* data NULL: the number */
-    int leader, quorum, second;                  /* functions; -1: none */
-    int decided;                                 /* reads a decision from a line of output; -1: none */
-    bool leader_proposes;                        /* the proposer of a view is its leader */
-    const char *endpoint;                        /* `decided` reads the answer to this HTTP path instead; NULL: lines */
+    int quorums[TC_QUORUM_COUNT];                /* functions; 0: none */
+    int power;                    /* a function of replica, epoch and n for the power of its vote; 0: none */
+    int epoch_of;                 /* a function of the sequence number; 0: none */
+    bool has_epochs, has_weights; /* `power` depends on the epoch; it may be other than 0 and 1 */
+    bool logs_members;            /* replicas report their members */
+    int members, history;         /* read those, and clients' operations, from a line of output; 0: none */
+    int leader, second;           /* functions; -1: none */
+    int decided;                  /* reads a decision from a line of output; -1: none */
+    bool leader_proposes;         /* the proposer of a view is its leader */
+    const char *endpoint;         /* `decided` reads the answer to this HTTP path instead; NULL: lines */
     /* `endpoint` is a gRPC method whose answers are of this type: `request` makes the call's message, and may sign. */
     const void *endpoint_type;
     int request;
@@ -282,6 +330,10 @@ enum tc_item {
     TC_ITEM_SIGNER,
     TC_ITEM_SENDER,
     TC_ITEM_SIGNERS,
+    TC_ITEM_EPOCH,
+    TC_ITEM_PHASE,
+    TC_ITEM_PARENT,
+    TC_ITEM_CARRIES,
     TC_ITEM_OVER,
     TC_ITEM_INTO,
     TC_ITEM_COUNT
@@ -324,25 +376,26 @@ struct tc_described {
     struct tc_protocol base; /* first: a struct tc_protocol * is a pointer to the whole */
     const struct tc_description *description;
     struct tc_seen *seen;
-    uint8_t rows_by_number[TC_ROWS_BY_NUMBER]; /* the row for a small value of the type field; 0: none */
-    bool has_typed_rows;                       /* rows that are types of messages */
-    struct tc_shape *shapes[TC_SHAPE_BUCKETS]; /* of the types seen so far: shape.c */
-    struct tc_arena kept;                      /* for them */
-    struct tc_arena scratch;                   /* of functions outside of a decode */
-    struct tc_adapter adapter;                 /* set by its owner; zeroed: none runs */
-    const struct tc_described_node *nodes;     /* one for each replica, borrowed; NULL: not known */
+    uint8_t rows_by_number[TC_ROWS_BY_NUMBER];         /* the row for a small value of the type field; 0: none */
+    uint8_t plain_rows[TC_KIND_COUNT][TC_PHASE_COUNT]; /* whose slots embedded statements share; 0: none */
+    bool has_typed_rows;                               /* rows that are types of messages */
+    struct tc_shape *shapes[TC_SHAPE_BUCKETS];         /* of the types seen so far: shape.c */
+    struct tc_arena kept;                              /* for them */
+    struct tc_arena scratch;                           /* of functions outside of a decode */
+    struct tc_adapter adapter;                         /* set by its owner; zeroed: none runs */
+    const struct tc_described_node *nodes;             /* one for each replica, borrowed; NULL: not known */
     /* Failures of functions and of the adapter; code 0: none. Those on bytes that an attack made are only in `last`. */
     struct tc_error last, error;             /* the latest one; the first one */
     struct tc_error failure;                 /* the first one that leaves safety open, whatever the message was */
     struct tc_error frame_error;             /* the first one that ended the framing of a connection */
     struct tc_answer *more;                  /* further decisions of the latest line, in its arena */
+    struct tc_answer members, history;       /* its other observations that were not taken yet */
     struct tc_audit audits[TC_SAYS_MAX + 1]; /* by row; 0: messages that no row describes */
     uint64_t audit_max;                      /* messages of a row that are audited; 0: none */
     struct tc_reading type;                  /* of the field that chooses the row */
     char strays[TC_NAMES_SIZE];              /* its values that have no row */
     struct tc_error decided_error;           /* the first one of `decided` for a line; code 0: none */
-    uint64_t quorum_n, quorum_f;
-    uint32_t quorum_votes;
+    struct tc_members *known;                /* quorums and members that were computed */
 };
 
 /* The description is borrowed for life. NULL: out of memory. */
@@ -359,6 +412,9 @@ struct tc_described *tc_described_of(const struct tc_protocol *protocol);
 /* Examines a message that was just decoded: is it the same when it is encoded again, are its signatures right? A
  * description that fails here must be mended before a replica is accused. */
 void tc_described_audit(struct tc_described *protocol, const struct tc_protocol_env *env, const struct tc_message *m);
+
+/* The key of an item in a row: "view", "sign.over". Static. */
+const char *tc_described_item_key(enum tc_item item);
 
 /* The term with which a row reads an item; of kind TC_TERM_NONE if it has none. */
 struct tc_term tc_described_term(const struct tc_saying *says, enum tc_item item);

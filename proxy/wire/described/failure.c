@@ -53,6 +53,17 @@ int tc_described_ask(struct tc_described *p, int function, const struct tc_scope
     return tc_described_fail(p, scope->is_forged, scope->bytes, functions->name(functions->self, function), err.text);
 }
 
+bool tc_described_ask_number(struct tc_described *p, int function, const struct tc_scope *scope, uint64_t *out)
+{
+    struct tc_answer answer;
+    tc_arena_reset(&p->scratch);
+    const int rc = tc_described_ask(p, function, scope, &p->scratch, &answer);
+    if (rc != 0)
+        tc_described_doubt(p);
+    *out = answer.number;
+    return rc == 0 && answer.kind == TC_ANSWER_NUMBER;
+}
+
 struct tc_scope tc_parts_scope(const struct tc_parts *parts, struct tc_fields message)
 {
     return (struct tc_scope){.message = message,
@@ -61,5 +72,6 @@ struct tc_scope tc_parts_scope(const struct tc_parts *parts, struct tc_fields me
                                  parts->layer_count > 1 ? parts->layers[parts->layer_count - 1].bytes : parts->payload,
                              .path = parts->call.path,
                              .head = parts->head,
+                             .envelope = parts->layer_count > 0 ? parts->layers[0].fields : (struct tc_fields){0},
                              .node = TC_NODE_NONE};
 }

@@ -23,6 +23,13 @@ static bool is_json(const struct tc_item_source *from)
     return from->p->description->codec->describes_itself;
 }
 
+const char *tc_described_item_key(enum tc_item item)
+{
+    static const char *const keys[TC_ITEM_COUNT] = {"view",  "sequence", "value",  "signer",  "sender",    "signers",
+                                                    "epoch", "phase",    "parent", "carries", "sign.over", "sign.into"};
+    return keys[item];
+}
+
 struct tc_term tc_described_term(const struct tc_saying *says, enum tc_item item)
 {
     const struct tc_path *list = item == TC_ITEM_SIGNERS ? &says->signers : &says->signing.into;
@@ -37,6 +44,14 @@ struct tc_term tc_described_term(const struct tc_saying *says, enum tc_item item
         return says->signer;
     case TC_ITEM_SENDER:
         return says->sender;
+    case TC_ITEM_EPOCH:
+        return says->epoch;
+    case TC_ITEM_PHASE:
+        return says->phase;
+    case TC_ITEM_PARENT:
+        return says->parent;
+    case TC_ITEM_CARRIES:
+        return (struct tc_term){.kind = TC_TERM_NONE};
     case TC_ITEM_OVER:
         return says->signing.over;
     default:
@@ -163,7 +178,12 @@ static bool is_explained(const struct tc_item_source *from, const char *name)
 {
     static const char *const words[] = {"node", "from", "send", "replica", "sign", "peer", "client", "time"};
     const struct tc_saying *says = get_says(from);
-    const struct tc_term *const terms[] = {&says->sequence, &says->value, &says->signer, &says->sender,
+    const struct tc_term *const terms[] = {&says->sequence,
+                                           &says->value,
+                                           &says->signer,
+                                           &says->sender,
+                                           &says->epoch,
+                                           &says->phase,
                                            &from->p->description->type};
     char lower[48] = "";
     for (size_t i = 0; name[i] && i + 1 < sizeof lower; i++)
@@ -212,7 +232,10 @@ static bool is_zero(const struct tc_item_source *from, enum tc_item item)
 
 bool tc_item_number(struct tc_item_source *from, enum tc_item item, uint64_t *out)
 {
-    const struct tc_term *term = item == TC_ITEM_VIEW ? &get_says(from)->view : &get_says(from)->sequence;
+    const struct tc_saying *says = get_says(from);
+    const struct tc_term *term = item == TC_ITEM_VIEW    ? &says->view
+                                 : item == TC_ITEM_EPOCH ? &says->epoch
+                                                         : &says->sequence;
     struct tc_field_value value;
     if (term->kind != TC_TERM_PATH && term->kind != TC_TERM_FUNCTION)
         return false;
@@ -241,14 +264,13 @@ bool tc_item_number(struct tc_item_source *from, enum tc_item item, uint64_t *ou
     return false;
 }
 
-void tc_item_value(struct tc_item_source *from, struct tc_value *out)
+/* Errors as read_term. */
+static inline int read_digest(struct tc_item_source *from, enum tc_item item, const struct tc_term *term,
+                              struct tc_value *out)
 {
-    const struct tc_term *term = &get_says(from)->value;
     struct tc_field_value value;
     struct tc_slice bytes;
     int rc = 0;
-    if (term->kind != TC_TERM_PATH && term->kind != TC_TERM_FUNCTION)
-        return;
     if (tc_path_read_bytes(&term->path, from->parts, from->message, &bytes))
         tc_value_read_bytes(bytes, out);
     else if (term->kind == TC_TERM_PATH)
@@ -256,12 +278,33 @@ void tc_item_value(struct tc_item_source *from, struct tc_value *out)
     else if ((rc = read_term(from, term, &value)) == 0)
         tc_value_read(&value, out);
     if (rc != 0 && rc != TC_ENOT_FOUND)
-        count_unknown(from, TC_ITEM_VALUE, NULL);
+        count_unknown(from, item, NULL);
     else
-        tc_item_count(from, TC_ITEM_VALUE, rc == 0);
+        tc_item_count(from, item, rc == 0);
+    return rc;
+}
+
+void tc_item_value(struct tc_item_source *from, struct tc_value *out)
+{
+    const struct tc_term *term = &get_says(from)->value;
+    const struct tc_value *null = &get_says(from)->null;
+    if (term->kind != TC_TERM_PATH && term->kind != TC_TERM_FUNCTION)
+        return;
+    const int rc = read_digest(from, TC_ITEM_VALUE, term, out);
+    if (null->state == TC_VALUE_BYTES && rc == 0 && memcmp(null, out, sizeof *out) == 0)
+        *out = (struct tc_value){.state = TC_VALUE_NIL};
+    if (null->state != TC_VALUE_ABSENT && rc == TC_ENOT_FOUND && !is_json(from))
+        out->state = TC_VALUE_NIL;
     if (rc == TC_ENOT_FOUND && term->kind == TC_TERM_PATH && is_json(from) &&
         get_reading(from, TC_ITEM_VALUE)->read > 0)
         out->state = TC_VALUE_NIL;
+}
+
+bool tc_item_parent(struct tc_item_source *from, struct tc_value *out)
+{
+    const struct tc_term *term = &get_says(from)->parent;
+    return term->kind != TC_TERM_NONE && read_digest(from, TC_ITEM_PARENT, term, out) == 0 &&
+           out->state == TC_VALUE_BYTES;
 }
 
 uint16_t tc_item_node(struct tc_item_source *from, enum tc_item item)
@@ -278,6 +321,82 @@ uint16_t tc_item_node(struct tc_item_source *from, enum tc_item item)
     /* If the name is misspelt, the message may be another node's than the link's. */
     from->is_unknown |= term->kind == TC_TERM_PATH && !tc_described_has_read(from->p, from->row, item);
     return TC_NODE_NONE;
+}
+
+/* ---- conditions and phases ---- */
+
+/* A field holds unless it is absent, empty, 0 or false. */
+static bool is_true(struct tc_item_source *from, const struct tc_term *term)
+{
+    struct tc_field_value value = {0};
+    struct tc_answer answer;
+    if (term->kind == TC_TERM_PATH)
+        return tc_path_get(&term->path, from->parts, from->message, &value) == 0 &&
+               (value.type == TC_FIELD_MESSAGE || value.bytes.len > 0 || value.uint_value || value.int_value);
+    struct tc_scope scope = tc_parts_scope(from->parts, from->message);
+    scope.result = TC_RESULT_TRUTH;
+    if (tc_described_ask(from->p, term->function, &scope, from->arena, &answer) == 0)
+        return answer.number != 0;
+    from->is_unknown = true;
+    (void)tc_parts_fail(from->p, from->parts, from->arena);
+    return false;
+}
+
+static bool has_text(const char *text, struct tc_slice bytes)
+{
+    return tc_slices_equal((struct tc_slice){(const uint8_t *)text, strlen(text)}, bytes);
+}
+
+/* A function may also return the name of the phase. */
+static bool is_phase_of(const struct tc_described *p, uint32_t row, const struct tc_field_value *value)
+{
+    const struct tc_saying *says = &p->description->says[row - 1];
+    uint64_t number = value->uint_value;
+    if (has_text(says->phase_key, value->bytes) ||
+        (says->phase.kind == TC_TERM_FUNCTION &&
+         has_text(tc_protocol_phase_name(&p->base, p->description->rows[row].phase), value->bytes)))
+        return true;
+    return says->has_phase_number && (value->type == TC_FIELD_BOOL || tc_number_read(value, &number)) &&
+           number == says->phase_number;
+}
+
+uint32_t tc_item_row(struct tc_item_source *from)
+{
+    const struct tc_saying *says = get_says(from);
+    struct tc_field_value value;
+    if (says->when.kind != TC_TERM_NONE && !is_true(from, &says->when))
+        return 0;
+    if (says->variant_count == 0)
+        return from->row;
+    const int rc = read_term(from, &says->phase, &value);
+    const bool is_omitted = rc == TC_ENOT_FOUND && says->phase.kind == TC_TERM_PATH && is_json(from);
+    if (is_omitted)
+        value = (struct tc_field_value){.type = TC_FIELD_UINT};
+    if (rc == TC_ENOT_FOUND)
+        tc_item_count(from, TC_ITEM_PHASE, false);
+    for (uint32_t i = 0; i < says->variant_count; i++)
+        if ((rc == 0 || (is_omitted && get_reading(from, TC_ITEM_PHASE)->read > 0)) &&
+            is_phase_of(from->p, from->row + i, &value)) {
+            tc_item_count(from, TC_ITEM_PHASE, true);
+            return from->row + i;
+        }
+    if (rc != TC_ENOT_FOUND)
+        count_unknown(from, TC_ITEM_PHASE, rc == 0 ? &value : NULL);
+    from->is_unknown = true;
+    return 0;
+}
+
+int tc_described_set_phase(const struct tc_saying *says, const struct tc_parts *parts, struct tc_fields message,
+                           struct tc_arena *arena)
+{
+    struct tc_field_value value;
+    if (says->phase.kind != TC_TERM_PATH || tc_path_get(&says->phase.path, parts, message, &value) != 0)
+        return TC_EUNSUPPORTED;
+    value = (struct tc_field_value){.type = value.type,
+                                    .uint_value = says->phase_number,
+                                    .int_value = (int64_t)says->phase_number,
+                                    .bytes = {(const uint8_t *)says->phase_key, strlen(says->phase_key)}};
+    return tc_path_set(&says->phase.path, parts, message, &value, arena);
 }
 
 /* ---- the type ---- */
@@ -337,8 +456,8 @@ void tc_item_count_type(const struct tc_item_source *from)
     for (uint32_t row = 1; row <= d->says_count; row++) {
         struct tc_audit *audit = &p->audits[row];
         const struct tc_saying *says = &d->says[row - 1];
-        if (audit->messages == 0 && !audit->stray[0] && !says->type && says->is_answer == is_answer &&
-            has_fields_of(from, says))
+        if (audit->messages == 0 && !audit->stray[0] && !says->type && !says->is_inline &&
+            says->phase.kind == TC_TERM_NONE && says->is_answer == is_answer && has_fields_of(from, says))
             memcpy(audit->stray, name, sizeof name);
     }
 }

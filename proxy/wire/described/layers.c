@@ -61,7 +61,7 @@ uint32_t tc_described_row(const struct tc_description *d, const struct tc_field_
     const uint64_t number = value->type == TC_FIELD_INT ? (uint64_t)value->int_value : value->uint_value;
     for (uint32_t i = 0; i < d->says_count; i++) {
         const struct tc_saying *says = &d->says[i];
-        if (!says->type && says->is_answer == is_answer &&
+        if (!says->type && !says->is_inline && says->is_answer == is_answer &&
             (is_text ? equals_text(says->call ? says->call : says->key, value->bytes)
                      : says->has_number && says->number == number))
             return i + 1;
@@ -126,10 +126,11 @@ static int read_body(struct tc_described *p, struct tc_arena *arena, struct tc_p
     return d->codec->decode(d->schema, type, body->bytes, arena, &body->fields, NULL);
 }
 
+/* Decodes the layers that the parts do not have yet; `bytes` are those of the next one. */
 static int read_layers(const struct tc_description *d, const void *type, struct tc_slice bytes, struct tc_arena *arena,
                        struct tc_parts *parts)
 {
-    for (uint32_t i = 0; i < d->layer_count; i++) {
+    for (uint32_t i = parts->layer_count; i < d->layer_count; i++) {
         struct tc_layer *layer = &parts->layers[i];
         layer->bytes = bytes;
         const int rc = d->codec->decode(d->schema, type, bytes, arena, &layer->fields, NULL);
@@ -180,6 +181,42 @@ int tc_parts_read(struct tc_described *p, struct tc_slice frame, bool is_forged,
         return 0;
     if (rc == 0)
         rc = read_layers(d, type, bytes, arena, parts);
+    return rc != 0 ? rc : read_body(p, arena, parts);
+}
+
+/* Begins with the layer that has the message's type, else with the first one. */
+static int read_from_message(const struct tc_description *d, struct tc_fields message, struct tc_arena *arena,
+                             struct tc_parts *parts)
+{
+    struct tc_slice bytes;
+    uint32_t at = d->layer_count - 1;
+    while (at > 0 && d->layers[at].type != message.descriptor)
+        at--;
+    memset(parts->layers, 0, sizeof parts->layers);
+    parts->layers[at].fields = message;
+    parts->layer_count = at + 1;
+    if (at + 1 == d->layer_count || tc_path_get_bytes(&d->layers[at].next, parts, message, &bytes) != 0)
+        return 0;
+    return read_layers(d, d->layers[at + 1].type, bytes, arena, parts);
+}
+
+int tc_parts_read_inner(struct tc_described *p, const struct tc_parts *outer, const struct tc_field_value *value,
+                        struct tc_arena *arena, struct tc_parts *parts)
+{
+    const struct tc_description *d = p->description;
+    const bool is_message = value->type == TC_FIELD_MESSAGE;
+    int rc = 0;
+    memset(parts, 0, offsetof(struct tc_parts, first));
+    parts->is_forged = outer->is_forged;
+    parts->payload = parts->plain = is_message ? (struct tc_slice){NULL, 0} : value->bytes;
+    if (!is_message && d->plain != TC_PLAIN_PAYLOAD)
+        rc = tc_parts_translate(p, arena, parts);
+    if (rc == 0 && is_message)
+        rc = read_from_message(d, value->message, arena, parts);
+    else if (rc == 0 && (d->layers[0].type || d->codec->describes_itself))
+        rc = read_layers(d, d->layers[0].type, parts->plain, arena, parts);
+    else if (rc == 0)
+        rc = TC_EMALFORMED;
     return rc != 0 ? rc : read_body(p, arena, parts);
 }
 

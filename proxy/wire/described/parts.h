@@ -75,6 +75,8 @@ int tc_parts_translate_back(struct tc_described *p, const struct tc_parts *parts
 /* Calls a function of the file. TC_ESCRIPT, whatever went wrong: the reason is kept as by tc_described_fail. */
 int tc_described_ask(struct tc_described *p, int function, const struct tc_scope *scope, struct tc_arena *arena,
                      struct tc_answer *out);
+/* Calls a function for a number, with p->scratch. False: it returned none, or failed, which leaves safety open. */
+bool tc_described_ask_number(struct tc_described *p, int function, const struct tc_scope *scope, uint64_t *out);
 /* Keeps a failure in p->last and, unless an attack made the bytes, in p->error. Returns TC_ESCRIPT. */
 int tc_described_fail(struct tc_described *p, bool is_forged, struct tc_slice bytes, const char *part, const char *why);
 /* The latest failure leaves safety open. */
@@ -100,6 +102,10 @@ static inline const struct tc_term *tc_described_chooser(const struct tc_descrip
 
 int tc_parts_read(struct tc_described *p, struct tc_slice frame, bool is_forged, struct tc_arena *arena,
                   struct tc_parts *parts);
+/* The parts of a message that stands inside another one, as bytes or as the message of a layer. They have no frame, and
+ * cannot be written. TC_EMALFORMED, TC_ELIMIT. */
+int tc_parts_read_inner(struct tc_described *p, const struct tc_parts *outer, const struct tc_field_value *value,
+                        struct tc_arena *arena, struct tc_parts *parts);
 /* Errors as tc_parts_close. */
 int tc_parts_write(struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena,
                    struct tc_slice *frame);
@@ -273,16 +279,49 @@ struct tc_item_source {
     bool is_unknown; /* set when an item that the row names could not be read */
 };
 
-/* A view or sequence number. False: the row names none, or it is unknown. */
+/* A view, sequence number or epoch. False: the row names none, or it is unknown. */
 bool tc_item_number(struct tc_item_source *from, enum tc_item item, uint64_t *out);
 /* The value; it stays absent if the row names none, or it is unknown. */
 void tc_item_value(struct tc_item_source *from, struct tc_value *out);
+/* The parent of a proposal. False: it has none. */
+bool tc_item_parent(struct tc_item_source *from, struct tc_value *out);
+/* The row that applies to the message: from->row, or its variant for the phase; 0: none. */
+uint32_t tc_item_row(struct tc_item_source *from);
+/* Writes the value that chooses this row into the field of its phase. TC_EUNSUPPORTED: that is no field; other errors
+ * as tc_fields_set. */
+int tc_described_set_phase(const struct tc_saying *says, const struct tc_parts *parts, struct tc_fields message,
+                           struct tc_arena *arena);
 /* The signer or sender; TC_NODE_NONE: the message names none. */
 uint16_t tc_item_node(struct tc_item_source *from, enum tc_item item);
 /* Counts whether the field of an item was found. */
 void tc_item_count(const struct tc_item_source *from, enum tc_item item, bool is_found);
 /* Counts the type field of a message. Without a row (0), keeps its value and finds the rows that would fit. */
 void tc_item_count_type(const struct tc_item_source *from);
+
+/* ---- bitmap.c: signers as bits ---- */
+
+/* The replicas whose bits are set in the row's `signers`. TC_ENOT_FOUND; TC_EMALFORMED: it is no bitmap; TC_ELIMIT. */
+int tc_bitmap_read(const struct tc_saying *says, const struct tc_parts *parts, struct tc_fields message,
+                   struct tc_arena *arena, struct tc_nodeset *signers);
+/* Sets these bits and clears the others; a bitmap grows as needed. Errors as above, and as tc_fields_set. */
+int tc_bitmap_write(const struct tc_saying *says, const struct tc_parts *parts, struct tc_fields message,
+                    const struct tc_nodeset *signers, struct tc_arena *arena);
+
+/* ---- members.c: quorums, powers and epochs ---- */
+
+struct tc_members *tc_members_new(void); /* NULL: out of memory; released with free */
+void tc_members_clear(struct tc_members *members);
+/* Learns at which sequence number the epoch of a replica's statement begins. */
+void tc_members_note(struct tc_members *members, const struct tc_statement *s);
+
+/* tc_protocol.quorum, .quorum_of, .quorum_power and .members */
+uint32_t tc_described_quorum(const struct tc_protocol *self, const struct tc_cluster *cluster);
+uint32_t tc_described_quorum_of(const struct tc_protocol *self, const struct tc_cluster *cluster, enum tc_kind kind,
+                                enum tc_phase phase);
+uint64_t tc_described_quorum_power(const struct tc_protocol *self, uint64_t total, enum tc_kind kind,
+                                   enum tc_phase phase);
+const struct tc_power_set *tc_described_members(const struct tc_protocol *self, const struct tc_cluster *cluster,
+                                                const struct tc_statement *at);
 
 /* ---- decode.c ---- */
 
@@ -328,9 +367,9 @@ struct tc_seen;
 
 struct tc_seen_proposal {
     struct tc_value value;
-    bool has_view, has_sequence;
+    bool has_view, has_sequence, has_epoch;
     bool is_unplaced; /* it has no slot */
-    uint64_t view, sequence;
+    uint64_t epoch, view, sequence;
     uint16_t signer;
     struct tc_slice frame; /* a copy; empty: it was too long to keep */
 };

@@ -1,0 +1,165 @@
+/* Quorums and members of a described protocol. The file's functions compute them; they are needed for every message, so
+ * the answers are kept. */
+#include "parts.h"
+#include "reference/protocol/base.h"
+
+#include <stdlib.h>
+
+#define SETS_KEPT   16
+#define EPOCHS_KEPT 256
+
+struct tc_members {
+    struct known_quorum {
+        uint64_t n, f, votes; /* votes 0: not computed */
+    } quorums[TC_QUORUM_COUNT], powers[TC_QUORUM_COUNT];
+    struct known_set {
+        uint64_t epoch;
+        uint32_t n; /* 0: not computed */
+        struct tc_power_set set;
+    } sets[SETS_KEPT]; /* at the remainder of the epoch */
+    struct beginning {
+        uint64_t epoch, sequence;
+    } beginnings[EPOCHS_KEPT]; /* by rising epoch */
+    size_t beginning_count;
+};
+
+struct tc_members *tc_members_new(void)
+{
+    return calloc(1, sizeof(struct tc_members));
+}
+
+void tc_members_clear(struct tc_members *members)
+{
+    members->beginning_count = 0;
+    for (size_t i = 0; i < SETS_KEPT; i++)
+        members->sets[i].n = 0;
+}
+
+/* ---- quorums ---- */
+
+/* The entry of `quorum` that applies. */
+static int find_entry(const struct tc_description *d, enum tc_kind kind, enum tc_phase phase)
+{
+    const int entry = kind == TC_KIND_VIEW_CHANGE  ? TC_QUORUM_VIEW_CHANGE
+                      : kind == TC_KIND_CHECKPOINT ? TC_QUORUM_CHECKPOINT
+                      : kind == TC_KIND_VOTE       ? (int)phase
+                                                   : TC_QUORUM_DEFAULT;
+    return d->quorums[entry] > 0 ? entry : TC_QUORUM_DEFAULT;
+}
+
+/* `usual` without a function, or if its answer is not from 1 to n. */
+static uint64_t ask_quorum(struct tc_described *p, struct known_quorum *known, int entry, uint64_t n, uint64_t f,
+                           uint64_t usual)
+{
+    const int function = p->description->quorums[entry];
+    const struct tc_scope scope = {.numbers = {n, f}, .number_count = 3, .node = TC_NODE_NONE};
+    uint64_t votes;
+    known += entry;
+    if (known->votes == 0 || known->n != n || known->f != f) {
+        const bool is_given = function > 0 && tc_described_ask_number(p, function, &scope, &votes);
+        *known = (struct known_quorum){n, f, is_given && votes > 0 && votes <= n ? votes : usual};
+    }
+    return known->votes;
+}
+
+uint32_t tc_described_quorum_of(const struct tc_protocol *self, const struct tc_cluster *cluster, enum tc_kind kind,
+                                enum tc_phase phase)
+{
+    struct tc_described *p = tc_described_of(self);
+    return (uint32_t)ask_quorum(p, p->known->quorums, find_entry(p->description, kind, phase), cluster->n, cluster->f,
+                                tc_protocol_majority(self, cluster));
+}
+
+uint32_t tc_described_quorum(const struct tc_protocol *self, const struct tc_cluster *cluster)
+{
+    return tc_described_quorum_of(self, cluster, TC_KIND_OTHER, TC_PHASE_NONE);
+}
+
+uint64_t tc_described_quorum_power(const struct tc_protocol *self, uint64_t total, enum tc_kind kind,
+                                   enum tc_phase phase)
+{
+    struct tc_described *p = tc_described_of(self);
+    const struct tc_description *d = p->description;
+    const uint64_t f = total > 0 ? (total - 1) / 3 : 0;
+    const bool has_heads = self->votes_weigh && !d->has_weights;
+    return ask_quorum(p, p->known->powers, find_entry(d, kind, phase), total, f,
+                      has_heads ? (total + f + 2) / 2 : 2 * total / 3 + 1);
+}
+
+/* ---- epochs ---- */
+
+void tc_members_note(struct tc_members *members, const struct tc_statement *s)
+{
+    struct beginning *all = members->beginnings;
+    size_t at = members->beginning_count;
+    if (!s->has_sequence || (s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_VOTE))
+        return;
+    while (at > 0 && all[at - 1].epoch > s->epoch)
+        at--;
+    if (at > 0 && all[at - 1].epoch == s->epoch) {
+        all[at - 1].sequence = s->sequence < all[at - 1].sequence ? s->sequence : all[at - 1].sequence;
+        return;
+    }
+    if (members->beginning_count == EPOCHS_KEPT) {
+        if (at-- == 0)
+            return;
+        memmove(all, all + 1, --members->beginning_count * sizeof *all);
+    }
+    memmove(all + at + 1, all + at, (members->beginning_count++ - at) * sizeof *all);
+    all[at] = (struct beginning){s->epoch, s->sequence};
+}
+
+/* The latest epoch that began at the sequence number or before it. Before the first message, the latest is 0. */
+static bool find_epoch(struct tc_described *p, uint64_t sequence, uint64_t *epoch)
+{
+    const struct tc_members *known = p->known;
+    size_t at = known->beginning_count;
+    if (p->description->epoch_of > 0) {
+        const struct tc_seen_proposal *latest = tc_seen_other(p->seen, &(struct tc_value){0});
+        const uint64_t asked = sequence != TC_SEQUENCE_LATEST ? sequence : latest ? latest->sequence : 0;
+        const struct tc_scope scope = {.numbers = {asked}, .number_count = 1, .node = TC_NODE_NONE};
+        return tc_described_ask_number(p, p->description->epoch_of, &scope, epoch);
+    }
+    while (at > 0 && known->beginnings[at - 1].sequence > sequence)
+        at--;
+    *epoch = at > 0 ? known->beginnings[at - 1].epoch : 0;
+    return at > 0 || sequence == TC_SEQUENCE_LATEST;
+}
+
+/* ---- members ---- */
+
+/* The total is 0 if they are not known. Powers of the cluster file replace those of the members. */
+static void ask_members(struct tc_described *p, const struct tc_cluster *cluster, uint64_t epoch,
+                        struct tc_power_set *set)
+{
+    bool has_powers = false;
+    *set = (struct tc_power_set){0};
+    for (uint32_t node = 0; node < cluster->n; node++)
+        has_powers |= cluster->powers[node] > 0;
+    for (uint32_t node = 0; node < cluster->n; node++) {
+        const struct tc_scope scope = {.numbers = {node, epoch, cluster->n}, .number_count = 3, .node = TC_NODE_NONE};
+        uint64_t power;
+        if (!tc_described_ask_number(p, p->description->power, &scope, &power) || power > TC_POWER_MAX - set->total) {
+            set->total = 0;
+            return;
+        }
+        set->of[node] = has_powers && power > 0 ? cluster->powers[node] : power;
+        set->total += set->of[node];
+    }
+}
+
+const struct tc_power_set *tc_described_members(const struct tc_protocol *self, const struct tc_cluster *cluster,
+                                                const struct tc_statement *at)
+{
+    struct tc_described *p = tc_described_of(self);
+    uint64_t epoch = at->epoch;
+    if (!at->has_epoch && (!at->has_sequence || !find_epoch(p, at->sequence, &epoch)))
+        return NULL;
+    struct known_set *known = &p->known->sets[epoch % SETS_KEPT];
+    if (known->n != cluster->n || known->epoch != epoch || !p->description->has_epochs) {
+        ask_members(p, cluster, epoch, &known->set);
+        known->n = cluster->n;
+        known->epoch = epoch;
+    }
+    return known->set.total > 0 ? &known->set : NULL;
+}
