@@ -76,7 +76,8 @@ local function open(c, q, b)
   s:isolate(function(m)
     if not s:concerns(m) then return end
     if m.kind == "vote" then s.subject = s.subject or m.to end
-    if m.to ~= s.subject then return end
+    -- Gossip brings a vote only to replicas that have not decided.
+    if m.to ~= s.subject then return c.gossips and m.kind == "vote" and m.phase == q.step and "hold" or nil end
     if m.kind == "propose" and scene.phase(c, m) == c.rules.phases[1] or s:is_part(m) then return "pass" end
     if m.kind ~= "vote" then return end
     local is_traitors = scene.author(m) == b.traitor

@@ -10,7 +10,7 @@ local scene = {}
 local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the subject; in the inbox; delivered in one call
 
 ---@alias Message table
----@alias Route "pass"|"keep"|"drop"|nil
+---@alias Route "pass"|"keep"|"hold"|"drop"|nil keep: for the inbox, or until the end; hold: until the end, on any link
 
 ---@class Scene
 ---@field c table the context
@@ -215,7 +215,6 @@ local function is_for_inbox(s, m)
 end
 
 local function keep(s, m)
-  if not m.decoded then return hold("probe", "it waits for the end of the question") end
   local list = is_for_inbox(s, m) and s.inbox or s.later
   if #list < KEPT_MAX then list[#list + 1] = m:copy() end
   return drop("the probe delivers it")
@@ -227,13 +226,14 @@ function Scene:isolate(route)
   local function handle(m)
     if self.watch and m.from == self.subject then self.watch(m) end
     local way = route and route(m) or m.to == self.subject and route_by_default(self, m)
+    if way == "hold" or way == "keep" and not m.decoded then return hold("probe", "it waits for the end of the question") end
     if way == "keep" then return keep(self, m) end
     if way == "drop" then return drop("the probe withholds it") end
     local is_evidence = m.to == self.subject and m.kind ~= "other" and #self.given < INBOX_MAX and self:concerns(m)
     if is_evidence then self.given[#self.given + 1] = m:copy() end
   end
   scene.listen(self.c, handle)
-  if not self.is_isolated and not handle(self.proposal) then self.c:send(self.proposal, { to = self.proposal.to }) end
+  if not self.is_isolated and not handle(self.proposal) then self.c:send(self.proposal) end
   self.is_isolated = true
 end
 
@@ -318,7 +318,7 @@ function Scene:close()
   end)
   while sent < #waiting do
     sent = sent + 1
-    c:send(waiting[sent], { to = self.subject })
+    c:send(waiting[sent])
     if sent % BATCH == 0 then c:await(0.0001) end
   end
   scene.listen(c)
