@@ -12,8 +12,20 @@
 #define UNJUDGED_MAX                                                                                                   \
     9 /* with more unjudged statements than this for each judged one, the oracle does not judge the run */
 
+#define RULES_MAX         32 /* of a described protocol: its phases and a few more */
+#define FINDINGS_PER_RULE 2
+
+/* How often one rule of a described protocol was broken. */
+struct broken_rule {
+    const char *name;
+    uint64_t breaches;
+    bool is_unprovoked; /* the first time, no fault had taken effect */
+};
+
 struct tc_oracle {
     const struct tc_oracle_env *env;
+    struct broken_rule rules[RULES_MAX];
+    uint32_t rule_count;
     struct tc_justifier *justifier;
     const struct tc_observation *now; /* the observation being judged */
     uint64_t breaches, excused;
@@ -115,6 +127,22 @@ static void add_offending(struct tc_finding *f, const struct tc_oracle_env *env,
         tc_text_add(&t, "%s of replica %" PRIu16, m->type, m->from);
 }
 
+/* Counts a breach of a described protocol's rule. NULL: it has been reported often enough, and must not crowd out the
+ * others. */
+static const struct broken_rule *count_breach(struct tc_oracle *o, const char *name)
+{
+    const struct tc_faults *faults = o->env->faults;
+    struct broken_rule *rule = o->rules;
+    while (rule < o->rules + o->rule_count && strcmp(rule->name, name) != 0)
+        rule++;
+    if (rule == o->rules + RULES_MAX)
+        return NULL;
+    if (rule == o->rules + o->rule_count)
+        o->rules[o->rule_count++] = (struct broken_rule){
+            .name = name, .is_unprovoked = faults->effective == 0 && tc_nodeset_empty(&faults->signed_for)};
+    return ++rule->breaches <= (rule->is_unprovoked ? 1 : FINDINGS_PER_RULE) ? rule : NULL;
+}
+
 static void take_breach(void *self, const struct tc_breach *breach)
 {
     struct tc_oracle *o = self;
@@ -123,7 +151,9 @@ static void take_breach(void *self, const struct tc_breach *breach)
         return;
     }
     o->breaches++;
-    if (o->breaches > TC_FINDINGS_MAX * 4) /* one broken rule causes many breaches; the first ones are enough */
+    const struct broken_rule *rule = o->env->protocol->is_described ? count_breach(o, breach->rule) : NULL;
+    /* One broken rule causes many breaches; the first ones are enough. */
+    if (o->env->protocol->is_described ? !rule : o->breaches > (uint64_t)TC_FINDINGS_MAX * 4)
         return;
     struct tc_finding f;
     const uint64_t time_ns = breach->time_ns ? breach->time_ns : o->now->time_ns;
@@ -146,6 +176,8 @@ static void take_breach(void *self, const struct tc_breach *breach)
     }
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "%s", breach->text);
+    if (rule && rule->is_unprovoked)
+        tc_text_add(&t, "; this happened without any attack, so it is the program's mistake or the description's");
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "rule %s", breach->rule ? breach->rule : "");
     if (breach->section && breach->section[0])
@@ -162,7 +194,9 @@ static bool justification_init(struct tc_oracle *o)
     const struct tc_oracle_env *env = o->env;
     if (!env->protocol->justifier)
         return true;
-    o->justifier = env->protocol->justifier->create(&env->protocol_env, take_breach, o);
+    struct tc_protocol_env own = env->protocol_env; /* justifiers copy it */
+    own.protocol = env->protocol;
+    o->justifier = env->protocol->justifier->create(&own, take_breach, o);
     return o->justifier != NULL;
 }
 
@@ -226,6 +260,17 @@ static enum tc_status find_status(uint64_t judged, uint64_t unjudged)
     return judged < unjudged / UNJUDGED_MAX ? TC_NOT_JUDGED : TC_HOLDS;
 }
 
+/* What is particular to the rules of a described protocol. */
+static void describe_rules(const struct tc_oracle *o, struct tc_text *t)
+{
+    const char *off = "";
+    for (uint32_t i = 0; i < o->rule_count; i++)
+        tc_text_add(t, "; the rule %s was broken %" PRIu64 " time%s", o->rules[i].name, o->rules[i].breaches,
+                    o->rules[i].breaches == 1 ? "" : "s");
+    if (off[0])
+        tc_text_add(t, "; rules turned off: %s", off);
+}
+
 static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     snprintf(result->unit, sizeof result->unit, "statements");
@@ -243,6 +288,13 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     result->compared = judged;
     result->status = find_status(judged, unjudged);
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
+    const struct tc_justifier_ops *ops = o->env->protocol->justifier;
+    const char *hidden = ops->undescribed ? ops->undescribed(o->justifier) : NULL;
+    if (hidden) {
+        result->status = TC_NOT_JUDGED;
+        tc_text_add(&t, "'%s' could carry votes, and has no row: describe it, or name it in rules.ignore; ", hidden);
+        why = "they may rest on it";
+    }
     tc_text_number(&t, judged);
     tc_text_add(&t, " statements judged");
     if (late)
@@ -251,6 +303,7 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         describe_unjudged(&t, unjudged - late, why ? why : "the messages that they depend on were no longer stored");
     if (o->excused)
         tc_text_add(&t, ", %" PRIu64 " breaches by traitors", o->excused);
+    describe_rules(o, &t);
 }
 
 const struct tc_oracle_class tc_oracle_justification = {

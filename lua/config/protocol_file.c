@@ -1,5 +1,6 @@
 /* Loads protocol files. */
 #include "protocol_read.h"
+#include "protocol_rules.h"
 #include "protocol_schema.h"
 
 #include <limits.h>
@@ -151,6 +152,7 @@ static int read_protocol(lua_State *L)
     if (tc_read_table(r, 1, "", "phases", "a list like { \"echo\", \"ready\" }"))
         tc_protocol_phase_order(r, file, "phases", lua_gettop(L));
     lua_settop(L, 2);
+    tc_protocol_rules(r, file, 1);
     tc_protocol_members(r, file, 1);
     read_replicas(r, file, 1);
     tc_protocol_check_types(r, &file->description);

@@ -1,4 +1,5 @@
 /* The functions that protocol files have beside those of scripts. Others are in lua/protocol_prelude.lua. */
+#include "lua/api/rules.h"
 #include "protocol_read.h"
 #include "proxy/wire/described/parts.h"
 #include "proxy/wire/keys/hash.h"
@@ -183,5 +184,6 @@ void tc_protocol_open_api(lua_State *L)
     }
     tc_lua_register(L, functions);
     tc_protocol_context_open(L);
+    tc_rules_open(L);
     tc_sandbox_of(L)->second_prelude = TC_PROTOCOL_PRELUDE;
 }

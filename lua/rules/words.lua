@@ -11,6 +11,9 @@
 local DEFAULTS = { proposal_votes = false, rounds = false, blocks = false, lock = false, leaves = false, reports = false,
                    adopts = false, window = false }
 
+-- Entries that describe the protocol, and are no rules.
+local FACTS = { proposal_votes = true, rounds = true, blocks = true, unlocks = true }
+
 local words = { proposal = { word = "proposal" } }
 
 for _, word in ipairs { "quorum", "some", "carried", "previous", "later" } do
@@ -79,6 +82,36 @@ local function spell(entry, depth)
   return (entry.word and entry.word .. " " or "") .. (#parts > 0 and "{ " .. table.concat(parts, ", ") .. " }" or "{}")
 end
 
+local function is_premise(entry) return type(entry) == "function" or type(entry) == "table" and entry.word ~= nil end
+
+-- The phases whose votes a premise counts.
+local function list_counted(premise, counted, depth)
+  if type(premise) ~= "table" or depth > 16 then return counted end
+  if premise.word == "quorum" or premise.word == "some" then counted[premise.of or ""] = true end
+  for _, part in ipairs(premise) do list_counted(part, counted, depth + 1) end
+  return counted
+end
+
+-- Appends the steps that `phases` lacks, each behind those that it counts.
+local function list_phases(rules)
+  local phases, listed, rest = {}, { propose = true, enter = true, decide = true, only = true, parent = true }, {}
+  for i, phase in ipairs(rules.phases or {}) do phases[i], listed[phase] = phase, true end
+  for key, value in pairs(rules) do
+    if type(key) == "string" and not listed[key] and is_premise(value) and DEFAULTS[key] == nil then rest[#rest + 1] = key end
+  end
+  table.sort(rest)
+  while #rest > 0 do
+    local first = 1
+    for i = #rest, 1, -1 do
+      local counted, waits = list_counted(rules[rest[i]], {}, 0), false
+      for k, other in ipairs(rest) do waits = waits or k ~= i and counted[other] end
+      if not waits then first = i end
+    end
+    phases[#phases + 1] = table.remove(rest, first)
+  end
+  return phases
+end
+
 -- The rest is for turncoat itself.
 return {
   words = words,
@@ -88,7 +121,17 @@ return {
     local result = {}
     for key, value in pairs(DEFAULTS) do result[key] = value end
     for key, value in pairs(rules) do result[key] = value end
+    if rules.phases == nil or type(rules.phases) == "table" then result.phases = list_phases(rules) end
     return result
+  end,
+  -- The names of the rules that are turned off.
+  off = function(rules)
+    local names = {}
+    for key, value in pairs(rules) do
+      if value == false and not FACTS[key] then names[#names + 1] = tostring(key) end
+    end
+    table.sort(names)
+    return table.concat(names, ", ")
   end,
   -- An expression that gives the rules again, without their functions.
   text = function(rules)

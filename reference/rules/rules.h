@@ -7,6 +7,7 @@
 
 #define TC_RULES_ROWS_MAX    256
 #define TC_RULES_IGNORED_MAX 32
+#define TC_WINDOW_OF_CLUSTER UINT64_MAX
 #define TC_RULES_NAME_MAX    48 /* bytes of the name of a message without a row, with the NUL */
 
 /* Whether a premise is met. Only TC_NO accuses a replica. */
@@ -49,6 +50,8 @@ struct tc_rule {
 /* What a predicate is asked about. Borrowed for the call. */
 struct tc_rule_question {
     const struct tc_protocol *protocol;
+    const struct tc_cluster *cluster;
+    uint32_t quorum;
     uint16_t replica;
     uint64_t view, sequence;
     struct tc_value value;
@@ -66,10 +69,14 @@ struct tc_rules {
     enum tc_phase first, last; /* of the votes on one proposal */
     enum tc_phase lock_phase;  /* a vote of this phase locks its value; TC_PHASE_NONE: none does */
     uint32_t lock_depth;       /* a vote locks the block so many certificates back; 0: it does not */
-    uint64_t window;           /* sequence numbers; 0: no limit */
+    uint64_t window;           /* sequence numbers; 0: no limit; TC_WINDOW_OF_CLUSTER */
     bool has_rounds;           /* views restart with each sequence number */
     bool has_blocks;           /* a view has one proposal, which extends an earlier one */
+    bool has_leaders;          /* only they propose */
     bool is_proposal_vote, leaves, reports, adopts, unlocks;
+    bool has_reports;   /* the file says where view changes hold them, so one without any reports nothing */
+    bool needs_proofs;  /* a premise is about the certificate in a proposal */
+    bool needs_changes; /* a rule is about what view changes hold, or where they stand */
     bool is_catch_up[TC_RULES_ROWS_MAX];
     const char *ignored[TC_RULES_IGNORED_MAX]; /* names of messages without a row that carry no votes */
     uint32_t ignored_count;
@@ -82,8 +89,8 @@ struct tc_rules {
 
 /* What the justifier needs to know of the messages beyond their statements. */
 struct tc_rules_reader {
-    /* The name of a message without a row. False: it is too short to hold a vote. */
-    bool (*name)(const struct tc_protocol *protocol, const struct tc_message *m, char name[static TC_RULES_NAME_MAX]);
+    /* The name of the message, or of a field in it, if that has no row and could carry votes. False: there is none. */
+    bool (*name_hidden)(const struct tc_protocol *protocol, const struct tc_message *m, char name[static TC_RULES_NAME_MAX]);
     /* What rules->justify leads to in a proposal: a message (`fields`), or else a number. False: nothing. */
     bool (*justify)(const struct tc_protocol *protocol, const struct tc_statement *proposal, const void **fields,
                     int64_t *number);
@@ -99,6 +106,7 @@ void tc_rules_delivered(struct tc_justifier *j, uint16_t replica, const struct t
 void tc_rules_observed(struct tc_justifier *j, const struct tc_observation *observation);
 void tc_rules_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late);
 const char *tc_rules_undescribed(const struct tc_justifier *j);
+const char *tc_rules_off(const struct tc_justifier *j);
 void tc_rules_destroy(struct tc_justifier *j);
 
 #endif

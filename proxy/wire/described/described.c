@@ -1,5 +1,6 @@
 /* Makes a struct tc_protocol from a description, and holds its rules: leaders, quorums, bounds. */
 #include "described.h"
+#include "justify.h"
 #include "parts.h"
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
@@ -250,6 +251,8 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .quorum = tc_described_quorum,
         .cost = count_messages,
         .recovery_bound_ns = find_recovery_bound,
+        .justifier = description->rules ? &tc_described_justifier : NULL,
+        .rules = description->rules ? description->rules->text : NULL,
         .clone = clone,
         .free_clone = free_clone,
     };

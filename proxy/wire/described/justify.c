@@ -1,0 +1,199 @@
+/* Connects a description to the justifier of reference/rules, and finds what the description leaves out: messages and
+ * fields that could carry votes. */
+#include "justify.h"
+#include "parts.h"
+#include "proxy/base/nodeset.h"
+#include "reference/protocol/fields.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <protobuf-c/protobuf-c.h>
+#include <stdio.h>
+
+#define VOTE_BYTES_MIN      8 /* a shorter message holds no vote */
+#define SIGNATURE_BYTES_MIN 16
+#define DEPTH_MAX           5
+#define ELEMENTS_MAX        4 /* of a list, that are searched; the others are taken to be alike */
+
+/* ---- messages without a row ---- */
+
+static void write_value(const struct tc_field_value *value, char name[static TC_RULES_NAME_MAX])
+{
+    size_t len = 0;
+    for (; len < value->bytes.len && len + 1 < TC_RULES_NAME_MAX && value->bytes.data[len] != '?'; len++)
+        name[len] = (char)(isgraph(value->bytes.data[len]) ? value->bytes.data[len] : '_');
+    name[len] = '\0';
+    if (value->type == TC_FIELD_INT || value->type == TC_FIELD_UINT)
+        snprintf(name, TC_RULES_NAME_MAX, "%" PRIu64,
+                 value->type == TC_FIELD_INT ? (uint64_t)value->int_value : value->uint_value);
+}
+
+/* The type of the innermost message that is the only content of those around it. */
+static const char *find_type_name(struct tc_fields fields)
+{
+    for (int depth = 0; depth < DEPTH_MAX; depth++) {
+        struct tc_fields inner = {0};
+        size_t present = 0;
+        for (size_t i = 0; i < tc_fields_count(fields); i++) {
+            struct tc_field_value value;
+            const char *field = tc_fields_name(fields, i);
+            if (tc_fields_length(fields, field) == 0 || tc_fields_get(fields, field, 0, &value) != 0)
+                continue;
+            present++;
+            inner = tc_fields_repeated(fields, field) ? (struct tc_fields){0} : value.message;
+        }
+        if (present != 1 || !inner.base)
+            break;
+        fields = inner;
+    }
+    const char *name = ((const ProtobufCMessageDescriptor *)fields.descriptor)->name, *dot = strrchr(name, '.');
+    return dot ? dot + 1 : name;
+}
+
+/* What a row for the message would be called. */
+static void name_message(const struct tc_description *d, const struct tc_parts *parts,
+                         char name[static TC_RULES_NAME_MAX])
+{
+    const struct tc_fields none = {0}, last = parts->layer_count > 0 ? parts->layers[parts->layer_count - 1].fields : none;
+    const struct tc_term *by = tc_described_chooser(d);
+    struct tc_field_value value = parts->has_type ? parts->type : (struct tc_field_value){.bytes = parts->call.path};
+    if (by->kind == TC_TERM_PATH)
+        (void)tc_path_get(&by->path, parts, last.base ? last : parts->head, &value);
+    else if (d->message_by.kind == TC_TERM_PATH && !last.base)
+        (void)tc_path_get(&d->message_by.path, parts, parts->head, &value);
+    write_value(&value, name);
+    if (d->type.kind == TC_TERM_NONE && last.base && !d->codec->describes_itself)
+        snprintf(name, TC_RULES_NAME_MAX, "%s", find_type_name(last));
+    if (d->message_by.kind == TC_TERM_PATH && !last.base && value.uint_value < 128 && isalpha((int)value.uint_value))
+        snprintf(name, TC_RULES_NAME_MAX, "%c", (int)value.uint_value);
+    if (parts->call.part == TC_CALL_ANSWER && d->type.kind != TC_TERM_NONE)
+        snprintf(name, TC_RULES_NAME_MAX, "answers");
+    if (!name[0])
+        snprintf(name, TC_RULES_NAME_MAX, "undecoded");
+}
+
+/* ---- fields without a row ---- */
+
+static bool contains(const char *name, const char *word)
+{
+    for (; *name; name++) {
+        size_t i = 0;
+        while (word[i] && tolower((unsigned char)name[i]) == word[i])
+            i++;
+        if (!word[i])
+            return true;
+    }
+    return false;
+}
+
+static size_t count_votes(struct tc_fields fields, int depth, const char **name);
+
+/* A signature counts as one vote, and so does a message in a field that is named after votes. */
+static size_t count_in_field(struct tc_fields fields, const char *field, int depth)
+{
+    const size_t length = tc_fields_length(fields, field);
+    size_t count = 0, i = 0;
+    for (; i < length && i < ELEMENTS_MAX; i++) {
+        struct tc_field_value value;
+        const char *inner;
+        if (tc_fields_get(fields, field, i, &value) != 0)
+            continue;
+        if (!value.message.base) {
+            count += value.bytes.len >= SIGNATURE_BYTES_MIN && contains(field, "sig") &&
+                     (depth > 0 || tc_fields_repeated(fields, field));
+            continue;
+        }
+        const size_t nested = depth < DEPTH_MAX ? count_votes(value.message, depth + 1, &inner) : 0;
+        count += nested > 0 ? nested : tc_fields_repeated(fields, field) && contains(field, "vote");
+    }
+    return count;
+}
+
+/* *name: the field with the most. */
+static size_t count_votes(struct tc_fields fields, int depth, const char **name)
+{
+    size_t all = 0, most = 0;
+    for (size_t i = 0; i < tc_fields_count(fields); i++) {
+        const char *field = tc_fields_name(fields, i);
+        const size_t count = count_in_field(fields, field, depth);
+        all += count;
+        if (count > most) {
+            most = count;
+            *name = field;
+        }
+    }
+    return all;
+}
+
+/* Whether the message holds more that looks like votes than it has embedded statements. */
+static bool name_field(const struct tc_description *d, const struct tc_message *m, char name[static TC_RULES_NAME_MAX])
+{
+    const struct tc_statement *s = m->statements;
+    const char *field = "";
+    const bool is_vote = s->kind == TC_KIND_VOTE || s->kind == TC_KIND_REQUEST || s->kind == TC_KIND_REPLY ||
+                         (s->kind == TC_KIND_PROPOSE && (s->phase == TC_PHASE_NONE || s->phase == d->rules->first));
+    if (is_vote || !s->fields.base || d->rules->is_catch_up[s->type] || !tc_nodeset_empty(&s->signers))
+        return false;
+    size_t known = s->signature.len > 0 && d->says[s->type - 1].signing.into.count > 1;
+    for (uint32_t i = 1; i < m->statement_count; i++)
+        known += 1 + tc_nodeset_count(&s[i].signers) * (i + 1 == m->statement_count || s[i + 1].parent != i);
+    if (count_votes(s->fields, 0, &field) <= known)
+        return false;
+    snprintf(name, TC_RULES_NAME_MAX, "%.23s.%.23s", m->type, field);
+    return true;
+}
+
+static bool name_hidden(const struct tc_protocol *protocol, const struct tc_message *m,
+                        char name[static TC_RULES_NAME_MAX])
+{
+    const struct tc_description *d = tc_described_of(protocol)->description;
+    const struct tc_parts *parts = m->parts;
+    if (!m->decoded || !parts || m->statement_count == 0) {
+        const struct tc_undecoded found = tc_described_undecoded(tc_described_of(protocol), m->frame);
+        snprintf(name, TC_RULES_NAME_MAX, "%s", found.row > 0 ? d->rows[found.row].name : "undecoded");
+        return found.payload.len >= VOTE_BYTES_MIN || found.cause != TC_UNDECODED_OTHER;
+    }
+    const bool is_wrapped = d->type.kind != TC_TERM_NONE && parts->row == 0 && parts->slot;
+    if (m->statements[0].type > 0 && !is_wrapped)
+        return name_field(d, m, name);
+    if (parts->payload.len < VOTE_BYTES_MIN)
+        return false;
+    name_message(d, parts, name);
+    return true;
+}
+
+/* ---- the justifier ---- */
+
+static bool read_justify(const struct tc_protocol *protocol, const struct tc_statement *proposal, const void **fields,
+                         int64_t *number)
+{
+    const struct tc_path *path = tc_described_of(protocol)->description->rules->justify;
+    struct tc_field_value value;
+    uint64_t read;
+    if (!proposal->parts || tc_path_get(path, proposal->parts, proposal->fields, &value) != 0)
+        return false;
+    *fields = value.message.base;
+    if (value.type == TC_FIELD_INT)
+        *number = value.int_value;
+    else if (value.type != TC_FIELD_MESSAGE && tc_number_read(&value, &read))
+        *number = read == UINT32_MAX ? -1 : (int64_t)read;
+    return true;
+}
+
+static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
+{
+    static const struct tc_rules_reader reader = {.name_hidden = name_hidden, .justify = read_justify};
+    return tc_rules_create(tc_described_of(env->protocol)->description->rules, &reader, env, sink, self);
+}
+
+const struct tc_justifier_ops tc_described_justifier = {
+    .create = create,
+    .sent = tc_rules_sent,
+    .delivered = tc_rules_delivered,
+    .observed = tc_rules_observed,
+    .counts = tc_rules_counts,
+    .undescribed = tc_rules_undescribed,
+    .unjudged = "they may rest on messages that were not understood or no longer stored, or on an unknown leader, "
+                "member or block",
+    .destroy = tc_rules_destroy,
+};

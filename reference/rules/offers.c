@@ -1,0 +1,147 @@
+/* Records what each replica is offered. */
+#include "parts.h"
+
+#include <string.h>
+
+void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m)
+{
+    struct replica *to = m->to < j->n && m->from < j->n ? &j->replicas[m->to] : NULL;
+    if (!to || justify_has(&to->heard, m->from))
+        return;
+    justify_add(&to->heard, m->from);
+    if (j->has_steps && !to->is_started) {
+        to->early_number = j->top_number + 1;
+        to->early_view = j->top_view + 1;
+    }
+}
+
+/* ---- messages without a row ---- */
+
+static bool is_ignored(const struct tc_rules *rules, const char *name)
+{
+    for (uint32_t i = 0; i < rules->ignored_count; i++)
+        if (strcmp(rules->ignored[i], name) == 0)
+            return true;
+    return false;
+}
+
+/* A message without a row may hold votes. So may one that an attack has garbled, for a replica that reads it more leniently. */
+static void note_hidden(struct tc_justifier *j, struct replica *to, const struct tc_message *m)
+{
+    char name[TC_RULES_NAME_MAX];
+    if (m->from >= TC_CLIENT_FIRST && m->from < TC_NODES_MAX)
+        return;
+    if (m->touched && (m->statement_count == 0 || m->statements[0].type == 0)) {
+        to->unread_at = j->events;
+    } else if (j->reader->name_hidden(j->protocol, m, name) && !is_ignored(j->rules, name)) {
+        to->hidden_at = j->events;
+        memcpy(to->hidden, name, sizeof name);
+    }
+}
+
+/* ---- statements ---- */
+
+static bool has_left(const struct tc_justifier *j, const struct replica *r, const struct tc_statement *s)
+{
+    return s->view < r->left_view && (!j->rules->has_rounds || s->sequence == r->left_number);
+}
+
+static void offer(struct tc_ballot *b, uint16_t replica, const struct voices *voices)
+{
+    join_sets(&b->offered[replica], &voices->signers);
+    if (voices->is_vague)
+        justify_add(&b->strange, replica);
+}
+
+/* An unsigned proposal that a replica passes on unchanged is still the leader's. */
+static void offer_proposal(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
+                           const struct tc_statement *s, struct tc_ballot *b, struct voices *voices)
+{
+    struct block *block = b->data;
+    if (!m->touched && s->signature.len == 0 && s == m->statements && m->from < j->n)
+        join_sets(&voices->signers, &b->offered[m->from]);
+    if (justify_count(&b->offered[replica]) == 0 && !justify_has(&b->strange, replica) &&
+        has_left(j, &j->replicas[replica], s))
+        justify_add(&block->late, replica);
+}
+
+static void offer_change(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, uint32_t index,
+                         const struct voices *voices)
+{
+    const struct tc_statement *first = m->statements, *s = &first[index];
+    const bool is_carried =
+        index > 0 && (first->kind == TC_KIND_NEW_VIEW || first->kind == TC_KIND_PROPOSE) && first->view == s->view;
+    j->has_carried_changes |= is_carried;
+    if (!j->rules->needs_changes || !justify_has(&voices->signers, s->signer))
+        return;
+    struct change *change = tc_rules_change(j, m, index, s->signer);
+    if (change)
+        justify_add(&change->offered, replica);
+    if (change && is_carried)
+        justify_add(&change->carried, replica);
+}
+
+/* A new view stands for the view changes of its signers. One that never shows them is believed if the leader sent it.
+ */
+static void offer_new_view(struct tc_justifier *j, uint16_t replica, struct reading *r, uint32_t index,
+                           const struct voices *sender)
+{
+    const struct tc_statement *s = &r->m->statements[index];
+    const struct voices signers = index == 0 ? tc_rules_new_view_voices(j, r) : *sender;
+    const uint16_t leader = j->has_signers[s->type] ? TC_NODE_NONE : tc_rules_leader(j, s->view, s->sequence);
+    if (leader != TC_NODE_NONE && r->m->touched && !justify_has(&sender->signers, leader))
+        return;
+    struct tc_ballot *b = tc_rules_ballot(j, r, index, TC_STEP_VIEW_CHANGE);
+    if (b)
+        offer(b, replica, &signers);
+}
+
+/* The rules do not know what follows from a vote that `only` leaves out. */
+static bool is_left_out(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, uint32_t index)
+{
+    const struct tc_statement *s = &m->statements[index];
+    if (j->rules->only == 0 || (s->kind != TC_KIND_CERTIFICATE && (s->kind != TC_KIND_VOTE || index > 0)))
+        return false;
+    const struct place at = tc_rules_place(j, replica, m, s);
+    return tc_rules_ask(j, &at, j->rules->only) != TC_YES;
+}
+
+static void offer_statement(struct tc_justifier *j, uint16_t replica, struct reading *r, uint32_t index)
+{
+    const struct tc_statement *s = &r->m->statements[index];
+    struct replica *to = &j->replicas[replica];
+    const uint32_t step = tc_rules_step(j, s);
+    if (j->rules->is_catch_up[s->type])
+        to->catch_up_at = j->events;
+    if (step == 0)
+        return;
+    if (!tc_rules_is_placed(j, s, step) || is_left_out(j, replica, r->m, index)) {
+        to->unread_at = j->events;
+        return;
+    }
+    struct voices voices = tc_rules_voices(j, r, index);
+    if (step == TC_STEP_NEW_VIEW)
+        offer_new_view(j, replica, r, index, &voices);
+    if (step == TC_STEP_PROPOSAL && voices.is_vague && index > 0) /* an unsigned report, and no proposal */
+        return;
+    struct tc_ballot *b = tc_rules_ballot(j, r, index, step);
+    if (!b)
+        return;
+    if (step == TC_STEP_PROPOSAL)
+        offer_proposal(j, replica, r->m, s, b, &voices);
+    offer(b, replica, &voices);
+    if (step == TC_STEP_VIEW_CHANGE)
+        offer_change(j, replica, r->m, index, &voices);
+}
+
+/* Only what turncoat changed is verified: whatever else a replica sends counts, which can only excuse more. */
+void tc_rules_delivered(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, bool trusted)
+{
+    j->events++;
+    tc_rules_note_link(j, m);
+    note_hidden(j, &j->replicas[replica], m);
+    tc_arena_reset(&j->scratch);
+    struct reading r = tc_rules_read(j, m, m->touched);
+    for (uint32_t i = 0; i < m->statement_count; i++)
+        offer_statement(j, replica, &r, i);
+}

@@ -1,0 +1,63 @@
+/* Makes and ends the justifier. */
+#include "parts.h"
+
+#include <stdlib.h>
+
+#define BALLOTS_A_SLOT    256
+#define CHANGE_SLOTS      256
+#define CHANGE_SLOT_BYTES ((size_t)2 << 20)
+#define SCRATCH_MAX       ((size_t)64 << 20)
+
+void tc_rules_destroy(struct tc_justifier *j)
+{
+    if (!j)
+        return;
+    if (j->changes != j->votes)
+        tc_ballots_free(j->changes);
+    tc_ballots_free(j->votes);
+    tc_arena_free(&j->scratch);
+    free(j);
+}
+
+struct tc_justifier *tc_rules_create(const struct tc_rules *rules, const struct tc_rules_reader *reader,
+                                     const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
+{
+    const uint32_t n = env->cluster->n, f = tc_protocol_bearable(env->cluster);
+    struct tc_justifier *j = calloc(1, sizeof *j + n * sizeof j->replicas[0]);
+    if (!j)
+        return NULL;
+    *j = (struct tc_justifier){
+        .rules = rules, .reader = reader, .protocol = env->protocol, .env = *env, .sink = sink, .self = self, .n = n};
+    j->quorum = tc_protocol_quorum(j->protocol, env->cluster);
+    tc_arena_init(&j->scratch, SCRATCH_MAX);
+    const size_t ballot_bytes = sizeof(struct tc_ballot) + sizeof(struct block) + n * sizeof(struct justify_set);
+    j->votes = tc_ballots_new(&(struct tc_ballots_options){
+        .n = n, .f = f, .slots = TC_RULES_SLOTS, .slot_bytes = BALLOTS_A_SLOT * ballot_bytes});
+    j->changes = rules->has_rounds || rules->has_blocks
+                     ? j->votes
+                     : tc_ballots_new(&(struct tc_ballots_options){
+                           .n = n, .f = f, .slots = CHANGE_SLOTS, .slot_bytes = CHANGE_SLOT_BYTES});
+    if (j->votes && j->changes)
+        return j;
+    tc_rules_destroy(j);
+    return NULL;
+}
+
+void tc_rules_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late)
+{
+    *judged = j->judged;
+    *unjudged = j->unjudged;
+    for (uint32_t i = 0; i < j->n; i++)
+        *unjudged += j->replicas[i].has_pending;
+    *late = j->late;
+}
+
+const char *tc_rules_undescribed(const struct tc_justifier *j)
+{
+    return j->undescribed[0] ? j->undescribed : NULL;
+}
+
+const char *tc_rules_off(const struct tc_justifier *j)
+{
+    return j->rules->off;
+}

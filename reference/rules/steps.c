@@ -1,0 +1,367 @@
+/* Judges the steps that replicas take: proposals, votes, new views, view changes and decisions. */
+#include "parts.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+bool tc_rules_is_placed(const struct tc_justifier *j, const struct tc_statement *s, uint32_t step)
+{
+    if (is_change_step(step))
+        return s->has_view && (s->has_sequence || !j->rules->has_rounds);
+    return s->slot != 0 && (j->rules->has_blocks ? s->has_view : s->has_sequence);
+}
+
+struct place tc_rules_place(const struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
+                            const struct tc_statement *s)
+{
+    return (struct place){.replica = replica,
+                          .step = tc_rules_step(j, s),
+                          .view = s->view,
+                          .sequence = s->sequence,
+                          .number = j->rules->has_blocks ? s->view : s->sequence,
+                          .value = s->value,
+                          .statement = s,
+                          .message = m};
+}
+
+static void judge_rule(struct tc_justifier *j, const struct place *at, const struct tc_rule *rule)
+{
+    j->shortfall.premise = NULL;
+    if (rule->premise && tc_rules_is_breach(j, at, tc_rules_meets(j, at, rule->premise)))
+        tc_rules_report_shortfall(j, at, rule);
+}
+
+/* ---- views ---- */
+
+/* The first view needs no reason, and protocols number it 0 or 1. */
+static bool is_first_view(const struct tc_justifier *j, const struct place *at)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->changes, change_number(j, at->view, at->sequence));
+    const struct tc_ballot_key key = {.view = at->view, .step = TC_STEP_VIEW_CHANGE};
+    const bool is_requested = slot && !j->rules->has_blocks && tc_ballots_find(slot, &key);
+    return at->view == 0 || ((!j->has_steps || at->view <= j->first_view) && !is_requested);
+}
+
+static void judge_entry(struct tc_justifier *j, const struct place *step)
+{
+    struct replica *r = &j->replicas[step->replica];
+    const uint64_t number = j->rules->has_rounds ? step->sequence : 0;
+    if (r->has_entered && (number < r->entered_number || (number == r->entered_number && step->view <= r->entered_view)))
+        return;
+    r->has_entered = true;
+    r->entered_number = number;
+    r->entered_view = step->view;
+    struct place at = *step;
+    at.is_entry = true;
+    at.block = NULL;
+    if (!is_first_view(j, &at))
+        judge_rule(j, &at, &j->rules->enter);
+}
+
+static void note_left(struct tc_justifier *j, const struct place *at)
+{
+    struct replica *r = &j->replicas[at->replica];
+    const uint64_t number = j->rules->has_rounds ? at->sequence : 0;
+    if (number > r->left_number || (number == r->left_number && at->view > r->left_view)) {
+        r->left_number = number;
+        r->left_view = at->view;
+    }
+}
+
+/* The vote may have been cast before the replica left the view, unless the proposal came only afterwards. */
+static void judge_leaving(struct tc_justifier *j, const struct place *at)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
+    bool is_late = false;
+    for (const struct tc_ballot *b = slot->newest; b; b = b->older) {
+        const struct block *block = b->data;
+        if (!tc_rules_is_proposal_of(b, at) || tc_rules_had_proposal(j, at->replica, b) == TC_NO)
+            continue;
+        if (!justify_has(&block->late, at->replica) || block->leader == at->replica || justify_has(&b->sent, at->replica))
+            return;
+        is_late = true;
+    }
+    if (is_late && tc_rules_is_breach(j, at, TC_NO))
+        tc_rules_report(j, at, "leaves", "true", "it had given up that %s before it was first offered the proposal",
+                        tc_rules_view_word(j));
+}
+
+/* ---- duties ---- */
+
+/* No replica's window can begin later than the last slot in which any voted to commit. */
+static bool judge_window(struct tc_justifier *j, const struct place *at)
+{
+    const uint64_t window = j->rules->window == TC_WINDOW_OF_CLUSTER ? j->env.cluster->window : j->rules->window;
+    if (window == 0 || !j->has_steps || (!j->is_fresh && j->committed == 0) || at->number <= j->committed ||
+        at->number - j->committed <= window)
+        return true;
+    char text[24];
+    snprintf(text, sizeof text, "%" PRIu64, window);
+    j->judged++;
+    tc_rules_report(j, at, "window", text, "no replica had voted to commit anything after %" PRIu64, j->committed);
+    return false;
+}
+
+static void judge_lock(struct tc_justifier *j, const struct place *at)
+{
+    struct block_lock lock = {0};
+    char text[TC_NAME_MAX + 2];
+    const enum tc_truth is_free = tc_rules_is_unlocked(j, at, &lock);
+    if (is_free == TC_YES || !tc_rules_is_breach(j, at, is_free))
+        return;
+    if (j->rules->lock_depth > 0)
+        snprintf(text, sizeof text, "%" PRIu32, j->rules->lock_depth);
+    else
+        snprintf(text, sizeof text, "\"%s\"", tc_protocol_phase_name(j->protocol, j->rules->lock_phase));
+    tc_rules_report(j, at, "lock", text, "it was locked on %s of %s %" PRIu64 ", and %s",
+                    tc_rules_value_text(&lock.value).text, tc_rules_view_word(j), lock.view,
+                    j->rules->has_blocks ? "the block neither extends that nor carries a newer certificate"
+                                         : "had no quorum of first votes since then that frees it");
+}
+
+static void judge_adoption(struct tc_justifier *j, const struct place *step)
+{
+    const struct claim *newest = NULL;
+    const enum tc_truth adopts = j->rules->adopts ? tc_rules_adopts(j, step, &newest) : TC_YES;
+    struct place at = *step;
+    at.needs_changes = true;
+    if (adopts != TC_YES && newest && tc_rules_is_breach(j, &at, adopts))
+        tc_rules_report(j, &at, "adopts", "true",
+                        "every quorum of the view changes that it had reports something newer, such as %s of %s %" PRIu64,
+                        tc_rules_value_text(&newest->value).text, tc_rules_view_word(j), newest->view);
+}
+
+/* ---- what a replica sends ---- */
+
+static void judge_proposal(struct tc_justifier *j, struct place *at, const struct tc_ballot *b)
+{
+    const struct block *block = at->block = b->data;
+    if (block->leader != TC_NODE_NONE && j->rules->has_leaders) {
+        j->judged++;
+        if (block->leader != at->replica) {
+            tc_rules_report(j, at, "propose", "only the leader", "the leader there is replica %u", block->leader);
+            return;
+        }
+    }
+    judge_entry(j, at);
+    judge_rule(j, at, &j->rules->propose);
+    if (at->value.state == TC_VALUE_BYTES)
+        judge_lock(j, at);
+    judge_adoption(j, at);
+}
+
+static void judge_vote(struct tc_justifier *j, const struct place *at)
+{
+    struct replica *r = &j->replicas[at->replica];
+    const enum tc_phase phase = TC_STEP_PHASE(at->step);
+    if (j->rules->only != 0 && tc_rules_ask(j, at, j->rules->only) != TC_YES)
+        return;
+    judge_entry(j, at);
+    if (at->value.state == TC_VALUE_NIL)
+        return;
+    judge_rule(j, at, &j->rules->votes[phase]);
+    if (j->rules->leaves)
+        judge_leaving(j, at);
+    if (phase == j->rules->first) {
+        judge_lock(j, at);
+        judge_adoption(j, at);
+    }
+    tc_rules_note_lock(j, at);
+    if (phase == j->rules->last && at->number > r->committed)
+        r->committed = at->number;
+}
+
+/* Where the replicas are. The first step that is seen tells whether the cluster ran before. */
+static void note_progress(struct tc_justifier *j, const struct place *at)
+{
+    const struct tc_statement *s = at->statement;
+    if (!j->has_steps) {
+        j->is_fresh = (s->has_sequence ? s->sequence : s->view) <= 1;
+        j->first_view = at->view;
+        for (uint32_t i = 0; i < j->n; i++) {
+            j->replicas[i].early_number = at->number + 1;
+            j->replicas[i].early_view = at->view + 1;
+        }
+    }
+    j->has_steps = true;
+    j->first_view = at->view < j->first_view ? at->view : j->first_view;
+    j->top_number = at->number > j->top_number ? at->number : j->top_number;
+    j->top_view = at->view > j->top_view ? at->view : j->top_view;
+    if (at->step == TC_STEP(TC_KIND_VOTE, j->rules->last) && at->number > j->committed)
+        j->committed = at->number;
+}
+
+static void judge_step(struct tc_justifier *j, struct place *at, struct reading *r, uint32_t index)
+{
+    const bool is_change = is_change_step(at->step);
+    if (!is_change)
+        tc_ballots_reach(j->votes, at->replica, at->number);
+    if (is_change || j->changes != j->votes)
+        tc_ballots_reach(j->changes, at->replica, change_number(j, at->view, at->sequence));
+    struct tc_ballot *b = tc_rules_ballot(j, r, index, at->step);
+    if (b && justify_has(&b->sent, at->replica))
+        return;
+    if (b && at->step == TC_STEP_PROPOSAL && at->statement->signature.len == 0 &&
+        justify_count(&b->offered[at->replica]) > 0)
+        return; /* it passes another's proposal on */
+    if (b)
+        justify_add(&b->sent, at->replica);
+    if (TC_STEP_KIND(at->step) == TC_KIND_VOTE && !judge_window(j, at))
+        return;
+    if (!is_change)
+        note_progress(j, at);
+    if (!b) {
+        j->unjudged++;
+    } else if (at->step == TC_STEP_PROPOSAL) {
+        judge_proposal(j, at, b);
+    } else if (!is_change) {
+        judge_vote(j, at);
+    } else if (at->step == TC_STEP_VIEW_CHANGE && j->rules->needs_changes) {
+        const struct change *change = tc_rules_change(j, r->m, index, at->replica);
+        if (change && j->rules->reports && index == 0)
+            tc_rules_judge_reports(j, at, change);
+    } else if (at->step == TC_STEP_NEW_VIEW && !j->rules->has_blocks) {
+        judge_entry(j, at);
+    }
+    if (j->rules->leaves)
+        note_left(j, at);
+}
+
+/* Inside its own message a replica may pass on what others forged in its name, so that must verify. The unsigned
+ * proposals in its new view are its own. */
+static bool is_own(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, uint32_t index)
+{
+    const struct tc_statement *first = m->statements, *s = &first[index];
+    if (s->kind == TC_KIND_CERTIFICATE || (index > 0 && is_change_step(tc_rules_step(j, s))))
+        return false;
+    if (index == 0)
+        return s->signer == replica;
+    if (s->kind == TC_KIND_PROPOSE)
+        return s->parent == 0 && first->kind == TC_KIND_NEW_VIEW && first->signer == replica &&
+               s->view == first->view && (s->signer == replica || s->signer == TC_NODE_NONE);
+    if (s->signer != replica || s->signature.len == 0)
+        return false;
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, j->rules->has_blocks ? s->view : s->sequence);
+    const struct tc_ballot_key key = {.view = s->view, .step = tc_rules_step(j, s), .value = s->value};
+    const struct tc_ballot *b = slot ? tc_ballots_find(slot, &key) : NULL;
+    return b && !justify_has(&b->sent, replica) && j->protocol->verify(j->protocol, &j->env, s) == 0;
+}
+
+void tc_rules_sent(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
+{
+    j->events++;
+    tc_rules_note_link(j, m);
+    if (m->touched)
+        return;
+    tc_arena_reset(&j->scratch);
+    struct reading r = tc_rules_read(j, m, false);
+    if (m->statement_count > 0 && m->statements[0].kind == TC_KIND_NEW_VIEW)
+        (void)tc_rules_new_view_voices(j, &r); /* to learn whether they show their view changes */
+    for (uint32_t i = 0; i < m->statement_count; i++) {
+        const struct tc_statement *s = &m->statements[i];
+        const uint32_t step = tc_rules_step(j, s);
+        j->has_signers[s->type] |= !tc_nodeset_empty(&s->signers);
+        if (step == 0 || !tc_rules_is_placed(j, s, step) || !is_own(j, replica, m, i))
+            continue;
+        struct place at = tc_rules_place(j, replica, m, s);
+        judge_step(j, &at, &r, i);
+    }
+}
+
+/* ---- decisions ---- */
+
+/* A decision names no view, so the premise may be met in any. A value that no message of the slot has may be spelt
+ * otherwise in the log: then any value will do, once the log has shown that its sequence numbers are the messages'. */
+static enum tc_truth may_decide_slot(struct tc_justifier *j, struct place *at)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
+    const struct tc_ballot *newest = slot ? slot->newest : NULL;
+    bool is_known = false;
+    for (const struct tc_ballot *b = newest; b && at->value.state == TC_VALUE_BYTES; b = b->older)
+        is_known |= tc_ballots_is_same_value(&b->key.value, &at->value);
+    j->has_decided_values |= is_known;
+    enum tc_truth best = is_known || j->has_decided_values || at->value.state == TC_VALUE_ABSENT ? TC_NO : TC_MAYBE;
+    struct place then = *at;
+    for (const struct tc_ballot *b = newest; b && best != TC_YES; b = b->older) {
+        if (is_change_step(b->key.step) || (is_known && !tc_ballots_is_same_value(&b->key.value, &at->value)))
+            continue;
+        then.view = b->key.view;
+        then.value = b->key.value;
+        best = truth_max(best, tc_rules_meets(j, &then, j->rules->decide.premise));
+    }
+    if (!newest)
+        best = truth_max(best, tc_rules_meets(j, at, j->rules->decide.premise));
+    if (best == TC_NO && j->shortfall.premise)
+        at->view = j->shortfall.view;
+    return best;
+}
+
+/* The newest proposal of the value is tried first, as that is quick. */
+static enum tc_truth may_decide_block(struct tc_justifier *j, struct place *at)
+{
+    enum tc_truth best = TC_NO;
+    for (int lowest = 0; lowest < 2 && best != TC_YES; lowest++) {
+        if (at->value.state != TC_VALUE_BYTES || !tc_rules_find_view(j, &at->value, lowest, &at->view))
+            return TC_MAYBE;
+        at->number = at->view;
+        best = truth_max(best, tc_rules_meets(j, at, j->rules->decide.premise));
+    }
+    return best;
+}
+
+enum tc_truth tc_rules_may_decide(struct tc_justifier *j, struct place *at)
+{
+    j->shortfall.premise = NULL;
+    return j->rules->has_blocks ? may_decide_block(j, at) : may_decide_slot(j, at);
+}
+
+static void judge_decision(struct tc_justifier *j, struct place *at, enum tc_truth truth)
+{
+    if (tc_rules_is_breach(j, at, truth))
+        tc_rules_report_shortfall(j, at, &j->rules->decide);
+}
+
+/* Where log lines may be ahead of the messages, a decision without its premise waits until a later one has its own. */
+static void judge_passively(struct tc_justifier *j, struct place *at, enum tc_truth truth)
+{
+    struct replica *r = &j->replicas[at->replica];
+    if (truth == TC_NO) {
+        j->unjudged += r->has_pending;
+        r->pending = r->has_pending ? r->pending : *at;
+        r->has_pending = true;
+        return;
+    }
+    judge_decision(j, at, truth);
+    if (truth != TC_YES || !r->has_pending || r->pending.sequence >= at->sequence)
+        return;
+    r->has_pending = false;
+    judge_decision(j, &r->pending, tc_rules_may_decide(j, &r->pending));
+}
+
+void tc_rules_observed(struct tc_justifier *j, const struct tc_observation *observation)
+{
+    j->events++;
+    if (observation->node >= j->n)
+        return;
+    if (observation->kind == TC_OBS_NODE_UP && observation->incarnation <= 1)
+        j->replicas[observation->node].is_started = true;
+    if (observation->kind != TC_OBS_EXECUTED || observation->executed.origin != TC_EXEC_EXECUTED)
+        return;
+    struct place at = {.replica = observation->node,
+                       .view = observation->executed.view,
+                       .sequence = observation->executed.sequence,
+                       .number = observation->executed.sequence,
+                       .value = observation->executed.value,
+                       .time_ns = observation->time_ns,
+                       .is_decision = true};
+    j->decided = at.sequence > j->decided ? at.sequence : j->decided;
+    if (!j->rules->has_blocks && at.number > j->committed)
+        j->committed = at.number;
+    if (!j->rules->decide.premise)
+        return;
+    const enum tc_truth truth = tc_rules_may_decide(j, &at);
+    if (j->env.is_passive)
+        judge_passively(j, &at, truth);
+    else
+        judge_decision(j, &at, truth);
+}
