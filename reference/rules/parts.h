@@ -196,7 +196,7 @@ struct voices tc_rules_new_view_voices(struct tc_justifier *j, struct reading *r
 uint32_t tc_rules_end(const struct tc_message *m, uint32_t index);
 
 /* The slot of a statement, opened if necessary; NULL: it is not kept. */
-struct tc_ballot_slot *tc_rules_open(struct tc_justifier *j, const struct tc_statement *s, uint32_t step);
+struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_statement *s, uint32_t step);
 
 /* The ballot of the index-th statement, made if necessary; NULL: it is not kept. */
 struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uint32_t index, uint32_t step);

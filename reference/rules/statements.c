@@ -198,7 +198,7 @@ static uint64_t fold_block(const struct block *block)
 
 /* ---- slots and ballots ---- */
 
-struct tc_ballot_slot *tc_rules_open(struct tc_justifier *j, const struct tc_statement *s, uint32_t step)
+struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_statement *s, uint32_t step)
 {
     const bool is_change = is_change_step(step);
     const uint64_t number = is_change              ? change_number(j, s->view, s->sequence)
@@ -226,7 +226,7 @@ struct tc_ballot_slot *tc_rules_open(struct tc_justifier *j, const struct tc_sta
 struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uint32_t index, uint32_t step)
 {
     const struct tc_statement *s = &r->m->statements[index];
-    struct tc_ballot_slot *slot = tc_rules_open(j, s, step);
+    struct tc_ballot_slot *slot = tc_rules_slot(j, s, step);
     const struct tc_ballots *store = is_change_step(step) ? j->changes : j->votes;
     struct tc_ballot_key key = {.view = s->view, .step = step};
     if (!slot)
