@@ -61,12 +61,20 @@ struct tc_oracle {
     uint32_t kept_count;
 };
 
+/* Whether the members in force may become known only after the message. */
+static bool has_late_members(const struct tc_oracle *o)
+{
+    const struct tc_protocol *protocol = o->env->protocol;
+    return protocol->is_described ? protocol->logs_members : protocol->votes_weigh;
+}
+
 static bool certificate_validity_init(struct tc_oracle *o)
 {
     o->offers = tc_table_new(OFFERS, sizeof(struct offer));
     o->judged = tc_table_new(JUDGED, sizeof(struct judged));
     o->frames = tc_frames_new(2u << 20);
-    const bool is_justified = o->env->protocol->justifier || o->env->protocol->votes_weigh;
+    const struct tc_protocol *protocol = o->env->protocol;
+    const bool is_justified = (protocol->justifier && !protocol->is_described) || has_late_members(o);
     o->delivered = is_justified ? NULL : tc_offers_new(o->env);
     return o->offers && o->judged && o->frames && (o->delivered || is_justified);
 }
@@ -99,7 +107,7 @@ static const struct judged *judge_message(struct tc_oracle *o, const struct tc_m
     judged->valid = tc_certificates_valid(o->env, m, &judged->flaw);
     o->certificates += judged->flaw.checked - judged->flaw.unsigned_count;
     o->unsigned_count += judged->flaw.unsigned_count;
-    for (uint32_t i = 1; o->env->protocol->votes_weigh && i < m->statement_count; i++)
+    for (uint32_t i = 1; has_late_members(o) && i < m->statement_count; i++)
         if (m->statements[i].kind == TC_KIND_CERTIFICATE)
             o->untold += !is_power_known(o, m->statements[i].sequence);
     o->flawed += !judged->valid;
@@ -312,7 +320,7 @@ static void certificate_validity_observe(struct tc_oracle *o, const struct tc_ob
     /* A replica that forwards a state does not act on it, but is responsible for the checkpoints that it sends. */
     if (observation->message.sent && !m->touched && tc_oracle_judges(o->env, m->from)) {
         const struct judged *judged = judge_message(o, m);
-        if (!judged->valid && o->env->protocol->votes_weigh)
+        if (!judged->valid && has_late_members(o))
             keep_sent(o, observation, judged);
         else if (!judged->valid)
             report_sent(o, observation, judged);
@@ -327,14 +335,15 @@ static bool is_short_of_power(const struct tc_oracle *o, const struct tc_certifi
     const struct tc_protocol_env *env = &o->env->protocol_env;
     const struct tc_power_set *set = tc_powers_at(env->powers, flaw->what.sequence);
     const uint64_t outside = flaw->has_strangers ? tc_powers_outside(set) : 0;
-    return 3 * (tc_powers_sum(set, &flaw->members) + outside) <= 2 * set->total;
+    return tc_powers_sum(set, &flaw->members) + outside <
+           tc_powers_needed(o->env->protocol, set, flaw->what.kind, flaw->what.phase);
 }
 
 /* Judges the kept messages at the end, when the validator sets are as complete as they will be. False if no certificate
  * can be judged. */
 static bool weigh_kept(struct tc_oracle *o, struct tc_oracle_result *result)
 {
-    if (!o->env->protocol->votes_weigh || o->certificates == 0)
+    if (!has_late_members(o) || o->certificates == 0)
         return true;
     o->certificates -= o->untold < o->certificates ? o->untold : o->certificates;
     if (o->certificates == 0) {

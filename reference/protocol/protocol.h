@@ -145,6 +145,8 @@ struct tc_justifier_ops {
     /* The name of a message without a description by which a step was not judged; NULL (returned, or this field): none.
      */
     const char *(*undescribed)(const struct tc_justifier *j);
+    /* The names of the rules that are turned off; "": none. NULL (this field): none can be. */
+    const char *(*off)(const struct tc_justifier *j);
     const char *unjudged; /* why statements are not judged that are not late; NULL: messages were no longer stored */
     void (*destroy)(struct tc_justifier *j);
 };
