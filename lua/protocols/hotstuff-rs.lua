@@ -55,6 +55,12 @@ return protocol "hotstuff-rs" {
     BlockRequest       = sync { sequence = "height" },
     Blocks             = sync {},
   },
+  rules   = hotstuff {
+    parent   = "block.justify.block",
+    justify  = "block.justify",
+    catch_up = { "Blocks" },
+    only     = function(vote) return vote.phase == 0 end, -- the other phases change the members
+  },
   second  = function(m)
     local b = m.block
     b.data[1] = b.data[1] .. "'"

@@ -33,6 +33,7 @@ return protocol "relab-hotstuff" {
     Deliver     = sync { view = "View", sequence = "View", value = hash },
     ExecCommand = request { value = function(m) return sha256(encode(m)) end },
   },
+  rules   = hotstuff { parent = "Parent", justify = "QC", catch_up = {} }, -- Deliver brings a block, and no decision
   second  = function(m) -- one command more, as a client 127 would send it: what follows a list in protobuf is its next element
     local v = m.View
     m.Command = m.Command .. "\x0a\x08\x08\x7f\x10"

@@ -16,6 +16,12 @@ return protocol "teaching-pbft" {
     ["/missing"]    = sync { sequence = "sequence", signer = "node" },
     ["/history"]    = sync { sequence = "sequence", signer = "node" },
   },
+  rules   = pbft {
+    reports  = "prepared[]",
+    adopts   = "proposals[]",
+    window   = 20,
+    catch_up = { "/history" },
+  },
   second  = function(m)
     m.request.operation = m.request.operation .. "'"
     m.digest = hex(sha256(encode(m.request)))
