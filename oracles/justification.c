@@ -176,7 +176,8 @@ static void take_breach(void *self, const struct tc_breach *breach)
     }
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "%s", breach->text);
-    if (rule && rule->is_unprovoked)
+    f.is_unprovoked = rule && rule->is_unprovoked;
+    if (f.is_unprovoked)
         tc_text_add(&t, "; this happened without any attack, so it is the program's mistake or the description's");
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "rule %s", breach->rule ? breach->rule : "");
@@ -263,7 +264,7 @@ static enum tc_status find_status(uint64_t judged, uint64_t unjudged)
 /* What is particular to the rules of a described protocol. */
 static void describe_rules(const struct tc_oracle *o, struct tc_text *t)
 {
-    const char *off = "";
+    const char *off = o->env->protocol->justifier->off ? o->env->protocol->justifier->off(o->justifier) : "";
     for (uint32_t i = 0; i < o->rule_count; i++)
         tc_text_add(t, "; the rule %s was broken %" PRIu64 " time%s", o->rules[i].name, o->rules[i].breaches,
                     o->rules[i].breaches == 1 ? "" : "s");

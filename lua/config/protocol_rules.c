@@ -9,9 +9,9 @@
 #define DEPTH_MAX    8
 
 /* The entries that are not phases. */
-static const char *const entries[] = {"preset",  "phases", "propose", "enter",    "decide", "proposal_votes", "rounds",
-                                      "blocks",  "lock",   "unlocks", "leaves",   "reports", "adopts",        "window",
-                                      "catch_up", "ignore", "only",    "parent",   "justify"};
+static const char *const entries[] = {"preset",   "phases", "propose", "enter",  "decide",  "proposal_votes", "rounds",
+                                      "blocks",   "lock",   "unlocks", "leaves", "reports", "adopts",         "window",
+                                      "catch_up", "ignore", "only",    "parent", "justify"};
 #define ENTRY_COUNT (sizeof entries / sizeof *entries)
 
 struct job {
@@ -20,7 +20,7 @@ struct job {
     struct tc_rules *rules;
     int table;
     uint32_t premise_count;
-    char path[80];  /* "rules.commit" */
+    char path[80]; /* "rules.commit" */
 };
 
 static const char *set_path(struct job *job, const char *key)
@@ -143,10 +143,11 @@ static void read_phase(struct job *job, const char *name)
     lua_pop(r->L, 1);
     const char *nearest = tc_lua_nearest(name, entries, ENTRY_COUNT);
     if ((!has_row && !is_off) || is_entry(name))
-        tc_read_fail(r, set_path(job, name),
-                     "rules.%s names no row of says: expected vote(\"%s\", { … }) there, or phases = { … } here with the "
-                     "phases that the rows have%s%s%s",
-                     name, name, nearest ? "; or did you mean '" : "", nearest ? nearest : "", nearest ? "'?" : "");
+        tc_read_fail(
+            r, set_path(job, name),
+            "rules.%s names no row of says: expected vote(\"%s\", { … }) there, or phases = { … } here with the "
+            "phases that the rows have%s%s%s",
+            name, name, nearest ? "; or did you mean '" : "", nearest ? nearest : "", nearest ? "'?" : "");
     if (r->code || !has_row)
         return;
     job->rules->first = job->rules->first == TC_PHASE_NONE ? TC_STEP_PHASE(step) : job->rules->first;
@@ -256,7 +257,8 @@ static void read_catch_up(struct job *job)
     for (size_t i = 0; i < count; i++) {
         bool is_found = false;
         for (uint32_t row = 1; row <= d->says_count; row++) {
-            const bool is_named = strcmp(d->says[row - 1].key, names[i]) == 0 || strcmp(d->rows[row].name, names[i]) == 0;
+            const bool is_named =
+                strcmp(d->says[row - 1].key, names[i]) == 0 || strcmp(d->rows[row].name, names[i]) == 0;
             job->rules->is_catch_up[row] |= is_named;
             is_found |= is_named;
         }

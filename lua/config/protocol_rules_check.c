@@ -59,7 +59,8 @@ static void check_premise(struct check *c, const struct tc_premise *premise)
 {
     const struct tc_rules *rules = c->rules;
     const bool is_of_votes = TC_STEP_KIND(premise->of) == TC_KIND_VOTE;
-    const bool is_about_proposal = premise->word == TC_WORD_PROPOSAL || (premise->word == TC_WORD_CARRIED && is_of_votes);
+    const bool is_about_proposal =
+        premise->word == TC_WORD_PROPOSAL || (premise->word == TC_WORD_CARRIED && is_of_votes);
     for (const struct tc_premise *part = premise->first; part; part = part->next)
         check_premise(c, part);
     if (is_about_proposal && !tc_protocol_rules_has_row(c->d, TC_STEP_PROPOSAL))
@@ -71,8 +72,8 @@ static void check_premise(struct check *c, const struct tc_premise *premise)
     if (premise->word == TC_WORD_CARRIED && !is_of_votes && premise->of != TC_STEP_VIEW_CHANGE)
         refuse(c, c->rule->name, "carried: expected a phase or \"view_change\"");
     const uint32_t certified = premise->word == TC_WORD_CHAIN ? TC_STEP(TC_KIND_VOTE, rules->first) : premise->of;
-    const bool needs_certificate = premise->word == TC_WORD_CHAIN ||
-                                   (is_of_votes && premise->word == TC_WORD_CARRIED && !rules->justify);
+    const bool needs_certificate =
+        premise->word == TC_WORD_CHAIN || (is_of_votes && premise->word == TC_WORD_CARRIED && !rules->justify);
     if (needs_certificate && !can_be_carried(c->d, certified))
         refuse(c, c->rule->name,
                "it is about certificates, and names no row of says: expected certificate(PHASE, { … }) there, or "
@@ -119,7 +120,8 @@ static void check_rows(struct check *c)
         const char *lack = NULL;
         if (says->view.kind == TC_TERM_NONE && (is_judged ? rules->has_blocks : is_change && rules->enter.premise))
             lack = "view";
-        else if (says->sequence.kind == TC_TERM_NONE && (is_judged ? !rules->has_blocks : is_change && rules->has_rounds))
+        else if (says->sequence.kind == TC_TERM_NONE &&
+                 (is_judged ? !rules->has_blocks : is_change && rules->has_rounds))
             lack = "sequence";
         if (lack)
             tc_read_fail(c->r, "rules", "rules: they need the %s of every %s, but says.%s names none", lack,
@@ -146,12 +148,14 @@ void tc_protocol_rules_check(struct tc_reader *r, const struct tc_description *d
     if (rules->unlocks && rules->lock_phase == TC_PHASE_NONE)
         refuse(&c, "unlocks", "the rules contradict each other: there is no lock = PHASE that it could end");
     if (rules->lock_phase != TC_PHASE_NONE && rules->lock_phase == rules->first && !rules->has_blocks)
-        refuse(&c, "lock", "the rules contradict each other: no quorum of first votes could end a lock by a first vote");
+        refuse(&c, "lock",
+               "the rules contradict each other: no quorum of first votes could end a lock by a first vote");
     if ((rules->reports || rules->adopts) && !tc_protocol_rules_has_row(d, TC_STEP_VIEW_CHANGE))
         refuse(&c, rules->reports ? "reports" : "adopts", "it names no row of says: expected view_change { … } there");
     if (rules->is_proposal_vote && !tc_protocol_rules_has_row(d, TC_STEP_PROPOSAL))
         refuse(&c, "proposal_votes", "it names no row of says: expected propose { … } there");
     if (rules->lock_depth > 0 && !can_be_carried(d, TC_STEP(TC_KIND_VOTE, rules->first)))
-        refuse(&c, "lock", "it counts certificates, and names no row of says: expected certificate(PHASE, { … }) there");
+        refuse(&c, "lock",
+               "it counts certificates, and names no row of says: expected certificate(PHASE, { … }) there");
     check_rows(&c);
 }

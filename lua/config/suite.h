@@ -40,9 +40,9 @@ struct tc_suite_entry {
     char protocols[TC_SUITE_PROTOCOL_MAX][TC_NAME_MAX];
     uint32_t protocol_count; /* 0: the scenario's own */
     char attacks[TC_SUITE_ATTACKS_MAX][TC_PATH_MAX];
-    uint32_t attack_count;              /* 0: the scenario's own */
+    uint32_t attack_count;                          /* 0: the scenario's own */
     char probes[TC_SUITE_ATTACKS_MAX][TC_PATH_MAX]; /* of the entry TC_SUITE_PROBE */
-    uint32_t probe_count; /* 0: all of the library */
+    uint32_t probe_count;                           /* 0: all of the library */
     char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value, sorted by name; values of one name are alternatives */
     uint32_t arg_count;
     uint32_t seed_count;

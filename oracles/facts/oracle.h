@@ -49,6 +49,7 @@ struct tc_finding {
     char because[768];          /* why it differs; "" if not known */
     struct tc_nodeset suspects; /* detector: the replicas it blames; property: those that breached it */
     bool has_view, has_sequence;
+    bool is_unprovoked; /* a described protocol's rule that was broken before any fault: the run goes on past it */
     uint64_t view, sequence;
     struct tc_evidence evidence[TC_EVIDENCE_MAX];
     uint32_t evidence_count;

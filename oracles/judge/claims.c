@@ -153,7 +153,7 @@ static bool is_attack_unfinished(const struct tc_judge *judge)
 
 bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, uint64_t now_ns, uint64_t added_ns)
 {
-    if (judge->violations > 0 || judge->config.expect == TC_EXPECTED || judge->overflows > 0)
+    if (tc_judge_must_stop(judge) || judge->config.expect == TC_EXPECTED || judge->overflows > 0)
         return false;
     if (phase == TC_RUN_DURING && judge->config.had_attack && !judge->pace.is_done &&
         added_ns < tc_pace_bound_ns(&judge->pace, &judge->env) && is_attack_unfinished(judge))

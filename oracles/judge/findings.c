@@ -202,6 +202,15 @@ uint64_t tc_judge_violations(const struct tc_judge *judge)
     return judge->violations;
 }
 
+bool tc_judge_must_stop(const struct tc_judge *judge)
+{
+    uint64_t unprovoked = 0;
+    for (size_t i = 0; judge->violations > 0 && i < judge->subscriber_count; i++)
+        for (size_t k = 0; k < judge->subscribers[i].judgement.finding_count; k++)
+            unprovoked += judge->subscribers[i].findings[k].is_unprovoked;
+    return judge->violations > unprovoked;
+}
+
 /* Moves the earliest finding with the oracle's status to the front: reports quote the first one. */
 static void put_decisive_first(const struct tc_judge *judge, struct subscriber *subscriber, enum tc_status status)
 {

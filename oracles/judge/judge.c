@@ -263,9 +263,9 @@ void tc_judge_ignore_speed(struct tc_judge *judge, const char *why)
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns)
 {
     assert(!judge->finished);
-    judge->env.wait_advice = !judge->env.has_claims  ? ""
-                             : judge->violations > 0 ? " (a violated run does not wait)"
-                                                     : ": raise --max-wait";
+    judge->env.wait_advice = !judge->env.has_claims      ? ""
+                             : tc_judge_must_stop(judge) ? " (a violated run does not wait)"
+                                                         : ": raise --max-wait";
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         struct subscriber *subscriber = &judge->subscribers[i];
         subscriber->judgement.oracle->finish(subscriber->oracle, now_ns, &subscriber->judgement.result);

@@ -138,6 +138,10 @@ void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct
 /* The number of findings so far that make the run violated (for the progress line and for stopping early). */
 uint64_t tc_judge_violations(const struct tc_judge *judge);
 
+/* Whether one of them is no rule that was broken without any attack. Then a run does not wait for its claims, and an
+ * attack on a described protocol does not begin. */
+bool tc_judge_must_stop(const struct tc_judge *judge);
+
 const char *tc_status_name(enum tc_status status); /* "holds", "caught", "not judged", … static */
 
 #endif

@@ -30,9 +30,11 @@ const char *tc_status_name(enum tc_status status)
 /* ---- the run's verdict ---- */
 
 /* Orders violations by time, then by the order of observation. Of two findings from one observation the broken rule
- * precedes its consequence. */
+ * precedes its consequence. What an attack brought about precedes a rule that is broken without any. */
 static bool is_earlier(const struct tc_finding *f, const struct tc_finding *first)
 {
+    if (f->is_unprovoked != first->is_unprovoked)
+        return first->is_unprovoked;
     if (f->time_ns != first->time_ns)
         return f->time_ns < first->time_ns;
     if (f->order != first->order)

@@ -131,9 +131,9 @@ int tc_command_list(const struct tc_arguments *a, struct tc_error *err)
             result = list_scripts(a, protocol, kinds[i].name, err);
     }
     if (!is_known)
-        return tc_error_set(
-            err, TC_EUSAGE,
-            "'turncoat list' expects attacks, scenarios, suites, probes, protocols, oracles, bugs or strategies, found '%s'",
-            kind);
+        return tc_error_set(err, TC_EUSAGE,
+                            "'turncoat list' expects attacks, scenarios, suites, probes, protocols, oracles, bugs or "
+                            "strategies, found '%s'",
+                            kind);
     return result;
 }

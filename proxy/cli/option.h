@@ -22,7 +22,7 @@ enum tc_option_id {
 #define TC_OPERANDS_MAX          4096 /* `turncoat report` receives one directory per shard */
 #define TC_OPTION_ARGS_MAX       32
 #define TC_OPTION_THRESHOLDS_MAX 16
-#define TC_OPTION_NAMES_MAX      240 /* bytes; fits into the header of decisions.jsonl */
+#define TC_OPTION_NAMES_MAX      240  /* bytes; fits into the header of decisions.jsonl */
 #define TC_OPTION_ASKED_MAX      4096 /* bytes */
 
 struct tc_command_row {

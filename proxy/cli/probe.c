@@ -168,14 +168,14 @@ static int write_commands(const struct tc_arguments *a, struct parts *p, struct 
 
 static int make_request(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
-    p->request = (struct tc_probe_request){
-        .program = p->program,
-        .dir = p->dir,
-        .repeat_with = p->repeat_with,
-        .waived = tc_arguments_text(a, TC_OPTION_WAIVE, ""),
-        .can_renew = can_renew(a, &p->scenario.cluster),
-        .keeps_runs = tc_arguments_has(a, TC_OPTION_VERBOSE),
-        .shows_progress = isatty(STDOUT_FILENO) && !tc_arguments_has(a, TC_OPTION_QUIET)};
+    p->request =
+        (struct tc_probe_request){.program = p->program,
+                                  .dir = p->dir,
+                                  .repeat_with = p->repeat_with,
+                                  .waived = tc_arguments_text(a, TC_OPTION_WAIVE, ""),
+                                  .can_renew = can_renew(a, &p->scenario.cluster),
+                                  .keeps_runs = tc_arguments_has(a, TC_OPTION_VERBOSE),
+                                  .shows_progress = isatty(STDOUT_FILENO) && !tc_arguments_has(a, TC_OPTION_QUIET)};
     int status = tc_command_seed(a, &p->seed, err);
     if (status == 0)
         status = tc_command_program(p->program, err);
@@ -243,8 +243,8 @@ static int report_probes(const struct tc_arguments *a, const struct parts *p, js
 {
     struct tc_buf table = {0};
     const int code = tc_probe_judge(result, ended);
-    const bool has_answers = tc_probe_count(result, TC_ANSWER_NOT_ASKED) + tc_probe_count(result, TC_ANSWER_SKIPPED) <
-                             p->plan.item_count;
+    const bool has_answers =
+        tc_probe_count(result, TC_ANSWER_NOT_ASKED) + tc_probe_count(result, TC_ANSWER_SKIPPED) < p->plan.item_count;
     int status = tc_json_save(p->dir, "result.json", result, err);
     if (status == 0)
         status = tc_probe_render(result, p->dir, a->values[TC_OPTION_JUNIT], err);

@@ -189,9 +189,9 @@ int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct t
 
 /* The options that the command for repeating a run contains, apart from the seed. */
 static const enum tc_option_id repeated_options[] = {
-    TC_OPTION_CLUSTER,    TC_OPTION_ATTACK,     TC_OPTION_BUG,       TC_OPTION_REPLICAS,    TC_OPTION_CLIENTS,
-    TC_OPTION_BEFORE,     TC_OPTION_DURING,     TC_OPTION_AFTER,     TC_OPTION_DURATION,    TC_OPTION_WORLD,
-    TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM,     TC_OPTION_MAX_WAIT,
+    TC_OPTION_CLUSTER,    TC_OPTION_ATTACK,     TC_OPTION_BUG,       TC_OPTION_REPLICAS,     TC_OPTION_CLIENTS,
+    TC_OPTION_BEFORE,     TC_OPTION_DURING,     TC_OPTION_AFTER,     TC_OPTION_DURATION,     TC_OPTION_WORLD,
+    TC_OPTION_SIGNATURES, TC_OPTION_VERIFY_ALL, TC_OPTION_INTERCEPT, TC_OPTION_PROGRAM,      TC_OPTION_MAX_WAIT,
     TC_OPTION_REQUIRE,    TC_OPTION_WAIVE,      TC_OPTION_POLL,      TC_OPTION_ORGANISATION, TC_OPTION_PROTOCOL};
 _Static_assert(sizeof repeated_options / sizeof *repeated_options + 3 + TC_SCRIPT_ARGS_MAX + TC_OPTION_THRESHOLDS_MAX <=
                    TC_DECISIONS_OPTIONS_MAX,

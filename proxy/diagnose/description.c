@@ -269,7 +269,7 @@ static void add_waivers(const struct tc_judge *judge, struct tc_text *t)
 {
     for (size_t i = 0; i < tc_judge_count(judge); i++) {
         const struct tc_judgement *judgement = tc_judge_get(judge, i);
-        if (judgement->finding_total > 0)
+        if (judgement->finding_total > 0 && !judgement->findings[0].is_unprovoked)
             tc_text_add(t, " --waive %s", judgement->oracle->name);
     }
 }
@@ -282,8 +282,7 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
     if ((checks->session->script && find_unread(p, true, text)) || find_wrong_row(p, text))
         return text;
     /* A capture may be of an attack. */
-    if (!checks->nodes->world->can_attack || !checks->session->judge ||
-        tc_judge_violations(checks->session->judge) == 0)
+    if (!checks->nodes->world->can_attack || !checks->session->judge || !tc_judge_must_stop(checks->session->judge))
         return NULL;
     struct tc_text t = tc_text_begin(text, TC_RUN_DESCRIPTION_MAX);
     tc_text_add(&t,

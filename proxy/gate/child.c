@@ -19,7 +19,7 @@
 
 #define WORDS_MAX  (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 48)
 #define OUTPUT_MAX ((size_t)64 << 10) /* bytes of its end that are searched for the last line */
-#define PREFIX "turncoat: " /* of an error */
+#define PREFIX     "turncoat: "       /* of an error */
 
 /* The command line of a run. Texts are borrowed, or in `texts`. */
 struct line {

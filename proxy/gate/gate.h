@@ -79,7 +79,8 @@ int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_c
                   struct tc_gate_run *run, struct tc_gate_child *child, struct tc_error *err);
 /* Whether the process has ended; *status is then as waitpid gives it. */
 bool tc_gate_has_ended(const struct tc_gate_child *child, int *status);
-/* Reads the last line that the run printed, without "turncoat: ", and closes its output. If `status` says that a signal ended the run, the line says that. */
+/* Reads the last line that the run printed, without "turncoat: ", and closes its output. If `status` says that a signal
+ * ended the run, the line says that. */
 void tc_gate_read_output(struct tc_gate_child *child, int status, char line[static 1024]);
 /* The same for the first error that the run printed, with all its lines; "" if there is none. */
 void tc_gate_read_error(struct tc_gate_child *child, int status, char text[static 1024]);

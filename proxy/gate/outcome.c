@@ -250,7 +250,8 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
         snprintf(what->protocol, sizeof what->protocol, "%s", tc_json_string(json, "protocol"));
     if (tc_probe_is_result(json)) {
         tc_gate_read_questions(json, what, run);
-        judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"), run);
+        judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"),
+                   run);
         if (run->exit_code == 77)
             run->verdict = TC_GATE_SKIPPED;
         json_decref(json);

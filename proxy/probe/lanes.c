@@ -145,11 +145,8 @@ static void start_run(struct asking *a, struct lane *lane)
     for (uint32_t i = 0; i < lane->asked_count; i++)
         snprintf(ask + strlen(ask), sizeof ask - strlen(ask), "%s%u", i ? "," : "",
                  a->plan->items[lane->asked[i]].question.number);
-    const char *const own[] = {"--attack",    a->plan->files[first->file].path,
-                               "--arg",       ask,
-                               "--run-dir",   dir,
-                               "--no-report", "--quiet",
-                               NULL};
+    const char *const own[] = {
+        "--attack", a->plan->files[first->file].path, "--arg", ask, "--run-dir", dir, "--no-report", "--quiet", NULL};
     const char *words[TC_PROBE_WORDS_MAX + sizeof own / sizeof *own];
     memcpy(words, request->run_words, request->run_word_count * sizeof *words);
     memcpy(words + request->run_word_count, own, sizeof own);

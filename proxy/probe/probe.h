@@ -89,9 +89,9 @@ struct tc_probe_request {
     bool shows_progress;     /* as one line that changes */
 };
 
-/* Asks all questions of the plan, and sets `questions`, `findings`, `notes`, `runs` and `error` of the result. Runs with
- * a finding get their pages; those that the result does not name are deleted. Returns 0, or the exit code of what ended
- * it early: an interrupt, or a run that could ask nothing. */
+/* Asks all questions of the plan, and sets `questions`, `findings`, `notes`, `runs` and `error` of the result. Runs
+ * with a finding get their pages; those that the result does not name are deleted. Returns 0, or the exit code of what
+ * ended it early: an interrupt, or a run that could ask nothing. */
 int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *plan, json_t *result);
 
 /* ---- runs.c: the directories of runs ---- */

@@ -36,7 +36,8 @@ static struct claim *find_claim(struct claim *claims, uint32_t *count, const str
     return &claims[(*count)++];
 }
 
-/* A claim without a quorum is invalid if turncoat may have made it. Without any proof in the protocol it is believed. */
+/* A claim without a quorum is invalid if turncoat may have made it. Without any proof in the protocol it is believed.
+ */
 static enum tc_truth check_claim(const struct tc_justifier *j, const struct claim *claim, bool is_checked)
 {
     const struct tc_statement at = {.sequence = claim->sequence, .has_sequence = true};
@@ -95,7 +96,8 @@ struct change *tc_rules_change(struct tc_justifier *j, const struct tc_message *
     slot->is_partial |= !change;
     if (!change)
         return NULL;
-    *change = (struct change){.older = notes->changes, .view = s->view, .id = id, .signer = signer, .claim_count = count};
+    *change =
+        (struct change){.older = notes->changes, .view = s->view, .id = id, .signer = signer, .claim_count = count};
     for (uint32_t i = 0; i < count; i++)
         change->claims[i] = claims[i];
     notes->changes = change;
@@ -153,8 +155,8 @@ static bool is_reported(const struct change *change, uint64_t sequence, const st
 {
     for (uint32_t i = 0; i < change->claim_count; i++) {
         const struct claim *claim = &change->claims[i];
-        const bool is_same = claim->value.state != TC_VALUE_BYTES ||
-                             tc_ballots_is_same_value(&claim->value, &commit->key.value);
+        const bool is_same =
+            claim->value.state != TC_VALUE_BYTES || tc_ballots_is_same_value(&claim->value, &commit->key.value);
         if (claim->sequence == sequence &&
             (!claim->has_view || claim->view > commit->key.view || (claim->view == commit->key.view && is_same)))
             return true;
@@ -162,8 +164,8 @@ static bool is_reported(const struct change *change, uint64_t sequence, const st
     return false;
 }
 
-/* Where the view change does not say from which sequence number on it reports, a slot is open if the replica cannot have
- * decided it. */
+/* Where the view change does not say from which sequence number on it reports, a slot is open if the replica cannot
+ * have decided it. */
 static bool is_open(struct tc_justifier *j, const struct place *at, uint64_t sequence)
 {
     struct place decision = {.replica = at->replica, .sequence = sequence, .number = sequence, .is_decision = true};
@@ -217,8 +219,9 @@ static const struct claim *find_binding(const struct tc_justifier *j, const stru
 
 static bool is_usable(const struct change *change, const struct place *at, bool leads)
 {
-    return change->view == at->view && (leads ? change->signer == at->replica || justify_has(&change->offered, at->replica)
-                                              : justify_has(&change->carried, at->replica));
+    return change->view == at->view &&
+           (leads ? change->signer == at->replica || justify_has(&change->offered, at->replica)
+                  : justify_has(&change->carried, at->replica));
 }
 
 /* 1 + the view of the newest report that the step follows; 0: it follows none. */

@@ -18,8 +18,8 @@ uint64_t tc_rules_since(const struct tc_justifier *j, const struct place *at)
 {
     const bool is_about_view = (at->is_entry || at->needs_changes) && j->changes != j->votes;
     const bool is_ahead = at->step == TC_STEP_PROPOSAL || (at->is_entry && j->rules->has_blocks);
-    const struct slot_notes *notes = is_about_view ? find_notes(j->changes, at->view)
-                                                   : find_notes(j->votes, at->number - is_ahead);
+    const struct slot_notes *notes =
+        is_about_view ? find_notes(j->changes, at->view) : find_notes(j->votes, at->number - is_ahead);
     return !notes ? 0 : is_about_view ? notes->born : notes->proposed;
 }
 
@@ -136,7 +136,8 @@ void tc_rules_report(struct tc_justifier *j, const struct place *at, const char 
                                .statement = at->statement,
                                .view = at->view,
                                .sequence = is_change_step(at->step) ? 0 : at->sequence};
-    snprintf(breach.text, sizeof breach.text, "replica %u %s, but %s", (unsigned)at->replica, name_act(j, at).text, why);
+    snprintf(breach.text, sizeof breach.text, "replica %u %s, but %s", (unsigned)at->replica, name_act(j, at).text,
+             why);
     j->sink(j->self, &breach);
 }
 

@@ -1,5 +1,5 @@
-/* Locks. They follow only from votes that a replica was seen to send, and are ordered by view, since connections have no
- * common order. */
+/* Locks. They follow only from votes that a replica was seen to send, and are ordered by view, since connections have
+ * no common order. */
 #include "parts.h"
 
 /* ---- where blocks form a chain ---- */
@@ -90,8 +90,8 @@ static bool find_named(const struct tc_justifier *j, const struct tc_ballot_slot
     return is_found;
 }
 
-/* A quorum of first votes since the lock frees the replica. If the proposal names an older proof, only one does on which
- * the replica may have locked again, unseen. */
+/* A quorum of first votes since the lock frees the replica. If the proposal names an older proof, only one does on
+ * which the replica may have locked again, unseen. */
 static enum tc_truth is_outvoted(struct tc_justifier *j, const struct tc_ballot_slot *slot, const struct place *at,
                                  const struct block_lock *lock)
 {

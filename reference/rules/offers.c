@@ -25,7 +25,8 @@ static bool is_ignored(const struct tc_rules *rules, const char *name)
     return false;
 }
 
-/* A message without a row may hold votes. So may one that an attack has garbled, for a replica that reads it more leniently. */
+/* A message without a row may hold votes. So may one that an attack has garbled, for a replica that reads it more
+ * leniently. */
 static void note_hidden(struct tc_justifier *j, struct replica *to, const struct tc_message *m)
 {
     char name[TC_RULES_NAME_MAX];

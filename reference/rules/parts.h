@@ -10,8 +10,8 @@
 #include "rules.h"
 
 #define TC_RULES_SLOTS 2048 /* of the store of votes */
-#define LOCKS_KEPT 8 /* of one replica, where blocks form a chain */
-#define VIEW_ANY   UINT64_MAX
+#define LOCKS_KEPT     8    /* of one replica, where blocks form a chain */
+#define VIEW_ANY       UINT64_MAX
 
 /* A step of a replica, taken or only supposed. */
 struct place {
@@ -75,9 +75,9 @@ struct members {
 
 /* tc_ballot_slot.data */
 struct slot_notes {
-    uint64_t born;         /* event of its first statement */
-    uint64_t proposed;     /* event of its first proposal, if no vote came before; else 0 */
-    bool has_steps;        /* a proposal or vote */
+    uint64_t born;     /* event of its first statement */
+    uint64_t proposed; /* event of its first proposal, if no vote came before; else 0 */
+    bool has_steps;    /* a proposal or vote */
     struct members members;
     struct change *changes;
 };
@@ -89,8 +89,8 @@ struct block_lock {
 };
 
 struct replica {
-    bool is_started;          /* the start of its process was observed */
-    struct justify_set heard; /* peers whose link to it has carried a message */
+    bool is_started;                   /* the start of its process was observed */
+    struct justify_set heard;          /* peers whose link to it has carried a message */
     uint64_t early_number, early_view; /* up to these it may have had messages before the observation began */
     uint64_t hidden_at, unread_at;     /* events: the last message without a row; the last that was not understood */
     uint64_t catch_up_at;
@@ -125,11 +125,11 @@ struct tc_justifier {
     struct tc_ballots *votes, *changes; /* may be the same */
     struct tc_arena scratch;            /* of one message */
     uint64_t events, judged, unjudged, late;
-    bool has_steps, is_fresh;     /* a proposal or vote was seen; it was the cluster's first */
+    bool has_steps, is_fresh;      /* a proposal or vote was seen; it was the cluster's first */
     uint64_t top_number, top_view; /* the highest in replicas' own steps */
     uint64_t first_view;           /* the lowest */
     uint64_t committed;            /* the highest number with a vote of the last phase or a decision */
-    uint64_t decided; /* the highest sequence number of a decision */
+    uint64_t decided;              /* the highest sequence number of a decision */
     /* What messages were seen to hold. Until then the description may lack it, so its absence proves nothing. */
     bool has_signers[TC_RULES_ROWS_MAX];
     bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_decided_values;

@@ -360,7 +360,8 @@ static enum tc_truth had_later(struct tc_justifier *j, const struct place *at, u
     return voices.is_vague || own.is_vague ? TC_MAYBE : TC_NO;
 }
 
-/* The leader collects the view changes itself; so does a backup, as far as is known, until a new view has shown some. */
+/* The leader collects the view changes itself; so does a backup, as far as is known, until a new view has shown some.
+ */
 static enum tc_truth had_carried_changes(struct tc_justifier *j, const struct place *at, struct shortfall *shortfall)
 {
     const enum tc_truth offered = count_quorum(j, at, TC_STEP_VIEW_CHANGE, &shortfall->signers);

@@ -90,7 +90,8 @@ struct tc_rules {
 /* What the justifier needs to know of the messages beyond their statements. */
 struct tc_rules_reader {
     /* The name of the message, or of a field in it, if that has no row and could carry votes. False: there is none. */
-    bool (*name_hidden)(const struct tc_protocol *protocol, const struct tc_message *m, char name[static TC_RULES_NAME_MAX]);
+    bool (*name_hidden)(const struct tc_protocol *protocol, const struct tc_message *m,
+                        char name[static TC_RULES_NAME_MAX]);
     /* What rules->justify leads to in a proposal: a message (`fields`), or else a number. False: nothing. */
     bool (*justify)(const struct tc_protocol *protocol, const struct tc_statement *proposal, const void **fields,
                     int64_t *number);

@@ -21,7 +21,8 @@ uint32_t tc_rules_step(const struct tc_justifier *j, const struct tc_statement *
     case TC_KIND_PROPOSE: /* one of a later phase only announces a certificate */
         return s->phase == TC_PHASE_NONE || s->phase == j->rules->first ? TC_STEP_PROPOSAL : 0;
     case TC_KIND_CERTIFICATE: /* one without numbers or a value only holds its votes */
-        return s->has_view || s->has_sequence || s->value.state != TC_VALUE_ABSENT ? TC_STEP(TC_KIND_VOTE, s->phase) : 0;
+        return s->has_view || s->has_sequence || s->value.state != TC_VALUE_ABSENT ? TC_STEP(TC_KIND_VOTE, s->phase)
+                                                                                   : 0;
     case TC_KIND_VOTE:
         return TC_STEP(TC_KIND_VOTE, s->phase);
     case TC_KIND_VIEW_CHANGE:
@@ -75,8 +76,8 @@ static struct voices all_voices(const struct tc_justifier *j)
 static struct voices read_signers(struct tc_justifier *j, struct reading *r, uint32_t index)
 {
     const struct tc_statement *s = &r->m->statements[index];
-    const bool has_inner = index + 1 < r->m->statement_count && s[1].parent == index &&
-                           s[1].kind == tc_kind_counted(s->kind);
+    const bool has_inner =
+        index + 1 < r->m->statement_count && s[1].parent == index && s[1].kind == tc_kind_counted(s->kind);
     struct voices voices = {0};
     j->has_signers[s->type] |= has_inner || !tc_nodeset_empty(&s->signers);
     if (has_inner && r->is_checked)

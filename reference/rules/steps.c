@@ -46,7 +46,8 @@ static void judge_entry(struct tc_justifier *j, const struct place *step)
 {
     struct replica *r = &j->replicas[step->replica];
     const uint64_t number = j->rules->has_rounds ? step->sequence : 0;
-    if (r->has_entered && (number < r->entered_number || (number == r->entered_number && step->view <= r->entered_view)))
+    if (r->has_entered &&
+        (number < r->entered_number || (number == r->entered_number && step->view <= r->entered_view)))
         return;
     r->has_entered = true;
     r->entered_number = number;
@@ -77,7 +78,8 @@ static void judge_leaving(struct tc_justifier *j, const struct place *at)
         const struct block *block = b->data;
         if (!tc_rules_is_proposal_of(b, at) || tc_rules_had_proposal(j, at->replica, b) == TC_NO)
             continue;
-        if (!justify_has(&block->late, at->replica) || block->leader == at->replica || justify_has(&b->sent, at->replica))
+        if (!justify_has(&block->late, at->replica) || block->leader == at->replica ||
+            justify_has(&b->sent, at->replica))
             return;
         is_late = true;
     }
@@ -126,9 +128,10 @@ static void judge_adoption(struct tc_justifier *j, const struct place *step)
     struct place at = *step;
     at.needs_changes = true;
     if (adopts != TC_YES && newest && tc_rules_is_breach(j, &at, adopts))
-        tc_rules_report(j, &at, "adopts", "true",
-                        "every quorum of the view changes that it had reports something newer, such as %s of %s %" PRIu64,
-                        tc_rules_value_text(&newest->value).text, tc_rules_view_word(j), newest->view);
+        tc_rules_report(
+            j, &at, "adopts", "true",
+            "every quorum of the view changes that it had reports something newer, such as %s of %s %" PRIu64,
+            tc_rules_value_text(&newest->value).text, tc_rules_view_word(j), newest->view);
 }
 
 /* ---- what a replica sends ---- */

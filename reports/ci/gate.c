@@ -63,8 +63,9 @@ static void show_cases(const struct tc_gate_result *gate, bool are_questions)
         set_text(item, "name", c->name);
         set_text(item, "protocol", c->protocol);
         set_text(item, "world", c->world);
-        set_text(item, "verdict",
-                 tc_gate_verdict_name(are_questions && c->verdict == TC_GATE_QUARANTINED ? TC_GATE_SKIPPED : c->verdict));
+        set_text(
+            item, "verdict",
+            tc_gate_verdict_name(are_questions && c->verdict == TC_GATE_QUARANTINED ? TC_GATE_SKIPPED : c->verdict));
         set_text(item, "file", c->file);
         if (!are_questions)
             set_time(item, gate, i);

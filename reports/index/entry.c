@@ -6,11 +6,11 @@
 
 static const char *choose_kind(const json_t *result)
 {
-    return tc_json_has(result, "hunt")     ? "hunt"
-           : tc_json_has(result, "gate")   ? "gate"
+    return tc_json_has(result, "hunt")        ? "hunt"
+           : tc_json_has(result, "gate")      ? "gate"
            : tc_json_has(result, "questions") ? "probe"
-           : tc_json_has(result, "points") ? "sweep"
-                                           : "run";
+           : tc_json_has(result, "points")    ? "sweep"
+                                              : "run";
 }
 
 /* The verdict of a result that consists of many runs, by its exit code. */

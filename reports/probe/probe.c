@@ -11,10 +11,9 @@
 const char *tc_answer_name(enum tc_answer answer)
 {
     static const char *const names[TC_ANSWERS] = {
-        [TC_ANSWER_SKIPPED] = "skipped",           [TC_ANSWER_REFUSED] = "refused",
-        [TC_ANSWER_NOT_ASKED] = "not asked",       [TC_ANSWER_ERROR] = "error",
-        [TC_ANSWER_INCONCLUSIVE] = "inconclusive", [TC_ANSWER_VIOLATED] = "violated",
-        [TC_ANSWER_STUCK] = "stuck",               [TC_ANSWER_ACCEPTED] = "accepted"};
+        [TC_ANSWER_SKIPPED] = "skipped", [TC_ANSWER_REFUSED] = "refused",           [TC_ANSWER_NOT_ASKED] = "not asked",
+        [TC_ANSWER_ERROR] = "error",     [TC_ANSWER_INCONCLUSIVE] = "inconclusive", [TC_ANSWER_VIOLATED] = "violated",
+        [TC_ANSWER_STUCK] = "stuck",     [TC_ANSWER_ACCEPTED] = "accepted"};
     return names[answer];
 }
 

@@ -116,7 +116,7 @@ struct tc_report_input {
         enum tc_basis basis; /* TC_PROCESSOR_BOUND: not judged, whatever `met` is */
     } thresholds[32];
     size_t threshold_count;
-    bool drop_logs; /* keep neither observations.jsonl nor trace.pcap, by far the largest files */
+    bool drop_logs;     /* keep neither observations.jsonl nor trace.pcap, by far the largest files */
     bool is_unrendered; /* make no plots and no page */
 };
 

@@ -54,7 +54,8 @@ static const char *find_type_name(struct tc_fields fields)
 static void name_message(const struct tc_description *d, const struct tc_parts *parts,
                          char name[static TC_RULES_NAME_MAX])
 {
-    const struct tc_fields none = {0}, last = parts->layer_count > 0 ? parts->layers[parts->layer_count - 1].fields : none;
+    const struct tc_fields none = {0},
+                           last = parts->layer_count > 0 ? parts->layers[parts->layer_count - 1].fields : none;
     const struct tc_term *by = tc_described_chooser(d);
     struct tc_field_value value = parts->has_type ? parts->type : (struct tc_field_value){.bytes = parts->call.path};
     if (by->kind == TC_TERM_PATH)
