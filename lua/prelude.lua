@@ -67,3 +67,32 @@ end
 function is_own(m)
   return m:has("signer") and m.signer == m.from
 end
+
+---The first certificate of votes in a message, as m:certificates() lists it.
+---@param m table a message
+---@return table? certificate nil if there is none, or its view is not known
+function certificate_of(m)
+  for _, quorum in ipairs(m:certificates()) do
+    if quorum.kind == "certificate" then return quorum.view and quorum or nil end
+  end
+end
+
+---An unsigned proposal for a slot. Protocols of a file cannot build messages: there it is made from one that was seen, and
+---NIL stands for any other value.
+---@param c table the context
+---@param like? table a proposal that was seen
+---@param slot { view: integer, sequence: integer, value: any }
+---@return table? proposal
+---@return string? why there is none
+function proposal_for(c, like, slot)
+  for _, row in ipairs(c.types) do
+    if row.kind == "propose" then
+      local is_built, built = pcall(c.build, c, row.name, slot)
+      if is_built then return built end
+    end
+  end
+  if not like then return nil, "no proposal was seen" end
+  if slot.value ~= NIL then return like:with(slot) end
+  local second, why = like:perturb()
+  return second and second:with { view = slot.view, sequence = slot.sequence }, why
+end

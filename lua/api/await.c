@@ -227,6 +227,8 @@ static int step_routine(lua_State *L)
     const bool is_own_timer = call->kind == TC_CALL_TIMER && call->token == routine->token;
     if (is_own_timer)
         routine->timer_ns = TC_NEVER_NS;
+    if (call->kind == TC_CALL_MESSAGE)
+        tc_lua_remember_requests(L, call->message);
     if (call->kind == TC_CALL_BEGIN)
         start_routine(L, script);
     else if (push_result(L, script, is_own_timer))

@@ -221,6 +221,12 @@ void tc_lua_set_field(lua_State *L, struct tc_fields fields, struct tc_decoded *
 void tc_lua_set_whole(lua_State *L, struct tc_fields fields, struct tc_decoded *decoded, const char *name, int value)
 {
     name = field_name(L, fields, name);
+    if (lua_isnil(L, value)) {
+        if (tc_fields_clear(fields, name) != 0)
+            luaL_error(L, "field '%s' cannot be absent: it is not optional", name);
+        tc_lua_mark_changed(decoded);
+        return;
+    }
     if (!tc_fields_repeated(fields, name) || !lua_istable(L, value)) {
         tc_lua_set_field(L, fields, decoded, name, 0, value);
         return;

@@ -5,6 +5,7 @@
 #include "lua/sandbox/sandbox.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
+#include "reference/protocol/editor.h"
 #include "script.h"
 
 #define TC_BORROWED_POOL                                                                                               \
@@ -197,6 +198,7 @@ void tc_api_fields_open(lua_State *L);
 void tc_api_verdict_open(lua_State *L);
 void tc_api_context_open(lua_State *L);
 void tc_api_state_open(lua_State *L);
+void tc_api_owned_open(lua_State *L);
 void tc_api_owned_methods(lua_State *L); /* adds to the method table on top */
 void tc_api_build_methods(lua_State *L);
 void tc_api_cluster_methods(lua_State *L);
@@ -204,6 +206,7 @@ void tc_api_machine_methods(lua_State *L);
 void tc_api_act_methods(lua_State *L);
 void tc_api_heard_methods(lua_State *L);
 void tc_api_await_methods(lua_State *L);
+void tc_api_edit_methods(lua_State *L);
 void tc_api_release_methods(lua_State *L);
 void tc_api_member_methods(lua_State *L);
 
@@ -244,6 +247,35 @@ int tc_decoded_flush(struct tc_script *script, struct tc_error *err);
 
 /* The frame of the message at `arg`, encoded again if it was changed. Valid until the call ends. */
 struct tc_slice tc_lua_frame(lua_State *L, int arg);
+
+/* Raises the error of a protocol's function; `text` NULL or "": that of the code. */
+int tc_lua_fail_in_protocol(lua_State *L, const char *what, int rc, const char *text);
+
+/* Reads a value as m.value gives it; raises. NIL has bytes of zero. */
+void tc_lua_read_value(lua_State *L, int index, struct tc_value *value);
+
+/* ---- edit.c ---- */
+
+/* Begins an edit of the message at `arg`; errors as tc_edit_open. */
+int tc_lua_edit_open(lua_State *L, int arg, struct tc_edit *e);
+/* Pushes the results of a method, and returns their number: the message, or nil and the reason for `rc`. May raise. */
+int tc_lua_edit_close(lua_State *L, const struct tc_edit *e, const char *what, int rc);
+
+/* The following work on the message at 1. */
+
+/* Replaces it by one with the table's phase, signer, epoch and value, and removes those entries from the table that are
+ * not left to a field of their name. False: nil and the reason were pushed. */
+bool tc_lua_set_parts(lua_State *L, int table);
+/* Both return results as tc_lua_edit_close: m:sign("stranger"); the proposal with the option `extends` at `arg`. */
+int tc_lua_sign_as_stranger(lua_State *L);
+int tc_lua_extend(lua_State *L, int arg);
+/* Pushes the proposal of an empty block with the requests of the latest message that tc_lua_remember_requests kept.
+ * False: there is no such proposal, and the stack may have grown. */
+bool tc_lua_push_refilled(lua_State *L);
+void tc_lua_remember_requests(lua_State *L, const struct tc_message *m);
+
+/* needs.c: whether the text is an entry of `needs`. */
+bool tc_script_is_need(const char *need);
 
 /* tc_error_text, with the limit that a message exceeded. */
 const char *tc_lua_error_text(int rc);

@@ -8,13 +8,13 @@
 
 const char *tc_lua_phase_name(lua_State *L, enum tc_phase phase)
 {
-    return tc_phase_name(phase);
+    return tc_protocol_phase_name(tc_script_of(L)->protocol, phase);
 }
 
 enum tc_phase tc_lua_phase(lua_State *L, int index)
 {
     const char *name = lua_type(L, index) == LUA_TSTRING ? lua_tostring(L, index) : "?";
-    const int phase = name[0] ? tc_phase_parse(name) : TC_PHASE_NONE;
+    const int phase = name[0] ? tc_protocol_phase_find(tc_script_of(L)->protocol, name) : TC_PHASE_NONE;
     if (phase < 0)
         luaL_error(L, "expected a phase of the protocol (see c.types), found %s", tc_lua_found(L, index));
     return (enum tc_phase)phase;
@@ -90,13 +90,32 @@ static int context_power(lua_State *L)
     return 1;
 }
 
+static enum tc_kind read_kind(lua_State *L, int arg)
+{
+    const int kind = tc_kind_parse(luaL_checkstring(L, arg));
+    if (kind < 0)
+        tc_lua_expected(L, arg, "a kind of message");
+    return (enum tc_kind)kind;
+}
+
+/* c:carries(kind, embedded kind) */
+static int context_carries(lua_State *L)
+{
+    const struct tc_protocol *protocol = tc_script_running(L)->protocol;
+    const enum tc_kind outer = read_kind(L, 2), inner = read_kind(L, 3);
+    tc_sandbox_charge(L, 10 * protocol->row_count);
+    lua_pushboolean(L,
+                    protocol->editor && protocol->editor->carries && protocol->editor->carries(protocol, outer, inner));
+    return 1;
+}
+
 /* c:quorum_of(phase) */
 static int context_quorum_of(lua_State *L)
 {
     const struct tc_script *script = tc_script_running(L);
     enum tc_phase phase;
-    read_counted(L, 2, &phase);
-    lua_pushinteger(L, tc_protocol_quorum(script->protocol, script->env.cluster));
+    const enum tc_kind kind = read_counted(L, 2, &phase);
+    lua_pushinteger(L, tc_protocol_quorum_of(script->protocol, script->env.cluster, kind, phase));
     return 1;
 }
 
@@ -107,10 +126,10 @@ static int context_is_quorum(lua_State *L)
     struct tc_nodeset nodes;
     enum tc_phase phase;
     tc_lua_nodeset(L, 2, &nodes);
-    read_counted(L, 3, &phase);
+    const enum tc_kind kind = read_counted(L, 3, &phase);
     for (uint32_t client = TC_CLIENT_FIRST; client < TC_NODES_MAX; client++)
         tc_nodeset_remove(&nodes, client);
-    lua_pushboolean(L, tc_is_quorum(script->protocol, &script->env, &nodes, read_sequence(L, 4)));
+    lua_pushboolean(L, tc_is_quorum_of(script->protocol, &script->env, &nodes, kind, phase, read_sequence(L, 4)));
     return 1;
 }
 
@@ -175,12 +194,9 @@ static int context_betray(lua_State *L)
 
 void tc_api_member_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"power", context_power},
-                                       {"quorum_of", context_quorum_of},
-                                       {"is_quorum", context_is_quorum},
-                                       {"decided", context_decided},
-                                       {"view_of", context_view_of},
-                                       {"betray", context_betray},
-                                       {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"power", context_power},         {"carries", context_carries},
+                                       {"quorum_of", context_quorum_of}, {"is_quorum", context_is_quorum},
+                                       {"decided", context_decided},     {"view_of", context_view_of},
+                                       {"betray", context_betray},       {NULL, NULL}};
     tc_lua_register(L, methods);
 }

@@ -28,7 +28,9 @@ enum field {
     F_DECODED,
     F_FIELDS,
     F_ENVELOPE,
-    F_STATEMENTS
+    F_STATEMENTS,
+    F_CARRIER,
+    F_PARENT
 };
 
 static const struct {
@@ -55,6 +57,8 @@ static const struct {
     {"occurrence", F_OCCURRENCE},
     {"decoded", F_DECODED},
     {"statements", F_STATEMENTS},
+    {"carrier", F_CARRIER},
+    {"parent", F_PARENT},
 };
 
 static const char nil_key; /* registry key of the constant NIL */
@@ -132,6 +136,16 @@ static void push_statements(lua_State *L, const struct tc_message *m)
     }
 }
 
+static bool push_parent(lua_State *L, const struct tc_message *m)
+{
+    const struct tc_protocol *protocol = tc_script_of(L)->protocol;
+    struct tc_value parent;
+    if (!m->decoded || !protocol->parent || !protocol->parent(protocol, m, &parent))
+        return false;
+    tc_lua_push_value(L, &parent);
+    return true;
+}
+
 /* Fields of the message as a whole. */
 static bool push_whole(lua_State *L, const struct tc_message *m, const struct tc_lua_message *handle, enum field field)
 {
@@ -154,6 +168,12 @@ static bool push_whole(lua_State *L, const struct tc_message *m, const struct tc
     case F_DECODED:
         lua_pushboolean(L, m->decoded);
         return true;
+    case F_PARENT:
+        return handle->statement == 0 && push_parent(L, m);
+    case F_CARRIER:
+        if (handle->statement > 0)
+            lua_pushinteger(L, m->statements[handle->statement].parent + 1);
+        return handle->statement > 0;
     case F_STATEMENTS:
         push_statements(L, m);
         return true;
@@ -418,7 +438,9 @@ void tc_api_message_open(lua_State *L)
     lua_pushcclosure(L, message_has, 1);
     lua_setfield(L, -2, "has");
     tc_lua_register(L, methods);
+    tc_api_owned_open(L);
     tc_api_owned_methods(L);
+    tc_api_edit_methods(L);
     lua_createtable(L, TC_KIND_COUNT, 0);
     for (int kind = 0; kind < TC_KIND_COUNT; kind++) {
         lua_pushstring(L, tc_kind_name((enum tc_kind)kind));

@@ -8,6 +8,7 @@
 #include "reference/protocol/protocol.h"
 
 #define TC_SCRIPT_ARGS_MAX  32
+#define TC_SCRIPT_NEED_MAX  96 /* bytes of an entry of `needs` */
 #define TC_SCRIPT_KINDS_ALL ((1u << TC_KIND_COUNT) - 1)
 
 enum tc_expect { TC_EXPECT_UNSET = -1, TC_EXPECT_NO = 0, TC_EXPECT_YES = 1 };
@@ -29,10 +30,12 @@ struct tc_script_info {
     char verdict_sample[512]; /* a sample verdict line, may be "" */
     char tags[8][32];
     uint32_t tag_count;
-    uint32_t kinds;                 /* bit set of enum tc_kind */
-    uint32_t kinds_optional;        /* those of them that a protocol may lack */
-    char protocols[4][TC_NAME_MAX]; /* those whose fields it knows */
-    uint32_t protocol_count;        /* 0: any protocol */
+    uint32_t kinds;                    /* bit set of enum tc_kind */
+    uint32_t kinds_optional;           /* those of them that a protocol may lack */
+    char protocols[4][TC_NAME_MAX];    /* those whose fields it knows */
+    uint32_t protocol_count;           /* 0: any protocol */
+    char needs[8][TC_SCRIPT_NEED_MAX]; /* parts that a protocol must have */
+    uint32_t need_count;
     struct tc_script_arg args[TC_SCRIPT_ARGS_MAX];
     uint32_t arg_count;
     enum tc_expect expect_safety, expect_liveness, expect_evidence;
@@ -72,6 +75,9 @@ void tc_script_free(struct tc_script *script);
 
 /* The declarations of the file, with its arguments as given. Borrowed, valid as long as the script. */
 const struct tc_script_info *tc_script_info(const struct tc_script *script);
+
+/* Whether the protocol lacks a part of the attack's `needs`; `text` then describes the first such part. */
+bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack, char *text, size_t size);
 
 /* Ends the current call and all later ones with an error. Another thread calls it if a script blocks the run; it is the
  * only function here that another thread may call. */

@@ -84,6 +84,20 @@ static int read_strings(struct tc_script *script, const char *key, char *to, siz
     return 0;
 }
 
+static int read_needs(struct tc_script *script, struct tc_error *err)
+{
+    struct tc_script_info *info = &script->info;
+    const int rc = read_strings(script, "needs", info->needs[0], sizeof info->needs[0],
+                                sizeof info->needs / sizeof info->needs[0], &info->need_count, err);
+    for (uint32_t i = 0; rc == 0 && i < info->need_count; i++) {
+        if (tc_script_is_need(info->needs[i]))
+            continue;
+        lua_pushstring(script->box.L, info->needs[i]);
+        return report_mistake(script, err, "needs", "\"KIND in KIND\", \"PHASE votes\" or \"parent\"", -1);
+    }
+    return rc;
+}
+
 /* One kind; with a question mark, protocols that lack it will do, too. */
 static bool add_kind(struct tc_script_info *info, const char *word)
 {
@@ -283,6 +297,8 @@ static int check_attack(lua_State *L)
         rc = read_strings(script, "protocols", info->protocols[0], sizeof info->protocols[0],
                           sizeof info->protocols / sizeof info->protocols[0], &info->protocol_count, err);
     if (!rc)
+        rc = read_needs(script, err);
+    if (!rc)
         rc = read_handlers(script, err);
     if (!rc)
         rc = read_kinds(script, err);
@@ -314,7 +330,9 @@ int tc_script_check(struct tc_script *script, struct tc_error *err)
         else
             lua_pop(L, 1);
     }
-    script->info.needs_keys = tc_source_uses(&script->source, "sign");
+    script->info.needs_keys =
+        tc_source_uses(&script->source, "sign") || tc_source_calls(&script->source, "with_signers") ||
+        tc_source_calls(&script->source, "with_statements") || tc_source_calls(&script->source, "with_certificate");
     script->info.tells_kinds = tc_source_uses(&script->source, "kind");
     script->info.needs_second = tc_source_calls(&script->source, "perturb");
     script->info.needs_vote_for = tc_source_calls(&script->source, "vote_for");

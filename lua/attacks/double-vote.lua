@@ -3,7 +3,7 @@ return attack "double-vote" {
   source   = "CometBFT consensus/byzantine_test.go (TestByzantinePrevoteEquivocation); test/maverick of Tendermint v0.34",
   tags     = { "safety", "equivocation", "accountability" },
   kinds    = { "vote" },
-  protocols = { "cometbft", "tendermint" },
+  needs    = { "prevote votes", "precommit votes" },
   args     = {
     phase   = { "prevote", "which vote is doubled: prevote, precommit or both" },
     traitor = { -1, "the validator that signs twice; -1: the first replica that may", min = -1 },

@@ -2,8 +2,8 @@ return attack "forge-new-view" {
   summary  = "The next leader is a traitor: its new view orders nothing where the view changes prove that something was prepared.",
   source   = "Castro & Liskov, TOCS'02, section 4.4 (backups recompute O from V)",
   tags     = { "safety", "view-change", "pbft" },
-  kinds    = { "new_view", "vote" },
-  protocols = { "pbft" },
+  kinds    = { "propose", "vote", "new_view" },
+  needs    = { "propose in new_view" },
   args     = {
     most  = { 16, "how many of the last re-proposals are forged", min = 0 },
     pause = { 3.0, "the present leader is stopped until the new view comes, at most so many seconds", min = 0 },
@@ -18,33 +18,37 @@ return attack "forge-new-view" {
 
   on_message = function(c, m, a)
     local s = c.state
+    if m.kind == "propose" then
+      s.proposal = s.proposal or m:copy()
+      return
+    end
     if m.kind == "vote" then
       -- A replica that commits has prepared: from now on the view changes have something to prove. Not just at a checkpoint,
       -- which would prove it in their place (intervals are multiples of 8).
-      if not s.resume and m.phase == "commit" and m.view == c.view and m.sequence % 8 == 4 then
+      if not s.resume and m.phase == phase_word(c, "commit") and m.view == c.view and m.sequence % 8 == 4 then
         s.resume = pause_for(c, c:leader(c.view), a.pause)
       end
       return
     end
     if s.resume then s.resume(c) end
-    if not c:is_traitor(m.signer) then return end
+    if not m:has("signer") or not c:is_traitor(m.signer) then return end
     if s[m.view] == nil then
-      -- The re-proposals are the proposals of the new view itself, in their order; those in certificates are of old views.
-      local found = {}
-      for _, statement in ipairs(m.statements) do
-        if statement.kind == "propose" and statement.view == m.view then table.insert(found, statement) end
-      end
-      local forged, count = m:copy(), 0
-      local list = forged.fields.pre_prepares
-      for i = #found, 1, -1 do
-        if count < a.most and found[i].value ~= NIL then
-          local nothing = c:build("pre-prepare", { view = m.view, sequence = found[i].sequence, value = NIL })
-          list[i] = nothing:sign(m.signer)
-          count = count + 1
+      -- The re-proposals stand in the new view itself; proposals in its view changes are of old views.
+      local statements, changes, count, found = m.statements, {}, 0, 0
+      for i = #statements, 2, -1 do
+        local order = statements[i]
+        if order.kind == "propose" and order.carrier == 1 then
+          found = found + 1
+          local nothing = count < a.most and order:has("value") and order.value ~= NIL and
+                          proposal_for(c, s.proposal, { view = m.view, sequence = order.sequence, value = NIL })
+          if nothing then changes[i], count = nothing:sign(m.signer), count + 1 end
         end
       end
-      s[m.view] = count > 0 and forged:sign(m.signer) or false
-      c:note(("new view %d: %d of %d re-proposals replaced by nothing"):format(m.view, count, #found))
+      local forged, why
+      if count > 0 then forged, why = m:with_statements(changes) end
+      if why then premise_open(c, "the new view cannot be changed: %s", why) end
+      s[m.view] = forged or false
+      c:note(("new view %d: %d of %d re-proposals replaced by nothing"):format(m.view, forged and count or 0, found))
     end
     if not s[m.view] then return end
     premise_shown(c, "replica %d sent a forged new view %d", m.signer, m.view)

@@ -3,7 +3,7 @@ return attack "forking" {
   source   = "Niu et al., On the performance of pipelined HotStuff, INFOCOM'21 (forking attack); Gai et al., ICDCS'21",
   tags     = { "safety", "performance", "hotstuff" },
   kinds    = { "propose", "vote" },
-  protocols = { "hotstuff", "chained-hotstuff" },
+  needs    = { "certificate in propose", "parent" },
   args     = {
     depth   = { 1, "how many certificates it goes back", min = 1, max = 6 },
     genesis = { false, "goes back to the very beginning, where no certificate is needed" },
@@ -22,8 +22,8 @@ return attack "forking" {
   on_message = function(c, m, a)
     local s = c.state
     if m.kind == "vote" then
-      local forged = s[m.view]
-      if not forged or m.phase ~= forged.phase then return end
+      local forged = m:has("view") and m:has("signer") and s[m.view]
+      if not forged or forged.phase ~= "" and m.phase ~= forged.phase then return end
       if c:is_traitor(m.signer) then return replace(m:vote_for(forged.proposal):sign(m.signer), "its vote for its fork") end
       if m.value == forged.proposal.value and not forged.voters[m.signer] then
         forged.voters[m.signer] = true
@@ -32,15 +32,14 @@ return attack "forking" {
       end
       return
     end
-    if not m:has("view") or m.signer ~= c:leader(m.view) then return end
-    local ok, parent = pcall(function() return m.fields.parent end)
-    if not ok or not parent then return end
+    if not m:has("view") or not m:has("signer") or m.signer ~= c:leader(m.view) or not m:has("parent") then return end
+    local justify = certificate_of(m) -- that of the first block is not listed
+    local view = justify and justify.view or 0
 
     if not c:is_traitor(m.signer) then
-      local view = m.fields.justify.view
       local newest = s.seen[#s.seen]
       if not newest or view > newest.view then
-        table.insert(s.seen, { view = view, message = m:copy() })
+        table.insert(s.seen, { view = view, message = justify and m:copy() or "genesis" })
         if #s.seen > 8 then table.remove(s.seen, 1) end
       end
       if a.excuse > 0 and c:is_traitor(c:leader(m.view + 1)) then return delay(a.excuse, "so that its view times out") end
@@ -50,25 +49,14 @@ return attack "forking" {
     if s[m.view] == nil then
       local older, left = nil, a.depth
       for i = #s.seen, 1, -1 do
-        if s.seen[i].view < m.fields.justify.view then
+        if s.seen[i].view < view then
           left = left - 1
           if left == 0 then older = s.seen[i].message end
         end
       end
       s[m.view] = false
       if older or a.genesis then
-        local forged = m:copy()
-        if a.genesis then
-          local none = forged.fields.justify
-          none.view, none.signers, none.signatures = 0, {}, {}
-          forged.fields.parent, forged.fields.sequence = ("\0"):rep(32), 1
-        else
-          local justify = older.fields.justify
-          forged.fields.justify = justify
-          forged.fields.parent = justify.digest
-          forged.fields.sequence = justify.sequence + 1
-        end
-        local second, why = forged:perturb() -- another batch, and the digest that goes with the new parent
+        local second, why = m:perturb { extends = a.genesis and "genesis" or older }
         if second then
           s.forks = s.forks + 1
           premise_shown(c, "replica %d extended an older certificate in view %d", m.signer, m.view)

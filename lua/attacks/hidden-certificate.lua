@@ -3,7 +3,7 @@ return attack "hidden-certificate" {
   source   = "Decouchant et al., Liveness checking of the HotStuff protocol family, PRDC'23; malachite issue 956",
   tags     = { "liveness", "safety", "hotstuff" },
   kinds    = { "propose", "view_change" },
-  protocols = { "hotstuff", "chained-hotstuff" },
+  needs    = { "certificate in propose", "certificate in view_change" },
   args     = {
     phase  = { "commit", "the certificate of which phase is shown to one only, where phases have messages of their own: \"precommit\", \"commit\" or \"decide\"" },
     victim = { -1, "the replica that receives it; -1: another one each time, chosen by the seed", min = -1, max = 127 },
@@ -20,8 +20,8 @@ return attack "hidden-certificate" {
 
   on_message = function(c, m, a)
     local s = c.state
-    local ok, justify = pcall(function() return m.fields.justify end)
-    if not ok or not justify then return end
+    local justify = certificate_of(m)
+    if not justify then return end
     if m.kind == "view_change" then
       -- The traitor itself forgets what it showed.
       if not c:is_traitor(m.from) then
@@ -29,13 +29,12 @@ return attack "hidden-certificate" {
           s.known = { view = justify.view, message = m:copy() }
         end
       elseif s.known and justify.view > s.known.view then
-        local less = m:copy()
-        less.fields.justify = s.known.message.fields.justify
-        return replace(less:sign(m.from), "an older certificate than it has")
+        local less = m:with_certificate(s.known.message)
+        if less then return replace(less, "an older certificate than it has") end
       end
       return
     end
-    if m.signer ~= c:leader(m.view) then return end
+    if not m:has("signer") or m.signer ~= c:leader(m.view) then return end
     if not c:is_traitor(m.signer) then
       if (m.phase == "" or m.phase == "prepare") and (not s.known or justify.view > s.known.view) then
         s.known = { view = justify.view, message = m:copy() }

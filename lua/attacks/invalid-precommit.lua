@@ -3,7 +3,7 @@ return attack "invalid-precommit" {
   source   = "CometBFT consensus/invalid_test.go (TestReactorInvalidPrecommit)",
   tags     = { "safety", "liveness", "robustness" },
   kinds    = { "vote" },
-  protocols = { "cometbft", "tendermint" },
+  needs    = { "prevote votes", "precommit votes" },
   args     = {
     traitor = { -1, "the validator that does so; -1: the first replica that may", min = -1 },
   },
@@ -18,11 +18,9 @@ return attack "invalid-precommit" {
     if m.phase ~= "precommit" or m.from ~= a.traitor or not m:has("signer") or m.signer ~= a.traitor then return end
     local bytes = {}
     for i = 1, 32 do bytes[i] = string.char(c:random(("block %s %d"):format(tostring(m.slot), i), 256) - 1) end
-    local lie, id = m:copy(), table.concat(bytes)
-    if type(lie.fields.block_id) == "string" then -- a hash alone
-      lie.fields.block_id = id
-    else
-      lie.fields.block_id.hash = id
+    local id = table.concat(bytes)
+    local lie = m:with { value = ("%02x"):rep(32):format(id:byte(1, 32)) }
+    if c.protocol == "cometbft" then -- its ids also name the parts of a block
       lie.fields.block_id.part_set_header.total = 1
       lie.fields.block_id.part_set_header.hash = id
     end

@@ -1,68 +1,88 @@
+local function repeated(c, signer)
+  local signers = {}
+  for i = 1, c.quorum do signers[i] = signer end
+  return signers
+end
+
+-- The new view with the proposals that follow from the view changes in it.
+local function reorder_from_changes(c, m)
+  local stable, top, values, changes, first = 0, 0, {}, {}, nil
+  for i, statement in ipairs(m.statements) do
+    if statement.kind == "checkpoint" then
+      stable = statement.sequence
+    elseif statement.kind == "propose" and statement.carrier == 1 then
+      first, changes[i] = first or i, false
+    elseif statement.kind == "propose" then
+      values[statement.sequence] = statement:has("value") and statement.value or NIL
+      top = math.max(top, statement.sequence)
+    end
+  end
+  if not first then return m end
+  changes[first] = {}
+  for sequence = math.max(stable, top - c.window) + 1, top do
+    local order, why = proposal_for(c, c.state.proposal, { view = m.view, sequence = sequence, value = values[sequence] or NIL })
+    if not order then return nil, why end
+    table.insert(changes[first], order:sign(m.signer))
+  end
+  return m:with_statements(changes)
+end
+
+local function pad_new_view(c, m)
+  local changes = m:certificates()[1]
+  if not changes or not changes.signers[1] then return nil, "it carries no signed view changes" end
+  local signer = changes.signers[1]
+  for _, other in ipairs(changes.signers) do
+    if other == m.signer then signer = other end
+  end
+  local padded, why = m:with_signers(repeated(c, signer))
+  if not padded then return nil, why end
+  return reorder_from_changes(c, padded)
+end
+
 return attack "padded-certificate" {
   summary  = "The traitor, when it leads, sends certificates that repeat one signature as often as a quorum needs.",
   source   = "monad issues 2086 and 1323 (signers were told apart in debug builds only)",
   tags     = { "safety", "quorum" },
-  kinds    = { "propose", "view_change", "new_view" },
+  kinds    = { "propose", "new_view" },
+  needs    = { "certificate in propose or view_change in new_view" },
   args     = {
-    pause = { 3.0, "PBFT: the present leader is stopped until the new view comes, at most so many seconds", min = 0 },
+    pause = { 3.0, "where only new views have certificates: the present leader is stopped until the new view comes, at most so many seconds", min = 0 },
   },
   traitors = function(c) return { c:leader(c.view + 1) } end,
   expect   = { safety = true },
   verdict  = "holds  justification  replicas that received one signature three times did not follow",
 
   on_start = function(c)
+    c.state.in_proposals = c:carries("propose", "certificate")
     premise_open(c, "replica %d sent no certificate: it did not lead", c.traitors[1])
   end,
 
   on_message = function(c, m, a)
     local s = c.state
-    if m.kind == "propose" and m.type == "pre-prepare" then
+    if m.kind == "propose" and not s.in_proposals then
       -- PBFT has certificates of view changes only. The leader stops as soon as all have a proposal that no checkpoint
       -- will cover: there is something to prove then.
       local leader = c:leader(m.view)
+      s.proposal = s.proposal or m:copy()
       if s.resume or m.view ~= c.view or m.from ~= leader or m.sequence % 4 ~= 1 then return end
       s.shown = (s.shown or 0) + 1
       if s.shown == c.n - 1 then s.resume = pause_for(c, leader, a.pause) end
       return
     end
     if not m:has("signer") or not c:is_traitor(m.signer) then return end
-    if m.kind == "view_change" then
-      s.own = m:copy()
-      return
-    end
     if m.kind == "propose" then
-      local ok, justify = pcall(function() return m.fields.justify end)
-      if not ok or not justify or #justify.signers == 0 then return end
-      local padded = m:copy()
-      local signers, signatures = {}, {}
-      for i = 1, c.quorum do
-        signers[i], signatures[i] = justify.signers[1], justify.signatures[1]
-      end
-      padded.fields.justify.signers, padded.fields.justify.signatures = signers, signatures
+      local justify = certificate_of(m)
+      if not justify or not justify.signers[1] then return end
+      local padded, why = m:with_signers(repeated(c, justify.signers[1]))
+      if not padded then return premise_open(c, "the certificate cannot be changed: %s", why) end
       premise_shown(c, "replica %d sent a certificate that repeats one signature", m.signer)
-      return replace(padded:sign(m.signer), "one signature, a quorum of times")
+      return replace(padded, "one signature, a quorum of times")
     end
     if s.resume then s.resume(c) end
     if s[m.view] == nil then
-      s[m.view] = false
-      local own = s.own and s.own.view == m.view and s.own
-      if not own then return end
-      -- What follows from its own view change alone.
-      local stable, top, values = own.fields.stable_sequence, 0, {}
-      for _, statement in ipairs(own.statements) do
-        if statement.kind == "propose" then
-          values[statement.sequence] = statement.value
-          top = math.max(top, statement.sequence)
-        end
-      end
-      local padded, changes, orders = m:copy(), {}, {}
-      for i = 1, c.quorum do changes[i] = own end
-      for sequence = stable + 1, top do
-        local order = c:build("pre-prepare", { view = m.view, sequence = sequence, value = values[sequence] or NIL })
-        table.insert(orders, order:sign(m.signer))
-      end
-      padded.fields.view_changes, padded.fields.pre_prepares = changes, orders
-      s[m.view] = padded:sign(m.signer)
+      local padded, why = pad_new_view(c, m)
+      s[m.view] = padded or false
+      if not padded then return premise_open(c, "the new view cannot be changed: %s", why) end
       premise_shown(c, "replica %d sent a new view that repeats one view change", m.signer)
     end
     if s[m.view] then return replace(s[m.view], "one view change, a quorum of times") end

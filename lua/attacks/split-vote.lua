@@ -3,7 +3,7 @@ return attack "split-vote" {
   source   = "CometBFT consensus/byzantine_test.go (TestByzantinePrevoteEquivocation)",
   tags     = { "safety", "equivocation", "accountability" },
   kinds    = { "vote", "other" },
-  protocols = { "cometbft", "tendermint" },
+  needs    = { "prevote votes", "precommit votes" },
   args     = {
     phase   = { "prevote", "which vote is split: prevote or precommit" },
     traitor = { -1, "the validator that votes so; -1: the first replica that may", min = -1 },

@@ -228,6 +228,7 @@ const struct tc_protocol tc_cometbft = {
     .quorum = get_quorum,
     .cost = count_messages,
     .recovery_bound_ns = get_recovery_bound_ns,
+    .editor = &tc_cometbft_editor,
     .rules = "tendermint { unlocks = true, enter = any { previous 'precommit', quorum 'anything' } }",
     .justifier = &tc_cometbft_justifier,
 };

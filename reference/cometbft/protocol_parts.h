@@ -87,4 +87,6 @@ static inline struct tc_slice tc_cometbft_slice(ProtobufCBinaryData data)
     return (struct tc_slice){data.data, data.len};
 }
 
+extern const struct tc_editor tc_cometbft_editor;
+
 #endif

@@ -118,6 +118,7 @@ const struct tc_protocol tc_hotstuff = {
     .row_count = COUNT(basic_rows),
     FUNCTIONS,
     .justifier = &tc_hotstuff_justifier,
+    .editor = &tc_hotstuff_editor,
     .rules = "hotstuff { phases = { 'prepare', 'precommit', 'commit' }, precommit = quorum 'prepare', commit = quorum "
              "'precommit', decide = quorum 'commit', lock = 'commit', adopts = true }",
     .lock = TC_LOCK_COMMIT,
@@ -132,6 +133,7 @@ const struct tc_protocol tc_chained_hotstuff = {
     .row_count = COUNT(chained_rows),
     FUNCTIONS,
     .justifier = &tc_chained_hotstuff_justifier,
+    .editor = &tc_hotstuff_editor,
     .rules = "hotstuff {}",
     .lock = TC_LOCK_TWO_CHAIN,
     .quoted = TC_QUOTED_PIPELINED,

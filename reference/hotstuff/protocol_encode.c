@@ -1,5 +1,6 @@
-/* Messages for equivocation, parents of blocks, and certificates. */
+/* Messages for equivocation, parents of blocks, certificates, and the editor. */
 #include "protocol_parts.h"
+#include "reference/protocol/editor.h"
 #include <string.h>
 
 /* ---- a second proposal ---- */
@@ -93,3 +94,47 @@ int tc_hotstuff_message_certificate(const struct tc_protocol *self, const struct
     }
     return tc_fields_pack(&certificate.base, arena, out);
 }
+
+/* ---- the editor ---- */
+
+static bool carries(const struct tc_protocol *self, enum tc_kind outer, enum tc_kind inner)
+{
+    if (outer == TC_KIND_PROPOSE || outer == TC_KIND_VIEW_CHANGE)
+        return inner == TC_KIND_CERTIFICATE || inner == TC_KIND_NEW_VIEW || inner == TC_KIND_VOTE ||
+               inner == TC_KIND_VIEW_CHANGE || (outer == TC_KIND_PROPOSE && inner == TC_KIND_REQUEST);
+    return (outer == TC_KIND_NEW_VIEW && inner == TC_KIND_VIEW_CHANGE) ||
+           (outer == TC_KIND_SYNC && inner == TC_KIND_REQUEST);
+}
+
+/* NULL: an announcement, or a malformed proposal. */
+static Hotstuff__Proposal *get_proposal(const struct tc_edit *e)
+{
+    struct tc_value parent;
+    return tc_hotstuff_message_parent(e->protocol, &e->m, &parent) ? e->m.statements[0].fields.base : NULL;
+}
+
+static int extend(struct tc_edit *e, struct tc_edit_source certificate)
+{
+    static const struct tc_statement genesis;
+    const struct tc_statement *s = certificate.m ? &certificate.m->statements[certificate.index] : &genesis;
+    Hotstuff__Proposal *proposal = get_proposal(e);
+    if (!proposal || !proposal->justify)
+        return tc_edit_refuse(e, "it proposes no block of its own");
+    if (!certificate.m)
+        proposal->justify->view = proposal->justify->n_signers = proposal->justify->n_signatures = 0;
+    proposal->parent = tc_wire_binary((struct tc_slice){s->value.bytes, TC_VALUE_SIZE});
+    proposal->sequence = s->sequence + 1;
+    return 0;
+}
+
+static int renew(struct tc_edit *e)
+{
+    const Hotstuff__Proposal *proposal = get_proposal(e);
+    uint8_t digest[TC_VALUE_SIZE];
+    if (!proposal)
+        return 0;
+    const int rc = compute_digest(e->m.envelope.base, &proposal->base, e->arena, digest);
+    return rc != 0 ? rc : tc_envelope_set_digest(e, digest);
+}
+
+const struct tc_editor tc_hotstuff_editor = {TC_ENVELOPE_EDITOR, .carries = carries, .extend = extend, .renew = renew};

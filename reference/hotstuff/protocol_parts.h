@@ -28,4 +28,6 @@ bool tc_hotstuff_message_parent(const struct tc_protocol *self, const struct tc_
 int tc_hotstuff_message_certificate(const struct tc_protocol *self, const struct tc_message *const *votes, size_t count,
                                     struct tc_arena *arena, struct tc_slice *out);
 
+extern const struct tc_editor tc_hotstuff_editor;
+
 #endif

@@ -96,6 +96,7 @@ const struct tc_protocol tc_pbft = {
     .quoted_part = "one of PBFT's two all-to-all phases",
     .recovery_bound_ns = recovery_bound_ns,
     .justifier = &tc_pbft_justifier,
+    .editor = &tc_pbft_editor,
     .rules = "pbft { enter = carried 'view_change', reports = true, adopts = true, window = true }",
     .lock = TC_LOCK_CARRIED,
     .operation = tc_store_operation_read,

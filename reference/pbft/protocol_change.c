@@ -1,5 +1,6 @@
-/* Messages for equivocation: a second proposal for the same slot, and a vote for another proposal. */
+/* Messages for equivocation: a second proposal for the same slot, a vote for another proposal, and the editor. */
 #include "protocol_parts.h"
+#include "reference/protocol/editor.h"
 
 static int compute_digest(const Wire__Envelope *envelope, const ProtobufCMessage *body, struct tc_arena *arena,
                           uint8_t *digest)
@@ -48,3 +49,23 @@ int tc_pbft_message_vote_for(const struct tc_protocol *self, const struct tc_mes
     ((Pbft__Prepare *)body.base)->digest = tc_wire_binary(digest); /* a Commit has the same fields */
     return tc_envelope_remake(self, vote, body.base, NULL, arena, out);
 }
+
+static bool carries(const struct tc_protocol *self, enum tc_kind outer, enum tc_kind inner)
+{
+    if (outer == TC_KIND_NEW_VIEW)
+        return inner == TC_KIND_VIEW_CHANGE || carries(self, TC_KIND_VIEW_CHANGE, inner);
+    if (outer == TC_KIND_VIEW_CHANGE)
+        return inner == TC_KIND_CERTIFICATE || inner == TC_KIND_PROPOSE || inner == TC_KIND_VOTE ||
+               inner == TC_KIND_CHECKPOINT;
+    return (outer == TC_KIND_PROPOSE && inner == TC_KIND_REQUEST) ||
+           (outer == TC_KIND_SYNC && (inner == TC_KIND_CHECKPOINT || inner == TC_KIND_REQUEST));
+}
+
+static int renew(struct tc_edit *e)
+{
+    uint8_t digest[TC_VALUE_SIZE];
+    const int rc = compute_digest(e->m.envelope.base, NULL, e->arena, digest);
+    return rc != 0 ? rc : tc_envelope_set_digest(e, digest);
+}
+
+const struct tc_editor tc_pbft_editor = {TC_ENVELOPE_EDITOR, .carries = carries, .renew = renew};

@@ -20,4 +20,6 @@ int tc_pbft_message_perturb(const struct tc_protocol *self, const struct tc_prot
 int tc_pbft_message_vote_for(const struct tc_protocol *self, const struct tc_message *vote,
                              const struct tc_message *proposal, struct tc_arena *arena, struct tc_message *out);
 
+extern const struct tc_editor tc_pbft_editor;
+
 #endif

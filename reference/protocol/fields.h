@@ -57,6 +57,13 @@ int tc_fields_open(struct tc_fields fields, const char *name, struct tc_arena *a
 int tc_fields_remove(struct tc_fields fields, const char *name, size_t index);
 int tc_fields_duplicate(struct tc_fields fields, const char *name, size_t from, size_t to, struct tc_arena *arena);
 
+/* Makes a field absent, or a repeated one empty. TC_ENOT_FOUND no such field, TC_EUSAGE it is always present. */
+int tc_fields_clear(struct tc_fields fields, const char *name);
+
+/* Leaves a repeated field with copies of these of its elements, in this order. Errors as tc_fields_set. */
+int tc_fields_select(struct tc_fields fields, const char *name, const uint32_t *elements, size_t count,
+                     struct tc_arena *arena);
+
 /* A deep copy in `arena` (base NULL if it does not fit). */
 struct tc_fields tc_fields_copy(struct tc_fields fields, struct tc_arena *arena);
 

@@ -279,3 +279,39 @@ int tc_fields_duplicate(struct tc_fields fields, const char *name, size_t from, 
         set_repeated(fields, field, wider, count + 1);
     return rc;
 }
+
+int tc_fields_clear(struct tc_fields fields, const char *name)
+{
+    const ProtobufCFieldDescriptor *field = tc_fields_find(fields, name);
+    if (!field)
+        return TC_ENOT_FOUND;
+    const bool is_optional = field->label == PROTOBUF_C_LABEL_OPTIONAL;
+    if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+        set_repeated(fields, field, NULL, 0);
+    } else if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) {
+        if (tc_fields_length(fields, name) > 0)
+            memset(tc_fields_at(&fields, field->quantifier_offset), 0, sizeof(uint32_t));
+    } else if (field->type == PROTOBUF_C_TYPE_MESSAGE ? field->label != PROTOBUF_C_LABEL_REQUIRED : is_optional) {
+        const bool is_pointer = field->type == PROTOBUF_C_TYPE_MESSAGE || field->type == PROTOBUF_C_TYPE_STRING;
+        memset(tc_fields_at(&fields, field->offset), 0, tc_fields_element_size(field));
+        if (!is_pointer)
+            memset(tc_fields_at(&fields, field->quantifier_offset), 0, sizeof(protobuf_c_boolean));
+    } else {
+        return TC_EUSAGE;
+    }
+    return 0;
+}
+
+int tc_fields_select(struct tc_fields fields, const char *name, const uint32_t *elements, size_t count,
+                     struct tc_arena *arena)
+{
+    struct tc_field_value *values = tc_arena_alloc(arena, (count + 1) * sizeof *values);
+    int rc = !values ? TC_ELIMIT : tc_fields_repeated(fields, name) ? 0 : TC_EUSAGE;
+    for (size_t i = 0; rc == 0 && i < count; i++)
+        rc = tc_fields_get(fields, name, elements[i], &values[i]);
+    if (rc == 0)
+        rc = tc_fields_clear(fields, name);
+    for (size_t i = 0; rc == 0 && i < count; i++)
+        rc = tc_fields_set(fields, name, i, &values[i], arena);
+    return rc;
+}

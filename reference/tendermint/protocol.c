@@ -120,6 +120,7 @@ const struct tc_protocol tc_tendermint = {
     .quorum = get_quorum,
     .cost = cost,
     .recovery_bound_ns = recovery_bound_ns,
+    .editor = &tc_tendermint_editor,
     .rules = "tendermint { justify = 'pol_round' }",
     .lock = TC_LOCK_ROUNDS,
     .justifier = &tc_tendermint_justifier,

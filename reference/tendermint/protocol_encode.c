@@ -1,5 +1,6 @@
 /* Messages that traitors send: another proposal for the same round, and votes for it. */
 #include "protocol_parts.h"
+#include "reference/protocol/editor.h"
 
 /* ---- a second proposal ---- */
 
@@ -79,3 +80,23 @@ int tc_tendermint_message_certificate(const struct tc_protocol *self, const stru
     commit.n_signers = commit.n_signatures = count;
     return tc_fields_pack(&commit.base, arena, out);
 }
+
+/* ---- the editor ---- */
+
+static bool carries(const struct tc_protocol *self, enum tc_kind outer, enum tc_kind inner)
+{
+    return (outer == TC_KIND_PROPOSE || outer == TC_KIND_SYNC) &&
+           (inner == TC_KIND_CERTIFICATE || inner == TC_KIND_VOTE || inner == TC_KIND_REQUEST || inner == TC_KIND_SYNC);
+}
+
+static int renew(struct tc_edit *e)
+{
+    const Tendermint__Proposal *proposal = e->m.statements[0].fields.base;
+    uint8_t id[TC_VALUE_SIZE];
+    if (!proposal->block)
+        return 0;
+    const int rc = compute_id(e->m.envelope.base, &proposal->base, e->arena, id);
+    return rc != 0 ? rc : tc_envelope_set_digest(e, id);
+}
+
+const struct tc_editor tc_tendermint_editor = {TC_ENVELOPE_EDITOR, .carries = carries, .renew = renew};

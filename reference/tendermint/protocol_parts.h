@@ -29,4 +29,6 @@ int tc_tendermint_message_vote_for(const struct tc_protocol *self, const struct 
 int tc_tendermint_message_certificate(const struct tc_protocol *self, const struct tc_message *const *votes,
                                       size_t count, struct tc_arena *arena, struct tc_slice *out);
 
+extern const struct tc_editor tc_tendermint_editor;
+
 #endif

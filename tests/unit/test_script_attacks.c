@@ -428,7 +428,12 @@ static void attacks_name_their_protocols(void **state)
     assert_int_equal(world_attack(w, "forking"), 0);
     const struct tc_script_info *info = tc_script_info(w->script);
     assert_null(tc_protocol_lacks(tc_protocol_find("chained-hotstuff"), info));
-    assert_string_equal(tc_protocol_lacks(tc_protocol_find("pbft"), info), "fields of its own protocol (hotstuff)");
+    assert_string_equal(tc_protocol_lacks(tc_protocol_find("pbft"), info),
+                        "messages of the kind propose that carry a certificate");
+    assert_string_equal(tc_protocol_lacks(tc_protocol_find("tendermint"), info), "proposals with a `parent`");
+    assert_int_equal(world_attack(w, "bad-handshake"), 0);
+    assert_string_equal(tc_protocol_lacks(tc_protocol_find("pbft"), tc_script_info(w->script)),
+                        "fields of its own protocol (cometbft)");
     assert_int_equal(world_attack(w, "equivocate-half"), 0);
     assert_null(tc_protocol_lacks(tc_protocol_find("pbft"), tc_script_info(w->script)));
     /* A kind with a question mark may be missing. */

@@ -1,11 +1,10 @@
 /* New messages of a described protocol: changed, signed, second proposals, votes for them. Each is made from the parts
  * of a frame, encoded, and decoded again. */
-#include "parts.h"
+#include "edit.h"
 #include "proxy/wire/keys/keys.h"
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -73,22 +72,9 @@ int tc_described_encode(const struct tc_protocol *self, const struct tc_message 
 int tc_described_set_place(const struct tc_protocol *self, const struct tc_message *m, bool is_view, uint64_t number,
                            struct tc_arena *arena)
 {
-    const struct tc_described *p = tc_described_of(self);
-    const struct tc_statement *s = m->statements;
-    const struct tc_saying *says = s->type > 0 ? &p->description->says[s->type - 1] : NULL;
-    const struct tc_term *term = !says ? NULL : is_view ? &says->view : &says->sequence;
-    struct tc_field_value value;
-    char digits[24];
-    if (!term || term->kind != TC_TERM_PATH || tc_path_get(&term->path, m->parts, s->fields, &value) != 0)
-        return TC_ENOT_FOUND;
-    value = (struct tc_field_value){.type = value.type, .uint_value = number, .int_value = (int64_t)number};
-    if (value.type == TC_FIELD_STRING) {
-        const int len = snprintf(digits, sizeof digits, "%" PRIu64, number);
-        value.bytes = tc_arena_copy(arena, (struct tc_slice){(const uint8_t *)digits, (size_t)len});
-        if (!value.bytes.data)
-            return TC_ELIMIT;
-    }
-    return tc_path_set(&term->path, m->parts, s->fields, &value, arena);
+    const struct tc_saying *says = tc_saying_of(self, m->statements);
+    return says ? tc_described_write_number(is_view ? &says->view : &says->sequence, m->statements, number, arena)
+                : TC_ENOT_FOUND;
 }
 
 /* ---- signatures ---- */
@@ -102,11 +88,10 @@ bool tc_described_is_signed(const struct tc_description *d, const struct tc_stat
 /* Puts the signer's name where the message has one. */
 static int set_signer(const struct change *c, const struct tc_term *term, uint16_t node)
 {
-    struct tc_field_value present, name;
-    if (term->kind != TC_TERM_PATH || tc_path_get(&term->path, c->parts, c->message, &present) != 0)
-        return 0;
-    const int rc = tc_described_name(c->p->description, node, &present, c->arena, &name);
-    return rc != 0 ? rc : tc_path_set(&term->path, c->parts, c->message, &name, c->arena);
+    const int rc = term->kind == TC_TERM_PATH
+                       ? tc_described_write_name(c->p->description, &term->path, c->decoded.statements, node, c->arena)
+                       : 0;
+    return rc == TC_ENOT_FOUND ? 0 : rc;
 }
 
 /* The bytes that the statement's signature covers. */
@@ -129,7 +114,8 @@ static int find_signed_bytes(struct tc_described *p, const struct tc_protocol_en
     return rc != 0 ? rc : answer.kind == TC_ANSWER_BYTES ? 0 : TC_EKEY; /* not known yet: as without a key */
 }
 
-static int add_signature(const struct change *c, const struct tc_protocol_env *env, uint16_t node)
+static int add_signature(const struct change *c, const struct tc_protocol_env *env, const struct tc_keyring *keys,
+                         uint16_t node)
 {
     const struct tc_signing *signing = &c->says->signing;
     struct tc_slice bytes, signature;
@@ -137,7 +123,7 @@ static int add_signature(const struct change *c, const struct tc_protocol_env *e
     if (rc == 0 && signing->by_adapter)
         rc = tc_adapter_sign(c->p, node, c->says->key, bytes, c->arena, &signature);
     else if (rc == 0)
-        rc = tc_sign_exact(env->keys, node, &signing->form, bytes, c->arena, &signature);
+        rc = tc_sign_exact(keys, node, &signing->form, bytes, c->arena, &signature);
     return rc != 0 ? rc : tc_signature_set(signing, c->parts, c->message, signature, c->arena);
 }
 
@@ -147,6 +133,22 @@ static int fill_fields(const struct change *c, const struct tc_protocol_env *env
     struct tc_answer answer;
     const struct tc_scope scope = make_scope(c, env, node);
     return c->says->signing.fill > 0 ? tc_described_ask(c->p, c->says->signing.fill, &scope, c->arena, &answer) : 0;
+}
+
+static int sign_change(struct change *c, const struct tc_protocol_env *env, const struct tc_keyring *keys,
+                       const struct tc_message *like, uint16_t node, struct tc_message *out)
+{
+    struct tc_slice frame;
+    int rc = fill_fields(c, env, node);
+    if (rc != 0 || !tc_described_is_signed(c->p->description, &c->decoded.statements[0]))
+        return rc != 0 ? rc : close_change(c, like, out);
+    /* Signed bytes may be those of another layer, so they are made before they are signed. */
+    rc = tc_parts_write(c->p, c->parts, c->arena, &frame);
+    if (rc == 0)
+        rc = open_change(c, &c->p->base, frame, c->arena);
+    if (rc == 0)
+        rc = add_signature(c, env, keys, node);
+    return rc != 0 ? rc : close_change(c, like, out);
 }
 
 int tc_described_sign(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
@@ -161,17 +163,16 @@ int tc_described_sign(const struct tc_protocol *self, const struct tc_protocol_e
         rc = set_signer(&c, &c.says->signer, node);
     if (rc == 0)
         rc = set_signer(&c, &c.p->description->sender, node);
-    if (rc == 0)
-        rc = fill_fields(&c, env, node);
-    if (rc != 0 || !tc_described_is_signed(c.p->description, &c.decoded.statements[0]))
-        return rc != 0 ? rc : close_change(&c, m, out);
-    /* Signed bytes may be those of another layer, so they are made before they are signed. */
-    rc = tc_parts_write(c.p, c.parts, arena, &frame);
-    if (rc == 0)
-        rc = open_change(&c, self, frame, arena);
-    if (rc == 0)
-        rc = add_signature(&c, env, node);
-    return rc != 0 ? rc : close_change(&c, m, out);
+    return rc != 0 ? rc : sign_change(&c, env, env->keys, m, node, out);
+}
+
+int tc_described_sign_with(const struct tc_protocol *self, const struct tc_protocol_env *env,
+                           const struct tc_keyring *keys, const struct tc_message *m, uint16_t node,
+                           struct tc_arena *arena, struct tc_message *out)
+{
+    struct change c;
+    const int rc = open_change(&c, self, m->frame, arena);
+    return rc != 0 ? rc : sign_change(&c, env, keys, m, node, out);
 }
 
 /* Whether the row names a field for the item that no message had so far. */
@@ -247,22 +248,6 @@ int tc_described_perturb(const struct tc_protocol *self, const struct tc_protoco
     return 0;
 }
 
-/* The whole digest of a proposal, of which its value may be a hash; empty if its value is a message or a number. */
-static struct tc_slice find_digest(const struct change *c, const struct tc_message *proposal,
-                                   uint8_t buffer[static TC_DIGEST_MAX])
-{
-    const struct tc_statement *s = &proposal->statements[0];
-    const struct tc_term *term = s->type > 0 && proposal->parts ? &c->p->description->says[s->type - 1].value : NULL;
-    struct tc_answer answer = {0};
-    if (term && term->kind == TC_TERM_FUNCTION) {
-        struct tc_scope scope = tc_parts_scope(proposal->parts, s->fields);
-        (void)tc_described_ask(c->p, term->function, &scope, c->arena, &answer);
-    } else if (term && tc_listed_get(&term->path, proposal->parts, s->fields, c->arena, &answer.bytes) != 0) {
-        (void)tc_path_get_bytes(&term->path, proposal->parts, s->fields, &answer.bytes);
-    }
-    return tc_value_digest(answer.bytes, buffer);
-}
-
 /* The proposal's own field, for a value that is no digest. A message is decoded anew with the type that the vote has.
  */
 static int copy_value(const struct change *c, const struct tc_message *proposal, const struct tc_field_value *present,
@@ -287,28 +272,27 @@ static int set_value(const struct change *c, const struct tc_message *proposal, 
 {
     const struct tc_path *path = &c->says->value.path;
     struct tc_field_value present, value;
-    struct tc_slice old = {NULL, 0};
-    uint8_t buffer[TC_DIGEST_MAX];
     int rc = c->says->value.kind == TC_TERM_PATH ? tc_path_get(path, c->parts, c->message, &present) : TC_EUNSUPPORTED;
     if (rc != 0)
         return rc;
-    const bool is_listed = tc_listed_get(path, c->parts, c->message, c->arena, &old) == 0;
-    const size_t size = is_listed ? old.len : tc_value_digest(present.bytes, buffer).len;
-    /* Votes may hold a hash of what was proposed, or its beginning. */
-    if (digest.len == 0 ||
-        (size >= TC_VALUE_KEPT && size <= TC_VALUE_SIZE && digest.len > size && digest.len >= TC_VALUE_SIZE))
-        digest = (struct tc_slice){proposal->statements[0].value.bytes,
-                                   size > 0 && size < TC_VALUE_SIZE ? size : TC_VALUE_SIZE};
-    if (is_listed)
-        return tc_listed_set(path, c->parts, c->message, digest, c->arena);
-    rc = tc_value_write(digest, &present, c->arena, &value);
-    if (rc == TC_EUNSUPPORTED)
-        rc = copy_value(c, proposal, &present, &value);
+    rc = tc_described_write_digest(path, c->decoded.statements, &proposal->statements[0].value, &digest, c->arena);
+    if (rc != TC_EUNSUPPORTED)
+        return rc;
+    rc = copy_value(c, proposal, &present, &value);
     if (rc == TC_EUNSUPPORTED && present.type == TC_FIELD_STRING && !memchr(digest.data, 0, digest.len)) {
         value = (struct tc_field_value){.type = TC_FIELD_STRING, .bytes = digest};
         rc = 0;
     }
     return rc != 0 ? rc : tc_path_set(path, c->parts, c->message, &value, c->arena);
+}
+
+/* Protocols with rounds have such votes, and those whose file says how nil is written. */
+static int vote_for_nothing(const struct change *c, const struct tc_message *vote, struct tc_message *out)
+{
+    if (!c->p->description->has_rounds && c->says->null.state == TC_VALUE_ABSENT)
+        return TC_EUNSUPPORTED;
+    const int rc = tc_described_write_nil(c->says, c->decoded.statements, c->arena);
+    return rc == 0 ? close_change(c, vote, out) : rc == TC_ELIMIT ? rc : TC_EUNSUPPORTED;
 }
 
 int tc_described_vote_for(const struct tc_protocol *self, const struct tc_message *vote,
@@ -317,15 +301,15 @@ int tc_described_vote_for(const struct tc_protocol *self, const struct tc_messag
     struct change c;
     struct tc_answer answer;
     uint8_t buffer[TC_DIGEST_MAX];
-    int rc = proposal ? open_change(&c, self, vote->frame, arena) : TC_EUNSUPPORTED;
-    if (rc != 0)
-        return rc;
+    int rc = open_change(&c, self, vote->frame, arena);
+    if (rc != 0 || !proposal)
+        return rc != 0 ? rc : vote_for_nothing(&c, vote, out);
     if (vote->statements[0].value.state != TC_VALUE_BYTES || proposal->statements[0].value.state != TC_VALUE_BYTES)
         return close_change(&c, vote, out);
     struct tc_scope scope = make_scope(&c, NULL, vote->statements[0].signer);
     scope.has_other = true;
     scope.other = proposal->statements[0].fields;
-    scope.digest = find_digest(&c, proposal, buffer);
+    scope.digest = tc_described_digest(c.p, proposal->statements, arena, buffer);
     if (c.says->vote_for > 0) {
         rc = tc_described_ask(c.p, c.says->vote_for, &scope, arena, &answer);
     } else if ((rc = set_value(&c, proposal, scope.digest)) != 0 && rc != TC_ELIMIT) {
@@ -467,8 +451,11 @@ int tc_described_relabel(const struct tc_protocol *self, const struct tc_message
     if (rc != 0 || row == 0)
         return rc != 0 ? rc : TC_EUNSUPPORTED;
     const struct tc_saying *says = &c.p->description->says[row - 1];
-    if (!c.says->type != !says->type || (c.says->type && !c.parts->slot))
+    const bool is_sibling = strcmp(c.says->key, says->key) == 0;
+    if (says->is_inline || (!is_sibling && (!c.says->type != !says->type || (c.says->type && !c.parts->slot))))
         return TC_EUNSUPPORTED;
-    const int set = says->type ? set_variant(&c, says) : set_type(&c, says);
+    const int set = is_sibling && says->phase_key ? tc_described_set_phase(says, c.parts, c.message, arena)
+                    : says->type                  ? set_variant(&c, says)
+                                                  : set_type(&c, says);
     return set != 0 ? set : close_change(&c, m, out);
 }

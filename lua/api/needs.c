@@ -1,0 +1,72 @@
+/* The entry `needs` of an attack: parts that a protocol must have. Each is "KIND in KIND", "PHASE votes" or "parent",
+ * or several of these with " or " between them. */
+#include "internal.h"
+
+#include "proxy/base/names.h"
+#include <stdio.h>
+#include <string.h>
+
+enum presence { MALFORMED = -1, LACKED, PRESENT };
+
+static bool has_votes(const struct tc_protocol *protocol, const char *phase)
+{
+    for (size_t i = 0; i < protocol->row_count; i++)
+        if (protocol->rows[i].kind == TC_KIND_VOTE &&
+            strcmp(tc_protocol_phase_name(protocol, protocol->rows[i].phase), phase) == 0)
+            return true;
+    return false;
+}
+
+/* Looks for one part, and describes it. `protocol` may be NULL. */
+static enum presence find_part(const struct tc_protocol *protocol, const char *part, char *text, size_t size)
+{
+    char first[32], second[32], third[32], rest;
+    const int words = sscanf(part, "%31s %31s %31s %c", first, second, third, &rest);
+    if (words == 1 && strcmp(first, "parent") == 0) {
+        snprintf(text, size, "proposals with a `parent`");
+        return protocol && protocol->parent ? PRESENT : LACKED;
+    }
+    if (words == 2 && strcmp(second, "votes") == 0) {
+        snprintf(text, size, "votes of the phase %s", first);
+        return protocol && has_votes(protocol, first) ? PRESENT : LACKED;
+    }
+    if (words != 3 || strcmp(second, "in") != 0 || tc_kind_parse(first) < 0 || tc_kind_parse(third) < 0)
+        return MALFORMED;
+    snprintf(text, size, "messages of the kind %s that carry a %s", third, first);
+    const struct tc_editor *editor = protocol ? protocol->editor : NULL;
+    return editor && editor->carries &&
+                   editor->carries(protocol, (enum tc_kind)tc_kind_parse(third), (enum tc_kind)tc_kind_parse(first))
+               ? PRESENT
+               : LACKED;
+}
+
+static enum presence find_need(const struct tc_protocol *protocol, const char *need, char *text, size_t size)
+{
+    static const char separator[] = " or ";
+    for (size_t used = 0;;) {
+        char part[TC_SCRIPT_NEED_MAX], described[128];
+        const char *end = strstr(need, separator);
+        snprintf(part, sizeof part, "%.*s", (int)(end ? (size_t)(end - need) : strlen(need)), need);
+        const enum presence presence = find_part(protocol, part, described, sizeof described);
+        if (presence != LACKED)
+            return presence;
+        if (used < size)
+            used += (size_t)snprintf(text + used, size - used, "%s%s", described, end ? ", or " : "");
+        if (!end)
+            return LACKED;
+        need = end + sizeof separator - 1;
+    }
+}
+
+bool tc_script_is_need(const char *need)
+{
+    return find_need(NULL, need, NULL, 0) != MALFORMED;
+}
+
+bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack, char *text, size_t size)
+{
+    for (uint32_t i = 0; i < attack->need_count; i++)
+        if (find_need(protocol, attack->needs[i], text, size) != PRESENT)
+            return true;
+    return false;
+}

@@ -1,0 +1,364 @@
+/* Writes the neutral parts of a statement into the fields that its row names, each in the form that the field has. */
+#include "edit.h"
+#include "reference/protocol/base.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* ---- names and numbers ---- */
+
+int tc_described_write_name(const struct tc_description *d, const struct tc_path *path, const struct tc_statement *s,
+                            uint16_t node, struct tc_arena *arena)
+{
+    struct tc_field_value present, name;
+    int rc = tc_path_get(path, s->parts, s->fields, &present);
+    if (rc != 0)
+        return rc;
+    const bool is_nameless =
+        d->has_names && node < TC_REPLICAS_MAX && !d->name_texts[node].data && d->name_numbers[node] == UINT64_MAX;
+    if (!is_nameless) {
+        rc = tc_described_name(d, node, &present, arena, &name);
+    } else if (present.bytes.len == 0) { /* a node beyond the list of names gets one that resembles the present one */
+        name = (struct tc_field_value){.type = present.type, .uint_value = 255u - node, .int_value = 255 - node};
+    } else {
+        name = (struct tc_field_value){.type = present.type, .bytes = tc_arena_copy(arena, present.bytes)};
+        uint8_t *bytes = (uint8_t *)(uintptr_t)name.bytes.data;
+        if (!bytes)
+            return TC_ELIMIT;
+        for (size_t i = name.bytes.len / 2; i < (name.bytes.len + 1) / 2 + 1 && i < name.bytes.len; i++)
+            bytes[i] = bytes[i] == 'f' ? 'e' : 'f';
+    }
+    return rc != 0 ? rc : tc_path_set(path, s->parts, s->fields, &name, arena);
+}
+
+int tc_described_write_number(const struct tc_term *term, const struct tc_statement *s, uint64_t number,
+                              struct tc_arena *arena)
+{
+    struct tc_field_value value;
+    char digits[24];
+    if (term->kind != TC_TERM_PATH || tc_path_get(&term->path, s->parts, s->fields, &value) != 0)
+        return TC_ENOT_FOUND;
+    value = (struct tc_field_value){.type = value.type, .uint_value = number, .int_value = (int64_t)number};
+    if (value.type == TC_FIELD_STRING)
+        value.bytes =
+            (struct tc_slice){(const uint8_t *)digits, (size_t)snprintf(digits, sizeof digits, "%" PRIu64, number)};
+    return tc_path_set(&term->path, s->parts, s->fields, &value, arena);
+}
+
+/* The head of a frame names the end of a link, not a signer. */
+static const struct tc_path *find_signer_path(const struct tc_description *d, const struct tc_saying *says,
+                                              const struct tc_statement *s)
+{
+    if (says->signer.kind != TC_TERM_NONE)
+        return says->signer.kind == TC_TERM_PATH ? &says->signer.path : NULL;
+    const bool is_named = says->sender.kind == TC_TERM_PATH && says->sender.path.root != TC_PATH_HEAD;
+    return is_named && tc_described_is_signed(d, s) ? &says->sender.path : NULL;
+}
+
+static int set_signer(struct tc_edit *e, uint32_t index, uint16_t node)
+{
+    const struct tc_description *d = tc_described_of(e->protocol)->description;
+    const struct tc_statement *s = &e->m.statements[index];
+    const struct tc_saying *says = tc_saying_of(e->protocol, s);
+    const struct tc_path *path = says ? find_signer_path(d, says, s) : NULL;
+    struct tc_place place;
+    if (!path)
+        return tc_edit_refuse(e, "no field of the message names its signer");
+    /* Of an embedded statement, only the message that stands in its place is encoded again. */
+    if (index > 0 && (!tc_place_find(e->protocol, &e->m, index, &place) ||
+                      tc_path_root(path, s->parts, s->fields).base != place.value.message.base))
+        return tc_edit_refuse(e, "the name of the signer stands in embedded bytes");
+    const int rc = tc_described_write_name(d, path, s, node, e->arena);
+    return rc == TC_ENOT_FOUND ? tc_edit_refuse(e, "the message lacks the field that names its signer") : rc;
+}
+
+static int set_epoch(struct tc_edit *e, uint64_t epoch)
+{
+    const struct tc_saying *says = tc_saying_of(e->protocol, e->m.statements);
+    return says ? tc_described_write_number(&says->epoch, e->m.statements, epoch, e->arena) : TC_ENOT_FOUND;
+}
+
+/* ---- values ---- */
+
+struct tc_slice tc_described_digest(struct tc_described *p, const struct tc_statement *s, struct tc_arena *arena,
+                                    uint8_t buffer[static TC_DIGEST_MAX])
+{
+    const struct tc_term *term = s->type > 0 && s->parts ? &p->description->says[s->type - 1].value : NULL;
+    struct tc_answer answer = {0};
+    if (term && term->kind == TC_TERM_FUNCTION) {
+        struct tc_scope scope = tc_parts_scope(s->parts, s->fields);
+        (void)tc_described_ask(p, term->function, &scope, arena, &answer);
+    } else if (term && tc_listed_get(&term->path, s->parts, s->fields, arena, &answer.bytes) != 0) {
+        (void)tc_path_get_bytes(&term->path, s->parts, s->fields, &answer.bytes);
+    }
+    return tc_value_digest(answer.bytes, buffer);
+}
+
+int tc_described_write_digest(const struct tc_path *path, const struct tc_statement *s, const struct tc_value *value,
+                              struct tc_slice *digest, struct tc_arena *arena)
+{
+    struct tc_field_value present, written;
+    struct tc_slice old = {NULL, 0};
+    uint8_t buffer[TC_DIGEST_MAX];
+    int rc = tc_path_get(path, s->parts, s->fields, &present);
+    if (rc != 0)
+        return rc;
+    const bool is_listed = tc_listed_get(path, s->parts, s->fields, arena, &old) == 0;
+    const size_t size = is_listed ? old.len : tc_value_digest(present.bytes, buffer).len;
+    /* Votes may hold a hash of what was proposed, or its beginning. */
+    if (digest->len == 0 ||
+        (size >= TC_VALUE_KEPT && size <= TC_VALUE_SIZE && digest->len > size && digest->len >= TC_VALUE_SIZE))
+        *digest = (struct tc_slice){value->bytes, size > 0 && size < TC_VALUE_SIZE ? size : TC_VALUE_SIZE};
+    if (is_listed)
+        return tc_listed_set(path, s->parts, s->fields, *digest, arena);
+    rc = tc_value_write(*digest, &present, arena, &written);
+    return rc != 0 ? rc : tc_path_set(path, s->parts, s->fields, &written, arena);
+}
+
+int tc_described_write_nil(const struct tc_saying *says, const struct tc_statement *s, struct tc_arena *arena)
+{
+    const struct tc_path *path = &says->value.path;
+    struct tc_slice digest = {NULL, 0};
+    struct tc_field_value value;
+    if (says->value.kind != TC_TERM_PATH || tc_path_get(path, s->parts, s->fields, &value) != 0)
+        return s->value.state == TC_VALUE_NIL ? 0 : TC_ENOT_FOUND;
+    if (says->null.state == TC_VALUE_BYTES)
+        return tc_described_write_digest(path, s, &says->null, &digest, arena);
+    if (tc_listed_get(path, s->parts, s->fields, arena, &digest) == 0)
+        return tc_listed_set(path, s->parts, s->fields, (struct tc_slice){NULL, 0}, arena);
+    if (value.type != TC_FIELD_BYTES && value.type != TC_FIELD_STRING && value.type != TC_FIELD_MESSAGE)
+        return TC_ENOT_FOUND;
+    value = (struct tc_field_value){.type = value.type, .message.descriptor = value.message.descriptor};
+    return tc_path_set(path, s->parts, s->fields, &value, arena);
+}
+
+static int set_value(struct tc_edit *e, const struct tc_value *value)
+{
+    const struct tc_statement *s = e->m.statements;
+    const struct tc_saying *says = tc_saying_of(e->protocol, s);
+    struct tc_slice digest = {NULL, 0};
+    if (s->value.state == value->state &&
+        (value->state == TC_VALUE_NIL || tc_digest_same(s->value.bytes, value->bytes)))
+        return 0;
+    if (!says || says->value.kind != TC_TERM_PATH)
+        return TC_ENOT_FOUND;
+    const int rc = value->state == TC_VALUE_NIL
+                       ? tc_described_write_nil(says, s, e->arena)
+                       : tc_described_write_digest(&says->value.path, s, value, &digest, e->arena);
+    return rc == TC_EUNSUPPORTED ? TC_ENOT_FOUND : rc;
+}
+
+/* ---- signatures ---- */
+
+static const struct tc_signing *find_signing(const struct tc_edit *e)
+{
+    const struct tc_statement *s = e->m.statements;
+    const bool is_signed = tc_described_is_signed(tc_described_of(e->protocol)->description, s) && s->signature.len > 0;
+    return is_signed ? &tc_saying_of(e->protocol, s)->signing : NULL;
+}
+
+/* The changed byte is in the second number of ECDSA and Ed25519, in each of their encodings. */
+static int spoil(struct tc_edit *e)
+{
+    const struct tc_statement *s = e->m.statements;
+    const struct tc_signing *signing = find_signing(e);
+    struct tc_slice signature = s->signature;
+    if (!signing)
+        return tc_edit_refuse(e, "the message has no signature");
+    const int rc = signing->in_text ? tc_text_decode(signature, signing->in_hex, e->arena, &signature) : 0;
+    if (rc != 0 || signature.len == 0)
+        return rc != 0 ? rc : TC_EMALFORMED;
+    signature = tc_arena_copy(e->arena, signature);
+    if (!signature.data)
+        return TC_ELIMIT;
+    ((uint8_t *)(uintptr_t)signature.data)[signature.len * 3 / 4] ^= 1;
+    return tc_signature_set(signing, s->parts, s->fields, signature, e->arena);
+}
+
+static int sign_as_stranger(struct tc_edit *e)
+{
+    const struct tc_signing *signing = find_signing(e);
+    const uint16_t node = e->m.statements[0].signer != TC_NODE_NONE ? e->m.statements[0].signer : 0;
+    struct tc_error err = {0};
+    struct tc_message made;
+    if (!signing)
+        return tc_edit_refuse(e, "the message has no signature");
+    if (signing->by_adapter || signing->form.scheme == TC_SIGNATURE_RSA)
+        return tc_edit_refuse(e, "turncoat has no stranger's key for RSA or an adapter");
+    const struct tc_slice secret = {tc_edit_stranger_seed, signing->form.scheme == TC_SIGNATURE_P384 ? 48 : 32};
+    struct tc_keyring *keys = tc_edit_stranger_keys(e, node);
+    int rc = keys ? 0 : TC_EMEMORY;
+    if (rc == 0 && (!e->env->keys || tc_keyring_foreign(e->env->keys) || signing->form.scheme != TC_SIGNATURE_ED25519))
+        rc = tc_keyring_add_foreign(keys, node, secret, &err);
+    if (rc == 0)
+        rc = tc_described_sign_with(e->protocol, e->env, keys, &e->m, node, e->arena, &made);
+    tc_keyring_free(keys);
+    return rc != 0 ? rc : tc_edit_open(e, made.frame);
+}
+
+/* ---- blocks ---- */
+
+static bool is_same_path(const struct tc_path *a, const struct tc_path *b)
+{
+    bool is_same = a->root == b->root && a->layer == b->layer && a->count == b->count;
+    for (uint8_t i = 0; is_same && i < a->count; i++)
+        is_same = strcmp(a->steps[i].name, b->steps[i].name) == 0 && a->steps[i].element == b->steps[i].element;
+    return is_same;
+}
+
+/* A parent that a function reads is taken to follow from the certificate. The sequence number is the block's height,
+ * unless it is the view. */
+static int extend(struct tc_edit *e, struct tc_edit_source certificate)
+{
+    const struct tc_statement *s = e->m.statements;
+    const struct tc_saying *says = tc_saying_of(e->protocol, s);
+    uint8_t buffer[TC_DIGEST_MAX];
+    int rc = 0;
+    if (!says || says->parent.kind == TC_TERM_NONE)
+        return tc_edit_refuse(e, "the protocol's file names no `parent` of its proposals");
+    if (!certificate.m)
+        return tc_edit_refuse(e, "a protocol's file does not describe the first block");
+    const struct tc_statement *certified = &certificate.m->statements[certificate.index];
+    if (says->parent.kind == TC_TERM_PATH) {
+        struct tc_slice digest = tc_described_digest(tc_described_of(e->protocol), certified, e->arena, buffer);
+        rc = tc_described_write_digest(&says->parent.path, s, &certified->value, &digest, e->arena);
+    }
+    if (rc != 0 || says->sequence.kind != TC_TERM_PATH ||
+        (says->view.kind == TC_TERM_PATH && is_same_path(&says->view.path, &says->sequence.path)))
+        return rc;
+    return certified->has_sequence ? tc_described_write_number(&says->sequence, s, certified->sequence + 1, e->arena)
+                                   : tc_edit_refuse(e, "the height of the certified block is not known");
+}
+
+/* A function computes the value by itself. For a field only `second` knows how, and it changes the block once more. */
+static int renew(struct tc_edit *e)
+{
+    const struct tc_saying *says = tc_saying_of(e->protocol, e->m.statements);
+    struct tc_error err = {0};
+    struct tc_message made;
+    if (!says || says->value.kind != TC_TERM_PATH)
+        return 0;
+    const int rc = tc_described_perturb(e->protocol, e->env, &e->m, e->m.key, false, e->arena, &made, &err);
+    return rc == TC_EUNSUPPORTED ? 0 : rc != 0 ? rc : tc_edit_open(e, made.frame);
+}
+
+/* ---- embedded statements ---- */
+
+static void locate(const struct tc_message *m, uint32_t index, struct tc_origin_of *out)
+{
+    const struct tc_statement *s = &m->statements[index];
+    const struct tc_parts *parts = s->parts;
+    if (parts == m->statements[s->parent].parts)
+        return;
+    out->bytes = parts->payload;
+    for (uint32_t i = parts->layer_count; i-- > 0;)
+        out->base = parts->layers[i].fields.base ? parts->layers[i].fields.base : out->base;
+}
+
+static int convert(struct tc_edit *e, struct tc_edit_source source, const struct tc_field_value *present,
+                   struct tc_field_value *value)
+{
+    const struct tc_description *d = tc_described_of(e->protocol)->description;
+    const struct tc_parts *parts = source.m->parts;
+    struct tc_slice bytes;
+    if (source.index == 0 && present->type == TC_FIELD_BYTES) {
+        *value = (struct tc_field_value){.type = TC_FIELD_BYTES, .bytes = parts->payload};
+        return 0;
+    }
+    for (uint32_t i = source.index == 0 ? parts->layer_count : 0; i-- > 0;) {
+        value->message = parts->layers[i].fields;
+        if (value->message.descriptor == present->message.descriptor)
+            return 0;
+    }
+    if (!d->codec->describes_itself || value->type != TC_FIELD_MESSAGE || present->type != TC_FIELD_MESSAGE)
+        return TC_ENOT_FOUND;
+    const int rc = d->codec->encode(d->schema, value->message, (struct tc_slice){NULL, 0}, e->arena, &bytes);
+    return rc != 0 ? rc
+                   : d->codec->decode(d->schema, present->message.descriptor, bytes, e->arena, &value->message, NULL);
+}
+
+#define SHAPES_MAX 256 /* that are searched */
+
+/* What the messages of some rows can carry. */
+struct search {
+    struct tc_described *p;
+    uint32_t kinds; /* bit set of enum tc_kind */
+    bool is_searched[TC_SAYS_MAX + 1];
+    const struct tc_shape *shapes[SHAPES_MAX];
+    size_t shape_count;
+};
+
+static void search_row(struct search *s, uint32_t row);
+
+static void add_row(struct search *s, uint32_t row)
+{
+    s->kinds |= 1u << s->p->description->rows[row].kind;
+    search_row(s, row);
+}
+
+static void search_shape(struct search *s, const struct tc_shape *shape)
+{
+    for (size_t i = 0; i < s->shape_count; i++)
+        if (s->shapes[i] == shape)
+            return;
+    if (!shape || s->shape_count == SHAPES_MAX)
+        return;
+    s->shapes[s->shape_count++] = shape;
+    for (uint32_t i = 0; i < shape->inner_count; i++) {
+        if (shape->inner[i].shape->row > 0)
+            add_row(s, shape->inner[i].shape->row);
+        search_shape(s, shape->inner[i].shape);
+    }
+}
+
+static const void *find_row_type(const struct tc_description *d, const struct tc_saying *says)
+{
+    if (says->type || says->body)
+        return says->type ? says->type : says->body;
+    if (says->call && d->method_type)
+        return d->method_type(d->schema, (struct tc_slice){(const uint8_t *)says->call, strlen(says->call)}, false);
+    return d->layer_count > 0 && !says->is_inline ? d->layers[d->layer_count - 1].type : NULL;
+}
+
+static void search_row(struct search *s, uint32_t row)
+{
+    const struct tc_description *d = s->p->description;
+    const struct tc_saying *says = &d->says[row - 1];
+    const void *type = find_row_type(d, says);
+    if (s->is_searched[row])
+        return;
+    s->is_searched[row] = true;
+    if (d->rows[row].has_signers)
+        s->kinds |= 1u << tc_kind_counted(d->rows[row].kind);
+    if (type && s->p->has_typed_rows)
+        search_shape(s, tc_shape_find(s->p, type));
+    for (const struct tc_carried *carried = says->carried; carried; carried = carried->next) {
+        if (carried->row > 0)
+            add_row(s, carried->row);
+        else /* any message can stand there, but a certificate is expected only where a row names it */
+            s->kinds |= ~(1u << TC_KIND_CERTIFICATE);
+    }
+}
+
+static bool carries(const struct tc_protocol *self, enum tc_kind outer, enum tc_kind inner)
+{
+    struct search s = {.p = tc_described_of(self)};
+    for (uint32_t row = 1; row < self->row_count; row++)
+        if (self->rows[row].kind == outer)
+            search_row(&s, row);
+    return s.kinds >> inner & 1u;
+}
+
+const struct tc_editor tc_described_editor = {
+    .carries = carries,
+    .set_signer = set_signer,
+    .set_value = set_value,
+    .set_epoch = set_epoch,
+    .spoil = spoil,
+    .sign_as_stranger = sign_as_stranger,
+    .set_signers = tc_described_set_signers,
+    .locate = locate,
+    .convert = convert,
+    .extend = extend,
+    .renew = renew,
+};
