@@ -4,7 +4,7 @@
 -- "probe answer WORD", followed by lines "KEY VALUE" (proxy/probe/answers.c).
 
 local QUESTIONS_MAX, EVIDENCE_MAX = 1000, 32
-local PAUSE = 0.001 -- seconds between two questions, so that each has the budget of a call of its own
+local PAUSE = 0.001 -- seconds that end a call of the script: an error in the next one does not take its notes along
 
 local answers = { refused = true, accepted = true, stuck = true, inconclusive = true, skipped = true }
 
@@ -97,10 +97,11 @@ end
 local function ask_question(where, probe, c, q)
   local limit, is_open = q.given.limit or math.min(30 + 100 * c.pace, 3600), true
   c:note("probe question " .. q.name)
+  c:await(PAUSE)
   c:after(limit, function(now)
     if not is_open then return end
     is_open = false
-    report_answer(now, q, "inconclusive", { text = ("no answer within %.0f s"):format(limit) })
+    report_answer(now, q, "inconclusive", { text = ("no answer within %.5g s"):format(limit) })
     now:finish()
   end)
   local answer, details = probe.ask(c, q.given)

@@ -196,7 +196,7 @@ void tc_gate_read_output(struct tc_gate_child *child, int status, char text[stat
 void tc_gate_read_error(struct tc_gate_child *child, int status, char text[static 1024])
 {
     const char *end = take_output(child), *error = "";
-    for (const char *at = strstr(end, PREFIX); at && !*error; at = strstr(at + 1, PREFIX))
+    for (const char *at = strstr(end, PREFIX); at; at = strstr(at + 1, PREFIX))
         if (at == end || at[-1] == '\n')
             error = at + strlen(PREFIX);
     const char *blank = strstr(error, "\n\n");

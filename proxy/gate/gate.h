@@ -82,7 +82,7 @@ bool tc_gate_has_ended(const struct tc_gate_child *child, int *status);
 /* Reads the last line that the run printed, without "turncoat: ", and closes its output. If `status` says that a signal
  * ended the run, the line says that. */
 void tc_gate_read_output(struct tc_gate_child *child, int status, char line[static 1024]);
-/* The same for the first error that the run printed, with all its lines; "" if there is none. */
+/* The same for the last error that the run printed, with all its lines; "" if there is none. */
 void tc_gate_read_error(struct tc_gate_child *child, int status, char text[static 1024]);
 
 /* ---- outcome.c ---- */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define FRAME_FILE "probe_prelude.lua:"
 #define OWN_CHECK  "probe: "            /* how the finding begins that the frame reports for an answer */
 #define UNPROVOKED "without any attack" /* in the finding of a rule that the cluster breaks by itself */
 
@@ -19,7 +20,7 @@ struct span {
     json_t *answer;          /* NULL: the frame gave none */
     char crash[320];         /* how the first correct replica ended meanwhile; "": none did */
     int64_t crashed;         /* that replica */
-    const json_t *violation; /* the first finding of an oracle meanwhile; NULL: none */
+    const json_t *violation; /* if it is accepted or stuck: the first finding of an oracle meanwhile, or NULL */
 };
 
 struct reading {
@@ -144,7 +145,21 @@ static void set_violation(json_t *to, const json_t *finding)
     tc_buf_free(&text);
 }
 
-/* Gives the finding to the question of its time, or else to the run. */
+bool tc_probe_has_violation(const json_t *list, const json_t *finding)
+{
+    const json_t *old;
+    size_t i;
+    json_array_foreach(list, i, old)
+    {
+        if (strcmp(tc_json_string(old, "oracle"), tc_json_string(finding, "oracle")) == 0 &&
+            strcmp(tc_json_string(old, "because"), tc_json_string(finding, "because")) == 0 &&
+            (tc_json_true(old, "unprovoked") || !tc_json_true(finding, "unprovoked")))
+            return true;
+    }
+    return false;
+}
+
+/* Gives the finding to the question of its time if that is accepted or stuck, else to the run. */
 static void place_finding(struct reading *r, const json_t *finding, json_t *others)
 {
     const uint64_t time_ns = tc_json_ns(finding, "time_ns");
@@ -154,15 +169,19 @@ static void place_finding(struct reading *r, const json_t *finding, json_t *othe
         return;
     while (begun < r->count && r->spans[begun].begin_ns <= time_ns)
         begun++;
-    if (begun == 0 || strstr(text, UNPROVOKED)) {
-        json_t *other = json_object();
-        set_violation(other, finding);
-        json_array_append_new(others, other);
+    struct span *span = begun > 0 && !strstr(text, UNPROVOKED) ? &r->spans[begun - 1] : NULL;
+    if (span && tc_answer_is_finding(tc_answer_of(span->answer))) {
+        if (!span->violation || time_ns < tc_json_ns(span->violation, "time_ns"))
+            span->violation = finding;
         return;
     }
-    struct span *span = &r->spans[begun - 1];
-    if (!span->violation || time_ns < tc_json_ns(span->violation, "time_ns"))
-        span->violation = finding;
+    json_t *other = json_object();
+    set_violation(other, finding);
+    tc_json_set(other, "begun", json_integer(begun));
+    tc_json_set(other, "unprovoked", json_boolean(!span));
+    if (!tc_probe_has_violation(others, other))
+        json_array_append(others, other);
+    json_decref(other);
 }
 
 static void read_findings(struct reading *r, json_t *others)
@@ -200,8 +219,7 @@ static void read_doubts(const struct reading *r, json_t **notes)
 static void overrule(json_t *answer, enum tc_answer by, const char *detail)
 {
     tc_json_set(answer, "answer", tc_json_text(tc_answer_name(by)));
-    if (detail)
-        tc_json_set(answer, "detail", tc_json_text(detail));
+    tc_json_set(answer, "detail", tc_json_text(detail));
 }
 
 /* Completes the frame's answer by what else happened. `error`: what ended the run during this question, or "". */
@@ -215,10 +233,25 @@ static void settle_span(struct span *span, const char *error)
         overrule(span->answer, TC_ANSWER_STUCK, span->crash);
         tc_json_set(span->answer, "replica", json_integer(span->crashed));
     }
-    if (span->violation)
-        set_violation(span->answer, span->violation);
-    if (span->violation && !tc_answer_is_finding(tc_answer_of(span->answer)))
-        overrule(span->answer, TC_ANSWER_VIOLATED, NULL);
+}
+
+/* The result has only the first line of an error, but what a run prints may be a mere warning. */
+static const char *choose_error(const json_t *result, const char *printed, const char *unread)
+{
+    const char *recorded = tc_json_string(result, "error");
+    if (*printed && skip_prefix(printed, recorded))
+        return printed;
+    return *recorded ? recorded : result ? tc_json_string(result, "sentence") : unread;
+}
+
+void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MAX])
+{
+    const size_t len = strcspn(error, "\n");
+    const char *frame = memmem(error, len, FRAME_FILE, strlen(FRAME_FILE));
+    const char *rest = frame ? frame + strlen(FRAME_FILE) + strspn(frame + strlen(FRAME_FILE), "0123456789") : error;
+    rest += frame && skip_prefix(rest, ": ") ? 2 : 0;
+    const char *start = memmem(rest, len - (size_t)(rest - error), ".lua:", strlen(".lua:")) ? rest : error;
+    snprintf(text, TC_ERROR_TEXT_MAX, "%.*s", (int)(len - (size_t)(start - error)), start);
 }
 
 void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out)
@@ -227,16 +260,19 @@ void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, 
     json_t *result = tc_result_read(dir, &unread);
     struct reading r = {.result = result};
     const bool has_failed = !result || exit_code > 3 || *tc_json_string(result, "error");
-    const char *error = *printed ? printed : !result ? unread.text : tc_json_string(result, "sentence");
+    const char *error = choose_error(result, printed, unread.text);
     char first_line[TC_ERROR_TEXT_MAX];
     bool is_fit = true;
     *out = (struct tc_probe_outcome){.answers = json_array(), .findings = json_array()};
-    snprintf(first_line, sizeof first_line, "%.*s", (int)strcspn(error, "\n"), *error ? error : "the run failed");
+    tc_probe_shorten_error(*error ? error : "the run failed", first_line);
     read_observations(&r, dir);
+    for (uint32_t i = 0; i < r.count; i++)
+        settle_span(&r.spans[i], has_failed && i + 1 == r.count ? first_line : "");
     read_findings(&r, out->findings);
     read_doubts(&r, &out->notes);
     for (uint32_t i = 0; i < r.count; i++) {
-        settle_span(&r.spans[i], has_failed && i + 1 == r.count ? first_line : "");
+        if (r.spans[i].violation)
+            set_violation(r.spans[i].answer, r.spans[i].violation);
         if (is_fit)
             json_array_append(out->answers, r.spans[i].answer);
         is_fit = is_fit && tc_answer_of(r.spans[i].answer) <= TC_ANSWER_REFUSED;

@@ -56,9 +56,10 @@ static void form_lanes(struct asking *a)
     }
 }
 
-static void leave_rest(struct asking *a, const char *why)
+/* Gives up the items from `first` to before `end` that have no answer yet. */
+static void leave_items(struct asking *a, uint32_t first, uint32_t end, const char *why)
 {
-    for (uint32_t at = 0; at < a->plan->item_count; at++) {
+    for (uint32_t at = first; at < end; at++) {
         struct tc_probe_item *item = &a->plan->items[at];
         if (!item->answer)
             item->answer = item->first ? json_incref(item->first) : tc_probe_answer(TC_ANSWER_NOT_ASKED, why);
@@ -197,10 +198,13 @@ static void take_answer(struct asking *a, struct lane *lane, uint32_t nth, json_
         item->first = json_incref(answer);
     else if (nth == 0 || word != TC_ANSWER_INCONCLUSIVE)
         item->answer = json_incref(item->first && !is_finding ? item->first : answer);
+    if (word == TC_ANSWER_ERROR && lane->asked[nth] > lane->first && tc_answer_of(item[-1].answer) == word &&
+        strcmp(tc_json_string(item[-1].answer, "detail"), tc_json_string(answer, "detail")) == 0)
+        leave_items(a, lane->first, lane->end, "the two before it ended with the same error");
     if (spoils && !a->request->can_renew) {
         char why[256];
         snprintf(why, sizeof why, NOT_RENEWED "renew it after %s", item->question.name);
-        leave_rest(a, why);
+        leave_items(a, 0, a->plan->item_count, why);
     }
 }
 
@@ -218,7 +222,12 @@ static void take_outcome(struct asking *a, struct lane *lane, const struct tc_pr
         lane->findings = json_array();
     json_array_foreach(outcome->findings, i, item)
     {
-        set_origin(a, lane, lane->asked_count, item);
+        const uint32_t begun = (uint32_t)tc_json_integer(item, "begun");
+        const uint32_t asked = begun < 1 ? 1 : begun < lane->asked_count ? begun : lane->asked_count;
+        set_origin(a, lane, asked, item);
+        json_object_del(item, "begun");
+        if (!tc_json_true(item, "unprovoked"))
+            tc_json_set(item, "during", tc_json_text(a->plan->items[lane->asked[asked - 1]].question.text));
         json_array_append(lane->findings, item);
     }
     json_array_foreach(outcome->notes, i, item)
@@ -310,38 +319,36 @@ static json_t *list_questions(const struct tc_probe_plan *plan)
     return list;
 }
 
-static bool has_like_finding(const json_t *findings, const json_t *finding)
-{
-    const json_t *old;
-    size_t i;
-    json_array_foreach(findings, i, old)
-    {
-        if (strcmp(tc_json_string(old, "oracle"), tc_json_string(finding, "oracle")) == 0 &&
-            strcmp(tc_json_string(old, "because"), tc_json_string(finding, "because")) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* Takes each finding and note once, in the order of the lanes, and frees those of the lanes. */
-static void merge_lanes(struct asking *a)
+/* Each violation once, and none that a question shows: the unprovoked ones first, then in the order of the lanes. */
+static json_t *list_findings(const struct asking *a, const json_t *questions)
 {
     json_t *findings = json_array(), *item;
     size_t k;
+    for (int unprovoked = 1; unprovoked >= 0; unprovoked--)
+        for (uint32_t i = 0; i < a->lane_count; i++)
+            json_array_foreach(a->lanes[i].findings, k, item)
+            {
+                if (tc_json_true(item, "unprovoked") == unprovoked && !tc_probe_has_violation(findings, item) &&
+                    !tc_probe_has_violation(questions, item))
+                    json_array_append(findings, item);
+            }
+    return findings;
+}
+
+/* Takes each note of the lanes once, and frees the lanes. */
+static void end_lanes(struct asking *a)
+{
+    const json_t *note;
+    size_t k;
     for (uint32_t i = 0; i < a->lane_count; i++) {
-        json_array_foreach(a->lanes[i].findings, k, item)
+        json_array_foreach(a->lanes[i].notes, k, note)
         {
-            if (!has_like_finding(findings, item))
-                json_array_append(findings, item);
-        }
-        json_array_foreach(a->lanes[i].notes, k, item)
-        {
-            tc_probe_note(&a->plan->notes, "%s", json_string_value(item));
+            tc_probe_note(&a->plan->notes, "%s", json_string_value(note));
         }
         json_decref(a->lanes[i].findings);
         json_decref(a->lanes[i].notes);
     }
-    tc_json_set(a->result, "findings", findings);
+    free(a->lanes);
     tc_json_set(a->result, "notes", a->plan->notes ? json_incref(a->plan->notes) : json_array());
 }
 
@@ -357,11 +364,11 @@ int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *p
     } else {
         end_early(&a, 70, "out of memory");
     }
-    leave_rest(&a, "");
+    leave_items(&a, 0, plan->item_count, "");
     tc_json_set(result, "runs", json_integer(a.runs));
     tc_json_set(result, "questions", list_questions(plan));
-    merge_lanes(&a);
-    free(a.lanes);
+    tc_json_set(result, "findings", list_findings(&a, json_object_get(result, "questions")));
+    end_lanes(&a);
     tc_probe_finish_runs(request->dir, result, request->keeps_runs);
     return a.ended;
 }

@@ -147,7 +147,12 @@ static int add_probe(struct planning *p, const char *operand)
     if (status == 0)
         status = add_script(p, script, operand);
     tc_script_free(script);
-    return status;
+    if (status != TC_ESCRIPT)
+        return status;
+    /* Nothing has run yet, so it is a mistake in a file, as in a scenario. */
+    char text[TC_ERROR_TEXT_MAX];
+    tc_probe_shorten_error(p->err->text, text);
+    return tc_error_set(p->err, TC_EUSAGE, "%s", text);
 }
 
 static void add_library_probe(void *self, const struct tc_script_info *info)

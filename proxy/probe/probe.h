@@ -42,7 +42,8 @@ struct tc_probe_plan {
 
 /* Lists the questions of the probes `names` (of the library, or paths; none: all of the library) for the cluster. With
  * `wanted` (not ""), only those that it names: NAME or PROBE/NAME, with commas between them. TC_EUSAGE: a file is no
- * probe, a name is unknown, or there are no questions because the protocol has no rules; errors of tc_script_load. */
+ * probe or has a mistake, a name is unknown, or there are no questions because the protocol has no rules; errors of
+ * tc_script_load. */
 int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const char *const *names, size_t name_count,
                   const char *wanted, struct tc_probe_plan *plan, struct tc_error *err);
 void tc_probe_plan_free(struct tc_probe_plan *plan);
@@ -62,16 +63,23 @@ bool tc_probe_has_virtual_time(struct tc_error *why);
 struct tc_probe_outcome {
     /* The answers, in the order in which the questions were asked. All but the last are "refused" or "skipped". */
     json_t *answers;
-    json_t *findings;              /* violations that no question caused: oracle, violation, because */
+    /* The violations that no accepted or stuck question has, each rule once: `oracle`, `violation`, `because`; `begun`,
+     * the number of questions until then; `unprovoked`, true if no question caused it. */
+    json_t *findings;
     json_t *notes;                 /* what casts doubt on the run; NULL: nothing */
     char error[TC_ERROR_TEXT_MAX]; /* why there is no answer at all; else "" */
 };
 
 /* Reads the directory of a run that has ended with this exit code. `printed`: the error that it printed, or "". A
- * correct replica's crash makes the question of that time stuck, and a violation makes it violated. A question that an
+ * correct replica's crash makes the question of that time stuck. A question that an
  * error ended is an error. Free the outcome. */
 void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out);
-void tc_probe_outcome_free(struct tc_probe_outcome *outcome);
+void tc_probe_outcome_free(
+    struct tc_probe_outcome *outcome); /* Whether the list of questions or findings has a violation that says as much as
+                                        * this one: of the same oracle and rule, and unprovoked if this one is. */
+bool tc_probe_has_violation(const json_t *list, const json_t *finding);
+/* Copies the first line of a script's error, without the frame's own place if that of a probe follows it. */
+void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MAX]);
 
 /* ---- lanes.c ---- */
 

@@ -64,6 +64,7 @@ static void set_judge(void *self, struct tc_judge_config *config)
     const uint32_t reporting = tc_run_reporting(&run->checks);
     const struct tc_described *described = tc_described_of(run->session.protocol);
     const bool by_reply = described && described->description->decided_by_reply;
+    config->env.is_passive = !run->request->world->can_attack;
     config->has_executions = reporting > 0 || by_reply;
     config->executions_partial = reporting < run->session.cluster.n && !by_reply;
     config->complaints_unread = !tc_run_reports_complaints(&run->checks);

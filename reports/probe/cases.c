@@ -56,8 +56,11 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     char path[1024];
     if (!run)
         return false;
-    snprintf(c->names[at], CASE_NAME_MAX, "%s/%s", is_question ? tc_json_string(item, "probe") : "outside of questions",
-             tc_json_string(item, is_question ? "name" : "oracle"));
+    if (is_question)
+        snprintf(c->names[at], CASE_NAME_MAX, "%s/%s", tc_json_string(item, "probe"), tc_json_string(item, "name"));
+    else
+        snprintf(c->names[at], CASE_NAME_MAX, "oracle %s%s%s", tc_json_string(item, "oracle"),
+                 tc_json_has(item, "because") ? ", " : "", tc_json_string(item, "because"));
     c->gate.cases[at] = (struct tc_gate_case){.name = c->names[at], .world = tc_json_string(result, "world")};
     snprintf(c->gate.cases[at].protocol, sizeof c->gate.cases[at].protocol, "%s", tc_json_string(result, "protocol"));
     c->gate.case_count++;

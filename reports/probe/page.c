@@ -85,7 +85,7 @@ static void add_evidence(struct tc_html *h, const json_t *lines)
     tc_buf_add(h->out, "</ol></dd>");
 }
 
-/* A question in full, or a finding outside of questions. */
+/* A question in full, or a further finding. */
 static void add_finding(struct tc_html *h, const json_t *item, const char *title, enum tc_answer answer)
 {
     struct tc_buf place = {0};
@@ -97,6 +97,7 @@ static void add_finding(struct tc_html *h, const json_t *item, const char *title
     tc_probe_add_place(item, &place);
     tc_html_pair(h, "What happened", tc_buf_get(&place));
     tc_buf_free(&place);
+    tc_html_pair(h, "During", tc_json_string(item, "during"));
     add_evidence(h, json_object_get(item, "evidence"));
     tc_html_pair(h, "Oracle", tc_json_string(item, "violation"));
     tc_html_pair(h, "Because", tc_json_string(item, "because"));
@@ -163,7 +164,8 @@ void tc_probe_page(const json_t *result, struct tc_buf *out)
     add_head(&h, result);
     json_array_foreach(json_object_get(result, "findings"), i, item)
     {
-        add_finding(&h, item, "Outside of the questions", TC_ANSWER_VIOLATED);
+        add_finding(&h, item, tc_json_true(item, "unprovoked") ? "Without any question" : "Found by an oracle",
+                    TC_ANSWER_VIOLATED);
     }
     for (int answer = TC_ANSWERS - 1; answer >= TC_ANSWER_INCONCLUSIVE; answer--)
         json_array_foreach(questions, i, item)

@@ -68,7 +68,10 @@ static void add_sums(const json_t *result, struct tc_buf *out)
         before = ", ";
     }
     if (others > 0)
-        tc_buf_format(out, "; %zu violation%s outside of questions", others, others == 1 ? "" : "s");
+        tc_buf_format(out, "; oracles found %zu%s violation%s", others,
+                      tc_probe_count(result, TC_ANSWER_ACCEPTED) + tc_probe_count(result, TC_ANSWER_STUCK) > 0 ? " more"
+                                                                                                               : "",
+                      others == 1 ? "" : "s");
     if (tc_probe_count(result, TC_ANSWER_SKIPPED) + tc_probe_count(result, TC_ANSWER_NOT_ASKED) == all)
         tc_buf_add(out, "; nothing was asked");
 }

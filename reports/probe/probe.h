@@ -12,7 +12,7 @@ enum tc_answer {
     TC_ANSWER_NOT_ASKED, /* the cluster could not be renewed, or the command ended early */
     TC_ANSWER_INCONCLUSIVE,
     TC_ANSWER_ERROR,
-    TC_ANSWER_VIOLATED, /* not accepted, but an oracle found a violation meanwhile */
+    TC_ANSWER_VIOLATED, /* of no question: stands for an oracle's finding in the reports */
     TC_ANSWER_STUCK,
     TC_ANSWER_ACCEPTED,
     TC_ANSWERS
@@ -46,7 +46,7 @@ void tc_probe_add_sentence(const json_t *question, struct tc_buf *out);
 void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct tc_buf *out);
 /* Adds report.html. */
 void tc_probe_page(const json_t *result, struct tc_buf *out);
-/* Adds junit.xml: a test for each question and each finding outside of questions. */
+/* Adds junit.xml: a test for each question and each further finding. */
 void tc_probe_junit(const json_t *result, const char *dir, struct tc_buf *out);
 /* Shows the result in GitHub or GitLab, as tc_ci_write does. */
 void tc_probe_show_ci(const json_t *result, const char *dir);

@@ -9,6 +9,7 @@
 #define TEXT_COLUMNS_MAX 64  /* to which the texts of questions are padded */
 #define EVIDENCE_BYTES   150 /* of a line; the page has the rest */
 #define EVIDENCE_LINES   8
+#define FOLDED_MIN       4 /* skipped questions that share a line */
 
 struct table {
     struct tc_buf *out;
@@ -81,7 +82,7 @@ static void add_evidence(struct table *t, const json_t *lines)
     add_labelled(t, "", json_array_size(lines) > EVIDENCE_LINES ? more : "", SIZE_MAX);
 }
 
-/* What questions and findings outside of them have in common. */
+/* What questions and further findings have in common. */
 static void add_origin(struct table *t, const json_t *item, bool has_page)
 {
     char path[1024];
@@ -112,6 +113,32 @@ static void add_question(struct table *t, const json_t *question)
         add_evidence(t, json_object_get(question, "evidence"));
     add_labelled(t, "oracle:", tc_json_string(question, "violation"), SIZE_MAX);
     add_origin(t, question, tc_answer_is_finding(answer));
+}
+
+/* How many questions from `first` on were skipped for one reason. */
+static size_t count_alike(const json_t *questions, size_t first)
+{
+    const char *why = tc_json_string(json_array_get(questions, first), "detail");
+    size_t end = first;
+    while (end < json_array_size(questions) && tc_answer_of(json_array_get(questions, end)) == TC_ANSWER_SKIPPED &&
+           strcmp(tc_json_string(json_array_get(questions, end), "detail"), why) == 0)
+        end++;
+    return end - first;
+}
+
+static void add_questions(struct table *t, const json_t *questions)
+{
+    for (size_t i = 0; i < json_array_size(questions); i++) {
+        json_t *question = json_array_get(questions, i);
+        const size_t alike = count_alike(questions, i);
+        json_t *line = alike >= FOLDED_MIN ? json_copy(question) : NULL;
+        if (line) {
+            tc_json_set(line, "text", json_sprintf("%s, and %zu more", tc_json_string(question, "text"), alike - 1));
+            i += alike - 1;
+        }
+        add_question(t, line ? line : question);
+        json_decref(line);
+    }
 }
 
 static void add_note(struct table *t, const char *label, const char *text)
@@ -158,15 +185,13 @@ void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct
             t.text_columns = columns;
     }
     tc_buf_add(out, "\n");
-    json_array_foreach(questions, i, item)
-    {
-        add_question(&t, item);
-    }
+    add_questions(&t, questions);
     json_array_foreach(json_object_get(result, "findings"), i, item)
     {
         add_answer(&t, TC_ANSWER_VIOLATED);
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_json_string(item, "violation"));
         tc_buf_add(out, "\n");
+        add_labelled(&t, "during:", tc_json_string(item, "during"), SIZE_MAX);
         add_origin(&t, item, true);
     }
     json_array_foreach(json_object_get(result, "notes"), i, item)

@@ -1,0 +1,52 @@
+/* Arbitrary bytes as the files that `turncoat probe` and `turncoat report` read. The first line is a result.json, of a
+ * run and of a probe; the others are the run's observations.jsonl. */
+#define _GNU_SOURCE
+#include "proxy/probe/probe.h"
+#include "reports/out.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void render_result(json_t *result)
+{
+    struct tc_buf out = {0};
+    tc_probe_terminal(result, "out", true, &out);
+    tc_probe_page(result, &out);
+    tc_probe_junit(result, "out", &out);
+    (void)tc_probe_judge(result, 0);
+    tc_buf_free(&out);
+}
+
+static void write_part(const char *dir, const char *name, const uint8_t *data, size_t size)
+{
+    struct tc_buf text = {0};
+    struct tc_error ignored = {0};
+    tc_buf_bytes(&text, (const char *)data, size);
+    (void)tc_out_file(dir, name, &text, &ignored);
+    tc_buf_free(&text);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char dir[] = "/tmp/tc-fuzz-probe-XXXXXX";
+    const uint8_t *end = size > 0 ? memchr(data, '\n', size) : NULL;
+    struct tc_probe_outcome outcome;
+    if (!end || !mkdtemp(dir))
+        return 0;
+    const size_t first = (size_t)(end - data);
+    write_part(dir, "result.json", data, first);
+    write_part(dir, "observations.jsonl", end, size - first);
+    tc_probe_read_outcome(dir, 0, "", &outcome);
+    tc_probe_remove_run(dir, "");
+    json_t *result = json_loadb((const char *)data, first, 0, NULL);
+    if (json_is_object(result)) {
+        if (!tc_probe_is_result(result))
+            json_object_set(result, "questions", outcome.answers);
+        render_result(result);
+    }
+    json_decref(result);
+    tc_probe_outcome_free(&outcome);
+    return 0;
+}

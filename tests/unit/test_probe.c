@@ -1,0 +1,272 @@
+/* `turncoat probe` without a cluster: what is read from a run's files, how questions are asked again or left out (a
+ * shell script stands for the runs), and the verdict and reports of a result. */
+#define _GNU_SOURCE
+#include "proxy/probe/probe.h"
+#include "reports/out.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#define NOTE(t, text)   "{\"t\":" #t ",\"e\":\"note\",\"text\":\"probe " text "\"}\n"
+#define ASKED(t, word)  NOTE(t, "question q") NOTE(t, "answer " word)
+#define PANIC(t, rest)  "{\"t\":" #t ",\"e\":\"panicked\"," rest ",\"text\":\"nil map\\nstack\"}\n"
+#define FOUND(t, text)  "{\"oracle\":\"justification\",\"time_ns\":" #t ",\"text\":\"" text "\"}"
+#define VIOLATED(found) "{\"traitors\":[1],\"oracles\":[{\"status\":\"violated\",\"findings\":[" found "]}]}"
+#define CLEAN           "{\"traitors\":[1]}"
+
+static char dir[] = "/tmp/tc-probe-XXXXXX";
+
+static void write_file(const char *name, const char *text)
+{
+    char path[80];
+    snprintf(path, sizeof path, "%s/%s", dir, name);
+    unlink(path);
+    FILE *file = text ? fopen(path, "w") : NULL;
+    assert_true(!text || (file && fputs(text, file) >= 0 && fclose(file) == 0));
+}
+
+/* The members `key` of a list, with spaces between them. Static. */
+static const char *join(const json_t *list, const char *key)
+{
+    static char text[512];
+    text[0] = '\0';
+    for (size_t i = 0; i < json_array_size(list); i++)
+        snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s", i ? " " : "",
+                 tc_json_string(json_array_get(list, i), key));
+    return text;
+}
+
+/* ---- one run ---- */
+
+static void test_answers_are_overruled_by_what_else_happened(void **state)
+{
+    static const struct {
+        const char *observations, *result;
+        int exit_code;
+        const char *answers, *details, *findings;
+    } rows[] = {
+        {ASKED(10, "refused") ASKED(20, "skipped\\ntext no lock"), CLEAN, 0, "refused skipped", " no lock", ""},
+        {ASKED(10, "refused") PANIC(15, "\"node\":2") ASKED(20, "refused"), CLEAN, 1, "stuck", "it panicked: nil map",
+         ""},
+        {ASKED(10, "refused") PANIC(15, "\"node\":1"), CLEAN, 0, "refused", "", ""},
+        {ASKED(10, "refused") PANIC(15, "\"node\":128"), CLEAN, 0, "refused", "", ""},
+        {ASKED(10, "refused") PANIC(15, "\"node\":2,\"asked\":true"), CLEAN, 0, "refused", "", ""},
+        {ASKED(10, "accepted") PANIC(15, "\"node\":2"), CLEAN, 1, "accepted", "", ""},
+        {ASKED(10, "refused") ASKED(20, "refused"), VIOLATED(FOUND(25, "x")), 1, "refused refused", " ",
+         "justification: x"},
+        {ASKED(10, "accepted"), VIOLATED(FOUND(15, "x")), 1, "accepted", "", ""},
+        {ASKED(10, "refused"), VIOLATED(FOUND(15, "x") "," FOUND(16, "y")), 1, "refused", "", "justification: x"},
+        {ASKED(10, "refused"), VIOLATED(FOUND(5, "early")), 1, "refused", "", "justification: early"},
+        {ASKED(10, "accepted"), VIOLATED(FOUND(15, "without any attack")), 1, "accepted", "",
+         "justification: without any attack"},
+        {ASKED(10, "refused") NOTE(20, "question q"), "{\"error\":\"x\"}", 70, "refused error", " x", ""},
+        {ASKED(10, "refused"), NULL, 0, "error", "it failed", ""},
+        {NOTE(10, "question q"), CLEAN, 0, "inconclusive", "the run ended before the answer", ""},
+        {ASKED(10, "perhaps"), CLEAN, 0, "perhaps", "", ""},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct tc_probe_outcome outcome;
+        write_file("observations.jsonl", rows[i].observations);
+        write_file("result.json", rows[i].result);
+        tc_probe_read_outcome(dir, rows[i].exit_code, "it failed\ntraceback", &outcome);
+        assert_string_equal(join(outcome.answers, "answer"), rows[i].answers);
+        assert_string_equal(join(outcome.answers, "detail"), rows[i].details);
+        assert_string_equal(join(outcome.findings, "violation"), rows[i].findings);
+        assert_string_equal(outcome.error, "");
+        tc_probe_outcome_free(&outcome);
+    }
+}
+
+static void test_a_run_without_a_question_is_an_error(void **state)
+{
+    struct tc_probe_outcome outcome;
+    write_file("observations.jsonl", NOTE(10, "answer refused"));
+    write_file("result.json", CLEAN);
+    tc_probe_read_outcome(dir, 69, "node 2 does not start", &outcome);
+    assert_int_equal(json_array_size(outcome.answers), 0);
+    assert_string_equal(outcome.error, "node 2 does not start");
+    tc_probe_outcome_free(&outcome);
+}
+
+/* ---- lanes ---- */
+
+/* Gets the answers as $0, a letter for each question: r, a and i as their words; A and I: accepted and inconclusive
+ * only after another question. The options of the run follow. */
+static const char fake_run[] =
+    "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
+    "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
+    "  case $(echo \"$0\" | cut -c$q)$later in a*|A+) w=accepted;; i*|I+) w=inconclusive;; *) w=refused;; esac\n"
+    "  printf '{\"t\":1,\"e\":\"note\",\"text\":\"probe %s\"}\\n' 'question q' \"answer $w\"\n"
+    "  [ $w = refused ] || break; later=+\n"
+    "done >observations.jsonl\n";
+
+static struct tc_probe_plan plan;
+
+/* Makes a plan with a question for each letter, named "a", "b", … */
+static void make_plan(const char *letters)
+{
+    plan = (struct tc_probe_plan){.files = {{.name = "p", .path = "p.lua", .operand = "p"}}, .file_count = 1};
+    plan.items = calloc(strlen(letters), sizeof *plan.items);
+    assert_non_null(plan.items);
+    for (uint32_t i = 0; letters[i]; i++)
+        plan.items[plan.item_count++] =
+            (struct tc_probe_item){.question = {.name = {(char)('a' + i)}, .number = i + 1}, .unless = TC_PROBE_NONE};
+}
+
+/* The result, released by the caller. Frees the plan. */
+static json_t *ask(const char *letters, uint32_t jobs, bool can_renew)
+{
+    const struct tc_probe_request request = {.program = "/bin/sh",
+                                             .dir = dir,
+                                             .run_words = {"sh", "-c", fake_run, letters},
+                                             .run_word_count = 4,
+                                             .repeat_with = "--seed 1",
+                                             .waived = "p/z",
+                                             .jobs = jobs,
+                                             .can_renew = can_renew};
+    json_t *result = json_object();
+    assert_int_equal(tc_probe_ask(&request, &plan, result), 0);
+    tc_probe_plan_free(&plan);
+    tc_probe_remove_run(dir, "runs");
+    return result;
+}
+
+static const char *get_member(const json_t *result, size_t question, const char *key)
+{
+    return tc_json_string(json_array_get(json_object_get(result, "questions"), question), key);
+}
+
+static void test_findings_are_asked_again_on_a_fresh_cluster(void **state)
+{
+    make_plan("raAIir");
+    json_t *result = ask("raAIir", 1, true);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"),
+                        "refused accepted refused refused inconclusive refused");
+    assert_string_equal(get_member(result, 1, "repeat"), "turncoat probe p --ask b --seed 1");
+    json_decref(result);
+
+    make_plan("rrAr");
+    result = ask("rrAr", 1, true);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused refused accepted refused");
+    assert_string_equal(get_member(result, 2, "repeat"), "turncoat probe p --ask a,b,c --seed 1");
+    assert_int_equal(tc_json_integer(result, "runs"), 2);
+    json_decref(result);
+}
+
+static void test_a_question_waits_for_the_one_that_it_depends_on(void **state)
+{
+    static const char letters[] = "arrrrrrrrrrrrrrrrrrrrrrrrr"; /* three lanes; the last question is waived */
+    for (uint32_t jobs = 1; jobs <= 3; jobs += 2) {
+        make_plan(letters);
+        plan.items[13].unless = 0;
+        plan.items[14].unless = 1;
+        plan.items[24].unless = 13;
+        json_t *result = ask(letters, jobs, true);
+        assert_string_equal(get_member(result, 13, "detail"), "a was accepted");
+        assert_string_equal(get_member(result, 24, "detail"), "a was accepted");
+        assert_string_equal(get_member(result, 25, "detail"), "waived");
+        assert_int_equal(tc_probe_count(result, TC_ANSWER_REFUSED), 22);
+        assert_int_equal(tc_json_integer(result, "runs"), 3);
+        json_decref(result);
+    }
+}
+
+static void test_a_running_cluster_is_not_asked_after_a_finding(void **state)
+{
+    make_plan("rrrar");
+    plan.items[0].question.restarts = true;
+    plan.items[1].question.is_alone = true;
+    json_t *result = ask("rrrar", 1, false);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"),
+                        "not asked not asked refused accepted not asked");
+    assert_non_null(strstr(get_member(result, 4, "detail"), "cannot renew it after d"));
+    assert_int_equal(tc_json_integer(result, "runs"), 1);
+    json_decref(result);
+}
+
+/* ---- the result ---- */
+
+#define ANSWER(word) "{\"answer\":\"" word "\"}"
+#define ANSWERS(...) "{\"questions\":[" __VA_ARGS__ "]}"
+
+static void test_the_exit_code_is_that_of_the_heaviest_answer(void **state)
+{
+    static const struct {
+        const char *result;
+        int ended, exit_code;
+    } rows[] = {
+        {ANSWERS(ANSWER("refused") "," ANSWER("skipped") "," ANSWER("not asked")), 0, 0},
+        {ANSWERS(), 0, 3},
+        {ANSWERS(ANSWER("skipped")), 0, 3},
+        {ANSWERS(ANSWER("refused") "," ANSWER("inconclusive")), 0, 3},
+        {ANSWERS(ANSWER("refused") "," ANSWER("error")), 0, 70},
+        {ANSWERS(ANSWER("refused") "," ANSWER("perhaps")), 0, 70},
+        {ANSWERS(ANSWER("refused")), 69, 69},
+        {ANSWERS(ANSWER("error") "," ANSWER("stuck")), 69, 1},
+        {ANSWERS(ANSWER("accepted")), 130, 130},
+        {"{\"questions\":[" ANSWER("refused") "],\"findings\":[{}]}", 0, 1},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        json_t *result = json_loads(rows[i].result, 0, NULL);
+        assert_non_null(result);
+        assert_int_equal(tc_probe_judge(result, rows[i].ended), rows[i].exit_code);
+        json_decref(result);
+    }
+}
+
+static void test_texts_of_users_stay_texts(void **state)
+{
+    static const char *const keys[] = {"probe", "name", "text", "detail", "violation", "because", "run", "repeat"};
+    static const char evil[] = "\"><svg onload=x>\033[2J";
+    struct tc_buf page = {0}, junit = {0}, table = {0};
+    json_t *question = json_pack("{ss s[s]}", "answer", "accepted", "evidence", evil);
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        tc_json_set(question, keys[i], json_string(evil));
+    json_t *result = json_pack("{s[O] s[o] s[s] ss ss ss ss}", "questions", question, "findings", question, "notes",
+                               evil, "subject", evil, "protocol", evil, "command", evil, "error", evil);
+    assert_int_equal(tc_probe_judge(result, 0), 1);
+    tc_probe_page(result, &page);
+    tc_probe_junit(result, "out", &junit);
+    tc_probe_terminal(result, "out", false, &table);
+    assert_non_null(strstr(tc_buf_get(&page), "&lt;svg"));
+    assert_null(strstr(tc_buf_get(&page), "<svg"));
+    assert_non_null(strstr(tc_buf_get(&junit), "failures=\"2\""));
+    assert_null(strstr(tc_buf_get(&junit), "<svg"));
+    assert_non_null(strstr(tc_buf_get(&table), "ACCEPTED"));
+    assert_null(strchr(tc_buf_get(&table), '\033'));
+    tc_buf_free(&page);
+    tc_buf_free(&junit);
+    tc_buf_free(&table);
+    json_decref(result);
+}
+
+static int make_dir(void **state)
+{
+    return mkdtemp(dir) ? 0 : -1;
+}
+
+static int remove_dir(void **state)
+{
+    tc_probe_remove_run(dir, "");
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_answers_are_overruled_by_what_else_happened),
+        cmocka_unit_test(test_a_run_without_a_question_is_an_error),
+        cmocka_unit_test(test_findings_are_asked_again_on_a_fresh_cluster),
+        cmocka_unit_test(test_a_question_waits_for_the_one_that_it_depends_on),
+        cmocka_unit_test(test_a_running_cluster_is_not_asked_after_a_finding),
+        cmocka_unit_test(test_the_exit_code_is_that_of_the_heaviest_answer),
+        cmocka_unit_test(test_texts_of_users_stay_texts),
+    };
+    return cmocka_run_group_tests(tests, make_dir, remove_dir);
+}
