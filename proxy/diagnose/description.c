@@ -269,7 +269,7 @@ static void add_waivers(const struct tc_judge *judge, struct tc_text *t)
 {
     for (size_t i = 0; i < tc_judge_count(judge); i++) {
         const struct tc_judgement *judgement = tc_judge_get(judge, i);
-        if (judgement->finding_total > 0 && !judgement->findings[0].is_unprovoked)
+        if (judgement->finding_count > 0 && !judgement->findings[0].is_unprovoked)
             tc_text_add(t, " --waive %s", judgement->oracle->name);
     }
 }
