@@ -68,6 +68,14 @@ function is_own(m)
   return m:has("signer") and m.signer == m.from
 end
 
+---The leader, if it also led the two views before this one: no other replica will get a turn then.
+---@param c table the context
+---@return integer? leader
+function fixed_leader(c)
+  local leader = c:leader()
+  if c.view >= 2 and c:leader(c.view - 1) == leader and c:leader(c.view - 2) == leader then return leader end
+end
+
 ---The first certificate of votes in a message, as m:certificates() lists it.
 ---@param m table a message
 ---@return table? certificate nil if there is none, or its view is not known

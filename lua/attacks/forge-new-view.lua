@@ -13,6 +13,7 @@ return attack "forge-new-view" {
   verdict  = "holds  justification  the forged new view was rejected; the view after it went on",
 
   on_start = function(c)
+    for _, row in ipairs(c.types) do c.state.has_checkpoints = c.state.has_checkpoints or row.kind == "checkpoint" end
     premise_open(c, "replica %d sent no new view with something to forge; slow timers need a longer --arg pause", c.traitors[1])
   end,
 
@@ -26,7 +27,12 @@ return attack "forge-new-view" {
       -- A replica that commits has prepared: from now on the view changes have something to prove. Not just at a checkpoint,
       -- which would prove it in their place (intervals are multiples of 8).
       if not s.resume and m.phase == phase_word(c, "commit") and m.view == c.view and m.sequence % 8 == 4 then
-        s.resume = pause_for(c, c:leader(c.view), a.pause)
+        s.leader, s.slot = c:leader(c.view), m.slot
+        s.resume = pause_for(c, s.leader, a.pause)
+      end
+      -- Without checkpoints a new view repeats only what is not executed yet.
+      if not s.has_checkpoints and m.phase == phase_word(c, "commit") and m.slot == s.slot and m.to ~= s.leader then
+        return drop("only the old leader executes it")
       end
       return
     end

@@ -9,13 +9,14 @@ return attack "forking" {
     genesis = { false, "goes back to the very beginning, where no certificate is needed" },
     excuse  = { 1.5, "the proposals of the leader before it are delayed by so many seconds, so that a timeout excuses the old certificate; 0: no excuse", min = 0, max = 60 },
   },
-  traitors = function(c) return { c:backups(c.view)[1] } end,
+  traitors = function(c) return { fixed_leader(c) or c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  an older certificate was extended in 6 views; in 6 of them a quorum followed: uncommitted blocks were lost",
 
   -- What justifies proposals, newest last. Only blocks have a parent: announcements of the basic protocol have none.
   on_start = function(c)
     c.state.seen, c.state.forks, c.state.followed = {}, 0, 0
+    c.state.leads_always = fixed_leader(c)
     premise_open(c, "replica %d led no view in which it could extend an older certificate", c.traitors[1])
   end,
 
@@ -36,12 +37,14 @@ return attack "forking" {
     local justify = certificate_of(m) -- that of the first block is not listed
     local view = justify and justify.view or 0
 
-    if not c:is_traitor(m.signer) then
+    if s.leads_always or not c:is_traitor(m.signer) then
       local newest = s.seen[#s.seen]
       if not newest or view > newest.view then
         table.insert(s.seen, { view = view, message = justify and m:copy() or "genesis" })
         if #s.seen > 8 then table.remove(s.seen, 1) end
       end
+    end
+    if not c:is_traitor(m.signer) then
       if a.excuse > 0 and c:is_traitor(c:leader(m.view + 1)) then return delay(a.excuse, "so that its view times out") end
       return
     end

@@ -9,7 +9,7 @@ return attack "hidden-certificate" {
     victim = { -1, "the replica that receives it; -1: another one each time, chosen by the seed", min = -1, max = 127 },
     from_next = { false, "hide it from the leader of the next view only, which must learn of it from new-view messages" },
   },
-  traitors = function(c) return { c:backups(c.view)[1] } end,
+  traitors = function(c) return { fixed_leader(c) or c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  one replica was locked alone 14 times; the next correct leader heard of it and went on",
 

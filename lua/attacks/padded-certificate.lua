@@ -48,7 +48,7 @@ return attack "padded-certificate" {
   args     = {
     pause = { 3.0, "where only new views have certificates: the present leader is stopped until the new view comes, at most so many seconds", min = 0 },
   },
-  traitors = function(c) return { c:leader(c.view + 1) } end,
+  traitors = function(c) return { fixed_leader(c) or c:leader(c.view + 1) } end,
   expect   = { safety = true },
   verdict  = "holds  justification  replicas that received one signature three times did not follow",
 
