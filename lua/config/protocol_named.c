@@ -40,7 +40,7 @@ static bool lacks_slots(const struct tc_description *d, const struct tc_script_i
 
 const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack)
 {
-    static char text[64 + TC_NAME_MAX];
+    static char text[256];
     const struct tc_described *described = tc_described_of(protocol);
     uint32_t has = 0;
     if (!knows_fields(attack, protocol)) {
@@ -60,6 +60,8 @@ const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct t
             snprintf(text, sizeof text, "messages of the kind %s", tc_kind_name((enum tc_kind)kind));
             return text;
         }
+    if (tc_script_lacks(protocol, attack, text, sizeof text))
+        return text;
     if (described && attack->needs_second && described->description->second < 0)
         return "a second proposal: the protocol's file has no function 'second'";
     if (described && (attack->needs_second || attack->needs_keys) && tc_described_cannot_change(described->description))

@@ -1,5 +1,6 @@
 /* Makes a struct tc_protocol from a description, and holds its rules: leaders, quorums, bounds. */
 #include "described.h"
+#include "edit.h"
 #include "justify.h"
 #include "parts.h"
 #include "reference/protocol/base.h"
@@ -244,6 +245,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .vote_for = tc_described_vote_for,
         .set_place = tc_described_set_place,
         .relabel = tc_described_relabel,
+        .editor = &tc_described_editor,
         .build = refuse_build,
         .certificate = refuse_certificate,
         .leader = find_leader,
