@@ -2,6 +2,7 @@
 
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "reference/protocol/protocol.h"
 
 static void add_number_member(struct tc_buf *t, const char *name, uint64_t value)
 {
@@ -132,6 +133,24 @@ static void add_member(struct tc_buf *t, const struct tc_observation *o)
     add_bytes_member(t, "key", (struct tc_slice){o->member.public_key, sizeof o->member.public_key});
 }
 
+/* Its hashes and times are the words of the struct, which JSON numbers cannot hold. */
+static void add_history(struct tc_buf *t, const struct tc_history_entry *h)
+{
+    const uint64_t words[] = {h->client, h->call_at, h->return_at, h->key, h->value, h->expected, h->result};
+    add_string_member(t, "name", h->client_name);
+    add_string_member(t, "key", h->key_name);
+    add_number_member(t, "code", h->code);
+    tc_buf_add(t, ",\"words\":\"");
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        tc_buf_format(t, "%s%llx", i > 0 ? " " : "", (unsigned long long)words[i]);
+    tc_buf_add(t, "\"");
+    add_bool_member(t, "called", h->has_call);
+    add_bool_member(t, "returned", h->has_return);
+    add_bool_member(t, "ok", !h->is_unknown);
+    if (h->has_found)
+        add_bool_member(t, "found", h->found);
+}
+
 static void add_details(struct tc_buf *t, const struct tc_observation *o)
 {
     switch (o->kind) {
@@ -164,6 +183,9 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         break;
     case TC_OBS_MEMBER:
         add_member(t, o);
+        break;
+    case TC_OBS_HISTORY:
+        add_history(t, &o->history);
         break;
     case TC_OBS_PHASE:
         add_string_member(t, "phase", tc_run_phase_name(o->phase.phase));
@@ -200,7 +222,7 @@ void tc_record_observation(struct tc_buf *t, const struct tc_observation *o)
     tc_buf_add(t, "}\n");
 }
 
-void tc_record_decision(struct tc_buf *t, const struct tc_decision *d)
+void tc_record_decision(struct tc_buf *t, const struct tc_protocol *protocol, const struct tc_decision *d)
 {
     tc_buf_format(t, "{\"id\":%llu,\"t\":%llu", (unsigned long long)d->id, (unsigned long long)d->time_ns);
     add_string_member(t, "rule", d->rule);
@@ -217,7 +239,7 @@ void tc_record_decision(struct tc_buf *t, const struct tc_decision *d)
     if (d->count)
         add_number_member(t, "count", d->count);
     add_string_member(t, "kind", tc_kind_name(d->kind));
-    add_string_member(t, "phase", tc_phase_name(d->phase));
+    add_string_member(t, "phase", tc_protocol_phase_name(protocol, d->phase));
     add_string_member(t, "type", d->type);
     if (d->has_view)
         add_number_member(t, "view", d->view);

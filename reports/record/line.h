@@ -6,6 +6,8 @@
 
 /* Adds one line, newline included. Digests, keys and bytes are hexadecimal texts; nodes are numbers. */
 void tc_record_observation(struct tc_buf *line, const struct tc_observation *observation);
-void tc_record_decision(struct tc_buf *line, const struct tc_decision *decision);
+/* `protocol` names the phase; it may be NULL. */
+struct tc_protocol;
+void tc_record_decision(struct tc_buf *line, const struct tc_protocol *protocol, const struct tc_decision *decision);
 
 #endif

@@ -1,10 +1,12 @@
 #include "parse.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "reference/protocol/protocol.h"
 
 /* The recorder writes numbers above 63 bits as hexadecimal texts; other programs may write any number as one. */
 static bool read_uint(const json_t *value, uint64_t *out)
@@ -222,6 +224,29 @@ static const char *keep_string(const json_t *line, const char *name, struct tc_a
     return copy ? (const char *)copy : "";
 }
 
+static bool parse_history(const json_t *line, struct tc_history_entry *h)
+{
+    uint64_t *const words[] = {&h->client, &h->call_at, &h->return_at, &h->key, &h->value, &h->expected, &h->result};
+    const char *at = copy_string(line, "words"), *client = copy_string(line, "name"), *key = copy_string(line, "key");
+    char *end;
+    if (!at || !client || !key || tc_record_number(line, "code") > TC_KV_COMPARE_AND_SWAP)
+        return false;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++, at = end) {
+        *words[i] = strtoull(at, &end, 16);
+        if (end == at)
+            return false;
+    }
+    snprintf(h->client_name, sizeof h->client_name, "%s", client);
+    snprintf(h->key_name, sizeof h->key_name, "%s", key);
+    h->code = (uint8_t)tc_record_number(line, "code");
+    h->has_call = json_is_true(json_object_get(line, "called"));
+    h->has_return = json_is_true(json_object_get(line, "returned"));
+    h->is_unknown = !json_is_true(json_object_get(line, "ok"));
+    h->has_found = json_is_boolean(json_object_get(line, "found"));
+    h->found = json_is_true(json_object_get(line, "found"));
+    return true;
+}
+
 static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
 {
     switch (o->kind) {
@@ -253,6 +278,8 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
     case TC_OBS_MEMBER:
         parse_member(line, arena, o);
         return true;
+    case TC_OBS_HISTORY:
+        return parse_history(line, &o->history);
     case TC_OBS_ACCUSED:
         parse_accused(line, arena, o);
         return true;

@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "recorder_parts.h"
+#include "window_parts.h"
 
 #include "line.h"
 #include "proxy/base/random.h"
@@ -181,6 +182,11 @@ static void hash_message(struct tc_recorder *r, const struct tc_observation *o)
     r->hash = tc_random_mix_bytes(r->hash, m->frame);
 }
 
+void tc_recorder_set_protocol(struct tc_recorder *r, const struct tc_protocol *protocol)
+{
+    r->window->protocol = protocol;
+}
+
 void tc_recorder_wall(struct tc_recorder *r, uint64_t time_ns, uint64_t wall_ns)
 {
     begin_line(r);
@@ -241,7 +247,7 @@ void tc_recorder_decide(struct tc_recorder *r, const struct tc_decision *d)
     measure_delay(r, d);
     write_before(r);
     begin_line(r);
-    tc_record_decision(&r->line, d);
+    tc_record_decision(&r->line, r->window->protocol, d);
     if (r->extra.more && !r->line.failed) {
         r->line.len -= 2; /* drops the brace and the newline, which follow the added members */
         r->extra.more(r->extra.self, &r->line, d);

@@ -63,6 +63,9 @@ void tc_recorder_wall(struct tc_recorder *r, uint64_t time_ns, uint64_t wall_ns)
  * that tc_recorder_open did not make. r may be NULL; free it afterwards. */
 void tc_recorder_discard(struct tc_recorder *r);
 
+/* The protocol that names the phases of messages; borrowed. Without one, only the common phases have names. */
+void tc_recorder_set_protocol(struct tc_recorder *r, const struct tc_protocol *protocol);
+
 /* As tc_recorder_open, in exactly this directory, which may exist already. */
 int tc_recorder_open_at(const char *dir, char path[static 512], struct tc_recorder **out, struct tc_error *err);
 

@@ -344,7 +344,7 @@ static json_t *make_cost(const struct tc_protocol *protocol, const struct tc_clu
         json_t *row = json_object();
         tc_json_set(row, "type", tc_json_text(protocol->rows[i].name));
         tc_json_set(row, "kind", tc_json_text(tc_kind_name(protocol->rows[i].kind)));
-        tc_json_set(row, "phase", tc_json_text(tc_phase_name(protocol->rows[i].phase)));
+        tc_json_set(row, "phase", tc_json_text(tc_protocol_phase_name(protocol, protocol->rows[i].phase)));
         tc_json_set(row, "messages", tc_json_count(by_row[i]));
         json_array_append_new(rows, row);
     }

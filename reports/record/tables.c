@@ -1,6 +1,7 @@
 /* metrics.tsv and the tables of the plots. A series without data has no table. */
 #include "proxy/base/names.h"
 #include "recorder_parts.h"
+#include "window_parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -269,7 +270,7 @@ static void write_distributions(struct tc_recorder *r, const struct tc_metrics *
         add_distribution(&latency, tc_run_phase_name(phase), tc_metrics_latency(m, phase));
     write_table(r, "plots/latency_cdf.tsv", &latency);
     for (int phase = TC_PHASE_PREPARE; phase < TC_PHASE_COUNT; phase++)
-        add_distribution(&quorum, tc_phase_name(phase), tc_metrics_quorum_time(m, phase));
+        add_distribution(&quorum, tc_protocol_phase_name(r->window->protocol, phase), tc_metrics_quorum_time(m, phase));
     write_table(r, "plots/quorum.tsv", &quorum);
 }
 

@@ -2,6 +2,7 @@
 #ifndef TC_WINDOW_PARTS_H
 #define TC_WINDOW_PARTS_H
 
+#include "reference/protocol/protocol.h"
 #include "window.h"
 
 #define TC_WINDOW_RECORD_SIZE 64
@@ -10,6 +11,7 @@ _Static_assert(sizeof(struct tc_window_record) == TC_WINDOW_RECORD_SIZE, "a reco
 /* Each record is kept once: from the start of the attack in the head until that is full, else in the ring until there
  * is a finding, and then in `after`. */
 struct tc_window {
+    const struct tc_protocol *protocol; /* names the phases; may be NULL */
     struct tc_window_record *head, *ring, *after;
     uint32_t head_count, after_count;
     uint64_t ring_total;                /* records ever written to the ring */

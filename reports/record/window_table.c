@@ -118,7 +118,7 @@ static void write_row(const struct tc_window *w, const struct row *row, struct t
     tc_buf_format(out, "%u\t%u\t", r->from, r->to);
     tc_buf_escape(out, TC_ESCAPE_TSV, tc_window_type(w, r));
     tc_buf_format(out, "\t%s\t%s\t", r->what == TC_WINDOW_MESSAGE ? tc_kind_name(r->kind) : "",
-                  tc_phase_name(r->phase));
+                  tc_protocol_phase_name(w->protocol, r->phase));
     write_time(out, r->has_view ? r->view : TC_NEVER_NS);
     write_time(out, r->has_sequence ? r->sequence : TC_NEVER_NS);
     if (r->value_state == TC_VALUE_BYTES)

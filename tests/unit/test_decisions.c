@@ -142,7 +142,7 @@ static void write_all(const struct tc_tape *tape, struct tc_buf *out)
             tc_decisions_item_line(out, tape, &tape->items[i]);
     for (size_t i = 0; i < 4; i++) {
         const struct tc_decision d = make_decision(tape, order[i]);
-        tc_record_decision(out, &d);
+        tc_record_decision(out, NULL, &d);
         out->len -= 2;
         tc_decisions_more(out, tape, &d);
         tc_buf_add(out, "}\n");
