@@ -28,7 +28,13 @@ static void accountability_observe(struct tc_oracle *o, const struct tc_observat
 static uint32_t count_to_blame(const struct tc_oracle *o)
 {
     const struct tc_cluster *cluster = o->env->protocol_env.cluster;
-    const uint32_t both = 2 * tc_protocol_quorum(o->env->protocol, cluster);
+    const struct tc_protocol *protocol = o->env->protocol;
+    uint32_t both = 2 * tc_protocol_quorum(protocol, cluster);
+    for (size_t i = 0; i < protocol->row_count; i++) { /* the smallest one counts */
+        const uint32_t own =
+            2 * tc_protocol_quorum_of(protocol, cluster, protocol->rows[i].kind, protocol->rows[i].phase);
+        both = own < both ? own : both;
+    }
     const uint32_t shared = both > cluster->n ? both - cluster->n : 0;
     return shared < cluster->f + 1 ? shared : cluster->f + 1;
 }

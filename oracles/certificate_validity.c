@@ -57,6 +57,7 @@ struct tc_oracle {
     uint64_t unsigned_count; /* certificates for which the description gives no signers or signatures */
     uint64_t unexplained;    /* acts on unknown grounds after a bad certificate */
     uint64_t untold;         /* certificates at sequence numbers for which no validator set was reported */
+    uint64_t memberless;     /* certificates of a described protocol of which the members are not known */
     struct sent kept[KEPT];
     uint32_t kept_count;
 };
@@ -107,9 +108,10 @@ static const struct judged *judge_message(struct tc_oracle *o, const struct tc_m
     judged->valid = tc_certificates_valid(o->env, m, &judged->flaw);
     o->certificates += judged->flaw.checked - judged->flaw.unsigned_count;
     o->unsigned_count += judged->flaw.unsigned_count;
-    for (uint32_t i = 1; has_late_members(o) && i < m->statement_count; i++)
+    for (uint32_t i = !o->env->protocol->is_described; has_late_members(o) && i < m->statement_count; i++)
         if (m->statements[i].kind == TC_KIND_CERTIFICATE)
             o->untold += !is_power_known(o, m->statements[i].sequence);
+    o->memberless += judged->flaw.untold_count;
     o->flawed += !judged->valid;
     o->undecided += judged->flaw.undecided;
     return judged;
@@ -293,7 +295,7 @@ static void follow_message(struct tc_oracle *o, const struct tc_observation *obs
     enum tc_grounds worst = TC_GROUNDS_GOOD;
     if (judged && !judged->valid)
         worst = TC_GROUNDS_BAD;
-    else if (judged && (judged->flaw.undecided || judged->flaw.unsigned_count > 0))
+    else if (judged && (judged->flaw.undecided || judged->flaw.unsigned_count + judged->flaw.untold_count > 0))
         worst = TC_GROUNDS_UNKNOWN;
     tc_offers_deliver(o->delivered, observation, worst);
 }
@@ -375,6 +377,11 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
         tc_oracle_not_judged(result, "its certificates cannot be verified: give their rows `signers` and `sign`");
         return;
     }
+    if (o->certificates == 0 && o->memberless > 0) {
+        tc_oracle_not_judged(result,
+                             "the members are not known for its certificates: give their rows `epoch` or `sequence`");
+        return;
+    }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     tc_text_number(&t, o->certificates);
     tc_text_add(&t, " certificates checked");
@@ -387,6 +394,8 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
     }
     if (o->unsigned_count)
         tc_text_add(&t, ", %" PRIu64 " more not verified (their rows lack `signers` or `sign`)", o->unsigned_count);
+    if (o->memberless)
+        tc_text_add(&t, ", %" PRIu64 " more not checked (their members are not known)", o->memberless);
     if (o->unexplained) {
         result->status = TC_INCONCLUSIVE;
         tc_text_add(&t,

@@ -12,12 +12,13 @@
  * is judged if a client is Byzantine, because its operations are not known. A key with too many possible states, or
  * beyond the bound of keys, is not judged, and the result says so. Values and keys are compared by 64-bit hashes.
  * Operations of different clients are ordered by their lines, which must come from one process or from the
- * simulation. */
+ * simulation. Those of a described protocol's clients are ordered by their own times (facts/history.h). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "oracles/facts/history.h"
 #include "oracles/facts/linear.h"
 #include "oracles/facts/oracles.h"
 
@@ -39,6 +40,8 @@ struct tc_oracle {
     struct outstanding outstanding[CLIENTS_MAX];
     uint64_t judged, open, unjudged, given_up, unread;
     bool short_of_memory;
+    struct tc_history history;
+    uint64_t doubtful; /* keys without an order, which operations that the history lacks may explain */
 };
 
 static void linearizability_release(struct tc_oracle *o)
@@ -50,6 +53,7 @@ static void linearizability_release(struct tc_oracle *o)
         free(o->keys[i]);
     }
     free(o->keys);
+    tc_history_free(&o->history);
 }
 
 /* ---- keys ---- */
@@ -90,9 +94,8 @@ static void name_key(struct tc_linear_key *key, struct tc_slice bytes)
 }
 
 /* NULL if there is no room; the result says so. */
-static struct tc_linear_key *put_key(struct tc_oracle *o, struct tc_slice bytes)
+static struct tc_linear_key *put_key(struct tc_oracle *o, uint64_t hash, struct tc_slice name)
 {
-    const uint64_t hash = tc_linear_hash(bytes);
     if (2 * (o->key_count + 1) > o->key_size && o->key_count < KEYS_MAX && !grow_keys(o)) {
         o->short_of_memory = true;
         return NULL;
@@ -107,7 +110,7 @@ static struct tc_linear_key *put_key(struct tc_oracle *o, struct tc_slice bytes)
         return NULL;
     }
     key->hash = hash;
-    name_key(key, bytes);
+    name_key(key, name);
     *place = key;
     o->key_count++;
     return key;
@@ -172,6 +175,38 @@ static void report_no_order(struct tc_oracle *o, const struct tc_linear_key *key
     o->env->report(o->env->judge, &f);
 }
 
+static void attach_line(struct tc_oracle *o, struct tc_finding *f, const struct tc_linear_operation *op)
+{
+    const struct tc_history_operation *logged = &o->history.operations[op->timestamp];
+    struct tc_text t = tc_finding_fact(f, logged->time_ns, logged->node);
+    tc_text_add(&t, "%s%s", logged->text, op->done ? "" : " (no answer)");
+}
+
+/* The same with the lines of a history, in which `timestamp` is the operation's index. */
+static void report_no_order_of_lines(struct tc_oracle *o, const struct tc_linear_key *key,
+                                     const struct tc_linear_operation *op)
+{
+    const struct tc_history_operation *logged = &o->history.operations[op->timestamp];
+    struct tc_finding f;
+    if (tc_history_may_lack(&o->history, logged)) {
+        o->doubtful++;
+        return;
+    }
+    tc_finding_begin(&f, &tc_oracle_linearizability, logged->time_ns);
+    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    tc_text_add(&t, "key %s: no order of the clients' operations explains the answer to client %s", key->name,
+                logged->entry.client_name);
+    t = tc_text_begin(f.because, sizeof f.because);
+    tc_text_add(&t, "%s", logged->text);
+    const uint32_t first = key->recent_count > TC_LINEAR_RECENT ? key->recent_count - TC_LINEAR_RECENT : 0;
+    for (uint32_t i = first; i < key->recent_count; i++)
+        attach_line(o, &f, &key->recent[i % TC_LINEAR_RECENT]);
+    for (uint32_t i = 0; i < key->operation_count; i++)
+        if (key->operations[i].begun)
+            attach_line(o, &f, &key->operations[i]);
+    o->env->report(o->env->judge, &f);
+}
+
 /* Searches an order for the history, once no operation on the key is in progress. */
 static void judge_key(struct tc_oracle *o, struct tc_linear_key *key, uint64_t now_ns)
 {
@@ -182,7 +217,9 @@ static void judge_key(struct tc_oracle *o, struct tc_linear_key *key, uint64_t n
     if (outcome == TC_LINEAR_TOO_MUCH)
         give_up_key(o, key);
     key->breached = outcome == TC_LINEAR_IMPOSSIBLE;
-    if (key->breached && !is_client_traitor(o))
+    if (key->breached && o->history.count > 0 && !is_client_traitor(o))
+        report_no_order_of_lines(o, key, culprit);
+    else if (key->breached && !is_client_traitor(o))
         report_no_order(o, key, culprit, now_ns);
 }
 
@@ -209,7 +246,7 @@ static void record_invocation(struct tc_oracle *o, const struct tc_observation *
         o->unread++;
         return;
     }
-    struct tc_linear_key *key = put_key(o, operation.key);
+    struct tc_linear_key *key = put_key(o, tc_linear_hash(operation.key), operation.key);
     if (!key || key->given_up || key->breached) {
         o->unjudged++;
         return;
@@ -248,8 +285,95 @@ static void record_answer(struct tc_oracle *o, const struct tc_observation *obse
     close_operation(o, out, observation->time_ns);
 }
 
+/* ---- the history of a described protocol ---- */
+
+/* A swap that does not tell whether it swapped may have done either. */
+static bool has_answer(const struct tc_history_entry *e)
+{
+    return e->has_return && !e->is_unknown && (e->code != TC_KV_COMPARE_AND_SWAP || e->has_found);
+}
+
+static bool begin_logged(struct tc_linear_key *key, const struct tc_history_entry *e, uint32_t index)
+{
+    const struct tc_linear_operation op = {.code = e->code,
+                                           .timestamp = index,
+                                           .value = e->value,
+                                           .expected = e->expected ? e->expected : TC_LINEAR_ABSENT,
+                                           .result = e->result ? e->result : TC_LINEAR_ABSENT,
+                                           .done = has_answer(e),
+                                           .found = e->code == TC_KV_GET ? e->result != 0 : !e->has_found || e->found,
+                                           .is_vague = e->code == TC_KV_DELETE ? !e->has_found : e->result == 0};
+    return tc_linear_begin(key, &op) >= 0;
+}
+
+static bool end_logged(struct tc_linear_key *key, uint32_t index)
+{
+    uint32_t at = 0;
+    while (at < key->operation_count && key->operations[at].timestamp != index)
+        at++;
+    return at < key->operation_count && tc_linear_end(key, at);
+}
+
+/* All answers are known from the start, so each is judged at once, also on a key that is never idle. */
+static void judge_moment(struct tc_oracle *o, const struct tc_history_moment *moment)
+{
+    const struct tc_history_entry *e = &o->history.operations[moment->operation].entry;
+    if (!has_answer(e)) {
+        o->open += !moment->ends;
+        if (moment->ends || !tc_history_may_matter(&o->history, e))
+            return;
+    }
+    struct tc_linear_key *key =
+        put_key(o, e->key, (struct tc_slice){(const uint8_t *)e->key_name, strlen(e->key_name)});
+    if (!key || key->given_up || key->breached)
+        o->unjudged += moment->ends;
+    else if (moment->ends ? !end_logged(key, moment->operation) : !begin_logged(key, e, moment->operation))
+        give_up_key(o, key);
+    else if (moment->ends)
+        judge_key(o, key, 0);
+}
+
+static void judge_logged(struct tc_oracle *o)
+{
+    size_t count;
+    struct tc_history_moment *moments = tc_history_order(&o->history, &count);
+    o->short_of_memory |= !moments;
+    for (size_t i = 0; i < count; i++)
+        judge_moment(o, &moments[i]);
+    free(moments);
+}
+
+/* What keeps the lines from showing linearizability. */
+static void add_doubts(const struct tc_oracle *o, struct tc_text *t, struct tc_oracle_result *result)
+{
+    const struct tc_history *history = &o->history;
+    if (history->dropped)
+        tc_text_add(t, ", %" PRIu64 " more than the %d that are kept", history->dropped, TC_HISTORY_MAX);
+    if (history->unread)
+        tc_text_add(t, "; %" PRIu64 " lines of the history were not read: %s", history->unread, history->why);
+    else if (o->doubtful)
+        tc_text_add(t, "; no order explains %" PRIu64 " keys, but operations may be missing%s", o->doubtful,
+                    history->is_late ? ": print each call when it begins, in a line of its own" : "");
+    if (history->unread || o->doubtful || o->unjudged > o->judged)
+        result->status = TC_INCONCLUSIVE;
+}
+
+static const char *find_lack(const struct tc_oracle *o)
+{
+    const struct tc_protocol *protocol = o->env->protocol;
+    if (protocol->logs_history)
+        return o->history.count + o->history.unread == 0 ? "no line of the output matches `history`" : NULL;
+    if (!o->env->has_client_history)
+        return "no client's history is known";
+    return protocol->operation && protocol->result ? NULL : "the protocol's operations are not known";
+}
+
 static void linearizability_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
+    if (observation->kind == TC_OBS_HISTORY) {
+        tc_history_add(&o->history, observation);
+        return;
+    }
     if (observation->node < TC_CLIENT_FIRST || observation->node >= TC_NODES_MAX || !o->env->protocol->operation ||
         !o->env->protocol->result)
         return;
@@ -263,9 +387,9 @@ static void linearizability_finish(struct tc_oracle *o, uint64_t now_ns, struct 
 {
     for (uint32_t i = 0; i < CLIENTS_MAX; i++)
         close_operation(o, &o->outstanding[i], now_ns);
-    const char *why = !o->env->has_client_history                                 ? "no client's history is known"
-                      : !o->env->protocol->operation || !o->env->protocol->result ? "the protocol's operations are not "
-                                                                                    "known"
+    if (o->history.count > 0)
+        judge_logged(o);
+    const char *why = find_lack(o)           ? find_lack(o)
                       : is_client_traitor(o) ? "a client is a traitor: its requests are not known"
                       : o->short_of_memory   ? "out of memory"
                                              : NULL;
@@ -274,7 +398,7 @@ static void linearizability_finish(struct tc_oracle *o, uint64_t now_ns, struct 
     snprintf(result->unit, sizeof result->unit, "answers");
     if (why) {
         tc_oracle_not_judged(result, why);
-        result->foreign = !o->env->protocol->operation || !o->env->protocol->result;
+        result->foreign = !o->env->protocol->operation && !o->env->protocol->logs_history;
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
@@ -290,13 +414,15 @@ static void linearizability_finish(struct tc_oracle *o, uint64_t now_ns, struct 
         tc_text_add(&t, ", %" PRIu64 " operations not judged", o->unjudged);
     if (o->unread)
         tc_text_add(&t, ", %" PRIu64 " not understood", o->unread);
+    if (o->env->protocol->logs_history)
+        add_doubts(o, &t, result);
 }
 
 const struct tc_oracle_class tc_oracle_linearizability = {
     .name = "linearizability",
     .summary = "one store that applies operations one at a time explains all clients' answers",
     .property = TC_SAFETY,
-    .observations = TC_OBS_BIT(TC_OBS_REQUESTED) | TC_OBS_BIT(TC_OBS_REPLIED),
+    .observations = TC_OBS_BIT(TC_OBS_REQUESTED) | TC_OBS_BIT(TC_OBS_REPLIED) | TC_OBS_BIT(TC_OBS_HISTORY),
     .size = sizeof(struct tc_oracle),
     .observe = linearizability_observe,
     .finish = linearizability_finish,

@@ -70,7 +70,7 @@ static bool livelock_init(struct tc_oracle *o)
 {
     const struct tc_oracle_env *env = o->env;
     o->n = env->protocol_env.cluster->n;
-    o->quorum = tc_protocol_quorum(env->protocol, env->protocol_env.cluster);
+    o->quorum = tc_protocol_quorum_of(env->protocol, env->protocol_env.cluster, TC_KIND_VIEW_CHANGE, TC_PHASE_NONE);
     o->views = calloc(o->n, sizeof *o->views);
     o->missing = calloc((size_t)o->n * o->n, sizeof *o->missing);
     return o->views && o->missing;

@@ -58,9 +58,8 @@ struct tc_oracle {
     struct edge *edges; /* [from][to] */
     bool broadcast;     /* the protocol's votes go to all replicas, not to one collector */
     bool links_told, is_gossip;
-    bool is_learning;                 /* `broadcast` is not known yet */
-    uint32_t votes_seen, copies_seen; /* while learning: votes, and how many times they were sent */
-    uint32_t quorum;
+    bool is_learning;                     /* `broadcast` is not known yet */
+    uint32_t votes_seen, copies_seen;     /* while learning: votes, and how many times they were sent */
     enum tc_phase first_phase;            /* of the votes that answer a proposal without a phase */
     struct collected *open;               /* [OPEN_MAX]; NULL if broadcast */
     uint64_t asked[TC_REPLICAS_MAX];      /* highest view asked for after a timeout */
@@ -85,7 +84,7 @@ static enum tc_phase first_phase(const struct tc_protocol *protocol)
     for (size_t i = 0; i < protocol->row_count; i++)
         if (protocol->rows[i].kind == TC_KIND_VOTE && protocol->rows[i].phase == TC_PHASE_NONE)
             return TC_PHASE_NONE;
-    return TC_PHASE_PREPARE;
+    return protocol->phase_order ? (enum tc_phase)protocol->phase_order[0] : TC_PHASE_PREPARE;
 }
 
 static bool participation_init(struct tc_oracle *o)
@@ -96,7 +95,6 @@ static bool participation_init(struct tc_oracle *o)
     o->is_learning = env->protocol->is_described;
     o->is_gossip = env->protocol->gossips;
     o->first_phase = first_phase(env->protocol);
-    o->quorum = tc_protocol_quorum(env->protocol, env->protocol_env.cluster);
     o->edges = calloc((size_t)o->n * o->n, sizeof *o->edges);
     o->open = o->broadcast ? NULL : calloc(OPEN_MAX, sizeof *o->open);
     return o->edges && (o->open || o->broadcast);
@@ -200,7 +198,9 @@ static struct collected *open_slot(struct tc_oracle *o, const struct tc_statemen
 {
     /* in a described protocol one view may have many sequence numbers, and views may restart */
     const bool by_sequence = o->env->protocol->is_described;
-    struct collected *c = &o->open[((by_sequence ? s->sequence : s->view) * TC_PHASE_COUNT + phase) % OPEN_MAX];
+    struct collected *c =
+        &o->open[((by_sequence ? s->sequence : s->view) * (TC_PHASE_OWN + o->env->protocol->own_phase_count) + phase) %
+                 OPEN_MAX];
     if (c->used && c->view == s->view && c->sequence == s->sequence && c->phase == phase)
         return c;
     if (c->used && (by_sequence && c->sequence != s->sequence ? c->sequence > s->sequence : c->view > s->view))
@@ -231,7 +231,8 @@ static void record_collected_vote(struct tc_oracle *o, const struct tc_statement
     tc_nodeset_add(&c->voted, from);
     if (s->view > o->voted_view[from])
         o->voted_view[from] = s->view;
-    if (c->enough || tc_nodeset_count(&c->voted) + 1 < o->quorum) /* the collector does not send its own vote */
+    if (c->enough || tc_nodeset_count(&c->voted) + 1 < /* the collector does not send its own vote */
+                         tc_protocol_quorum_of(o->env->protocol, o->env->protocol_env.cluster, TC_KIND_VOTE, s->phase))
         return;
     c->enough = true;
     for (uint32_t i = 0; i < o->n; i++)

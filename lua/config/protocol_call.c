@@ -223,6 +223,8 @@ static int run_function(lua_State *L)
         take_answer(L, scope->packs, file->arena, job->out);
     else if (scope->result == TC_RESULT_TRUTH)
         *job->out = (struct tc_answer){.kind = TC_ANSWER_NUMBER, .number = (uint64_t)lua_toboolean(L, -2)};
+    else if (lua_toboolean(L, -2))
+        tc_protocol_take_facts(L, lua_gettop(L) - 1, job->out);
     return 0;
 }
 

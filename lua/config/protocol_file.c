@@ -154,6 +154,7 @@ static int read_protocol(lua_State *L)
     lua_settop(L, 2);
     tc_protocol_rules(r, file, 1);
     tc_protocol_members(r, file, 1);
+    tc_protocol_history(r, file, 1);
     read_replicas(r, file, 1);
     tc_protocol_check_types(r, &file->description);
     return 0;

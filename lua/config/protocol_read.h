@@ -185,6 +185,13 @@ static inline struct tc_protocol_file *tc_protocol_file_of(lua_State *L)
 /* The string at `arg`, charged by its length; raises if it is none. */
 struct tc_slice tc_protocol_check_bytes(lua_State *L, int arg);
 
+/* ---- protocol_facts.c ---- */
+
+/* Reads `history`. */
+void tc_protocol_history(struct tc_reader *r, struct tc_protocol_file *file, int table);
+/* Makes observations of what the running function `members` or `history` returned at `index`. Raises if it is wrong. */
+void tc_protocol_take_facts(lua_State *L, int index, struct tc_answer *out);
+
 /* ---- protocol_pack.c ---- */
 
 /* The table at `index` as MessagePack, in the arena. Raises if it holds anything but numbers, strings, booleans and

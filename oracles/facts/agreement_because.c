@@ -55,19 +55,24 @@ static void describe_side(struct tc_text *t, const struct tc_oracle_env *env, co
 /* Names the phase in which this side lacks a quorum, and the replicas that voted for the other value in it. False if
  * no phase lacks one. */
 static bool describe_missing(struct tc_text *t, const struct tc_oracle_env *env, const struct side *side,
-                             const struct side *other, uint32_t quorum)
+                             const struct side *other)
 {
     for (uint8_t column = 0; column < tc_votes_column_count(env->votes); column++) {
         if (!is_vote_column(env, column))
             continue;
         struct tc_nodeset signers = tc_votes_signers(env->votes, side->slot, column, side->value, true);
         uint32_t count = tc_nodeset_count(&signers);
-        if (count >= quorum)
+        if (tc_votes_is_quorum(env->votes, side->slot, column, &signers))
             continue;
+        const uint32_t quorum = tc_protocol_quorum_of(env->protocol, env->protocol_env.cluster, TC_KIND_VOTE,
+                                                      tc_votes_column_phase(env->votes, column));
         tc_text_add(t, "; ");
         tc_text_value(t, &side->fact->value);
-        tc_text_add(t, " has %" PRIu32 " %ss on the wire where %" PRIu32 " are needed", count,
-                    tc_votes_column_name(env->votes, column), quorum);
+        tc_text_add(t, " has %" PRIu32 " %ss on the wire", count, tc_votes_column_name(env->votes, column));
+        if (count < quorum)
+            tc_text_add(t, " where %" PRIu32 " are needed", quorum);
+        else
+            tc_text_add(t, ", with too little voting power");
         if (other->slot != side->slot)
             return true;
         struct tc_nodeset against = tc_votes_signers(env->votes, other->slot, column, other->value, false);
@@ -126,12 +131,11 @@ void tc_agreement_explain(const struct tc_oracle_env *env, const struct tc_execu
     /* The messages come first, because checking their signatures drops forged votes. Each side gets half the room. */
     attach_side_votes(env, &left, f->evidence_count + (TC_EVIDENCE_MAX - f->evidence_count) / 2, f);
     attach_side_votes(env, &right, TC_EVIDENCE_MAX, f);
-    uint32_t quorum = tc_protocol_quorum(env->protocol, env->protocol_env.cluster);
     struct tc_text t = tc_text_begin(f->because, sizeof f->because);
     describe_side(&t, env, &left);
     tc_text_add(&t, "; ");
     describe_side(&t, env, &right);
-    bool missing = describe_missing(&t, env, &right, &left, quorum);
-    if (!describe_missing(&t, env, &left, &right, quorum) && !missing)
+    bool missing = describe_missing(&t, env, &right, &left);
+    if (!describe_missing(&t, env, &left, &right) && !missing)
         describe_double_voters(&t, env, &left, &right);
 }

@@ -64,15 +64,19 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
 {
     const struct tc_protocol *protocol = count->env->protocol;
     const struct tc_protocol_env *env = &count->env->protocol_env;
-    const struct tc_power_set *powers = env->powers ? tc_powers_at(env->powers, s->sequence) : NULL;
+    const struct tc_power_set *powers = env->powers ? tc_powers_of(env->powers, s) : NULL;
+    const uint32_t quorum = tc_protocol_quorum_of(protocol, env->cluster, s->kind, s->phase);
+    if (protocol->is_described && env->powers && !powers && !(protocol->logs_members && s->has_sequence)) {
+        flaw->untold_count++;
+        return true;
+    }
     flaw->checked++;
-    if (tc_is_quorum(protocol, env, &count->members, s->sequence))
+    if (tc_is_quorum_for(protocol, env, &count->members, s))
         return true;
     struct tc_nodeset possible = count->members;
     tc_nodeset_union(&possible, &count->unverified);
-    if (tc_is_quorum(protocol, env, &possible, s->sequence) ||
-        (count->nameless > 0 &&
-         tc_nodeset_count(&possible) + count->nameless >= tc_protocol_quorum(protocol, env->cluster))) {
+    if (tc_is_quorum_for(protocol, env, &possible, s) ||
+        (count->nameless > 0 && (env->powers || tc_nodeset_count(&possible) + count->nameless >= quorum))) {
         flaw->undecided |= count->undecided;
         flaw->unsigned_count += !count->undecided;
         return true;
@@ -91,11 +95,15 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
     tc_text_add(&t, " has %" PRIu32 " distinct members%s (", tc_nodeset_count(&possible),
                 tc_nodeset_empty(&count->unverified) ? " with a valid signature" : "");
     tc_text_nodes(&t, &possible);
-    if (powers)
+    if (powers && protocol->is_described)
+        tc_text_add(&t, ") and a voting power of %" PRIu64 " of %" PRIu64 "; %" PRIu64 " are needed",
+                    tc_powers_sum(powers, &possible), powers->total,
+                    tc_powers_needed(protocol, powers, s->kind, s->phase));
+    else if (powers)
         tc_text_add(&t, ") and %.1f %% of the voting power, more than two thirds are needed",
                     100.0 * (double)tc_powers_sum(powers, &possible) / (double)powers->total);
     else
-        tc_text_add(&t, "), %" PRIu32 " are needed", tc_protocol_quorum(count->env->protocol, env->cluster));
+        tc_text_add(&t, "), %" PRIu32 " are needed", quorum);
     return false;
 }
 

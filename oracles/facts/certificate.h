@@ -11,6 +11,7 @@ struct tc_certificate_flaw {
     uint64_t checked;          /* certificates checked */
     bool undecided;            /* a signature could not be checked (budget, missing key): not reported as a flaw */
     uint64_t unsigned_count;   /* of those checked: undecided, because the description gives no signers or signatures */
+    uint64_t untold_count;     /* not checked: the members of a described protocol are not known for them */
     struct tc_statement what;  /* the flawed statement */
     struct tc_nodeset members; /* its distinct members, but for those with a wrong signature */
     bool has_strangers;        /* some signers are no replicas of the cluster file; their signatures are unchecked */

@@ -35,7 +35,7 @@ static bool apply_operation(const struct tc_linear_operation *op, uint64_t value
             *after = op->value;
         return true;
     case TC_KV_DELETE:
-        if (op->done && value != UNKNOWN && op->found != (value != TC_LINEAR_ABSENT))
+        if (op->done && !op->is_vague && value != UNKNOWN && op->found != (value != TC_LINEAR_ABSENT))
             return false;
         *after = TC_LINEAR_ABSENT;
         return true;
@@ -51,6 +51,8 @@ static bool apply_operation(const struct tc_linear_operation *op, uint64_t value
         *after = op->value;
         return value == UNKNOWN || value == op->expected;
     }
+    if (op->is_vague)
+        return value != op->expected;
     if (value == UNKNOWN) /* the answer reveals the value, unless it is empty and stands for none */
         *after = op->result == TC_LINEAR_ABSENT ? UNKNOWN : op->result;
     return value == UNKNOWN || value == op->result ||

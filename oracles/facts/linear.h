@@ -17,6 +17,7 @@ struct tc_linear_operation {
     uint8_t place; /* bit in struct tc_linear_state.included, from its start on */
     bool begun;    /* has a place */
     bool done, found;
+    bool is_vague; /* the answer does not tell whether a deleted key was there, or the value that refused a swap */
 };
 
 /* An event of the history: an operation starts or is answered. */

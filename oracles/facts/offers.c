@@ -140,7 +140,7 @@ static void record_certificate(struct tc_offers *offers, const struct tc_observa
                 put_row(offers, m->to, &m->statements[0])->carried = find_key(m->to, s);
             return;
         }
-        grounds = flaw.undecided || flaw.unsigned_count > 0 ? TC_GROUNDS_UNKNOWN : TC_GROUNDS_GOOD;
+        grounds = flaw.undecided || flaw.unsigned_count + flaw.untold_count > 0 ? TC_GROUNDS_UNKNOWN : TC_GROUNDS_GOOD;
     }
     struct row *row = put_row(offers, m->to, s);
     /* a correct sender has verified it */

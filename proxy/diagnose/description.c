@@ -20,8 +20,12 @@
 void tc_run_description_open(const struct tc_run_checks *checks)
 {
     struct tc_described *described = tc_described_of(checks->session->protocol);
-    if (described)
-        tc_described_reset(described, AUDITED);
+    char text[TC_QUORUM_WARNING_SIZE];
+    if (!described)
+        return;
+    if (!checks->silent && tc_described_quorum_warning(described, &checks->session->cluster, text))
+        fprintf(stderr, "turncoat: warning: %s: %s\n", described->description->path, text);
+    tc_described_reset(described, AUDITED);
 }
 
 /* ---- names ---- */

@@ -9,6 +9,7 @@
 #include "proxy/attach/rpc.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/cluster/follow.h"
+#include "proxy/wire/described/described.h"
 #include "signers.h"
 
 #include <inttypes.h>
@@ -54,7 +55,7 @@ bool tc_run_can_query(const struct tc_run_checks *checks)
 static bool is_output_read(const struct tc_run_checks *checks, uint16_t node)
 {
     const struct tc_cluster_spec *spec = &checks->scenario->cluster;
-    return checks->nodes->driver->parse_line &&
+    return checks->nodes->driver->parse_line && tc_described_logs_decisions(checks->session->protocol) &&
            (spec->start || tc_run_has_commands(checks->nodes) || spec->nodes[node].log[0]);
 }
 

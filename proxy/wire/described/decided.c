@@ -60,18 +60,62 @@ static void fill_execution(const struct tc_described *p, const struct tc_answer 
     set_decided_value(p, answer, &out->executed.value);
 }
 
+bool tc_described_logs_decisions(const struct tc_protocol *protocol)
+{
+    const struct tc_described *p = tc_described_of(protocol);
+    return !p || (p->description->decided >= 0 && !p->description->endpoint);
+}
+
+/* Asks `members` and `history`. A line on which the latter fails is an entry without call and return. */
+static void read_other_facts(struct tc_described *p, struct tc_scope scope, struct tc_arena *arena)
+{
+    const struct tc_description *d = p->description;
+    p->members = p->history = (struct tc_answer){0};
+    scope.result = TC_RESULT_MEMBERS;
+    if (d->members > 0 && scope.node < TC_REPLICAS_MAX &&
+        tc_described_ask(p, d->members, &scope, arena, &p->members) != 0)
+        tc_described_doubt(p);
+    scope.result = TC_RESULT_HISTORY;
+    if (d->history == 0 || tc_described_ask(p, d->history, &scope, arena, &p->history) == 0)
+        return;
+    p->history.observations = tc_arena_zalloc(arena, sizeof *p->history.observations);
+    p->history.observation_count = p->history.observations != NULL;
+    if (p->history.observations)
+        *p->history.observations = (struct tc_observation){.kind = TC_OBS_HISTORY, .text = p->last.text};
+}
+
+static bool take_next(const struct tc_protocol *protocol, struct tc_observation *out)
+{
+    struct tc_described *p = tc_described_of(protocol);
+    struct tc_answer *other = p->members.observation_count > 0 ? &p->members : &p->history;
+    if (p->more) {
+        fill_execution(p, p->more, out);
+        p->more = p->more->next;
+    } else if (other->observation_count > 0) {
+        *out = *other->observations++;
+        out->node = out->peer = TC_NODE_NONE;
+        other->observation_count--;
+    } else {
+        return false;
+    }
+    return true;
+}
+
 int tc_described_line(struct tc_described *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err)
 {
-    struct tc_answer answer;
+    struct tc_answer answer = {0};
     const struct tc_scope scope = {
         .text = strip_line(line, arena), .bytes = line, .node = out->node, .incarnation = out->incarnation};
     protocol->more = NULL;
-    if (protocol->description->decided < 0 || protocol->description->endpoint)
-        return 0;
-    const int rc = ask_decided(protocol, protocol->description->decided, &scope, arena, &answer, err);
-    if (rc != 0 || answer.kind != TC_ANSWER_DECISION)
+    const int rc = tc_described_logs_decisions(&protocol->base)
+                       ? ask_decided(protocol, protocol->description->decided, &scope, arena, &answer, err)
+                       : 0;
+    if (rc != 0)
         return rc;
+    read_other_facts(protocol, scope, arena);
+    if (answer.kind != TC_ANSWER_DECISION)
+        return take_next(&protocol->base, out);
     protocol->more = answer.next;
     fill_execution(protocol, &answer, out);
     return 1;
@@ -268,16 +312,6 @@ const struct tc_rpc_class tc_described_call = {.create = create,
                                                .identity = get_identity,
                                                .destroy = destroy};
 
-static bool take_next(const struct tc_protocol *protocol, struct tc_observation *out)
-{
-    struct tc_described *p = tc_described_of(protocol);
-    if (!p->more)
-        return false;
-    fill_execution(p, p->more, out);
-    p->more = p->more->next;
-    return true;
-}
-
 static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err)
 {
@@ -287,9 +321,13 @@ static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, 
 
 const struct tc_driver *tc_described_driver(const struct tc_description *description)
 {
-    static const struct tc_driver silent = {0}, printing = {.parse_line = parse_line, .next_of_line = take_next},
-                                  asked = {.rpc = &tc_described_endpoint}, called = {.rpc = &tc_described_call};
-    if (description->decided < 0)
-        return &silent;
-    return description->endpoint_type ? &called : description->endpoint ? &asked : &printing;
+    static const struct tc_driver drivers[][3] = {
+        {{0}, {.rpc = &tc_described_endpoint}, {.rpc = &tc_described_call}},
+        {{.parse_line = parse_line, .next_of_line = take_next},
+         {.parse_line = parse_line, .next_of_line = take_next, .rpc = &tc_described_endpoint},
+         {.parse_line = parse_line, .next_of_line = take_next, .rpc = &tc_described_call}}};
+    const int asked = description->endpoint_type ? 2 : description->endpoint ? 1 : 0;
+    const bool reads_lines =
+        (description->decided >= 0 && !asked) || description->members > 0 || description->history > 0;
+    return &drivers[reads_lines][asked];
 }

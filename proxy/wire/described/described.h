@@ -435,6 +435,16 @@ struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, 
  * NULL: none. Valid as long as the message. */
 const char *tc_described_failure(const struct tc_message *m);
 
+#define TC_QUORUM_WARNING_SIZE 320
+
+/* Says which quorum is so small that two of them need not share a correct replica of this cluster, or is no number of
+ * its replicas. Returns `text`; NULL: none is. */
+const char *tc_described_quorum_warning(struct tc_described *protocol, const struct tc_cluster *cluster,
+                                        char text[static TC_QUORUM_WARNING_SIZE]);
+
+/* Whether lines of its replicas' output can tell decisions; true for a built-in protocol. */
+bool tc_described_logs_decisions(const struct tc_protocol *protocol);
+
 /* Whether the adapter decodes or signs for it. */
 bool tc_described_needs_adapter(const struct tc_description *d);
 
@@ -465,7 +475,7 @@ bool tc_described_reply(const struct tc_protocol *protocol, const struct tc_obse
                         struct tc_observation *out);
 
 /* Reads a decision from a line of the output of the replica out->node, in its out->incarnation. 1: `out` is an
- * execution; 0: the line says nothing else. */
+ * execution, or what `members` or `history` read; 0: the line says nothing. */
 int tc_described_line(struct tc_described *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err);
 

@@ -3,6 +3,8 @@
 #include "parts.h"
 #include "reference/protocol/base.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define SETS_KEPT   16
@@ -84,6 +86,54 @@ uint64_t tc_described_quorum_power(const struct tc_protocol *self, uint64_t tota
     const bool has_heads = self->votes_weigh && !d->has_weights;
     return ask_quorum(p, p->known->powers, find_entry(d, kind, phase), total, f,
                       has_heads ? (total + f + 2) / 2 : 2 * total / 3 + 1);
+}
+
+/* Warns of one entry of `quorum`, for a total power n of which f may be faulty. */
+static bool warn_of_entry(struct tc_described *p, int entry, uint64_t n, uint64_t f,
+                          char text[static TC_QUORUM_WARNING_SIZE])
+{
+    const struct tc_description *d = p->description;
+    const struct tc_scope scope = {.numbers = {n, f}, .number_count = 3, .node = TC_NODE_NONE};
+    uint64_t votes;
+    if (d->quorums[entry] == 0)
+        return false;
+    const char *name = d->functions.name(d->functions.self, d->quorums[entry]);
+    if (!tc_described_ask_number(p, d->quorums[entry], &scope, &votes) || votes == 0 || votes > n)
+        snprintf(text, TC_QUORUM_WARNING_SIZE,
+                 "%.40s gives no number from 1 to n for n = %" PRIu64 " and f = %" PRIu64 ": the usual quorum is used",
+                 name, n, f);
+    else if (2 * votes <= n + f)
+        snprintf(text, TC_QUORUM_WARNING_SIZE,
+                 "%.40s is %" PRIu64 " for n = %" PRIu64 " and f = %" PRIu64
+                 ": two such quorums need not share a correct "
+                 "replica, which takes %" PRIu64 ". If the program counts so, it may not be safe",
+                 name, votes, n, f, (n + f) / 2 + 1);
+    else
+        return false;
+    return true;
+}
+
+const char *tc_described_quorum_warning(struct tc_described *protocol, const struct tc_cluster *cluster,
+                                        char text[static TC_QUORUM_WARNING_SIZE])
+{
+    const struct tc_protocol *base = &protocol->base;
+    const struct tc_power_set *set =
+        base->members ? base->members(base, cluster, &(struct tc_statement){.has_epoch = true}) : NULL;
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < cluster->n; i++)
+        total += cluster->powers[i];
+    total = set ? set->total : total;
+    if (total == 0 && cluster->quorum > 0) {
+        snprintf(text, TC_QUORUM_WARNING_SIZE,
+                 "the quorum of the cluster file is %" PRIu32 " for n = %" PRIu32 " and f = %" PRIu32
+                 ": two such quorums need not share a correct replica",
+                 cluster->quorum, cluster->n, cluster->f);
+        return 2 * cluster->quorum <= cluster->n + cluster->f ? text : NULL;
+    }
+    for (int entry = 0; entry < TC_QUORUM_COUNT; entry++)
+        if (warn_of_entry(protocol, entry, total ? total : cluster->n, total ? (total - 1) / 3 : cluster->f, text))
+            return text;
+    return NULL;
 }
 
 /* ---- epochs ---- */
