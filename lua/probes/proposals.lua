@@ -68,7 +68,7 @@ local function ask_second(c, q)
   end
   local details = trial.details(s)
   s:close()
-  if q.restarts and s:recover() ~= "recovered" and not s.step then return "skipped", "it does not work again after a restart" end
+  if q.restarts and s:recover() ~= "recovered" then return "skipped", "it does not work again after a restart" end
   return "refused", details
 end
 
