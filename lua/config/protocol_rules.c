@@ -2,23 +2,21 @@
 #include "lua/api/rules.h"
 #include "proxy/wire/described/parts.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 #define PREMISES_MAX 256
 #define DEPTH_MAX    8
-
-/* The entries that are not phases. */
-static const char *const entries[] = {"preset",   "phases", "propose", "enter",  "decide",  "proposal_votes", "rounds",
-                                      "blocks",   "lock",   "unlocks", "leaves", "reports", "adopts",         "window",
-                                      "catch_up", "ignore", "only",    "parent", "justify"};
-#define ENTRY_COUNT (sizeof entries / sizeof *entries)
+#define ENTRIES_MAX  32
 
 struct job {
     struct tc_reader *r;
     struct tc_protocol_file *file;
     struct tc_rules *rules;
     int table;
+    const char *keys[ENTRIES_MAX + TC_PHASE_COUNT]; /* the entries of rules.def, then the phases */
+    size_t entry_count;
     uint32_t premise_count;
     char path[80]; /* "rules.commit" */
 };
@@ -69,6 +67,18 @@ static void read_parts(struct job *job, int table, int depth, struct tc_premise 
     }
 }
 
+/* Whether the function on top is a word whose argument was left out. */
+static bool is_word(lua_State *L)
+{
+    const int function = lua_gettop(L);
+    bool is_found = false;
+    tc_rules_push_part(L, "words");
+    for (lua_pushnil(L); !is_found && lua_next(L, function + 1); lua_pop(L, 1))
+        is_found = lua_rawequal(L, -1, function);
+    lua_settop(L, function);
+    return is_found;
+}
+
 /* The value on top. NULL after an error. */
 static const struct tc_premise *read_premise(struct job *job, int depth, const struct tc_premise *next)
 {
@@ -76,9 +86,9 @@ static const struct tc_premise *read_premise(struct job *job, int depth, const s
                                         "later",    "chain",  "any",  "all"};
     struct tc_reader *r = job->r;
     const int table = lua_gettop(r->L);
-    int word = lua_isfunction(r->L, table) ? TC_WORD_PREDICATE : -1;
-    uint64_t length = 0;
     luaL_checkstack(r->L, 8, NULL);
+    int word = lua_isfunction(r->L, table) && !is_word(r->L) ? TC_WORD_PREDICATE : -1;
+    uint64_t length = 0;
     if (depth > DEPTH_MAX || ++job->premise_count > PREMISES_MAX)
         tc_read_fail(r, job->path, "%s: expected at most %d premises, nested at most %d deep", job->path, PREMISES_MAX,
                      DEPTH_MAX);
@@ -124,10 +134,10 @@ static void read_rule(struct job *job, const char *key, struct tc_rule *rule)
 
 /* ---- phases ---- */
 
-static bool is_entry(const char *key)
+static bool is_entry(const struct job *job, const char *key)
 {
-    for (size_t i = 0; i < ENTRY_COUNT; i++)
-        if (strcmp(key, entries[i]) == 0)
+    for (size_t i = 0; i < job->entry_count; i++)
+        if (strcmp(key, job->keys[i]) == 0)
             return true;
     return false;
 }
@@ -141,8 +151,8 @@ static void read_phase(struct job *job, const char *name)
                          TC_STEP_KIND(step) == TC_KIND_VOTE && tc_protocol_rules_has_row(&job->file->description, step);
     const bool is_off = lua_getfield(r->L, job->table, name) == LUA_TBOOLEAN && !lua_toboolean(r->L, -1);
     lua_pop(r->L, 1);
-    const char *nearest = tc_lua_nearest(name, entries, ENTRY_COUNT);
-    if ((!has_row && !is_off) || is_entry(name))
+    const char *nearest = tc_lua_nearest(name, job->keys, job->entry_count);
+    if ((!has_row && !is_off) || is_entry(job, name))
         tc_read_fail(
             r, set_path(job, name),
             "rules.%s names no row of says: expected vote(\"%s\", { … }) there, or phases = { … } here with the "
@@ -158,15 +168,16 @@ static void read_phase(struct job *job, const char *name)
 static void read_phases(struct job *job)
 {
     struct tc_reader *r = job->r;
-    const char *names[TC_PHASE_COUNT + ENTRY_COUNT];
+    job->entry_count = tc_api_names(TC_API_RULES, job->keys, ENTRIES_MAX);
+    assert(job->entry_count <= ENTRIES_MAX);
+    const char **names = job->keys + job->entry_count;
     if (!tc_read_table(r, job->table, "rules", "phases", "a list of phases like { \"prepare\", \"commit\" }"))
         return;
     const int list = lua_gettop(r->L);
     const size_t count = tc_protocol_strings(r, job->file, list, names, TC_PHASE_COUNT);
     for (size_t i = 0; i < count; i++)
         read_phase(job, names[i]);
-    memcpy(names + count, entries, sizeof entries);
-    tc_read_keys(r, job->table, "rules", "the rules", names, count + ENTRY_COUNT);
+    tc_read_keys(r, job->table, "rules", "the rules", job->keys, job->entry_count + count);
     if (job->rules->first == TC_PHASE_NONE)
         tc_read_fail(r, "rules", "rules: expected a rule for a phase of votes, like prepare = proposal");
     lua_newtable(r->L);
