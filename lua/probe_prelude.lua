@@ -3,7 +3,7 @@
 -- `turncoat probe` reads two kinds of notes from the run: "probe question NAME" before a question, and after it
 -- "probe answer WORD", followed by lines "KEY VALUE" (proxy/probe/answers.c).
 
-local QUESTIONS_MAX, EVIDENCE_MAX = 1000, 32
+local QUESTIONS_MAX, EVIDENCE_MAX, TEXT_MAX = 1000, 32, 1000
 local PAUSE = 0.001 -- seconds that end a call of the script: an error in the next one does not take its notes along
 
 local answers = { refused = true, accepted = true, stuck = true, inconclusive = true, skipped = true }
@@ -80,7 +80,9 @@ end
 local function report_answer(c, q, answer, details)
   local lines = { "probe answer " .. answer }
   local function add(key, value)
-    if value ~= nil then lines[#lines + 1] = key .. " " .. tostring(value):sub(1, 1000):gsub("%c", " ") end
+    if value == nil then return end
+    local text = tostring(value):gsub("%c", " ")
+    lines[#lines + 1] = key .. " " .. (#text > TEXT_MAX and text:sub(1, TEXT_MAX) .. "…" or text)
   end
   for _, key in ipairs { "replica", "view", "sequence", "text", "alone" } do add(key, details[key] or nil) end
   for i, item in ipairs(details.evidence or {}) do

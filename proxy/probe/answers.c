@@ -145,6 +145,26 @@ static void set_violation(json_t *to, const json_t *finding)
     tc_buf_free(&text);
 }
 
+/* The reason of a finding if it names a rule; other reasons have numbers of their run. */
+static const char *get_rule(const json_t *finding)
+{
+    const char *because = tc_json_string(finding, "because");
+    return skip_prefix(because, "rule ") ? because : "";
+}
+
+/* A detector that accuses a correct replica lists the traitors that it caught, too. */
+static bool blames_only_traitors(const struct reading *r, const json_t *finding)
+{
+    const json_t *suspect, *suspects = json_object_get(finding, "suspects");
+    size_t i;
+    json_array_foreach(suspects, i, suspect)
+    {
+        if (is_correct_replica(r, json_integer_value(suspect)))
+            return false;
+    }
+    return json_array_size(suspects) > 0 && strcmp(tc_json_string(finding, "property"), "detector") == 0;
+}
+
 bool tc_probe_has_violation(const json_t *list, const json_t *finding)
 {
     const json_t *old;
@@ -152,7 +172,7 @@ bool tc_probe_has_violation(const json_t *list, const json_t *finding)
     json_array_foreach(list, i, old)
     {
         if (strcmp(tc_json_string(old, "oracle"), tc_json_string(finding, "oracle")) == 0 &&
-            strcmp(tc_json_string(old, "because"), tc_json_string(finding, "because")) == 0 &&
+            strcmp(get_rule(old), get_rule(finding)) == 0 &&
             (tc_json_true(old, "unprovoked") || !tc_json_true(finding, "unprovoked")))
             return true;
     }
@@ -165,7 +185,8 @@ static void place_finding(struct reading *r, const json_t *finding, json_t *othe
     const uint64_t time_ns = tc_json_ns(finding, "time_ns");
     const char *text = tc_json_string(finding, "text");
     uint32_t begun = 0;
-    if (strcmp(tc_json_string(finding, "oracle"), "checks") == 0 && skip_prefix(text, OWN_CHECK))
+    if ((strcmp(tc_json_string(finding, "oracle"), "checks") == 0 && skip_prefix(text, OWN_CHECK)) ||
+        blames_only_traitors(r, finding))
         return;
     while (begun < r->count && r->spans[begun].begin_ns <= time_ns)
         begun++;

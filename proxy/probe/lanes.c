@@ -183,6 +183,19 @@ static void set_origin(const struct asking *a, const struct lane *lane, uint32_t
     tc_json_set(to, "repeat", tc_json_text(line));
 }
 
+/* Whether the item and the two before it in its lane failed alike. Each further one would cost a cluster. */
+static bool is_hopeless(const struct tc_probe_plan *plan, const struct lane *lane, uint32_t at)
+{
+    const json_t *answer = plan->items[at].answer;
+    const enum tc_answer word = tc_answer_of(answer);
+    bool is_alike = answer && (word == TC_ANSWER_ERROR || word == TC_ANSWER_INCONCLUSIVE) && at >= lane->first + 2;
+    for (uint32_t back = 1; is_alike && back <= 2; back++)
+        is_alike =
+            tc_answer_of(plan->items[at - back].answer) == word &&
+            strcmp(tc_json_string(plan->items[at - back].answer, "detail"), tc_json_string(answer, "detail")) == 0;
+    return is_alike;
+}
+
 /* What is found after other questions may be their doing, so the question is asked again as the first of a fresh
  * cluster. If that finds nothing, the earlier finding stands, with the line that asks them all. */
 static void take_answer(struct asking *a, struct lane *lane, uint32_t nth, json_t *answer)
@@ -198,9 +211,8 @@ static void take_answer(struct asking *a, struct lane *lane, uint32_t nth, json_
         item->first = json_incref(answer);
     else if (nth == 0 || word != TC_ANSWER_INCONCLUSIVE)
         item->answer = json_incref(item->first && !is_finding ? item->first : answer);
-    if (word == TC_ANSWER_ERROR && lane->asked[nth] > lane->first && tc_answer_of(item[-1].answer) == word &&
-        strcmp(tc_json_string(item[-1].answer, "detail"), tc_json_string(answer, "detail")) == 0)
-        leave_items(a, lane->first, lane->end, "the two before it ended with the same error");
+    if (is_hopeless(a->plan, lane, lane->asked[nth]))
+        leave_items(a, lane->first, lane->end, "the three before it failed in the same way");
     if (spoils && !a->request->can_renew) {
         char why[256];
         snprintf(why, sizeof why, NOT_RENEWED "renew it after %s", item->question.name);

@@ -50,6 +50,7 @@ static void set_evidence(const json_t *item, struct tc_gate_run *run)
 static bool add_case(struct cases *c, const json_t *result, const char *dir, const json_t *item)
 {
     const bool is_question = tc_json_has(item, "answer");
+    const bool has_rule = strncmp(tc_json_string(item, "because"), "rule ", strlen("rule ")) == 0;
     const uint32_t at = c->gate.case_count;
     struct tc_gate_run *run = tc_gate_add_run(&c->gate);
     struct tc_buf text = {0};
@@ -59,8 +60,8 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     if (is_question)
         snprintf(c->names[at], CASE_NAME_MAX, "%s/%s", tc_json_string(item, "probe"), tc_json_string(item, "name"));
     else
-        snprintf(c->names[at], CASE_NAME_MAX, "oracle %s%s%s", tc_json_string(item, "oracle"),
-                 tc_json_has(item, "because") ? ", " : "", tc_json_string(item, "because"));
+        snprintf(c->names[at], CASE_NAME_MAX, "oracle %s%s%s", tc_json_string(item, "oracle"), has_rule ? ", " : "",
+                 has_rule ? tc_json_string(item, "because") : "");
     c->gate.cases[at] = (struct tc_gate_case){.name = c->names[at], .world = tc_json_string(result, "world")};
     snprintf(c->gate.cases[at].protocol, sizeof c->gate.cases[at].protocol, "%s", tc_json_string(result, "protocol"));
     c->gate.case_count++;

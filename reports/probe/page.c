@@ -7,12 +7,15 @@
 
 #include <string.h>
 
-static const char style[] = "section.finding{margin-top:40px}.finding h2 .pill{margin-left:10px}"
-                            ".finding .why{margin-top:12px}.finding .repeat{margin-top:18px}"
-                            ".evidence li{font:13px/1.5 ui-monospace,Menlo,Consolas,'DejaVu Sans Mono',monospace}"
-                            "#questions td:first-child{width:8.5em}#questions td:nth-child(2){width:46%}"
-                            "#questions h3{margin-top:28px}header .why{margin-bottom:22px}"
-                            "@media(max-width:640px){#questions td:nth-child(n){width:auto}}";
+static const char style[] =
+    "section.finding{margin-top:40px}.finding h2 .pill{margin-left:10px}"
+    ".finding .why{margin-top:12px}.finding .repeat{margin-top:18px}"
+    ".evidence{padding-left:1.6em}.evidence li{font:13px/1.5 ui-monospace,Menlo,Consolas,'DejaVu Sans Mono',monospace}"
+    ".evidence summary{color:var(--ink);margin:0;list-style:none}"
+    ".evidence summary::after{content:' · fields';color:var(--info)}.evidence details{color:var(--muted)}"
+    "#questions td:first-child{width:8.5em}#questions td:nth-child(2){width:46%}"
+    "#questions h3{margin-top:28px}header .why{margin-bottom:22px}"
+    "@media(max-width:640px){#questions td:nth-child(n){width:auto}}";
 
 static const char *choose_tone(enum tc_answer answer)
 {
@@ -78,9 +81,13 @@ static void add_evidence(struct tc_html *h, const json_t *lines)
     tc_buf_add(h->out, "<dt>Evidence</dt><dd><ol class=\"evidence\">");
     json_array_foreach(lines, i, line)
     {
-        tc_buf_add(h->out, "<li>");
-        tc_html_text(h, json_string_value(line));
-        tc_buf_add(h->out, "</li>");
+        const char *text = json_is_string(line) ? json_string_value(line) : "";
+        const size_t head = tc_probe_measure_head(text);
+        tc_buf_add(h->out, text[head] ? "<li><details><summary>" : "<li>");
+        tc_buf_escape_bytes(h->out, TC_ESCAPE_MARKUP, text, head);
+        tc_buf_add(h->out, text[head] ? "</summary>" : "");
+        tc_html_text(h, text[head] ? text + head + 2 : "");
+        tc_buf_add(h->out, text[head] ? "</details></li>" : "</li>");
     }
     tc_buf_add(h->out, "</ol></dd>");
 }

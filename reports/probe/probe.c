@@ -113,6 +113,12 @@ void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
     tc_buf_free(&place);
 }
 
+size_t tc_probe_measure_head(const char *evidence)
+{
+    const char *fields = strstr(evidence, ": {");
+    return fields ? (size_t)(fields - evidence) : strlen(evidence);
+}
+
 int tc_probe_render(const json_t *result, const char *dir, const char *junit, struct tc_error *err)
 {
     struct tc_buf tests = {0}, page = {0};

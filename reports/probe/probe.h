@@ -42,6 +42,9 @@ void tc_probe_add_place(const json_t *question, struct tc_buf *out);
 /* Adds the question's text, and behind it what tc_probe_add_place adds. Not escaped. */
 void tc_probe_add_sentence(const json_t *question, struct tc_buf *out);
 
+/* The length of a line of evidence without the fields of its message, which follow after ": ". */
+size_t tc_probe_measure_head(const char *evidence);
+
 /* Adds the table for the terminal. `dir` is the result's directory. */
 void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct tc_buf *out);
 /* Adds report.html. */

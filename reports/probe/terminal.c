@@ -6,8 +6,7 @@
 #include <string.h>
 
 #define ANSWER_COLUMNS   14
-#define TEXT_COLUMNS_MAX 64  /* to which the texts of questions are padded */
-#define EVIDENCE_BYTES   150 /* of a line; the page has the rest */
+#define TEXT_COLUMNS_MAX 64 /* to which the texts of questions are padded */
 #define EVIDENCE_LINES   8
 #define FOLDED_MIN       4 /* skipped questions that share a line */
 
@@ -56,19 +55,16 @@ static void add_answer(struct table *t, enum tc_answer answer)
     add_painted(t, choose_color(answer), word, ANSWER_COLUMNS);
 }
 
-/* A line below a question, cut between two characters after `bytes_max`; nothing if the text is "". */
-static void add_labelled(struct table *t, const char *label, const char *text, size_t bytes_max)
+/* A line below a question, with at most `len_max` bytes of the text; nothing if that is "". */
+static void add_labelled(struct table *t, const char *label, const char *text, size_t len_max)
 {
-    const size_t whole = strlen(text);
-    size_t len = whole < bytes_max ? whole : bytes_max;
-    while (len > 0 && ((unsigned char)text[len] & 0xc0u) == 0x80u)
-        len--;
+    const size_t whole = strlen(text), len = whole < len_max ? whole : len_max;
     if (len == 0)
         return;
     tc_buf_add(t->out, "      ");
     add_painted(t, "\033[2m", label, ANSWER_COLUMNS - 4);
     tc_buf_escape_bytes(t->out, TC_ESCAPE_TERMINAL, text, len);
-    tc_buf_add(t->out, len < whole ? "…\n" : "\n");
+    tc_buf_add(t->out, "\n");
 }
 
 static void add_evidence(struct table *t, const json_t *lines)
@@ -76,7 +72,7 @@ static void add_evidence(struct table *t, const json_t *lines)
     char more[48];
     for (size_t i = 0; i < json_array_size(lines) && i < EVIDENCE_LINES; i++) {
         const char *line = json_string_value(json_array_get(lines, i));
-        add_labelled(t, i == 0 ? "evidence:" : "", line ? line : "", EVIDENCE_BYTES);
+        add_labelled(t, i == 0 ? "evidence:" : "", line ? line : "", line ? tc_probe_measure_head(line) : 0);
     }
     snprintf(more, sizeof more, "and %zu more", json_array_size(lines) - EVIDENCE_LINES);
     add_labelled(t, "", json_array_size(lines) > EVIDENCE_LINES ? more : "", SIZE_MAX);
@@ -86,9 +82,9 @@ static void add_evidence(struct table *t, const json_t *lines)
 static void add_origin(struct table *t, const json_t *item, bool has_page)
 {
     char path[1024];
-    snprintf(path, sizeof path, "%s/%s%s", t->dir, tc_json_string(item, "run"), has_page ? "/report.html" : "");
+    snprintf(path, sizeof path, "%s/%s/report.html", t->dir, tc_json_string(item, "run"));
     add_labelled(t, "because:", tc_json_string(item, "because"), SIZE_MAX);
-    add_labelled(t, has_page ? "report:" : "run:", tc_json_has(item, "run") ? path : "", SIZE_MAX);
+    add_labelled(t, "report:", has_page && tc_json_has(item, "run") ? path : "", SIZE_MAX);
     add_labelled(t, "repeat:", tc_json_string(item, "repeat"), SIZE_MAX);
 }
 
@@ -119,9 +115,11 @@ static void add_question(struct table *t, const json_t *question)
 static size_t count_alike(const json_t *questions, size_t first)
 {
     const char *why = tc_json_string(json_array_get(questions, first), "detail");
+    const char *probe = tc_json_string(json_array_get(questions, first), "probe");
     size_t end = first;
     while (end < json_array_size(questions) && tc_answer_of(json_array_get(questions, end)) == TC_ANSWER_SKIPPED &&
-           strcmp(tc_json_string(json_array_get(questions, end), "detail"), why) == 0)
+           strcmp(tc_json_string(json_array_get(questions, end), "detail"), why) == 0 &&
+           strcmp(tc_json_string(json_array_get(questions, end), "probe"), probe) == 0)
         end++;
     return end - first;
 }
@@ -130,6 +128,11 @@ static void add_questions(struct table *t, const json_t *questions)
 {
     for (size_t i = 0; i < json_array_size(questions); i++) {
         json_t *question = json_array_get(questions, i);
+        const char *probe = tc_json_string(question, "probe");
+        if (i == 0 || strcmp(probe, tc_json_string(json_array_get(questions, i - 1), "probe")) != 0) {
+            tc_buf_escape(t->out, TC_ESCAPE_TERMINAL, probe);
+            tc_buf_add(t->out, "\n");
+        }
         const size_t alike = count_alike(questions, i);
         json_t *line = alike >= FOLDED_MIN ? json_copy(question) : NULL;
         if (line) {
@@ -191,7 +194,10 @@ void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct
         add_answer(&t, TC_ANSWER_VIOLATED);
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_json_string(item, "violation"));
         tc_buf_add(out, "\n");
-        add_labelled(&t, "during:", tc_json_string(item, "during"), SIZE_MAX);
+        add_labelled(&t, "during:",
+                     tc_json_true(item, "unprovoked") ? "normal operation, without a question"
+                                                      : tc_json_string(item, "during"),
+                     SIZE_MAX);
         add_origin(&t, item, true);
     }
     json_array_foreach(json_object_get(result, "notes"), i, item)

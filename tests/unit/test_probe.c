@@ -60,6 +60,7 @@ static void test_answers_are_overruled_by_what_else_happened(void **state)
         {ASKED(10, "accepted") PANIC(15, "\"node\":2"), CLEAN, 1, "accepted", "", ""},
         {ASKED(10, "refused") ASKED(20, "refused"), VIOLATED(FOUND(25, "x")), 1, "refused refused", " ",
          "justification: x"},
+        {ASKED(10, "refused"), VIOLATED("{\"property\":\"detector\",\"suspects\":[1]}"), 1, "refused", "", ""},
         {ASKED(10, "accepted"), VIOLATED(FOUND(15, "x")), 1, "accepted", "", ""},
         {ASKED(10, "refused"), VIOLATED(FOUND(15, "x") "," FOUND(16, "y")), 1, "refused", "", "justification: x"},
         {ASKED(10, "refused"), VIOLATED(FOUND(5, "early")), 1, "refused", "", "justification: early"},
