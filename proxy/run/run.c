@@ -166,6 +166,8 @@ static int open_run(struct tc_run *run, struct tc_error *err)
                               : tc_recorder_open(request->out_dir, format_directory_name(run, name), request->seed,
                                                  run->dir, &run->recorder, err);
     if (result == 0)
+        tc_recorder_set_protocol(run->recorder, run->session.protocol);
+    if (result == 0)
         result = start_adapter(run, err);
     if (result == 0)
         result = tc_session_begin(&run->session, err);
