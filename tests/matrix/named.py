@@ -33,6 +33,8 @@ NAMED = {
     "halt-after-loss": Named("long", "defect=left-behind,attack=loss-then-pause,load=none", 1, "progress broken", "10s"),
     "lies-taken-up": Named("long", "attack=equivocate-half", 0, "premise shown", "2s"),
     "lies-all-refused": Named("long", "defect=short-quorum,variant=sealed,attack=equivocate-half", 3, "premise open", "2s"),
+    "short-quorum": Named("long", "defect=short-quorum", 1, "safety broken", says="of 3 replicas, and had those of 2"),
+    "short-quorum-attacked": Named("long", "defect=short-quorum,attack=silent-leader", 1, "premise shown", "3s"),
     "requests-never-decided": Named("long", "defect=deaf", 1, "progress broken"),
     "starved-client": Named("long", "defect=starved-client", 1, "clients broken"),
     "mute-replica": Named("long", "defect=one-mute", 1, "replicas broken"),

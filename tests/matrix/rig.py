@@ -44,6 +44,7 @@ FROM_ENDPOINT = """endpoint("/decisions", function(body)
     for i = 1, #given do list[i] = { sequence = given[i].seq, view = given[i].view, value = from_hex(given[i].digest) } end
     return list
   end)"""
+RULES = "rules = pbft { proposal_votes = false, enter = false }"  # a backup follows f + 1 others into a view
 ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "none": ["correct", "--attack", "none"],
     "partition-and-heal": ["partition-and-heal", "--during", "4s"],
@@ -95,6 +96,8 @@ def describe(case: Case) -> str:
         kinds = ("propose", *VOTES) if description == "votes" else ROWS
         says = "".join(f"    {describe_row(case, kind)},\n" for kind in kinds if kind != "checkpoint" or case["variant"] == "checkpoints")
         entries += [encoding.schema, link.entries, f"says = {{\n{says}  }}"]
+        if case["variant"] != "sealed":  # its short quorum must go unnoticed
+            entries.append(RULES)
         if encoding.type_entry:
             entries.append(f"type = {link.type_entry or encoding.type_entry}")
     if description not in ("decisions", "votes"):
