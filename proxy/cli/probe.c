@@ -230,10 +230,14 @@ static json_t *begin_result(const struct tc_arguments *a, const struct parts *p,
 static int make_probe_dir(const struct tc_arguments *a, struct parts *p, const char *name, struct tc_error *err)
 {
     const char *given = a->values[TC_OPTION_RUN_DIR];
+    char runs[sizeof p->dir + 8];
     if (!given)
         return tc_recorder_directory(tc_arguments_text(a, TC_OPTION_OUT, "out"), name, p->seed, p->dir, err);
     if ((size_t)snprintf(p->dir, sizeof p->dir, "%s", given) >= sizeof p->dir)
         return tc_error_set(err, TC_EUSAGE, "%.100s…: the path is too long", given);
+    snprintf(runs, sizeof runs, "%s/runs", p->dir);
+    if (access(runs, F_OK) == 0) /* its entries would be taken for runs of this command, and deleted */
+        return tc_error_set(err, TC_EUSAGE, "--run-dir: %s exists already; choose another directory", runs);
     return tc_out_path(p->dir, err);
 }
 
