@@ -100,7 +100,7 @@ static void add_named(struct tc_reader *r, struct tc_protocol_file *file, const 
         tc_read_fail(r, full.text, "%s: expected a row of its own for the same message, like vote(\"commit\", { … })",
                      full.text);
     else if (e->path.root == TC_PATH_MESSAGE &&
-             (has_typed_row(d, type) || (row == 0 && type && !is_typed && !has_body)))
+             (has_typed_row(d, type) || (row == 0 && is_layer(d, type) && !is_typed && !has_body)))
         return;
     else if (row > 0)
         check_fields(r, file, e, &d->says[row - 1]);
@@ -136,7 +136,8 @@ static void add_inline(struct tc_reader *r, struct tc_protocol_file *file, const
     snprintf(name, sizeof name, "%.31s.%.31s", d->rows[e->carrier].name,
              is_same ? made : e->path.steps[e->path.count - 1].name);
     if (strlen(full.text) > WHERE_MAX || !lua_checkstack(r->L, 2 * LUA_MINSTACK))
-        tc_read_fail(r, full.text, "says: the rows in `carries` of %s are nested too deeply", d->rows[e->carrier].name);
+        tc_read_fail(r, full.text, "says: the rows in `carries` of %.*s are nested too deeply", (int)strcspn(name, "."),
+                     name);
     else if (lua_getfield(r->L, table, "message") == LUA_TNIL && !in.type && !is_same &&
              tc_protocol_last_field(&e->path))
         tc_read_fail(r, full.text, "%s: expected message = \"…\" in the row, the type of these bytes", full.text);

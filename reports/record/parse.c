@@ -229,15 +229,15 @@ static bool parse_history(const json_t *line, struct tc_history_entry *h)
     uint64_t *const words[] = {&h->client, &h->call_at, &h->return_at, &h->key, &h->value, &h->expected, &h->result};
     const char *at = copy_string(line, "words"), *client = copy_string(line, "name"), *key = copy_string(line, "key");
     char *end;
-    if (!at || !client || !key || tc_record_number(line, "code") > TC_KV_COMPARE_AND_SWAP)
+    if (!at || tc_record_number(line, "code") > TC_KV_COMPARE_AND_SWAP)
         return false;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++, at = end) {
         *words[i] = strtoull(at, &end, 16);
         if (end == at)
             return false;
     }
-    snprintf(h->client_name, sizeof h->client_name, "%s", client);
-    snprintf(h->key_name, sizeof h->key_name, "%s", key);
+    snprintf(h->client_name, sizeof h->client_name, "%s", client ? client : "");
+    snprintf(h->key_name, sizeof h->key_name, "%s", key ? key : "");
     h->code = (uint8_t)tc_record_number(line, "code");
     h->has_call = json_is_true(json_object_get(line, "called"));
     h->has_return = json_is_true(json_object_get(line, "returned"));

@@ -44,6 +44,17 @@ static const char *const texts[] = {
     "  says = { propose { view = 'all[1]', value = 'all[2]' }, vote('commit', { view = 'all[1]', value = 'all[2]' }) "
     "},\n"
     "  second = function(m) m.all[2] = sha256(m.all[2]) end }",
+
+    "return protocol 'nested' { schema = json { }, frame = delimited '\\n', type = 't', sender = 'by', null = 'none',\n"
+    "  members = { [0] = { 0, 1, 2 }, [2] = { 1, 2, 3 } }, says = {\n"
+    "  p = propose { epoch = 'e', view = 'v', sequence = 's', value = 'x', parent = 'up', carries = { q = 'q' } },\n"
+    "  v = vote { epoch = 'e', view = 'v', sequence = 's', value = 'x', phase = 'k', phases = { 'echo', R = 'ready' } "
+    "},\n"
+    "  q = certificate('echo', { view = 'v', value = 'x', signers = bitmap('bits', { order = 'big' }),\n"
+    "                            sign = hmac { over = 'x', into = 'macs[]' } }),\n"
+    "  c = view_change { view = 'v', carries = { any = true, proof = certificate('ready', { carries = { votes = 'v' } "
+    "}),\n"
+    "    ['.'] = vote('commit', { when = 'x', view = 'of carrier', value = 'x', signer = 'of carrier' }) } } } }",
 };
 
 static const struct tc_protocol *protocols[1 + sizeof texts / sizeof *texts];
@@ -101,8 +112,14 @@ static void make_others(const struct tc_protocol *p, const struct tc_message *m,
     const int rc = p->perturb(p, &env, m, 7, false, arena, &out, &err);
     check_made(rc, &out);
     must(rc == 0 || err.text[0]);
-    for (uint32_t i = 0; i < m->statement_count; i++)
+    if (p->parent)
+        (void)p->parent(p, m, &(struct tc_value){0});
+    for (uint32_t i = 0; i < m->statement_count; i++) {
+        must(i == 0 || m->statements[i].parent < i);
         must(p->verify(p, &env, &m->statements[i]) <= 0);
+        if (p->members)
+            (void)p->members(p, &cluster, &m->statements[i]);
+    }
 }
 
 /* Writes `number` or `text` to each field of the first statement. */
@@ -136,7 +153,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (size == 0)
         return 0;
-    const struct tc_protocol *p = protocols[data[0] >= 250 ? 3 : data[0] % 3];
+    const struct tc_protocol *p = protocols[data[0] >= 250 ? 3 : data[0] >= 200 ? 4 : data[0] % 3];
     const struct tc_slice in = {data + 1, size - 1};
     const int64_t len = p->frame(p, in);
     must(len <= (int64_t)in.len);

@@ -83,6 +83,17 @@ static inline struct tc_message decode_from(const struct tc_protocol *protocol, 
     return m;
 }
 
+/* Decodes a line of JSON in which ' stands for ". */
+static inline struct tc_message decode_json(const struct tc_protocol *p, const char *text, uint16_t from)
+{
+    const size_t len = strlen(text);
+    uint8_t *line = tc_arena_alloc(&arena, len + 1);
+    for (size_t i = 0; i < len; i++)
+        line[i] = text[i] == '\'' ? '"' : (uint8_t)text[i];
+    line[len] = '\n';
+    return decode_from(p, (struct tc_slice){line, len + 1}, from);
+}
+
 static inline void assert_same_bytes(struct tc_slice found, struct tc_slice expected)
 {
     assert_int_equal(found.len, expected.len);

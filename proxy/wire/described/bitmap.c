@@ -54,6 +54,8 @@ static int read_words(const struct tc_saying *says, const struct tc_parts *parts
         path.steps[path.count - 1].element = TC_PATH_EVERY;
         tc_path_each(&path, parts, message, add_word, w);
         w->form = FORM_LIST;
+        if (w->count == 0 && path.steps[path.count - 1].field)
+            w->type = tc_fields_type_of(path.steps[path.count - 1].field);
         w->bits = w->type == TC_FIELD_BOOL ? 1 : says->bitmap.word_bits;
         return w->is_malformed ? TC_EMALFORMED : 0;
     }

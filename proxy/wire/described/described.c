@@ -94,18 +94,6 @@ static uint64_t find_recovery_bound(const struct tc_protocol *self, const struct
     return tc_protocol_recovery_ns(cluster, timeout_now_ns, cluster->f + 2);
 }
 
-static int refuse_build(const struct tc_protocol *self, const char *type, struct tc_arena *arena,
-                        struct tc_message *out)
-{
-    return TC_ENOT_FOUND; /* new messages are made from ones that were seen */
-}
-
-static int refuse_certificate(const struct tc_protocol *self, const struct tc_message *const *votes, size_t count,
-                              struct tc_arena *arena, struct tc_slice *out)
-{
-    return TC_EUNSUPPORTED;
-}
-
 static int wrap_envelope(const struct tc_protocol *self, const struct tc_message *like, struct tc_fields envelope,
                          struct tc_arena *arena, struct tc_slice *frame)
 {
@@ -246,8 +234,8 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .set_place = tc_described_set_place,
         .relabel = tc_described_relabel,
         .editor = &tc_described_editor,
-        .build = refuse_build,
-        .certificate = refuse_certificate,
+        .build = tc_described_build,
+        .certificate = tc_described_certificate,
         .leader = find_leader,
         .proposer = find_proposer,
         .quorum = tc_described_quorum,

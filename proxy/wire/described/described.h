@@ -445,6 +445,9 @@ const char *tc_described_quorum_warning(struct tc_described *protocol, const str
 /* Whether lines of its replicas' output can tell decisions; true for a built-in protocol. */
 bool tc_described_logs_decisions(const struct tc_protocol *protocol);
 
+/* Whether messages can be made from nothing: protobuf in frames that hold no bytes of unknown meaning. */
+bool tc_described_can_build(const struct tc_description *d);
+
 /* Whether the adapter decodes or signs for it. */
 bool tc_described_needs_adapter(const struct tc_description *d);
 

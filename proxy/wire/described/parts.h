@@ -307,6 +307,13 @@ int tc_bitmap_read(const struct tc_saying *says, const struct tc_parts *parts, s
 int tc_bitmap_write(const struct tc_saying *says, const struct tc_parts *parts, struct tc_fields message,
                     const struct tc_nodeset *signers, struct tc_arena *arena);
 
+/* ---- build.c: tc_protocol.build and .certificate; both TC_EUNSUPPORTED where the description lacks a part ---- */
+
+int tc_described_build(const struct tc_protocol *self, const char *type, struct tc_arena *arena,
+                       struct tc_message *out);
+int tc_described_certificate(const struct tc_protocol *self, const struct tc_message *const *votes, size_t count,
+                             struct tc_arena *arena, struct tc_slice *out);
+
 /* ---- members.c: quorums, powers and epochs ---- */
 
 struct tc_members *tc_members_new(void); /* NULL: out of memory; released with free */
