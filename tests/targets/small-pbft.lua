@@ -25,6 +25,11 @@ return protocol "small-pbft" {
     status      = sync { view = "view", sequence = "seq", signer = "node" },
     decided     = sync { sequence = "seq", value = "value", signer = "node" },
   },
+  rules   = pbft {
+    proposal_votes = false,
+    enter    = false, -- a replica's own timer suffices
+    catch_up = { "decided" },
+  },
   second  = function(m) m.value = hex(sha256(m.value)) end,
   leader  = function(view, n) return view % n end,
   quorum  = function(n, f) return 2 * f + 1 end,
