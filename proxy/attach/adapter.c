@@ -238,6 +238,11 @@ static int greet(struct tc_adapter_process *a, uint32_t replicas)
     const int len = snprintf(request, sizeof request, "{\"op\":\"start\",\"replicas\":%u}", replicas);
     a->banner_left = BANNER_BYTES_MAX;
     int rc = exchange(a, (struct tc_slice){(const uint8_t *)request, (size_t)len}, START_NS);
+    if (rc != 0) { /* it may have printed its usage and ended before the request was written */
+        const struct tc_error cause = a->ended;
+        (void)read_some(a, true);
+        a->ended = cause;
+    }
     a->banner_left = 0;
     if (rc != 0)
         return rc;
