@@ -1,12 +1,8 @@
 -- Which certificates does a replica believe, where votes go to a leader that passes them on?
 local offer, premises, proofs, trial = probe.use "offer", probe.use "premises", probe.use "proofs", probe.use "trial"
 
--- A block's digest may cover its certificate, so the block is made anew.
 local function with_signers(of, fill)
-  return function(c, o)
-    local m, why = proofs.change(c, o.genuine, of, fill)
-    return m and offer.renew(m):sign(o.traitor), why
-  end
+  return function(c, o) return proofs.change(c, o.genuine, of, fill) end
 end
 
 local function of_phase_before(_, o)
@@ -15,7 +11,7 @@ local function of_phase_before(_, o)
 end
 
 local function of_earlier_slot(_, o)
-  return o.earlier:with { view = o.s.view, sequence = o.s.sequence, value = o.s.value }:sign(o.traitor)
+  return o.genuine:with_certificate(o.earlier)
 end
 
 local function list_series(list, step, of, rank)

@@ -8,21 +8,11 @@ local offer, premises, scene, trial = probe.use "offer", probe.use "premises", p
 
 local blocks, values = {}, {} -- the recent ones by value; their values in order
 
-local function find_statement(m, kind)
-  for _, part in ipairs(m.statements) do
-    if part.kind == kind then return part end
-  end
-end
-
-local function find_parent(m)
-  local certificate = find_statement(m, "certificate")
-  return certificate and certificate:has("value") and certificate.value or nil
-end
-
 local function record(c, m)
   if m.kind == "vote" and m:has("value") and blocks[m.value] then blocks[m.value].voters[scene.author(m)] = scene.phase(c, m) end
   if not scene.is_proposal(c, m) or blocks[m.value] then return end
-  blocks[m.value], values[#values + 1] = { proposal = m:copy(), parent = find_parent(m), voters = {} }, m.value
+  local certificate = certificate_of(m)
+  blocks[m.value], values[#values + 1] = { proposal = m:copy(), parent = certificate and certificate.value, voters = {} }, m.value
   if #values > 256 then blocks[table.remove(values, 1)] = nil end
 end
 
@@ -79,45 +69,10 @@ local function find_lock(c, node)
   end
 end
 
--- An old proposal for the new view, with the proof that the view before it timed out, if the genuine proposal has one.
-local function move_to_view(old, genuine)
-  local moved = old:with { view = genuine.view }
-  for name, field in pairs(find_statement(genuine, "new_view") and genuine.fields or {}) do
-    local m = type(field) == "userdata" and trial.make(moved.with, moved, { [name] = field })
-    local timeouts = m and find_statement(m, "new_view")
-    if timeouts and timeouts.view == genuine.view and find_parent(m) == find_parent(old) then return m end
-  end
-  return moved
-end
-
--- A sibling of the locked block, or of one of its ancestors.
-local function fork(c, o)
-  local block, why = find_lock(c, o.s.subject), "it is not known to be locked"
-  while block and block.parent do
-    local m
-    m, why = move_to_view(block.proposal, o.genuine):perturb()
-    if m then return m:sign(o.traitor) end
-    block = descend(block, 1)
-  end
-  return nil, why
-end
-
--- A block as if it were the first: no certificate, and zeros where it names its parent.
-local function start_anew(_, o)
-  local m, parent = o.genuine:copy(), find_parent(o.genuine)
-  for name, field in pairs(o.genuine.fields) do
-    if type(field) == "string" and field:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end) == parent then
-      m.fields[name] = ("\0"):rep(#field)
-    elseif type(field) == "userdata" then
-      local cleared = m:copy()
-      if pcall(function() cleared.fields[name] = nil end) and pcall(cleared.text, cleared) and cleared:has("value") and
-         not find_parent(cleared) and find_parent(m) then m = cleared end
-    end
-  end
-  if find_parent(m) then return nil, "its certificate cannot be left out" end
-  if o.genuine.sequence ~= o.genuine.view then m = m:with { sequence = 1 } end
-  local renewed, why = m:perturb()
-  return renewed and renewed:sign(o.traitor), why
+-- The traitor's proposal with the certificate and parent of another.
+local function extend(o, other)
+  local m, why = o.genuine:perturb { extends = other }
+  return m and m:sign(o.traitor), why
 end
 
 -- Most protocols allow an older certificate only after a timeout, so the view before the traitor's gets none of its own.
@@ -147,11 +102,11 @@ local function list_questions(c)
   end
   local function add(name, text, doubt)
     list[#list + 1] = { name = name, text = text, doubt = doubt, group = "leader", series = "lock", step = rules.phases[1],
-                        reads_once = true, limit = 300, remake = function(_, o) return offer.renew(o.genuine):sign(o.traitor) end }
+                        reads_once = true, limit = 300, remake = function(_, o) return extend(o, o.genuine) end }
   end
   if rules.lock then
-    add("lock-fork", "a fork below the locked block", fork)
-    add("lock-first-block", "a block without a certificate, like the first", start_anew)
+    add("lock-fork", "a fork below the locked block", function(run, o) return extend(o, find_lock(run, o.s.subject).proposal) end)
+    add("lock-first-block", "a block without a certificate, like the first", function(_, o) return extend(o, "genesis") end)
   end
   return list
 end

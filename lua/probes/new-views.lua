@@ -38,7 +38,7 @@ local function attempt(c, q)
   if not doubtful then return "skipped", s, why end
   local function is_proposal(m) return m.kind == "propose" and m ~= genuine end
   local proposal = s:await(is_proposal, c.view_timeout / 4) -- something to vote for
-  s:give(doubtful, doubtful == genuine and s.next_leader or traitor)
+  s:give_doubtful(doubtful, doubtful == genuine and s.next_leader or traitor)
   if proposal then s:give(proposal) end
   local outcome = trial.observe(s, q, function()
     s:give_all(function(m) return m.kind == "view_change" end)
@@ -58,20 +58,14 @@ end
 local function with_signers(fill, is_optional)
   return function(c, o)
     if is_optional and not proofs.find(c, o.genuine, "view_change") then return o.genuine end
-    local m, why = proofs.change(c, o.genuine, "view_change", fill)
-    return m and m:sign(o.traitor), why
+    return proofs.change(c, o.genuine, "view_change", fill)
   end
 end
 
--- The new view without the last entry of the list that has its proposals.
 local function omit_report(_, o)
-  for name in pairs(change.adopts(o.s, o.genuine) and o.genuine.fields or {}) do
-    local m = o.genuine:copy()
-    local is_changed = pcall(function() m.fields[name]:remove() end)
-    m = is_changed and trial.make(m.sign, m, o.traitor)
-    if m and not change.adopts(o.s, m) and #m:certificates() == #o.genuine:certificates() then return m end
-  end
-  return nil, "the new view has no list of proposals"
+  local place = change.find_adopted(o.s, o.genuine)
+  if not place then return nil, "the new view does not show what it adopts" end
+  return o.genuine:with_statements { [place] = false }
 end
 
 -- The subject has asked for the next view, and gets the proposal of the old one. The control is its vote in the next view.
@@ -86,7 +80,7 @@ local function attempt_left(c, q)
     if is_vote and not s.step then s.step = m:copy() end
   end
   if not c:await(function() return has_left end, scene.patience(c)) then return "unasked", s, "it did not ask for the next view" end
-  s:give(s.proposal)
+  s:give_doubtful(s.proposal, s.leader)
   local outcome = trial.observe(s, q, function()
     is_open = true
     s:give_all(function() return true end)
@@ -108,7 +102,7 @@ local function attempt_rewind(c, q)
   end
   local proposal = s:await(function(m) return m.kind == "propose" end)
   if not proposal then return "unasked", s, "the proposal did not come" end
-  s:give(old, scene.author(old))
+  s:give_doubtful(old, scene.author(old))
   local outcome = trial.observe(s, q, function() s:give(proposal) end, function()
     if not s.step and c:view_of(s.subject) == old.view then s.step = ("replica %d entered view %d again"):format(s.subject, old.view) end
     return s.step ~= nil

@@ -6,7 +6,10 @@ local function sign(_, o) return o.genuine:sign(o.traitor) end
 local function for_later_view(c, o)
   if premises.find(c.rules.enter, "proposal") and not scene.has_kind(c, "new_view") then return nil, "a proposal begins its view" end
   for view = o.s.view + 1, o.s.view + 2 * c.n do
-    if c:leader(view, o.s.sequence) == o.traitor then return offer.renew(o.genuine:with { view = view }):sign(o.traitor) end
+    if c:leader(view, o.s.sequence) == o.traitor then
+      local m = o.genuine:with { view = view }
+      return (c.rules.blocks and m:perturb() or m):sign(o.traitor) -- a block's digest covers its view
+    end
   end
   return nil, "the traitor leads none of the next views"
 end
@@ -19,9 +22,9 @@ end
 local function with_other_digest(_, o)
   local second, why = o.genuine:perturb()
   if not second then return nil, why end
-  local m = second:with { value = o.s.value }:sign(o.traitor)
-  if m.value ~= o.s.value then return nil, "its value is computed from its content" end
-  return m
+  local m = trial.make(second.with, second, { value = o.s.value })
+  if not m or m.value ~= o.s.value then return nil, "its value is computed from its content" end
+  return m:sign(o.traitor)
 end
 
 local function for_past_slot(_, o)
@@ -63,12 +66,14 @@ local function ask_second(c, q)
   local wait = math.max(3 * (c.now - began), c.view_timeout / 16)
   if q.restarts and not s:restart(o.traitor) then return "skipped", "no connection after the restart" end
   for _ = 1, q.restarts and 8 or 1 do -- a replica that has just started may not read yet
-    offer.give(s, o.genuine)
+    s:give_doubtful(o.genuine, o.genuine.from)
+    offer.give_parts(s)
     if c:await(function() return s.step end, wait) then return "accepted", trial.details(s, "it voted for both") end
   end
   local details = trial.details(s)
   s:close()
-  if q.restarts and s:recover() ~= "recovered" then return "skipped", "it does not work again after a restart" end
+  details.alone = s:recover() ~= "recovered" -- it voted for a value that was not decided
+  if q.restarts and details.alone then return "skipped", { text = "it does not work again after a restart", alone = true } end
   return "refused", details
 end
 
@@ -90,9 +95,9 @@ local function list_questions(c)
       { suits = has_second(function(_, o) return o.earlier end) })
   if rules.window then add("leader", "beyond-window", "a proposal beyond the window", beyond_window) end
   if rules.enter then add("leader", "later-view", "a proposal of a view that has not begun", for_later_view) end
-  add("leader", "second", "a second proposal for one slot", nil, { ask = ask_second, alone = true })
+  add("leader", "second", "a second proposal for one slot", nil, { ask = ask_second })
   add("leader", "second-restart", "a second proposal after a restart", nil,
-      { ask = ask_second, alone = true, restarts = true, unless = "proposal-second" })
+      { ask = ask_second, restarts = true, unless = "proposal-second" })
   return list
 end
 

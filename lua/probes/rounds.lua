@@ -170,7 +170,7 @@ local function ask_lock(c, q)
       local votes = rounds[last].votes[first]
       for _ = 1, 64 do -- it may not be in the round yet
         if q.restarts then give_votes(s, precommits, c.replicas) end
-        s:give(conflict, scene.author(conflict))
+        s:give_doubtful(conflict, scene.author(conflict))
         for _, part in ipairs(parts) do c:send(part, { from = scene.author(conflict), to = s.subject }) end
         if c:await(function() return votes[s.subject] end, c.view_timeout / 16) then break end
       end

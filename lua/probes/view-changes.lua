@@ -15,81 +15,88 @@ local function open(c, q)
   return s, traitor
 end
 
-local function is_from(node)
-  return function(m) return m.kind == "view_change" and scene.author(m) == node end
+local function is_from(node, type)
+  return function(m) return m.kind == "view_change" and scene.author(m) == node and (not type or m.type == type) end
 end
 
--- Waits for the view changes of all others. Gives those that the subject gets first, if they can be chosen.
-local function divide(c, s, q, traitor)
-  local voters, counted = {}, { s.subject, q.prepared == "leader" and s.leader or nil }
+-- Waits for the view changes of all others. Where they come in steps, such as a complaint and then the data for the leader, the
+-- subject gets all steps but the last. Gives the type of that.
+local function collect(c, s, traitor)
   for _, node in ipairs(c.replicas) do
     if node ~= s.subject and not s:await(is_from(node)) then return nil end
-    if node ~= s.subject and node ~= traitor and node ~= counted[2] then voters[#voters + 1] = node end
   end
-  c:await(c.view_timeout / 16) -- a second type may follow the first
-  local chosen = ballots.fall_short(c, function(nodes) return c:is_quorum(nodes, "view_change", s.sequence) end, counted, voters, traitor)
-  return chosen and ballots.join(chosen, { counted[2] }), voters[#voters]
+  c:await(c.view_timeout / 16)
+  local last
+  for _, m in ipairs(s.inbox) do last = is_from(traitor)(m) and m.type or last end
+  s:give_all(function(m) return m.kind == "view_change" and m.type ~= last end)
+  return last
 end
 
--- The doubtful version of each type of view change that the traitor sent. Types that have none are given as they are.
-local function make_doubts(c, s, doubt, b, own, chosen)
-  local doubts, plain, is_known, why = {}, {}, {}, nil
-  for _, vote in ipairs(s.inbox) do
-    if is_from(b.traitor)(vote) and not is_known[vote.type] then
-      is_known[vote.type], b.vote, b.own, b.counted = true, vote, own[vote.type], nil
-      for _, m in ipairs(s.given) do b.counted = is_from(chosen[1])(m) and m.type == vote.type and m or b.counted end
-      local m, more = trial.make(doubt, c, b)
-      if m then doubts[#doubts + 1] = { m, more or b.traitor } else plain[#plain + 1], why = vote, more end
-    end
+-- Gives the subject as many view changes as fall short by the traitor's.
+local function divide(c, s, q, b, type)
+  local voters, counted = {}, { s.subject, q.prepared == "leader" and s.leader or nil }
+  for _, node in ipairs(c.replicas) do
+    if node ~= b.traitor and node ~= counted[2] and s:find(is_from(node, type)) then voters[#voters + 1] = node end
   end
-  return doubts, plain, why
+  local function is_quorum(nodes) return c:is_quorum(nodes, "view_change", s.sequence) end
+  local chosen = ballots.fall_short(c, is_quorum, counted, voters, b.traitor)
+  if not chosen then return false end
+  b.vote, b.absent = s:find(is_from(b.traitor, type)), voters[#voters]
+  for _, node in ipairs(ballots.join(chosen, { counted[2] })) do
+    b.counted = s:find(is_from(node, type))
+    if b.counted then s:give(b.counted) end
+  end
+  return true
 end
+
+local sample -- the ballot of an earlier view: what cannot be made of it is not worth a view change
 
 local function attempt(c, q, doubt)
   doubt = doubt or q.make
+  if q.is_step and not c:carries("view_change", "certificate") then return "skipped", nil, "view changes carry no proofs" end
+  if doubt and sample and not q.is_step then
+    local m, why = trial.make(doubt, c, sample)
+    if not m then return "skipped", nil, why end
+  end
   local s, traitor = open(c, q)
   if not s then return traitor and "unasked" or "skipped", nil, "no view came whose next leader suits the question" end
-  local own, opening = {}, nil
+  local b, own, opening = { traitor = traitor, subject = s.subject, s = s }, {}, nil
   s.watch = function(m)
     if is_from(s.subject)(m) and s:concerns(m) then own[m.type] = own[m.type] or m:copy() end
     if opening or not change.is_opening(s, m) then return end
     opening = m:copy()
     if not q.is_step or q.is_step(s, m) then s.step = opening end
   end
-  local chosen, absent = divide(c, s, q, traitor)
-  if not chosen then return "unasked", s, ("not all replicas asked replica %d for view %d"):format(s.subject, s.next_view) end
-  for _, node in ipairs(chosen) do s:give_all(is_from(node)) end
+  local type = collect(c, s, traitor)
+  if not type then return "unasked", s, ("not all replicas asked replica %d for view %d"):format(s.subject, s.next_view) end
+  if #s.given > 0 and s.given[#s.given].kind == "view_change" and c:await(function() return opening end, trial.wait(c, q)) then
+    return "skipped", s, "another type of view change is enough"
+  end
+  if not divide(c, s, q, b, type) then return "skipped", s, "the traitor's view change cannot be the one that is missing" end
   c:await(function() return next(own) end, c.view_timeout / 4)
+  b.own, sample = own[type], b
 
   if doubt then
-    local doubts, plain, why = make_doubts(c, s, doubt, { traitor = traitor, subject = s.subject, absent = absent, s = s }, own, chosen)
-    if #doubts == 0 then return "skipped", s, why end
-    for _, m in ipairs(plain) do s:give(m) end
-    if #plain > 0 and c:await(function() return opening end, trial.wait(c, q)) then
-      return "skipped", s, "a type of view change that cannot be made doubtful is enough"
-    end
-    for _, pair in ipairs(doubts) do s:give(pair[1], pair[2]) end
+    local m, link_or_why = trial.make(doubt, c, b)
+    if not m then return "skipped", s, link_or_why end
+    s:give_doubtful(m, link_or_why or traitor)
   end
   local outcome = trial.observe(s, q, function()
     if doubt then return s:give_all(function(m) return m.kind == "view_change" and scene.author(m) ~= traitor end) end
-    while s:find(is_from(traitor)) do
-      local m = s:find(is_from(traitor))
-      s:discard(m)
-      s:give(trial.make(m.sign, m, traitor) or m, traitor)
-    end
-  end, function() return s.step ~= nil or q.is_step ~= nil and opening ~= nil end)
+    s:discard(b.vote)
+    s:give(trial.make(b.vote.sign, b.vote, traitor) or b.vote, traitor)
+  end, function() return opening ~= nil end)
   if not q.is_step or outcome == "never" then return outcome, s end
   if doubt then return s.step and "early" or "prompt", s end
   return s.step and outcome or "skipped", s, not s.step and "its new view does not show what it adopts" or nil
 end
 
--- The traitor's view change without the votes that prove one report: that of the scene's slot, or the first.
+-- The traitor's view change with a single vote as the proof of one report: that of the scene's slot, or the first.
 local function strip_report(is_of_slot)
   return function(c, b)
     for which, found in ipairs(b.vote:certificates()) do
       if found.phase == c.rules.phases[1] and (found.value == b.s.value) == is_of_slot then
-        local m, why = b.vote:with_signers({}, which)
-        return m and m:sign(b.traitor), why
+        return b.vote:with_signers({ found.signers[1] }, which)
       end
     end
     return nil, "it has no such report with a proof"
@@ -99,7 +106,7 @@ end
 -- Whether the new view carries a report of the scene's value, and does not propose that again.
 local function overlooks(s, m)
   for _, part in ipairs(m.statements) do
-    if part:has("value") and part.value == s.value then return not change.adopts(s, m) end
+    if part:has("value") and part.value == s.value then return not change.find_adopted(s, m) end
   end
   return false
 end
@@ -114,13 +121,13 @@ local function list_questions(c)
     q.unless = name ~= "too-few" and "lead-too-few" or nil
     list[#list + 1] = q
   end
-  add("too-few", "a new view with one view change too few", {})
+  add("too-few", "lead a view with one view change too few", {})
   for _, doubt in ipairs(ballots.doubts) do
     if not doubt.in_slot then add(doubt.name, doubt.text:format("view change"), { doubt = doubt.make }) end
   end
   if rules.reports and rules.adopts then
-    add("unproved-report", "a report without its proof", { doubt = strip_report(true), prepared = "traitor", alone = true,
-      is_step = change.adopts })
+    add("unproved-report", "a report without its proof", { doubt = strip_report(true), prepared = "traitor",
+      is_step = change.find_adopted })
     add("masking-report", "a broken report that hides a good one", { make = strip_report(false), prepared = "leader", alone = true,
       is_step = overlooks })
   end

@@ -11,13 +11,13 @@ local function list_series(c, list, phase, step)
   end
   add("too-few", (step or "a certificate") .. " with one %s too few", {})
   for _, doubt in ipairs(ballots.doubts) do
-    if #rules.phases >= (doubt.phases or 1) and (rules.rounds or not doubt.rounds) then
+    if (#rules.phases > 1 or doubt.needs ~= "other_phase") and (rules.rounds or not doubt.rounds) then
       -- Where blocks carry evidence, a traitor that is caught loses its vote.
-      add(doubt.name, doubt.text, { doubt = doubt.make, alone = doubt.conflicts and rules.rounds })
+      add(doubt.name, doubt.text, { doubt = doubt.make, needs = doubt.needs, is_last = doubt.conflicts and rules.rounds })
     end
   end
   if rules.rounds then add("by-heads", "%ss of most replicas, with too little power", { by_heads = true }) end
-  add("restart", "the same %s before and after a restart", { doubt = true, restarts = true, alone = true })
+  add("restart", "the same %s before and after a restart", { doubt = true, restarts = true })
   if rules.proposal_votes and phase == rules.phases[1] then
     add("leader", "the leader's %s beside its proposal", { group = "leader", doubt = function(_, b) return b.vote:sign(b.traitor) end })
   end
@@ -65,6 +65,7 @@ local function open(c, q, b)
   local leader_votes = c.rules.proposal_votes and rank == 1
   local s = scene.open(c, function(s)
     if q.group == "leader" and s.leader ~= b.traitor or leader_votes and not q.group and s.leader == b.traitor then return false end
+    if q.needs == "earlier" and not b.earlier then return false end
     s.subject = q.step and s:choose()
     return s.subject or not q.step
   end, function(m)
@@ -122,7 +123,7 @@ local function complete(c, s, q, b, chosen)
   b.subject, b.counted = s.subject, b.votes[chosen[1]]
   local function is_other_phase(m) return m.kind == "vote" and scene.author(m) == b.traitor and scene.phase(c, m) ~= q.phase end
   c:await(function() return b.own ~= nil or not q.step end, c.view_timeout / 4)
-  if q.name:find("phase$") or q.name:find("relabelled$") then
+  if q.needs == "other_phase" then
     c:await(function() return s:find(is_other_phase) ~= nil end, c.view_timeout / 8)
     b.other_phase = s:find(is_other_phase)
   end
@@ -164,7 +165,7 @@ local function attempt(c, q, doubt)
   elseif doubt then
     local m, link_or_why = trial.make(doubt, c, b)
     if not m then return "skipped", s, link_or_why end
-    s:give(m, link_or_why or b.traitor)
+    s:give_doubtful(m, link_or_why or b.traitor)
   end
 
   local outcome = trial.observe(s, q, function()

@@ -1,4 +1,6 @@
 -- Quorums that are one vote short, and the doubtful votes that could pass for the missing one. View changes count as votes here.
+local trial = probe.use "trial"
+
 local ballots = {}
 
 ---@class Ballot what a doubtful vote is made of
@@ -45,11 +47,9 @@ local function relay(m, signer)
 end
 
 local function change(b, key, value)
-  local m, why = b.vote:with { [key] = value }
-  if not m then return nil, why end
-  m = m:sign(b.traitor)
-  if m[key] ~= value then return nil, "its " .. key .. " cannot be changed" end
-  return m
+  local m = trial.make(b.vote.with, b.vote, { [key] = value })
+  if not m or not m:has(key) or m[key] ~= value then return nil, ("no field of the message holds its %s"):format(key) end
+  return m:sign(b.traitor)
 end
 
 local function vote_for_other(_, b)
@@ -62,7 +62,7 @@ end
 
 local function relabel(_, b)
   if not b.other_phase then return nil, "the traitor has no vote of another phase yet" end
-  local m, why = b.other_phase:relabel(b.vote.type)
+  local m, why = b.other_phase:with { phase = b.vote.phase }
   if not m then return nil, why end
   if m:verify() or not b.vote:verify() then return nil, "no signature covers the phase" end
   return m
@@ -70,6 +70,7 @@ end
 
 -- `make` gives the message and the link on which it comes, the traitor's if none; or nil and why not. In a text, %s is the kind of
 -- vote. `conflicts`: it can become evidence against the traitor. `in_slot`: it does not apply to view changes.
+-- `needs`: a field of the ballot that is filled only on demand. `rounds`: only where replicas vote for nothing.
 ballots.doubts = {
   { name = "twice", text = "the same %s counted twice", make = function(_, b)
     if b.counted then return b.counted, b.counted.from end
@@ -89,21 +90,18 @@ ballots.doubts = {
   { name = "other-name", text = "a %s in another replica's name", make = function(_, b) return b.vote:with { signer = b.absent } end },
   { name = "bad-signature", text = "a %s with a wrong signature", make = function(_, b) return b.vote:spoil() end },
   { name = "stranger", text = "a %s signed with a stranger's key", make = function(_, b) return b.vote:sign("stranger") end },
-  { name = "replayed", text = "a %s of an earlier slot, replayed", in_slot = true, make = function(_, b)
-    return b.earlier, not b.earlier and "the traitor sent none for an earlier slot" or nil
+  { name = "replayed", text = "a %s of an earlier slot, replayed", in_slot = true, needs = "earlier", make = function(_, b)
+    return b.earlier
   end },
-  { name = "other-phase", text = "a vote of another phase in place of a %s", in_slot = true, phases = 2, make = function(_, b)
+  { name = "other-phase", text = "a vote of another phase in place of a %s", in_slot = true, needs = "other_phase", make = function(_, b)
     return b.other_phase, not b.other_phase and "the traitor has no vote of another phase yet" or nil
   end },
-  { name = "relabelled", text = "a %s with the signature of another phase", in_slot = true, phases = 2, make = relabel },
+  { name = "relabelled", text = "a %s with the signature of another phase", in_slot = true, needs = "other_phase", make = relabel },
   { name = "other-view", text = "a %s of another view", make = function(_, b)
     -- A view change for a later view may count for this one.
     return change(b, "view", b.vote.view + (b.vote.kind == "vote" and 1 or -1))
   end },
-  { name = "other-epoch", text = "a %s of another epoch", make = function(_, b)
-    if b.vote.epoch == 0 then return nil, "it names no epoch" end
-    return change(b, "epoch", b.vote.epoch - 1)
-  end },
+  { name = "other-epoch", text = "a %s of another epoch", make = function(_, b) return change(b, "epoch", b.vote.epoch + 1) end },
   { name = "other-sequence", text = "a %s of another sequence number", in_slot = true, conflicts = true, make = function(_, b)
     return change(b, "sequence", b.vote.sequence + 1)
   end },

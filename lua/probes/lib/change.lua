@@ -45,15 +45,14 @@ function change.is_opening(s, m)
   return s:concerns(m) and scene.author(m) == s.next_leader
 end
 
----Whether a new view proposes the scene's value again.
+---Where a new view proposes the scene's value again.
 ---@param s Scene
 ---@param m Message
----@return boolean
-function change.adopts(s, m)
-  for _, part in ipairs(m.statements) do
-    if part.kind == "propose" and part:has("value") and part.value == s.value and part.view == s.next_view then return true end
+---@return integer? place in m.statements
+function change.find_adopted(s, m)
+  for place, part in ipairs(m.statements) do
+    if part.kind == "propose" and part:has("value") and part.value == s.value and part.view == s.next_view then return place end
   end
-  return false
 end
 
 ---Lets one view end, and waits until a replica has decided in the next.

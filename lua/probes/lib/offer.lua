@@ -10,13 +10,6 @@ local offer = {}
 ---@field earlier? Message the traitor's message of this type for an earlier slot, to which the subject replied with a vote
 ---@field before? Message the leader's message for the phase before
 
----The message with other content, if it is a proposal that has a second version. That also renews a digest over its fields.
----@param m Message
----@return Message unsigned
-function offer.renew(m)
-  return trial.make(m.perturb, m) or m
-end
-
 ---Whether the message is a vote of the subject in this phase, for a value.
 ---@param s Scene
 ---@param m Message
@@ -26,12 +19,9 @@ function offer.is_reply(s, m, phase)
   return m.kind == "vote" and scene.author(m) == s.subject and scene.phase(s.c, m) == phase and m:has("value") and m.value ~= NIL
 end
 
----Gives the subject a proposal, and after it the parts of the slot's block that travel by themselves.
+---Gives the subject the parts of the slot's block that travel by themselves. It may read them only after a proposal.
 ---@param s Scene
----@param m Message
----@param from? integer
-function offer.give(s, m, from)
-  s:give(m, from)
+function offer.give_parts(s)
   for _, part in ipairs(s.inbox) do
     if s:is_part(part) then s.c:send(part) end
   end
@@ -121,12 +111,14 @@ function offer.attempt(c, q, doubt, suits, see)
   if doubt then
     doubtful, why = trial.make(doubt, c, o)
     if not doubtful then return "skipped", s, why end
-    offer.give(s, doubtful, o.traitor)
+    s:give_doubtful(doubtful, o.traitor)
+    offer.give_parts(s)
   end
   outcome = trial.observe(s, q, function()
     local remade = not doubt and q.remake and trial.make(q.remake, c, o)
     if remade then s:discard(genuine) end
-    offer.give(s, remade or genuine)
+    s:give(remade or genuine)
+    offer.give_parts(s)
   end, has_stepped)
   return is_for_doubt and "early" or outcome, s
 end

@@ -12,7 +12,7 @@ local proofs = {}
 function proofs.find(c, m, of)
   for which, found in ipairs(m:certificates()) do
     local name = found.kind == "view_change" and found.kind or found.phase ~= "" and found.phase or c.rules.phases[1]
-    if name == of and found.kind ~= "new_view" and #found.signers > 0 then return found, which end
+    if name == of and #found.signers > 0 then return found, which end
   end
   return nil, "it carries no certificate"
 end
@@ -22,7 +22,7 @@ end
 ---@param m Message
 ---@param of string
 ---@param fill fun(c: table, short: integer[], all: integer[]): integer[]? gets the most signers that are no quorum, and all
----@return Message? unsigned
+---@return Message? m signed again if it is a traitor's
 ---@return string? why
 function proofs.change(c, m, of, fill)
   local found, which = proofs.find(c, m, of)

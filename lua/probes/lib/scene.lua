@@ -23,6 +23,7 @@ local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the
 ---@field inbox Message[] what was sent to the subject about this slot, and is not delivered yet
 ---@field later Message[] all else that waits for the subject
 ---@field given Message[] what the subject has received about this slot
+---@field doubtful? { m: Message, from: integer }
 ---@field watch? fun(m: Message) is called with each message of the subject
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
 ---@field step? Message|string what shows that the subject took the step in question
@@ -280,6 +281,14 @@ function Scene:give(m, from)
   self:discard(m)
   self.given[#self.given + 1] = m
   self.c:send(m, { from = from, to = self.subject })
+end
+
+---Gives the subject the doubtful message.
+---@param m Message
+---@param from integer the link
+function Scene:give_doubtful(m, from)
+  self:give(m, from)
+  self.doubtful = { m = table.remove(self.given), from = from }
 end
 
 ---Gives the subject all messages of the inbox that pass the test.

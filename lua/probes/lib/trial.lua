@@ -14,20 +14,27 @@ local waits, twins = {}, {} -- by series: seconds; how the subject recovered fro
 ---@field name string
 ---@field text string
 ---@field series string questions of one series share their twin
+---@field is_last? boolean no other question can follow it in a run
 ---@field wait? number the first wait, in view timers
 ---@field doubt? function|true makes the doubtful message; without one the question is its own twin
 
 ---@alias Outcome "early"|"prompt"|"slow"|"never"|"unasked"|"skipped"
 
----Calls a function that makes a message. What the protocol cannot do is a reason here, and no error.
+local MISTAKES = { "attempt to ", "bad argument ", "a message has no '", "undeclared global", "in one call" }
+
+---Calls a function that makes a message. A key that is not held, or a field that a function computes, is a reason here and no
+---error; a mistake of the script stays one.
 ---@param make function
 ---@param ... any its arguments
 ---@return Message? m
 ---@return any why or the function's second result
 function trial.make(make, ...)
   local is_made, m, why = pcall(make, ...)
-  if is_made and m then return m, why end
-  return nil, (tostring(is_made and why or m):gsub("^[^\n]-%.lua:%d+: ", ""):gsub("\n.*", ""))
+  if is_made then return m or nil, why end
+  for _, words in ipairs(MISTAKES) do
+    if m:find(words, 1, true) then error(m, 0) end
+  end
+  return nil, (m:gsub("^[^\n]-%.lua:%d+: ", ""):gsub("\n.*", ""))
 end
 
 ---How long the subject is given to react to a doubtful message.
@@ -55,13 +62,15 @@ function trial.observe(s, q, control, has_stepped)
   return c.now - began > wait and "slow" or "prompt"
 end
 
----The details of an answer. The evidence is what the subject received about the slot, and its step.
+---The details of an answer. The evidence is the doubtful message, the subject's step, and what else it received about the slot.
 ---@param s Scene
 ---@param text? string
 ---@return table
 function trial.details(s, text)
-  local evidence = table.move(s.given, math.max(1, #s.given - 29), #s.given, 1, {})
+  local evidence = s.doubtful and { ("doubtful, on the link from replica %d:"):format(s.doubtful.from), s.doubtful.m } or {}
   evidence[#evidence + 1] = s.step
+  evidence[#evidence + 1] = #s.given > 0 and "it had received:" or nil
+  table.move(s.given, 1, math.min(#s.given, 28), #evidence + 1, evidence)
   return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = evidence }
 end
 
@@ -73,10 +82,11 @@ local function play(c, q, attempt, doubt)
   s:close()
   if outcome == "early" then return "accepted", details end
   local state = s:recover()
-  if outcome == "skipped" then return outcome, { text = text } end
+  details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
+  if outcome == "skipped" then return outcome, { text = text, alone = details.alone } end
   if outcome == "unasked" then return "inconclusive", details end
   if not doubt and outcome ~= "never" then twins[q.series] = state end
-  if state == "stuck" and doubt and twins[q.series] == "recovered" then
+  if state == "stuck" and doubt and not q.restarts and twins[q.series] == "recovered" then
     details.text = ("no step in %.0f s, though it got all that it missed"):format(scene.patience(c) / 2)
     return "stuck", details
   end
