@@ -11,7 +11,6 @@
 
 /* Rules that are broken without any attack. */
 struct tc_hunt_rules {
-    bool is_described; /* false: a built-in protocol, whose violations all count alike */
     uint32_t count;
     char names[TC_HUNT_GROUPS_MAX][96];
 };

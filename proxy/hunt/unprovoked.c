@@ -23,8 +23,8 @@ static const struct tc_handler *remove_attack(void *self, const struct tc_handle
 static void add_rules(struct tc_hunt_rules *rules, const struct tc_judgement *j)
 {
     char name[sizeof rules->names[0]];
-    for (size_t i = 0; j->status == TC_VIOLATED && i < j->finding_count && rules->count < TC_HUNT_GROUPS_MAX; i++)
-        if (*tc_run_rule(&j->findings[i], name, sizeof name) && !is_listed(rules, name))
+    for (size_t i = 0; i < j->finding_count && rules->count < TC_HUNT_GROUPS_MAX; i++)
+        if (j->findings[i].is_unprovoked && *tc_run_rule(&j->findings[i], name, sizeof name) && !is_listed(rules, name))
             memcpy(rules->names[rules->count++], name, sizeof name);
 }
 
@@ -32,8 +32,8 @@ int tc_hunt_find_unprovoked(const struct tc_hunt_request *request, struct tc_hun
 {
     const struct tc_protocol *protocol = tc_protocol_find(request->scenario->cluster.protocol);
     struct tc_trial *trial;
-    *out = (struct tc_hunt_rules){.is_described = protocol && protocol->is_described};
-    if (!out->is_described || !protocol->justifier)
+    out->count = 0;
+    if (!protocol || !protocol->is_described || !protocol->justifier)
         return 0;
     int status = tc_hunt_open_trial(request, 0, &trial, err);
     for (uint64_t index = 0; status == 0 && index < IDLE_RUNS; index++) {
@@ -50,6 +50,5 @@ int tc_hunt_find_unprovoked(const struct tc_hunt_request *request, struct tc_hun
 bool tc_hunt_is_unprovoked(const struct tc_hunt_rules *rules, const struct tc_finding *finding)
 {
     char name[sizeof rules->names[0]];
-    return rules->is_described && *tc_run_rule(finding, name, sizeof name) &&
-           (is_listed(rules, name) || strstr(finding->text, "without any attack"));
+    return finding->is_unprovoked || is_listed(rules, tc_run_rule(finding, name, sizeof name));
 }

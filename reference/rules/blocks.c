@@ -121,6 +121,23 @@ static enum tc_truth ends_chain(struct tc_justifier *j, const struct place *at, 
     return best;
 }
 
+/* The same for this block or an ancestor. A certified block vouches for the certificates below it, as correct replicas
+ * checked them before they voted: a replica that fetches the ancestors needs none of those. */
+static enum tc_truth tops_chain(struct tc_justifier *j, const struct place *at, uint64_t view,
+                                const struct tc_value *value, uint32_t length)
+{
+    enum tc_truth best = ends_chain(j, at, view, value, length);
+    const struct tc_ballot *b = length > 1 ? tc_rules_block(j, view, value, NULL) : NULL;
+    for (; b && best != TC_YES; b = tc_rules_block(j, view, value, b)) {
+        const struct block *block = b->data;
+        if (j->budget == 0)
+            return TC_MAYBE;
+        if (block->has_proof && block->proof_view < view && block->proof_view > at->view)
+            best = truth_max(best, tops_chain(j, at, block->proof_view, &block->proof_value, length));
+    }
+    return best;
+}
+
 static enum tc_truth had_chain_in(struct tc_justifier *j, const struct place *at, const struct tc_ballot_slot *slot,
                                   uint32_t step, uint32_t length)
 {
@@ -139,7 +156,7 @@ static enum tc_truth had_chain_in(struct tc_justifier *j, const struct place *at
         j->shortfall = before;
         j->budget = VISITS_MAX;
         if (certified != TC_NO)
-            best = truth_max(best, truth_min(certified, ends_chain(j, at, last.view, &last.value, length)));
+            best = truth_max(best, truth_min(certified, tops_chain(j, at, last.view, &last.value, length)));
     }
     return best;
 }
