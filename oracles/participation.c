@@ -58,8 +58,9 @@ struct tc_oracle {
     struct edge *edges; /* [from][to] */
     bool broadcast;     /* the protocol's votes go to all replicas, not to one collector */
     bool links_told, is_gossip;
-    bool is_learning;                     /* `broadcast` is not known yet */
-    uint32_t votes_seen, copies_seen;     /* while learning: votes, and how many times they were sent */
+    bool is_learning;                 /* `broadcast` is not known yet */
+    uint32_t votes_seen, copies_seen; /* while learning: votes, and how many times they were sent */
+    uint32_t quorums[TC_PHASE_COUNT];
     enum tc_phase first_phase;            /* of the votes that answer a proposal without a phase */
     struct collected *open;               /* [OPEN_MAX]; NULL if broadcast */
     uint64_t asked[TC_REPLICAS_MAX];      /* highest view asked for after a timeout */
@@ -95,6 +96,9 @@ static bool participation_init(struct tc_oracle *o)
     o->is_learning = env->protocol->is_described;
     o->is_gossip = env->protocol->gossips;
     o->first_phase = first_phase(env->protocol);
+    for (int phase = 0; phase < TC_PHASE_COUNT; phase++)
+        o->quorums[phase] =
+            tc_protocol_quorum_of(env->protocol, env->protocol_env.cluster, TC_KIND_VOTE, (enum tc_phase)phase);
     o->edges = calloc((size_t)o->n * o->n, sizeof *o->edges);
     o->open = o->broadcast ? NULL : calloc(OPEN_MAX, sizeof *o->open);
     return o->edges && (o->open || o->broadcast);
@@ -231,8 +235,7 @@ static void record_collected_vote(struct tc_oracle *o, const struct tc_statement
     tc_nodeset_add(&c->voted, from);
     if (s->view > o->voted_view[from])
         o->voted_view[from] = s->view;
-    if (c->enough || tc_nodeset_count(&c->voted) + 1 < /* the collector does not send its own vote */
-                         tc_protocol_quorum_of(o->env->protocol, o->env->protocol_env.cluster, TC_KIND_VOTE, s->phase))
+    if (c->enough || tc_nodeset_count(&c->voted) + 1 < o->quorums[s->phase]) /* the collector sends no vote to itself */
         return;
     c->enough = true;
     for (uint32_t i = 0; i < o->n; i++)

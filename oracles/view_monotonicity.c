@@ -20,7 +20,7 @@
 
 /* The place of the last message of one type on a link that did not go back. */
 struct floor {
-    uint64_t view, sequence;
+    uint64_t epoch, view, sequence;
     uint32_t conn;
     bool is_set, has_sequence;
 };
@@ -122,6 +122,8 @@ enum step { STEP_FORWARD, STEP_BACK, STEP_BACK_IF_VIEWS_LAST };
 static enum step find_step(const struct tc_protocol *protocol, const struct floor *floor, const struct tc_statement *s)
 {
     const bool has_sequences = s->has_sequence && floor->has_sequence;
+    if (s->epoch != floor->epoch) /* views may restart with it */
+        return STEP_FORWARD;
     if (protocol->views_restart && has_sequences && s->sequence != floor->sequence)
         return s->sequence < floor->sequence ? STEP_BACK : STEP_FORWARD;
     if (s->view >= floor->view)
@@ -156,8 +158,12 @@ static void check_message_view(struct tc_oracle *o, const struct tc_observation 
     }
     if (step == STEP_BACK_IF_VIEWS_LAST && is_new_message(o, m))
         keep_decrease(o, observation, floor);
-    *floor = (struct floor){
-        .view = s->view, .sequence = s->sequence, .conn = m->conn, .is_set = true, .has_sequence = s->has_sequence};
+    *floor = (struct floor){.epoch = s->epoch,
+                            .view = s->view,
+                            .sequence = s->sequence,
+                            .conn = m->conn,
+                            .is_set = true,
+                            .has_sequence = s->has_sequence};
 }
 
 static void view_monotonicity_observe(struct tc_oracle *o, const struct tc_observation *observation)

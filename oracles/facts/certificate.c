@@ -197,7 +197,10 @@ static bool are_children_valid(const struct counted *c, uint32_t index, enum tc_
     const struct tc_statement *first = NULL;
     for (uint32_t i = index + 1; is_part_of(c, index, i); i++) {
         const struct tc_statement *s = &m->statements[i];
-        if (s->parent != index || s->kind != kind)
+        /* A further row of the same message is its sender's own share, and no set. */
+        const bool is_share = s->fields.base && s->fields.base == m->statements[index].fields.base &&
+                              s->type != m->statements[index].type;
+        if (s->parent != index || s->kind != kind || is_share)
             continue;
         if (!first)
             first = s;

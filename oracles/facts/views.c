@@ -8,6 +8,7 @@ void tc_views_sent(struct tc_views *views, const struct tc_statement *s)
     const bool is_change = s->kind == TC_KIND_VIEW_CHANGE || s->kind == TC_KIND_NEW_VIEW;
     const bool is_lower = s->has_view && s->has_sequence && s->view < views->view && s->sequence > views->sequence;
     views->has_changes |= s->kind == TC_KIND_VIEW_CHANGE;
+    views->has_epochs |= s->epoch > 0;
     views->is_disturbed |= is_change || is_lower;
 }
 
@@ -30,5 +31,5 @@ void tc_views_quorum(struct tc_views *views, uint64_t view, uint64_t sequence)
 
 bool tc_views_outlast(const struct tc_views *views, uint64_t view)
 {
-    return view < views->lasting && (views->has_changes || !views->has_restarted);
+    return view < views->lasting && !views->has_epochs && (views->has_changes || !views->has_restarted);
 }

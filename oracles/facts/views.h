@@ -15,6 +15,7 @@ struct tc_views {
     uint64_t lasting;        /* the highest view that was seen to last */
     uint32_t kept, raised;   /* successive sequence numbers that kept the view undisturbed; that raised it */
     bool has_quorum, has_changes, has_restarted, is_disturbed;
+    bool has_epochs; /* a message was of a later epoch than the first, with which views may restart */
 };
 
 /* A replica sent a message that begins with this statement. */

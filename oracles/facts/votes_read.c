@@ -100,7 +100,10 @@ bool tc_votes_are_rivals(const struct tc_votes *votes, const struct tc_slot *slo
 
 bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view)
 {
-    return votes->protocol->is_described ? tc_views_outlast(&votes->views, view) : !votes->protocol->views_restart;
+    const struct tc_protocol *protocol = votes->protocol;
+    if (protocol->views_restart || protocol->has_epochs)
+        return false;
+    return !protocol->is_described || tc_views_outlast(&votes->views, view);
 }
 
 bool tc_votes_is_quorum(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column,

@@ -206,6 +206,27 @@ static void test_members_by_the_epoch_of_a_message(void **state)
     assert_int_equal(finish("equivocation")->finding_total, 0);
 }
 
+static void test_views_may_restart_with_an_epoch(void **state)
+{
+    open_run(4, SAYS(", epoch = 'e'"));
+    send_json(1, "{'t':'c','e':1,'v':5,'s':9,'x':'a'}");
+    send_json(1, "{'t':'c','e':2,'v':0,'s':9,'x':'b'}");
+    assert_int_equal(finish("view-monotonicity")->status, TC_HOLDS);
+    begin_run(4);
+    send_json(1, "{'t':'c','e':2,'v':5,'s':9,'x':'a'}");
+    send_json(1, "{'t':'c','e':2,'v':0,'s':9,'x':'b'}");
+    assert_int_equal(finish("view-monotonicity")->status, TC_VIOLATED);
+}
+
+static void test_carried_view_changes_are_counted(void **state)
+{
+    open_run(4, "says = { l = view_change { view = 'v', signer = 'by' }, n = new_view { carries = { all = 'l' } },\n"
+                "  own = new_view { view = 'v', carries = { ['.'] = view_change { view = 'v' } } } }");
+    assert_false(is_flawed("{'t':'n','all':[{'v':1,'by':0},{'v':1,'by':1},{'v':1,'by':2}]}"));
+    assert_true(is_flawed("{'t':'n','all':[{'v':1,'by':0},{'v':1,'by':1},{'v':2,'by':2}]}"));
+    assert_false(is_flawed("{'t':'own','v':1}"));
+}
+
 static void test_members_by_sequence_numbers(void **state)
 {
     open_run(5, "epochs = 10, powers = function(replica, epoch) return 1 + epoch * replica end,\n"
@@ -343,6 +364,8 @@ int main(void)
         cmocka_unit_test_teardown(test_small_quorums_get_a_warning, end_run),
         cmocka_unit_test_teardown(test_powers_count_in_quorums_and_the_bound, end_run),
         cmocka_unit_test_teardown(test_members_by_the_epoch_of_a_message, end_run),
+        cmocka_unit_test_teardown(test_views_may_restart_with_an_epoch, end_run),
+        cmocka_unit_test_teardown(test_carried_view_changes_are_counted, end_run),
         cmocka_unit_test_teardown(test_members_by_sequence_numbers, end_run),
         cmocka_unit_test_teardown(test_members_from_lines_may_come_late, end_run),
         cmocka_unit_test_teardown(test_histories, end_run),
