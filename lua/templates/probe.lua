@@ -24,7 +24,7 @@ return probe "NAME" {
     local genuine = c:await { kind = "propose", to = subject, hold = true, timeout = 100 * wait }
     if not genuine then return "inconclusive", "no proposal was sent to replica " .. subject end
     local leader = genuine.signer
-    local is_betrayed, why = c:betray(leader) -- turncoat signs for traitors only
+    local is_betrayed, why = c:betray(leader) -- only traitors can be signed for
     if not is_betrayed then return "again", why end
 
     -- All else for the subject waits until the question is answered, so that nothing else explains its vote.
