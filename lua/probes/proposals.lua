@@ -72,8 +72,8 @@ local function ask_second(c, q)
   end
   local details = trial.details(s)
   s:close()
-  details.alone = s:recover() ~= "recovered" -- it voted for a value that was not decided
-  if q.restarts and details.alone then return "skipped", { text = "it does not work again after a restart", alone = true } end
+  details.alone = true -- it voted for a value that was not decided, and the leader may lose its view over it
+  if q.restarts and s:recover() ~= "recovered" then return "skipped", { text = "it does not work after a restart", alone = true } end
   return "refused", details
 end
 

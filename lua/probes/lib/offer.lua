@@ -3,6 +3,8 @@ local premises, scene, trial = probe.use "premises", probe.use "scene", probe.us
 
 local offer = {}
 
+local has_led = false -- the traitor, in this run
+
 ---@class Offer what a doubtful message of a leader is made of
 ---@field s Scene
 ---@field genuine Message
@@ -51,9 +53,9 @@ function offer.open(c, q, suits, see)
   local leads, rank = q.group == "leader", premises.rank(c.rules, q.step)
   local o = { traitor = scene.betray(c, leads and { c:leader(), c:traitor(c:leader()) } or c:backups()) }
   if not o.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
-  local last, voters, is_leading = nil, {}, false
+  local last, voters = nil, {}
   o.s = scene.open(c, function(s)
-    is_leading = is_leading or s.leader == o.traitor
+    has_led = has_led or s.leader == o.traitor
     s.subject = (s.leader == o.traitor) == leads and s:choose()
     o.earlier = rank == 1 and voters[s.subject] or rank > 1 and last or nil
     return s.subject and (not suits or suits(s, o))
@@ -62,7 +64,7 @@ function offer.open(c, q, suits, see)
     if last and m.kind == "vote" and m:has("value") and m.value == last.value then voters[scene.author(m)] = last end
     return see and see(m, is_fresh)
   end)
-  if not o.s and leads and not is_leading then return nil, "skipped", "no replica that may be a traitor leads" end
+  if not o.s and leads and not has_led then return nil, "skipped", "no replica that may be a traitor leads" end
   if not o.s then return nil, "unasked", "no slot came that suits the question" end
 
   local s = o.s

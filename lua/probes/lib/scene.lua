@@ -305,8 +305,10 @@ end
 function Scene:restart(from)
   local c = self.c
   c:kill(self.subject)
+  c:partition { { self.subject } } -- nothing is written to it, so its peers would not notice that it is gone
   c:await(function() return not c:is_connected(from, self.subject) end, c.view_timeout)
   c:await(c.view_timeout / 16)
+  c:heal()
   c:restart(self.subject)
   for _ = 1, 1000 do
     c:await(scene.patience(c) / 1000)
