@@ -36,7 +36,6 @@ return protocol "smartbft" {
     },
     NewView        = new_view { view = function(m) return next_view(m.signed_view_data[1].raw_view_data) end },
     HeartBeat      = other { view = "view", sequence = "seq" },
-    HeartBeatResponse     = other { view = "view" },
     StateTransferRequest  = sync {},
     StateTransferResponse = sync { view = "view_num", sequence = "sequence" },
     ViewMetadata          = sync {}, -- asks for decisions
@@ -47,7 +46,7 @@ return protocol "smartbft" {
     commit   = any { quorum "prepare", later "new_view" },  -- a new view finishes the proposal in flight under its old view
     leaves   = false,                                       -- for the same reason; and a ViewChange is only a complaint
     catch_up = { "ViewData", "SignedViewData", "NewView", "StateTransferResponse" }, -- view data has its sender's last decision
-    ignore   = { "R" },
+    ignore   = { "R", "HeartBeatResponse" },
   },
   second  = function(m) m.proposal.header = m.proposal.header .. "'" end,
   leader  = "who proposes",
