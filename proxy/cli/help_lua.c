@@ -40,6 +40,7 @@ static const struct {
     [TC_API_SAYING] = {"Saying", true},
     [TC_API_SIGN] = {"Sign", true},
     [TC_API_FRAME] = {"Frame", true},
+    [TC_API_RULES] = {"Rules", true},
 };
 
 struct pair {
@@ -97,6 +98,8 @@ static const struct pair declared_globals[] = {
     {"suite", "---@param name string\n---@return fun(suite: turncoat.Suite): table\nfunction suite(name) end"},
     {"probe", "---@class turncoat.Probes\n---@field use fun(name: string): any\n"
               "---@overload fun(name: string): fun(probe: turncoat.Probe): table\nprobe = {}"},
+    {"any", "---@param premises table\n---@return table\nfunction any(premises) end\nall = any"},
+    {"function", "---@alias turncoat.Predicate fun(m: table, step: table): boolean?"}, /* a premise, and no global */
     {"quarantine", "---@param list turncoat.Quarantined[]\n---@return table\nfunction quarantine(list) end"},
     {"cluster", "---@param cluster turncoat.Cluster\n---@return turncoat.Cluster\nfunction cluster(cluster) end"},
     {"reference", "---@param cluster turncoat.Cluster\n---@return turncoat.Cluster\nfunction reference(cluster) end"},
