@@ -40,8 +40,7 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
             "frame of a protocol: length { … }, varint { … }, delimited \"\\n\", connection { }, custom { … }",
         [TC_API_COMPUTE] = "what the functions of a protocol file may use: f(m, c), where m has the message's fields",
         [TC_API_RULES] = "rules of a protocol, and c.rules of a script",
-        [TC_API_PREMISE] = "a premise in rules: what a replica must have been offered (X: a phase, \"view_change\", "
-                           "\"new_view\" or \"anything\")",
+        [TC_API_PREMISE] = "a premise in rules (X: a phase, \"view_change\", \"new_view\" or \"anything\")",
         [TC_API_GLOBAL] = "other globals"};
     return scope < TC_API_SCOPE_COUNT ? titles[scope] : "";
 }

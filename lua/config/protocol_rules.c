@@ -43,6 +43,26 @@ static void call_part(lua_State *L, const char *part, int index)
     lua_call(L, 1, 1);
 }
 
+/* The list on top, of strings or numbers: rows may have either as their key. */
+static size_t take_names(struct job *job, const char *key, const char **names, size_t max)
+{
+    struct tc_reader *r = job->r;
+    const int list = lua_gettop(r->L);
+    const size_t count = lua_rawlen(r->L, list);
+    tc_read_list(r, list, set_path(job, key));
+    if (count > max)
+        tc_read_fail(r, job->path, "%s: expected at most %zu names, found %zu", job->path, max, count);
+    for (size_t i = 0; i < count && !r->code; i++) {
+        lua_rawgeti(r->L, list, (lua_Integer)i + 1);
+        if (lua_isstring(r->L, -1))
+            names[i] = tc_protocol_text(r, job->file, lua_tostring(r->L, -1));
+        else
+            tc_read_mistake(r, job->path, "a list of names", -1);
+        lua_settop(r->L, list);
+    }
+    return r->code ? 0 : count;
+}
+
 /* ---- premises ---- */
 
 static void read_of(struct job *job, int table, struct tc_premise *premise)
@@ -174,7 +194,7 @@ static void read_phases(struct job *job)
     if (!tc_read_table(r, job->table, "rules", "phases", "a list of phases like { \"prepare\", \"commit\" }"))
         return;
     const int list = lua_gettop(r->L);
-    const size_t count = tc_protocol_strings(r, job->file, list, names, TC_PHASE_COUNT);
+    const size_t count = take_names(job, "phases", names, TC_PHASE_COUNT);
     for (size_t i = 0; i < count; i++)
         read_phase(job, names[i]);
     tc_read_keys(r, job->table, "rules", "the rules", job->keys, job->entry_count + count);
@@ -252,7 +272,7 @@ static bool read_names(struct job *job, const char *key, const char **names, siz
 {
     if (!tc_read_table(job->r, job->table, "rules", key, "a list of names"))
         return false;
-    *count = tc_protocol_strings(job->r, job->file, lua_gettop(job->r->L), names, max);
+    *count = take_names(job, key, names, max);
     lua_pop(job->r->L, 1);
     return true;
 }

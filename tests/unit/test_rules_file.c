@@ -14,6 +14,8 @@ static void mistakes_are_named_with_file_and_line(void **state)
         {"rules = pbft { decid = quorum 'commit' }", "did you mean 'decide'?"},
         {"rules = pbft { leave = false }", "leaves"},
         {"rules = pbft { catch_up = { 'State' } }", "rules.catch_up: \"State\" names no row of says"},
+        {"rules = pbft { catch_up = { 5 } }", "rules.catch_up: \"5\" names no row of says"},
+        {"rules = pbft { ignore = { true } }", "rules.ignore: expected a list of names"},
         {"rules = pbft { catch_up = 'state' }", "rules.catch_up: expected a list of names"},
         {"rules = pbft { commit = quorum }", "rules.commit: expected a premise"},
         {"rules = pbft { commit = 'prepare' }", "rules.commit: expected a premise"},
