@@ -15,10 +15,12 @@
  *  - execution only of decided blocks and their ancestors: basic, decided by a certificate of commit votes; chained, by
  *    three certified blocks of consecutive views.
  *
- * A replica knows a certificate if it was offered one, or enough votes to make it, counting its own. */
+ * A replica knows a certificate if it was offered one, or enough votes to make it. Its own vote counts if it was seen,
+ * or if the replica was offered its premise and was not seen to vote for another block. */
 #include "justify_parts.h"
 #include <stdlib.h>
-#include <string.h>
+
+#define BALLOTS_EXTRA 64 /* of one view, beyond one for each replica */
 
 /* ---- creating and destroying ---- */
 
@@ -26,17 +28,15 @@ static void destroy(struct tc_justifier *j)
 {
     if (!j)
         return;
-    free(j->blocks);
-    free(j->ballots);
-    free(j->replicas);
-    free(j->new_views);
+    tc_ballots_free(j->views);
     tc_arena_free(&j->arena);
     free(j);
 }
 
 static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self, bool chained)
 {
-    struct tc_justifier *j = calloc(1, sizeof *j);
+    const uint32_t n = env->cluster->n;
+    struct tc_justifier *j = calloc(1, sizeof *j + (size_t)n * n * sizeof j->links[0]);
     if (!j)
         return NULL;
     j->env = *env;
@@ -44,19 +44,16 @@ static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_
     j->self = self;
     j->chained = chained;
     j->protocol = chained ? &tc_chained_hotstuff : &tc_hotstuff;
-    j->n = env->cluster->n;
-    j->quorum = tc_protocol_quorum(chained ? &tc_chained_hotstuff : &tc_hotstuff, env->cluster);
-    j->ballot_size = (sizeof(struct justify_ballot) + j->n * sizeof(struct justify_set) + 15) & ~(size_t)15;
-    j->block_buckets = j->ballot_buckets = JUSTIFY_BUCKETS_FIRST;
-    j->blocks = calloc((size_t)j->block_buckets * JUSTIFY_WAYS, sizeof *j->blocks);
-    j->ballots = calloc((size_t)j->ballot_buckets * JUSTIFY_WAYS, j->ballot_size);
-    j->replicas = malloc(j->n * sizeof *j->replicas);
-    for (uint32_t i = 0; j->replicas && i < j->n; i++)
-        memset(&j->replicas[i], 0, offsetof(struct justify_replica, votes));
-    if (!chained)
-        j->new_views = calloc((size_t)j->n * j->n * JUSTIFY_NEW_VIEWS, sizeof *j->new_views);
+    j->n = n;
+    j->quorum = tc_protocol_quorum(j->protocol, env->cluster);
+    const size_t ballot_size = sizeof(struct tc_ballot) + n * sizeof(struct justify_set) + sizeof(union justify_data);
+    j->views = tc_ballots_new(&(struct tc_ballots_options){.n = n,
+                                                           .f = env->cluster->f,
+                                                           .slots = JUSTIFY_VIEWS,
+                                                           .slot_bytes = (n + BALLOTS_EXTRA) * ballot_size,
+                                                           .ballot_data = sizeof(union justify_data)});
     tc_arena_init(&j->arena, 16u << 20);
-    if (j->blocks && j->ballots && j->replicas && (chained || j->new_views))
+    if (j->views)
         return j;
     destroy(j);
     return NULL;
@@ -74,42 +71,50 @@ static struct tc_justifier *create_chained(const struct tc_protocol_env *env, tc
 
 /* ---- messages sent by a replica ---- */
 
-static void note_first_view(struct tc_justifier *j, const struct tc_message *m, bool sent)
+static void note_view(struct tc_justifier *j, const struct tc_message *m, bool sent)
 {
     const struct tc_statement *s = m->statements;
     if (!s->has_view || s->kind == TC_KIND_REPLY)
         return;
-    if (sent && j->replicas[m->from].first_sent == 0)
-        j->replicas[m->from].first_sent = s->view;
+    if (sent && j->first_sent[m->sender] == 0)
+        j->first_sent[m->sender] = s->view;
+    if (sent)
+        tc_ballots_reach(j->views, m->sender, s->view);
     if (j->started)
         return;
     j->started = true;
     j->first_view = s->view;
+    tc_ballots_skip_to(j->views, s->view);
 }
 
-static void add_block(struct tc_justifier *j, const struct tc_message *m, const struct tc_statement *s)
+/* The ballot of a proposed block, made if necessary. NULL: the proposal does not match its digest, or there is no room.
+ * The digest does not cover the certificate, so a valid one corrects the view of the parent. */
+static struct tc_ballot *add_block(struct tc_justifier *j, const struct tc_message *m, const struct justify_flaw *flaw)
 {
-    struct justify_point at;
+    struct tc_ballot_key key;
     uint8_t digest[TC_VALUE_SIZE];
-    const Hotstuff__Proposal *body = s->fields.base;
-    if (!justify_is_block(s) || !justify_point_of(s, &at) || body->parent.len != TC_VALUE_SIZE ||
-        tc_hotstuff_justify_block(j, at.digest))
-        return;
-    tc_arena_reset(&j->arena);
-    if (tc_hotstuff_envelope_digest(m->envelope.base, at.view, at.sequence, body->parent.data, &j->arena, digest) !=
-            0 ||
-        !justify_same(digest, at.digest))
-        return;
-    struct justify_block *block = tc_hotstuff_justify_block_put(j, &at);
-    memcpy(block->parent, body->parent.data, TC_VALUE_SIZE);
-}
-
-/* Notes the view of the proposed block's justification, unless something is wrong with its certificates (`why`). */
-static void note_justification(struct justify_block *block, const struct tc_message *m, const char *why)
-{
     const Hotstuff__Proposal *body = m->statements[0].fields.base;
-    if (block && !why)
-        block->justify_view = body->justify ? body->justify->view : 0;
+    if (!justify_is_block(m->statements) || !justify_key_of(m->statements, JUSTIFY_BLOCK, &key) ||
+        body->parent.len != TC_VALUE_SIZE)
+        return NULL;
+    struct tc_ballot *ballot = justify_find(j, &key);
+    const bool is_new = !ballot;
+    if (is_new) {
+        tc_arena_reset(&j->arena);
+        const int rc =
+            tc_hotstuff_envelope_digest(m->envelope.base, key.view, key.tag, body->parent.data, &j->arena, digest);
+        ballot = rc == 0 && justify_same(digest, key.value.bytes) ? justify_put(j, &key) : NULL;
+    }
+    if (!ballot)
+        return NULL;
+    struct justify_block *block = &justify_data(ballot)->block;
+    if (is_new) {
+        block->parent.state = TC_VALUE_BYTES;
+        memcpy(block->parent.bytes, body->parent.data, TC_VALUE_SIZE);
+    }
+    if (is_new || (!flaw->why && justify_same(block->parent.bytes, body->parent.data)))
+        block->parent_view = body->justify ? body->justify->view : 0;
+    return ballot;
 }
 
 static void sent(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
@@ -117,13 +122,11 @@ static void sent(struct tc_justifier *j, uint16_t replica, const struct tc_messa
     if (replica >= j->n || m->statement_count == 0 || m->sender != replica)
         return;
     const struct tc_statement *s = m->statements;
-    note_first_view(j, m, true);
+    note_view(j, m, true);
     if (s->kind == TC_KIND_PROPOSE) {
-        add_block(j, m, s);
-        const char *why = tc_hotstuff_justify_carried(j, m);
-        if (justify_is_block(s))
-            note_justification(tc_hotstuff_justify_block(j, s->value.bytes), m, why);
-        tc_hotstuff_justify_proposal(j, replica, m, why);
+        const struct justify_flaw *flaw = tc_hotstuff_justify_carried(j, m);
+        add_block(j, m, flaw);
+        tc_hotstuff_justify_proposal(j, replica, m, flaw);
     } else if (s->fields.descriptor == (const void *)&hotstuff__new_view__descriptor) {
         tc_hotstuff_justify_new_view(j, replica, m);
     } else if (s->kind == TC_KIND_VOTE) {
@@ -133,79 +136,33 @@ static void sent(struct tc_justifier *j, uint16_t replica, const struct tc_messa
 
 /* ---- messages offered to a replica ---- */
 
-static void add_target(struct tc_justifier *j, uint16_t replica, const struct justify_point *at)
-{
-    struct justify_replica *r = &j->replicas[replica];
-    struct justify_point *lowest = &r->targets[0];
-    for (uint32_t i = 0; i < r->target_count; i++) {
-        if (justify_same(r->targets[i].digest, at->digest))
-            return;
-        if (r->targets[i].sequence < lowest->sequence)
-            lowest = &r->targets[i];
-    }
-    if (r->target_count < JUSTIFY_TARGETS) {
-        r->targets[r->target_count++] = *at;
-        return;
-    }
-    const bool older = at->sequence < lowest->sequence;
-    const uint64_t gone = older ? at->sequence : lowest->sequence;
-    if (gone > r->targets_gone)
-        r->targets_gone = gone;
-    if (!older)
-        *lowest = *at;
-}
-
-/* Adds the highest block that the chain below this certified block commits. */
-static void add_chain_target(struct tc_justifier *j, uint16_t replica, const struct justify_point *at)
-{
-    const struct justify_block *two = tc_hotstuff_justify_block(j, at->digest);
-    for (uint32_t i = 0; two && i < 256; i++) {
-        const struct justify_block *one = tc_hotstuff_justify_block(j, two->parent);
-        const struct justify_block *zero = one ? tc_hotstuff_justify_block(j, one->parent) : NULL;
-        if (!zero)
-            return;
-        if (zero->at.view + 1 == one->at.view && one->at.view + 1 == two->at.view) {
-            add_target(j, replica, &zero->at);
-            return;
-        }
-        two = one;
-    }
-}
-
-static void handle_certified(struct tc_justifier *j, uint16_t replica, uint32_t type, const struct justify_point *at)
-{
-    if (type == HOTSTUFF__TYPE__COMMIT_VOTE)
-        add_target(j, replica, at);
-    else if (type == HOTSTUFF__TYPE__GENERIC_VOTE)
-        add_chain_target(j, replica, at);
-}
-
 static void delivered_certificate(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, uint32_t index)
 {
-    struct justify_point at;
-    const struct tc_statement *s = &m->statements[index];
-    const Hotstuff__Certificate *certificate = s->fields.base;
-    if (!justify_point_of(s, &at) || !tc_hotstuff_is_vote(certificate->type))
+    struct tc_ballot_key key;
+    const Hotstuff__Certificate *certificate = m->statements[index].fields.base;
+    if (!justify_key_of(&m->statements[index], certificate->type, &key) || !tc_hotstuff_is_vote(certificate->type))
         return;
-    struct justify_ballot *ballot = tc_hotstuff_justify_ballot(j, certificate->type, &at, true);
-    if (justify_has(&ballot->certified, replica) || !tc_hotstuff_justify_certificate(j, m, index))
+    struct tc_ballot *ballot = justify_put(j, &key);
+    if (!ballot || justify_has(&justify_data(ballot)->certified, replica))
         return;
-    justify_add(&ballot->certified, replica);
-    handle_certified(j, replica, certificate->type, &at);
+    const struct justify_set signers = tc_hotstuff_justify_signers(j, m, index);
+    if (justify_count(&signers) >= j->quorum)
+        justify_add(&justify_data(ballot)->certified, replica);
+}
+
+static void add_offered(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_key *key, uint16_t signer)
+{
+    struct tc_ballot *ballot = signer < j->n ? justify_put(j, key) : NULL;
+    if (ballot)
+        justify_add(&ballot->offered[replica], signer);
 }
 
 static void delivered_vote(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s, bool trusted)
 {
-    struct justify_point at;
-    if (s->signer >= j->n || !justify_point_of(s, &at))
-        return;
-    if (!trusted && tc_envelope_verify(j->protocol, &j->env, s) != 0)
-        return;
-    const uint32_t type = j->protocol->rows[s->type].wire_type;
-    struct justify_ballot *ballot = tc_hotstuff_justify_ballot(j, type, &at, true);
-    justify_add(&ballot->votes[replica], s->signer);
-    if (tc_hotstuff_justify_can_know(j, replica, type, &at))
-        handle_certified(j, replica, type, &at);
+    struct tc_ballot_key key;
+    if (justify_key_of(s, j->protocol->rows[s->type].wire_type, &key) &&
+        (trusted || tc_envelope_verify(j->protocol, &j->env, s) == 0))
+        add_offered(j, replica, &key, s->signer);
 }
 
 static void delivered_proposal(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, bool trusted)
@@ -215,31 +172,39 @@ static void delivered_proposal(struct tc_justifier *j, uint16_t replica, const s
         return;
     if (!trusted && tc_envelope_verify(j->protocol, &j->env, s) != 0)
         return;
-    add_block(j, m, s);
-    struct justify_block *block = tc_hotstuff_justify_block(j, s->value.bytes);
-    if (!block)
-        return;
-    const char *why = tc_hotstuff_justify_carried(j, m);
-    note_justification(block, m, why);
-    justify_add(why ? &block->refused : &block->offered, replica);
+    const struct justify_flaw *flaw = tc_hotstuff_justify_carried(j, m);
+    struct tc_ballot *ballot = add_block(j, m, flaw);
+    if (ballot && !flaw->why) {
+        justify_add(&ballot->offered[replica], s->signer);
+    } else if (ballot) {
+        struct justify_block *block = &justify_data(ballot)->block;
+        if (!block->flaw)
+            block->flaw = tc_ballots_alloc(tc_ballots_slot(j->views, s->view), sizeof *flaw);
+        if (block->flaw)
+            *block->flaw = *flaw;
+        justify_add(&block->refused, replica);
+    }
 }
 
-/* Ignores a new-view message with a false signature, as every replica does. */
+/* Basic only. Ignores a new-view message with a false signature, as every replica does. */
 static void delivered_new_view(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s, bool trusted)
 {
-    const int verified = trusted || !j->new_views ? 0 : tc_envelope_verify(j->protocol, &j->env, s);
+    const Hotstuff__NewView *body = s->fields.base;
+    const struct tc_ballot_key key = {
+        .view = s->view, .tag = body->justify ? body->justify->view : 0, .step = HOTSTUFF__TYPE__NEW_VIEW};
+    const int verified = trusted ? 0 : tc_envelope_verify(j->protocol, &j->env, s);
     if (verified == 0 || verified == TC_EKEY)
-        tc_hotstuff_justify_offered_new_view(j, replica, s);
+        add_offered(j, replica, &key, s->signer);
 }
 
 static void delivered(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, bool trusted)
 {
     if (replica >= j->n || m->statement_count == 0)
         return;
-    note_first_view(j, m, false);
+    note_view(j, m, false);
     if (m->statements[0].kind == TC_KIND_PROPOSE)
         delivered_proposal(j, replica, m, trusted);
-    else if (m->statements[0].fields.descriptor == (const void *)&hotstuff__new_view__descriptor)
+    else if (!j->chained && m->statements[0].fields.descriptor == (const void *)&hotstuff__new_view__descriptor)
         delivered_new_view(j, replica, &m->statements[0], trusted);
     for (uint32_t i = 0; i < m->statement_count; i++) {
         const struct tc_statement *s = &m->statements[i];
@@ -254,33 +219,14 @@ static void delivered(struct tc_justifier *j, uint16_t replica, const struct tc_
 
 static void observed(struct tc_justifier *j, const struct tc_observation *observation)
 {
-    struct justify_point at = {.sequence = 0};
-    bool unknown = false;
     if (observation->kind != TC_OBS_EXECUTED || observation->node >= j->n ||
         observation->executed.origin != TC_EXEC_EXECUTED || observation->executed.value.state != TC_VALUE_BYTES)
         return;
-    const struct justify_replica *r = &j->replicas[observation->node];
-    at.view = observation->executed.view;
-    at.sequence = observation->executed.sequence;
-    memcpy(at.digest, observation->executed.value.bytes, TC_VALUE_SIZE);
-    for (uint32_t i = 0; i < r->target_count; i++) {
-        const int extends = tc_hotstuff_justify_extends(j, r->targets[i].digest, &at);
-        if (extends > 0) {
-            j->judged++;
-            return;
-        }
-        unknown |= extends < 0;
-    }
-    if (unknown || justify_is_early(j, at.view) || at.sequence <= r->targets_gone || at.view <= j->ballots_gone ||
-        at.view <= j->blocks_gone || !tc_hotstuff_justify_block(j, at.digest)) {
-        j->unjudged++;
-        j->late += justify_is_early(j, at.view);
-        return;
-    }
-    j->judged++;
-    tc_hotstuff_justify_breach(j, observation->node, NULL, "execution-without-commit", "executed", &at,
-                               j->chained ? "which no three certified blocks of consecutive views commit"
-                                          : "for which it had no certificate of commit votes");
+    const struct tc_ballot_key block = {.view = observation->executed.view,
+                                        .tag = observation->executed.sequence,
+                                        .step = JUSTIFY_BLOCK,
+                                        .value = observation->executed.value};
+    tc_hotstuff_justify_execution(j, observation->node, &block);
 }
 
 static void counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late)

@@ -3,26 +3,47 @@
  * common rule.
  *
  * A replica's knowledge is over-approximated: every message ever offered to it counts as processed, its own votes count
- * before they are observed, and certificates count in whatever message they were. Statements are not judged if they
- * depend on data that left the window, did not fit, or precede the observation. So timing alone never causes a
- * breach. */
+ * before they are observed if it could rightly have cast them, and certificates count in whatever message they were.
+ * Statements are not judged if they depend on data that left the window, did not fit, or precede the observation. So
+ * timing alone never causes a breach. */
 #include "justify_parts.h"
-#include "proxy/base/random.h"
 #include <stdlib.h>
+
+#define SEQUENCE_SLOTS_MAX 8192
+#define SEQUENCE_BALLOTS   72 /* that fit into a slot, at least: three for each view and digest */
+#define VIEW_SLOTS         64
+#define VIEW_BYTES         (3u << 20)
+#define SCRATCH_MAX        (64u << 20)
 
 static void destroy(struct tc_justifier *j)
 {
     if (!j)
         return;
-    tc_justify_table_free(j);
-    tc_justify_views_free(j);
+    tc_ballots_free(j->sequences);
+    tc_ballots_free(j->views);
     tc_arena_free(&j->scratch);
     free(j->replicas);
     free(j->genuine);
-    free(j->frames);
-    free(j->frame_bytes);
-    free(j->support_bytes);
     free(j);
+}
+
+/* Slots cover four log windows around the current sequence numbers. Messages of correct replicas are within two: a
+ * replica is at most one window above its low watermark, and one that lags catches up by state transfer. */
+static void create_stores(struct tc_justifier *j)
+{
+    struct tc_ballots_options options = {.n = j->n, .f = j->env.cluster->f, .slots = 64};
+    while (options.slots / 4 < j->env.cluster->window && options.slots < SEQUENCE_SLOTS_MAX)
+        options.slots *= 2;
+    options.slot_data = sizeof(struct justify_sequence);
+    options.ballot_data = sizeof(struct justify_votes);
+    options.slot_bytes = SEQUENCE_BALLOTS * (sizeof(struct tc_ballot) + (j->n + 16) * sizeof(struct justify_set));
+    j->sequence_slots = options.slots;
+    j->sequences = tc_ballots_new(&options);
+    options.slots = VIEW_SLOTS;
+    options.slot_data = sizeof(struct justify_view);
+    options.ballot_data = sizeof(struct justify_record);
+    options.slot_bytes = VIEW_BYTES;
+    j->views = tc_ballots_new(&options);
 }
 
 static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
@@ -39,8 +60,8 @@ static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_
     j->replicas = calloc(j->n, sizeof *j->replicas);
     j->genuine_size = GENUINE_FIRST;
     j->genuine = calloc(j->genuine_size, sizeof *j->genuine);
-    j->frames = malloc(FRAMES_MAX * sizeof *j->frames);
-    if (tc_justify_table_init(j) && j->replicas && j->genuine && j->frames)
+    create_stores(j);
+    if (j->sequences && j->views && j->replicas && j->genuine)
         return j;
     destroy(j);
     return NULL;
@@ -68,8 +89,7 @@ static void set_floor(struct tc_justifier *j, struct justify_replica *r, const s
     const uint64_t stable =
         votes && s->sequence > 0 && interval > 0 ? (s->sequence - 1) / interval * interval : s->sequence;
     r->floor = stable + j->env.cluster->window;
-    if (s->sequence >= j->base + j->slot_count)
-        j->base = s->sequence - j->slot_count / 2;
+    tc_ballots_skip_to(j->sequences, s->sequence);
 }
 
 /* Handles a replica's first message. If its start was not observed, it may know earlier messages: sequence numbers that
@@ -130,6 +150,7 @@ static void sent(struct tc_justifier *j, uint16_t replica, const struct tc_messa
     if (!r->fresh && !r->placed && r->seen && s->has_view) {
         r->placed = true;
         r->first_view = s->view;
+        tc_ballots_skip_to(j->views, s->view);
     }
     switch (s->type) {
     case WIRE__TYPE__HELLO:
@@ -162,7 +183,8 @@ static void sent(struct tc_justifier *j, uint16_t replica, const struct tc_messa
 
 /* One statement of a message that was offered. A pre-prepare counts if it is signed by the view's primary, in whatever
  * message it is. */
-static void delivered_statement(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s, bool genuine)
+static void delivered_statement(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
+                                const struct tc_statement *s, bool genuine)
 {
     switch (s->type) {
     case PBFT__TYPE__PRE_PREPARE:
@@ -176,7 +198,7 @@ static void delivered_statement(struct tc_justifier *j, uint16_t replica, const 
         tc_justify_offer(j, replica, s, JUSTIFY_COMMIT, genuine);
         break;
     case PBFT__TYPE__VIEW_CHANGE:
-        tc_justify_delivered_view_change(j, replica, s->view, s->signer);
+        tc_justify_delivered_view(j, replica, s, s == m->statements ? m : NULL);
         break;
     case PBFT__TYPE__STATE:
         note_checkpoint(j, s);
@@ -199,15 +221,13 @@ static void delivered(struct tc_justifier *j, uint16_t replica, const struct tc_
         return;
     const struct tc_statement *s = m->statements;
     const bool genuine = trusted && s->signer == m->from;
-    if (s->kind == TC_KIND_VIEW_CHANGE || s->kind == TC_KIND_NEW_VIEW || s->kind == TC_KIND_SYNC)
-        tc_justify_store_frame(j, m, replica);
-    if (s->type == PBFT__TYPE__NEW_VIEW)
-        tc_justify_delivered_new_view(j, replica, m);
+    if (s->type == PBFT__TYPE__NEW_VIEW && s->signer == tc_justify_leader(j, s->view))
+        tc_justify_delivered_view(j, replica, s, m);
     else if (s->type == PBFT__TYPE__STATE)
         tc_justify_delivered_state(j, replica, m);
     for (uint32_t i = 0; i < m->statement_count; i++)
         if (m->statements[i].fields.base)
-            delivered_statement(j, replica, &m->statements[i], genuine && i == 0);
+            delivered_statement(j, replica, m, &m->statements[i], genuine && i == 0);
 }
 
 static void observed(struct tc_justifier *j, const struct tc_observation *observation)

@@ -1,7 +1,6 @@
 /* Checks the contents of a view change: C must prove the stable checkpoint, and each entry of P must be a prepared
  * certificate (OSDI'99 §4.4). */
 #include "justify_parts.h"
-#include <string.h>
 
 /* The body of an envelope of this type; NULL if it is of another type, does not decode or scratch is full. */
 static const void *read_body(struct tc_justifier *j, const Wire__Envelope *envelope, uint32_t type,
@@ -18,12 +17,12 @@ static bool is_digest(ProtobufCBinaryData found, const uint8_t *wanted)
     return found.len == TC_VALUE_SIZE && memcmp(found.data, wanted, TC_VALUE_SIZE) == 0;
 }
 
-bool tc_justify_is_stable_proven(struct tc_justifier *j, Wire__Envelope *const *envelopes, size_t count,
-                                 uint64_t sequence, ProtobufCBinaryData digest)
+struct justify_set tc_justify_provers(struct tc_justifier *j, Wire__Envelope *const *envelopes, size_t count,
+                                      uint64_t sequence, ProtobufCBinaryData digest)
 {
     struct justify_set signers = {0};
     if (digest.len != TC_VALUE_SIZE)
-        return false;
+        return signers;
     for (size_t i = 0; i < count && justify_count(&signers) < j->quorum; i++) {
         const Pbft__Checkpoint *body =
             read_body(j, envelopes[i], PBFT__TYPE__CHECKPOINT, &pbft__checkpoint__descriptor);
@@ -31,11 +30,12 @@ bool tc_justify_is_stable_proven(struct tc_justifier *j, Wire__Envelope *const *
             !justify_has(&signers, envelopes[i]->sender) && tc_justify_is_genuine(j, envelopes[i]))
             justify_add(&signers, envelopes[i]->sender);
     }
-    return justify_count(&signers) >= j->quorum;
+    return signers;
 }
 
-/* Counts backups of the view with a genuine matching prepare, each once; stops at quorum-1. */
-static uint32_t count_prepares(struct tc_justifier *j, const Pbft__Prepared *prepared, const Pbft__PrePrepare *proposal)
+/* The backups of the view with a genuine matching prepare; stops at quorum-1. */
+static struct justify_set find_backups(struct tc_justifier *j, const Pbft__Prepared *prepared,
+                                       const Pbft__PrePrepare *proposal)
 {
     const uint16_t leader = tc_justify_leader(j, proposal->view);
     struct justify_set signers = {0};
@@ -47,7 +47,7 @@ static uint32_t count_prepares(struct tc_justifier *j, const Pbft__Prepared *pre
             !justify_has(&signers, envelope->sender) && tc_justify_is_genuine(j, envelope))
             justify_add(&signers, envelope->sender);
     }
-    return justify_count(&signers);
+    return signers;
 }
 
 static void read_claim(struct tc_justifier *j, const Pbft__Prepared *prepared, uint64_t view,
@@ -67,10 +67,11 @@ static void read_claim(struct tc_justifier *j, const Pbft__Prepared *prepared, u
         claim->why = "its pre-prepare is not by the primary of its view";
     else if (!tc_justify_is_genuine(j, prepared->pre_prepare))
         claim->why = "its pre-prepare's signature is false";
-    else if (count_prepares(j, prepared, proposal) + 1 < j->quorum)
-        claim->why = "it has too few genuine matching prepares of different backups";
     else
-        claim->valid = true;
+        claim->why = NULL;
+    if (!claim->why)
+        claim->backups = find_backups(j, prepared, proposal);
+    claim->valid = !claim->why && justify_count(&claim->backups) + 1 >= j->quorum;
 }
 
 bool tc_justify_read_change(struct tc_justifier *j, uint16_t sender, const Pbft__ViewChange *body,
@@ -81,9 +82,9 @@ bool tc_justify_read_change(struct tc_justifier *j, uint16_t sender, const Pbft_
     change->claims = tc_arena_alloc(&j->scratch, (body->n_prepared + 1) * sizeof *change->claims);
     if (!change->claims)
         return false;
-    change->stable_valid =
-        body->stable_sequence == 0 || tc_justify_is_stable_proven(j, body->checkpoints, body->n_checkpoints,
-                                                                  body->stable_sequence, body->stable_digest);
+    change->provers =
+        tc_justify_provers(j, body->checkpoints, body->n_checkpoints, body->stable_sequence, body->stable_digest);
+    change->stable_valid = body->stable_sequence == 0 || justify_count(&change->provers) >= j->quorum;
     for (size_t i = 0; i < body->n_prepared; i++) {
         read_claim(j, body->prepared[i], body->view, &change->claims[i]);
         change->claims_valid &= change->claims[i].valid;

@@ -1,53 +1,38 @@
 /* Executions, checkpoints and transferred state (OSDI'99 §4.2, §4.3). */
 #include "justify_parts.h"
-#include <stdio.h>
-#include <string.h>
 
-/* Signers of the commits for this ballot that the replica has. Includes the replica itself, unless it sent a commit for
- * another ballot of the same view. */
-static struct justify_set known_commits(struct tc_justifier *j, uint16_t replica, const struct justify_slot *slot,
-                                        struct justify_ballot *ballot)
+/* Signers of the commits of this ballot that the replica has. Its own counts if it was seen, or if the replica can have
+ * been prepared and committed no other digest in that view. */
+static struct justify_set find_commits(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
+                                       const struct tc_ballot_key *key)
 {
-    struct justify_set set = *tc_justify_offered(j, ballot, JUSTIFY_COMMIT, replica);
-    bool elsewhere = false;
-    for (uint32_t i = slot->first; i != JUSTIFY_NONE;) {
-        const struct justify_ballot *other = tc_justify_at(j, i);
-        elsewhere |=
-            other != ballot && other->view == ballot->view && justify_has(&other->sent[JUSTIFY_COMMIT], replica);
-        i = other->next;
-    }
-    if (!elsewhere || justify_has(&ballot->sent[JUSTIFY_COMMIT], replica))
+    const enum tc_own_vote own = tc_ballots_own_vote(slot, key, replica);
+    const uint32_t enough = j->quorum - (own == TC_OWN_VOTE_SEEN);
+    struct justify_set set = tc_justify_offered(j, slot, key, replica, enough);
+    if (justify_has(&set, replica)) /* it was counted twice */
+        set = tc_justify_offered(j, slot, key, replica, j->quorum);
+    if (own == TC_OWN_VOTE_SEEN ||
+        (own == TC_OWN_VOTE_UNSEEN && justify_count(&set) < j->quorum && tc_justify_is_prepared(j, replica, slot, key)))
         justify_add(&set, replica);
     return set;
 }
 
-/* The largest number of commits that the replica has for `digest` (NULL: any) in one view; *best has their signers. */
-static uint32_t most_commits(struct tc_justifier *j, uint16_t replica, const struct justify_slot *slot,
-                             const uint8_t *digest, bool resolve, struct justify_set *best)
-{
-    uint32_t most = 0;
-    for (uint32_t i = slot->first; i != JUSTIFY_NONE;) {
-        struct justify_ballot *ballot = tc_justify_at(j, i);
-        if (!digest || memcmp(ballot->digest, digest, TC_VALUE_SIZE) == 0) {
-            if (resolve)
-                tc_justify_resolve(j, ballot);
-            const struct justify_set set = known_commits(j, replica, slot, ballot);
-            if (justify_count(&set) > most) {
-                most = justify_count(&set);
-                *best = set;
-            }
-        }
-        i = ballot->next;
-    }
-    return most;
-}
-
-static bool is_committed(struct tc_justifier *j, uint16_t replica, const struct justify_slot *slot,
+/* Whether the replica has commits of a quorum for `digest` (NULL: any) in one view. If not, *best has the most that it
+ * has. Where its own commit is a quorum, no commit need have a ballot. */
+static bool is_committed(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
                          const uint8_t *digest, struct justify_set *best)
 {
     *best = (struct justify_set){0};
-    return most_commits(j, replica, slot, digest, false, best) >= j->quorum ||
-           most_commits(j, replica, slot, digest, true, best) >= j->quorum;
+    for (const struct tc_ballot *b = slot->newest; b && justify_count(best) < j->quorum; b = b->older) {
+        if ((b->key.step != JUSTIFY_COMMIT && j->quorum > 1) ||
+            (digest && memcmp(b->key.value.bytes, digest, TC_VALUE_SIZE) != 0))
+            continue;
+        const struct tc_ballot_key key = {.view = b->key.view, .step = JUSTIFY_COMMIT, .value = b->key.value};
+        const struct justify_set set = find_commits(j, replica, slot, &key);
+        if (justify_count(&set) > justify_count(best))
+            *best = set;
+    }
+    return justify_count(best) >= j->quorum;
 }
 
 void tc_justify_executed(struct tc_justifier *j, const struct tc_observation *observation)
@@ -57,14 +42,10 @@ void tc_justify_executed(struct tc_justifier *j, const struct tc_observation *ob
     const struct tc_value *value = &observation->executed.value;
     const uint8_t *executed = value->state == TC_VALUE_NIL ? tc_pbft_null_digest : value->bytes;
     struct justify_set have;
-    char digest[16], list[96];
+    char digest[16];
     if (observation->executed.origin != TC_EXEC_EXECUTED)
         return;
-    struct justify_slot *slot = tc_justify_slot(j, sequence);
-    if (!slot || value->state == TC_VALUE_ABSENT) {
-        j->unjudged++;
-        return;
-    }
+    const struct tc_ballot_slot *slot = value->state != TC_VALUE_ABSENT ? tc_justify_slot(j, sequence) : NULL;
     if (!tc_justify_is_judgeable(j, replica, slot, JUSTIFY_ANY_VIEW))
         return;
     j->judged++;
@@ -72,10 +53,10 @@ void tc_justify_executed(struct tc_justifier *j, const struct tc_observation *ob
         return;
     tc_justify_breach(j, replica, NULL, "execution-without-commits", "OSDI'99 §4.2", observation->executed.view,
                       sequence,
-                      "replica %u executed %s at sequence %llu with commits from %s only in any one view: the quorum "
-                      "is %u",
-                      replica, tc_justify_short(executed, digest), (unsigned long long)sequence,
-                      tc_justify_list(&have, list, sizeof list), j->quorum);
+                      "replica %u executed %s at sequence %llu: it needs commits of %u replicas in one view, and was "
+                      "offered %s",
+                      replica, tc_justify_short(executed, digest), (unsigned long long)sequence, j->quorum,
+                      tc_ballots_tally_own(&have, replica).text);
 }
 
 /* A checkpoint implies that the replica executed all sequence numbers up to it. */
@@ -84,16 +65,16 @@ void tc_justify_sent_checkpoint(struct tc_justifier *j, uint16_t replica, const 
     struct justify_replica *r = &j->replicas[replica];
     const uint64_t sequence = m->statements[0].sequence;
     struct justify_set have;
-    char list[96];
-    tc_justify_note_sequence(j, replica, sequence);
+    tc_ballots_reach(j->sequences, replica, sequence);
     if (sequence <= r->executed || sequence <= r->transferred)
         return;
     uint64_t from = r->executed > r->transferred ? r->executed : r->transferred;
-    if (from + 1 < j->base)
-        from = j->base > 0 ? j->base - 1 : 0;
+    const uint64_t reached = tc_ballots_reached(j->sequences), behind = j->sequence_slots / 2;
+    if (reached > behind && from < reached - behind) /* earlier slots may be closed */
+        from = reached - behind;
     r->executed = sequence;
-    for (uint64_t at = from + 1; at <= sequence; at++) {
-        struct justify_slot *slot = tc_justify_slot(j, at);
+    for (uint64_t at = from; at++ < sequence;) {
+        const struct tc_ballot_slot *slot = tc_justify_slot(j, at);
         if (!slot) {
             j->unjudged++;
             return;
@@ -104,10 +85,10 @@ void tc_justify_sent_checkpoint(struct tc_justifier *j, uint16_t replica, const 
         if (is_committed(j, replica, slot, NULL, &have))
             continue;
         tc_justify_breach(j, replica, m, "checkpoint-without-execution", "OSDI'99 §4.3", 0, at,
-                          "replica %u said a checkpoint for sequence %llu, but has commits from %s only for sequence "
-                          "%llu (the quorum is %u) and was offered no later state",
-                          replica, (unsigned long long)sequence, tc_justify_list(&have, list, sizeof list),
-                          (unsigned long long)at, j->quorum);
+                          "replica %u sent a checkpoint for sequence %llu, and was offered no later state: for "
+                          "sequence %llu it needs commits of %u replicas in one view, and was offered %s",
+                          replica, (unsigned long long)sequence, (unsigned long long)at, j->quorum,
+                          tc_ballots_tally_own(&have, replica).text);
         return;
     }
 }
@@ -120,7 +101,8 @@ void tc_justify_delivered_state(struct tc_justifier *j, uint16_t replica, const 
         return;
     tc_arena_reset(&j->scratch);
     tc_digest(tc_wire_slice(state->snapshot), digest);
-    if (tc_justify_is_stable_proven(j, state->checkpoints, state->n_checkpoints, state->sequence,
-                                    (ProtobufCBinaryData){TC_VALUE_SIZE, digest}))
+    const struct justify_set provers = tc_justify_provers(j, state->checkpoints, state->n_checkpoints, state->sequence,
+                                                          (ProtobufCBinaryData){TC_VALUE_SIZE, digest});
+    if (justify_count(&provers) >= j->quorum)
         j->replicas[replica].transferred = state->sequence;
 }

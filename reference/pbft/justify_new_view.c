@@ -1,14 +1,14 @@
 /* Recomputes a new view: V must be a quorum, and O must follow from V (OSDI'99 §4.4). */
 #include "justify_parts.h"
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define ORDERS_MAX 65536 /* sequence numbers that one new view may order */
 
 struct new_view_check {
     struct tc_justifier *j;
-    struct justify_new_view *record;
+    struct justify_record *record;
+    uint64_t view;
+    char why[200];
     const Pbft__NewView *body;
     struct justify_change *changes; /* valid ones, of different replicas */
     uint32_t count;
@@ -39,7 +39,7 @@ static bool read_changes(struct new_view_check *w)
         if (rc == TC_ELIMIT)
             return false;
         const Pbft__ViewChange *change = body;
-        if (rc != 0 || change->view != w->record->view || !tc_justify_is_genuine(j, envelope))
+        if (rc != 0 || change->view != w->view || !tc_justify_is_genuine(j, envelope))
             continue;
         if (!tc_justify_read_change(j, (uint16_t)envelope->sender, change, &w->changes[w->count]))
             return false;
@@ -78,8 +78,7 @@ static const Pbft__PrePrepare **read_proposals(const struct new_view_check *w)
             tc_wire_get_body(envelope, &pbft__pre_prepare__descriptor, &j->scratch, &body) != 0)
             continue;
         const Pbft__PrePrepare *proposal = body;
-        if (proposal->view == w->record->view && proposal->digest.len == TC_VALUE_SIZE &&
-            tc_justify_is_genuine(j, envelope))
+        if (proposal->view == w->view && proposal->digest.len == TC_VALUE_SIZE && tc_justify_is_genuine(j, envelope))
             proposals[i] = proposal;
     }
     return proposals;
@@ -89,30 +88,31 @@ static const Pbft__PrePrepare **read_proposals(const struct new_view_check *w)
  * certificates are ignored. Implementations differ in this, so a new view is accepted if it is right either way. */
 static bool matches_view_changes(struct new_view_check *w, const Pbft__PrePrepare **proposals, bool strict)
 {
-    struct justify_new_view *record = w->record;
+    struct justify_record *record = w->record;
     uint64_t stable = 0, top = 0;
-    uint32_t counted = 0;
+    struct justify_set counted = {{0}};
     for (uint32_t i = 0; i < w->count; i++) {
         const struct justify_change *change = &w->changes[i];
         if (strict && !change->claims_valid)
             continue;
-        counted++;
+        justify_add(&counted, change->sender);
         stable = change->stable > stable ? change->stable : stable;
         for (uint32_t k = 0; k < change->claim_count; k++)
             if (change->claims[k].valid && change->claims[k].sequence > top)
                 top = change->claims[k].sequence;
     }
-    if (counted < w->j->quorum) {
+    if (justify_count(&counted) < w->j->quorum) {
         record->verdict = JUSTIFY_NO_QUORUM;
-        snprintf(record->why, sizeof record->why, "%u valid view changes of different replicas, the quorum is %u",
-                 counted, w->j->quorum);
+        snprintf(w->why, sizeof w->why, "it needs valid view changes of %u replicas, and has %s", w->j->quorum,
+                 tc_ballots_tally(&counted).text);
         return false;
     }
     const uint64_t count = top > stable ? top - stable : 0;
     record->verdict = JUSTIFY_WRONG_ORDERS;
-    snprintf(record->why, sizeof record->why, "it orders %llu sequence numbers", (unsigned long long)count);
-    free(record->orders);
-    record->orders = count <= ORDERS_MAX ? calloc(count + 1, sizeof *record->orders) : NULL;
+    snprintf(w->why, sizeof w->why, "it orders %llu sequence numbers", (unsigned long long)count);
+    record->orders = count <= ORDERS_MAX ? tc_arena_zalloc(&w->j->scratch, count * sizeof *record->orders) : NULL;
+    if (!record->orders && count <= ORDERS_MAX)
+        record->verdict = JUSTIFY_UNREADABLE;
     if (!record->orders)
         return false;
     for (uint64_t i = 0; i < count; i++) {
@@ -129,7 +129,7 @@ static bool matches_view_changes(struct new_view_check *w, const Pbft__PrePrepar
         const uint8_t *order = proposed_digest(w, proposals, stable + 1 + i);
         if (order && memcmp(order, record->orders[i], TC_VALUE_SIZE) == 0)
             continue;
-        snprintf(record->why, sizeof record->why, "its view changes give %s for sequence %llu, it orders %s",
+        snprintf(w->why, sizeof w->why, "its view changes give %s for sequence %llu, it orders %s",
                  tc_justify_short(record->orders[i], wanted), (unsigned long long)(stable + 1 + i),
                  order ? tc_justify_short(order, found) : "nothing, or not in the primary's name");
         return false;
@@ -140,25 +140,46 @@ static bool matches_view_changes(struct new_view_check *w, const Pbft__PrePrepar
     return true;
 }
 
-void tc_justify_check_new_view(struct tc_justifier *j, struct justify_new_view *record)
+static void check_frame(struct new_view_check *w)
 {
-    struct new_view_check w = {.j = j, .record = record, .leader = tc_justify_leader(j, record->view)};
+    struct tc_justifier *j = w->j;
+    struct justify_record *record = w->record;
     Wire__Envelope *envelope;
     void *body;
     record->verdict = JUSTIFY_UNREADABLE;
     tc_arena_reset(&j->scratch);
-    if (tc_wire_unpack((struct tc_slice){record->frame, record->frame_len}, &j->scratch, &envelope) != 0 ||
+    if (record->frame.len == 0 || tc_wire_unpack(record->frame, &j->scratch, &envelope) != 0 ||
         tc_wire_get_body(envelope, &pbft__new_view__descriptor, &j->scratch, &body) != 0)
         return;
     if (!tc_justify_is_genuine(j, envelope)) {
         record->verdict = JUSTIFY_NO_QUORUM;
-        snprintf(record->why, sizeof record->why, "its signature is false");
+        snprintf(w->why, sizeof w->why, "its signature is false");
         return;
     }
-    w.body = body;
-    const Pbft__PrePrepare **proposals = read_proposals(&w);
-    if (!proposals || !read_changes(&w))
+    w->body = body;
+    const Pbft__PrePrepare **proposals = read_proposals(w);
+    if (!proposals || !read_changes(w))
         return;
-    if (!matches_view_changes(&w, proposals, true) && record->verdict != JUSTIFY_UNREADABLE)
-        (void)matches_view_changes(&w, proposals, false);
+    if (!matches_view_changes(w, proposals, true) && record->verdict != JUSTIFY_UNREADABLE)
+        (void)matches_view_changes(w, proposals, false);
+}
+
+const struct justify_record *tc_justify_check_new_view(struct tc_justifier *j, struct tc_ballot_slot *slot,
+                                                       const struct tc_ballot *ballot)
+{
+    struct justify_record *record = ballot->data;
+    if (record->verdict != JUSTIFY_UNKNOWN)
+        return record;
+    struct new_view_check w = {
+        .j = j, .record = record, .view = slot->number, .leader = tc_justify_leader(j, slot->number)};
+    check_frame(&w);
+    const size_t orders_size = record->order_count * sizeof *record->orders, why_size = strlen(w.why) + 1;
+    uint8_t *kept = tc_ballots_alloc(slot, orders_size + why_size);
+    if (!kept) {
+        record->verdict = JUSTIFY_UNREADABLE;
+        return record;
+    }
+    record->orders = orders_size > 0 ? memcpy(kept, record->orders, orders_size) : NULL;
+    record->why = memcpy(kept + orders_size, w.why, why_size);
+    return record;
 }

@@ -2,118 +2,63 @@
 #include "justify_parts.h"
 #include "proxy/base/random.h"
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#define VIEW_CHANGES "OSDI'99 §4.4"
+#define VIEW_CHANGES      "OSDI'99 §4.4"
+#define NEW_VIEW_SIZE_MAX (1u << 20)
+#define EVIDENCE_MAX      (256u << 10) /* bytes of view changes that are kept for one view */
 
-/* ---- senders of view changes ---- */
+/* ---- ballots ---- */
 
-static struct justify_requested_view *find_requested_view(struct tc_justifier *j, uint64_t view, bool make)
+static void keep_frame(struct tc_ballot_slot *slot, struct tc_ballot *ballot, struct tc_slice frame)
 {
-    struct justify_requested_view *oldest = &j->requested_views[0];
-    for (size_t i = 0; i < REQUESTED_VIEWS_MAX; i++) {
-        struct justify_requested_view *requested = &j->requested_views[i];
-        if (requested->used && requested->view == view)
-            return requested;
-        if (oldest->used && (!requested->used || requested->view < oldest->view))
-            oldest = requested;
-    }
-    if (!make)
-        return NULL;
-    if (oldest->used && oldest->view > view) { /* older than all records */
-        j->view_forgotten = view > j->view_forgotten ? view : j->view_forgotten;
-        return NULL;
-    }
-    if (oldest->used && oldest->view > j->view_forgotten)
-        j->view_forgotten = oldest->view;
-    if (!oldest->senders)
-        oldest->senders = malloc(j->n * sizeof *oldest->senders);
-    if (!oldest->senders) {
-        j->view_forgotten = UINT64_MAX;
-        return NULL;
-    }
-    memset(oldest->senders, 0, j->n * sizeof *oldest->senders);
-    oldest->used = true;
-    oldest->view = view;
-    return oldest;
-}
-
-void tc_justify_delivered_view_change(struct tc_justifier *j, uint16_t replica, uint64_t view, uint16_t sender)
-{
-    struct justify_requested_view *requested = sender < j->n ? find_requested_view(j, view, true) : NULL;
-    if (requested)
-        justify_add(&requested->senders[replica], sender);
-}
-
-/* ---- offered new views ---- */
-
-static void drop_new_view(struct justify_new_view *record)
-{
-    free(record->frame);
-    free(record->orders);
-    *record = (struct justify_new_view){.used = false};
-}
-
-void tc_justify_views_free(struct tc_justifier *j)
-{
-    for (size_t i = 0; i < NEW_VIEWS_MAX; i++)
-        drop_new_view(&j->new_views[i]);
-    for (size_t i = 0; i < REQUESTED_VIEWS_MAX; i++)
-        free(j->requested_views[i].senders);
-}
-
-static uint64_t new_view_id(const struct tc_statement *s)
-{
-    return tc_random_fold_bytes(tc_random_fold_bytes(1, s->body), s->signature);
-}
-
-/* Finds or makes the record of this new view; NULL if there is no room. */
-static struct justify_new_view *store_new_view(struct tc_justifier *j, const struct tc_message *m)
-{
-    const struct tc_statement *s = m->statements;
-    const uint64_t id = new_view_id(s);
-    struct justify_new_view *oldest = &j->new_views[0];
-    for (size_t i = 0; i < NEW_VIEWS_MAX; i++) {
-        struct justify_new_view *record = &j->new_views[i];
-        if (record->used && record->id == id && record->view == s->view)
-            return record;
-        if (oldest->used && (!record->used || record->view < oldest->view))
-            oldest = record;
-    }
-    const uint64_t lost = oldest->used && oldest->view < s->view ? oldest->view : s->view;
-    if (oldest->used || m->frame.len > NEW_VIEW_SIZE_MAX)
-        j->view_forgotten = lost > j->view_forgotten ? lost : j->view_forgotten;
-    if ((oldest->used && oldest->view > s->view) || m->frame.len > NEW_VIEW_SIZE_MAX)
-        return NULL;
-    drop_new_view(oldest);
-    oldest->frame = malloc(m->frame.len);
-    if (!oldest->frame) {
-        j->view_forgotten = UINT64_MAX;
-        return NULL;
-    }
-    memcpy(oldest->frame, m->frame.data, m->frame.len);
-    oldest->frame_len = m->frame.len;
-    oldest->used = true;
-    oldest->id = id;
-    oldest->view = s->view;
-    return oldest;
-}
-
-void tc_justify_delivered_new_view(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
-{
-    const struct tc_statement *s = m->statements;
-    if (s->signer != tc_justify_leader(j, s->view))
+    struct justify_record *record = ballot->data;
+    struct justify_view *view = slot->data;
+    const bool is_evidence = ballot->key.step == JUSTIFY_VIEW_CHANGE;
+    if (record->frame.len > 0 || frame.len > (is_evidence ? EVIDENCE_MAX - view->evidence_bytes : NEW_VIEW_SIZE_MAX))
         return;
-    struct justify_new_view *record = store_new_view(j, m);
-    if (record)
-        justify_add(&record->offered, replica);
+    record->frame = tc_arena_copy(&slot->arena, frame);
+    view->evidence_bytes += is_evidence ? frame.len : 0;
+}
+
+/* The ballot of a view change or new view, made if necessary; m is NULL if it is part of another message. NULL: there
+ * is no room. */
+static struct tc_ballot *add_ballot(struct tc_justifier *j, const struct tc_statement *s, const struct tc_message *m)
+{
+    struct tc_ballot_key key = {.view = s->view,
+                                .step = s->kind == TC_KIND_NEW_VIEW ? JUSTIFY_NEW_VIEW : JUSTIFY_VIEW_CHANGE};
+    if (m)
+        key.tag = m->touched ? tc_random_fold_bytes(1, m->frame) : tc_message_fold(m);
+    struct tc_ballot_slot *slot = tc_ballots_open(j->views, s->view);
+    struct tc_ballot *ballot = slot ? tc_ballots_add(j->views, slot, &key) : NULL;
+    if (ballot && m)
+        keep_frame(slot, ballot, m->frame);
+    return ballot;
+}
+
+void tc_justify_delivered_view(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s,
+                               const struct tc_message *m)
+{
+    struct tc_ballot *ballot = s->signer < j->n ? add_ballot(j, s, m) : NULL;
+    if (ballot)
+        justify_add(&ballot->offered[replica], s->signer);
+}
+
+/* Notes a view change or new view that the replica sent. Returns its ballot, or NULL if there is nothing to judge. */
+static const struct tc_ballot *note_sent(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
+{
+    tc_ballots_reach(j->views, replica, m->statements[0].view);
+    struct tc_ballot *ballot = add_ballot(j, m->statements, m);
+    j->unjudged += !ballot;
+    if (!ballot || justify_has(&ballot->sent, replica))
+        return NULL;
+    justify_add(&ballot->sent, replica);
+    return ballot;
 }
 
 /* ---- entering a view ---- */
 
 /* Whether the new view proposes another digest for this sequence number. */
-static bool is_contradicting(const struct justify_new_view *record, uint64_t sequence, const uint8_t *digest)
+static bool is_contradicting(const struct justify_record *record, uint64_t sequence, const uint8_t *digest)
 {
     return digest && sequence > record->stable && sequence - record->stable <= record->order_count &&
            memcmp(record->orders[sequence - record->stable - 1], digest, TC_VALUE_SIZE) != 0;
@@ -144,10 +89,10 @@ static bool can_have_quorum(const struct tc_justifier *j, uint16_t replica, stru
 static bool check_leader(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, const char *verb,
                          uint64_t view, uint64_t sequence)
 {
-    const struct justify_requested_view *requested = find_requested_view(j, view, false);
-    struct justify_set senders = requested ? requested->senders[replica] : (struct justify_set){0};
-    char list[96];
-    justify_add(&senders, replica);
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->views, view);
+    struct justify_set senders =
+        slot ? tc_ballots_offered(slot, JUSTIFY_VIEW_CHANGE, view, NULL, replica) : (struct justify_set){0};
+    justify_add(&senders, replica); /* a view change needs only a timeout */
     if (justify_count(&senders) >= j->quorum) {
         j->replicas[replica].entered = view;
         j->replicas[replica].entered_top = UINT64_MAX;
@@ -157,15 +102,16 @@ static bool check_leader(struct tc_justifier *j, uint16_t replica, const struct 
         j->unjudged++;
         return true;
     }
-    tc_justify_breach(j, replica, m, "view-without-quorum", VIEW_CHANGES, view, sequence,
-                      "replica %u %s in view %llu as its primary, with view changes from %s only: the quorum is %u",
-                      replica, verb, (unsigned long long)view, tc_justify_list(&senders, list, sizeof list), j->quorum);
+    tc_justify_breach(
+        j, replica, m, "view-without-quorum", VIEW_CHANGES, view, sequence,
+        "replica %u %s in view %llu as its primary: it needs view changes of %u replicas, and was offered %s", replica,
+        verb, (unsigned long long)view, j->quorum, tc_ballots_tally_own(&senders, replica).text);
     return false;
 }
 
 static void report_backup(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, const char *verb,
                           uint64_t view, uint64_t sequence, const uint8_t *digest, const char *invalid,
-                          const struct justify_new_view *contradicting)
+                          const struct justify_record *contradicting)
 {
     const uint16_t leader = tc_justify_leader(j, view);
     char ours[16], theirs[16], at[48] = "";
@@ -191,11 +137,11 @@ static void report_backup(struct tc_justifier *j, uint16_t replica, const struct
 }
 
 /* Caches the entered view, so that most votes need no search. */
-static void cache_entered(struct justify_replica *r, const struct justify_new_view *record)
+static void cache_entered(struct justify_replica *r, uint64_t view, const struct justify_record *record)
 {
-    if (record->view < r->entered)
+    if (view < r->entered)
         return;
-    r->entered = record->view;
+    r->entered = view;
     r->entered_top = record->stable + record->order_count;
 }
 
@@ -203,13 +149,12 @@ static bool check_backup(struct tc_justifier *j, uint16_t replica, const struct 
                          uint64_t view, uint64_t sequence, const uint8_t *digest)
 {
     const char *invalid = NULL;
-    const struct justify_new_view *contradicting = NULL;
-    for (size_t i = 0; i < NEW_VIEWS_MAX; i++) {
-        struct justify_new_view *record = &j->new_views[i];
-        if (!record->used || record->view != view || !justify_has(&record->offered, replica))
+    const struct justify_record *contradicting = NULL;
+    struct tc_ballot_slot *slot = tc_ballots_slot(j->views, view);
+    for (const struct tc_ballot *b = NULL; slot && (b = tc_ballots_next(slot, b, JUSTIFY_NEW_VIEW, view));) {
+        if (justify_count(&b->offered[replica]) == 0)
             continue;
-        if (record->verdict == JUSTIFY_UNKNOWN)
-            tc_justify_check_new_view(j, record);
+        const struct justify_record *record = tc_justify_check_new_view(j, slot, b);
         if (record->verdict == JUSTIFY_UNREADABLE)
             return true;
         if (record->verdict != JUSTIFY_VALID) {
@@ -217,7 +162,7 @@ static bool check_backup(struct tc_justifier *j, uint16_t replica, const struct 
         } else if (is_contradicting(record, sequence, digest)) {
             contradicting = record;
         } else {
-            cache_entered(&j->replicas[replica], record);
+            cache_entered(&j->replicas[replica], view, record);
             return true;
         }
     }
@@ -238,7 +183,7 @@ bool tc_justify_in_view(struct tc_justifier *j, uint16_t replica, const struct t
         return true;
     if (view == r->entered && (!digest || sequence > r->entered_top))
         return true;
-    if (view <= j->view_forgotten) {
+    if (!tc_ballots_is_complete(j->views, view)) {
         j->unjudged++;
         return true;
     }
@@ -249,18 +194,14 @@ bool tc_justify_in_view(struct tc_justifier *j, uint16_t replica, const struct t
 
 /* ---- sending a view change ---- */
 
-/* The ballot of the replica's last commit for this slot before `view`. */
-static const struct justify_ballot *last_commit(const struct tc_justifier *j, uint16_t replica,
-                                                const struct justify_slot *slot, uint64_t view)
+/* The replica's last commit for this slot before `view`. */
+static const struct tc_ballot_key *last_commit(const struct tc_ballot_slot *slot, uint16_t replica, uint64_t view)
 {
-    const struct justify_ballot *best = NULL;
-    for (uint32_t i = slot->first; i != JUSTIFY_NONE;) {
-        const struct justify_ballot *ballot = tc_justify_at(j, i);
-        if (ballot->view < view && justify_has(&ballot->sent[JUSTIFY_COMMIT], replica) &&
-            (!best || ballot->view > best->view))
-            best = ballot;
-        i = ballot->next;
-    }
+    const struct tc_ballot_key *best = NULL;
+    for (const struct tc_ballot *b = slot->newest; b; b = b->older)
+        if (b->key.step == JUSTIFY_COMMIT && b->key.view < view && justify_has(&b->sent, replica) &&
+            (!best || b->key.view > best->view))
+            best = &b->key;
     return best;
 }
 
@@ -269,22 +210,26 @@ static bool judge_claims(struct tc_justifier *j, uint16_t replica, const struct 
 {
     for (uint32_t i = 0; i < change->claim_count; i++) {
         const struct justify_claim *claim = &change->claims[i];
+        char why[200];
         if (claim->valid)
             continue;
+        snprintf(why, sizeof why, "it needs genuine matching prepares of %u backups, and has %s", j->quorum - 1,
+                 tc_ballots_tally(&claim->backups).text);
         tc_justify_breach(j, replica, m, "view-change-bad-certificate", VIEW_CHANGES, claim->view, claim->sequence,
                           "replica %u asked for view %llu with a prepared certificate for sequence %llu that does not "
                           "hold: %s",
-                          replica, (unsigned long long)change->view, (unsigned long long)claim->sequence, claim->why);
+                          replica, (unsigned long long)change->view, (unsigned long long)claim->sequence,
+                          claim->why ? claim->why : why);
         return false;
     }
     return true;
 }
 
 static bool judge_omission(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
-                           const struct justify_change *change, uint64_t sequence)
+                           const struct justify_change *change, const struct tc_ballot_slot *slot)
 {
-    struct justify_slot *slot = tc_justify_slot(j, sequence);
-    const struct justify_ballot *commit = slot ? last_commit(j, replica, slot, change->view) : NULL;
+    const uint64_t sequence = slot->number;
+    const struct tc_ballot_key *commit = last_commit(slot, replica, change->view);
     const struct justify_claim *claim = commit ? tc_justify_claim(change, sequence) : NULL;
     const char *rule = "view-change-omits-prepared";
     char digest[16], other[16], how[80] = "holds no certificate for it";
@@ -292,7 +237,7 @@ static bool judge_omission(struct tc_justifier *j, uint16_t replica, const struc
         return true;
     if (claim) {
         if (claim->view > commit->view ||
-            (claim->view == commit->view && memcmp(claim->digest, commit->digest, TC_VALUE_SIZE) == 0))
+            (claim->view == commit->view && memcmp(claim->digest, commit->value.bytes, TC_VALUE_SIZE) == 0))
             return true;
         rule = claim->view < commit->view ? "view-change-older-certificate" : "view-change-wrong-digest";
         snprintf(how, sizeof how, "names %s of view %llu for it", tc_justify_short(claim->digest, other),
@@ -301,35 +246,20 @@ static bool judge_omission(struct tc_justifier *j, uint16_t replica, const struc
     tc_justify_breach(j, replica, m, rule, VIEW_CHANGES, commit->view, sequence,
                       "replica %u committed %s in view %llu, sequence %llu, so it was prepared there, but its view "
                       "change to view %llu (stable checkpoint %llu) %s",
-                      replica, tc_justify_short(commit->digest, digest), (unsigned long long)commit->view,
+                      replica, tc_justify_short(commit->value.bytes, digest), (unsigned long long)commit->view,
                       (unsigned long long)sequence, (unsigned long long)change->view,
                       (unsigned long long)change->stable, how);
-    return false;
-}
-
-/* Whether the same message was judged before; if not, notes it as judged. */
-static bool is_judged(struct justify_replica *r, const struct tc_message *m)
-{
-    if (r->judged_count > 0 && r->judged_message == tc_message_fold(m)) /* another copy of a broadcast */
-        return true;
-    r->judged_message = tc_message_fold(m);
-    const uint64_t id = new_view_id(&m->statements[0]);
-    for (uint32_t i = 0; i < JUDGED_MAX && i < r->judged_count; i++)
-        if (r->judged[i] == id)
-            return true;
-    r->judged[r->judged_count++ % JUDGED_MAX] = id;
     return false;
 }
 
 void tc_justify_sent_view_change(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    struct justify_replica *r = &j->replicas[replica];
-    struct justify_link *link = &r->links[m->to % TC_NODES_MAX];
+    struct justify_link *link = &j->replicas[replica].links[m->to % TC_NODES_MAX];
     struct justify_change change;
     if (link->open && link->conn == m->conn && s->view > link->requested)
         link->requested = s->view;
-    if (is_judged(r, m))
+    if (!note_sent(j, replica, m))
         return;
     tc_arena_reset(&j->scratch);
     if (!tc_justify_read_change(j, replica, s->fields.base, &change)) {
@@ -339,17 +269,17 @@ void tc_justify_sent_view_change(struct tc_justifier *j, uint16_t replica, const
     j->judged++;
     if (!change.stable_valid) {
         tc_justify_breach(j, replica, m, "view-change-bad-checkpoint", "OSDI'99 §4.3", s->view, 0,
-                          "replica %u asked for view %llu with stable checkpoint %llu, which fewer than %u genuine "
-                          "checkpoints of different replicas prove",
-                          replica, (unsigned long long)s->view, (unsigned long long)change.stable, j->quorum);
+                          "replica %u asked for view %llu with stable checkpoint %llu: its proof needs genuine "
+                          "checkpoints of %u replicas, and has %s",
+                          replica, (unsigned long long)s->view, (unsigned long long)change.stable, j->quorum,
+                          tc_ballots_tally(&change.provers).text);
         return;
     }
     if (!judge_claims(j, replica, m, &change))
         return;
-    const uint64_t from = change.stable + 1 > j->base ? change.stable + 1 : j->base;
-    for (uint64_t at = from; at <= r->top && at - j->base < j->slot_count; at++)
-        if (!judge_omission(j, replica, m, &change, at))
-            return;
+    const struct tc_ballot_slot *slot = tc_ballots_after(j->sequences, change.stable);
+    while (slot && judge_omission(j, replica, m, &change, slot))
+        slot = tc_ballots_after(j->sequences, slot->number);
 }
 
 /* ---- sending a new view ---- */
@@ -357,7 +287,8 @@ void tc_justify_sent_view_change(struct tc_justifier *j, uint16_t replica, const
 void tc_justify_sent_new_view(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    if (is_judged(&j->replicas[replica], m))
+    const struct tc_ballot *ballot = note_sent(j, replica, m);
+    if (!ballot)
         return;
     if (tc_justify_leader(j, s->view) != replica) {
         j->judged++;
@@ -366,10 +297,8 @@ void tc_justify_sent_new_view(struct tc_justifier *j, uint16_t replica, const st
                           (unsigned long long)s->view, tc_justify_leader(j, s->view));
         return;
     }
-    struct justify_new_view *record = store_new_view(j, m);
-    if (record && record->verdict == JUSTIFY_UNKNOWN)
-        tc_justify_check_new_view(j, record);
-    if (!record || record->verdict == JUSTIFY_UNREADABLE) {
+    const struct justify_record *record = tc_justify_check_new_view(j, tc_ballots_slot(j->views, s->view), ballot);
+    if (record->verdict == JUSTIFY_UNREADABLE) {
         j->unjudged++;
         return;
     }

@@ -6,9 +6,9 @@
 
 #define NORMAL_CASE "OSDI'99 §4.2"
 
-static const char *const class_verbs[JUSTIFY_CLASSES] = {"proposed", "prepared", "committed"};
-static const char *const class_conflicts[JUSTIFY_CLASSES] = {"conflicting-pre-prepares", "conflicting-prepares",
-                                                             "conflicting-commits"};
+static const char *const class_verbs[] = {"proposed", "prepared", "committed"};
+static const char *const class_conflicts[] = {"conflicting-pre-prepares", "conflicting-prepares",
+                                              "conflicting-commits"};
 
 /* Whether the view began during the observation. It did if it is later than the first observed view of every replica:
  * the views of a correct replica only grow, and no replica enters a view without messages of a quorum. */
@@ -20,218 +20,186 @@ static bool is_begun_here(const struct tc_justifier *j, uint64_t view)
     return true;
 }
 
-bool tc_justify_is_judgeable(struct tc_justifier *j, uint16_t replica, const struct justify_slot *slot, uint64_t view)
+bool tc_justify_is_judgeable(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot, uint64_t view)
 {
-    const bool lost = slot->overflow || (slot->sequence >= j->dropped_low && slot->sequence <= j->dropped_high);
+    if (!slot || slot->is_partial) {
+        j->unjudged++;
+        return false;
+    }
     const struct justify_replica *r = &j->replicas[replica];
     const bool unplaced = !r->seen && !r->fresh && !j->fresh; /* it executes before its first observed message */
-    const bool late = (unplaced || slot->sequence <= r->floor) && (view == 0 || !is_begun_here(j, view));
-    j->unjudged += lost || late;
-    j->late += late && !lost;
-    return !lost && !late;
+    const bool late = (unplaced || slot->number <= r->floor) && (view == 0 || !is_begun_here(j, view));
+    j->unjudged += late;
+    j->late += late;
+    return !late;
 }
 
-/* Another ballot of the same view for which `replica` sent a message of this class; NULL: none. */
-static struct justify_ballot *find_other_sent(const struct tc_justifier *j, const struct justify_slot *slot,
-                                              const struct justify_ballot *ballot, enum justify_class class,
-                                              uint16_t replica)
+static struct tc_ballot_key with_step(const struct tc_ballot_key *key, enum justify_class class)
 {
-    for (uint32_t i = slot->first; i != JUSTIFY_NONE;) {
-        struct justify_ballot *other = tc_justify_at(j, i);
-        if (other != ballot && other->view == ballot->view && justify_has(&other->sent[class], replica))
-            return other;
-        i = other->next;
-    }
-    return NULL;
+    return (struct tc_ballot_key){.view = key->view, .step = class, .value = key->value};
 }
 
-/* Notes that the replica sent this. False: a repetition, or a conflict with an earlier message, which is reported. */
-static bool note_sent(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
-                      const struct justify_slot *slot, struct justify_ballot *ballot, enum justify_class class)
+/* Whether the replica leads the key's view, or was offered the leader's pre-prepare for its value. */
+static bool is_proposed(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
+                        const struct tc_ballot_key *key)
 {
-    char ours[16], theirs[16];
-    if (justify_has(&ballot->sent[class], replica))
-        return false;
-    justify_add(&ballot->sent[class], replica);
-    const struct justify_ballot *other = find_other_sent(j, slot, ballot, class, replica);
-    if (!other)
+    const struct tc_ballot_key proposal = with_step(key, JUSTIFY_PROPOSE);
+    const uint16_t leader = tc_justify_leader(j, key->view);
+    if (leader == replica)
         return true;
-    tc_justify_breach(j, replica, m, class_conflicts[class], NORMAL_CASE, ballot->view, slot->sequence,
-                      "replica %u %s %s in view %llu, sequence %llu after it %s %s there", replica, class_verbs[class],
-                      tc_justify_short(ballot->digest, ours), (unsigned long long)ballot->view,
-                      (unsigned long long)slot->sequence, class_verbs[class], tc_justify_short(other->digest, theirs));
+    const struct justify_set signers = tc_justify_offered(j, slot, &proposal, replica, 1);
+    return justify_has(&signers, leader);
+}
+
+/* The backups with a matching prepare that the replica has, given that it has the pre-prepare: those that it was
+ * offered, and itself unless it prepared another digest. */
+static struct justify_set find_prepares(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
+                                        const struct tc_ballot_key *key)
+{
+    const struct tc_ballot_key prepare = with_step(key, JUSTIFY_PREPARE);
+    const bool has_own = tc_ballots_own_vote(slot, &prepare, replica) != TC_OWN_VOTE_OTHER;
+    for (uint32_t enough = 0;; enough = UINT32_MAX) {
+        struct justify_set set = tc_justify_offered(j, slot, &prepare, replica, enough);
+        if (has_own)
+            justify_add(&set, replica);
+        justify_drop(&set, tc_justify_leader(j, key->view));
+        if (justify_count(&set) + 1 >= j->quorum || enough > 0)
+            return set;
+    }
+}
+
+bool tc_justify_is_prepared(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
+                            const struct tc_ballot_key *key)
+{
+    const struct justify_set prepares = find_prepares(j, replica, slot, key);
+    return justify_count(&prepares) + 1 >= j->quorum && is_proposed(j, replica, slot, key);
+}
+
+/* Checks that a vote has its pre-prepare. */
+static bool check_proposed(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
+                           const struct tc_ballot_slot *slot, const struct tc_ballot_key *key)
+{
+    char digest[16], offered[48] = "no pre-prepare for that slot";
+    if (is_proposed(j, replica, slot, key))
+        return true;
+    for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, JUSTIFY_PROPOSE, key->view));)
+        if (is_proposed(j, replica, slot, &b->key))
+            snprintf(offered, sizeof offered, "only %s", tc_justify_short(b->key.value.bytes, digest));
+    tc_justify_breach(
+        j, replica, m, key->step == JUSTIFY_PREPARE ? "prepare-without-pre-prepare" : "commit-without-pre-prepare",
+        NORMAL_CASE, key->view, slot->number,
+        "replica %u %s %s in view %llu, sequence %llu: it needs the pre-prepare of its primary, replica "
+        "%u, and was offered %s",
+        replica, class_verbs[key->step], tc_justify_short(key->value.bytes, digest), (unsigned long long)key->view,
+        (unsigned long long)slot->number, tc_justify_leader(j, key->view), offered);
     return false;
 }
 
-/* Describes what the leader offered instead. */
-static void describe_proposals(struct tc_justifier *j, uint16_t replica, const struct justify_slot *slot,
-                               const struct justify_ballot *ballot, char *buffer, size_t size)
+static void judge_prepare(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
+                          const struct tc_ballot_slot *slot, const struct tc_ballot_key *key)
 {
     char digest[16];
-    snprintf(buffer, size, "no pre-prepare for that slot");
-    for (uint32_t i = slot->first; i != JUSTIFY_NONE;) {
-        const struct justify_ballot *other = tc_justify_at(j, i);
-        if (other != ballot && other->view == ballot->view && justify_has(&other->proposed, replica)) {
-            snprintf(buffer, size, "only %s", tc_justify_short(other->digest, digest));
-            return;
-        }
-        i = other->next;
-    }
-}
-
-static bool is_proposed(struct tc_justifier *j, uint16_t replica, struct justify_ballot *ballot)
-{
-    if (!justify_has(&ballot->proposed, replica))
-        tc_justify_resolve(j, ballot);
-    return justify_has(&ballot->proposed, replica);
-}
-
-static void judge_prepare(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
-                          const struct justify_slot *slot, struct justify_ballot *ballot)
-{
-    const uint16_t leader = tc_justify_leader(j, ballot->view);
-    char digest[16], offered[64];
-    j->judged++;
-    if (leader == replica) {
-        tc_justify_breach(j, replica, m, "prepare-by-primary", NORMAL_CASE, ballot->view, slot->sequence,
+    if (tc_justify_leader(j, key->view) == replica)
+        tc_justify_breach(j, replica, m, "prepare-by-primary", NORMAL_CASE, key->view, slot->number,
                           "replica %u prepared %s in view %llu, sequence %llu, though it leads that view: its "
                           "pre-prepare stands for its prepare",
-                          replica, tc_justify_short(ballot->digest, digest), (unsigned long long)ballot->view,
-                          (unsigned long long)slot->sequence);
-        return;
-    }
-    if (!is_proposed(j, replica, ballot)) {
-        describe_proposals(j, replica, slot, ballot, offered, sizeof offered);
-        tc_justify_breach(j, replica, m, "prepare-without-pre-prepare", NORMAL_CASE, ballot->view, slot->sequence,
-                          "replica %u prepared %s in view %llu, sequence %llu, but was offered %s by its primary, "
-                          "replica %u",
-                          replica, tc_justify_short(ballot->digest, digest), (unsigned long long)ballot->view,
-                          (unsigned long long)slot->sequence, offered, leader);
-        return;
-    }
-    tc_justify_in_view(j, replica, m, "prepared", ballot->view, slot->sequence, ballot->digest);
+                          replica, tc_justify_short(key->value.bytes, digest), (unsigned long long)key->view,
+                          (unsigned long long)slot->number);
+    else if (check_proposed(j, replica, m, slot, key))
+        tc_justify_in_view(j, replica, m, "prepared", key->view, slot->number, key->value.bytes);
 }
 
-/* Signers of the matching votes that the replica has: those offered, and its own, which may not have been observed yet.
- * Its own does not count if it voted for another digest in this view. */
-static struct justify_set matching_votes(struct tc_justifier *j, uint16_t replica, const struct justify_slot *slot,
-                                         struct justify_ballot *ballot, enum justify_class class)
-{
-    struct justify_set set = *tc_justify_offered(j, ballot, class, replica);
-    justify_drop(&set, replica);
-    if (justify_has(&ballot->sent[class], replica) || !find_other_sent(j, slot, ballot, class, replica))
-        justify_add(&set, replica);
-    if (class == JUSTIFY_PREPARE)
-        justify_drop(&set, tc_justify_leader(j, ballot->view));
-    return set;
-}
-
-/* Appends "; replica 2's prepare names 9c41…" for every offered vote for another digest. */
-static void describe_others(struct tc_justifier *j, uint16_t replica, const struct justify_slot *slot,
-                            const struct justify_ballot *ballot, const struct justify_set *have,
-                            enum justify_class class, char *buffer, size_t size)
-{
-    size_t used = 0;
-    char digest[16];
-    buffer[0] = 0;
-    for (uint32_t i = slot->first; i != JUSTIFY_NONE;) {
-        struct justify_ballot *other = tc_justify_at(j, i);
-        for (uint32_t r = 0; r < j->n && other != ballot && other->view == ballot->view && used + 48 < size; r++)
-            if (justify_has(tc_justify_offered(j, other, class, replica), r) && !justify_has(have, r))
-                used += (size_t)snprintf(buffer + used, size - used, "; replica %u's %s names %s", r,
-                                         class == JUSTIFY_PREPARE ? "prepare" : "commit",
-                                         tc_justify_short(other->digest, digest));
-        i = other->next;
-    }
-}
-
+/* Names also the offered prepares for other digests: "; replica 2's prepare names 9c41…". */
 static void report_commit(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
-                          const struct justify_slot *slot, const struct justify_ballot *ballot,
+                          const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
                           const struct justify_set *prepares)
 {
-    char digest[16], list[96], others[160];
-    describe_others(j, replica, slot, ballot, prepares, JUSTIFY_PREPARE, others, sizeof others);
-    tc_justify_breach(j, replica, m, "commit-without-prepared", NORMAL_CASE, ballot->view, slot->sequence,
-                      "replica %u committed %s in view %llu, sequence %llu with matching prepares from %s only: the "
-                      "quorum is %u, so prepares of %u different backups are needed beside the pre-prepare%s",
-                      replica, tc_justify_short(ballot->digest, digest), (unsigned long long)ballot->view,
-                      (unsigned long long)slot->sequence, tc_justify_list(prepares, list, sizeof list), j->quorum,
-                      j->quorum - 1, others);
+    char digest[16], others[160] = "";
+    size_t used = 0;
+    for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, JUSTIFY_PREPARE, key->view));) {
+        const struct justify_set signers = tc_justify_offered(j, slot, &b->key, replica, UINT32_MAX);
+        for (uint32_t r = 0; r < j->n && used + 48 < sizeof others; r++)
+            if (justify_has(&signers, r) && !justify_has(prepares, r) &&
+                !tc_ballots_is_same_value(&b->key.value, &key->value))
+                used += (size_t)snprintf(others + used, sizeof others - used, "; replica %u's prepare names %s", r,
+                                         tc_justify_short(b->key.value.bytes, digest));
+    }
+    tc_justify_breach(j, replica, m, "commit-without-prepared", NORMAL_CASE, key->view, slot->number,
+                      "replica %u committed %s in view %llu, sequence %llu: it needs the pre-prepare and prepares of "
+                      "%u backups, and was offered %s%s",
+                      replica, tc_justify_short(key->value.bytes, digest), (unsigned long long)key->view,
+                      (unsigned long long)slot->number, j->quorum - 1, tc_ballots_tally_own(prepares, replica).text,
+                      others);
 }
 
 static void judge_commit(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
-                         const struct justify_slot *slot, struct justify_ballot *ballot)
+                         const struct tc_ballot_slot *slot, const struct tc_ballot_key *key)
 {
-    const uint16_t leader = tc_justify_leader(j, ballot->view);
-    char digest[16], offered[64];
-    j->judged++;
-    if (leader != replica && !is_proposed(j, replica, ballot)) {
-        describe_proposals(j, replica, slot, ballot, offered, sizeof offered);
-        tc_justify_breach(j, replica, m, "commit-without-pre-prepare", NORMAL_CASE, ballot->view, slot->sequence,
-                          "replica %u committed %s in view %llu, sequence %llu, but was offered %s by its primary, "
-                          "replica %u",
-                          replica, tc_justify_short(ballot->digest, digest), (unsigned long long)ballot->view,
-                          (unsigned long long)slot->sequence, offered, leader);
+    if (!check_proposed(j, replica, m, slot, key))
         return;
-    }
-    struct justify_set prepares = matching_votes(j, replica, slot, ballot, JUSTIFY_PREPARE);
-    if (justify_count(&prepares) + 1 < j->quorum) {
-        tc_justify_resolve(j, ballot);
-        prepares = matching_votes(j, replica, slot, ballot, JUSTIFY_PREPARE);
-    }
-    if (justify_count(&prepares) + 1 < j->quorum) {
-        report_commit(j, replica, m, slot, ballot, &prepares);
-        return;
-    }
-    tc_justify_in_view(j, replica, m, "committed", ballot->view, slot->sequence, NULL);
+    const struct justify_set prepares = find_prepares(j, replica, slot, key);
+    if (justify_count(&prepares) + 1 < j->quorum)
+        report_commit(j, replica, m, slot, key, &prepares);
+    else
+        tc_justify_in_view(j, replica, m, "committed", key->view, slot->number, NULL);
 }
 
 /* Connections preserve order: after a view change on a connection, the replica sends no vote of a lower view for a slot
  * that began while the connection was up. (Votes for earlier slots may be retransmissions, or be sent for the first
  * time after a crash.) */
 static bool check_order(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
-                        const struct justify_slot *slot, const struct justify_ballot *ballot)
+                        const struct tc_ballot_slot *slot, uint64_t view)
 {
     const struct justify_link *link = &j->replicas[replica].links[m->to % TC_NODES_MAX];
-    if (!link->open || link->conn != m->conn || link->born >= slot->born || ballot->view >= link->requested)
+    const struct justify_sequence *sequence = slot->data;
+    if (!link->open || link->conn != m->conn || link->born >= sequence->born || view >= link->requested)
         return true;
-    tc_justify_breach(j, replica, m, "vote-after-view-change", "OSDI'99 §4.4", ballot->view, slot->sequence,
+    tc_justify_breach(j, replica, m, "vote-after-view-change", "OSDI'99 §4.4", view, slot->number,
                       "replica %u voted in view %llu, sequence %llu after it had asked for view %llu on the same "
                       "connection",
-                      replica, (unsigned long long)ballot->view, (unsigned long long)slot->sequence,
+                      replica, (unsigned long long)view, (unsigned long long)slot->number,
                       (unsigned long long)link->requested);
     return false;
 }
 
-/* Notes a proposal or vote that the replica sent. Returns its ballot, or NULL if there is nothing to judge. */
-static struct justify_ballot *note_statement(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
-                                             const struct tc_statement *s, enum justify_class class,
-                                             struct justify_slot **slot)
+/* Notes a proposal or vote that the replica sent, and reports a conflict with an earlier one. Returns its slot, or NULL
+ * if there is nothing more to judge. */
+static const struct tc_ballot_slot *note_statement(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
+                                                   uint64_t sequence, const struct tc_ballot_key *key)
 {
-    tc_justify_note_sequence(j, replica, s->sequence);
-    *slot = s->value.state != TC_VALUE_ABSENT ? tc_justify_slot(j, s->sequence) : NULL;
-    struct justify_ballot *ballot = *slot ? tc_justify_ballot_of(j, *slot, s->view, s->value.bytes) : NULL;
-    if (!ballot) {
-        j->unjudged++;
+    char ours[16], theirs[16];
+    tc_ballots_reach(j->sequences, replica, sequence);
+    struct tc_ballot_slot *slot = key->value.state != TC_VALUE_ABSENT ? tc_justify_slot(j, sequence) : NULL;
+    struct tc_ballot *ballot = slot ? tc_ballots_add(j->sequences, slot, key) : NULL;
+    j->unjudged += !ballot;
+    if (!ballot || justify_has(&ballot->sent, replica))
         return NULL;
-    }
-    return note_sent(j, replica, m, *slot, ballot, class) && tc_justify_is_judgeable(j, replica, *slot, s->view)
-               ? ballot
-               : NULL;
+    justify_add(&ballot->sent, replica);
+    tc_ballots_reach(j->views, replica, key->view);
+    const struct tc_ballot *other = tc_ballots_sent_other(slot, key, replica);
+    if (!other)
+        return tc_justify_is_judgeable(j, replica, slot, key->view) ? slot : NULL;
+    tc_justify_breach(j, replica, m, class_conflicts[key->step], NORMAL_CASE, key->view, sequence,
+                      "replica %u %s %s in view %llu, sequence %llu after it %s %s there", replica,
+                      class_verbs[key->step], tc_justify_short(key->value.bytes, ours), (unsigned long long)key->view,
+                      (unsigned long long)sequence, class_verbs[key->step],
+                      tc_justify_short(other->key.value.bytes, theirs));
+    return NULL;
 }
 
 void tc_justify_sent_vote(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    const enum justify_class class = s->type == PBFT__TYPE__PREPARE ? JUSTIFY_PREPARE : JUSTIFY_COMMIT;
-    struct justify_slot *slot;
-    struct justify_ballot *ballot = note_statement(j, replica, m, s, class, &slot);
-    if (!ballot || !check_order(j, replica, m, slot, ballot))
+    const struct tc_ballot_key key =
+        tc_justify_key(s, s->type == PBFT__TYPE__PREPARE ? JUSTIFY_PREPARE : JUSTIFY_COMMIT);
+    const struct tc_ballot_slot *slot = note_statement(j, replica, m, s->sequence, &key);
+    if (!slot || !check_order(j, replica, m, slot, s->view))
         return;
-    if (class == JUSTIFY_PREPARE)
-        judge_prepare(j, replica, m, slot, ballot);
+    j->judged++;
+    if (key.step == JUSTIFY_PREPARE)
+        judge_prepare(j, replica, m, slot, &key);
     else
-        judge_commit(j, replica, m, slot, ballot);
+        judge_commit(j, replica, m, slot, &key);
 }
 
 /* Checks the requests of a proposal: the proposer must not accept one with a false signature. MACs can be verified only
@@ -270,8 +238,8 @@ void tc_justify_sent_proposal(struct tc_justifier *j, uint16_t replica, const st
                               const struct tc_statement *s)
 {
     char digest[16];
-    struct justify_slot *slot;
-    if (!note_statement(j, replica, m, s, JUSTIFY_PROPOSE, &slot))
+    const struct tc_ballot_key key = tc_justify_key(s, JUSTIFY_PROPOSE);
+    if (!note_statement(j, replica, m, s->sequence, &key))
         return;
     j->judged++;
     if (tc_justify_leader(j, s->view) != replica) {

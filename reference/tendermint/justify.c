@@ -10,10 +10,16 @@ void tc_tendermint_justify_destroy(struct tc_justifier *j)
 {
     if (!j)
         return;
-    tc_tendermint_justify_free(j);
+    tc_ballots_free(j->heights);
     tc_arena_free(&j->arena);
     free(j->replicas);
     free(j);
+}
+
+static void close_height(void *self, struct tc_ballot_slot *h)
+{
+    tc_tendermint_justify_learn(self, h);
+    tc_tendermint_justify_judge(self, h);
 }
 
 struct tc_justifier *tc_tendermint_justify_create(const struct tc_tendermint_rules *rules,
@@ -31,7 +37,15 @@ struct tc_justifier *tc_tendermint_justify_create(const struct tc_tendermint_rul
     tc_arena_init(&j->arena, 1u << 20);
     for (uint32_t i = 0; j->replicas && i < j->n; i++)
         j->replicas[i].locking = rules->locking;
-    if (j->replicas && tc_tendermint_justify_open(j))
+    j->heights = tc_ballots_new(
+        &(struct tc_ballots_options){.n = j->n,
+                                     .f = tc_protocol_bearable(env->cluster),
+                                     .slots = JUSTIFY_HEIGHTS,
+                                     .slot_bytes = JUSTIFY_HEIGHT_BYTES,
+                                     .slot_data = sizeof(struct justify_height) + j->n * sizeof(struct justify_steps),
+                                     .on_close = close_height,
+                                     .self = j});
+    if (j->replicas && j->heights)
         return j;
     tc_tendermint_justify_destroy(j);
     return NULL;
@@ -45,17 +59,10 @@ void tc_tendermint_justify_locking(struct tc_justifier *j, uint16_t replica, enu
 
 /* ---- heights of replicas ---- */
 
-/* Raises `reached` to the highest height that more than f replicas are at. */
-static void count_reached(struct tc_justifier *j)
+/* The open height. NULL: it is closed, or so far ahead of the replicas that only a faulty one can speak of it. */
+static struct tc_ballot_slot *open_height(struct tc_justifier *j, uint64_t height)
 {
-    const uint32_t f = tc_protocol_bearable(j->env.cluster);
-    for (uint32_t i = 0; i < j->n; i++) {
-        uint32_t beyond = 0;
-        for (uint32_t k = 0; k < j->n && j->replicas[i].at > j->reached; k++)
-            beyond += j->replicas[k].at >= j->replicas[i].at;
-        if (beyond > f)
-            j->reached = j->replicas[i].at;
-    }
+    return height > 0 ? tc_ballots_open(j->heights, height) : NULL;
 }
 
 /* A replica that is first heard in round 0 of height 1 has received nothing before. Blocks are fetched ahead, so at the
@@ -70,7 +77,8 @@ static void note_first_place(struct tc_justifier *j, uint16_t replica, const str
         return;
     }
     r->early = r->early > s->sequence ? r->early : s->sequence + 1;
-    if ((j->reached == 0 || s->sequence > j->reached + 1) && r->early > j->early)
+    const uint64_t reached = tc_ballots_reached(j->heights);
+    if ((reached == 0 || s->sequence > reached + 1) && r->early > j->early)
         j->early = r->early;
 }
 
@@ -97,7 +105,7 @@ static void note_place(struct tc_justifier *j, uint16_t replica, uint16_t peer, 
         note_first_place(j, replica, s);
     if (s->sequence > r->at) {
         r->at = s->sequence;
-        count_reached(j);
+        tc_ballots_reach(j->heights, replica, r->at);
     }
     if (peer < j->n && !justify_has(&r->peers, peer))
         note_link(j, replica, peer);
@@ -144,69 +152,55 @@ static bool is_extended(const struct tc_statement *s)
            value.bytes.len > 0;
 }
 
-static struct justify_ballot make_key(const struct tc_statement *s, enum justify_step step)
+static struct tc_ballot_key make_key(const struct tc_statement *s, enum justify_step step)
 {
-    struct justify_ballot key = {.step = step, .round = s->view, .pol_round = read_pol_round(s)};
-    key.value.state = s->value.state;
-    if (s->value.state == TC_VALUE_BYTES)
-        memcpy(key.value.bytes, s->value.bytes, TC_VALUE_SIZE);
-    return key;
-}
-
-static struct justify_ballot make_key_of_any(const struct justify_ballot *key)
-{
-    return (struct justify_ballot){.step = key->step, .round = key->round, .pol_round = JUSTIFY_NO_POL};
+    return (struct tc_ballot_key){
+        .view = s->view, .tag = (uint64_t)read_pol_round(s) + 1, .step = step, .value = s->value};
 }
 
 /* Before more than f replicas are heard, nothing is known of the height. */
 static void count_closed(struct tc_justifier *j, const struct tc_value *value)
 {
     j->unjudged += value->state == TC_VALUE_BYTES;
-    j->late += value->state == TC_VALUE_BYTES && j->reached == 0;
+    j->late += value->state == TC_VALUE_BYTES && tc_ballots_reached(j->heights) == 0;
 }
 
 /* ---- sent ---- */
 
-static void add_said(struct tc_justifier *j, struct justify_height *h, uint16_t replica, const struct tc_message *m,
-                     const struct justify_ballot *key)
+static void add_said(struct tc_justifier *j, struct tc_ballot_slot *h, uint16_t replica, const struct tc_message *m,
+                     const struct tc_ballot_key *key)
 {
     const struct tc_statement *s = m->statements;
-    struct justify_said *said = tc_arena_zalloc(&h->arena, sizeof *said);
-    if (!said) {
-        h->is_full = true;
+    struct justify_height *height = justify_height(h);
+    struct justify_said *said = tc_ballots_alloc(h, sizeof *said);
+    if (!said)
         return;
-    }
-    said->step = key->step;
-    said->round = key->round;
-    said->pol_round = key->pol_round;
-    said->value = key->value;
+    said->key = *key;
     said->parts = read_parts(s);
     said->is_extended = is_extended(s);
     said->to = m->to;
     said->time_ns = j->now_ns;
     if (m->frame.len <= JUSTIFY_FRAME_MAX)
         said->frame = tc_arena_copy(&h->arena, m->frame);
-    said->older = h->said[replica];
-    h->said[replica] = said;
+    said->older = height->of[replica].said;
+    height->of[replica].said = said;
     if (key->step == JUSTIFY_PRECOMMIT && key->value.state == TC_VALUE_BYTES)
-        justify_add(said->is_extended ? &h->extended : &h->plain, replica);
+        justify_add(said->is_extended ? &height->extended : &height->plain, replica);
 }
 
 static void add_sent(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, enum justify_step step)
 {
     const struct tc_statement *s = m->statements;
-    struct justify_height *h = tc_tendermint_justify_height(j, s->sequence);
+    struct tc_ballot_slot *h = open_height(j, s->sequence);
     if (!h) {
         count_closed(j, &s->value);
         return;
     }
-    const struct justify_ballot key = make_key(s, step), all = make_key_of_any(&key);
-    struct justify_ballot *ballot = tc_tendermint_justify_ballot(j, h, &key);
-    struct justify_ballot *any = tc_tendermint_justify_ballot(j, h, &all);
-    if (!ballot || !any || justify_has(&ballot->sent, replica))
+    const struct tc_ballot_key key = make_key(s, step);
+    struct tc_ballot *ballot = tc_ballots_add(j->heights, h, &key);
+    if (!ballot || justify_has(&ballot->sent, replica))
         return;
     justify_add(&ballot->sent, replica);
-    justify_add(&any->sent, replica);
     add_said(j, h, replica, m, &key);
 }
 
@@ -214,9 +208,9 @@ static void add_sent(struct tc_justifier *j, uint16_t replica, const struct tc_m
 void tc_tendermint_justify_asked(struct tc_justifier *j, uint16_t replica, uint64_t height)
 {
     for (uint64_t at = height > 1 ? height - 1 : 1; at <= height; at++) {
-        struct justify_height *h = tc_tendermint_justify_height(j, at);
+        struct tc_ballot_slot *h = open_height(j, at);
         if (h && replica < j->n)
-            justify_add(&h->asked, replica);
+            justify_add(&justify_height(h)->asked, replica);
     }
 }
 
@@ -239,10 +233,10 @@ static bool is_genuine(const struct tc_justifier *j, const struct tc_statement *
     return rc == 0 || rc == TC_EKEY;
 }
 
-static void offer(struct tc_justifier *j, struct justify_height *h, const struct justify_ballot *key, uint16_t replica,
+static void offer(struct tc_justifier *j, struct tc_ballot_slot *h, const struct tc_ballot_key *key, uint16_t replica,
                   uint16_t signer)
 {
-    struct justify_ballot *b = tc_tendermint_justify_ballot(j, h, key);
+    struct tc_ballot *b = tc_ballots_add(j->heights, h, key);
     if (b && signer < j->n)
         justify_add(&b->offered[replica], signer);
     else if (b)
@@ -252,27 +246,27 @@ static void offer(struct tc_justifier *j, struct justify_height *h, const struct
 static void add_offered(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s, bool trusted)
 {
     enum justify_step step;
-    struct justify_height *h = find_step(s, &step) ? tc_tendermint_justify_height(j, s->sequence) : NULL;
+    struct tc_ballot_slot *h = find_step(s, &step) ? open_height(j, s->sequence) : NULL;
     if (!h || (s->signer >= j->n && step != JUSTIFY_PROPOSAL))
         return;
-    const struct justify_ballot key = make_key(s, step), all = make_key_of_any(&key);
-    const struct justify_ballot *known = tc_tendermint_justify_known(h, &key);
+    struct tc_ballot_key key = make_key(s, step);
+    const struct tc_ballot *known = tc_ballots_find(h, &key);
     if ((known && justify_has(&known->offered[replica], s->signer)) ||
         (!trusted && s->signer < j->n && !is_genuine(j, s)))
         return;
     offer(j, h, &key, replica, s->signer);
-    offer(j, h, &all, replica, s->signer);
-    struct justify_ballot second = key;
-    second.value = read_parts(s);
-    if (step == JUSTIFY_PROPOSAL && second.value.state == TC_VALUE_BYTES)
-        offer(j, h, &second, replica, s->signer);
+    if (step != JUSTIFY_PROPOSAL)
+        return;
+    key.value = read_parts(s);
+    if (key.value.state == TC_VALUE_BYTES)
+        offer(j, h, &key, replica, s->signer);
 }
 
 static void note_answer(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s)
 {
-    struct justify_height *h = s->has_sequence ? tc_tendermint_justify_height(j, s->sequence) : NULL;
+    struct tc_ballot_slot *h = s->has_sequence ? open_height(j, s->sequence) : NULL;
     if (h)
-        justify_add(&h->answered, replica);
+        justify_add(&justify_height(h)->answered, replica);
 }
 
 /* Votes inside other statements count, too: those of a commit do, and to count those of evidence excuses more. */
@@ -293,13 +287,13 @@ void tc_tendermint_justify_observed(struct tc_justifier *j, const struct tc_obse
     if (observation->kind != TC_OBS_EXECUTED || observation->node >= j->n ||
         observation->executed.origin != TC_EXEC_EXECUTED || observation->executed.value.state != TC_VALUE_BYTES)
         return;
-    struct justify_height *h = tc_tendermint_justify_height(j, observation->executed.sequence);
+    struct tc_ballot_slot *h = open_height(j, observation->executed.sequence);
     if (!h) {
         count_closed(j, &observation->executed.value);
         return;
     }
-    h->decided[observation->node] = observation->executed.value;
-    h->decided_ns[observation->node] = j->now_ns;
+    justify_height(h)->of[observation->node].decided = observation->executed.value;
+    justify_height(h)->of[observation->node].decided_ns = j->now_ns;
 }
 
 void tc_tendermint_justify_set_time(struct tc_justifier *j, uint64_t now_ns)
@@ -307,9 +301,13 @@ void tc_tendermint_justify_set_time(struct tc_justifier *j, uint64_t now_ns)
     j->now_ns = now_ns;
 }
 
+/* Proposers are learnt from all heights first: a short run has no others. */
 void tc_tendermint_justify_finish(struct tc_justifier *j)
 {
-    tc_tendermint_justify_close(j);
+    for (const struct tc_ballot_slot *h = NULL; (h = tc_ballots_after(j->heights, h ? h->number : 0));)
+        tc_tendermint_justify_learn(j, h);
+    for (const struct tc_ballot_slot *h = NULL; (h = tc_ballots_after(j->heights, h ? h->number : 0));)
+        tc_tendermint_justify_judge(j, h);
 }
 
 void tc_tendermint_justify_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late)

@@ -9,7 +9,7 @@
  *
  * A height is judged when all is known about it: once it leaves the window of open heights, or at the end of the run.
  * Then everything that a validator was ever offered counts as received, in whichever order helps it, and so does each
- * vote of its own that was not seen. Votes for nil are never accused. */
+ * vote of its own that was not seen, if it could rightly have cast it. Votes for nil are never accused. */
 #ifndef TC_TENDERMINT_JUSTIFY_H
 #define TC_TENDERMINT_JUSTIFY_H
 

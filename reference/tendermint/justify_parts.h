@@ -1,58 +1,42 @@
-/* Shared by the files justify*.c of Tendermint. */
+/* Shared by the files justify*.c of Tendermint.
+ *
+ * Statements are in a store (reference/protocol/ballots.h) with a slot for each height. The view of a ballot is the
+ * round, and the tag of a proposal its pol_round + 1. */
 #ifndef TC_TENDERMINT_JUSTIFY_PARTS_H
 #define TC_TENDERMINT_JUSTIFY_PARTS_H
 
 #include "justify.h"
-#include "reference/protocol/justify_set.h"
-
-#include <string.h>
+#include "reference/protocol/ballots.h"
 
 #define JUSTIFY_HEIGHTS      64          /* open at once; an older one is judged and dropped */
 #define JUSTIFY_HEIGHT_BYTES (2u << 20)  /* of one height; what it cannot keep is not judged */
 #define JUSTIFY_FRAME_MAX    (64u << 10) /* longer statements are judged without their bytes as evidence */
-#define JUSTIFY_BUCKETS      32          /* of a height's ballots */
 #define JUSTIFY_TURNS_MAX    1024        /* longest cycle of proposers that is learnt */
 #define JUSTIFY_NO_POL       (-1)        /* pol_round without a proof of lock */
 
 enum justify_step { JUSTIFY_PROPOSAL = 0, JUSTIFY_PREVOTE, JUSTIFY_PRECOMMIT };
 
-/* Equal statements of several validators, and the replicas that were offered them. */
-struct justify_ballot {
-    struct justify_ballot *next;  /* of the same bucket: all of one step and round are in one */
-    struct justify_ballot *older; /* of the same height */
-    enum justify_step step;
-    uint64_t round;
-    int64_t pol_round;            /* of proposals; else JUSTIFY_NO_POL */
-    struct tc_value value;        /* ABSENT: votes for anything */
-    struct justify_set sent;      /* signers that sent it on their own links */
-    struct justify_set strange;   /* replicas that were offered it from a signer with an unknown key */
-    struct justify_set offered[]; /* [n] by replica: the signers whose statement it was offered */
-};
-
 /* A statement that a replica sent. */
 struct justify_said {
     struct justify_said *older; /* of the same replica and height */
-    enum justify_step step;
-    uint64_t round;
-    int64_t pol_round;
-    struct tc_value value, parts; /* the block, and its second name (ABSENT: none) */
-    bool is_extended;             /* it has an extension_signature */
+    struct tc_ballot_key key;
+    struct tc_value parts; /* the second name of the block; ABSENT: none */
+    bool is_extended;      /* it has an extension_signature */
     uint16_t to;
     uint64_t time_ns;
     struct tc_slice frame; /* empty: too long to keep */
 };
 
+/* The data of a slot. */
 struct justify_height {
-    uint64_t height; /* 0: unused */
-    struct tc_arena arena;
-    bool is_full; /* something could not be kept: nothing is judged */
-    struct justify_ballot *buckets[JUSTIFY_BUCKETS], *newest;
-    struct justify_said **said;         /* [n] newest first */
-    uint64_t *decided_ns;               /* [n] */
-    struct tc_value *decided;           /* [n] ABSENT: nothing is known */
     struct justify_set asked;           /* replicas that requested the block or its successor from a peer */
     struct justify_set answered;        /* replicas that were offered a commit as a whole */
     struct justify_set extended, plain; /* senders of precommits for a block, with and without an extension */
+    struct justify_steps {
+        struct justify_said *said; /* newest first */
+        uint64_t decided_ns;
+        struct tc_value decided; /* ABSENT: nothing is known */
+    } of[];                      /* [n] by replica */
 };
 
 /* The order of proposers, learnt from blocks that were accepted. With constant powers the proposer depends on height +
@@ -82,9 +66,8 @@ struct tc_justifier {
     void *self;
     uint32_t n;
     struct justify_replica *replicas; /* [n] */
-    struct justify_height heights[JUSTIFY_HEIGHTS];
+    struct tc_ballots *heights;
     struct justify_turns turns;
-    uint64_t reached;           /* a height that more replicas reached than may be faulty */
     uint64_t early;             /* last height of which a block may have been fetched before the observation began */
     struct justify_set newborn; /* replicas that were first heard in round 0 of height 1 */
     uint64_t now_ns;
@@ -92,41 +75,15 @@ struct tc_justifier {
     struct tc_arena arena; /* of the statement that is reported */
 };
 
-static inline bool justify_same(const struct tc_value *a, const struct tc_value *b)
+static inline struct justify_height *justify_height(const struct tc_ballot_slot *h)
 {
-    return a->state == b->state && (a->state != TC_VALUE_BYTES || memcmp(a->bytes, b->bytes, TC_VALUE_SIZE) == 0);
+    return h->data;
 }
 
-static inline bool justify_is_empty(const struct justify_set *set)
+static inline int64_t justify_pol_round(const struct tc_ballot_key *proposal)
 {
-    return justify_count(set) == 0;
+    return (int64_t)(proposal->tag - 1);
 }
-
-/* ---- justify_memory.c ---- */
-
-bool tc_tendermint_justify_open(struct tc_justifier *j); /* allocates the heights; false: out of memory */
-void tc_tendermint_justify_free(struct tc_justifier *j);
-
-/* The open height; a new one takes the place of an old one, which is judged. NULL: it is closed, or so far ahead of the
- * replicas that only a faulty one can speak of it. */
-struct justify_height *tc_tendermint_justify_height(struct tc_justifier *j, uint64_t height);
-
-/* Judges all open heights and drops them. */
-void tc_tendermint_justify_close(struct tc_justifier *j);
-
-/* Finds a ballot, or NULL; finds or makes one, NULL: the height is full. */
-struct justify_ballot *tc_tendermint_justify_known(const struct justify_height *h, const struct justify_ballot *key);
-struct justify_ballot *tc_tendermint_justify_ballot(struct tc_justifier *j, struct justify_height *h,
-                                                    const struct justify_ballot *key);
-
-/* The ballots of a step and round begin here; others may be between them. */
-struct justify_ballot *tc_tendermint_justify_bucket(const struct justify_height *h, enum justify_step step,
-                                                    uint64_t round);
-
-/* The replica's statement of that step, round and value; a value that is ABSENT means any. */
-const struct justify_said *tc_tendermint_justify_find_said(const struct justify_height *h, uint16_t replica,
-                                                           enum justify_step step, uint64_t round,
-                                                           const struct tc_value *value);
 
 /* ---- justify_power.c ---- */
 
@@ -147,42 +104,75 @@ bool tc_tendermint_justify_saw_genesis(const struct tc_justifier *j);
 /* Whether keys and powers are known as far as it takes to judge the height. */
 bool tc_tendermint_justify_can_weigh(const struct tc_justifier *j, uint64_t height);
 
-/* Whether the replica can have had votes of more than two thirds for the value (ABSENT: for anything). `own`: its own
- * vote counts if it sent that one, or if no vote of its own was seen. */
-bool tc_tendermint_justify_could_have(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
+/* Writes what a majority is and what the replica has of it: "3 replicas, and was offered none". */
+void tc_tendermint_justify_describe(const struct tc_justifier *j, uint64_t height, const struct justify_set *set,
+                                    uint16_t replica, char *text, size_t size);
+
+/* The signers of the votes for the value that the replica can have had. Its own counts if it was seen, or if the
+ * replica could rightly have cast it and sent no other. NULL: votes for anything, so that its own always counts. */
+struct justify_set tc_tendermint_justify_votes(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                                               uint16_t replica, enum justify_step step, uint64_t round,
+                                               const struct tc_value *value);
+
+/* Whether these votes are a majority of more than two thirds; without its own unless `own`. */
+bool tc_tendermint_justify_could_have(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
                                       enum justify_step step, uint64_t round, const struct tc_value *value, bool own);
 
 /* ---- justify_turns.c ---- */
 
 /* Learns proposers from the blocks of a height that a majority precommitted. */
-void tc_tendermint_justify_learn(struct tc_justifier *j, const struct justify_height *h);
+void tc_tendermint_justify_learn(struct tc_justifier *j, const struct tc_ballot_slot *h);
 
 /* The proposer of a round; TC_NODE_NONE: not known. */
 uint16_t tc_tendermint_justify_proposer(const struct tc_justifier *j, uint64_t height, uint64_t round);
 
 /* ---- justify_rules.c, justify_prevote.c ---- */
 
-#define JUSTIFY_PAPER "arXiv:1807.04938, algorithm 1, "
+enum justify_rule {
+    JUSTIFY_ALLOWED = 0,
+    JUSTIFY_UNENTERED,
+    JUSTIFY_OUT_OF_TURN,
+    JUSTIFY_PROPOSAL_UNPROVED,
+    JUSTIFY_FORGOTTEN,
+    JUSTIFY_UNPROPOSED,
+    JUSTIFY_PREVOTE_UNPROVED,
+    JUSTIFY_LOCKED,
+    JUSTIFY_UNVOTED,
+    JUSTIFY_UNEXTENDED,
+    JUSTIFY_OVEREXTENDED,
+    JUSTIFY_UNCOMMITTED
+};
 
-/* A rule that a statement broke. */
-struct justify_rule {
-    const char *name, *section, *what;
+struct justify_verdict {
+    enum justify_rule rule; /* that is broken */
+    int64_t round;          /* of the votes that are missing, or of the lock */
 };
 
 /* Judges all that was sent and decided in the height. */
-void tc_tendermint_justify_judge(struct tc_justifier *j, const struct justify_height *h);
+void tc_tendermint_justify_judge(struct tc_justifier *j, const struct tc_ballot_slot *h);
 
-/* The rule that the replica's prevote for a block breaks; NULL: none. */
-const struct justify_rule *tc_tendermint_justify_prevote(const struct tc_justifier *j, const struct justify_height *h,
-                                                         uint16_t replica, const struct justify_said *s);
+/* Whether the replica was offered what a prevote for this block needs, whatever its lock. */
+bool tc_tendermint_justify_can_prevote(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
+                                       const struct tc_ballot_key *prevote);
+
+/* Judges the replica's prevote for a block. */
+struct justify_verdict tc_tendermint_justify_prevote(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                                                     uint16_t replica, const struct justify_said *s);
 
 /* The replica's last precommit for a block in an earlier round, which is its lock; NULL: none was seen. */
-const struct justify_said *tc_tendermint_justify_lock(const struct justify_height *h, uint16_t replica, uint64_t round);
+const struct tc_ballot_key *tc_tendermint_justify_lock(const struct tc_ballot_slot *h, uint16_t replica,
+                                                       uint64_t round);
 
 /* Whether the replica may have locked the block by a precommit that was not seen, in a round later than that of `after`
  * (NULL: any) and earlier than `before`. CometBFT sends no precommit to peers that have left its round. */
-bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const struct justify_height *h,
+bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const struct tc_ballot_slot *h,
                                            uint16_t replica, const struct tc_value *value,
-                                           const struct justify_said *after, uint64_t before);
+                                           const struct tc_ballot_key *after, uint64_t before);
+
+/* ---- justify_report.c ---- */
+
+/* Reports a breach by a statement; NULL: by the replica's decision. */
+void tc_tendermint_justify_report(struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
+                                  struct justify_verdict verdict, const struct justify_said *s);
 
 #endif

@@ -1,6 +1,9 @@
 /* Majorities, weighed by the powers in force at a height. */
 #include "justify_parts.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 static const struct tc_power_set *find_powers(const struct tc_justifier *j, uint64_t height)
 {
     return j->env.powers ? tc_powers_at(j->env.powers, height) : NULL;
@@ -66,23 +69,53 @@ bool tc_tendermint_justify_can_weigh(const struct tc_justifier *j, uint64_t heig
     return has_keys(j, powers) && (is_told || (powers && tc_tendermint_justify_saw_genesis(j)));
 }
 
-static bool is_own_vote_possible(const struct justify_height *h, uint16_t replica, enum justify_step step,
-                                 uint64_t round, const struct tc_value *value)
+void tc_tendermint_justify_describe(const struct tc_justifier *j, uint64_t height, const struct justify_set *set,
+                                    uint16_t replica, char *text, size_t size)
 {
-    static const struct tc_value any = {.state = TC_VALUE_ABSENT};
-    return !tc_tendermint_justify_find_said(h, replica, step, round, &any) ||
-           tc_tendermint_justify_find_said(h, replica, step, round, value);
+    const struct tc_power_set *powers = find_powers(j, height);
+    const struct tc_nodeset wide = widen(set);
+    if (powers)
+        snprintf(text, size, "replicas with more than 2/3 of the power, and was offered %s: %" PRIu64 " of %" PRIu64,
+                 tc_ballots_tally_own(set, replica).text, tc_powers_sum(powers, &wide), powers->total);
+    else
+        snprintf(text, size, "%u replicas, and was offered %s", tc_protocol_quorum(j->rules->protocol, j->env.cluster),
+                 tc_ballots_tally_own(set, replica).text);
 }
 
-bool tc_tendermint_justify_could_have(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
+/* A vote for nil needs only a timeout. */
+static bool has_own_vote(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
+                         enum justify_step step, uint64_t round, const struct tc_value *value)
+{
+    if (!value)
+        return true;
+    const struct tc_ballot_key key = {.view = round, .step = step, .value = *value};
+    const enum tc_own_vote own = tc_ballots_own_vote(h, &key, replica);
+    if (own != TC_OWN_VOTE_UNSEEN || value->state != TC_VALUE_BYTES)
+        return own != TC_OWN_VOTE_OTHER;
+    return step == JUSTIFY_PREVOTE
+               ? tc_tendermint_justify_can_prevote(j, h, replica, &key)
+               : tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, round, value, true);
+}
+
+struct justify_set tc_tendermint_justify_votes(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                                               uint16_t replica, enum justify_step step, uint64_t round,
+                                               const struct tc_value *value)
+{
+    struct justify_set votes = tc_ballots_offered(h, step, round, value, replica);
+    if (has_own_vote(j, h, replica, step, round, value))
+        justify_add(&votes, replica);
+    return votes;
+}
+
+/* Its own vote is examined only where it decides. */
+bool tc_tendermint_justify_could_have(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
                                       enum justify_step step, uint64_t round, const struct tc_value *value, bool own)
 {
-    struct justify_set votes = {{0}};
-    for (const struct justify_ballot *b = tc_tendermint_justify_bucket(h, step, round); b; b = b->next)
-        if (b->step == step && b->round == round && justify_same(&b->value, value))
-            votes = b->offered[replica];
+    struct justify_set votes = tc_ballots_offered(h, step, round, value, replica);
     justify_drop(&votes, replica);
-    if (own && is_own_vote_possible(h, replica, step, round, value))
-        justify_add(&votes, replica);
-    return tc_tendermint_justify_exceeds(j, h->height, &votes, 2);
+    if (tc_tendermint_justify_exceeds(j, h->number, &votes, 2))
+        return true;
+    justify_add(&votes, replica);
+    return own && tc_tendermint_justify_exceeds(j, h->number, &votes, 2) &&
+           has_own_vote(j, h, replica, step, round, value);
 }

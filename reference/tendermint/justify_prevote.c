@@ -2,172 +2,200 @@
  * must allow it. */
 #include "justify_parts.h"
 
-static const struct justify_rule unproposed = {"prevote-without-proposal", JUSTIFY_PAPER "lines 22, 28",
-                                               "which the proposer did not propose to it"};
-static const struct justify_rule unproved = {
-    "prevote-without-proof-of-lock", JUSTIFY_PAPER "line 28",
-    "though it was proposed with a proof of lock for which it had too few prevotes"};
-static const struct justify_rule locked = {
-    "prevote-against-lock", JUSTIFY_PAPER "lines 23, 29",
-    "though it was locked on another block by its precommit, and had no later majority of prevotes"};
-
-const struct justify_said *tc_tendermint_justify_lock(const struct justify_height *h, uint16_t replica, uint64_t round)
+const struct tc_ballot_key *tc_tendermint_justify_lock(const struct tc_ballot_slot *h, uint16_t replica, uint64_t round)
 {
-    const struct justify_said *lock = NULL;
-    for (const struct justify_said *s = h->said[replica]; s; s = s->older)
-        if (s->step == JUSTIFY_PRECOMMIT && s->value.state == TC_VALUE_BYTES && s->round < round &&
-            (!lock || s->round > lock->round))
-            lock = s;
+    const struct tc_ballot_key *lock = NULL;
+    for (const struct justify_said *s = justify_height(h)->of[replica].said; s; s = s->older)
+        if (s->key.step == JUSTIFY_PRECOMMIT && s->key.value.state == TC_VALUE_BYTES && s->key.view < round &&
+            (!lock || s->key.view > lock->view))
+            lock = &s->key;
     return lock;
 }
 
 /* ---- what was proposed ---- */
 
 /* Whether the replica was offered this proposal by the proposer of the round. */
-static bool is_offered(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
-                       const struct justify_ballot *proposal)
+static bool is_offered(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
+                       const struct tc_ballot *proposal)
 {
-    const uint16_t proposer = tc_tendermint_justify_proposer(j, h->height, proposal->round);
-    if (justify_has(&proposal->strange, replica) && !tc_tendermint_justify_knows_all(j, h->height))
+    const uint16_t proposer = tc_tendermint_justify_proposer(j, h->number, proposal->key.view);
+    if (justify_has(&proposal->strange, replica) && !tc_tendermint_justify_knows_all(j, h->number))
         return true;
-    return proposer == TC_NODE_NONE ? !justify_is_empty(&proposal->offered[replica])
+    return proposer == TC_NODE_NONE ? justify_count(&proposal->offered[replica]) > 0
                                     : justify_has(&proposal->offered[replica], proposer);
 }
 
-static bool is_about(const struct justify_ballot *proposal, const struct justify_said *s)
+static bool is_about(const struct tc_ballot *proposal, const struct justify_said *s)
 {
-    return proposal->step == JUSTIFY_PROPOSAL && proposal->round == s->round &&
-           (justify_same(&proposal->value, &s->value) ||
-            (s->parts.state == TC_VALUE_BYTES && justify_same(&proposal->value, &s->parts)));
-}
-
-static bool did_another_propose(const struct justify_height *h, uint16_t replica, uint64_t round)
-{
-    struct justify_set senders = {{0}};
-    for (const struct justify_ballot *b = tc_tendermint_justify_bucket(h, JUSTIFY_PROPOSAL, round); b; b = b->next)
-        if (b->step == JUSTIFY_PROPOSAL && b->round == round && b->value.state == TC_VALUE_ABSENT)
-            senders = b->sent;
-    justify_drop(&senders, replica);
-    return !justify_is_empty(&senders);
+    return tc_ballots_is_same_value(&proposal->key.value, &s->key.value) ||
+           (s->parts.state == TC_VALUE_BYTES && tc_ballots_is_same_value(&proposal->key.value, &s->parts));
 }
 
 /* Whether the replica may have proposed the block itself. Its proposal need not have reached any peer. */
-static bool may_have_proposed(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
+static bool may_have_proposed(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
                               const struct justify_said *s)
 {
-    static const struct tc_value any = {.state = TC_VALUE_ABSENT};
-    const uint16_t proposer = tc_tendermint_justify_proposer(j, h->height, s->round);
-    if (tc_tendermint_justify_find_said(h, replica, JUSTIFY_PROPOSAL, s->round, &any))
-        return tc_tendermint_justify_find_said(h, replica, JUSTIFY_PROPOSAL, s->round, &s->value) != NULL;
-    return proposer == TC_NODE_NONE ? !did_another_propose(h, replica, s->round) : proposer == replica;
+    const uint16_t proposer = tc_tendermint_justify_proposer(j, h->number, s->key.view);
+    const struct justify_set senders = tc_ballots_sent(h, JUSTIFY_PROPOSAL, s->key.view, NULL);
+    const struct justify_set of_block = tc_ballots_sent(h, JUSTIFY_PROPOSAL, s->key.view, &s->key.value);
+    if (justify_has(&senders, replica))
+        return justify_has(&of_block, replica);
+    return proposer == TC_NODE_NONE ? justify_count(&senders) == 0 : proposer == replica;
 }
 
 /* ---- locks ---- */
 
 /* Whether the replica can have had a majority of prevotes that counts against its lock: for this block, or for any
  * other value if `any`. */
-static bool is_outvoted(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
-                        const struct justify_said *lock, const struct justify_said *s, bool any)
+static bool is_outvoted(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
+                        const struct tc_ballot_key *lock, const struct justify_said *s, bool any)
 {
-    for (const struct justify_ballot *b = h->newest; b; b = b->older) {
-        if (b->step != JUSTIFY_PREVOTE || b->value.state == TC_VALUE_ABSENT || b->round < lock->round ||
-            b->round > s->round)
+    for (const struct tc_ballot *b = h->newest; b; b = b->older) {
+        if (b->key.step != JUSTIFY_PREVOTE || b->key.view < lock->view || b->key.view > s->key.view)
             continue;
-        if ((any ? !justify_same(&b->value, &lock->value) : justify_same(&b->value, &s->value)) &&
-            tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, b->round, &b->value, b->round < s->round))
+        if ((any ? !tc_ballots_is_same_value(&b->key.value, &lock->value)
+                 : tc_ballots_is_same_value(&b->key.value, &s->key.value)) &&
+            tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, b->key.view, &b->key.value,
+                                             b->key.view < s->key.view))
             return true;
     }
     return false;
 }
 
-bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const struct justify_height *h,
+bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const struct tc_ballot_slot *h,
                                            uint16_t replica, const struct tc_value *value,
-                                           const struct justify_said *after, uint64_t before)
+                                           const struct tc_ballot_key *after, uint64_t before)
 {
-    static const struct tc_value any = {.state = TC_VALUE_ABSENT};
-    for (const struct justify_ballot *b = h->newest; b; b = b->older)
-        if (b->step == JUSTIFY_PREVOTE && b->round < before && (!after || b->round > after->round) &&
-            justify_same(&b->value, value) &&
-            !tc_tendermint_justify_find_said(h, replica, JUSTIFY_PRECOMMIT, b->round, &any) &&
-            tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, b->round, &b->value, true))
+    for (const struct tc_ballot *b = h->newest; b; b = b->older) {
+        if (b->key.step != JUSTIFY_PREVOTE || b->key.view >= before || (after && b->key.view <= after->view) ||
+            !tc_ballots_is_same_value(&b->key.value, value))
+            continue;
+        const struct justify_set seen = tc_ballots_sent(h, JUSTIFY_PRECOMMIT, b->key.view, NULL);
+        if (!justify_has(&seen, replica) &&
+            tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, b->key.view, &b->key.value, true))
             return true;
+    }
     return false;
 }
 
 /* ---- the two rules ---- */
 
-/* As the paper has it: the proof of lock that the proposal names must be there, and no older than the lock. */
-static const struct justify_rule *judge_proposal(const struct tc_justifier *j, const struct justify_height *h,
-                                                 uint16_t replica, const struct justify_said *lock,
-                                                 const struct justify_said *s, const struct justify_ballot *proposal)
+static struct justify_verdict judge_lock(const struct tc_ballot_key *lock, bool is_free)
 {
-    const bool is_free = !lock || justify_same(&lock->value, &s->value) ||
-                         tc_tendermint_justify_may_have_locked(j, h, replica, &s->value, lock, s->round);
-    if (proposal->pol_round == JUSTIFY_NO_POL)
-        return is_free ? NULL : &locked;
-    if (proposal->pol_round < 0 || (uint64_t)proposal->pol_round >= s->round ||
-        !tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, (uint64_t)proposal->pol_round, &s->value,
-                                          true))
-        return &unproved;
-    return is_free || lock->round <= (uint64_t)proposal->pol_round ? NULL : &locked;
+    return is_free ? (struct justify_verdict){JUSTIFY_ALLOWED, 0}
+                   : (struct justify_verdict){JUSTIFY_LOCKED, (int64_t)lock->view};
 }
 
-static const struct justify_rule *judge_by_paper(const struct tc_justifier *j, const struct justify_height *h,
-                                                 uint16_t replica, const struct justify_said *s)
+/* As the paper has it: the proof of lock that the proposal names must be there, and no older than the lock. */
+static struct justify_verdict judge_proposal(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                                             uint16_t replica, const struct tc_ballot_key *lock,
+                                             const struct justify_said *s, int64_t pol_round)
 {
-    const struct justify_said *lock = tc_tendermint_justify_lock(h, replica, s->round);
-    const struct justify_rule *broken = &unproposed;
-    for (const struct justify_ballot *b = tc_tendermint_justify_bucket(h, JUSTIFY_PROPOSAL, s->round); b; b = b->next) {
+    const bool is_free = !lock || tc_ballots_is_same_value(&lock->value, &s->key.value) ||
+                         tc_tendermint_justify_may_have_locked(j, h, replica, &s->key.value, lock, s->key.view);
+    if (pol_round == JUSTIFY_NO_POL)
+        return judge_lock(lock, is_free);
+    if (pol_round < 0 || (uint64_t)pol_round >= s->key.view ||
+        !tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, (uint64_t)pol_round, &s->key.value, true))
+        return (struct justify_verdict){JUSTIFY_PREVOTE_UNPROVED, pol_round};
+    return judge_lock(lock, is_free || lock->view <= (uint64_t)pol_round);
+}
+
+static struct justify_verdict judge_by_paper(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                                             uint16_t replica, const struct justify_said *s)
+{
+    const struct tc_ballot_key *lock = tc_tendermint_justify_lock(h, replica, s->key.view);
+    struct justify_verdict verdict = {JUSTIFY_UNPROPOSED, 0};
+    for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(h, b, JUSTIFY_PROPOSAL, s->key.view));) {
         if (!is_about(b, s) || !is_offered(j, h, replica, b))
             continue;
-        broken = judge_proposal(j, h, replica, lock, s, b);
-        if (!broken)
-            return NULL;
+        verdict = judge_proposal(j, h, replica, lock, s, justify_pol_round(&b->key));
+        if (verdict.rule == JUSTIFY_ALLOWED)
+            return verdict;
     }
     if (!may_have_proposed(j, h, replica, s))
-        return broken;
-    return !lock || justify_same(&lock->value, &s->value) || is_outvoted(j, h, replica, lock, s, false) ? NULL
-                                                                                                        : &locked;
+        return verdict;
+    return judge_lock(lock, !lock || tc_ballots_is_same_value(&lock->value, &s->key.value) ||
+                                is_outvoted(j, h, replica, lock, s, false));
 }
 
-static bool has_block(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
+static bool has_block(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
                       const struct justify_said *s)
 {
-    for (const struct justify_ballot *b = tc_tendermint_justify_bucket(h, JUSTIFY_PROPOSAL, s->round); b; b = b->next)
+    for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(h, b, JUSTIFY_PROPOSAL, s->key.view));)
         if (is_about(b, s) && is_offered(j, h, replica, b))
             return true;
     return may_have_proposed(j, h, replica, s);
 }
 
 /* A majority of prevotes in the same round tells CometBFT which block to fetch, and it prevotes that one. */
-static bool was_told(const struct tc_justifier *j, const struct justify_height *h, uint16_t replica,
+static bool was_told(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
                      const struct justify_said *s)
 {
     return j->rules->is_released &&
-           tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, s->round, &s->value, false);
+           tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, s->key.view, &s->key.value, false);
 }
 
-static const struct justify_rule *judge_by_release(const struct tc_justifier *j, const struct justify_height *h,
-                                                   uint16_t replica, const struct justify_said *s)
+static struct justify_verdict judge_by_release(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                                               uint16_t replica, const struct justify_said *s)
 {
-    const struct justify_said *lock = tc_tendermint_justify_lock(h, replica, s->round);
-    if ((lock && justify_same(&lock->value, &s->value)) ||
-        tc_tendermint_justify_may_have_locked(j, h, replica, &s->value, NULL, s->round))
-        return NULL;
+    const struct tc_ballot_key *lock = tc_tendermint_justify_lock(h, replica, s->key.view);
+    if ((lock && tc_ballots_is_same_value(&lock->value, &s->key.value)) ||
+        tc_tendermint_justify_may_have_locked(j, h, replica, &s->key.value, NULL, s->key.view))
+        return judge_lock(lock, true);
     if (!has_block(j, h, replica, s))
-        return &unproposed;
-    return !lock || is_outvoted(j, h, replica, lock, s, true) ? NULL : &locked;
+        return (struct justify_verdict){JUSTIFY_UNPROPOSED, 0};
+    return judge_lock(lock, !lock || is_outvoted(j, h, replica, lock, s, true));
 }
 
-const struct justify_rule *tc_tendermint_justify_prevote(const struct tc_justifier *j, const struct justify_height *h,
-                                                         uint16_t replica, const struct justify_said *s)
+struct justify_verdict tc_tendermint_justify_prevote(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                                                     uint16_t replica, const struct justify_said *s)
 {
     const enum tc_tendermint_locking locking = j->replicas[replica].locking;
     if (was_told(j, h, replica, s))
-        return NULL;
-    const struct justify_rule *broken =
-        locking == TC_TENDERMINT_LOCKS_RELEASED ? NULL : judge_by_paper(j, h, replica, s);
-    if (locking == TC_TENDERMINT_LOCKS_PAPER || (locking == TC_TENDERMINT_LOCKS_UNKNOWN && !broken))
-        return broken;
-    return judge_by_release(j, h, replica, s);
+        return (struct justify_verdict){JUSTIFY_ALLOWED, 0};
+    if (locking == TC_TENDERMINT_LOCKS_RELEASED)
+        return judge_by_release(j, h, replica, s);
+    const struct justify_verdict verdict = judge_by_paper(j, h, replica, s);
+    return locking == TC_TENDERMINT_LOCKS_PAPER || verdict.rule == JUSTIFY_ALLOWED ? verdict
+                                                                                   : judge_by_release(j, h, replica, s);
+}
+
+/* ---- prevotes that were not seen ---- */
+
+/* Whether the block can have had a majority of prevotes in an earlier round, and so can be the replica's lock. Its own
+ * prevote there counts unexamined, which keeps the cost linear. */
+static bool had_majority(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
+                         const struct tc_ballot_key *prevote)
+{
+    for (const struct tc_ballot *b = h->newest; b; b = b->older) {
+        if (b->key.step != JUSTIFY_PREVOTE || b->key.view >= prevote->view ||
+            !tc_ballots_is_same_value(&b->key.value, &prevote->value))
+            continue;
+        struct justify_set votes = b->offered[replica];
+        justify_add(&votes, replica);
+        if (tc_tendermint_justify_exceeds(j, h->number, &votes, 2))
+            return true;
+    }
+    return false;
+}
+
+/* The second name of the block is taken from the statements of the other replicas. */
+bool tc_tendermint_justify_can_prevote(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
+                                       const struct tc_ballot_key *prevote)
+{
+    struct justify_said own = {.key = *prevote};
+    if (has_block(j, h, replica, &own) || was_told(j, h, replica, &own) ||
+        (j->replicas[replica].locking != TC_TENDERMINT_LOCKS_PAPER && had_majority(j, h, replica, prevote)))
+        return true;
+    for (uint32_t i = 0; i < j->n; i++)
+        for (const struct justify_said *s = justify_height(h)->of[i].said; s; s = s->older) {
+            if (s->parts.state != TC_VALUE_BYTES || !tc_ballots_is_same_value(&s->key.value, &prevote->value) ||
+                tc_ballots_is_same_value(&s->parts, &own.parts))
+                continue;
+            own.parts = s->parts;
+            if (has_block(j, h, replica, &own))
+                return true;
+        }
+    return false;
 }

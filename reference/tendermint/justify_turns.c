@@ -38,14 +38,11 @@ static void learn_turn(struct justify_turns *t, uint64_t turn, uint16_t proposer
 }
 
 /* A new block that a majority precommitted was accepted by correct validators, so its proposer had the turn. */
-static uint16_t find_accepted(const struct tc_justifier *j, const struct justify_height *h,
-                              const struct justify_ballot *proposal)
+static uint16_t find_accepted(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                              const struct tc_ballot *proposal)
 {
-    const struct justify_ballot *b = tc_tendermint_justify_bucket(h, JUSTIFY_PRECOMMIT, proposal->round);
-    while (b &&
-           !(b->step == JUSTIFY_PRECOMMIT && b->round == proposal->round && justify_same(&b->value, &proposal->value)))
-        b = b->next;
-    if (!b || justify_count(&proposal->sent) != 1 || !tc_tendermint_justify_exceeds(j, h->height, &b->sent, 2))
+    const struct justify_set voters = tc_ballots_sent(h, JUSTIFY_PRECOMMIT, proposal->key.view, &proposal->key.value);
+    if (justify_count(&proposal->sent) != 1 || !tc_tendermint_justify_exceeds(j, h->number, &voters, 2))
         return TC_NODE_NONE;
     uint16_t signer = 0;
     while (!justify_has(&proposal->sent, signer))
@@ -71,21 +68,21 @@ static bool has_fair_shares(const struct tc_justifier *j, uint64_t height)
     return fair;
 }
 
-void tc_tendermint_justify_learn(struct tc_justifier *j, const struct justify_height *h)
+void tc_tendermint_justify_learn(struct tc_justifier *j, const struct tc_ballot_slot *h)
 {
-    select_powers(j, h->height);
+    select_powers(j, h->number);
     struct justify_turns *t = &j->turns;
     if (t->period == 0 || t->is_broken)
         return;
-    for (const struct justify_ballot *b = h->newest; b; b = b->older) {
-        const bool is_new =
-            b->step == JUSTIFY_PROPOSAL && b->value.state == TC_VALUE_BYTES && b->pol_round == JUSTIFY_NO_POL;
+    for (const struct tc_ballot *b = h->newest; b; b = b->older) {
+        const bool is_new = b->key.step == JUSTIFY_PROPOSAL && b->key.value.state == TC_VALUE_BYTES &&
+                            justify_pol_round(&b->key) == JUSTIFY_NO_POL;
         const uint16_t proposer = is_new ? find_accepted(j, h, b) : TC_NODE_NONE;
         if (proposer != TC_NODE_NONE)
-            learn_turn(t, h->height + b->round, proposer);
+            learn_turn(t, h->number + b->key.view, proposer);
     }
     if (t->known == t->period && !t->is_complete)
-        t->is_complete = has_fair_shares(j, h->height);
+        t->is_complete = has_fair_shares(j, h->number);
 }
 
 uint16_t tc_tendermint_justify_proposer(const struct tc_justifier *j, uint64_t height, uint64_t round)

@@ -7,7 +7,7 @@ struct observer {
     const struct tc_protocol *protocol;
     struct tc_justifier *j;
     uint32_t breaches;
-    char rule[64];
+    char rule[64], text[512];
 };
 
 static void on_breach(void *self, const struct tc_breach *breach)
@@ -15,6 +15,7 @@ static void on_breach(void *self, const struct tc_breach *breach)
     struct observer *c = self;
     c->breaches++;
     snprintf(c->rule, sizeof c->rule, "%s", breach->rule);
+    snprintf(c->text, sizeof c->text, "%s", breach->text);
     assert_int_equal(breach->replica, 0);
 }
 
@@ -112,6 +113,7 @@ static void test_basic_breaches(void **state)
     send_certificate(&c, HOTSTUFF__TYPE__PRE_COMMIT, HOTSTUFF__TYPE__PREPARE_VOTE, &block, 2);
     send_votes(&c, HOTSTUFF__TYPE__PRE_COMMIT_VOTE, &block);
     close_court(&c, 1, "vote-without-certificate");
+    assert_non_null(strstr(c.text, "it needs prepare votes of 3 replicas, singly or as a valid certificate"));
 
     open_justifier(&c,
                    &tc_hotstuff); /* locked on a block of view 1, the replica votes for a fork from the genesis block */
@@ -119,6 +121,7 @@ static void test_basic_breaches(void **state)
     deliver(&c, make_proposal(&c.make, c.protocol, 2, &genesis, false, &other));
     send_votes(&c, HOTSTUFF__TYPE__PREPARE_VOTE, &other);
     close_court(&c, 1, "vote-against-lock");
+    assert_non_null(strstr(c.text, "of view 1: it needs a certificate of a later view, and was offered one of view 0"));
 
     open_justifier(&c, &tc_hotstuff); /* a certificate of another phase does not decide */
     run_basic_view(&c, &block, 3);
@@ -175,8 +178,77 @@ static void test_chained_breaches(void **state)
     close_court(&c, 0, "");
 }
 
+/* ---- a collector's own votes, which never cross the wire ---- */
+
+/* Replicas 1 and 2 vote. */
+static void deliver_votes(struct observer *c, uint32_t type, const struct block *block)
+{
+    for (uint32_t signer = 1; signer <= 2; signer++)
+        deliver(c, make_vote(&c->make, type, signer, block->view, block->sequence, block->digest));
+}
+
+/* Replica 0 collects the votes of view 3. */
+static void test_chained_own_vote(void **state)
+{
+    enum { OFFERED, NOT_OFFERED, VOTED_OTHERWISE };
+    for (int variant = OFFERED; variant <= VOTED_OTHERWISE; variant++) {
+        struct observer c;
+        struct block blocks[3], other;
+        open_justifier(&c, &tc_chained_hotstuff);
+        deliver_chain(&c, (const uint64_t[]){1, 2}, 2, blocks);
+        const Wire__Envelope *proposal = make_proposal(&c.make, c.protocol, 3, &blocks[1], true, &blocks[2]);
+        c.protocol->justifier->sent(c.j, 3, make_message(&c.make, c.protocol, proposal, 3, 1));
+        if (variant != NOT_OFFERED)
+            deliver(&c, proposal);
+        if (variant == VOTED_OTHERWISE) {
+            deliver(&c, make_proposal(&c.make, c.protocol, 3, &blocks[1], false, &other));
+            send_votes(&c, HOTSTUFF__TYPE__GENERIC_VOTE, &other);
+        }
+        deliver_votes(&c, HOTSTUFF__TYPE__GENERIC_VOTE, &blocks[2]);
+        execute(&c, &blocks[0]);
+        close_court(&c, variant != OFFERED, variant == OFFERED ? "" : "execution-without-commit");
+    }
+}
+
+/* Replica 0 leads view 4. Its own vote of each phase needs the certificate of the phase before. */
+static void test_basic_own_votes(void **state)
+{
+    for (uint32_t first = HOTSTUFF__TYPE__PREPARE_VOTE; first <= HOTSTUFF__TYPE__COMMIT_VOTE; first++) {
+        struct observer c;
+        struct block parent, block;
+        open_justifier(&c, &tc_hotstuff);
+        run_basic_view(&c, &parent, 1);
+        const Wire__Envelope *proposal = make_proposal(&c.make, c.protocol, 4, &parent, true, &block);
+        c.protocol->justifier->delivered(c.j, 1, make_message(&c.make, c.protocol, proposal, 0, 1), true);
+        for (uint32_t type = first; type <= HOTSTUFF__TYPE__COMMIT_VOTE; type++)
+            deliver_votes(&c, type, &block);
+        execute(&c, &block);
+        const bool is_right = first == HOTSTUFF__TYPE__PREPARE_VOTE;
+        close_court(&c, !is_right, is_right ? "" : "execution-without-commit");
+        assert_true(is_right || strstr(c.text, "was offered those of 2 (replicas 1, 2), with none of its own"));
+    }
+}
+
+/* A decided block decides its ancestors. */
+static void test_execution_of_ancestors(void **state)
+{
+    struct observer c;
+    struct block blocks[7];
+    open_justifier(&c, &tc_chained_hotstuff);
+    deliver_chain(&c, (const uint64_t[]){1, 3, 5, 9, 10, 11, 13}, 7, blocks);
+    for (size_t i = 0; i < 4; i++)
+        execute(&c, &blocks[i]);
+    assert_int_equal(c.breaches, 0);
+    execute(&c, &blocks[4]);
+    close_court(&c, 1, "execution-without-commit");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_basic_breaches), cmocka_unit_test(test_chained_breaches)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_basic_breaches),         cmocka_unit_test(test_chained_breaches),
+        cmocka_unit_test(test_chained_own_vote),       cmocka_unit_test(test_basic_own_votes),
+        cmocka_unit_test(test_execution_of_ancestors),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -107,7 +107,8 @@ static void test_pre_prepare_outside_view(void **state)
     deliver_to(f, 1, tc_make_view_change(&f->make, 2, 1, 0, NULL, 0), true);
     send_to(f, 2, propose(f, 1, 1, 9));
     EXPECT("view-without-quorum", 1);
-    assert_non_null(strstr(f->text, "1, 2 only"));
+    assert_non_null(
+        strstr(f->text, "view changes of 3 replicas, and was offered those of 1 (replica 2) besides its own"));
 }
 
 static void test_pre_prepare_in_its_view(void **state)
@@ -154,7 +155,7 @@ static void test_commit_one_prepare_short(void **state)
     deliver_to(f, 3, prepare(f, 0, 0, 31, 0x77), true); /* the primary's prepare does not count */
     send_to(f, 0, commit(f, 3, 0, 31, 0x77));
     EXPECT("commit-without-prepared", 3);
-    assert_non_null(strstr(f->text, "prepares from 3 only"));
+    assert_non_null(strstr(f->text, "prepares of 2 backups, and was offered none besides its own"));
     assert_non_null(strstr(f->text, "replica 2's prepare names 9c9c9c9c"));
 }
 
@@ -253,18 +254,71 @@ static void test_a_checkpoint_moves_the_watermarks(void **state)
 
 /* ---- execution and checkpoints ---- */
 
+/* Replica 3 is offered what it needs to be prepared for digest 9, and the commits of replicas 0 and 1. */
+static void offer_slot(struct fixture *f, uint64_t sequence, bool has_proposal, bool has_prepare)
+{
+    if (has_proposal)
+        deliver_to(f, 3, propose(f, 0, sequence, 9), false);
+    if (has_prepare)
+        deliver_to(f, 3, prepare(f, 1, 0, sequence, 9), false);
+    deliver_to(f, 3, commit(f, 0, 0, sequence, 9), true);
+    deliver_to(f, 3, commit(f, 1, 0, sequence, 9), false);
+}
+
 static void test_execution(void **state)
 {
     struct fixture *f = *state;
-    deliver_to(f, 3, commit(f, 0, 0, 1, 9), true);
-    deliver_to(f, 3, commit(f, 1, 0, 1, 9), true);
-    execute(f, 3, 1, 9); /* with its own there are three */
+    offer_slot(f, 1, true, true);
+    execute(f, 3, 1, 9); /* with its own, which is still unread on a socket, there are three */
+    offer_slot(f, 2, false, false);
+    deliver_to(f, 3, commit(f, 2, 0, 2, 9), false); /* its own is not needed */
+    execute(f, 3, 2, 9);
+    offer_slot(f, 3, false, false);
+    deliver_to(f, 3, commit(f, 3, 0, 3, 9), false); /* a peer relays its own */
+    execute(f, 3, 3, 9);
     EXPECT_NONE();
-    deliver_to(f, 2, commit(f, 0, 0, 1, 9), true);
-    deliver_to(f, 2, commit(f, 1, 0, 1, 8), true);
-    execute(f, 2, 1, 9);
-    EXPECT("execution-without-commits", 2);
-    assert_non_null(strstr(f->text, "from 0, 2 only"));
+    deliver_to(f, 3, propose(f, 0, 4, 9), true);
+    deliver_to(f, 3, prepare(f, 1, 0, 4, 9), true);
+    deliver_to(f, 3, commit(f, 0, 0, 4, 9), true);
+    deliver_to(f, 3, commit(f, 1, 0, 4, 8), true);
+    execute(f, 3, 4, 9);
+    EXPECT("execution-without-commits", 3);
+    assert_non_null(strstr(f->text, "3 replicas in one view, and was offered those of 1 (replica 0) besides its own"));
+}
+
+static void test_an_unseen_commit_needs_its_premise(void **state)
+{
+    struct fixture *f = *state;
+    for (uint64_t sequence = 1; sequence <= 3; sequence++) {
+        offer_slot(f, sequence, sequence != 1, sequence != 2);
+        if (sequence == 3) { /* its own prepare is for another digest */
+            deliver_to(f, 3, propose(f, 0, sequence, 8), true);
+            send_to(f, 0, prepare(f, 3, 0, sequence, 8));
+        }
+        f->breaches = 0;
+        execute(f, 3, sequence, 9);
+        EXPECT("execution-without-commits", 3);
+        assert_non_null(strstr(f->text, "those of 2 (replicas 0, 1), with none of its own"));
+    }
+}
+
+/* More votes of doubtful origin than are kept for later verification. */
+static void test_forged_prepares_do_not_hide_a_genuine_one(void **state)
+{
+    struct fixture *f = *state;
+    for (uint64_t sequence = 1; sequence <= 2; sequence++) {
+        deliver_to(f, 3, propose(f, 0, sequence, 9), true);
+        for (uint32_t i = 0; i < 40; i++) {
+            Wire__Envelope *forged = prepare(f, 2, 0, sequence, 9);
+            forged->signature.data[i] ^= 1;
+            deliver_to(f, 3, forged, false);
+        }
+        if (sequence == 1)
+            deliver_to(f, 3, prepare(f, 2, 0, sequence, 9), false);
+        EXPECT_NONE();
+        send_to(f, 0, commit(f, 3, 0, sequence, 9));
+    }
+    EXPECT("commit-without-prepared", 3);
 }
 
 static void test_execution_counts_one_view(void **state)
@@ -298,7 +352,7 @@ static void test_checkpoint_without_execution(void **state)
     EXPECT_NONE();
     send_to(f, 0, tc_make_checkpoint(&f->make, 1, 16, digest(f, 5)));
     EXPECT("checkpoint-without-execution", 1);
-    assert_non_null(strstr(f->text, "sequence 7 "));
+    assert_non_null(strstr(f->text, "for sequence 7 it needs commits of 3 replicas in one view, and was offered none"));
 }
 
 static Wire__Envelope *make_state(struct fixture *f, uint64_t sequence, uint32_t signers)
@@ -493,6 +547,8 @@ int main(void)
         T(test_commit_by_primary),
         T(test_conflicting_commits),
         T(test_execution),
+        T(test_an_unseen_commit_needs_its_premise),
+        T(test_forged_prepares_do_not_hide_a_genuine_one),
         T(test_execution_counts_one_view),
         T(test_replays_and_transfers_are_not_executions),
         T(test_beyond_the_high_watermark),

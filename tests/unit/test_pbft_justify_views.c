@@ -78,6 +78,7 @@ static void test_view_change_bad_certificates(void **state)
         f->breaches = 0;
         send_to(f, 1, tc_make_view_change(make, 3, 1 + i % 4, 0, &bad[i], 1));
         EXPECT("view-change-bad-certificate", 3);
+        assert_non_null(strstr(f->text, i < 4 ? "of 2 backups, and has those of 1 (replica 1)" : "its pre-prepare"));
     }
 }
 
@@ -98,6 +99,7 @@ static void test_view_change_bad_checkpoint(void **state)
     body.n_checkpoints = 3;
     send_to(f, 1, tc_make_envelope(&f->make, PBFT__TYPE__VIEW_CHANGE, 3, &body));
     EXPECT("view-change-bad-checkpoint", 3);
+    assert_non_null(strstr(f->text, "checkpoints of 3 replicas, and has those of 2 (replicas 0, 1)"));
 }
 
 /* ---- new view ---- */
@@ -135,6 +137,8 @@ static void test_new_view_without_quorum(void **state)
     changes[2] = changes[0]; /* the same replica twice */
     send_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, &order, 1));
     EXPECT("new-view-without-quorum", 1);
+    assert_non_null(strstr(f->text, "needs valid view changes of 3 replicas, and has those of 2 (replicas 1, 2)"));
+    assert_int_equal(f->support_count, 4); /* the new view, its own view change, and the two that it was offered */
 }
 
 static void test_new_view_wrong_order(void **state)
@@ -234,6 +238,25 @@ static void test_one_bad_view_change_among_enough(void **state)
     EXPECT_NONE();
 }
 
+/* The store of views follows the replicas through more views than it has slots. */
+static void test_many_views(void **state)
+{
+    struct fixture *f = *state;
+    for (uint64_t view = 1; view <= 100; view++) {
+        Wire__Envelope *changes[3];
+        for (uint32_t i = 0; i < 3; i++) {
+            changes[i] = tc_make_view_change(&f->make, i + 1, view, 0, NULL, 0);
+            multicast(f, changes[i]);
+        }
+        multicast(f, tc_make_new_view(&f->make, (uint32_t)(view % 4), view, changes, 3, NULL, 0));
+    }
+    agree(f, 100, 1, 9);
+    EXPECT_NONE();
+    deliver_to(f, 2, propose(f, 101, 2, 8), true);
+    send_to(f, 3, prepare(f, 2, 101, 2, 8));
+    EXPECT("outside-view", 2);
+}
+
 /* ---- order on one connection ---- */
 
 static void open_link(struct fixture *f, uint16_t from, uint16_t to)
@@ -301,6 +324,7 @@ int main(void)
         T(test_prepare_against_the_new_view),
         T(test_prepare_outside_view),
         T(test_one_bad_view_change_among_enough),
+        T(test_many_views),
         T(test_vote_after_view_change),
         T(test_vote_after_view_change_elsewhere),
         T(test_vote_after_reconnection),

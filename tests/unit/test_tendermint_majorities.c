@@ -17,6 +17,9 @@ static void test_precommit_unvoted(void **state)
     prevote(f, 12, 1, 0, NIL);
     precommit(f, 1, 1, 0, A);
     expect_breach(f, "precommit-without-prevotes", 0);
+    assert_non_null(strstr(f->text,
+                           "it needs prevotes in round 0 of 3 replicas, and was offered those of 1 (replica 1) "
+                           "besides its own"));
 }
 
 /* Its own prevote was not seen, and may be the third. */
@@ -27,6 +30,48 @@ static void test_precommit_own_prevote(void **state)
     prevote(f, 6, 1, 0, A);
     precommit(f, 1, 1, 0, A);
     expect_silence(f, 4);
+}
+
+/* It was offered no proposal, so it cannot have cast the third prevote. */
+static void test_own_prevote_unproposed(void **state)
+{
+    struct fixture *f = *state;
+    say(f, make_proposal(f, 1, 1, 0, -1, A), BUT(0));
+    prevote(f, 6, 1, 0, A);
+    precommit(f, 1, 1, 0, A);
+    expect_breach(f, "precommit-without-prevotes", 0);
+    assert_non_null(strstr(f->text, "those of 2 (replicas 1, 2), with none of its own"));
+}
+
+/* A traitor's proposal names other contents, but the parts of block A, from which CometBFT makes that block. */
+static void test_own_prevote_by_parts(void **state)
+{
+    struct fixture *f = *state;
+    struct tc_message *m = build(f, "proposal", 1);
+    Cometbft__Proposal *proposal = m->statements[0].fields.base;
+    *proposal = *(Cometbft__Proposal *)make_proposal(f, 1, 1, 0, -1, A)->statements[0].fields.base;
+    proposal->block_id = make_id(f, A);
+    proposal->block_id->hash = make_id(f, B)->hash;
+    say(f, sign(f, m, 1), 1u << 2 | 1u << 3 | 1);
+    prevote(f, 12, 1, 0, A);
+    precommit(f, 1, 1, 0, A);
+    expect_silence(f, 4);
+}
+
+/* Until v0.40 a validator prevotes its locked block without a proposal. None of replica 0's prevotes is seen. */
+static void test_own_prevote_for_its_lock(void **state)
+{
+    struct fixture *f = *state;
+    propose(f, 1, 1, 0, -1, A);
+    prevote(f, 6, 1, 0, A);
+    precommit(f, BUT(0), 1, 0, NIL);
+    say(f, make_proposal(f, 2, 1, 1, 0, A), BUT(0));
+    prevote(f, 3u << 1, 1, 1, A);
+    prevote(f, 1 << 3, 1, 0, A);
+    precommit(f, 1, 1, 1, A);
+    expect_silence(f, 8);
+    f->version = "1.0.1";
+    expect_breach(f, "precommit-without-prevotes", 0);
 }
 
 /* Prevotes that were offered to others only do not count. */
@@ -74,6 +119,7 @@ static void test_round_unentered(void **state)
     precommit(f, 1, 1, 0, NIL); /* with its own, which was not seen, there may be two */
     propose(f, 2, 1, 1, -1, B);
     expect_breach(f, "round-without-majority", 2);
+    assert_non_null(strstr(f->text, "precommits in round 0 of 3 replicas, and was offered those of 1 (replica 0)"));
 }
 
 /* Prevotes of more than two thirds take a validator to a later round. */
@@ -109,6 +155,21 @@ static void test_decision_uncommitted(void **state)
     precommit(f, 12, 1, 0, NIL);
     decide(f, 1, 1, A);
     expect_breach(f, "decision-without-precommits", 0);
+}
+
+/* Its own precommit was not seen, and is the third only if it had a majority of prevotes. */
+static void test_decision_own_precommit(void **state)
+{
+    struct fixture *f = *state;
+    propose(f, 1, 1, 0, -1, A);
+    for (uint16_t i = 1; i < N; i++)
+        say(f, make_vote(f, "prevote", i, 1, 0, A), i == 1 ? ALL : BUT(0));
+    precommit(f, 6, 1, 0, A);
+    decide(f, 1, 1, A);
+    expect_breach(f, "decision-without-precommits", 0);
+    assert_non_null(strstr(f->text, "in round 0 of 3 replicas, and was offered those of 2 (replicas 1, 2), with none"));
+    say(f, make_vote(f, "prevote", 2, 1, 0, A), 1);
+    expect_silence(f, 7);
 }
 
 /* The precommits come with a block that is sent for catching up: one of a traitor, so their signatures count. */
@@ -180,6 +241,8 @@ static void test_power(void **state)
     prevote(f, 1, 1, 0, NIL);
     precommit(f, 1 << 3, 1, 0, A);
     expect_breach(f, "precommit-without-prevotes", 3);
+    assert_non_null(
+        strstr(f->text, "2/3 of the power, and was offered those of 2 (replicas 1, 2) besides its own: 30 of 60"));
     f->env.powers = NULL;
     tc_powers_free(table);
 }
@@ -190,6 +253,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_precommit_unvoted),
         TEST(test_precommit_own_prevote),
+        TEST(test_own_prevote_unproposed),
+        TEST(test_own_prevote_by_parts),
+        TEST(test_own_prevote_for_its_lock),
         TEST(test_precommit_cut_off),
         TEST(test_extension),
         TEST(test_extension_unasked),
@@ -197,6 +263,7 @@ int main(void)
         TEST(test_round_skipped),
         TEST(test_round_skipped_early),
         TEST(test_decision_uncommitted),
+        TEST(test_decision_own_precommit),
         TEST(test_decision_fetched),
         TEST(test_decision_short_commit),
         TEST(test_decision_unseen),
