@@ -16,14 +16,13 @@ static const struct {
     [JUSTIFY_PROPOSAL_UNPROVED] = {"proposal-without-proof-of-lock", PAPER "lines 16, 36",
                                    ": for its proof of lock it needs prevotes"},
     [JUSTIFY_FORGOTTEN] = {"proposal-forgets-valid-block", PAPER "line 16",
-                           ": it needs a proof of lock no older than its own precommit for a block in round"},
+                           ", though it had precommitted a block in round"},
     [JUSTIFY_UNPROPOSED] = {"prevote-without-proposal", PAPER "lines 22, 28",
                             ": it needs a proposal of that block, and was offered none by"},
     [JUSTIFY_PREVOTE_UNPROVED] = {"prevote-without-proof-of-lock", PAPER "line 28",
                                   ": for the proposal's proof of lock it needs prevotes"},
     [JUSTIFY_LOCKED] = {"prevote-against-lock", PAPER "lines 23, 29",
-                        ": it needs a majority of prevotes that releases its lock, and was offered none since it "
-                        "precommitted another block in round"},
+                        ", though it was locked on another block by its precommit in round"},
     [JUSTIFY_UNVOTED] = {"precommit-without-prevotes", PAPER "line 36", ": it needs prevotes"},
     [JUSTIFY_UNEXTENDED] = {"extension-missing", "ABCI 2.0, vote extensions",
                             ", without an extension, which the others signed"},
@@ -67,7 +66,9 @@ static void describe_details(const struct tc_justifier *j, const struct tc_ballo
         break;
     case JUSTIFY_FORGOTTEN:
     case JUSTIFY_LOCKED:
-        snprintf(text, size, " %" PRId64, verdict.round);
+        snprintf(text, size, " %" PRId64 ": it needs a proof of lock of that round or a later one, and %s",
+                 verdict.round,
+                 verdict.rule == JUSTIFY_LOCKED ? "was offered none for this proposal" : "its proposal names none");
         break;
     case JUSTIFY_UNEXTENDED:
     case JUSTIFY_OVEREXTENDED:

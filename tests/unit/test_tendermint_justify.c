@@ -232,6 +232,7 @@ static void test_lock_broken(void **state)
         propose(f, 3, 1, 1, -1, B);
         prevote(f, 1 << 2, 1, 1, B);
         expect_breach(f, "prevote-against-lock", 2);
+        assert_non_null(strstr(f->text, "by its precommit in round 0: it needs a proof of lock of that round"));
     }
 }
 
