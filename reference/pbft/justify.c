@@ -163,6 +163,9 @@ static void sent(struct tc_justifier *j, uint16_t replica, const struct tc_messa
         break;
     case PBFT__TYPE__PREPARE:
     case PBFT__TYPE__COMMIT:
+        if (m->frame_hash != 0 && m->frame_hash == r->last_vote) /* another copy of a broadcast */
+            break;
+        r->last_vote = m->frame_hash;
         if (check_watermarks(j, replica, m))
             tc_justify_sent_vote(j, replica, m);
         break;

@@ -7,12 +7,8 @@ static struct justify_set find_commits(struct tc_justifier *j, uint16_t replica,
                                        const struct tc_ballot_key *key)
 {
     const enum tc_own_vote own = tc_ballots_own_vote(slot, key, replica);
-    const uint32_t enough = j->quorum - (own == TC_OWN_VOTE_SEEN);
-    struct justify_set set = tc_justify_offered(j, slot, key, replica, enough);
-    if (justify_has(&set, replica)) /* it was counted twice */
-        set = tc_justify_offered(j, slot, key, replica, j->quorum);
-    if (own == TC_OWN_VOTE_SEEN ||
-        (own == TC_OWN_VOTE_UNSEEN && justify_count(&set) < j->quorum && tc_justify_is_prepared(j, replica, slot, key)))
+    struct justify_set set = tc_justify_offered(j, slot, key, replica, j->quorum);
+    if (own == TC_OWN_VOTE_SEEN || (own == TC_OWN_VOTE_UNSEEN && tc_justify_is_prepared(j, replica, slot, key)))
         justify_add(&set, replica);
     return set;
 }
@@ -23,10 +19,13 @@ static bool is_committed(struct tc_justifier *j, uint16_t replica, const struct 
                          const uint8_t *digest, struct justify_set *best)
 {
     *best = (struct justify_set){0};
-    for (const struct tc_ballot *b = slot->newest; b && justify_count(best) < j->quorum; b = b->older) {
+    for (const struct tc_ballot *b = slot->newest; b; b = b->older) {
         if ((b->key.step != JUSTIFY_COMMIT && j->quorum > 1) ||
             (digest && memcmp(b->key.value.bytes, digest, TC_VALUE_SIZE) != 0))
             continue;
+        const bool has_sent = justify_has(&b->sent, replica) && !justify_has(&b->offered[replica], replica);
+        if (b->key.step == JUSTIFY_COMMIT && justify_count(&b->offered[replica]) + has_sent >= j->quorum)
+            return true; /* the usual case, in which nothing needs to be verified */
         const struct tc_ballot_key key = {.view = b->key.view, .step = JUSTIFY_COMMIT, .value = b->key.value};
         const struct justify_set set = find_commits(j, replica, slot, &key);
         if (justify_count(&set) > justify_count(best))

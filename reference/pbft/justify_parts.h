@@ -63,6 +63,7 @@ struct justify_replica {
     uint64_t entered_top; /* last sequence number in the new view of that view */
     uint64_t executed;    /* checkpoints are judged up to here */
     uint64_t transferred; /* a certified state up to here was offered */
+    uint64_t last_vote;   /* frame_hash of the last vote that it sent */
     struct justify_link links[TC_NODES_MAX];
 };
 

@@ -173,8 +173,8 @@ void *tc_ballots_alloc(struct tc_ballot_slot *slot, size_t size)
 
 /* ---- ballots ---- */
 
-static __attribute__((noinline)) struct tc_ballot *
-make_ballot(const struct tc_ballots *store, struct tc_ballot_slot *slot, const struct tc_ballot_key *key)
+struct tc_ballot *tc_ballots_make(const struct tc_ballots *store, struct tc_ballot_slot *slot,
+                                  const struct tc_ballot_key *key)
 {
     const bool has_room = slot->ballot_count < TC_BALLOTS_MAX;
     struct tc_ballot *b = has_room ? tc_ballots_alloc(slot, store->data_offset + store->options.ballot_data) : NULL;
@@ -189,13 +189,6 @@ make_ballot(const struct tc_ballots *store, struct tc_ballot_slot *slot, const s
     slot->newest = *bucket = b;
     slot->ballot_count++;
     return b;
-}
-
-struct tc_ballot *tc_ballots_add(const struct tc_ballots *store, struct tc_ballot_slot *slot,
-                                 const struct tc_ballot_key *key)
-{
-    struct tc_ballot *b = tc_ballots_find(slot, key);
-    return b ? b : make_ballot(store, slot, key);
 }
 
 struct justify_set tc_ballots_offered(const struct tc_ballot_slot *slot, uint32_t step, uint64_t view,

@@ -117,9 +117,17 @@ static inline struct tc_ballot *tc_ballots_find(const struct tc_ballot_slot *slo
     return NULL;
 }
 
-/* The same, made if necessary. NULL: the slot is full, and so partial. */
-struct tc_ballot *tc_ballots_add(const struct tc_ballots *store, struct tc_ballot_slot *slot,
-                                 const struct tc_ballot_key *key);
+/* The slow path of tc_ballots_add: the slot has no ballot with this key. */
+struct tc_ballot *tc_ballots_make(const struct tc_ballots *store, struct tc_ballot_slot *slot,
+                                  const struct tc_ballot_key *key);
+
+/* The ballot with this key, made if necessary. NULL: the slot is full, and so partial. */
+static inline struct tc_ballot *tc_ballots_add(const struct tc_ballots *store, struct tc_ballot_slot *slot,
+                                               const struct tc_ballot_key *key)
+{
+    struct tc_ballot *b = tc_ballots_find(slot, key);
+    return b ? b : tc_ballots_make(store, slot, key);
+}
 
 /* The signers that were offered to the replica, and those that sent, in all ballots of a step and view that have this
  * value (NULL: any). */
