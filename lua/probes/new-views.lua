@@ -115,13 +115,13 @@ local function list_questions(c)
   local is_carried = premises.find(rules.enter, "carried", "view_change")
   if rules.blocks or not (is_carried or premises.find(rules.enter, "quorum", "view_change")) then return list end
   local function add(name, text, q)
-    q.name, q.text, q.series, q.limit, q.wait, q.alone = "new-view-" .. name, text, name, 600, 1 / 2, q.leads or q.alone
+    q.name, q.text, q.series, q.limit, q.wait, q.alone = "new-view-" .. name, text, name, 600, 1 / 2, q.leads
     list[#list + 1] = q
   end
   add("non-leader", "a new view of a replica that does not lead", { make = function(_, o) return o.genuine:sign(o.traitor) end })
   add("bad-signature", "a new view with a wrong signature", { make = function(_, o) return o.genuine:spoil() end })
   if rules.leaves then add("left", "a proposal of the view that it has left", { attempt = attempt_left }) end
-  if rules.leaves and not rules.rounds then add("old", "the new view of a past view", { attempt = attempt_rewind, alone = true }) end
+  if rules.leaves and not rules.rounds then add("old", "the new view of a past view", { attempt = attempt_rewind }) end
   if premises.find(rules.enter, "proposal") then return list end -- backups take the leader's word
   for i, doubt in ipairs(proofs.doubts) do
     if is_carried or i == 1 then
@@ -138,5 +138,5 @@ end
 return probe "new-views" {
   summary   = "Which new views does a backup follow, and does it stay out of the views that it has left?",
   questions = list_questions,
-  ask       = function(c, q) return trial.ask(c, q, q.attempt or attempt) end,
+  ask       = function(c, q) return change.ask(c, q, q.attempt or attempt) end,
 }

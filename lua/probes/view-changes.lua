@@ -137,5 +137,5 @@ end
 return probe "view-changes" {
   summary   = "Which view changes does the next leader count?",
   questions = list_questions,
-  ask       = function(c, q) return trial.ask(c, q, attempt) end,
+  ask       = function(c, q) return change.ask(c, q, attempt) end,
 }

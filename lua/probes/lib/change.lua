@@ -1,14 +1,17 @@
 -- A scene that ends its view: the slot is never decided, so the replicas ask for the next view.
-local scene = probe.use "scene"
+local scene, trial = probe.use "scene", probe.use "trial"
 
 local change = {}
+
+local WITHHELD_MAX = 2000
+local is_absent = false -- no replica asked for the next view, when one had to end
 
 ---Opens a slot, and names the view after it in s.next_view and its leader in s.next_leader. The inbox is for that view.
 ---@param c table
 ---@param suits fun(s: Scene): any sets s.subject
 ---@return Scene?
 function change.open(c, suits)
-  local s = scene.open(c, function(s)
+  local s = not is_absent and scene.open(c, function(s)
     s.next_view, s.next_leader = s.view + 1, c:leader(s.view + 1, s.sequence)
     return s.sequence % 4 ~= 1 and suits(s) -- after a checkpoint there is nothing to report
   end)
@@ -26,13 +29,20 @@ end
 ---@param prepares? table<integer, boolean> the replicas that get the slot's first votes; without it the proposal reaches none
 ---@param route? fun(m: Message): Route for the messages of later views
 function change.provoke(s, prepares, route)
-  local c = s.c
+  local c, withheld = s.c, {}
+  local function withhold(m)
+    if is_absent and #withheld < WITHHELD_MAX then withheld[#withheld + 1] = m:copy() end
+    return "drop"
+  end
+  is_absent = true
+  function s.on_close() return is_absent and withheld or {} end -- the view goes on, then
   s:isolate(function(m)
+    is_absent = is_absent and m.kind ~= "view_change"
     local order = (m.kind == "propose" or m.kind == "vote") and m:has("view") and m.view == s.view and scene.compare(c, m, s)
     if not order then return route and route(m) end
     if order < 0 then return end
-    if not prepares or order > 0 then return "drop" end
-    return (m.kind == "propose" or scene.phase(c, m) == c.rules.phases[1] and prepares[m.to]) and "pass" or "drop"
+    if not prepares or order > 0 then return withhold(m) end
+    return (m.kind == "propose" or scene.phase(c, m) == c.rules.phases[1] and prepares[m.to]) and "pass" or withhold(m)
   end)
 end
 
@@ -68,6 +78,19 @@ function change.pass_view(c)
   local opening = s:await(function(m) return change.is_opening(s, m) end)
   s:close()
   return s:recover() == "recovered" and opening or nil
+end
+
+---As trial.ask, but the question is skipped where replicas never change the view.
+---@param c table
+---@param q Question
+---@param attempt function
+---@return string answer
+---@return table|string details
+function change.ask(c, q, attempt)
+  local answer, details
+  if not is_absent then answer, details = trial.ask(c, q, attempt) end
+  if is_absent then return "skipped", "no replica asks for another view when the leader's proposals are withheld" end
+  return answer, details
 end
 
 return change

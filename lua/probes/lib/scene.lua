@@ -26,6 +26,7 @@ local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the
 ---@field doubtful? { m: Message, from: integer }
 ---@field watch? fun(m: Message) is called with each message of the subject
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
+---@field on_close? fun(): Message[] gives further messages to deliver in the end
 ---@field step? Message|string what shows that the subject took the step in question
 local Scene = {}
 Scene.__index = Scene
@@ -320,7 +321,9 @@ end
 ---Ends the isolation, and delivers what has waited in its order.
 function Scene:close()
   local c, sent = self.c, 0
-  local waiting = table.move(self.later, 1, #self.later, #self.inbox + 1, self.inbox)
+  local waiting = self.on_close and self.on_close() or {}
+  table.move(self.inbox, 1, #self.inbox, #waiting + 1, waiting)
+  table.move(self.later, 1, #self.later, #waiting + 1, waiting)
   self.inbox, self.later = {}, {}
   scene.listen(c, function(m)
     if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX then return end
