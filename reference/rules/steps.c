@@ -69,7 +69,8 @@ static void note_left(struct tc_justifier *j, const struct place *at)
     }
 }
 
-/* The vote may have been cast before the replica left the view, unless the proposal came only afterwards. */
+/* A first vote may have been cast before the replica left the view, unless the proposal came only afterwards. Later
+ * votes may rest on a quorum alone, so the time of the proposal says nothing about them. */
 static void judge_leaving(struct tc_justifier *j, const struct place *at)
 {
     const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
@@ -163,9 +164,9 @@ static void judge_vote(struct tc_justifier *j, const struct place *at)
     if (at->value.state == TC_VALUE_NIL)
         return;
     judge_rule(j, at, &j->rules->votes[phase]);
-    if (j->rules->leaves)
-        judge_leaving(j, at);
     if (phase == j->rules->first) {
+        if (j->rules->leaves)
+            judge_leaving(j, at);
         judge_lock(j, at);
         judge_adoption(j, at);
     }
