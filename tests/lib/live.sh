@@ -52,13 +52,16 @@ statuses() {
 # agrees NAME: 'turncoat check' of the run's own trace gives the same result for every oracle. Oracles without sufficient data
 # may be not judged, except for a violation; a halt that the scenario expects is judged by the run alone.
 agrees() {
-  local run=$out/$1/latest differing
+  local run=$out/$1/latest differing is_early=0
   [ -f "$run/trace.pcap" ] || return 0
+  ! has '"because": "rule decide ' "$run/result.json" || is_early=1
   checks=$((checks + 1))
   "$turncoat" check "$run/trace.pcap" --cluster "$run/cluster.lua" --observations "$run/observations.jsonl" --quiet \
     --out "$out/checked/$1" --color never >"$logs/check-$1.log" 2>&1
   differing=$(join -t "$(printf '\t')" <(statuses "$run" | sort) <(statuses "$out/checked/$1/check/latest" | sort) |
-    awk -F '\t' '{n++} $1 == "replica-progress" && $3 == "not judged" {next} # a trace does not show what was lost
+    awk -F '\t' -v is_early=$is_early '{n++}
+                 $1 == "replica-progress" && $3 == "not judged" {next} # a trace does not show what was lost
+                 $1 == "justification" && is_early {next} # nor whether a decision came before its last vote
                  $2 != $3 && ($2 == "violated" || $3 != "not judged" && $2 != "not judged") {print $1 ": run " $2 ", check " $3}
                  END {if (n < 15) print "only " n " oracles"}')
   rm -rf "$out/checked/$1"
