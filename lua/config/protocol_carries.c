@@ -60,10 +60,10 @@ static void add_entry(struct tc_reader *r, struct tc_protocol_file *file, const 
     struct tc_carried **last = &says->carried;
     while (*last)
         last = &(*last)->next;
-    if (!r->code && !(*last = tc_arena_alloc(&file->texts, sizeof **last)))
+    if (r->code || !(*last = tc_arena_alloc(&file->texts, sizeof **last))) {
         tc_read_fail(r, "says", "the file holds too much text");
-    if (r->code)
         return;
+    }
     **last = (struct tc_carried){.path = e->path, .row = row};
     for (uint8_t i = 1; i < says->variant_count; i++)
         says[i].carried = says->carried;

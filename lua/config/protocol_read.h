@@ -91,7 +91,7 @@ void tc_protocol_keys(struct tc_reader *r, int table, const char *path, const ch
 
 /* ---- protocol_carries.c ---- */
 
-/* Reads `carries` of the entry at `table`, whose first row is `row`; file->where leads to it. */
+/* Reads `carries` of the entry at `table`, with the first row `row`; file->where leads to it. */
 void tc_protocol_carries(struct tc_reader *r, struct tc_protocol_file *file, int table, uint32_t row);
 /* For the short forms in `rules`, after `says` was read; `key` is named in errors, behind file->where. The first makes
  * that entry of the table the `parent` of proposals that have none. The second makes `path`, in the rows of the kind

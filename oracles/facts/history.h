@@ -25,12 +25,12 @@ struct tc_history {
     struct tc_history_operation *operations;
     uint32_t count, size;
     struct tc_table *clients, *read; /* read: the values that answers showed, with their keys */
-    bool has_tests;                  /* a delete or a swap, whose answer depends on values that it does not show */
-    uint64_t dropped;                /* operations beyond the bound */
-    uint64_t dropped_at;             /* the earliest call of those */
-    uint64_t unread;                 /* lines that could not be read, and returns without a call */
-    char why[200];                   /* the first of them */
-    bool is_late;                    /* some calls are printed only when they return */
+    bool has_tests;      /* there is a delete or a swap: its answer depends on a value that it does not show */
+    uint64_t dropped;    /* operations beyond the bound */
+    uint64_t dropped_at; /* the earliest call of those */
+    uint64_t unread;     /* lines that could not be read, and returns without a call */
+    char why[200];       /* the first of them */
+    bool is_late;        /* some calls are printed only when they return */
 };
 
 /* The struct starts zeroed. Without memory an operation is dropped. */

@@ -66,9 +66,9 @@ static void test_nesting_is_limited(void **state)
     const struct tc_protocol *p = describe(JSON("deep") "says = { c = sync { carries = { ['in'] = 'c' } } } }", NULL);
     char text[256] = "";
     struct tc_message m = {0};
-    for (int i = 0; i < 14; i++)
-        strcat(text, "{\"t\":\"c\",\"in\":");
-    strcat(text, "{}}}}}}}}}}}}}}}\n");
+    for (size_t i = 0; i <= 14; i++)
+        snprintf(text + strlen(text), sizeof text - strlen(text), "%s",
+                 i < 14 ? "{\"t\":\"c\",\"in\":" : "{}}}}}}}}}}}}}}}\n");
     assert_int_equal(p->decode(p, slice_of(text), &arena, &m), TC_ELIMIT);
     assert_int_equal(decode_json(p, "{'t':'c','in':{'in':{'in':{'a':1}}}}", 0).statement_count, 4);
 }

@@ -38,7 +38,7 @@ static void begin_run(uint32_t n)
     assert_non_null(judge);
 }
 
-/* A run of n replicas whose protocol, lines of JSON, has these entries. */
+/* A run of n replicas. Their protocol is lines of JSON, with these entries. */
 static void open_run(uint32_t n, const char *entries)
 {
     static unsigned count;

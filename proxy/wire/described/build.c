@@ -14,7 +14,7 @@ static int make_empty(const struct tc_description *d, const void *type, struct t
 /* The field of `outer` that holds one message of this type, or NULL. */
 static const ProtobufCFieldDescriptor *find_holder(const ProtobufCMessageDescriptor *outer, const void *type)
 {
-    for (unsigned i = 0; i < outer->n_fields; i++)
+    for (unsigned i = 0; outer && i < outer->n_fields; i++)
         if (outer->fields[i].descriptor == type && outer->fields[i].label != PROTOBUF_C_LABEL_REPEATED)
             return &outer->fields[i];
     return NULL;
@@ -149,9 +149,10 @@ static const struct tc_saying *find_certificate(const struct tc_description *d, 
     for (uint32_t row = 1; d->codec == &tc_proto_codec && row <= d->says_count; row++) {
         const struct tc_saying *says = &d->says[row - 1];
         if (d->rows[row].kind == TC_KIND_CERTIFICATE && d->rows[row].phase == phase && d->rows[row].descriptor &&
-            d->rows[row].has_signers && says->value.kind == TC_TERM_PATH && is_writable(&says->value) &&
-            is_writable(&says->view) && is_writable(&says->sequence) && is_writable(&says->epoch) &&
-            says->phase.kind != TC_TERM_FUNCTION && says->signing.into_s.count == 0 &&
+            d->rows[row].has_signers && says->signers.root == TC_PATH_MESSAGE &&
+            (!says->signing.given || says->signing.into.root == TC_PATH_MESSAGE) && says->value.kind == TC_TERM_PATH &&
+            is_writable(&says->value) && is_writable(&says->view) && is_writable(&says->sequence) &&
+            is_writable(&says->epoch) && says->phase.kind != TC_TERM_FUNCTION && says->signing.into_s.count == 0 &&
             (!says->signing.given || says->signing.into.is_list))
             return says;
     }

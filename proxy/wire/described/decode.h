@@ -25,7 +25,7 @@ int tc_builder_add_parts(struct tc_builder *b, uint32_t parent);
 int tc_builder_add_message(struct tc_builder *b, uint32_t row, struct tc_fields message, uint32_t parent);
 /* Adds a statement of the kind other. */
 int tc_builder_add_other(struct tc_builder *b, struct tc_fields message, uint32_t parent);
-/* Sets the slot of a statement whose place is known. */
+/* Sets the slot of a statement with a known place. */
 void tc_builder_set_slot(const struct tc_builder *b, struct tc_statement *s);
 
 /* ---- carried.c ---- */

@@ -377,7 +377,7 @@ struct tc_described {
     const struct tc_description *description;
     struct tc_seen *seen;
     uint8_t rows_by_number[TC_ROWS_BY_NUMBER];         /* the row for a small value of the type field; 0: none */
-    uint8_t plain_rows[TC_KIND_COUNT][TC_PHASE_COUNT]; /* whose slots embedded statements share; 0: none */
+    uint8_t plain_rows[TC_KIND_COUNT][TC_PHASE_COUNT]; /* embedded statements share their slots; 0: none */
     bool has_typed_rows;                               /* rows that are types of messages */
     struct tc_shape *shapes[TC_SHAPE_BUCKETS];         /* of the types seen so far: shape.c */
     struct tc_arena kept;                              /* for them */

@@ -300,7 +300,7 @@ void tc_item_count_type(const struct tc_item_source *from);
 
 /* ---- bitmap.c: signers as bits ---- */
 
-/* The replicas whose bits are set in the row's `signers`. TC_ENOT_FOUND; TC_EMALFORMED: it is no bitmap; TC_ELIMIT. */
+/* The replicas with a set bit in the row's `signers`. TC_ENOT_FOUND; TC_EMALFORMED: it is no bitmap; TC_ELIMIT. */
 int tc_bitmap_read(const struct tc_saying *says, const struct tc_parts *parts, struct tc_fields message,
                    struct tc_arena *arena, struct tc_nodeset *signers);
 /* Sets these bits and clears the others; a bitmap grows as needed. Errors as above, and as tc_fields_set. */
