@@ -17,7 +17,8 @@ local function list_series(c, list, phase, step)
     end
   end
   if rules.rounds then add("by-heads", "%ss of most replicas, with too little power", { by_heads = true }) end
-  add("restart", "the same %s before and after a restart", { doubt = true, restarts = true })
+  -- A collector that restarts has lost its view along with the votes.
+  if step then add("restart", "the same %s before and after a restart", { doubt = true, restarts = true }) end
   if rules.proposal_votes and phase == rules.phases[1] then
     add("leader", "the leader's %s beside its proposal", { group = "leader", doubt = function(_, b) return b.vote:sign(b.traitor) end })
   end
