@@ -11,3 +11,4 @@ read_globals = {    -- of protocol files (reference/README.md)
   "proposal", "quorum", "some", "previous", "later", "carried", "chain", "any", "all", "preset", "pbft", "ibft", "hotstuff", "tendermint",
 }
 files["lua/protocol_prelude.lua"] = { ignore = { "121" } } -- it defines some of them
+files["tests/zoo/without-row.lua"] = { ignore = { "113", "211" } } -- a part of a file: the rest defines and uses its names

@@ -3,6 +3,7 @@
 #include "proxy/wire/described/parts.h"
 
 #include <assert.h>
+#include <protobuf-c/protobuf-c.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -339,6 +340,20 @@ static bool has_sequences(const struct tc_description *d)
     return false;
 }
 
+/* Whether the row is known to hold proposals, votes or certificates: by `carries`, or in a field of such a type. */
+static bool holds_reports(const struct tc_description *d, uint32_t row)
+{
+    const ProtobufCMessageDescriptor *type = d->rows[row].descriptor;
+    bool holds = false;
+    for (const struct tc_carried *carried = d->says[row - 1].carried; carried; carried = carried->next)
+        holds |= tc_described_is_vital(d->rows[carried->row].kind);
+    for (uint32_t inner = 1; type && inner <= d->says_count; inner++)
+        for (unsigned i = 0; d->says[inner - 1].type && i < type->n_fields; i++)
+            holds |=
+                type->fields[i].descriptor == d->says[inner - 1].type && tc_described_is_vital(d->rows[inner].kind);
+    return holds;
+}
+
 static void read_entries(struct job *job)
 {
     struct tc_rules *rules = job->rules;
@@ -365,7 +380,7 @@ static void read_entries(struct job *job)
     rules->adopts = read_carried(job, "adopts", TC_KIND_NEW_VIEW, &has_orders);
     rules->needs_changes |= rules->reports || rules->adopts;
     for (uint32_t row = 1; row <= d->says_count; row++)
-        rules->has_reports |= d->rows[row].kind == TC_KIND_VIEW_CHANGE && d->says[row - 1].carried;
+        rules->has_reports |= d->rows[row].kind == TC_KIND_VIEW_CHANGE && holds_reports(d, row);
     d->has_rounds = rules->has_rounds;
 }
 
