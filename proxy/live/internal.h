@@ -430,6 +430,8 @@ void tc_live_log_count(struct tc_live_source *source, int result, const struct t
                        const struct tc_error *err);
 /* Reports, once for each, the logs that are unusable. */
 void tc_live_logs_check(struct tc_live *live);
+/* Whether lines of the replicas' output can tell decisions. */
+bool tc_live_logs_decisions(const struct tc_live *live);
 
 /* ---- source.c ---- */
 

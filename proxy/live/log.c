@@ -5,6 +5,7 @@
 
 #include "proxy/base/nodeset.h"
 #include "proxy/base/pattern.h"
+#include "proxy/wire/described/described.h"
 #include "source.h"
 
 #include <errno.h>
@@ -107,10 +108,15 @@ static const char *find_log_fault(const struct tc_live_source *source, char text
     return text;
 }
 
+bool tc_live_logs_decisions(const struct tc_live *live)
+{
+    return live->config.parse_line && tc_described_logs_decisions(live->config.line_protocol);
+}
+
 const char *tc_live_log_cause(const struct tc_live *live, uint16_t node, char text[static TC_LIVE_CAUSE_SIZE])
 {
     const struct tc_live_source *source = NULL; /* of a process's two pipes, the one with more lines */
-    for (const struct tc_live_source *at = live->config.parse_line ? live->sources : NULL; at; at = at->next)
+    for (const struct tc_live_source *at = tc_live_logs_decisions(live) ? live->sources : NULL; at; at = at->next)
         if (at->node == node && !at->path == !live->config.log_paths[node] &&
             (!source || at->log.lines > source->log.lines))
             source = at;
@@ -174,7 +180,7 @@ void tc_live_logs_check(struct tc_live *live)
     struct tc_live_source *sources[TC_REPLICAS_MAX] = {NULL}; /* reported in the order of the replicas */
     char text[320];
     for (struct tc_live_source *source = live->sources; source; source = source->next)
-        if (live->config.parse_line &&
+        if (tc_live_logs_decisions(live) &&
             (source->path || (live->config.starting.ready && !live->config.log_paths[source->node])) &&
             source->node < TC_REPLICAS_MAX && !source->log.reported)
             sources[source->node] = source;

@@ -18,7 +18,7 @@ static bool has_executions(const struct tc_live *live)
 {
     if (live->config.feed.open)
         return true;
-    if (!live->config.parse_line)
+    if (!tc_live_logs_decisions(live))
         return false;
     if (live->config.supervisor)
         return true;
