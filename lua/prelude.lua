@@ -85,7 +85,7 @@ function certificate_of(m)
   end
 end
 
----An unsigned proposal for a slot. Protocols of a file cannot build messages: there it is made from one that was seen, and
+---An unsigned proposal for a slot. Where the protocol cannot build it, it is made from one that was seen, and
 ---NIL stands for any other value.
 ---@param c table the context
 ---@param like? table a proposal that was seen

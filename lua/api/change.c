@@ -43,19 +43,17 @@ static int read_hex_digit(char c)
 
 void tc_lua_read_value(lua_State *L, int index, struct tc_value *value)
 {
-    size_t len;
+    size_t len = 0;
     *value = (struct tc_value){.state = luaL_testudata(L, index, TC_META_NIL) ? TC_VALUE_NIL : TC_VALUE_BYTES};
-    if (value->state == TC_VALUE_BYTES) {
-        const char *hex = lua_type(L, index) == LUA_TSTRING ? lua_tolstring(L, index, &len) : NULL;
-        if (!hex || len != 2 * sizeof value->bytes)
-            luaL_error(L, "expected a value (64 hexadecimal digits, as m.value gives it, or NIL), found %s",
-                       tc_lua_found(L, index));
-        for (size_t i = 0; i < sizeof value->bytes; i++) {
-            int high = read_hex_digit(hex[2 * i]), low = read_hex_digit(hex[2 * i + 1]);
-            if (high < 0 || low < 0)
-                luaL_error(L, "expected a value in lower-case hexadecimal, found \"%s\"", hex);
-            value->bytes[i] = (uint8_t)(high << 4 | low);
-        }
+    const char *hex = lua_type(L, index) == LUA_TSTRING ? lua_tolstring(L, index, &len) : "";
+    if (value->state == TC_VALUE_BYTES && len != 2 * sizeof value->bytes)
+        luaL_error(L, "expected a value (64 hexadecimal digits, as m.value gives it, or NIL), found %s",
+                   tc_lua_found(L, index));
+    for (size_t i = 0; i < len / 2; i++) {
+        const int high = read_hex_digit(hex[2 * i]), low = read_hex_digit(hex[2 * i + 1]);
+        if (high < 0 || low < 0)
+            luaL_error(L, "expected a value in lower-case hexadecimal, found \"%s\"", hex);
+        value->bytes[i] = (uint8_t)(high * 16 + low);
     }
 }
 

@@ -387,12 +387,13 @@ int tc_lua_extend(lua_State *L, int arg)
     if (!is_genesis && !luaL_testudata(L, arg, TC_META_MESSAGE))
         return luaL_error(L, "extends: expected a message or \"genesis\", found %s", tc_lua_found(L, arg));
     int rc = tc_lua_edit_open(L, 1, &e);
-    if (rc == 0 && (!editor_of(&e)->extend || e.m.statements[0].kind != TC_KIND_PROPOSE))
-        rc = tc_edit_refuse(&e, "it is no proposal of a block with a parent");
-    if (rc == 0 && !is_genesis)
+    const struct tc_editor *editor = editor_of(&e);
+    if (rc != 0 || !editor->extend || e.m.statements[0].kind != TC_KIND_PROPOSE)
+        return tc_lua_refuse(L, "it is no proposal of a block with a parent");
+    if (!is_genesis)
         rc = take_certificate(L, arg, &e, &source);
     if (rc == 0)
-        rc = editor_of(&e)->extend(&e, source);
+        rc = editor->extend(&e, source);
     return tc_lua_edit_close(L, &e, "perturb", rc != 0 ? rc : tc_edit_commit(&e));
 }
 

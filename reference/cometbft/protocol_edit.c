@@ -66,11 +66,8 @@ static int spoil(struct tc_edit *e)
     const struct tc_statement *s = e->m.statements;
     if (s->signature.len == 0)
         return tc_edit_refuse(e, "the message has no signature");
-    const struct tc_field_value value = {.type = TC_FIELD_BYTES, .bytes = tc_arena_copy(e->arena, s->signature)};
-    if (!value.bytes.data)
-        return TC_ELIMIT;
-    ((uint8_t *)(uintptr_t)value.bytes.data)[value.bytes.len * 3 / 4] ^= 1;
-    return tc_fields_set(s->fields, "signature", 0, &value, e->arena);
+    const struct tc_field_value value = {.type = TC_FIELD_BYTES, .bytes = tc_edit_spoiled(e, s->signature)};
+    return value.bytes.data ? tc_fields_set(s->fields, "signature", 0, &value, e->arena) : TC_ELIMIT;
 }
 
 /* The signature does not cover the address, so that is put back afterwards. */

@@ -37,6 +37,16 @@ int tc_edit_refuse(struct tc_edit *e, const char *why)
     return TC_EUNSUPPORTED;
 }
 
+struct tc_slice tc_edit_spoiled(struct tc_edit *e, struct tc_slice signature)
+{
+    uint8_t *bytes = signature.len > 0 ? tc_arena_alloc(e->arena, signature.len) : NULL;
+    if (!bytes)
+        return (struct tc_slice){NULL, 0};
+    memcpy(bytes, signature.data, signature.len);
+    bytes[signature.len * 3 / 4] ^= 1;
+    return (struct tc_slice){bytes, signature.len};
+}
+
 struct tc_keyring *tc_edit_stranger_keys(const struct tc_edit *e, uint16_t node)
 {
     struct tc_keyring *keys = tc_keyring_new(e->env->keys ? tc_keyring_scheme(e->env->keys) : TC_SCHEME_ED25519);

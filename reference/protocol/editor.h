@@ -87,6 +87,10 @@ int tc_edit_commit(struct tc_edit *e);
 /* Sets e->why and returns TC_EUNSUPPORTED. */
 int tc_edit_refuse(struct tc_edit *e, const char *why);
 
+/* A copy of a signature with one bit changed, which is in the second number of ECDSA and Ed25519 in each of their
+ * encodings. Data NULL: the signature is empty, or the arena full. */
+struct tc_slice tc_edit_spoiled(struct tc_edit *e, struct tc_slice signature);
+
 /* A secret that no member has; the same in every run. */
 #define TC_STRANGER_SEED_SIZE 48
 extern const uint8_t tc_edit_stranger_seed[TC_STRANGER_SEED_SIZE];

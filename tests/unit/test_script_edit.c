@@ -208,7 +208,7 @@ static const struct tc_message *receive(struct world *w, const char *bytes, size
     return m;
 }
 
-#define RECEIVE(w, text) receive(w, text, sizeof text - 1)
+#define RECEIVE(w, text) receive(w, text, sizeof(text) - 1)
 #define JSON             "schema = json {}, frame = delimited '\\n', type = 't', "
 
 static void described_votes_are_changed(void **state)

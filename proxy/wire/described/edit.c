@@ -21,11 +21,12 @@ int tc_described_write_name(const struct tc_description *d, const struct tc_path
     } else if (present.bytes.len == 0) { /* a node beyond the list of names gets one that resembles the present one */
         name = (struct tc_field_value){.type = present.type, .uint_value = 255u - node, .int_value = 255 - node};
     } else {
-        name = (struct tc_field_value){.type = present.type, .bytes = tc_arena_copy(arena, present.bytes)};
-        uint8_t *bytes = (uint8_t *)(uintptr_t)name.bytes.data;
+        const size_t len = present.bytes.len;
+        uint8_t *bytes = tc_arena_alloc(arena, len);
         if (!bytes)
             return TC_ELIMIT;
-        for (size_t i = name.bytes.len / 2; i < (name.bytes.len + 1) / 2 + 1 && i < name.bytes.len; i++)
+        name = (struct tc_field_value){.type = present.type, .bytes = {memcpy(bytes, present.bytes.data, len), len}};
+        for (size_t i = len / 2; i < len / 2 + 2 && i < len; i++)
             bytes[i] = bytes[i] == 'f' ? 'e' : 'f';
     }
     return rc != 0 ? rc : tc_path_set(path, s->parts, s->fields, &name, arena);
@@ -157,7 +158,6 @@ static const struct tc_signing *find_signing(const struct tc_edit *e)
     return is_signed ? &tc_saying_of(e->protocol, s)->signing : NULL;
 }
 
-/* The changed byte is in the second number of ECDSA and Ed25519, in each of their encodings. */
 static int spoil(struct tc_edit *e)
 {
     const struct tc_statement *s = e->m.statements;
@@ -168,11 +168,8 @@ static int spoil(struct tc_edit *e)
     const int rc = signing->in_text ? tc_text_decode(signature, signing->in_hex, e->arena, &signature) : 0;
     if (rc != 0 || signature.len == 0)
         return rc != 0 ? rc : TC_EMALFORMED;
-    signature = tc_arena_copy(e->arena, signature);
-    if (!signature.data)
-        return TC_ELIMIT;
-    ((uint8_t *)(uintptr_t)signature.data)[signature.len * 3 / 4] ^= 1;
-    return tc_signature_set(signing, s->parts, s->fields, signature, e->arena);
+    signature = tc_edit_spoiled(e, signature);
+    return signature.data ? tc_signature_set(signing, s->parts, s->fields, signature, e->arena) : TC_ELIMIT;
 }
 
 static int sign_as_stranger(struct tc_edit *e)
