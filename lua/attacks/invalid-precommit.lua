@@ -20,10 +20,9 @@ return attack "invalid-precommit" {
     for i = 1, 32 do bytes[i] = string.char(c:random(("block %s %d"):format(tostring(m.slot), i), 256) - 1) end
     local id = table.concat(bytes)
     local lie = m:with { value = ("%02x"):rep(32):format(id:byte(1, 32)) }
-    if c.protocol == "cometbft" then -- its ids also name the parts of a block
-      lie.fields.block_id.part_set_header.total = 1
-      lie.fields.block_id.part_set_header.hash = id
-    end
+    -- CometBFT's ids also name the parts of a block.
+    local has_parts, parts = pcall(function() return lie.fields.block_id.part_set_header end)
+    if has_parts and parts then parts.total, parts.hash = 1, id end
     return replace(lie:sign(m.signer), "a block that nobody proposed")
   end,
 }

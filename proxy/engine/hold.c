@@ -159,11 +159,6 @@ bool tc_engine_get_held(void *engine, size_t index, struct tc_held_message *out)
     return true;
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-    return memcmp(a, b, TC_HELD_ID_SIZE);
-}
-
 /* Bytes that are not decoded must stay in order, so they are never selected singly. */
 static bool is_selected(struct tc_engine *e, size_t index, struct tc_slice ids)
 {
@@ -174,7 +169,15 @@ static bool is_selected(struct tc_engine *e, size_t index, struct tc_slice ids)
     if (e->held[index].is_chunk || !tc_engine_get_held(e, index, &held))
         return false;
     tc_held_id(&held, id);
-    return bsearch(id, ids.data, ids.len / sizeof id, sizeof id, compare_ids) != NULL;
+    for (size_t low = 0, high = ids.len / sizeof id; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        const int order = memcmp(id, ids.data + middle * sizeof id, sizeof id);
+        if (order == 0)
+            return true;
+        low = order > 0 ? middle + 1 : low;
+        high = order < 0 ? middle : high;
+    }
+    return false;
 }
 
 /* Forwards what is on hold under the name with this index (NO_NAME: any) and has one of the ids (none: any); `chunks`:

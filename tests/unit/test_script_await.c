@@ -15,7 +15,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* Loads an attack whose `run` begins on line 2, and begins it. */
+/* Loads an attack with the body of `run` on line 2, and begins it. */
 static int begin(struct world *w, const char *body, const char *rest)
 {
     char text[4096];

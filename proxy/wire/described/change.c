@@ -286,7 +286,7 @@ static int set_value(const struct change *c, const struct tc_message *proposal, 
     return rc != 0 ? rc : tc_path_set(path, c->parts, c->message, &value, c->arena);
 }
 
-/* Protocols with rounds have such votes, and those whose file says how nil is written. */
+/* Such votes exist where the protocol has rounds, or its file says how nil is written. */
 static int vote_for_nothing(const struct change *c, const struct tc_message *vote, struct tc_message *out)
 {
     if (!c->p->description->has_rounds && c->says->null.state == TC_VALUE_ABSENT)

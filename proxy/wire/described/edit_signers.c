@@ -1,4 +1,4 @@
-/* Changes the entries of a certificate whose row names its signers: by a list, by bits, or by the places of their
+/* Changes the entries of a certificate with signers that its row names: by a list, by bits, or by the places of their
  * signatures. An entry is one element of each list that `signers` and `sign.into` lead through. */
 #include "edit.h"
 #include "proxy/base/nodeset.h"
