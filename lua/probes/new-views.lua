@@ -73,7 +73,9 @@ local function attempt_left(c, q)
   local s = open(c, q)
   if not s then return "unasked", nil, "no view came that suits the question" end
   local has_left, is_open = false, false
-  change.provoke(s, nil, function(m) return m.to == s.subject and s:concerns(m) and (is_open or m.kind == "view_change") and "pass" or nil end)
+  change.provoke(s, nil, function(m)
+    if m.to == s.subject and s:concerns(m) and (is_open or m.kind == "view_change") then return "pass" end
+  end)
   s.watch = function(m)
     has_left = has_left or m.kind == "view_change" and scene.author(m) == s.subject and s:concerns(m)
     local is_vote = offer.is_reply(s, m, c.rules.phases[1]) and (scene.compare(c, m, s) or 0) >= 0
@@ -126,7 +128,8 @@ local function list_questions(c)
   for i, doubt in ipairs(proofs.doubts) do
     if is_carried or i == 1 then
       add(doubt.name, "a new view with " .. doubt.text:format("view change"),
-          { make = with_signers(doubt.fill, not is_carried), leads = true, is_unasked = not is_carried, unless = i > 2 and "new-view-short" or nil })
+          { make = with_signers(doubt.fill, not is_carried), leads = true, is_unasked = not is_carried,
+            unless = i > 2 and "new-view-short" or nil })
     end
   end
   if is_carried and rules.adopts then

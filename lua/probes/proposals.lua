@@ -90,7 +90,9 @@ local function list_questions(c)
   add("backup", "non-leader", "a proposal of a replica that does not lead", sign)
   add("backup", "bad-signature", "a proposal with a wrong signature", function(_, o) return o.genuine:spoil() end)
   add("backup", "stranger", "a proposal signed with a stranger's key", function(_, o) return o.genuine:sign("stranger") end)
-  add("leader", "other-digest", "a proposal with the digest of another", with_other_digest, { suits = has_second(proposal_of) })
+  -- A replica may compute the digest itself, and vote for that.
+  add("leader", "other-digest", "a proposal with the digest of another", with_other_digest,
+      { suits = has_second(proposal_of), is_by_value = true })
   add("leader", "past-slot", "another proposal for a past slot", for_past_slot,
       { suits = has_second(function(_, o) return o.earlier end) })
   if rules.window then add("leader", "beyond-window", "a proposal beyond the window", beyond_window) end

@@ -3,7 +3,7 @@
 --   local s = scene.open(c)              -- waits for a proposal that no replica has seen
 --   s.subject = s:choose()
 --   s:isolate()                          -- what is sent to the subject now waits in s.inbox, or until the end
---   s:give(s:await(s.is_proposal))
+--   s:give(s:await(function(m) return m.kind == "propose" end))
 --   s:close()                            -- delivers what is left
 local scene = {}
 
