@@ -57,6 +57,7 @@ return attack "bad-network" {
     restarts = { 0.3, "share of the episodes in which a replica is killed and started again", min = 0, max = 1 },
   },
   expect  = { safety = true },
+  processes = function(a) return a.restarts > 0 and { "kill", "restart" } or {} end,
 
   on_start = begin_episode,
   on_message = function(c, m)
