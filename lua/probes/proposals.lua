@@ -19,11 +19,18 @@ local function beyond_window(c, o)
   return o.genuine:with { sequence = o.s.sequence + window + 1 }:sign(o.traitor)
 end
 
+local function describe_content(m)
+  local parts = { m:text() }
+  for _, part in ipairs(m.statements) do parts[#parts + 1] = part:has("value") and tostring(part.value) or nil end
+  return table.concat(parts, " ")
+end
+
 local function with_other_digest(_, o)
   local second, why = o.genuine:perturb()
   if not second then return nil, why end
   local m = trial.make(second.with, second, { value = o.s.value })
   if not m or m.value ~= o.s.value then return nil, "its value is computed from its content" end
+  if describe_content(m) == describe_content(o.genuine) then return nil, "it has no content besides its value" end
   return m:sign(o.traitor)
 end
 
@@ -73,7 +80,9 @@ local function ask_second(c, q)
   local details = trial.details(s)
   s:close()
   details.alone = true -- it voted for a value that was not decided, and the leader may lose its view over it
-  if q.restarts and s:recover() ~= "recovered" then return "skipped", { text = "it does not work after a restart", alone = true } end
+  local state = q.restarts and s:recover()
+  if s.step then return "accepted", trial.details(s, "it voted for both, once it had caught up") end
+  if state and state ~= "recovered" then return "skipped", { text = "it does not work after a restart", alone = true } end
   return "refused", details
 end
 

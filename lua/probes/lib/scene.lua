@@ -318,14 +318,18 @@ function Scene:restart(from)
   return false
 end
 
----Ends the isolation, and delivers what has waited in its order.
+---Ends the isolation, and delivers what has waited in its order. s.watch is still called, until the next scene.
 function Scene:close()
   local c, sent = self.c, 0
   local waiting = self.on_close and self.on_close() or {}
   table.move(self.inbox, 1, #self.inbox, #waiting + 1, waiting)
   table.move(self.later, 1, #self.later, #waiting + 1, waiting)
   self.inbox, self.later = {}, {}
+  local function watch(m)
+    if self.watch and m.from == self.subject then self.watch(m) end
+  end
   scene.listen(c, function(m)
+    watch(m)
     if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX then return end
     waiting[#waiting + 1] = m:copy()
     return drop("the probe delivers it")
@@ -335,7 +339,7 @@ function Scene:close()
     c:send(waiting[sent])
     if sent % BATCH == 0 then c:await(0.0001) end
   end
-  scene.listen(c)
+  scene.listen(c, watch)
   c:release()
 end
 
