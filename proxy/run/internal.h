@@ -24,6 +24,7 @@ struct tc_run_attack {
 struct tc_run_display {
     uint64_t phase_begin_ns, decisions_at_phase; /* of checks.phase */
     uint64_t shown_real_ns;                      /* when the progress line was last written, if the world has real_ns */
+    uint32_t traitors_shown;                     /* how many were printed last */
     char last_note[512];                         /* last note of the attack, printed at the end */
 };
 

@@ -149,17 +149,21 @@ static void enter_phase(struct tc_run *run, enum tc_run_phase phase, uint64_t no
     run->display.decisions_at_phase = now.decisions;
 }
 
+/* When the attack begins, and after it if the script has named more. */
 static void show_traitors(struct tc_run *run)
 {
-    if (tc_run_is_quiet(run) || run->checks.phase != TC_RUN_DURING || !run->session.ledger->frozen)
+    const uint32_t count = tc_nodeset_count(&run->session.ledger->traitors);
+    const bool is_news = run->checks.phase == TC_RUN_DURING || count > run->display.traitors_shown;
+    if (tc_run_is_quiet(run) || !is_news || !run->session.ledger->frozen)
         return;
+    run->display.traitors_shown = count;
     printf("traitors ");
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
         char name[8];
         if (tc_nodeset_has(&run->session.ledger->traitors, node))
             printf(" %s", tc_node_name(node, name));
     }
-    printf("%s\n", tc_nodeset_count(&run->session.ledger->traitors) ? "" : " none");
+    printf("%s\n", count ? "" : " none");
     fflush(stdout);
 }
 
