@@ -196,8 +196,9 @@ static bool is_hopeless(const struct tc_probe_plan *plan, const struct lane *lan
     return is_alike;
 }
 
-/* What is found after other questions may be their doing, so the question is asked again as the first of a fresh
- * cluster. If that finds nothing, the earlier finding stands, with the line that asks them all. */
+/* A replica that is stuck after other questions, or a control that fails then, may be their doing: the question is
+ * asked again as the first of a fresh cluster. If that finds nothing, a stuck replica stands all the same. An
+ * acceptance has its own evidence, and is not worth a further cluster. */
 static void take_answer(struct asking *a, struct lane *lane, uint32_t nth, json_t *answer)
 {
     struct tc_probe_item *item = &a->plan->items[lane->asked[nth]];
@@ -207,7 +208,7 @@ static void take_answer(struct asking *a, struct lane *lane, uint32_t nth, json_
     json_object_del(answer, "alone");
     if (word > TC_ANSWER_REFUSED || a->request->keeps_runs)
         set_origin(a, lane, nth + 1, answer);
-    if (nth > 0 && is_finding && a->request->can_renew)
+    if (nth > 0 && word == TC_ANSWER_STUCK && a->request->can_renew)
         item->first = json_incref(answer);
     else if (nth == 0 || word != TC_ANSWER_INCONCLUSIVE)
         item->answer = json_incref(item->first && !is_finding ? item->first : answer);

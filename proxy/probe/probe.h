@@ -27,7 +27,7 @@ struct tc_probe_item {
     uint32_t file;   /* index of its probe */
     uint32_t unless; /* index of the item that question.unless names; TC_PROBE_NONE: none, or it is not asked */
     json_t *answer;  /* members for the result; NULL: there is no answer yet */
-    json_t *first;   /* a finding that came after other questions, until it is asked again; NULL: none */
+    json_t *first;   /* "stuck" after other questions, until it is asked again; NULL: none */
 };
 
 /* Initialise with {0}. */

@@ -97,12 +97,13 @@ static void test_a_run_without_a_question_is_an_error(void **state)
 
 /* ---- lanes ---- */
 
-/* Gets the answers as $0, a letter for each question: r, a and i as their words; A and I: accepted and inconclusive
+/* Gets the answers as $0, a letter for each question: r, a, s and i as their words; S and I: stuck and inconclusive
  * only after another question. The options of the run follow. */
 static const char fake_run[] =
     "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
     "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
-    "  case $(echo \"$0\" | cut -c$q)$later in a*|A+) w=accepted;; i*|I+) w=inconclusive;; *) w=refused;; esac\n"
+    "  case $(echo \"$0\" | cut -c$q)$later in a*) w=accepted;; s*|S+) w=stuck;;\n"
+    "    i*|I+) w=inconclusive;; *) w=refused;; esac\n"
     "  printf '{\"t\":1,\"e\":\"note\",\"text\":\"probe %s\"}\\n' 'question q' \"answer $w\"\n"
     "  [ $w = refused ] || break; later=+\n"
     "done >observations.jsonl\n";
@@ -143,19 +144,20 @@ static const char *get_member(const json_t *result, size_t question, const char 
     return tc_json_string(json_array_get(json_object_get(result, "questions"), question), key);
 }
 
-static void test_findings_are_asked_again_on_a_fresh_cluster(void **state)
+static void test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster(void **state)
 {
-    make_plan("raAIir");
-    json_t *result = ask("raAIir", 1, true);
+    make_plan("rsSIir");
+    json_t *result = ask("rsSIir", 1, true);
     assert_string_equal(join(json_object_get(result, "questions"), "answer"),
-                        "refused accepted refused refused inconclusive refused");
+                        "refused stuck refused refused inconclusive refused");
     assert_string_equal(get_member(result, 1, "repeat"), "turncoat probe p --ask b --seed 1");
     json_decref(result);
 
-    make_plan("rrAr");
-    result = ask("rrAr", 1, true);
-    assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused refused accepted refused");
+    make_plan("rrSa");
+    result = ask("rrSa", 1, true);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused refused stuck accepted");
     assert_string_equal(get_member(result, 2, "repeat"), "turncoat probe p --ask a,b,c --seed 1");
+    assert_string_equal(get_member(result, 3, "repeat"), "turncoat probe p --ask c,d --seed 1");
     assert_int_equal(tc_json_integer(result, "runs"), 2);
     json_decref(result);
 }
@@ -263,7 +265,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_answers_are_overruled_by_what_else_happened),
         cmocka_unit_test(test_a_run_without_a_question_is_an_error),
-        cmocka_unit_test(test_findings_are_asked_again_on_a_fresh_cluster),
+        cmocka_unit_test(test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster),
         cmocka_unit_test(test_a_question_waits_for_the_one_that_it_depends_on),
         cmocka_unit_test(test_a_running_cluster_is_not_asked_after_a_finding),
         cmocka_unit_test(test_the_exit_code_is_that_of_the_heaviest_answer),
