@@ -59,10 +59,12 @@ void tc_tendermint_justify_locking(struct tc_justifier *j, uint16_t replica, enu
 
 /* ---- heights of replicas ---- */
 
-/* The open height. NULL: it is closed, or so far ahead of the replicas that only a faulty one can speak of it. */
+/* The open height. NULL: it is closed, or so far ahead of the replicas that only a faulty one can speak of it.
+ * Validators drop such messages, so the height is judged all the same when they reach it. */
 static struct tc_ballot_slot *open_height(struct tc_justifier *j, uint64_t height)
 {
-    return height > 0 ? tc_ballots_open(j->heights, height) : NULL;
+    const bool is_near = height > 0 && height <= tc_ballots_reached(j->heights) + JUSTIFY_HEIGHTS / 2;
+    return is_near ? tc_ballots_open(j->heights, height) : NULL;
 }
 
 /* A replica that is first heard in round 0 of height 1 has received nothing before. Blocks are fetched ahead, so at the

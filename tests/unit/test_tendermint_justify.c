@@ -30,6 +30,18 @@ static void test_long_run(void **state)
     assert_int_equal(f->judged, 75 * 13);
 }
 
+/* A traitor's vote for a far height does not keep that height from being judged. */
+static void test_far_height(void **state)
+{
+    struct fixture *f = *state;
+    add_event(f, (struct event){.message = make_vote(f, "prevote", 1, 40, 0, B), .replica = 3, .delivered = true});
+    for (int64_t height = 1; height <= 40; height++)
+        agree(f, height, A);
+    judge(f, 0);
+    assert_int_equal(f->breaches, 0);
+    assert_int_equal(f->judged, 40 * 13);
+}
+
 /* A run that begins inside a height judges neither it nor the next. */
 static void test_late_start(void **state)
 {
@@ -369,6 +381,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_agreement),
         TEST(test_long_run),
+        TEST(test_far_height),
         TEST(test_late_start),
         TEST(test_late_joiner),
         TEST(test_links_that_are_observed_later),
