@@ -164,7 +164,7 @@ static enum tc_truth had_chain_in(struct tc_justifier *j, const struct place *at
 enum tc_truth tc_rules_had_chain(struct tc_justifier *j, const struct place *at, uint32_t step, uint32_t length)
 {
     const uint64_t top = tc_ballots_top(j->votes);
-    enum tc_truth best = TC_NO;
+    enum tc_truth best = length > 1 && !j->has_proofs ? TC_MAYBE : TC_NO; /* the description may lack certificates */
     for (uint64_t ahead = length - 1; top >= at->view && ahead <= top - at->view && best != TC_YES; ahead++) {
         const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->view + ahead);
         if (ahead > TC_RULES_SLOTS)
