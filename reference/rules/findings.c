@@ -47,6 +47,7 @@ bool tc_rules_is_breach(struct tc_justifier *j, const struct place *at, enum tc_
     if (is_hidden && !j->undescribed[0])
         memcpy(j->undescribed, r->hidden, sizeof j->undescribed);
     const bool is_open = truth == TC_MAYBE || is_late || is_hidden || r->unread_at > since ||
+                         j->reader->has_failed(j->protocol) ||
                          (at->step != TC_STEP_NEW_VIEW && !tc_ballots_is_complete(j->votes, at->number));
     j->late += is_late;
     j->unjudged += is_open;

@@ -95,6 +95,8 @@ struct tc_rules_reader {
     /* What rules->justify leads to in a proposal: a message (`fields`), or else a number. False: nothing. */
     bool (*justify)(const struct tc_protocol *protocol, const struct tc_statement *proposal, const void **fields,
                     int64_t *number);
+    /* Whether a function or the adapter has failed, so that bytes may have passed between replicas unread. */
+    bool (*has_failed)(const struct tc_protocol *protocol);
 };
 
 /* The justifier of env->protocol; all arguments are borrowed for life. NULL if out of memory. */

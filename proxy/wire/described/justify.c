@@ -181,9 +181,15 @@ static bool read_justify(const struct tc_protocol *protocol, const struct tc_sta
     return true;
 }
 
+static bool has_failed(const struct tc_protocol *protocol)
+{
+    return tc_described_of(protocol)->failure.code != 0;
+}
+
 static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
 {
-    static const struct tc_rules_reader reader = {.name_hidden = name_hidden, .justify = read_justify};
+    static const struct tc_rules_reader reader = {
+        .name_hidden = name_hidden, .justify = read_justify, .has_failed = has_failed};
     return tc_rules_create(tc_described_of(env->protocol)->description->rules, &reader, env, sink, self);
 }
 
