@@ -306,9 +306,10 @@ void tc_tendermint_justify_set_time(struct tc_justifier *j, uint64_t now_ns)
 /* Proposers are learnt from all heights first: a short run has no others. */
 void tc_tendermint_justify_finish(struct tc_justifier *j)
 {
-    for (const struct tc_ballot_slot *h = NULL; (h = tc_ballots_after(j->heights, h ? h->number : 0));)
+    const struct tc_ballot_slot *first = tc_ballots_after(j->heights, 0);
+    for (const struct tc_ballot_slot *h = first; h; h = tc_ballots_after(j->heights, h->number))
         tc_tendermint_justify_learn(j, h);
-    for (const struct tc_ballot_slot *h = NULL; (h = tc_ballots_after(j->heights, h ? h->number : 0));)
+    for (const struct tc_ballot_slot *h = first; h; h = tc_ballots_after(j->heights, h->number))
         tc_tendermint_justify_judge(j, h);
 }
 

@@ -82,8 +82,8 @@ bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const s
 
 static struct justify_verdict judge_lock(const struct tc_ballot_key *lock, bool is_free)
 {
-    return is_free ? (struct justify_verdict){JUSTIFY_ALLOWED, 0}
-                   : (struct justify_verdict){JUSTIFY_LOCKED, (int64_t)lock->view};
+    return is_free || !lock ? (struct justify_verdict){JUSTIFY_ALLOWED, 0}
+                            : (struct justify_verdict){JUSTIFY_LOCKED, (int64_t)lock->view};
 }
 
 /* As the paper has it: the proof of lock that the proposal names must be there, and no older than the lock. */
