@@ -204,7 +204,11 @@ static enum tc_truth check_proof(struct tc_justifier *j, const struct place *at,
     }
     if (!j->rules->has_blocks || !block->has_parent || !tc_rules_find_view(j, &block->parent, false, &view))
         return TC_YES;
-    return j->has_proofs && view > 0 ? TC_NO : TC_MAYBE;
+    /* An attack may propose the genesis block's value: that makes it no block that needs a certificate. */
+    const struct tc_ballot *parent = tc_rules_block(j, view, &block->parent, NULL);
+    while (parent && justify_count(&parent->sent) == 0)
+        parent = tc_rules_block(j, view, &block->parent, parent);
+    return j->has_proofs && view > 0 && parent ? TC_NO : TC_MAYBE;
 }
 
 /* `proof`: the step of which the proposal must carry a quorum; 0: none, unless it names one. */
