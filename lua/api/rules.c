@@ -1,11 +1,12 @@
 #include "rules.h"
 
+#include <dirent.h>
 #include <stdio.h>
 #include <string.h>
 
-static const char module_key; /* registry key: what words.lua returned */
+#define PRESETS_MAX 64
 
-static const char *const presets[] = {"pbft", "ibft", "hotstuff", "tendermint"};
+static const char module_key; /* registry key: what words.lua returned */
 
 /* Runs the chunk on top in the environment at `env`, and leaves its result. */
 static void run_chunk(lua_State *L, int env)
@@ -17,11 +18,11 @@ static void run_chunk(lua_State *L, int env)
 
 static void run_file(lua_State *L, const char *name, int env)
 {
-    char path[600], chunk[64];
+    char path[600], chunk[96];
     struct tc_source source;
     struct tc_error err = {0};
-    snprintf(path, sizeof path, "%s/rules/%s.lua", tc_sandbox_of(L)->lua_dir, name);
-    snprintf(chunk, sizeof chunk, "@rules/%s.lua", name);
+    snprintf(path, sizeof path, "%.500s/rules/%.63s.lua", tc_sandbox_of(L)->lua_dir, name);
+    snprintf(chunk, sizeof chunk, "@rules/%.63s.lua", name);
     const int rc = tc_source_read(path, &source, &err);
     const int status = rc == 0 ? luaL_loadbufferx(L, source.text ? source.text : "", source.len, chunk, "t") : LUA_OK;
     tc_source_free(&source);
@@ -49,6 +50,24 @@ static void push_library(lua_State *L)
     lua_pop(L, 2);
 }
 
+/* Every other Lua file beside words.lua is a preset of its name. */
+static size_t list_presets(const char *lua_dir, char names[static PRESETS_MAX][TC_NAME_MAX])
+{
+    char path[600];
+    size_t count = 0;
+    snprintf(path, sizeof path, "%s/rules", lua_dir);
+    DIR *folder = opendir(path);
+    for (const struct dirent *entry; folder && count < PRESETS_MAX && (entry = readdir(folder));) {
+        const size_t len = strspn(entry->d_name, "abcdefghijklmnopqrstuvwxyz0123456789_");
+        if (len > 0 && len < TC_NAME_MAX && strcmp(entry->d_name + len, ".lua") == 0 &&
+            strcmp(entry->d_name, "words.lua") != 0)
+            snprintf(names[count++], TC_NAME_MAX, "%.*s", (int)len, entry->d_name);
+    }
+    if (folder)
+        closedir(folder);
+    return count;
+}
+
 static void push_module(lua_State *L)
 {
     if (lua_rawgetp(L, LUA_REGISTRYINDEX, &module_key) == LUA_TTABLE)
@@ -60,7 +79,9 @@ static void push_module(lua_State *L)
     lua_remove(L, -2);
     lua_getfield(L, -1, "words");
     const int words = lua_gettop(L);
-    for (size_t i = 0; i < sizeof presets / sizeof *presets; i++) {
+    char presets[PRESETS_MAX][TC_NAME_MAX];
+    const size_t count = list_presets(tc_sandbox_of(L)->lua_dir, presets);
+    for (size_t i = 0; i < count; i++) {
         run_file(L, presets[i], words);
         lua_setfield(L, words, presets[i]);
     }

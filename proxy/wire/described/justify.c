@@ -5,13 +5,13 @@
 #include "proxy/base/nodeset.h"
 #include "reference/protocol/fields.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <protobuf-c/protobuf-c.h>
 #include <stdio.h>
 
 #define VOTE_BYTES_MIN      8 /* a shorter message holds no vote */
 #define SIGNATURE_BYTES_MIN 16
+#define LOWER_CASE          0x20 /* the bit in which ASCII letters differ */
 #define DEPTH_MAX           5
 #define ELEMENTS_MAX        4 /* of a list, that are searched; the others are taken to be alike */
 
@@ -21,7 +21,8 @@ static void write_value(const struct tc_field_value *value, char name[static TC_
 {
     size_t len = 0;
     for (; len < value->bytes.len && len + 1 < TC_RULES_NAME_MAX && value->bytes.data[len] != '?'; len++)
-        name[len] = (char)(isgraph(value->bytes.data[len]) ? value->bytes.data[len] : '_');
+        name[len] =
+            (char)(value->bytes.data[len] > ' ' && value->bytes.data[len] < 0x7f ? value->bytes.data[len] : '_');
     name[len] = '\0';
     if (value->type == TC_FIELD_INT || value->type == TC_FIELD_UINT)
         snprintf(name, TC_RULES_NAME_MAX, "%" PRIu64,
@@ -65,7 +66,8 @@ static void name_message(const struct tc_description *d, const struct tc_parts *
     write_value(&value, name);
     if (d->type.kind == TC_TERM_NONE && last.base && !d->codec->describes_itself)
         snprintf(name, TC_RULES_NAME_MAX, "%s", find_type_name(last));
-    if (d->message_by.kind == TC_TERM_PATH && !last.base && value.uint_value < 128 && isalpha((int)value.uint_value))
+    if (d->message_by.kind == TC_TERM_PATH && !last.base && (value.uint_value | LOWER_CASE) >= 'a' &&
+        (value.uint_value | LOWER_CASE) <= 'z')
         snprintf(name, TC_RULES_NAME_MAX, "%c", (int)value.uint_value);
     if (parts->call.part == TC_CALL_ANSWER && d->type.kind != TC_TERM_NONE)
         snprintf(name, TC_RULES_NAME_MAX, "answers");
@@ -79,7 +81,7 @@ static bool contains(const char *name, const char *word)
 {
     for (; *name; name++) {
         size_t i = 0;
-        while (word[i] && tolower((unsigned char)name[i]) == word[i])
+        while (word[i] && (name[i] | LOWER_CASE) == word[i])
             i++;
         if (!word[i])
             return true;
