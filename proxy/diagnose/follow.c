@@ -55,6 +55,8 @@ bool tc_run_can_query(const struct tc_run_checks *checks)
 static bool is_output_read(const struct tc_run_checks *checks, uint16_t node)
 {
     const struct tc_cluster_spec *spec = &checks->scenario->cluster;
+    if (spec->start && checks->nodes->world->has_models)
+        return true;
     return checks->nodes->driver->parse_line && tc_described_logs_decisions(checks->session->protocol) &&
            (spec->start || tc_run_has_commands(checks->nodes) || spec->nodes[node].log[0]);
 }

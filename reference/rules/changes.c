@@ -234,7 +234,7 @@ static uint64_t find_followed(const struct tc_justifier *j, const struct change 
     for (const struct change *change = changes; change; change = change->older)
         for (uint32_t i = 0; is_usable(change, at, leads) && i < change->claim_count; i++) {
             const struct claim *claim = &change->claims[i];
-            const bool is_same = claim->value.state != TC_VALUE_BYTES || at->value.state != TC_VALUE_BYTES ||
+            const bool is_same = claim->value.state != TC_VALUE_BYTES || !j->has_proposed_values ||
                                  tc_ballots_is_same_value(&claim->value, &at->value);
             const uint64_t view = claim->has_view && claim->view < UINT64_MAX ? claim->view + 1 : UINT64_MAX;
             if (is_about(j, claim, at) && claim->is_valid != TC_NO && is_same && view > followed)

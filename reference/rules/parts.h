@@ -132,7 +132,7 @@ struct tc_justifier {
     uint64_t decided;              /* the highest sequence number of a decision */
     /* What messages were seen to hold. Until then the description may lack it, so its absence proves nothing. */
     bool has_signers[TC_RULES_ROWS_MAX];
-    bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_decided_values;
+    bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_proposed_values, has_decided_values;
     char undescribed[TC_RULES_NAME_MAX]; /* the first name by which a step was not judged */
     struct shortfall shortfall;
     uint32_t budget; /* blocks that the present search may still visit */

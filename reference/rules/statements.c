@@ -237,6 +237,7 @@ struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uin
     if (step != TC_STEP_PROPOSAL)
         return tc_ballots_add(store, slot, &key);
     struct block block = {0};
+    j->has_proposed_values |= s->value.state == TC_VALUE_BYTES;
     read_block(j, r, index, &block);
     key.tag = fold_block(&block);
     struct tc_ballot *b = tc_ballots_find(slot, &key);

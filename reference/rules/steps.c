@@ -154,6 +154,16 @@ static void judge_proposal(struct tc_justifier *j, struct place *at, const struc
     judge_adoption(j, at);
 }
 
+/* Whether a vote for nil answers a proposal of nothing, such as the null request with which a new view fills a gap. */
+static bool backs_nothing(const struct tc_justifier *j, const struct place *at)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
+    for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, TC_STEP_PROPOSAL, at->view));)
+        if (b->key.value.state != TC_VALUE_BYTES && tc_rules_had_proposal(j, at->replica, b) == TC_YES)
+            return j->has_proposed_values && !j->rules->has_rounds;
+    return false;
+}
+
 static void judge_vote(struct tc_justifier *j, const struct place *at)
 {
     struct replica *r = &j->replicas[at->replica];
@@ -161,8 +171,11 @@ static void judge_vote(struct tc_justifier *j, const struct place *at)
     if (j->rules->only != 0 && tc_rules_ask(j, at, j->rules->only) != TC_YES)
         return;
     judge_entry(j, at);
-    if (at->value.state == TC_VALUE_NIL)
+    if (at->value.state == TC_VALUE_NIL) {
+        if (phase == j->rules->first && backs_nothing(j, at))
+            judge_adoption(j, at);
         return;
+    }
     judge_rule(j, at, &j->rules->votes[phase]);
     if (phase == j->rules->first) {
         if (j->rules->leaves)

@@ -93,6 +93,10 @@ static const struct history histories[] = {
     {"it may have decided that slot", REPORTS, COMMITTED "0>* " COMMIT(0, 1, a) "1>* " CHANGE(1), NULL},
     {"a new view adopts the report", REPORTS, PREPARED "2>* " REPORT(1, 0, 1, a) "3>* " CHANGE(1) "1>* " ORDER(1, 1, a), NULL},
     {"a new view drops the report", REPORTS, PREPARED "2>* " REPORT(1, 0, 1, a) "3>* " CHANGE(1) "1>* " ORDER(1, 1, b), "adopts"},
+    {"a new view orders nothing in its place", "null = 'none', " REPORTS,
+     PREPARED "2>* " REPORT(1, 0, 1, a) "3>* " CHANGE(1) "1>* " ORDER(1, 1, none), "adopts"},
+    {"a new view fills a gap", "null = 'none', " REPORTS,
+     PREPARED "2>* " REPORT(1, 0, 2, a) "3>* " CHANGE(1) "1>* " ORDER(1, 1, none), NULL},
     {"another quorum lacks the report", REPORTS,
      PREPARED "2>* " REPORT(1, 0, 1, a) "3>* " CHANGE(1) "0>* " CHANGE(1) "1>* " ORDER(1, 1, b), NULL},
 
