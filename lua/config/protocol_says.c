@@ -188,6 +188,12 @@ void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int
 {
     static const char *const forms[] = {"bytes", "hex", "base64"};
     int text = 0;
+    const bool is_unsigned = lua_getfield(r->L, table, "sign") == LUA_TBOOLEAN && !lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+    if (is_unsigned) {
+        *signing = (struct tc_signing){0};
+        return;
+    }
     if (!tc_read_table(r, table, "", "sign", "ed25519 { … }, ecdsa { … }, rsa { … }, hmac { … } or adapter { … }"))
         return;
     const int sign = lua_gettop(r->L);

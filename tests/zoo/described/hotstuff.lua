@@ -51,7 +51,7 @@ return protocol "described-hotstuff" {
   loss     = "retransmitted",
 
   says = {
-    [0]  = other { message = "wire.Hello", hello = true },
+    [0]  = other { message = "wire.Hello", hello = true, sign = false },
     [1]  = request { message = "wire.Request", value = function(m, c) return request_digest(c.envelope.sender, m) end },
     [5]  = reply { message = "wire.Reply", view = "view" },
     [16] = propose(slot, { message = "hotstuff.Proposal", parent = "parent", carries = { ["wire.Envelope.requests[]"] = true } }),

@@ -41,7 +41,7 @@ return protocol "described-pbft" {
   null     = ("\0"):rep(32),
 
   says = {
-    [0]  = other { message = "wire.Hello", hello = true },
+    [0]  = other { message = "wire.Hello", hello = true, sign = false },
     [1]  = request { message = "wire.Request", value = function(m, c) return request_digest(c.envelope.sender, m) end },
     [5]  = reply { message = "wire.Reply", view = "view" },
     [2]  = propose(slot, { message = "pbft.PrePrepare", carries = { ["wire.Envelope.requests[]"] = true } }),

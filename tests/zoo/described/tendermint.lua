@@ -67,7 +67,7 @@ return protocol "described-tendermint" {
   members  = "reported",
 
   says = {
-    [0]  = other { message = "wire.Hello", hello = true },
+    [0]  = other { message = "wire.Hello", hello = true, sign = false },
     [1]  = request { message = "wire.Request", value = function(m, c) return request_digest(c.envelope.sender, m) end },
     [5]  = reply { message = "wire.Reply", view = "view" },
     [32] = propose(slot, { message = "tendermint.Proposal", carries = { ["wire.Envelope.requests[]"] = true } }),
