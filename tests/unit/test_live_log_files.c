@@ -1,6 +1,7 @@
 /* The files of logs as programs write them: with patterns for names, written anew, without a last newline, and with
  * lines that repeat. */
 #include "live_harness.h"
+#include "proxy/wire/described/described.h"
 
 static char dir[64];
 
@@ -44,12 +45,13 @@ static void write_file(const char *name, int flags, const char *text)
 
 static struct run *start_with_log(const char *name)
 {
-    static const struct tc_protocol described = {.is_described = true};
+    static const struct tc_description description = {.decided = 1};
+    static const struct tc_described described = {.base.is_described = true, .description = &description};
     static char path[128];
     struct run *run = run_new(0);
     (void)snprintf(path, sizeof path, "%s/%s", dir, name);
     run->config.parse_line = parse_line;
-    run->config.line_protocol = &described;
+    run->config.line_protocol = &described.base;
     run->config.log_paths[2] = path;
     run_start(run);
     return run;
