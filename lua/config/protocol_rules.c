@@ -73,8 +73,9 @@ static void read_of(struct job *job, int table, struct tc_premise *premise)
     tc_read_string(job->r, table, job->path, "of", name, sizeof name);
     if (!tc_protocol_rules_step(d, name, &premise->of) || !tc_protocol_rules_has_row(d, premise->of))
         tc_read_fail(job->r, job->path,
-                     "%s: \"%s\" names no row of says: add the row, or change the rule (false turns it off)", job->path,
-                     name);
+                     "%s: \"%s\" names no row of says: expected the phase of a row of votes, or \"view_change\" or "
+                     "\"new_view\" if there is such a row. false turns a rule off",
+                     job->path, name);
 }
 
 static const struct tc_premise *read_premise(struct job *job, int depth, const struct tc_premise *next);
@@ -108,7 +109,10 @@ static const struct tc_premise *read_premise(struct job *job, int depth, const s
     struct tc_reader *r = job->r;
     const int table = lua_gettop(r->L);
     luaL_checkstack(r->L, 8, NULL);
-    int word = lua_isfunction(r->L, table) && !is_word(r->L) ? TC_WORD_PREDICATE : -1;
+    int word = lua_isfunction(r->L, table) ? TC_WORD_PREDICATE : -1;
+    if (word == TC_WORD_PREDICATE && is_word(r->L))
+        tc_read_fail(r, job->path,
+                     "%s: expected a premise such as quorum \"prepare\", found a word without its argument", job->path);
     uint64_t length = 0;
     if (depth > DEPTH_MAX || ++job->premise_count > PREMISES_MAX)
         tc_read_fail(r, job->path, "%s: expected at most %d premises, nested at most %d deep", job->path, PREMISES_MAX,

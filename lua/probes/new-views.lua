@@ -47,7 +47,8 @@ local function attempt(c, q)
     if proposal then s:give(proposal) end
     s:give_all(is_proposal)
   end, function()
-    if not s.step and c:view_of(s.subject) == s.next_view then s.step = ("replica %d entered view %d"):format(s.subject, s.next_view) end
+    local has_entered = not c.rules.rounds and c:view_of(s.subject) == s.next_view -- a round may be that of an earlier height
+    if not s.step and has_entered then s.step = ("replica %d entered view %d"):format(s.subject, s.next_view) end
     return s.step ~= nil
   end)
   -- A replica may work out for itself what the view adopts; and it may give up a leader that has lied.
@@ -65,7 +66,9 @@ end
 local function omit_report(_, o)
   local place = change.find_adopted(o.s, o.genuine)
   if not place then return nil, "the new view does not show what it adopts" end
-  return o.genuine:with_statements { [place] = false }
+  if place > 1 then return o.genuine:with_statements { [place] = false } end
+  local other, why = o.genuine:perturb() -- the proposal itself carries the view changes
+  return other and other:sign(o.traitor), why
 end
 
 -- The subject has asked for the next view, and gets the proposal of the old one. The control is its vote in the next view.

@@ -4,6 +4,7 @@ local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises
 local function list_series(c, list, phase, step)
   local rules, series = c.rules, step or "certify-" .. phase
   local function add(name, text, q)
+    if phase:match("^[aeiou]") then text = text:gsub("a %%s", "an %%s") end
     q.name, q.text, q.phase, q.step, q.limit = series .. "-" .. name, text:format(phase), phase, step, 300
     q.series = q.by_heads and q.name or series
     q.unless = name ~= "too-few" and series .. "-too-few" or nil

@@ -5,7 +5,7 @@ return preset "ibft" {
   prepare = proposal,
   commit  = quorum "prepare",
   decide  = quorum "commit",
-  enter   = carried "view_change",
+  enter   = any { carried "view_change", quorum "prepare" }, -- its timer takes it to the round, where it may miss the proposal
   rounds  = true,
   leaves  = true,
   reports = true,

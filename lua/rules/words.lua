@@ -56,6 +56,9 @@ function words.preset(name)
       if changes ~= nil and type(changes) ~= "table" then error(("expected %s { … }, found %s"):format(name, type(changes)), 2) end
       local names, result = {}, { preset = name }
       local phases = changes and type(changes.phases) == "table" and changes.phases or {}
+      if #phases > 0 and #phases < #rules.phases then
+        error(("phases: expected names for the %d phases of %s, found %d"):format(#rules.phases, name, #phases), 2)
+      end
       for i, phase in ipairs(#phases == #rules.phases and rules.phases or {}) do names[phase] = phases[i] end
       for key, value in pairs(rules) do result[names[key] or key] = key == "lock" and names[value] or rename(value, names) end
       for key, value in pairs(changes or {}) do result[key] = value end

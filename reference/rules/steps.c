@@ -38,7 +38,8 @@ static bool is_first_view(const struct tc_justifier *j, const struct place *at)
 {
     const struct tc_ballot_slot *slot = tc_ballots_slot(j->changes, change_number(j, at->view, at->sequence));
     const struct tc_ballot_key key = {.view = at->view, .step = TC_STEP_VIEW_CHANGE};
-    const bool is_requested = slot && !j->rules->has_blocks && tc_ballots_find(slot, &key);
+    const struct tc_ballot *change = slot && !j->rules->has_blocks ? tc_ballots_find(slot, &key) : NULL;
+    const bool is_requested = change && justify_count(&change->sent) > 0; /* not just by an attack */
     return at->view == 0 || ((!j->has_steps || at->view <= j->first_view) && !is_requested);
 }
 

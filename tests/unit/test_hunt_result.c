@@ -68,6 +68,8 @@ static void a_written_result_is_read_back(void **state)
     begin(&r, 1, 3);
     add_find(&r, "agreement", "", 41);
     add_find(&r, "justification", "commit-without-prepared", 7);
+    for (size_t i = 0; i < 2; i++) /* as the hunt sets it */
+        r.groups[i].provoked_in = r.groups[i].all.index;
     r.groups[0].stored = r.groups[0].minimal = true;
     r.groups[0].cause = TC_HUNT_TRAITOR;
     r.groups[0].kept = 3;

@@ -114,6 +114,10 @@ static const struct history histories[] = {
     {"a proof of lock that it lacks", PROVED, LOCKED ROUND_2 "2!0 " PROOF(2, 1, b, 1) "0>* " PREPARE(2, 1, b), "prepare"},
     {"a round change of IBFT", "rules = ibft { reports = false }",
      "0>* " PROPOSE(0, 1, a) "2>* " ROUND(1, 1) "3>* " ROUND(1, 1) "1>* " PROPOSE(1, 1, b), NULL},
+    {"a commit in a round whose proposal it missed", "rules = ibft { reports = false }",
+     "0>* " PROPOSE(0, 1, a) "0!3 " PREPARE(1, 1, b) "1!3 " PREPARE(1, 1, b) "2!3 " PREPARE(1, 1, b) "3>* " COMMIT(1, 1, b), NULL},
+    {"an attack asks for the first round", "rules = ibft { reports = false }",
+     "1>* " PROPOSE(1, 1, a) "3!1 " ROUND(1, 2) "1>* " PROPOSE(1, 2, b), NULL},
     {"one of another height", "rules = ibft { reports = false }",
      "0>* " PROPOSE(0, 1, a) "2>* " ROUND(1, 1) "3>* " ROUND(1, 2) "1>* " PROPOSE(1, 1, b), "enter"},
 

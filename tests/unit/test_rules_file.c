@@ -12,6 +12,7 @@ static void mistakes_are_named_with_file_and_line(void **state)
         {"rules = tendermint {}", "rules.prevote names no row of says"},
         {"rules = pbft { commit = quorum 'prepar' }", "rules.commit: \"prepar\" names no row of says"},
         {"rules = pbft { decid = quorum 'commit' }", "did you mean 'decide'?"},
+        {"rules = pbft { phases = { 'commit' } }", "expected names for the 2 phases of pbft"},
         {"rules = pbft { leave = false }", "leaves"},
         {"rules = pbft { catch_up = { 'State' } }", "rules.catch_up: \"State\" names no row of says"},
         {"rules = pbft { catch_up = { 5 } }", "rules.catch_up: \"5\" names no row of says"},
