@@ -244,6 +244,22 @@ static int read_entries(struct tc_edit *e, struct tc_quorum quorum, struct entri
     return out->first_listed ? 0 : tc_edit_refuse(e, "the certificate has no list of entries");
 }
 
+/* Where each decoding has types of its own, as in JSON, the entry is renamed, copied, and named as before. */
+static int copy_renamed_in_place(struct tc_edit *e, const struct entry *entry, uint16_t node,
+                                 struct tc_field_value *value)
+{
+    const struct tc_editor *editor = e->protocol->editor;
+    const uint16_t signer = e->m.statements[entry->index].signer;
+    if (signer == TC_NODE_NONE)
+        return tc_edit_refuse(e, "the entry names no replica");
+    const int rc = editor->set_signer(e, entry->index, node);
+    if (rc != 0)
+        return rc;
+    *value = entry->place.value;
+    value->message = tc_fields_copy(value->message, e->arena);
+    return value->message.base ? editor->set_signer(e, entry->index, signer) : TC_ELIMIT;
+}
+
 /* The entry's field under another name, from a second decoding of the frame. */
 static int copy_renamed(struct tc_edit *e, const struct entry *entry, uint16_t node, struct tc_field_value *value)
 {
@@ -253,6 +269,8 @@ static int copy_renamed(struct tc_edit *e, const struct entry *entry, uint16_t n
     int rc = tc_edit_open(&copy, e->m.frame);
     if (rc == 0 && (!editor || !editor->set_signer || !tc_place_find(e->protocol, &copy.m, entry->index, &place)))
         return refuse_place(e);
+    if (rc == 0 && place.value.message.descriptor != entry->place.value.message.descriptor)
+        return copy_renamed_in_place(e, entry, node, value);
     if (rc == 0)
         rc = editor->set_signer(&copy, entry->index, node);
     if (rc == 0)

@@ -248,6 +248,19 @@ static void described_votes_are_changed(void **state)
           "assert(refused('no signature', m:sign('stranger')))");
 }
 
+static void a_carried_json_object_gets_another_name(void **state)
+{
+    struct world *w = *state;
+    describe(w,
+             JSON "says = { n = new_view { view = 'v', carries = { ['all[]'] = 'c' } }, c = view_change { view = 'v',"
+                  " signer = 'by', sign = ed25519 { over = 'x', into = 's', as = 'hex' } } }");
+    check(w,
+          RECEIVE(w, "{\"t\":\"n\",\"v\":1,\"all\":[{\"v\":1,\"by\":0,\"x\":\"a\",\"s\":\"00\"},"
+                     "{\"v\":1,\"by\":1,\"x\":\"b\",\"s\":\"11\"}]}\n"),
+          "local all = assert(m:with_signers { 0, 1, 3 }).fields.all\n"
+          "assert(#all == 3 and all[1].by == 0 and all[2].by == 1 and all[3].by == 3 and all[3].s == '00')");
+}
+
 #define HASH_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define PROPOSAL(certificate)                                                                                          \
     "{\"t\":\"p\",\"v\":5,\"h\":4,\"x\":\"b\",\"up\":\"" HASH_A "\",\"qc\":{\"v\":4,\"h\":3,\"x\":\"" HASH_A           \
@@ -346,6 +359,7 @@ int main(void)
         TEST(an_empty_block_gets_earlier_requests),
         TEST(votes_of_cometbft_are_changed),
         TEST(described_votes_are_changed),
+        TEST(a_carried_json_object_gets_another_name),
         TEST(described_certificates_are_changed),
         TEST(options_of_borsh_are_emptied),
         TEST(attacks_work_where_the_file_has_the_parts),
