@@ -53,15 +53,18 @@ static size_t take_names(struct job *job, const char *key, const char **names, s
     tc_read_list(r, list, set_path(job, key));
     if (count > max)
         tc_read_fail(r, job->path, "%s: expected at most %zu names, found %zu", job->path, max, count);
-    for (size_t i = 0; i < count && !r->code; i++) {
+    if (r->code || count > max)
+        return 0;
+    for (size_t i = 0; i < count; i++) {
         lua_rawgeti(r->L, list, (lua_Integer)i + 1);
-        if (lua_isstring(r->L, -1))
-            names[i] = tc_protocol_text(r, job->file, lua_tostring(r->L, -1));
-        else
+        if (!lua_isstring(r->L, -1)) {
             tc_read_mistake(r, job->path, "a list of names", -1);
+            return 0;
+        }
+        names[i] = tc_protocol_text(r, job->file, lua_tostring(r->L, -1));
         lua_settop(r->L, list);
     }
-    return r->code ? 0 : count;
+    return count;
 }
 
 /* ---- premises ---- */

@@ -69,7 +69,7 @@ static int run_function(lua_State *L)
 {
     struct job *job = lua_touserdata(L, 1);
     const struct tc_rule_question *question = job->question;
-    lua_pushlightuserdata(L, (void *)(uintptr_t)question);
+    lua_pushlightuserdata(L, (void *)question);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &question_key);
     lua_rawgetp(L, LUA_REGISTRYINDEX, &functions_key);
     lua_rawgeti(L, -1, job->function);

@@ -56,9 +56,20 @@ static inline int read_rules(const char *entries, const struct tc_protocol **pro
     return rc;
 }
 
+/* The same, and they have no mistake. */
+static inline const struct tc_protocol *read_right(const char *entries)
+{
+    const struct tc_protocol *protocol;
+    struct tc_error err = {0};
+    if (read_rules(entries, &protocol, &err) == 0 && protocol)
+        return protocol;
+    fail_msg("%s", err.text);
+    abort();
+}
+
 static inline void free_rules(const struct tc_protocol *protocol)
 {
-    protocol->free_clone((struct tc_protocol *)(uintptr_t)protocol);
+    protocol->free_clone((struct tc_protocol *)protocol);
 }
 
 static inline void note_breach(void *self, const struct tc_breach *breach)
@@ -75,14 +86,11 @@ static inline void note_breach(void *self, const struct tc_breach *breach)
 /* `is_started`: turncoat saw the replicas' processes begin. */
 static inline void trial_begin(struct trial *t, const char *entries, bool is_started, bool is_passive)
 {
-    struct tc_error err = {0};
-    *t = (struct trial){0};
-    if (read_rules(entries, &t->protocol, &err) != 0)
-        fail_msg("%s", err.text);
+    *t = (struct trial){.protocol = read_right(entries)};
     t->env = (struct tc_protocol_env){.cluster = &cluster, .protocol = t->protocol, .is_passive = is_passive};
     t->justifier = t->protocol->justifier->create(&t->env, note_breach, &t->outcome);
     assert_non_null(t->justifier);
-    for (uint16_t node = 0; is_started && node < cluster.n; node++)
+    for (uint16_t node = 0; is_started && node < (uint16_t)cluster.n; node++)
         t->protocol->justifier->observed(
             t->justifier, &(struct tc_observation){.kind = TC_OBS_NODE_UP, .node = node, .incarnation = 1});
 }
@@ -112,7 +120,7 @@ static inline void trial_line(struct trial *t, char *line, size_t len)
     }
     for (size_t i = 0; i < len; i++)
         line[i] = (char)(line[i] == '\'' ? '"' : line[i]);
-    for (uint16_t to = 0; to < cluster.n; to++)
+    for (uint16_t to = 0; to < (uint16_t)cluster.n; to++)
         if (line[2] == '*' ? to != from : to == line[2] - '0')
             trial_message(t, from, line[1], to, (struct tc_slice){(const uint8_t *)line + 4, len - 4});
 }

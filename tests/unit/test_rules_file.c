@@ -52,15 +52,6 @@ static void mistakes_are_named_with_file_and_line(void **state)
     assert_false(has_failed);
 }
 
-static const struct tc_protocol *read_right(const char *entries)
-{
-    const struct tc_protocol *protocol;
-    struct tc_error err = {0};
-    if (read_rules(entries, &protocol, &err) != 0)
-        fail_msg("%s", err.text);
-    return protocol;
-}
-
 static void phases_are_put_in_the_order_of_their_premises(void **state)
 {
     const struct tc_protocol *protocol = read_right("rules = { prepare = quorum 'commit', commit = proposal }");
