@@ -41,7 +41,8 @@ static const char *find_type_name(struct tc_fields fields)
             if (tc_fields_length(fields, field) == 0 || tc_fields_get(fields, field, 0, &value) != 0)
                 continue;
             present++;
-            inner = tc_fields_repeated(fields, field) ? (struct tc_fields){0} : value.message;
+            if (!tc_fields_repeated(fields, field))
+                inner = value.message;
         }
         if (present != 1 || !inner.base)
             break;
