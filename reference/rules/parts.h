@@ -176,7 +176,7 @@ static inline void join_sets(struct justify_set *into, const struct justify_set 
 /* A message with the verdicts on its signatures. */
 struct reading {
     const struct tc_message *m;
-    bool is_checked;   /* signatures are verified: turncoat made it, or it is not known who did */
+    bool is_checked;   /* signatures are verified: turncoat made it, or its origin is unknown */
     uint8_t *verdicts; /* by statement: 0 not yet, 1 genuine, 2 forged; NULL: all count */
     uint32_t budget;   /* verifications */
 };
