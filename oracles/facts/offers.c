@@ -8,7 +8,6 @@
 
 #define ROWS_MAX    32768
 #define FRAMES_SIZE (2u << 20)
-#define NO_SEQUENCE UINT64_MAX
 #define RANK_ALL    TC_PHASE_COUNT /* above every phase: that of an execution */
 
 /* What one replica was offered for one value and sequence number. */
@@ -78,16 +77,12 @@ uint64_t tc_offers_unwatched(const struct tc_offers *offers)
     return offers->unwatched;
 }
 
-/* Never 0. */
-static uint64_t make_key(uint16_t replica, uint64_t sequence, const struct tc_value *value)
-{
-    const struct tc_slice bytes = {value->bytes, value->state == TC_VALUE_BYTES ? TC_VALUE_SIZE : 0};
-    return tc_random_mix_bytes(tc_random_mix(replica + 1u, sequence), bytes) | 1;
-}
-
+/* Never 0. A traitor can name any sequence number, so none stands for "without one". */
 static uint64_t find_key(uint16_t replica, const struct tc_statement *s)
 {
-    return make_key(replica, s->has_sequence ? s->sequence : NO_SEQUENCE, &s->value);
+    const struct tc_slice bytes = {s->value.bytes, s->value.state == TC_VALUE_BYTES ? TC_VALUE_SIZE : 0};
+    const uint64_t place = tc_random_mix(2 * (replica + 1u) + s->has_sequence, s->has_sequence ? s->sequence : 0);
+    return tc_random_mix_bytes(place, bytes) | 1;
 }
 
 /* ---- offers ---- */
@@ -220,6 +215,22 @@ static bool has_quorum_in(const struct tc_offers *offers, const struct row *row,
     return false;
 }
 
+/* Whether the replica can have decided a later sequence number, which in some protocols implies the earlier ones. A
+ * collector has votes in place of a certificate. */
+static bool may_be_ahead(const struct tc_offers *offers, const struct row *row, uint16_t replica)
+{
+    const struct row later = {.rank = RANK_ALL};
+    struct tc_slot *slot;
+    if (!row->has_sequence)
+        return false;
+    for (uint32_t i = 0; (slot = tc_votes_slot_at(offers->env->votes, i)) != NULL; i++)
+        for (uint8_t value = 0; slot->has_sequence && slot->sequence > row->sequence && value < slot->value_count;
+             value++)
+            if (has_quorum_in(offers, &later, slot, value, replica))
+                return true;
+    return offers->replicas[replica].certified > row->sequence;
+}
+
 /* What the replica had besides the bad certificates of the row. */
 static enum tc_grounds find_grounds(const struct tc_offers *offers, const struct row *row, uint16_t replica)
 {
@@ -248,10 +259,8 @@ static enum tc_grounds find_grounds(const struct tc_offers *offers, const struct
     }
     if (r->sync_ns > 0 && r->sync_ns >= since_ns)
         return TC_GROUNDS_GOOD;
-    /* in some protocols a later decision implies the earlier ones */
     const bool is_unknown = row->unknown >> row->rank || row->is_unanimous || !env->links_complete ||
-                            (r->unread_ns > 0 && r->unread_ns >= since_ns) ||
-                            (row->has_sequence && r->certified > row->sequence);
+                            (r->unread_ns > 0 && r->unread_ns >= since_ns) || may_be_ahead(offers, row, replica);
     return is_unknown ? TC_GROUNDS_UNKNOWN : TC_GROUNDS_BAD;
 }
 
@@ -279,7 +288,7 @@ enum tc_grounds tc_offers_judge(struct tc_offers *offers, uint16_t replica, cons
         return TC_GROUNDS_GOOD;
     struct row *row = find_basis(offers, find_key(replica, act), act);
     if (!row)
-        row = find_basis(offers, make_key(replica, NO_SEQUENCE, &act->value), act);
+        row = find_basis(offers, find_key(replica, &(struct tc_statement){.value = act->value}), act);
     if (!row)
         return TC_GROUNDS_GOOD;
     struct tc_kept_frame text = {0};

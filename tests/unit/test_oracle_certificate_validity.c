@@ -187,7 +187,7 @@ static void offer_certificate(struct bench *b, uint16_t to, const char *signers)
     bench_message(b, 0, to, s, write_certificate(s, 0, signers));
 }
 
-enum extra { NOTHING, GOOD_ELSEWHERE, GOOD, VOTES, SHORT, TRANSFER, UNREAD };
+enum extra { NOTHING, GOOD_ELSEWHERE, GOOD, VOTES, SHORT, TRANSFER, UNREAD, LATER_VOTES };
 
 static void offer_extra(struct bench *b, enum extra extra)
 {
@@ -197,6 +197,9 @@ static void offer_extra(struct bench *b, enum extra extra)
         offer_certificate(b, 2, "3");
     if (extra == VOTES)
         bench_broadcast(b, (struct toy){.type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = 3});
+    for (uint16_t signer = 0; extra == LATER_VOTES && signer < 2; signer++) /* as their collector */
+        bench_message(b, signer, 2, &(struct toy){.type = TOY_COMMIT, .sequence = 6, .value = 'b', .signer = signer},
+                      1);
     if (extra == TRANSFER || extra == UNREAD)
         bench_message(b, 3, 2, &(struct toy){.type = extra == UNREAD ? TOY_STEP : TOY_SYNC, .signer = 3}, 1);
 }
@@ -204,7 +207,7 @@ static void offer_extra(struct bench *b, enum extra extra)
 static void acting_on_a_bad_certificate_needs_other_grounds(void **state)
 {
     for (int votes = 0; votes < 2; votes++) {
-        for (enum extra extra = NOTHING; extra <= UNREAD; extra++) {
+        for (enum extra extra = NOTHING; extra <= LATER_VOTES; extra++) {
             struct bench b;
             open_described(&b, 4, NAME);
             bench_traitor(&b, 0);
@@ -215,7 +218,7 @@ static void acting_on_a_bad_certificate_needs_other_grounds(void **state)
             else
                 bench_execute(&b, 2, 0, 5, 'a');
             assert_int_equal(bench_verdict(&b, NAME), extra < GOOD      ? TC_VIOLATED
-                                                      : extra == UNREAD ? TC_INCONCLUSIVE
+                                                      : extra >= UNREAD ? TC_INCONCLUSIVE
                                                                         : TC_HOLDS);
         }
     }
@@ -232,6 +235,19 @@ static void other_acts_after_a_bad_certificate_hold(void **state)
     bench_execute(&b, 2, 0, 5, 'b');
     bench_execute(&b, 2, 0, 6, 'a');
     bench_execute(&b, 3, 0, 5, 'a');
+    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+}
+
+static void a_bad_certificate_at_the_highest_sequence_is_for_no_other(void **state)
+{
+    struct bench b;
+    struct toy s[8];
+    open_described(&b, 4, NAME);
+    bench_traitor(&b, 0);
+    const size_t count = write_certificate(s, 0, "111");
+    s[0].sequence = UINT64_MAX;
+    bench_message(&b, 0, 2, s, count);
+    bench_execute(&b, 2, 0, 5, 'a');
     assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
 }
 
@@ -286,6 +302,7 @@ int main(void)
         cmocka_unit_test(checkpoints_of_a_state_need_a_quorum),
         cmocka_unit_test(acting_on_a_bad_certificate_needs_other_grounds),
         cmocka_unit_test(other_acts_after_a_bad_certificate_hold),
+        cmocka_unit_test(a_bad_certificate_at_the_highest_sequence_is_for_no_other),
         cmocka_unit_test(a_vote_for_a_proposal_with_a_bad_certificate_is_a_breach),
         cmocka_unit_test(unverified_certificates_are_bad_only_by_their_names),
     };
