@@ -96,7 +96,8 @@ enum tc_call_kind {
     TC_CALL_VIEW,    /* a replica entered a view */
     TC_CALL_TIMER,
     TC_CALL_PHASE,
-    TC_CALL_END /* the attack ends (end of `during`) */
+    TC_CALL_TRANSFER, /* a replica took over a state of others */
+    TC_CALL_END       /* the attack ends (end of `during`) */
 };
 
 struct tc_leaders; /* reference/protocol/leaders.h */
@@ -131,7 +132,7 @@ struct tc_call {
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_message *message;         /* MESSAGE, HEAR */
-    const struct tc_observation *observation; /* DECIDE, VIEW */
+    const struct tc_observation *observation; /* DECIDE, VIEW, TRANSFER */
     bool first;                               /* DECIDE: no replica has executed this or a later sequence before */
     uint64_t token;                           /* TIMER */
     enum tc_run_phase phase;                  /* PHASE */

@@ -33,6 +33,10 @@ static struct tc_moment identify_call(const struct tc_call *call)
     case TC_CALL_DECIDE:
         m.key = call->observation->executed.sequence;
         break;
+    case TC_CALL_TRANSFER:
+        m.from = call->observation->node;
+        m.key = call->observation->executed.sequence;
+        break;
     case TC_CALL_VIEW:
         m.from = call->observation->node;
         m.key = call->observation->view.view;

@@ -27,7 +27,7 @@ void tc_lua_push_types(lua_State *L)
     lua_createtable(L, (int)protocol->row_count, 0);
     for (size_t i = 0; i < protocol->row_count; i++) {
         const struct tc_message_row *row = &protocol->rows[i];
-        lua_createtable(L, 0, 4);
+        lua_createtable(L, 0, 5);
         lua_pushstring(L, row->name);
         lua_setfield(L, -2, "name");
         lua_pushstring(L, tc_kind_name(row->kind));
@@ -36,6 +36,8 @@ void tc_lua_push_types(lua_State *L)
         lua_setfield(L, -2, "phase");
         lua_pushboolean(L, row->is_signed);
         lua_setfield(L, -2, "signed");
+        lua_pushboolean(L, row->is_placed || (row->sequence_field && row->value_field));
+        lua_setfield(L, -2, "placed");
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
 }

@@ -78,11 +78,11 @@ static void fill_handler(struct tc_script *script)
         if (script->at_handler[call])
             calls |= 1u << call;
     if (script->has_run)
-        calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_VIEW | 1u << TC_CALL_END;
+        calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_TRANSFER | 1u << TC_CALL_VIEW | 1u << TC_CALL_END;
     if (script->has_run || tc_source_calls(&script->source, "intercept"))
         calls |= 1u << TC_CALL_MESSAGE;
     if (tc_source_calls(&script->source, "decided"))
-        calls |= 1u << TC_CALL_DECIDE;
+        calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_TRANSFER;
     if (tc_source_calls(&script->source, "view_of"))
         calls |= 1u << TC_CALL_VIEW;
     script->handler.calls = calls;

@@ -182,6 +182,7 @@ static int push_other_arguments(lua_State *L, struct tc_script *script)
     switch (call->kind) {
     case TC_CALL_DECIDE:
     case TC_CALL_VIEW:
+    case TC_CALL_TRANSFER:
         tc_lua_push_observation(L, call->observation, call->first);
         return 1;
     case TC_CALL_PHASE:
@@ -216,7 +217,8 @@ static int call_other(lua_State *L)
     struct tc_script *script = tc_script_of(L);
     if (script->call->kind == TC_CALL_BEGIN)
         begin_attack(L, script, 2, 3);
-    if (script->call->kind == TC_CALL_DECIDE || script->call->kind == TC_CALL_VIEW)
+    if (script->call->kind == TC_CALL_DECIDE || script->call->kind == TC_CALL_VIEW ||
+        script->call->kind == TC_CALL_TRANSFER)
         tc_progress_add(script, script->call->observation);
     if (script->call->kind == TC_CALL_END)
         tc_routine_end(L);

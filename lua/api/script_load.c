@@ -11,8 +11,8 @@
 #define KEYS_MAX 32
 
 /* In the order of enum tc_call_kind. */
-static const char *const handlers[TC_CALL_END + 1] = {"on_start", "on_message", "on_hear",  "on_decide",
-                                                      "on_view",  "on_timer",   "on_phase", "on_end"};
+static const char *const handlers[TC_CALL_END + 1] = {"on_start", "on_message", "on_hear",     "on_decide", "on_view",
+                                                      "on_timer", "on_phase",   "on_transfer", "on_end"};
 
 static int report_mistake(struct tc_script *script, struct tc_error *err, const char *key, const char *expected,
                           int found)

@@ -313,6 +313,7 @@ static void fill_row(const struct tc_saying *says, uint32_t number, enum tc_kind
                                    .view_field = find_own_field(&says->view),
                                    .sequence_field = find_own_field(&says->sequence),
                                    .value_field = find_own_field(&says->value),
+                                   .is_placed = says->sequence.kind && says->value.kind == TC_TERM_PATH,
                                    .is_signed = says->signing.given,
                                    .has_signers = says->signers.count > 0 || says->signing.into.is_list};
 }

@@ -104,6 +104,9 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
         if (o->executed.sequence >= e->leaders.decided)
             measure_pace(e);
         tc_leaders_decide(&e->leaders, o->executed.view, o->executed.sequence);
+    } else if (o->kind == TC_OBS_EXECUTED && o->executed.origin == TC_EXEC_TRANSFERRED) {
+        if (tc_engine_wants(e, TC_CALL_TRANSFER))
+            tc_engine_call(e, TC_CALL_TRANSFER, NULL, o, 0);
     } else if (o->kind == TC_OBS_VIEW && o->view.active && tc_engine_wants(e, TC_CALL_VIEW)) {
         tc_engine_call(e, TC_CALL_VIEW, NULL, o, 0);
     }

@@ -71,6 +71,7 @@ struct tc_message_row {
     const char *view_field, *sequence_field, *value_field;
     bool is_signed;
     bool has_signers; /* of a described protocol: the message lists the signers, or their signatures */
+    bool is_placed;   /* of a described protocol: it has a sequence number, and a field at any depth holds the value */
     bool sent_once;   /* a lost one is sent again only on a new connection */
 };
 

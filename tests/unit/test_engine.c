@@ -166,6 +166,10 @@ static void test_executions_are_counted_once(void **state)
     step(&f, (struct tc_event){.kind = TC_EV_OBSERVED, .observation = &executed});
     assert_int_equal(f.calls[TC_CALL_DECIDE], 4);
     assert_false(f.last.first);
+    executed.executed.origin = TC_EXEC_TRANSFERRED;
+    step(&f, (struct tc_event){.kind = TC_EV_OBSERVED, .observation = &executed});
+    assert_int_equal(f.calls[TC_CALL_DECIDE], 4);
+    assert_int_equal(f.calls[TC_CALL_TRANSFER], 1);
     struct tc_observation view = {.kind = TC_OBS_VIEW, .node = 2, .text = "x"};
     step(&f, (struct tc_event){.kind = TC_EV_OBSERVED, .observation = &view});
     assert_int_equal(f.calls[TC_CALL_VIEW], 0);
