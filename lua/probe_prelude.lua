@@ -66,13 +66,19 @@ local function choose_questions(where, list, numbers, wanted)
   return chosen
 end
 
--- "prepare 1→2, signer 1, view 0, sequence 14, value 5a5a5a5a…: FIELDS"
-local function describe_message(m)
-  local is_routed = m:has("from") and m:has("to")
-  local parts = { m.type .. (is_routed and (" %d→%d"):format(m.from, m.to) or "") }
+-- The beginning of a digest; all of a short value, which has zeros behind it.
+local function shorten(digits)
+  if #digits < 64 then return digits end
+  local last = digits:find("[^0]0*$") or 64
+  return last <= 32 and digits:sub(1, last + last % 2) or digits:sub(1, 8) .. "…"
+end
+
+-- "prepare 1→2, signer 1, view 0, sequence 14, value 5a5a5a5a…: FIELDS". Without a link, that on which the message was seen.
+local function describe_message(m, link)
+  link = link or m:has("from") and m:has("to") and m
+  local parts = { m.type .. (link and (" %d→%d"):format(link.from, link.to) or "") }
   for _, key in ipairs { "signer", "view", "sequence", "value" } do
-    local value = m:has(key) and tostring(m[key])
-    if value then parts[#parts + 1] = key .. " " .. (#value > 20 and value:sub(1, 8) .. "…" or value) end
+    if m:has(key) then parts[#parts + 1] = key .. " " .. shorten(tostring(m[key])) end
   end
   return table.concat(parts, ", ") .. ": " .. m:text()
 end
@@ -87,7 +93,8 @@ local function report_answer(c, q, answer, details)
   for _, key in ipairs { "replica", "view", "sequence", "text", "alone" } do add(key, details[key] or nil) end
   for i, item in ipairs(details.evidence or {}) do
     if i > EVIDENCE_MAX then break end
-    add("evidence", type(item) == "userdata" and describe_message(item) or item)
+    local kind = type(item)
+    add("evidence", kind == "userdata" and describe_message(item) or kind == "table" and describe_message(item[1], item) or item)
   end
   c:note(table.concat(lines, "\n"))
   local sentence = ("%s: %s%s"):format(answer, q.text, details.text and "; " .. tostring(details.text) or "")

@@ -53,7 +53,7 @@ local sample -- the ballot of an earlier view: what cannot be made of it is not 
 
 local function attempt(c, q, doubt)
   doubt = doubt or q.make
-  if q.is_step and not c:carries("view_change", "certificate") then return "skipped", nil, "view changes carry no proofs" end
+  if q.is_step and not c:carries("view_change", "certificate") then return "skipped", nil, "view changes carry no certificates" end
   if doubt and sample and not q.is_step then
     local m, why = trial.make(doubt, c, sample)
     if not m then return "skipped", nil, why end

@@ -46,10 +46,8 @@ void tc_text_number(struct tc_text *t, uint64_t number)
 
 void tc_text_value(struct tc_text *t, const struct tc_value *value)
 {
-    if (value->state == TC_VALUE_BYTES)
-        tc_text_add(t, "%02x%02x…%02x", value->bytes[0], value->bytes[1], value->bytes[TC_VALUE_SIZE - 1]);
-    else
-        tc_text_add(t, "%s", value->state == TC_VALUE_NIL ? "nil" : "nothing");
+    char brief[TC_VALUE_BRIEF_MAX];
+    tc_text_add(t, "%s", tc_value_brief(value, brief));
 }
 
 void tc_text_nodes(struct tc_text *t, const struct tc_nodeset *set)

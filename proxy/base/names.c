@@ -85,6 +85,26 @@ const char *tc_node_name(uint32_t node, char buffer[static 8])
     return buffer;
 }
 
+const char *tc_value_brief(const struct tc_value *value, char buffer[static TC_VALUE_BRIEF_MAX])
+{
+    const uint8_t *bytes = value->bytes;
+    size_t len = TC_VALUE_SIZE, printable = 0;
+    char digits[65];
+    while (len > 0 && bytes[len - 1] == 0)
+        len--;
+    while (printable < len && bytes[printable] >= ' ' && bytes[printable] <= '~' && bytes[printable] != '"')
+        printable++;
+    if (value->state != TC_VALUE_BYTES)
+        snprintf(buffer, TC_VALUE_BRIEF_MAX, "%s", value->state == TC_VALUE_NIL ? "nil" : "nothing");
+    else if (len == 0 || len > TC_VALUE_SIZE / 2)
+        snprintf(buffer, TC_VALUE_BRIEF_MAX, "%02x%02x…%02x", bytes[0], bytes[1], bytes[TC_VALUE_SIZE - 1]);
+    else if (printable == len)
+        snprintf(buffer, TC_VALUE_BRIEF_MAX, "\"%.*s\"", (int)len, (const char *)bytes);
+    else
+        snprintf(buffer, TC_VALUE_BRIEF_MAX, "%.32s", tc_value_text(value, len, digits));
+    return buffer;
+}
+
 const char *tc_value_text(const struct tc_value *value, size_t digest_bytes, char buffer[static 65])
 {
     static const char digits[] = "0123456789abcdef";

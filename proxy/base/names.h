@@ -24,6 +24,11 @@ const char *tc_node_name(uint32_t node, char buffer[static 8]);
  * written (digest_bytes ≤ 32). Returns `buffer`. */
 const char *tc_value_text(const struct tc_value *value, size_t digest_bytes, char buffer[static 65]);
 
+/* A value in a sentence: "87e7…f4" for a digest, "nil" or "nothing". A value of up to 16 bytes, which is stored with
+ * zeros behind it, is written whole: as quoted text if it is printable, else in hexadecimal. Returns `buffer`. */
+#define TC_VALUE_BRIEF_MAX 33
+const char *tc_value_brief(const struct tc_value *value, char buffer[static TC_VALUE_BRIEF_MAX]);
+
 /* "shown", "open", "broken". Parsing is false for any other name, and for NULL. */
 const char *tc_outcome_name(enum tc_outcome outcome);
 bool tc_outcome_parse(const char *name, enum tc_outcome *outcome);

@@ -61,8 +61,7 @@ struct value_text tc_rules_value_text(const struct tc_value *value)
 {
     struct value_text out = {"nil"};
     if (value->state == TC_VALUE_BYTES)
-        snprintf(out.text, sizeof out.text, "%02x%02x…%02x", value->bytes[0], value->bytes[1],
-                 value->bytes[TC_VALUE_SIZE - 1]);
+        tc_value_brief(value, out.text);
     return out;
 }
 

@@ -6,6 +6,7 @@
 #ifndef TC_RULES_PARTS_H
 #define TC_RULES_PARTS_H
 
+#include "proxy/base/names.h"
 #include "reference/protocol/ballots.h"
 #include "rules.h"
 
@@ -300,7 +301,7 @@ void tc_rules_report(struct tc_justifier *j, const struct place *at, const char 
 void tc_rules_report_shortfall(struct tc_justifier *j, const struct place *at, const struct tc_rule *rule);
 
 struct value_text {
-    char text[16];
+    char text[TC_VALUE_BRIEF_MAX];
 };
 struct value_text tc_rules_value_text(const struct tc_value *value);
 

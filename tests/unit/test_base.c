@@ -118,6 +118,10 @@ static void test_names_convert_both_ways(void **state)
     assert_string_equal(tc_value_text(&value, 2, buffer), "9c41");
     value.state = TC_VALUE_NIL;
     assert_string_equal(tc_value_text(&value, 2, buffer), "nil");
+    assert_string_equal(tc_value_brief(&value, buffer), "nil");
+    assert_string_equal(tc_value_brief(&(struct tc_value){TC_VALUE_BYTES, "10.0'"}, buffer), "\"10.0'\"");
+    assert_string_equal(tc_value_brief(&(struct tc_value){TC_VALUE_BYTES, {0, 0, 7}}, buffer), "000007");
+    assert_string_equal(tc_value_brief(&(struct tc_value){TC_VALUE_BYTES, {1, 2, [31] = 3}}, buffer), "0102…03");
 }
 
 int main(void)

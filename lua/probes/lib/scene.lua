@@ -23,6 +23,7 @@ local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the
 ---@field inbox Message[] what was sent to the subject about this slot, and is not delivered yet
 ---@field later Message[] all else that waits for the subject
 ---@field given Message[] what the subject has received about this slot
+---@field links table<Message, integer> the link on which the probe gave it one of these
 ---@field doubtful? { m: Message, from: integer }
 ---@field watch? fun(m: Message) is called with each message of the subject
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
@@ -148,7 +149,7 @@ function scene.open(c, suits, see)
     local verdict = see and see(m, is_fresh)
     if verdict or not is_fresh or count < first then return verdict end
     local s = setmetatable({ c = c, proposal = m:copy(), leader = scene.author(m), view = newest.view, sequence = newest.sequence,
-                             value = m.value, inbox = {}, later = {}, given = {}, keys = {} }, Scene)
+                             value = m.value, inbox = {}, later = {}, given = {}, links = {}, keys = {} }, Scene)
     if suits and not suits(s) then return end
     opened = s
     return drop("the probe delivers it")
@@ -280,7 +281,7 @@ end
 function Scene:give(m, from)
   if not from or self.c.gossips and not self.c:is_connected(from, self.subject) then from = m.from end
   self:discard(m)
-  self.given[#self.given + 1] = m
+  self.given[#self.given + 1], self.links[m] = m, from
   self.c:send(m, { from = from, to = self.subject })
 end
 
@@ -289,7 +290,7 @@ end
 ---@param from integer the link
 function Scene:give_doubtful(m, from)
   self:give(m, from)
-  self.doubtful = { m = table.remove(self.given), from = from }
+  self.doubtful = { m = table.remove(self.given), from = self.links[m] }
 end
 
 ---Gives the subject all messages of the inbox that pass the test.

@@ -67,10 +67,13 @@ end
 ---@param text? string
 ---@return table
 function trial.details(s, text)
-  local evidence = s.doubtful and { ("doubtful, on the link from replica %d:"):format(s.doubtful.from), s.doubtful.m } or {}
+  local evidence = s.doubtful and { "doubtful:", { s.doubtful.m, from = s.doubtful.from, to = s.subject } } or {}
   evidence[#evidence + 1] = s.step
   evidence[#evidence + 1] = #s.given > 0 and "it had received:" or nil
-  table.move(s.given, 1, math.min(#s.given, 28), #evidence + 1, evidence)
+  for i = 1, math.min(#s.given, 28) do
+    local m = s.given[i]
+    evidence[#evidence + 1] = s.links[m] and { m, from = s.links[m], to = s.subject } or m
+  end
   return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = evidence }
 end
 
