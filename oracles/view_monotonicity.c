@@ -6,7 +6,8 @@
  * known, so they are not compared.
  *
  * A description does not state whether views restart with each sequence number. There, a lower view at a later or an
- * unknown sequence number is a breach only if the run has shown by its end that views last (facts/views.h). */
+ * unknown sequence number is a breach only if the run has shown by its end that views last (facts/views.h). And a
+ * replica may ask for any view above the last in which it worked: some do so to help those that lag. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +32,7 @@ struct tc_oracle {
     size_t types;
     struct floor *floors; /* [from][to][type], clients apart */
     uint64_t executed[TC_REPLICAS_MAX];
+    uint64_t worked[TC_REPLICAS_MAX]; /* the view of its latest proposal, vote or new view */
     uint64_t compared;
     struct tc_finding *pending; /* of the lowest view that is a breach only if views last; NULL: none */
     uint8_t *pending_frame;     /* its evidence */
@@ -136,7 +138,9 @@ static bool is_new_message(const struct tc_oracle *o, const struct tc_message *m
 {
     const struct tc_statement *s = m->statements;
     const bool is_old = s->has_sequence && s->sequence <= o->executed[m->from];
-    return m->occurrence == 0 && !is_old && tc_oracle_judges(o->env, m->from) && !is_sent_before(o, s);
+    const bool is_ahead =
+        o->env->protocol->is_described && s->kind == TC_KIND_VIEW_CHANGE && s->view > o->worked[m->from];
+    return m->occurrence == 0 && !is_old && !is_ahead && tc_oracle_judges(o->env, m->from) && !is_sent_before(o, s);
 }
 
 static void check_message_view(struct tc_oracle *o, const struct tc_observation *observation)
@@ -151,6 +155,8 @@ static void check_message_view(struct tc_oracle *o, const struct tc_observation 
     const enum step step =
         floor->is_set && floor->conn == m->conn ? find_step(o->env->protocol, floor, s) : STEP_FORWARD;
     o->compared++;
+    if (s->kind != TC_KIND_VIEW_CHANGE)
+        o->worked[m->from] = s->view;
     if (step == STEP_BACK) {
         if (is_new_message(o, m))
             report_decrease(o, observation, floor);

@@ -148,6 +148,23 @@ static void a_return_is_a_breach_where_described_views_last(void **state)
     }
 }
 
+/* It has asked for view 3, and asks for a lower one: beyond that in which it works, or not. */
+static void a_described_replica_may_help_with_a_lower_view_change(void **state)
+{
+    for (uint64_t lower = 1; lower <= 2; lower++) {
+        struct bench b;
+        open_described(&b, 4, NAME);
+        bench_round(&b, 0, 1, 'a');
+        for (uint64_t sequence = 2; sequence <= 4; sequence++)
+            bench_round(&b, 1, sequence, 'a');
+        send_vote(&b, TOY_VIEW_CHANGE, 3, 0, 0);
+        send_vote(&b, TOY_VIEW_CHANGE, lower, 0, 0);
+        for (uint64_t sequence = 5; sequence <= 7; sequence++)
+            bench_round(&b, 3, sequence, 'a');
+        assert_int_equal(bench_verdict(&b, NAME), lower == 2 ? TC_HOLDS : TC_VIOLATED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -156,6 +173,7 @@ int main(void)
         cmocka_unit_test(repeated_and_old_messages_hold),
         cmocka_unit_test(a_traitor_may_return_to_a_lower_view),
         cmocka_unit_test(described_rounds_may_restart),
+        cmocka_unit_test(a_described_replica_may_help_with_a_lower_view_change),
         cmocka_unit_test(a_described_return_within_a_height_is_a_breach),
         cmocka_unit_test(a_return_is_a_breach_where_described_views_last),
     };
