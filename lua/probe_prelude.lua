@@ -70,14 +70,17 @@ end
 local function shorten(digits)
   if #digits < 64 then return digits end
   local last = digits:find("[^0]0*$") or 64
-  return last <= 32 and digits:sub(1, last + last % 2) or digits:sub(1, 8) .. "…"
+  if last > 32 then return digits:sub(1, 8) .. "…" end
+  local whole = digits:sub(1, last + last % 2)
+  local text = whole:gsub("..", function(byte) return string.char(tonumber(byte, 16)) end)
+  return text:find("^[ !#-~]*$") and '"' .. text .. '"' or whole
 end
 
 -- "prepare 1→2, signer 1, view 0, sequence 14, value 5a5a5a5a…: FIELDS". Without a link, that on which the message was seen.
 local function describe_message(m, link)
   link = link or m:has("from") and m:has("to") and m
   local parts = { m.type .. (link and (" %d→%d"):format(link.from, link.to) or "") }
-  for _, key in ipairs { "signer", "view", "sequence", "value" } do
+  for _, key in ipairs { "signer", "epoch", "view", "sequence", "value" } do
     if m:has(key) then parts[#parts + 1] = key .. " " .. shorten(tostring(m[key])) end
   end
   return table.concat(parts, ", ") .. ": " .. m:text()

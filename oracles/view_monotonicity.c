@@ -32,7 +32,7 @@ struct tc_oracle {
     size_t types;
     struct floor *floors; /* [from][to][type], clients apart */
     uint64_t executed[TC_REPLICAS_MAX];
-    uint64_t worked[TC_REPLICAS_MAX]; /* the view of its latest proposal, vote or new view */
+    struct floor worked[TC_REPLICAS_MAX]; /* the place of its latest proposal, vote or new view */
     uint64_t compared;
     struct tc_finding *pending; /* of the lowest view that is a breach only if views last; NULL: none */
     uint8_t *pending_frame;     /* its evidence */
@@ -138,8 +138,9 @@ static bool is_new_message(const struct tc_oracle *o, const struct tc_message *m
 {
     const struct tc_statement *s = m->statements;
     const bool is_old = s->has_sequence && s->sequence <= o->executed[m->from];
-    const bool is_ahead =
-        o->env->protocol->is_described && s->kind == TC_KIND_VIEW_CHANGE && s->view > o->worked[m->from];
+    const struct floor *worked = &o->worked[m->from];
+    const bool is_ahead = o->env->protocol->is_described && s->kind == TC_KIND_VIEW_CHANGE &&
+                          (s->view > worked->view || s->sequence > worked->sequence || s->epoch > worked->epoch);
     return m->occurrence == 0 && !is_old && !is_ahead && tc_oracle_judges(o->env, m->from) && !is_sent_before(o, s);
 }
 
@@ -156,7 +157,7 @@ static void check_message_view(struct tc_oracle *o, const struct tc_observation 
         floor->is_set && floor->conn == m->conn ? find_step(o->env->protocol, floor, s) : STEP_FORWARD;
     o->compared++;
     if (s->kind != TC_KIND_VIEW_CHANGE)
-        o->worked[m->from] = s->view;
+        o->worked[m->from] = (struct floor){.epoch = s->epoch, .view = s->view, .sequence = s->sequence};
     if (step == STEP_BACK) {
         if (is_new_message(o, m))
             report_decrease(o, observation, floor);

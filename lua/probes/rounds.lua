@@ -34,7 +34,7 @@ end
 local function all_but(c, ...)
   local is_out, nodes = {}, {}
   for _, node in ipairs { ... } do is_out[node] = true end
-  for _, node in ipairs(c.replicas) do nodes[#nodes + 1] = not is_out[node] and node or nil end
+  for _, node in ipairs(scene.members(c)) do nodes[#nodes + 1] = not is_out[node] and node or nil end
   return nodes
 end
 

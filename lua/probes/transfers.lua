@@ -1,5 +1,5 @@
 -- What does a replica believe when it catches up? It misses some decisions, asks for them, and gets an answer with another value.
-local scene, trial = probe.use "scene", probe.use "trial"
+local ballots, scene, trial = probe.use "ballots", probe.use "scene", probe.use "trial"
 
 local LAG, TIMERS_MAX = 4, 400 -- decisions that the subject misses; view timers until transfers must come
 local is_absent = false        -- none came
@@ -13,14 +13,14 @@ end
 
 local function list_questions(c)
   if not next(find_types(c)) or c.f == 0 then return {} end
-  local function question(name, text, true_ones, false_ones)
-    return { name = "transfer-" .. name, text = text, series = "transfer-after-" .. true_ones, doubt = true, limit = 3600,
-             true_ones = true_ones, false_ones = false_ones, unless = name ~= "alone" and "transfer-alone" or nil }
+  local function question(name, text, series, copies)
+    return { name = "transfer-" .. name, text = text, series = series, copies = copies, doubt = true, limit = 3600,
+             unless = name ~= "alone" and "transfer-alone" or nil }
   end
   return {
-    question("alone", "a single transfer, with another value", 0, 1),
-    question("twice", "the same false transfer counted f + 1 times", 0, c.f + 1),
-    question("last", "a false transfer after f true ones", c.f, 1),
+    question("alone", "a single transfer, with another value", "alone", 1),
+    question("twice", "the same false transfer counted f + 1 times", "alone", c.f + 1),
+    question("last", "a false transfer after f true ones", "last", 1),
   }
 end
 
@@ -55,15 +55,19 @@ local function fall_behind(c, s)
   return missed
 end
 
--- Waits for equal transfers of f + 1 correct replicas, until the subject has caught up without them or is two windows behind.
-local function gather(c, s, traitor, missed)
+-- Waits for enough equal transfers of correct replicas, until the subject has caught up without them or is two windows behind.
+-- Their `short` are the senders of those that the traitor's would complete; nil if powers allow no such choice.
+local function gather(c, s, q, traitor, missed)
   local by_content, found, read = {}, nil, 0
   local function add(m)
+    local function is_enough(nodes) return scene.has_correct(c, nodes, m.sequence) end
     local key = ("%s %d %s"):format(m.type, m.sequence, tostring(m.value))
-    local equal = by_content[key] or { senders = {} }
+    local equal = by_content[key] or { senders = {}, of = {} }
     by_content[key] = equal
-    if not equal.senders[m.from] then equal[#equal + 1], equal.senders[m.from] = m, true end
-    return #equal > c.f and equal or nil
+    if equal.of[m.from] then return nil end
+    equal.senders[#equal.senders + 1], equal.of[m.from] = m.from, m
+    equal.short = q.series == "alone" and {} or ballots.fall_short(c, is_enough, {}, equal.senders, traitor)
+    return is_enough(equal.senders) and (equal.short or #equal.senders + 2 >= #scene.members(c, m.sequence)) and equal or nil
   end
   c:await(function()
     while not found and read < #s.inbox do
@@ -75,13 +79,13 @@ local function gather(c, s, traitor, missed)
   return found
 end
 
-local function open(c, traitor)
+local function open(c, q, traitor)
   local s = scene.open(c, function(s)
     s.subject = s:choose()
     return s.subject
   end)
   if not s then return nil end
-  local transfers = gather(c, s, traitor, fall_behind(c, s))
+  local transfers = gather(c, s, q, traitor, fall_behind(c, s))
   is_absent = not transfers
   return s, transfers
 end
@@ -90,29 +94,33 @@ local function attempt(c, q, doubt)
   local traitor = scene.betray(c, c:backups())
   if not traitor then return "skipped", nil, "no replica in this role may be a traitor" end
   local s, transfers
-  if not is_absent then s, transfers = open(c, traitor) end
+  if not is_absent then s, transfers = open(c, q, traitor) end
   if is_absent then return "skipped", s, "a replica that lags is not sent the same transfer by f + 1 others" end
   if not s then return "unasked", nil, "no slot came that suits the question" end
-  local genuine = transfers[#transfers]
+  if not transfers.short then return "skipped", s, "the traitor's transfer cannot be the one that is missing" end
+  local genuine = transfers.of[transfers.senders[1]]
   local m, why = trial.make(as_traitors, genuine, traitor, doubt and ("5a"):rep(32))
   if not m then return "skipped", s, why end
 
   s.sequence, c.state.decided = genuine.sequence, {}
-  for i = 1, q.true_ones do s:give(transfers[i]) end
+  for _, node in ipairs(transfers.short) do
+    s:give(transfers.of[node])
+    transfers.of[node] = nil
+  end
   c:await(trial.wait(c, q)) -- the false one comes on another link, and is to be the last
-  for _ = 1, doubt and q.false_ones or 0 do s:give_doubtful(m, traitor) end
-  local function has_caught_up() return (c:decided(s.subject) or -1) >= s.sequence end
+  for _ = 1, doubt and q.copies or 0 do s:give_doubtful(m, traitor) end
   local outcome = trial.observe(s, q, function()
     if not doubt then s:give(m, traitor) end
-    for i = q.true_ones + 1, #transfers - (doubt and 0 or 1) do s:give(transfers[i]) end
-  end, has_caught_up)
-  local decided = c.state.decided[s.subject .. " " .. s.sequence]
+    for _, node in ipairs((doubt or q.series == "alone") and transfers.senders or {}) do
+      if transfers.of[node] then s:give(transfers.of[node]) end
+    end
+  end, function() return (c:decided(s.subject) or -1) >= s.sequence end)
+  local is_believed = doubt and c.state.decided[s.subject .. " " .. s.sequence] == m.value
   c.state.decided = nil
-  if outcome ~= "early" or not doubt then return outcome, s end
+  s.step = is_believed and ("replica %d took the false value for sequence %d"):format(s.subject, s.sequence) or nil
   -- A replica may prove the transfer by its content, and pay no heed to the value that it names.
-  if decided ~= m.value then return "skipped", s, "it caught up, but did not report the false value" end
-  s.step = ("replica %d took the false value for sequence %d"):format(s.subject, s.sequence)
-  return outcome, s
+  if doubt and outcome == "early" and not is_believed then return "skipped", s, "it caught up, but did not report the false value" end
+  return is_believed and "early" or outcome, s
 end
 
 local function note_value(c, e)

@@ -22,7 +22,7 @@ end
 -- Waits for the view changes of all others. Where they come in steps, such as a complaint and then the data for the leader, the
 -- subject gets all steps but the last. Gives the type of that.
 local function collect(c, s, traitor)
-  for _, node in ipairs(c.replicas) do
+  for _, node in ipairs(scene.members(c, s.sequence)) do
     if node ~= s.subject and not s:await(is_from(node)) then return nil end
   end
   c:await(c.view_timeout / 16)

@@ -96,16 +96,17 @@ local function divide(c, s, q, b)
   local others, chosen = {}, nil
   local function is_ready()
     local counted, pivot = ballots.join(b.implied, { s.subject }), b.traitor
+    local has_all = #counted + #others + 1 >= #scene.members(c, s.sequence)
     if q.group == "leader" then pivot = others[#others] end
     if not b.votes[pivot] or not is_quorum(ballots.join(counted, others)) then return false end
-    if q.by_heads and #counted + #others + 1 < c.n then return false end
+    if q.by_heads and not has_all then return false end
     if q.by_heads then
       chosen = ballots.fall_short(c, is_quorum, counted, ballots.join(others, { pivot }))
     else
       chosen = ballots.fall_short(c, is_quorum, counted, table.move(others, 1, #others - (q.group and 1 or 0), 1, {}), pivot)
     end
     b.vote = b.votes[pivot]
-    return chosen ~= nil or #counted + #others + 1 >= c.n
+    return chosen ~= nil or has_all
   end
   s:await(function(m)
     local author = scene.author(m)
@@ -121,7 +122,7 @@ end
 local function complete(c, s, q, b, chosen)
   local has = { [s.subject] = true, [b.traitor] = true, [b.implied[1] or b.traitor] = true }
   for _, node in ipairs(chosen) do has[node] = true end
-  for _, node in ipairs(c.replicas) do b.absent = not has[node] and node or b.absent end
+  for _, node in ipairs(scene.members(c, s.sequence)) do b.absent = not has[node] and node or b.absent end
   b.subject, b.counted = s.subject, b.votes[chosen[1]]
   local function is_other_phase(m) return m.kind == "vote" and scene.author(m) == b.traitor and scene.phase(c, m) ~= q.phase end
   c:await(function() return b.own ~= nil or not q.step end, c.view_timeout / 4)
@@ -158,7 +159,7 @@ local function attempt(c, q, doubt)
   local chosen = divide(c, s, q, b)
   if not chosen and b.vote then return "skipped", s, "the traitor's vote cannot be the one that is missing" end
   if not chosen then return "unasked", s, ("too few replicas sent a %s"):format(q.phase) end
-  if q.by_heads and #chosen + 1 < c.quorum then return "skipped", s, "most replicas always have most of the power" end
+  if q.by_heads and 3 * (#chosen + 1) <= 2 * #scene.members(c, s.sequence) then return "skipped", s, "most replicas always have most of the power" end
   for _, node in ipairs(chosen) do s:give(b.votes[node]) end
   complete(c, s, q, b, chosen)
 

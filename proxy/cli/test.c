@@ -248,7 +248,8 @@ static int open_test(struct test *t, const struct tc_arguments *a, struct tc_err
 /* Prints which streams were ignored and which functions of the script could not be called. */
 static void print_omissions(const struct test *t)
 {
-    const uint32_t needs_events = 1u << TC_CALL_DECIDE | 1u << TC_CALL_VIEW | 1u << TC_CALL_PHASE;
+    const uint32_t needs_events =
+        1u << TC_CALL_DECIDE | 1u << TC_CALL_VIEW | 1u << TC_CALL_TRANSFER | 1u << TC_CALL_PHASE;
     const uint64_t foreign = tc_capture_world_counts(t->world)->foreign_streams;
     if (foreign)
         printf("%" PRIu64
@@ -257,9 +258,10 @@ static void print_omissions(const struct test *t)
                foreign, t->scenario.cluster.path[0] ? "" : "; --cluster FILE adds the listeners of a cluster file");
     if (t->events.present || !(t->handler.calls & needs_events))
         return;
-    printf("not called, because there is no observations.jsonl beside the trace:%s%s%s\n",
+    printf("not called, because there is no observations.jsonl beside the trace:%s%s%s%s\n",
            t->handler.calls & (1u << TC_CALL_DECIDE) ? " on_decide" : "",
            t->handler.calls & (1u << TC_CALL_VIEW) ? " on_view" : "",
+           t->handler.calls & (1u << TC_CALL_TRANSFER) ? " on_transfer" : "",
            t->handler.calls & (1u << TC_CALL_PHASE) ? " on_phase" : "");
 }
 

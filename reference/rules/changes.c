@@ -78,7 +78,7 @@ static bool read_claims(struct tc_justifier *j, struct reading *r, uint32_t inde
 struct change *tc_rules_change(struct tc_justifier *j, const struct tc_message *m, uint32_t index, uint16_t signer)
 {
     const struct tc_statement *s = &m->statements[index];
-    struct tc_ballot_slot *slot = tc_rules_slot(j, s, TC_STEP_VIEW_CHANGE);
+    struct tc_ballot_slot *slot = tc_rules_slot(j, m, index, TC_STEP_VIEW_CHANGE);
     if (!slot)
         return NULL;
     struct slot_notes *notes = slot->data;

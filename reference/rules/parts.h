@@ -72,6 +72,8 @@ struct change {
 struct members {
     uint64_t sequence, epoch;
     bool has_sequence, has_epoch;
+    uint8_t trust;    /* in the statement that they are from; 0: there was none */
+    bool is_disputed; /* replicas have named different epochs */
 };
 
 /* tc_ballot_slot.data */
@@ -196,8 +198,8 @@ struct voices tc_rules_new_view_voices(struct tc_justifier *j, struct reading *r
 /* The index behind the last statement inside the index-th. */
 uint32_t tc_rules_end(const struct tc_message *m, uint32_t index);
 
-/* The slot of a statement, opened if necessary; NULL: it is not kept. */
-struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_statement *s, uint32_t step);
+/* The slot of the index-th statement, opened if necessary; NULL: it is not kept. */
+struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_message *m, uint32_t index, uint32_t step);
 
 /* The ballot of the index-th statement, made if necessary; NULL: it is not kept. */
 struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uint32_t index, uint32_t step);

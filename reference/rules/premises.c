@@ -21,6 +21,11 @@ static struct tc_statement find_members(const struct tc_ballot_slot *slot)
         .sequence = at.sequence, .has_sequence = at.has_sequence, .epoch = at.epoch, .has_epoch = at.has_epoch};
 }
 
+static bool is_disputed(const struct tc_ballot_slot *slot)
+{
+    return slot && slot->data && ((const struct slot_notes *)slot->data)->members.is_disputed;
+}
+
 /* Whether too few signers prove something: all members and their powers are known. Where logs report them, the logs
  * must have been read up to the decision before. */
 static bool are_members_known(const struct tc_justifier *j, const struct tc_statement *s)
@@ -46,7 +51,7 @@ enum tc_truth tc_rules_is_quorum(const struct tc_justifier *j, const struct tc_b
                                  const struct voices *voices)
 {
     const struct tc_statement members = find_members(slot);
-    return tc_rules_is_quorum_at(j, &members, step, voices);
+    return truth_max(tc_rules_is_quorum_at(j, &members, step, voices), is_disputed(slot) ? TC_MAYBE : TC_NO);
 }
 
 /* Whether they are more than may be faulty. */
@@ -59,7 +64,7 @@ static enum tc_truth has_correct(const struct tc_justifier *j, const struct tc_b
     if (set ? tc_powers_sum(set, &signers) >= (set->total + 2) / 3
             : justify_count(&voices->signers) > tc_protocol_bearable(j->env.cluster))
         return TC_YES;
-    return voices->is_vague || !are_members_known(j, &members) ? TC_MAYBE : TC_NO;
+    return voices->is_vague || is_disputed(slot) || !are_members_known(j, &members) ? TC_MAYBE : TC_NO;
 }
 
 /* Peers may have sent anything on links that were never observed, unless the replica was started in this run. */

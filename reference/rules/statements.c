@@ -199,8 +199,19 @@ static uint64_t fold_block(const struct block *block)
 
 /* ---- slots and ballots ---- */
 
-struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_statement *s, uint32_t step)
+/* An attack must not choose the members of a slot, and proposals and votes tell them better than view changes. */
+static void note_members(struct members *members, const struct tc_statement *s, bool is_touched, bool is_change)
 {
+    const uint8_t trust = (uint8_t)((is_touched ? 1 : 3) + !is_change);
+    if (trust > members->trust)
+        *members = (struct members){s->sequence, s->epoch, s->has_sequence, s->has_epoch, trust, false};
+    else if (!is_touched && s->has_epoch && members->has_epoch)
+        members->is_disputed |= s->epoch != members->epoch;
+}
+
+struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_message *m, uint32_t index, uint32_t step)
+{
+    const struct tc_statement *s = &m->statements[index];
     const bool is_change = is_change_step(step);
     const uint64_t number = is_change              ? change_number(j, s->view, s->sequence)
                             : j->rules->has_blocks ? s->view
@@ -215,8 +226,7 @@ struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_sta
             return NULL;
         notes->born = j->events;
     }
-    if (notes->born == j->events || (!is_change && !notes->has_steps))
-        notes->members = (struct members){s->sequence, s->epoch, s->has_sequence, s->has_epoch};
+    note_members(&notes->members, s, m->touched, is_change);
     if (!is_change && !notes->has_steps) {
         notes->has_steps = true;
         notes->proposed = step == TC_STEP_PROPOSAL ? j->events : 0;
@@ -227,7 +237,7 @@ struct tc_ballot_slot *tc_rules_slot(struct tc_justifier *j, const struct tc_sta
 struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uint32_t index, uint32_t step)
 {
     const struct tc_statement *s = &r->m->statements[index];
-    struct tc_ballot_slot *slot = tc_rules_slot(j, s, step);
+    struct tc_ballot_slot *slot = tc_rules_slot(j, r->m, index, step);
     const struct tc_ballots *store = is_change_step(step) ? j->changes : j->votes;
     struct tc_ballot_key key = {.view = s->view, .step = step};
     if (!slot)

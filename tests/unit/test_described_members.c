@@ -197,13 +197,48 @@ static void test_members_by_the_epoch_of_a_message(void **state)
     assert_false(is_flawed("{'t':'r','e':7,'v':1,'s':1,'x':'a','by':[0,4,5]}"));
 
     begin_run(6);
+    send_json(0, "{'t':'c','e':1,'v':0,'s':9,'x':'a'}");
     send_json(1, "{'t':'c','e':1,'v':0,'s':9,'x':'a'}");
-    send_json(1, "{'t':'c','e':2,'v':0,'s':9,'x':'b'}");
-    assert_int_equal(find_bound(0x6, 8), TC_BOUND_UNKNOWN);
     send_json(1, "{'t':'c','e':1,'v':0,'s':3,'x':'c'}");
+    assert_int_equal(find_bound(0x6, 8), TC_BOUND_UNKNOWN);
+    send_json(0, "{'t':'c','e':1,'v':0,'s':3,'x':'c'}");
+    assert_int_equal(find_bound(0x6, 8), TC_BOUND_BEYOND);
+    send_json(1, "{'t':'c','e':2,'v':0,'s':9,'x':'b'}"); /* one replica may lie */
+    assert_int_equal(find_bound(0x6, 9), TC_BOUND_BEYOND);
+    send_json(0, "{'t':'c','e':2,'v':0,'s':9,'x':'b'}");
     assert_int_equal(find_bound(0x6, 8), TC_BOUND_BEYOND);
     assert_int_equal(find_bound(0x6, 9), TC_BOUND_WITHIN);
     assert_int_equal(finish("equivocation")->finding_total, 0);
+}
+
+/* Replica 3 is offered a forged vote of the next epoch, and then votes of its own epoch, or of both; it decides. */
+static void test_an_attack_does_not_choose_the_epoch_of_a_slot(void **state)
+{
+    static const struct {
+        const char *votes; /* sender and epoch of each; the first is forged */
+        enum tc_status status;
+    } cases[] = {{"11 00 10 20", TC_HOLDS}, {"11 00 40", TC_VIOLATED}, {"10 00 41 11 21", TC_HOLDS}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        open_run(5, "members = { [0] = { 0, 1, 2, 3 }, [1] = { 1, 2, 4 } }, leader = function() return 0 end,\n"
+                    "rules = { phases = { 'commit' }, decide = quorum 'commit' },\n"
+                    "says = { c = vote('commit', { epoch = 'e', view = 'v', sequence = 's', value = 'x' }) }");
+        observe((struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 3, .incarnation = 1, .text = ""});
+        for (size_t at = 0; at < strlen(cases[i].votes); at += 3) {
+            char text[64];
+            snprintf(text, sizeof text, "{'t':'c','e':%c,'v':0,'s':1,'x':'%c'}", cases[i].votes[at + 1],
+                     at ? 'a' : 'b');
+            struct tc_message m = decode_json(protocol, text, (uint16_t)(cases[i].votes[at] - '0'));
+            m.to = 3;
+            m.touched = at == 0;
+            observe((struct tc_observation){
+                .kind = TC_OBS_MESSAGE, .node = m.from, .text = "", .message = {&m, at > 0, true}});
+        }
+        observe((struct tc_observation){.kind = TC_OBS_EXECUTED,
+                                        .node = 3,
+                                        .text = "",
+                                        .executed = {.sequence = 1, .value = {TC_VALUE_BYTES, "a"}}});
+        assert_int_equal(finish("justification")->status, cases[i].status);
+    }
 }
 
 static void test_views_may_restart_with_an_epoch(void **state)
@@ -364,6 +399,7 @@ int main(void)
         cmocka_unit_test_teardown(test_small_quorums_get_a_warning, end_run),
         cmocka_unit_test_teardown(test_powers_count_in_quorums_and_the_bound, end_run),
         cmocka_unit_test_teardown(test_members_by_the_epoch_of_a_message, end_run),
+        cmocka_unit_test_teardown(test_an_attack_does_not_choose_the_epoch_of_a_slot, end_run),
         cmocka_unit_test_teardown(test_views_may_restart_with_an_epoch, end_run),
         cmocka_unit_test_teardown(test_carried_view_changes_are_counted, end_run),
         cmocka_unit_test_teardown(test_members_by_sequence_numbers, end_run),

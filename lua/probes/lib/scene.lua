@@ -133,8 +133,40 @@ end
 function scene.betray(c, candidates)
   if c.traitors[1] then return c.traitors[1] end
   for _, node in ipairs(candidates) do
-    if c:betray(node) then return node end
+    if c:power(node) > 0 and c:betray(node) then return node end
   end
+end
+
+---The replicas that vote.
+---@param c table
+---@param sequence? integer now if not given
+---@return integer[]
+function scene.members(c, sequence)
+  local members = {}
+  for _, node in ipairs(c.replicas) do members[#members + 1] = c:power(node, sequence) > 0 and node or nil end
+  return members
+end
+
+---Whether these replicas are more than may be faulty, by power where votes have weights.
+---@param c table
+---@param nodes integer[]
+---@param sequence? integer
+---@return boolean
+function scene.has_correct(c, nodes, sequence)
+  local total, power, is_even = 0, 0, true
+  for _, node in ipairs(c.replicas) do total, is_even = total + c:power(node, sequence), is_even and c:power(node, sequence) == 1 end
+  for _, node in ipairs(nodes) do power = power + c:power(node, sequence) end
+  if is_even then return #nodes > c.f end
+  return 3 * power >= total
+end
+
+---Whether an answer can mean something: members change, and the traitor must be one that the cluster tolerates.
+---@param c table
+---@param sequence? integer
+---@return boolean
+function scene.is_fair(c, sequence)
+  local traitor = c.traitors[1]
+  return not traitor or c:power(traitor, sequence) > 0 and (c.f == 0 or not scene.has_correct(c, { traitor }, sequence))
 end
 
 ---Waits for a proposal of which no replica has heard, and keeps it until s:isolate.
@@ -150,7 +182,7 @@ function scene.open(c, suits, see)
     if verdict or not is_fresh or count < first then return verdict end
     local s = setmetatable({ c = c, proposal = m:copy(), leader = scene.author(m), view = newest.view, sequence = newest.sequence,
                              value = m.value, inbox = {}, later = {}, given = {}, links = {}, keys = {} }, Scene)
-    if suits and not suits(s) then return end
+    if not scene.is_fair(c, s.sequence) or suits and not suits(s) then return end
     opened = s
     return drop("the probe delivers it")
   end)
@@ -167,7 +199,7 @@ function Scene:choose(...)
   for _, node in ipairs { ... } do unfit[node] = true end
   if c.rules.blocks then unfit[c:leader(self.view + 1)] = true end -- its vote may never cross the wire
   for node = c.n - 1, 0, -1 do
-    local is_fit = not unfit[node] and not c:is_traitor(node) and voted[node] and voted[node] >= count - 4
+    local is_fit = not unfit[node] and not c:is_traitor(node) and voted[node] and voted[node] >= count - 4 and c:power(node) > 0
     if is_fit and (not best or c:power(node) < c:power(best)) then best = node end
   end
   return best

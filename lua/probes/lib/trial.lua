@@ -8,6 +8,7 @@ local scene = probe.use "scene"
 local trial = {}
 
 local TRIES = 3
+local UNFAIR = "the members have changed: the traitor is none, or has a third of the power"
 local waits, twins = {}, {} -- by series: seconds; how the subject recovered from the twin
 
 ---@class Question
@@ -80,9 +81,11 @@ end
 -- One scene, from its beginning until the subject has caught up.
 local function play(c, q, attempt, doubt)
   local outcome, s, text = attempt(c, q, doubt)
-  if not s then return outcome == "skipped" and outcome or "inconclusive", { text = text } end
+  if not s and outcome == "skipped" then return outcome, { text = text } end
+  if not s then return "inconclusive", { text = scene.is_fair(c) and text or UNFAIR } end
   local details = trial.details(s, text)
   s:close()
+  if not scene.is_fair(c, s.sequence) then return outcome == "early" and "inconclusive" or "unfair", { text = UNFAIR } end
   if outcome == "early" then return "accepted", details end
   local state = s:recover()
   details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
@@ -100,12 +103,13 @@ local function play(c, q, attempt, doubt)
 end
 
 local function play_in_time(c, q, attempt, doubt)
+  local answer, details
   for _ = 1, TRIES do
-    local answer, details = play(c, q, attempt, doubt)
-    if answer ~= "slow" then return answer, details end
-    if q.doubt and not doubt then return "refused", details end -- a twin only measures
+    answer, details = play(c, q, attempt, doubt)
+    if answer ~= "slow" and answer ~= "unfair" then return answer, details end
+    if answer == "slow" and q.doubt and not doubt then return "refused", details end -- a twin only measures
   end
-  return "inconclusive", { text = "each control took longer than the wait before it" }
+  return "inconclusive", { text = answer == "slow" and "each control took longer than the wait before it" or UNFAIR }
 end
 
 ---Asks a question, after its twin if this run has had none. With q.reads_once the twin is the only control that must be accepted:

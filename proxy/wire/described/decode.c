@@ -499,8 +499,9 @@ void tc_described_attribute(const struct tc_protocol *self, const struct tc_prot
                                                             .signer = s->signer,
                                                             .frame = m->frame});
     }
-    if (!m->touched && m->from < TC_REPLICAS_MAX && m->statement_count > 0 && m->statements[0].has_epoch)
-        tc_members_note(p->known, &m->statements[0]);
+    if (!m->touched && m->statement_count > 0 && m->statements[0].has_epoch && env->cluster &&
+        m->from < env->cluster->n)
+        tc_members_note(p->known, env->cluster, m->from, &m->statements[0]);
     if (m->sender == TC_NODE_NONE)
         m->sender = m->from;
     if (p->audit_max > 0 && !m->touched)

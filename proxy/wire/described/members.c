@@ -1,6 +1,7 @@
 /* Quorums and members of a described protocol. The file's functions compute them; they are needed for every message, so
  * the answers are kept. */
 #include "parts.h"
+#include "proxy/base/nodeset.h"
 #include "reference/protocol/base.h"
 
 #include <inttypes.h>
@@ -23,6 +24,8 @@ struct tc_members {
         uint64_t epoch, sequence;
     } beginnings[EPOCHS_KEPT]; /* by rising epoch */
     size_t beginning_count;
+    struct beginning named[TC_REPLICAS_MAX]; /* by replica: its latest epoch, and its lowest sequence number in that */
+    struct tc_nodeset naming;                /* the replicas with such an entry */
 };
 
 struct tc_members *tc_members_new(void)
@@ -33,6 +36,7 @@ struct tc_members *tc_members_new(void)
 void tc_members_clear(struct tc_members *members)
 {
     members->beginning_count = 0;
+    members->naming = (struct tc_nodeset){0};
     for (size_t i = 0; i < SETS_KEPT; i++)
         members->sets[i].n = 0;
 }
@@ -138,12 +142,10 @@ const char *tc_described_quorum_warning(struct tc_described *protocol, const str
 
 /* ---- epochs ---- */
 
-void tc_members_note(struct tc_members *members, const struct tc_statement *s)
+static void add_beginning(struct tc_members *members, const struct beginning *s)
 {
     struct beginning *all = members->beginnings;
     size_t at = members->beginning_count;
-    if (!s->has_sequence || (s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_VOTE))
-        return;
     while (at > 0 && all[at - 1].epoch > s->epoch)
         at--;
     if (at > 0 && all[at - 1].epoch == s->epoch) {
@@ -156,7 +158,32 @@ void tc_members_note(struct tc_members *members, const struct tc_statement *s)
         memmove(all, all + 1, --members->beginning_count * sizeof *all);
     }
     memmove(all + at + 1, all + at, (members->beginning_count++ - at) * sizeof *all);
-    all[at] = (struct beginning){s->epoch, s->sequence};
+    all[at] = *s;
+}
+
+/* Whether more than f replicas have named the epoch at that sequence number or before. */
+static bool is_confirmed(const struct tc_members *members, const struct tc_cluster *cluster,
+                         const struct beginning *claim)
+{
+    uint32_t count = 0;
+    for (uint32_t node = 0; node < cluster->n; node++)
+        count += tc_nodeset_has(&members->naming, node) && members->named[node].epoch == claim->epoch &&
+                 members->named[node].sequence <= claim->sequence;
+    return count > cluster->f;
+}
+
+void tc_members_note(struct tc_members *members, const struct tc_cluster *cluster, uint16_t replica,
+                     const struct tc_statement *s)
+{
+    struct beginning *own = &members->named[replica];
+    if (!s->has_sequence || (s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_VOTE) ||
+        (tc_nodeset_has(&members->naming, replica) && own->epoch == s->epoch && own->sequence <= s->sequence))
+        return;
+    tc_nodeset_add(&members->naming, replica);
+    *own = (struct beginning){s->epoch, s->sequence};
+    for (uint32_t node = 0; node < cluster->n; node++)
+        if (members->named[node].epoch == s->epoch && is_confirmed(members, cluster, &members->named[node]))
+            add_beginning(members, &members->named[node]);
 }
 
 /* The latest epoch that began at the sequence number or before it. Before the first message, the latest is 0. */

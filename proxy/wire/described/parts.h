@@ -318,8 +318,9 @@ int tc_described_certificate(const struct tc_protocol *self, const struct tc_mes
 
 struct tc_members *tc_members_new(void); /* NULL: out of memory; released with free */
 void tc_members_clear(struct tc_members *members);
-/* Learns at which sequence number the epoch of a replica's statement begins. */
-void tc_members_note(struct tc_members *members, const struct tc_statement *s);
+/* Learns at which sequence number the epoch of a replica's statement begins, once more than f replicas agree. */
+void tc_members_note(struct tc_members *members, const struct tc_cluster *cluster, uint16_t replica,
+                     const struct tc_statement *s);
 
 /* tc_protocol.quorum, .quorum_of, .quorum_power and .members */
 uint32_t tc_described_quorum(const struct tc_protocol *self, const struct tc_cluster *cluster);
