@@ -88,6 +88,7 @@ struct tc_plan {
     struct tc_arena *arena;
 };
 
+/* The numbers are stored in decisions.jsonl, as the bits of `calls`. */
 enum tc_call_kind {
     TC_CALL_BEGIN,   /* the attack begins: sets the traitors; on_start */
     TC_CALL_MESSAGE, /* a message of a declared kind has arrived and is not forwarded yet */
@@ -96,8 +97,9 @@ enum tc_call_kind {
     TC_CALL_VIEW,    /* a replica entered a view */
     TC_CALL_TIMER,
     TC_CALL_PHASE,
+    TC_CALL_END,      /* the attack ends (end of `during`) */
     TC_CALL_TRANSFER, /* a replica took over a state of others */
-    TC_CALL_END       /* the attack ends (end of `during`) */
+    TC_CALL_COUNT
 };
 
 struct tc_leaders; /* reference/protocol/leaders.h */

@@ -49,6 +49,7 @@ static struct tc_moment identify_call(const struct tc_call *call)
         break;
     case TC_CALL_BEGIN:
     case TC_CALL_END:
+    case TC_CALL_COUNT:
         break;
     }
     return m;

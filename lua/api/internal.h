@@ -93,7 +93,7 @@ struct tc_script {
     char lua_dir[512];
 
     /* positions on the Lua stack; 0: none */
-    int at_handler[TC_CALL_END + 1]; /* 0: none */
+    int at_handler[TC_CALL_COUNT]; /* 0: none */
     int at_attack, at_context, at_args, at_borrowed, at_timers, at_live, at_traitors;
 
     /* the current call; NULL between calls */

@@ -74,7 +74,7 @@ static void fill_handler(struct tc_script *script)
     script->handler.kinds = script->info.kinds;
     script->handler.call = tc_script_call;
     uint32_t calls = 1u << TC_CALL_BEGIN | 1u << TC_CALL_TIMER;
-    for (int call = 0; call <= TC_CALL_END; call++)
+    for (int call = 0; call < TC_CALL_COUNT; call++)
         if (script->at_handler[call])
             calls |= 1u << call;
     if (script->has_run)

@@ -11,8 +11,8 @@
 #define KEYS_MAX 32
 
 /* In the order of enum tc_call_kind. */
-static const char *const handlers[TC_CALL_END + 1] = {"on_start", "on_message", "on_hear",     "on_decide", "on_view",
-                                                      "on_timer", "on_phase",   "on_transfer", "on_end"};
+static const char *const handlers[TC_CALL_COUNT] = {"on_start", "on_message", "on_hear", "on_decide",  "on_view",
+                                                    "on_timer", "on_phase",   "on_end",  "on_transfer"};
 
 static int report_mistake(struct tc_script *script, struct tc_error *err, const char *key, const char *expected,
                           int found)
@@ -140,7 +140,7 @@ static int read_kinds(struct tc_script *script, struct tc_error *err)
 static int read_handlers(struct tc_script *script, struct tc_error *err)
 {
     lua_State *L = script->box.L;
-    for (int call = 0; call <= TC_CALL_END; call++) {
+    for (int call = 0; call < TC_CALL_COUNT; call++) {
         int type = lua_getfield(L, script->at_attack, handlers[call]);
         if (type == LUA_TFUNCTION) {
             script->at_handler[call] = lua_gettop(L); /* it stays on the stack */
@@ -323,7 +323,7 @@ int tc_script_check(struct tc_script *script, struct tc_error *err)
     if (rc)
         return rc;
     script->at_attack = attack;
-    for (int call = 0; call <= TC_CALL_END; call++) {
+    for (int call = 0; call < TC_CALL_COUNT; call++) {
         script->at_handler[call] = 0;
         if (lua_getfield(L, attack, handlers[call]) == LUA_TFUNCTION)
             script->at_handler[call] = lua_gettop(L);

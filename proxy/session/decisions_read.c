@@ -113,9 +113,9 @@ static void read_moment(struct tc_decisions_reader *r, const json_t *line, struc
     e->m = tc_decisions_small(r, line, "m", TC_TAPE_ITEMS_MAX);
     if (e->m == 0 || !call)
         tc_decisions_error(r, TC_EMALFORMED, "expected \"m\" and \"call\": the moment of the decision");
-    while (call && kind <= TC_CALL_END && strcmp(call, tc_decisions_call_name((enum tc_call_kind)kind)) != 0)
+    while (call && kind < TC_CALL_COUNT && strcmp(call, tc_decisions_call_name((enum tc_call_kind)kind)) != 0)
         kind++;
-    if (kind > TC_CALL_END)
+    if (kind == TC_CALL_COUNT)
         tc_decisions_error(r, TC_EMALFORMED,
                            "expected \"call\" to be begin, message, hear, decide, view, timer, phase or end");
     e->moment.call = (enum tc_call_kind)kind;

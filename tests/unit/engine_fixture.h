@@ -97,7 +97,7 @@ struct fixture {
     struct tc_engine *e;
     uint64_t now_ns;
     int (*answer)(struct fixture *f, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
-    uint32_t calls[TC_CALL_END + 1];
+    uint32_t calls[TC_CALL_COUNT];
     struct tc_call last;
     struct tc_nodeset traitors;
     char trace[1 << 16];
