@@ -156,7 +156,7 @@ static void check_message_view(struct tc_oracle *o, const struct tc_observation 
     const enum step step =
         floor->is_set && floor->conn == m->conn ? find_step(o->env->protocol, floor, s) : STEP_FORWARD;
     o->compared++;
-    if (s->kind != TC_KIND_VIEW_CHANGE)
+    if (o->env->protocol->is_described && s->kind != TC_KIND_VIEW_CHANGE)
         o->worked[m->from] = (struct floor){.epoch = s->epoch, .view = s->view, .sequence = s->sequence};
     if (step == STEP_BACK) {
         if (is_new_message(o, m))
