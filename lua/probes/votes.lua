@@ -159,7 +159,8 @@ local function attempt(c, q, doubt)
   local chosen = divide(c, s, q, b)
   if not chosen and b.vote then return "skipped", s, "the traitor's vote cannot be the one that is missing" end
   if not chosen then return "unasked", s, ("too few replicas sent a %s"):format(q.phase) end
-  if q.by_heads and 3 * (#chosen + 1) <= 2 * #scene.members(c, s.sequence) then return "skipped", s, "most replicas always have most of the power" end
+  local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.sequence)
+  if q.by_heads and not are_most then return "skipped", s, "most replicas always have most of the power" end
   for _, node in ipairs(chosen) do s:give(b.votes[node]) end
   complete(c, s, q, b, chosen)
 
