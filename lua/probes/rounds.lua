@@ -161,11 +161,13 @@ local function ask_lock(c, q)
     if q.restarts and not s:restart(s.leader == s.subject and c:leader(1, s.sequence) or s.leader) then
       return "skipped", "no connection after the restart"
     end
-    if not c:await(function() return rounds[last].proposal end, scene.patience(c)) then return "inconclusive", "no further round came" end
-    if c.gossips then c:await(c.view_timeout / 16) end
-    local conflict, parts = make_conflict(c, q, rounds)
+    local conflict, parts
+    if c:await(function() return rounds[last].proposal end, scene.patience(c)) then
+      if c.gossips then c:await(c.view_timeout / 16) end
+      conflict, parts = make_conflict(c, q, rounds)
+    end
 
-    if locked.value ~= NIL and conflict.value ~= locked.value then
+    if conflict and locked.value ~= NIL and conflict.value ~= locked.value then
       if q.proof and last > 1 then give_votes(s, rounds[q.proof].votes[first], c.replicas) end
       local votes = rounds[last].votes[first]
       for _ = 1, 64 do -- it may not be in the round yet
