@@ -81,7 +81,7 @@ local function describe_message(m, link)
   link = link or m:has("from") and m:has("to") and m
   local parts = { m.type .. (link and (" %d→%d"):format(link.from, link.to) or "") }
   for _, key in ipairs { "signer", "epoch", "view", "sequence", "value" } do
-    if m:has(key) then parts[#parts + 1] = key .. " " .. shorten(tostring(m[key])) end
+    if m:has(key) and (key ~= "epoch" or m.epoch ~= 0) then parts[#parts + 1] = key .. " " .. shorten(tostring(m[key])) end
   end
   return table.concat(parts, ", ") .. ": " .. m:text()
 end
