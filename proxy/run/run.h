@@ -48,6 +48,7 @@ struct tc_run_request {
     bool silent;               /* print nothing */
     bool drop_logs;            /* if the run passes, delete observations.jsonl and trace.pcap */
     bool is_unrendered;        /* make no plots, page and junit.xml */
+    bool is_lean;              /* the run leaves no file, and takes the same course as one that does */
     uint64_t start_timeout_ns; /* time limit for the cluster's first decision; 0: the default */
     const char *dir;           /* run directory; NULL: OUT/NAME/TIME-SEED */
     const char *repeat; /* command line that repeats the run; NULL: built from `named`, `repeat_with` and `seed` */
