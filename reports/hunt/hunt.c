@@ -136,6 +136,40 @@ void tc_hunt_slow_add(struct tc_hunt_result *r, const struct tc_hunt_slow *row)
     r->slowest[at] = *row;
 }
 
+/* Appends the point, or replaces the last one while that is too close to the one before it. */
+static void put_point(struct tc_hunt_result *r, struct tc_hunt_point point)
+{
+    struct tc_hunt_point *points = r->points;
+    while (r->point_count > 0 && points[r->point_count - 1].seconds >= point.seconds)
+        r->point_count--;
+    if (r->point_count >= 2 &&
+        points[r->point_count - 1].seconds - points[r->point_count - 2].seconds < point.seconds / TC_HUNT_POINTS_MAX)
+        r->point_count--;
+    if (r->point_count == TC_HUNT_POINTS_MAX) {
+        r->point_count /= 2;
+        for (size_t i = 0; i < r->point_count; i++)
+            points[i] = points[2 * i + 1];
+    }
+    points[r->point_count++] = point;
+}
+
+void tc_hunt_add_point(struct tc_hunt_result *r, double seconds)
+{
+    put_point(r, (struct tc_hunt_point){seconds, tc_hunt_total(r).runs, r->states, r->group_count});
+}
+
+static void add_items(struct tc_reach_list *into, const struct tc_reach_list *from)
+{
+    for (uint32_t i = 0; i < from->count && i < TC_REACH_ITEMS_MAX; i++)
+        tc_reach_add(into, from->items[i].name, from->items[i].runs);
+}
+
+void tc_hunt_add_reach(struct tc_hunt_result *r, const struct tc_reach *reach)
+{
+    add_items(&r->types, &reach->types);
+    add_items(&r->rules, &reach->rules);
+}
+
 static int compare_first(const void *a, const void *b)
 {
     const struct tc_hunt_group *x = a, *y = b;

@@ -4,6 +4,7 @@
 #ifndef TC_REPORT_HUNT_H
 #define TC_REPORT_HUNT_H
 
+#include "oracles/metrics/reach.h"
 #include "proxy/base/error.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/types.h"
@@ -13,6 +14,7 @@
 #define TC_HUNT_GROUPS_MAX     32 /* different violations kept; further ones are counted */
 #define TC_HUNT_ORACLES_MAX    48
 #define TC_HUNT_JOBS_MAX       256
+#define TC_HUNT_POINTS_MAX     256
 #define TC_HUNT_NEVER          UINT64_MAX /* as an index: no run */
 
 /* Sums over runs. */
@@ -65,6 +67,14 @@ struct tc_hunt_group {
     bool alone;                         /* it was one of the `honest` runs: no Byzantine replica is needed */
     char first_bad[256];                /* description of the first decision that is needed */
     char dir[512];                      /* below the directory of the hunt; merged: the directory in its shard */
+    /* On processes a run is a schedule of faults. `choices` and `kept` then count faults, `neighbours_of` is 0, and
+     * `honest` and `honest_of` count the runs of the whole hunt without a traitor. */
+    bool has_attack;                        /* `dir` holds attack.lua */
+    char faults[2048];                      /* its faults, one on a line */
+    char attack_command[TC_SHELL_LINE_MAX]; /* the line that runs it */
+    uint32_t live, live_of;                 /* live runs of the attack that have the violation; all of them */
+    char live_why[160];                     /* why none was made; "": some were, or the hunt was live */
+    uint32_t others, others_of;             /* the same for runs of the attack with other seeds */
 };
 
 struct tc_hunt_oracle {
@@ -80,6 +90,13 @@ struct tc_hunt_slow {
     double times;
 };
 #define TC_HUNT_SLOW_MAX 16
+
+/* The totals of a hunt at one time. */
+struct tc_hunt_point {
+    double seconds; /* since the hunt began */
+    uint64_t runs, states;
+    uint32_t findings; /* different violations */
+};
 
 struct tc_hunt_result {
     char name[TC_NAME_MAX], scenario[512], protocol[TC_NAME_MAX], bug[TC_NAME_MAX];
@@ -97,6 +114,8 @@ struct tc_hunt_result {
     struct {
         char name[TC_NAME_MAX];
         struct tc_hunt_sum sum;
+        char cannot[200]; /* why it can do nothing here; "": it can */
+        char lacks[300];  /* kinds of fault that it had to leave out, and why */
     } strategies[TC_HUNT_STRATEGIES_MAX];
     struct tc_hunt_group groups[TC_HUNT_GROUPS_MAX]; /* by first index */
     struct tc_hunt_oracle oracles[TC_HUNT_ORACLES_MAX];
@@ -104,6 +123,17 @@ struct tc_hunt_result {
     uint32_t slow_count;
     uint64_t groups_lost; /* violated runs of kinds that were not kept */
     char error[512];      /* the error that ended the hunt; "" none */
+
+    char world[16];       /* its name; "" in the results of older versions, which are of the simulation */
+    char cluster[512];    /* the cluster file; "": none */
+    uint64_t states;      /* different abstract states; 0: not counted; merged: the most of one shard */
+    uint64_t corpus_size; /* schedules in the corpus */
+    char corpus[512];     /* its directory; "": there is none */
+    uint64_t failed_runs; /* runs that ended without a verdict; the sums of the strategies count them as runs */
+    char failure[512];    /* the reason of the first */
+    struct tc_reach_list types, rules;
+    uint32_t point_count;
+    struct tc_hunt_point points[TC_HUNT_POINTS_MAX]; /* by time */
 };
 
 /* 1 violated, 130 interrupted, 70 error, 3 no fault took effect in any run or part of the hunt is missing, else 0. */
@@ -128,6 +158,11 @@ struct tc_hunt_oracle *tc_hunt_oracle(struct tc_hunt_result *result, const char 
 /* Adds a row unless it is there already, because every process and shard that searches finds the same rows. Without
  * room the row is dropped. */
 void tc_hunt_slow_add(struct tc_hunt_result *result, const struct tc_hunt_slow *row);
+/* Notes the present runs, states and groups for the plots. Call it as often as wanted, and once at the end: the points
+ * are thinned out evenly, and the latest is kept. */
+void tc_hunt_add_point(struct tc_hunt_result *result, double seconds);
+/* Adds the message types and rules of a run, but not its states. */
+void tc_hunt_add_reach(struct tc_hunt_result *result, const struct tc_reach *reach);
 /* Counts one more run. */
 void tc_hunt_count(struct tc_hunt_first *first, uint64_t index, double seconds);
 /* Sorts the groups by their first index. */

@@ -73,6 +73,12 @@ static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_g
     tc_json_set(o, "minimal", json_boolean(g->minimal));
     tc_json_set(o, "first_bad", tc_json_text(g->first_bad));
     tc_json_set(o, "dir", tc_json_text(g->dir));
+    tc_json_set(o, "has_attack", json_boolean(g->has_attack));
+    tc_json_set(o, "faults", tc_json_text(g->faults));
+    tc_json_set(o, "attack_command", tc_json_text(g->attack_command));
+    tc_json_set(o, "live", json_pack("[ii]", g->live, g->live_of));
+    tc_json_set(o, "live_why", tc_json_text(g->live_why));
+    tc_json_set(o, "others", json_pack("[ii]", g->others, g->others_of));
     return o;
 }
 
@@ -89,12 +95,45 @@ static json_t *slowest_json(const struct tc_hunt_result *r)
     return list;
 }
 
+static json_t *items_json(const struct tc_reach_list *items)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < items->count; i++) {
+        json_t *o = json_object();
+        tc_json_set(o, "name", tc_json_text(items->items[i].name));
+        tc_json_set(o, "runs", tc_json_count(items->items[i].runs));
+        json_array_append_new(list, o);
+    }
+    return list;
+}
+
+static void add_coverage(json_t *o, const struct tc_hunt_result *r)
+{
+    json_t *points = json_array();
+    for (uint32_t i = 0; i < r->point_count; i++) {
+        json_t *point = json_object();
+        tc_json_set(point, "seconds", json_real(r->points[i].seconds));
+        tc_json_set(point, "runs", tc_json_count(r->points[i].runs));
+        tc_json_set(point, "states", tc_json_count(r->points[i].states));
+        tc_json_set(point, "findings", tc_json_count(r->points[i].findings));
+        json_array_append_new(points, point);
+    }
+    tc_json_set(o, "states", r->states ? tc_json_count(r->states) : json_null());
+    tc_json_set(o, "corpus", tc_json_text(r->corpus));
+    tc_json_set(o, "corpus_size", tc_json_count(r->corpus_size));
+    tc_json_set(o, "types", items_json(&r->types));
+    tc_json_set(o, "rules", items_json(&r->rules));
+    tc_json_set(o, "points", points);
+}
+
 static void add_lists(json_t *o, const struct tc_hunt_result *r)
 {
     json_t *strategies = json_array(), *groups = json_array(), *oracles = json_array(), *next = json_array();
     for (uint32_t i = 0; i < r->strategy_count; i++) {
         json_t *s = sum_json(&r->strategies[i].sum);
         tc_json_set(s, "name", tc_json_text(r->strategies[i].name));
+        tc_json_set(s, "cannot", tc_json_text(r->strategies[i].cannot));
+        tc_json_set(s, "lacks", tc_json_text(r->strategies[i].lacks));
         json_array_append_new(strategies, s);
     }
     for (uint32_t i = 0; i < r->group_count; i++)
@@ -122,6 +161,8 @@ static json_t *result_json(const struct tc_hunt_result *r)
     tc_json_set(o, "name", tc_json_text(r->name));
     tc_json_set(o, "scenario", tc_json_text(r->scenario));
     tc_json_set(o, "protocol", tc_json_text(r->protocol));
+    tc_json_set(o, "world", tc_json_text(r->world));
+    tc_json_set(o, "cluster", tc_json_text(r->cluster));
     tc_json_set(o, "bug", tc_json_text(r->bug));
     tc_json_set(o, "command", tc_json_text(r->command));
     tc_json_set(o, "seed", make_hex(r->seed));
@@ -141,6 +182,9 @@ static json_t *result_json(const struct tc_hunt_result *r)
     tc_json_set(o, "total", sum_json(&total));
     add_lists(o, r);
     tc_json_set(o, "violations_lost", tc_json_count(r->groups_lost));
+    tc_json_set(o, "failed_runs", tc_json_count(r->failed_runs));
+    tc_json_set(o, "failure", tc_json_text(r->failure));
+    add_coverage(o, r);
     return o;
 }
 
@@ -226,6 +270,42 @@ static void read_group(const json_t *o, struct tc_hunt_result *r, struct tc_hunt
     g->tried = (uint32_t)read_count_member(o, "shrink_runs");
     g->shrunk_in = json_object_get(o, "shrunk_run") ? read_count_member(o, "shrunk_run") : g->all.index;
     g->alone = json_is_true(json_object_get(o, "shrunk_alone"));
+    g->has_attack = tc_json_true(o, "has_attack");
+    copy_member(o, "faults", g->faults, sizeof g->faults);
+    copy_member(o, "attack_command", g->attack_command, sizeof g->attack_command);
+    copy_member(o, "live_why", g->live_why, sizeof g->live_why);
+    read_pair(o, "live", &g->live, &g->live_of);
+    read_pair(o, "others", &g->others, &g->others_of);
+}
+
+static void read_items(const json_t *list, struct tc_reach_list *out)
+{
+    const json_t *item;
+    size_t i;
+    json_array_foreach(list, i, item)
+    {
+        tc_reach_add(out, tc_json_string(item, "name"), read_count_member(item, "runs"));
+    }
+}
+
+static void read_coverage(const json_t *o, struct tc_hunt_result *r)
+{
+    const json_t *item;
+    size_t i;
+    r->states = read_count_member(o, "states");
+    r->corpus_size = read_count_member(o, "corpus_size");
+    copy_member(o, "corpus", r->corpus, sizeof r->corpus);
+    read_items(json_object_get(o, "types"), &r->types);
+    read_items(json_object_get(o, "rules"), &r->rules);
+    json_array_foreach(json_object_get(o, "points"), i, item)
+    {
+        const double seconds = tc_json_number(item, "seconds");
+        if (r->point_count < TC_HUNT_POINTS_MAX &&
+            seconds >= (r->point_count ? r->points[r->point_count - 1].seconds : 0))
+            r->points[r->point_count++] =
+                (struct tc_hunt_point){seconds, read_count_member(item, "runs"), read_count_member(item, "states"),
+                                       (uint32_t)read_count_member(item, "findings")};
+    }
 }
 
 static void read_lists(const json_t *o, struct tc_hunt_result *r)
@@ -237,6 +317,8 @@ static void read_lists(const json_t *o, struct tc_hunt_result *r)
         if (i == TC_HUNT_STRATEGIES_MAX)
             break;
         copy_member(item, "name", r->strategies[i].name, sizeof r->strategies[i].name);
+        copy_member(item, "cannot", r->strategies[i].cannot, sizeof r->strategies[i].cannot);
+        copy_member(item, "lacks", r->strategies[i].lacks, sizeof r->strategies[i].lacks);
         read_sum(item, &r->strategies[i].sum);
         r->strategy_count++;
     }
@@ -288,7 +370,12 @@ static void read_hunt(const json_t *o, struct tc_hunt_result *r)
     r->complete = tc_json_true(o, "complete");
     r->interrupted = tc_json_true(o, "interrupted");
     r->groups_lost = read_count_member(o, "violations_lost");
+    copy_member(o, "world", r->world, sizeof r->world);
+    copy_member(o, "cluster", r->cluster, sizeof r->cluster);
+    copy_member(o, "failure", r->failure, sizeof r->failure);
+    r->failed_runs = read_count_member(o, "failed_runs");
     read_lists(o, r);
+    read_coverage(o, r);
 }
 
 bool tc_hunt_is(const char *dir)
