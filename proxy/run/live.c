@@ -30,6 +30,8 @@ static int open_processes(struct tc_run *run, struct tc_error *err)
 {
     const bool has_commands = tc_run_has_commands(&run->nodes);
     int result = has_commands ? tc_run_lab_open(&run->nodes, err) : 0;
+    if (result == 0 && has_commands && run->request->is_lean) /* for the output that explains a failed start */
+        snprintf(run->dir, sizeof run->dir, "%s", tc_run_lab_scratch(run->nodes.lab));
     if (result == 0 && (run->scenario->cluster.start || has_commands)) {
         result = tc_supervisor_start(&run->nodes.supervisor, err);
         return result < 0 || !has_commands
@@ -71,11 +73,16 @@ static bool export_keys(void *self, uint32_t conn, const char *label, struct tc_
     return tc_live_export(run->nodes.live, conn, label, context, out, len);
 }
 
+static bool has_capture(const struct tc_run_request *request)
+{
+    return request->capture && !request->is_lean;
+}
+
 static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 {
     config->links_certain = tc_run_lab_is_separate(run->nodes.lab);
     config->exporter = (struct tc_exporter){.self = run, .read = export_keys};
-    config->show_plain = run->request->capture;
+    config->show_plain = has_capture(run->request);
     config->can_dial_late = !tc_run_tls_identities(&run->nodes); /* the dialler's handshake needs the other's */
     config->broadcasts = false;
     config->awaits_links = true;
@@ -164,7 +171,7 @@ static int start_nodes(struct tc_run *run, struct tc_error *err)
     if (result == 0 && run->request->intercept)
         result = tc_run_intercept(&run->nodes, err);
     struct tc_error describing = {0};
-    if (result == 0 && tc_run_describe_cluster(run, &describing) < 0)
+    if (result == 0 && !run->request->is_lean && tc_run_describe_cluster(run, &describing) < 0)
         fprintf(stderr, "turncoat: %s\n", describing.text);
     return result;
 }
@@ -174,7 +181,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
     static char capture_path[600], log_dir[600];
     const struct tc_run_request *request = run->request;
     snprintf(capture_path, sizeof capture_path, "%s/trace.pcap", run->dir);
-    snprintf(log_dir, sizeof log_dir, "%s/logs", run->dir);
+    snprintf(log_dir, sizeof log_dir, "%s%s", run->dir, request->is_lean ? "" : "/logs");
     struct tc_live_config config = {
         .engine = run->session.engine,
         .sink = tc_run_sink(run),
@@ -190,7 +197,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .adopted = tc_run_adopted(&run->nodes),
         .machines = run->nodes.machines,
         .is_clock_exact = request->world->has_virtual_time,
-        .capture_path = request->capture ? capture_path : NULL,
+        .capture_path = has_capture(request) ? capture_path : NULL,
         .capture_plain = run->session.protocol->transport != NULL,
         .dial_from_link = !run->session.protocol->hello,
         .tls = tc_run_tls_identities(&run->nodes),
@@ -214,7 +221,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .network = tc_run_lab_ports_network(&run->nodes),
         .unconnected =
             request->intercept ? "do the replicas dial each other? Without --intercept they may dial turncoat" : NULL,
-        .log_dir = log_dir,
+        .log_dir = run->dir[0] ? log_dir : NULL,
         .protocol = request->verify_all ? run->session.protocol : NULL,
         .protocol_env = &run->session.env,
         /* Only handlers can hang; without the watchdog's thread the process is faster. */
@@ -305,7 +312,8 @@ static int stop_nodes(struct tc_run *run, int ended)
     check_unreachable(run);
     tc_run_links_end(&run->checks);
     tc_run_dials_end(&run->checks);
-    (void)tc_run_describe_cluster(run, NULL); /* again, with the settings that the nodes' processes got */
+    if (!run->request->is_lean)
+        (void)tc_run_describe_cluster(run, NULL); /* again, with the settings that the nodes' processes got */
     tc_run_first_sender_end(&run->checks);
     /* A run that is complete except for its capture, as with a full disk, has a verdict nevertheless. */
     return stats.only_capture_failed ? 0 : ended;

@@ -149,24 +149,31 @@ static int start_adapter(struct tc_run *run, struct tc_error *err)
     if (!run->request->world->has_processes && !run->request->starts_adapter)
         return 0;
     snprintf(log, sizeof log, "%s/adapter.log", run->dir);
-    return tc_adapter_start(&run->scenario->cluster, run->session.protocol, log, &run->nodes.adapter, err);
+    return tc_adapter_start(&run->scenario->cluster, run->session.protocol, run->dir[0] ? log : "/dev/null",
+                            &run->nodes.adapter, err);
+}
+
+static int open_recorder(struct tc_run *run, struct tc_error *err)
+{
+    char name[TC_NAME_MAX + 16];
+    const struct tc_run_request *request = run->request;
+    const int result = request->dir ? tc_recorder_open_at(request->dir, run->dir, &run->recorder, err)
+                                    : tc_recorder_open(request->out_dir, format_directory_name(run, name),
+                                                       request->seed, run->dir, &run->recorder, err);
+    if (result == 0)
+        tc_recorder_set_protocol(run->recorder, run->session.protocol);
+    return result;
 }
 
 static int open_run(struct tc_run *run, struct tc_error *err)
 {
-    char name[TC_NAME_MAX + 16];
-    const struct tc_run_request *request = run->request;
     int result = tc_run_protocol(run, err);
     if (result == 0)
         tc_run_description_open(&run->checks);
     if (result == 0 && run->world->prepare)
         result = run->world->prepare(run, err);
-    if (result == 0)
-        result = request->dir ? tc_recorder_open_at(request->dir, run->dir, &run->recorder, err)
-                              : tc_recorder_open(request->out_dir, format_directory_name(run, name), request->seed,
-                                                 run->dir, &run->recorder, err);
-    if (result == 0)
-        tc_recorder_set_protocol(run->recorder, run->session.protocol);
+    if (result == 0 && (!run->request->is_lean || (run->scenario->cluster.start && run->request->world->has_processes)))
+        result = open_recorder(run, err);
     if (result == 0)
         result = start_adapter(run, err);
     if (result == 0)
@@ -207,7 +214,7 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
             fprintf(stderr, "turncoat: %s\n", err->text);
         if (run.world->stop)
             ended = run.world->stop(&run, ended);
-        snprintf(result->dir, sizeof result->dir, "%s", run.dir);
+        snprintf(result->dir, sizeof result->dir, "%s", request->is_lean ? "" : run.dir);
         if (request->judge)
             tc_run_report(&run, ended, err, result);
         else
@@ -229,7 +236,7 @@ int tc_run(const struct tc_run_request *request, struct tc_run_result *result, s
 {
     const struct tc_run_world *world = tc_run_world_of(request->world);
     const int status = world->contain ? world->contain(request, result, err) : tc_run_here(request, world, result, err);
-    if (status == 0 && request->judge && !request->dir)
+    if (status == 0 && request->judge && !request->dir && !request->is_lean)
         tc_run_index(request->out_dir);
     return status;
 }

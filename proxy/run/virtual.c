@@ -29,6 +29,8 @@ static int prepare(struct tc_run *run, struct tc_error *err)
         tc_warp_set_poll(run->request->poll_ns);
     else if (known_ns > tc_warp_record()->poll_ns)
         tc_warp_set_poll(known_ns < POLL_MAX_NS ? known_ns : POLL_MAX_NS);
+    if (run->request->is_lean)
+        tc_warp_omit_files();
     tc_warp_record_file(run->scenario->cluster.path, false);
     tc_warp_record_file(run->scenario->cluster.program, true); /* it may be a script */
     tc_warp_record_file(tc_protocol_file_path(run->session.protocol), false);

@@ -31,6 +31,7 @@ struct tc_warp_shared {
     struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
     char scratch[PATH_MAX];
+    bool omits_files;  /* from the record */
     bool has_returned; /* the host has returned `status`, or the scheduler has failed with it */
     int status;
     struct tc_error error;

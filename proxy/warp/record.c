@@ -116,12 +116,19 @@ static bool mark_seen(const char *path)
     return true;
 }
 
+void tc_warp_omit_files(void)
+{
+    tc_warp.shared->omits_files = true;
+}
+
 void tc_warp_record_file(const char *path, bool is_program)
 {
     struct tc_virtual *record = &tc_warp.shared->record;
     struct tc_virtual_file file = {.is_program = is_program};
     char link[40];
     struct stat status;
+    if (tc_warp.shared->omits_files)
+        return;
     const int fd = open(path, O_PATH | O_CLOEXEC);
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     bool is_new = fd >= 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode) &&
@@ -140,7 +147,7 @@ void tc_warp_record_file(const char *path, bool is_program)
 
 static bool is_recorded(const struct tc_warp_thread *t)
 {
-    return tc_warp.is_recording && t->process->node->id < TC_NODES_MAX;
+    return tc_warp.is_recording && !tc_warp.shared->omits_files && t->process->node->id < TC_NODES_MAX;
 }
 
 void tc_warp_record_program(const struct tc_warp_thread *t)

@@ -36,6 +36,9 @@ const struct tc_virtual *tc_warp_record(void);
 /* Changes the record's poll_ns from 1 ms. */
 void tc_warp_set_poll(uint64_t poll_ns);
 
+/* From now on the record lists no programs and files. */
+void tc_warp_omit_files(void);
+
 /* Adds a file to the record, as if a node had read or executed it. Nothing if there is no such file. */
 void tc_warp_record_file(const char *path, bool is_program);
 

@@ -189,6 +189,8 @@ void tc_recorder_set_protocol(struct tc_recorder *r, const struct tc_protocol *p
 
 void tc_recorder_wall(struct tc_recorder *r, uint64_t time_ns, uint64_t wall_ns)
 {
+    if (!r)
+        return;
     begin_line(r);
     tc_buf_format(&r->line, "{\"t\":%llu,\"e\":\"wall\",\"ns\":%llu}\n", (unsigned long long)time_ns,
                   (unsigned long long)wall_ns);
@@ -198,6 +200,8 @@ void tc_recorder_wall(struct tc_recorder *r, uint64_t time_ns, uint64_t wall_ns)
 
 void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
 {
+    if (!r)
+        return;
     tc_window_observe(r->window, o);
     if (o->kind == TC_OBS_MESSAGE) {
         if (r->hashed)
@@ -242,6 +246,8 @@ static void write_before(struct tc_recorder *r)
 
 void tc_recorder_decide(struct tc_recorder *r, const struct tc_decision *d)
 {
+    if (!r)
+        return;
     r->decision_count++;
     tc_window_decide(r->window, d);
     measure_delay(r, d);
@@ -258,12 +264,16 @@ void tc_recorder_decide(struct tc_recorder *r, const struct tc_decision *d)
 
 void tc_recorder_flush(struct tc_recorder *r)
 {
+    if (!r)
+        return;
     tc_out_flush(&r->decisions);
     tc_out_flush(&r->observations);
 }
 
 void tc_recorder_extend(struct tc_recorder *r, const char *first_line, const struct tc_recorder_extra *extra)
 {
+    if (!r)
+        return;
     tc_out_write(&r->decisions, first_line, strlen(first_line));
     tc_out_flush(&r->decisions); /* the file is useless without this line */
     if (!extra)
@@ -274,18 +284,22 @@ void tc_recorder_extend(struct tc_recorder *r, const char *first_line, const str
 
 struct tc_recorder_seen tc_recorder_seen(const struct tc_recorder *r)
 {
-    return (struct tc_recorder_seen){r->hash, r->decision_count, r->observation_count};
+    return r ? (struct tc_recorder_seen){r->hash, r->decision_count, r->observation_count}
+             : (struct tc_recorder_seen){0};
 }
 
 void tc_recorder_end_decisions(struct tc_recorder *r, const char *last_line)
 {
+    if (!r)
+        return;
     write_before(r);
     tc_out_write(&r->decisions, last_line, strlen(last_line));
 }
 
 void tc_recorder_mark(struct tc_recorder *r, uint64_t time_ns)
 {
-    tc_window_mark(r->window);
+    if (r)
+        tc_window_mark(r->window);
 }
 
 static void write_messages(struct tc_recorder *r)

@@ -41,6 +41,7 @@ struct tc_run_info {
     const struct tc_virtual *virtual_record; /* NULL: none */
 };
 
+/* A run that keeps no files has NULL for a recorder: the functions that are called during a run then do nothing. */
 struct tc_recorder;
 
 /* Recorders take this as the time at which they are opened, for a process whose clock is virtual. 0: the clock's. */
