@@ -17,8 +17,8 @@
  * or node that does not exist, had no effect; messages still withheld at the end of the run count as effective.
  *  - When the attack ends (at the end of phase `during`), END is called; then every cut is healed, paused processes
  *    resume, killed and wiped ones are restarted, machines are repaired, replicas that got a disk error are restarted,
- * held messages are dropped, and timers are cancelled. Delayed messages are still delivered. At the end of the run
- * nothing is healed. */
+ * twins end, held messages are dropped, and timers are cancelled. Delayed messages are still delivered. At the end of
+ * the run nothing is healed. */
 #ifndef TC_PLAN_H
 #define TC_PLAN_H
 
@@ -46,15 +46,16 @@ struct tc_verdict {
 
 /* An action other than a verdict on the current message. */
 struct tc_op {
-    enum tc_verb verb;     /* SEND … REPAIR */
+    enum tc_verb verb;     /* SEND … TWIN */
     uint16_t from, to;     /* SEND, SEVER, HANDSHAKE (TC_NODE_NONE, TC_NODE_NONE: none) */
-    uint16_t node;         /* PAUSE … WIPE, STOP … REPAIR */
+    uint16_t node;         /* PAUSE … WIPE, STOP … TWIN */
     struct tc_slice frame; /* SEND; RELEASE: only the messages with these ids (tc_held_id), sorted; empty = all */
     const char *name;      /* RELEASE: hold name; NULL = all */
     /* PARTITION: nodes in different blocks cannot communicate: connections between them are reset and new ones refused,
      * until HEAL or the end of the attack. Replicas that are in no block form one more block; clients that are in no
      * block reach every node. SEVER does the same to the link from – to, in both directions (a connection has two).
-     * Cuts accumulate; HEAL removes all of them. */
+     * Cuts accumulate; HEAL removes all of them.
+     * TWIN: one block, with the nodes that are connected to the second process of `node` from now on. */
     struct tc_nodeset blocks[8];
     uint32_t block_count;
     /* HANDSHAKE: resets the connection of the link from – to. In its next `times` handshakes turncoat violates the
@@ -138,6 +139,7 @@ struct tc_call {
     bool first;                               /* DECIDE: no replica has executed this or a later sequence before */
     uint64_t token;                           /* TIMER */
     enum tc_run_phase phase;                  /* PHASE */
+    const char *const *cannot;                /* as of tc_engine_set_limits; NULL: the world has no processes */
 };
 
 /* A script or strategy, as the engine calls it. */

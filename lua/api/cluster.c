@@ -1,7 +1,10 @@
 /* Links and processes: peers; partition, sever, heal; pause, resume, kill, restart, wipe; broken handshakes. */
 #include "injectors/network.h"
 #include "internal.h"
+#include "proxy/base/names.h"
 #include "reference/protocol/transport.h"
+
+#include <string.h>
 
 /* c:peers(replica): the replicas with which it has had a connection; all others where none is known. */
 static int context_peers(lua_State *L)
@@ -134,6 +137,36 @@ static int context_break_handshake(lua_State *L)
     return 0;
 }
 
+/* Why the world or the cluster cannot do this; NULL: it can. */
+static const char *find_obstacle(const struct tc_call *call, enum tc_verb verb)
+{
+    if (call->cannot)
+        return call->cannot[verb];
+    if (verb == TC_TWIN)
+        return "it needs real processes: run with --world virtual or live";
+    return verb >= TC_SKEW ? "it needs --world virtual" : NULL;
+}
+
+/* c:can(action) */
+static int context_can(lua_State *L)
+{
+    const struct tc_call *call = tc_script_running(L)->call;
+    const char *name = luaL_checkstring(L, 2);
+    enum tc_verb verb = TC_PARTITION;
+    while (verb < TC_VERB_COUNT && (verb == TC_HANDSHAKE || strcmp(name, tc_verb_name(verb)) != 0))
+        verb++;
+    if (verb == TC_VERB_COUNT)
+        return tc_lua_expected(L, 2, "an action on links, processes or machines, such as \"kill\" or \"twin\"");
+    const char *why = find_obstacle(call, verb);
+    if (!why) {
+        lua_pushboolean(L, 1);
+        return 1;
+    }
+    lua_pushnil(L);
+    lua_pushstring(L, why);
+    return 2;
+}
+
 void tc_api_cluster_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"peers", context_peers},
@@ -146,6 +179,7 @@ void tc_api_cluster_methods(lua_State *L)
                                        {"kill", context_kill},
                                        {"restart", context_restart},
                                        {"wipe", context_wipe},
+                                       {"can", context_can},
                                        {"break_handshake", context_break_handshake},
                                        {NULL, NULL}};
     tc_lua_register(L, methods);

@@ -118,12 +118,32 @@ int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
     return result < 0 ? result : tc_run_settings(nodes, err);
 }
 
+/* Why this cannot be done to the replicas; NULL: it can. */
+static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb verb)
+{
+    const struct tc_run_processes *processes = nodes->processes;
+    if (verb >= TC_SKEW && verb <= TC_REPAIR)
+        return nodes->world->has_machines ? NULL : "it needs --world virtual";
+    if (verb == TC_TWIN)
+        return "turncoat cannot start a replica of this cluster a second time";
+    if (!processes || verb < TC_PAUSE || verb == TC_HANDSHAKE)
+        return NULL;
+    if (verb == TC_WIPE || (verb == TC_RESTART && !tc_adopted_can_start(processes->adopted)))
+        return "the replicas run already, and turncoat did not start them";
+    return find_missing(nodes, processes) < nodes->session->cluster.n ? "the process of a replica is out of reach"
+                                                                      : NULL;
+}
+
 int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    if (!nodes->processes)
-        return 0;
-    tc_run_start_again(nodes, nodes->processes->adopted);
-    return check_attack(nodes, nodes->processes, err);
+    static const char *cannot[TC_VERB_COUNT]; /* one run at a time */
+    if (nodes->processes)
+        tc_run_start_again(nodes, nodes->processes->adopted);
+    const int result = nodes->processes ? check_attack(nodes, nodes->processes, err) : 0;
+    for (enum tc_verb verb = 0; verb < TC_VERB_COUNT; verb++)
+        cannot[verb] = find_obstacle(nodes, verb);
+    tc_engine_set_limits(nodes->session->engine, cannot);
+    return result;
 }
 
 const struct tc_run_process *tc_run_process(const struct tc_run_nodes *nodes, uint16_t node)

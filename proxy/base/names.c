@@ -10,7 +10,7 @@ static const char *const phases[TC_PHASE_OWN] = {"", "prepare", "precommit", "co
 static const char *const verbs[TC_VERB_COUNT] = {
     "forward",   "drop",  "delay",      "duplicate", "reorder",   "replace",   "hold",      "send",   "release",
     "partition", "sever", "heal",       "pause",     "resume",    "kill",      "restart",   "wipe",   "handshake",
-    "stop",      "skew",  "step_clock", "slow_down", "slow_sync", "fail_sync", "fill_disk", "repair",
+    "stop",      "skew",  "step_clock", "slow_down", "slow_sync", "fail_sync", "fill_disk", "repair", "twin",
 };
 static const char *const observations[TC_OBS_COUNT] = {
     "message", "executed",  "view",    "stable",   "requested", "replied", "complaint", "node_up", "node_exit",

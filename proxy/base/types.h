@@ -156,6 +156,7 @@ enum tc_verb {
     TC_FAIL_SYNC,
     TC_FILL_DISK,
     TC_REPAIR,
+    TC_TWIN, /* a second process of a replica */
     TC_VERB_COUNT
 };
 

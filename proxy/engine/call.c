@@ -148,6 +148,11 @@ static bool is_link_connected(void *engine, uint16_t from, uint16_t to)
     return conn % 2 == 0 || lane->messages > 0 || !e->has_mutual_dials;
 }
 
+void tc_engine_set_limits(struct tc_engine *e, const char *const *cannot)
+{
+    e->cannot = cannot;
+}
+
 bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc_message *m,
                     const struct tc_observation *observation, uint64_t token)
 {
@@ -166,7 +171,8 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .first =
                                      kind == TC_CALL_DECIDE && observation->executed.sequence >= e->leaders.decided,
                                  .token = token,
-                                 .phase = e->phase};
+                                 .phase = e->phase,
+                                 .cannot = e->cannot};
     reset_plan(e);
     e->stats.script_calls++;
     int rc = e->handler->call(e->handler->self, &call, e->plan, &e->error);

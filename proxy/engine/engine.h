@@ -101,7 +101,8 @@ enum tc_action_kind {
     TC_ACT_CLOSE, /* conn: shut down the sending side once the queue is empty (reset: close both directions at once) */
     TC_ACT_STOP_READ,   /* conn */
     TC_ACT_RESUME_READ, /* conn */
-    TC_ACT_NODE,        /* node, verb: pause, resume, kill, restart, wipe */
+    TC_ACT_NODE,        /* node, verb: pause, resume, kill, restart, wipe; twin: `nodes` are connected to its second
+                           process from now on, which is started if it is new; `nodes` NULL: that process ends */
     TC_ACT_MACHINE,     /* node, machine: replaces the node's machine; token: its faulty parts, a bit set of enum
                            tc_machine_part */
     TC_ACT_OBSERVE,     /* observation, for oracles and the recorder; follows the writes that it describes */
@@ -126,6 +127,7 @@ struct tc_action {
     union {
         const struct tc_decision *decision;
         const struct tc_machine *machine;
+        const struct tc_nodeset *nodes;
     };
 };
 
@@ -184,6 +186,10 @@ struct tc_engine;
 /* NULL if out of memory. */
 struct tc_engine *tc_engine_new(const struct tc_engine_config *config);
 void tc_engine_free(struct tc_engine *e);
+
+/* Says what a world with processes cannot do to them: cannot[verb] is the reason, or NULL. The TC_VERB_COUNT entries
+ * are borrowed as long as the engine. Without this call there are no twins. */
+void tc_engine_set_limits(struct tc_engine *e, const char *const *cannot);
 
 /* Handles one event. Returns 0, or TC_EMEMORY (the run must end). After a script error it issues TC_ACT_FINISH, sets
  * tc_engine_error() and from then on forwards everything unchanged. */

@@ -263,6 +263,7 @@ struct tc_engine {
     struct tc_nodeset exit_asked;
     struct tc_nodeset restarting; /* a restart was ordered, and the new process is not reported yet */
     struct tc_nodeset wiped;
+    const char *const *cannot;          /* tc_engine_set_limits; NULL: not called */
     struct tc_engine_machine *machines; /* machine.c: one for each replica; NULL until the attack changes one */
     uint64_t settle_ns;                 /* when the next repaired machine stops counting as faulty; TC_NEVER_NS: none */
     struct tc_nodeset restart_due;      /* got a disk error, and no restart was ordered since its disk works again */

@@ -78,11 +78,22 @@ static void a_declaration_overrides_the_calls(void **state)
     assert_true(tc_script_info(w->script)->needs_machines);
 }
 
+static void a_script_can_ask_what_is_possible(void **state)
+{
+    load("", "assert(c:can('kill') == true and c:can('partition') == true) "
+             "for _, action in ipairs { 'skew', 'fill_disk', 'twin' } do "
+             "  local can, why = c:can(action) assert(can == nil and why:find('--world virtual', 1, true)) end");
+    assert_int_equal(world_begin(w), 0);
+    load("", "c:can('drop')");
+    assert_int_equal(world_begin(w), TC_ESCRIPT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(calls_become_operations),
         cmocka_unit_test(wrong_arguments_are_errors),
+        cmocka_unit_test(a_script_can_ask_what_is_possible),
         cmocka_unit_test(a_declaration_overrides_the_calls),
     };
     return cmocka_run_group_tests(tests, begin, end);
