@@ -182,6 +182,7 @@ void tc_rules_judge_reports(struct tc_justifier *j, const struct place *at, cons
     const uint64_t count = j->rules->has_rounds ? 1 : TC_RULES_SLOTS;
     for (uint64_t back = 0; back < count && back <= high && (!has_base || high - back > at->sequence); back++) {
         const struct tc_ballot *commit = find_commit(j, at, high - back);
+        j->applied[USE_REPORTS] += commit != NULL;
         if (!commit || is_reported(change, high - back, commit) || !is_open(j, at, high - back))
             continue;
         struct place omitted = *at;
@@ -245,7 +246,7 @@ static uint64_t find_followed(const struct tc_justifier *j, const struct change 
 
 /* The leader chooses its quorum, so the rule is kept if some quorum reports nothing newer than what it follows. Its own
  * view change may be unseen. Too few view changes are the business of the rule `enter`. */
-enum tc_truth tc_rules_adopts(const struct tc_justifier *j, const struct place *at, const struct claim **newest)
+enum tc_truth tc_rules_adopts(struct tc_justifier *j, const struct place *at, const struct claim **newest)
 {
     const struct tc_ballot_slot *slot = find_slot(j, at);
     const bool leads = at->step == TC_STEP_PROPOSAL;
@@ -264,6 +265,7 @@ enum tc_truth tc_rules_adopts(const struct tc_justifier *j, const struct place *
         else if (!*newest || claim->view > (*newest)->view)
             *newest = claim;
     }
+    j->applied[USE_ADOPTS] += justify_count(&all.signers) > 0 && (followed > 0 || *newest);
     if (leads && (j->rules->has_blocks || !justify_has(&all.signers, at->replica))) {
         justify_add(&all.signers, at->replica);
         justify_add(&content.signers, at->replica);

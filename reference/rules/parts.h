@@ -117,6 +117,20 @@ struct shortfall {
     const struct block *block; /* of a proposal with a flawed proof */
 };
 
+/* The rules, as indices of tc_justifier.applied. */
+enum use {
+    USE_PROPOSE = 0,
+    USE_VOTE, /* + its phase */
+    USE_DECIDE = USE_VOTE + TC_PHASE_COUNT,
+    USE_ENTER,
+    USE_LOCK,
+    USE_LEAVES,
+    USE_REPORTS,
+    USE_ADOPTS,
+    USE_WINDOW,
+    USE_COUNT
+};
+
 struct tc_justifier {
     const struct tc_rules *rules;
     const struct tc_rules_reader *reader;
@@ -128,6 +142,7 @@ struct tc_justifier {
     struct tc_ballots *votes, *changes; /* may be the same */
     struct tc_arena scratch;            /* of one message */
     uint64_t events, judged, unjudged, late;
+    uint64_t applied[USE_COUNT];   /* steps of which a rule demanded something, and that it judged */
     bool has_steps, is_fresh;      /* a proposal or vote was seen; it was the cluster's first */
     uint64_t top_number, top_view; /* the highest in replicas' own steps */
     uint64_t first_view;           /* the lowest */
@@ -274,7 +289,7 @@ struct voices tc_rules_carried_changes(const struct tc_justifier *j, const struc
 
 /* Judge a view change by `reports`, and a proposal or first vote by `adopts`. */
 void tc_rules_judge_reports(struct tc_justifier *j, const struct place *at, const struct change *change);
-enum tc_truth tc_rules_adopts(const struct tc_justifier *j, const struct place *at, const struct claim **newest);
+enum tc_truth tc_rules_adopts(struct tc_justifier *j, const struct place *at, const struct claim **newest);
 
 /* ---- steps.c ---- */
 

@@ -61,3 +61,37 @@ const char *tc_rules_off(const struct tc_justifier *j)
 {
     return j->rules->off;
 }
+
+static const char *name_rule(const struct tc_rule *rule)
+{
+    return rule->premise ? rule->name : NULL;
+}
+
+/* NULL: the description has no such rule. */
+static const char *name_use(const struct tc_justifier *j, enum use use)
+{
+    const struct tc_rules *r = j->rules;
+    const uint64_t window = r->window == TC_WINDOW_OF_CLUSTER ? j->env.cluster->window : r->window;
+    const char *const names[USE_COUNT] = {
+        [USE_PROPOSE] = r->propose.premise || r->has_leaders ? "propose" : NULL,
+        [USE_DECIDE] = name_rule(&r->decide),
+        [USE_ENTER] = name_rule(&r->enter),
+        [USE_LOCK] = r->lock_phase != TC_PHASE_NONE || r->lock_depth > 0 ? "lock" : NULL,
+        [USE_LEAVES] = r->leaves ? "leaves" : NULL,
+        [USE_REPORTS] = r->reports ? "reports" : NULL,
+        [USE_ADOPTS] = r->adopts ? "adopts" : NULL,
+        [USE_WINDOW] = window > 0 ? "window" : NULL,
+    };
+    return use >= USE_VOTE && use < USE_DECIDE ? name_rule(&r->votes[use - USE_VOTE]) : names[use];
+}
+
+bool tc_rules_use(const struct tc_justifier *j, size_t index, const char **name, uint64_t *applied)
+{
+    for (enum use use = 0; use < USE_COUNT; use++) {
+        *name = name_use(j, use);
+        *applied = j->applied[use];
+        if (*name && index-- == 0)
+            return true;
+    }
+    return false;
+}

@@ -24,11 +24,13 @@ struct place tc_rules_place(const struct tc_justifier *j, uint16_t replica, cons
                           .message = m};
 }
 
-static void judge_rule(struct tc_justifier *j, const struct place *at, const struct tc_rule *rule)
+static void judge_rule(struct tc_justifier *j, const struct place *at, const struct tc_rule *rule, enum use use)
 {
+    const uint64_t judged = j->judged;
     j->shortfall.premise = NULL;
     if (rule->premise && tc_rules_is_breach(j, at, tc_rules_meets(j, at, rule->premise)))
         tc_rules_report_shortfall(j, at, rule);
+    j->applied[use] += j->judged > judged;
 }
 
 /* ---- views ---- */
@@ -57,7 +59,7 @@ static void judge_entry(struct tc_justifier *j, const struct place *step)
     at.is_entry = true;
     at.block = NULL;
     if (!is_first_view(j, &at))
-        judge_rule(j, &at, &j->rules->enter);
+        judge_rule(j, &at, &j->rules->enter, USE_ENTER);
 }
 
 static void note_left(struct tc_justifier *j, const struct place *at)
@@ -76,6 +78,7 @@ static void judge_leaving(struct tc_justifier *j, const struct place *at)
 {
     const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
     bool is_late = false;
+    j->applied[USE_LEAVES] += j->replicas[at->replica].left_view > j->first_view;
     for (const struct tc_ballot *b = slot->newest; b; b = b->older) {
         const struct block *block = b->data;
         if (!tc_rules_is_proposal_of(b, at) || tc_rules_had_proposal(j, at->replica, b) == TC_NO)
@@ -96,8 +99,10 @@ static void judge_leaving(struct tc_justifier *j, const struct place *at)
 static bool judge_window(struct tc_justifier *j, const struct place *at)
 {
     const uint64_t window = j->rules->window == TC_WINDOW_OF_CLUSTER ? j->env.cluster->window : j->rules->window;
-    if (window == 0 || !j->has_steps || (!j->is_fresh && j->committed == 0) || at->number <= j->committed ||
-        at->number - j->committed <= window)
+    if (window == 0 || !j->has_steps || (!j->is_fresh && j->committed == 0))
+        return true;
+    j->applied[USE_WINDOW]++;
+    if (at->number <= j->committed || at->number - j->committed <= window)
         return true;
     char text[24];
     snprintf(text, sizeof text, "%" PRIu64, window);
@@ -111,6 +116,7 @@ static void judge_lock(struct tc_justifier *j, const struct place *at)
     struct block_lock lock = {0};
     char text[TC_NAME_MAX + 2];
     const enum tc_truth is_free = tc_rules_is_unlocked(j, at, &lock);
+    j->applied[USE_LOCK] += lock.value.state != TC_VALUE_ABSENT && is_free != TC_MAYBE;
     if (is_free == TC_YES || !tc_rules_is_breach(j, at, is_free))
         return;
     if (j->rules->lock_depth > 0)
@@ -143,13 +149,14 @@ static void judge_proposal(struct tc_justifier *j, struct place *at, const struc
     const struct block *block = at->block = b->data;
     if (block->leader != TC_NODE_NONE && j->rules->has_leaders) {
         j->judged++;
+        j->applied[USE_PROPOSE] += !j->rules->propose.premise;
         if (block->leader != at->replica) {
             tc_rules_report(j, at, "propose", "only the leader", "the leader there is replica %u", block->leader);
             return;
         }
     }
     judge_entry(j, at);
-    judge_rule(j, at, &j->rules->propose);
+    judge_rule(j, at, &j->rules->propose, USE_PROPOSE);
     if (at->value.state == TC_VALUE_BYTES)
         judge_lock(j, at);
     judge_adoption(j, at);
@@ -177,7 +184,7 @@ static void judge_vote(struct tc_justifier *j, const struct place *at)
             judge_adoption(j, at);
         return;
     }
-    judge_rule(j, at, &j->rules->votes[phase]);
+    judge_rule(j, at, &j->rules->votes[phase], (enum use)(USE_VOTE + phase));
     if (phase == j->rules->first) {
         if (j->rules->leaves)
             judge_leaving(j, at);
@@ -335,8 +342,10 @@ enum tc_truth tc_rules_may_decide(struct tc_justifier *j, struct place *at)
 
 static void judge_decision(struct tc_justifier *j, struct place *at, enum tc_truth truth)
 {
+    const uint64_t judged = j->judged;
     if (tc_rules_is_breach(j, at, truth))
         tc_rules_report_shortfall(j, at, &j->rules->decide);
+    j->applied[USE_DECIDE] += j->judged > judged;
 }
 
 /* Where log lines may be ahead of the messages, a decision without its premise waits until a later one has its own. */

@@ -1,0 +1,97 @@
+/* The parts of findings and of lines of output that are the same from run to run. */
+#include "coverage.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LINE_BYTES 400 /* of a line's beginning that are read */
+#define WORDS_MAX  12
+#define WORD_BYTES 40 /* a longer word is data */
+#define HEX_BYTES  4  /* so is one of this many hexadecimal digits */
+
+static bool is_letter(uint8_t c)
+{
+    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+}
+
+/* Base64, paths and host names are one word each, so that one digit removes all of it. */
+static bool is_in_word(uint8_t c)
+{
+    return is_letter(c) || (c >= '0' && c <= '9') || c >= 0x80 || c == '+' || c == '/' || c == '_' || c == '-' ||
+           c == '.';
+}
+
+static bool is_constant(const uint8_t *word, size_t len)
+{
+    size_t letters = 0, hex = 0;
+    for (size_t i = 0; i < len; i++) {
+        if ((word[i] >= '0' && word[i] <= '9') || word[i] >= 0x80)
+            return false;
+        letters += is_letter(word[i]);
+        hex += (word[i] | 0x20) >= 'a' && (word[i] | 0x20) <= 'f';
+    }
+    return letters > 0 && len <= WORD_BYTES && (hex < letters || hex < HEX_BYTES);
+}
+
+/* Raw or escaped bytes, between which letters occur by chance. */
+static bool begins_data(const uint8_t *at, const uint8_t *end)
+{
+    if (*at == '\\')
+        return at + 1 < end && (at[1] == 'x' || at[1] == 'u' || (at[1] >= '0' && at[1] <= '9'));
+    return *at < ' ' && *at != '\t' && *at != '\033';
+}
+
+size_t tc_coverage_words(struct tc_slice line, char *buffer, size_t size)
+{
+    const size_t end = line.len < LINE_BYTES ? line.len : LINE_BYTES;
+    size_t len = 0, words = 0;
+    for (size_t at = 0; at < end && words < WORDS_MAX && !begins_data(line.data + at, line.data + end);) {
+        const size_t first = at;
+        while (at < end && is_in_word(line.data[at]))
+            at++;
+        const bool is_cut =
+            at < line.len && (at == end || begins_data(line.data + at, line.data + end)) && line.data[at] != '\r';
+        if (at == first) {
+            at++;
+        } else if (!is_cut && is_constant(line.data + first, at - first) && len + 1 + at - first < size) {
+            if (words++ > 0)
+                buffer[len++] = ' ';
+            memcpy(buffer + len, line.data + first, at - first);
+            len += at - first;
+        }
+    }
+    buffer[len] = 0;
+    return len;
+}
+
+/* What follows `words` at the beginning of `text`; NULL: it begins otherwise. */
+static const char *skip_words(const char *text, const char *words)
+{
+    return strncmp(text, words, strlen(words)) == 0 ? text + strlen(words) : NULL;
+}
+
+/* Reads the sentences of oracles/crashes.c. */
+static void find_crash_cause(const struct tc_finding *f, char *buffer, size_t size)
+{
+    const char *place = skip_words(f->because, "it failed at "), *message = skip_words(f->because, "it had reported: ");
+    const char *signal = strstr(f->text, "signal "), *status = signal ? signal : strstr(f->text, "exit code ");
+    if (!message && f->evidence_count > 0)
+        message = strchr(f->evidence[0].text, ':');
+    if (place)
+        snprintf(buffer, size, "%.*s", (int)strcspn(place, ","), place);
+    else if (message)
+        tc_coverage_words((struct tc_slice){(const uint8_t *)message, strlen(message)}, buffer, size);
+    if (!buffer[0] && status)
+        snprintf(buffer, size, "%.*s", (int)strcspn(status, ":"), status);
+}
+
+const char *tc_finding_cause(const struct tc_finding *f, char *buffer, size_t size)
+{
+    const char *rule = skip_words(f->because, "rule ");
+    buffer[0] = 0;
+    if (rule)
+        snprintf(buffer, size, "%.*s", (int)strcspn(rule, " (,;:"), rule);
+    else if (f->oracle && strcmp(f->oracle, "crashes") == 0)
+        find_crash_cause(f, buffer, size);
+    return buffer;
+}

@@ -1,0 +1,296 @@
+/* The forms that are read:
+ *
+ *   panic: why                       Go, also "fatal error: why", and a stack inside one line of a log
+ *   goroutine 7 [running]:
+ *   main.f(0x1)
+ *           /src/main.go:12 +0x1d
+ *
+ *   thread 'main' panicked at src/main.rs:7:9:     Rust; before 1.73 the message stands before the place
+ *
+ *   Traceback (most recent call last):             Python: the innermost frame is the last
+ *     File "replica.py", line 12, in f
+ *   KeyError: 7
+ *
+ *   java.lang.IllegalStateException: why           Java; Node.js has "at f (/src/replica.js:12:5)"
+ *           at Replica.f(Replica.java:12)
+ *
+ *   replica: replica.c:12: f: Assertion `x' failed.
+ *   SUMMARY: AddressSanitizer: SEGV /src/replica.c:12:3 in f */
+#include "trace.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define LINE_BYTES   512 /* of a line's beginning that are read */
+#define RECENT_LINES 12  /* after which a process has survived an exception */
+#define HEADER_LINES 6   /* of an exception's message before its first frame */
+#define INLINE_LINES 200 /* of a stack inside one line */
+
+enum state { IDLE = 0, GO_MESSAGE, GO_STACK, RUST_MESSAGE, RUST_STACK, PYTHON, FRAMES };
+
+static bool begins(const char *text, const char *word)
+{
+    return strncmp(text, word, strlen(word)) == 0;
+}
+
+static bool begins_any(const char *text, const char *const *words)
+{
+    while (*words && !begins(text, *words))
+        words++;
+    return *words != NULL;
+}
+
+static bool has_any(const char *text, const char *const *words)
+{
+    while (*words && !strstr(text, *words))
+        words++;
+    return *words != NULL;
+}
+
+static void copy_text(char to[static TC_TRACE_TEXT_MAX], const char *text)
+{
+    snprintf(to, TC_TRACE_TEXT_MAX, "%.*s", TC_TRACE_TEXT_MAX - 1, text);
+}
+
+static void begin_trace(struct tc_trace *t, enum state state, bool is_fatal, const char *message)
+{
+    t->state = (uint8_t)state;
+    t->is_fatal = is_fatal;
+    t->age = 0;
+    t->place[0] = t->function[0] = 0;
+    copy_text(t->message, message);
+}
+
+/* Directories differ between machines and runs, so only the last `parts` of the path are kept. */
+static void set_place(struct tc_trace *t, const char *path, const char *end, int parts, const char *number,
+                      const char *function, size_t function_len)
+{
+    const char *name = end;
+    while (name > path && !strchr(" (,'\"", name[-1]) && (name[-1] != '/' || --parts > 0))
+        name--;
+    const size_t digits = strspn(number, "0123456789");
+    snprintf(t->place, sizeof t->place, "%.*s:%.*s%s%.*s", end - name < 70 ? (int)(end - name) : 70, name,
+             digits < 9 ? (int)digits : 9, number, function_len ? ", in " : "",
+             function_len < 100 ? (int)function_len : 100, function);
+}
+
+/* The colon of the first NAME.EXTENSION:DIGIT; NULL: none. */
+static const char *find_location(const char *text)
+{
+    for (const char *colon = strchr(text, ':'); colon; colon = strchr(colon + 1, ':')) {
+        const char *extension = colon;
+        while (extension > text && isalpha((unsigned char)extension[-1]))
+            extension--;
+        if (isdigit((unsigned char)colon[1]) && extension < colon && extension > text && extension[-1] == '.')
+            return colon;
+    }
+    return NULL;
+}
+
+/* ---- Go ---- */
+
+static bool is_go_library(const char *function)
+{
+    static const char *const standard[] = {"runtime.", "runtime/", "internal/", "log.",       "log/",     "sync.",
+                                           "sync/",    "reflect.", "fmt.",      "bytes.",     "strings.", "strconv.",
+                                           "slices.",  "sort.",    "time.",     "encoding/",  "math/",    "crypto/",
+                                           "bufio.",   "io.",      "context.",  "container/", "errors.",  NULL};
+    static const char *const loggers[] = {"go.uber.org/zap", "/logrus.", "/zerolog", "/klog", "/glog.",
+                                          "/flogging",       "/log.",    "/log15.",  NULL};
+    static const char *const helpers[] = {".Panic", ".panic", ".Fatal", ".fatal", ".Assert", ".assert", NULL};
+    const char *name = strrchr(function, '.');
+    return begins_any(function, standard) || has_any(function, loggers) || (name && begins_any(name, helpers));
+}
+
+/* Frames above that of `panic` belong to the deferred functions that caught it. */
+static void read_go_frame(struct tc_trace *t, char *line)
+{
+    const char *colon = find_location(line);
+    char *arguments = strrchr(line, '(');
+    if (begins(line, "goroutine ") || begins(line, "created by ")) {
+        t->state = IDLE;
+    } else if (begins(line, "panic(")) {
+        t->place[0] = t->function[0] = 0;
+    } else if (line[0] == ' ' && colon) {
+        if (!t->place[0] && t->function[0])
+            set_place(t, line, colon, 1, colon + 1, t->function, strlen(t->function));
+        t->function[0] = 0;
+    } else if (arguments && line[strlen(line) - 1] == ')' && strchr(line, ' ') != line &&
+               strcspn(line, " ") > (size_t)(arguments - line)) {
+        *arguments = 0;
+        const char *package = strrchr(line, '/');
+        snprintf(t->function, sizeof t->function, "%.79s", is_go_library(line) ? "" : package ? package + 1 : line);
+    }
+}
+
+static void copy_line(char to[static LINE_BYTES], struct tc_slice line)
+{
+    size_t len = line.len < LINE_BYTES ? line.len : LINE_BYTES - 1;
+    for (size_t i = 0; i < len; i++)
+        to[i] = (char)(line.data[i] < ' ' || line.data[i] == 0x7f ? ' ' : line.data[i]);
+    while (len > 0 && to[len - 1] == ' ')
+        len--;
+    to[len] = 0;
+}
+
+/* The offset of `word` from `from` on; line.len: it is not there. */
+static size_t find_word(struct tc_slice line, size_t from, const char *word)
+{
+    const size_t len = strlen(word);
+    for (const uint8_t *at; from < line.len && (at = memchr(line.data + from, word[0], line.len - from));) {
+        from = (size_t)(at - line.data);
+        if (len <= line.len - from && memcmp(at, word, len) == 0)
+            return from;
+        from++;
+    }
+    return line.len;
+}
+
+/* A panic that was caught and logged with its stack, in which newlines and tabs are escaped. */
+static bool read_go_inline(struct tc_trace *t, struct tc_slice line)
+{
+    size_t at = find_word(line, 0, "[running]:\\n");
+    if (at == line.len)
+        return false;
+    begin_trace(t, GO_STACK, false, "");
+    for (int i = 0; i < INLINE_LINES && t->state == GO_STACK && at < line.len; i++) {
+        char part[LINE_BYTES];
+        const size_t end = find_word(line, at, "\\n");
+        copy_line(part, (struct tc_slice){line.data + at, end - at});
+        if (begins(part, "\\t"))
+            part[0] = part[1] = ' ';
+        read_go_frame(t, part);
+        at = end + 2;
+    }
+    t->state = IDLE;
+    return true;
+}
+
+/* ---- the others ---- */
+
+/* A place in the standard library is followed by the caller's only in a backtrace. */
+static void read_rust_place(struct tc_trace *t, const char *line)
+{
+    const char *end = NULL;
+    for (const char *at = line; (at = strstr(at, ".rs:")); at++)
+        end = isdigit((unsigned char)at[4]) ? at + 3 : end;
+    if (end && !t->place[0] && !strstr(line, "/rustc/") && !strstr(line, " library/") && !strstr(line, "/rustlib/"))
+        set_place(t, line, end, 2, end + 1, "", 0);
+}
+
+static void read_rust(struct tc_trace *t, const char *line)
+{
+    if (t->state == RUST_MESSAGE)
+        copy_text(t->message, line);
+    else if (begins(line + strspn(line, " "), "at ") || strstr(line, "', "))
+        read_rust_place(t, line);
+    t->state = t->place[0] || (begins(line, "thread '") && strstr(line, " panicked at ")) ? IDLE : RUST_STACK;
+}
+
+static void read_python(struct tc_trace *t, const char *line)
+{
+    const char *end = strstr(line, "\", line "), *function = end ? strstr(end, ", in ") : NULL;
+    const size_t name_len = strcspn(line, ": ");
+    if (begins(line, "  File \"") && end) {
+        const bool is_standard = strstr(line, "/lib/python") && !strstr(line, "-packages/");
+        function = function ? function + strlen(", in ") : "";
+        if (!is_standard && !begins(line, "  File \"<"))
+            set_place(t, line, end, 1, end + strlen("\", line "), function, strlen(function));
+        t->age = 0;
+    } else if (name_len > 0 && line[name_len] != ' ' && isalpha((unsigned char)line[0])) {
+        copy_text(t->message, line);
+        t->state = IDLE;
+        t->age = 0;
+    }
+}
+
+/* A frame of Java or Node.js, after "at ". A cause replaces the exception that wraps it. */
+static void read_frame(struct tc_trace *t, const char *frame)
+{
+    static const char *const packages[] = {"java.",
+                                           "javax.",
+                                           "jdk.",
+                                           "sun.",
+                                           "com.sun.",
+                                           "kotlin.",
+                                           "scala.",
+                                           "org.slf4j.",
+                                           "org.apache.logging.",
+                                           "ch.qos.logback.",
+                                           "com.google.common.base.",
+                                           "node:",
+                                           "internal/",
+                                           NULL};
+    static const char *const files[] = {"(node:", "(internal/", NULL};
+    const char *colon = find_location(frame), *open = strchr(frame, '(');
+    if (t->error_age > 0 && t->error_age <= HEADER_LINES + 1)
+        begin_trace(t, FRAMES, false, t->error);
+    t->error_age = 0;
+    if (t->state != FRAMES)
+        return;
+    t->age = 0;
+    if (t->place[0] || !colon || begins_any(frame, packages) || has_any(frame, files))
+        return;
+    size_t len = open && open < colon ? (size_t)(open - frame) : 0;
+    len -= len > 0 && frame[len - 1] == ' ';
+    set_place(t, frame, colon, 1, colon + 1, frame, len);
+}
+
+static bool read_beginning(struct tc_trace *t, const char *line)
+{
+    const bool is_assertion = strstr(line, ": Assertion ") && strstr(line, " failed");
+    if (begins(line, "panic: ") || begins(line, "fatal error: ")) {
+        begin_trace(t, GO_MESSAGE, true, line);
+    } else if (begins(line, "thread '") && strstr(line, " panicked at ")) {
+        begin_trace(t, line[strlen(line) - 1] == ':' ? RUST_MESSAGE : RUST_STACK, true, line);
+        read_rust_place(t, line);
+    } else if (begins(line, "Traceback (most recent call last):")) {
+        begin_trace(t, PYTHON, false, "");
+    } else if (is_assertion || (begins(line, "SUMMARY: ") && strstr(line, "Sanitizer: "))) {
+        const char *colon = find_location(line);
+        begin_trace(t, IDLE, true, line);
+        if (colon)
+            set_place(t, line, colon, 1, colon + 1, "", 0);
+    } else if (begins(line, "terminate called ") || begins(line, "  what():  ")) {
+        begin_trace(t, IDLE, line[0] == ' ', line + strspn(line, " "));
+    } else {
+        return false;
+    }
+    return true;
+}
+
+void tc_trace_read(struct tc_trace *t, struct tc_slice bytes)
+{
+    static const char *const errors[] = {"Error", "Exception", "Throwable", "FATAL", "fatal", NULL};
+    char line[LINE_BYTES];
+    copy_line(line, bytes);
+    const char *word = line + strspn(line, " ");
+    t->age += t->age < UINT8_MAX;
+    t->error_age += t->error_age > 0 && t->error_age < UINT8_MAX;
+    if (t->state == GO_MESSAGE) {
+        t->state = begins(line, "goroutine ") ? GO_STACK : GO_MESSAGE;
+    } else if (t->state == GO_STACK) {
+        read_go_frame(t, line);
+    } else if (t->state == RUST_MESSAGE || t->state == RUST_STACK) {
+        read_rust(t, line);
+    } else if (t->is_fatal || read_beginning(t, line) || read_go_inline(t, bytes)) {
+        return;
+    } else if (t->state == PYTHON) {
+        read_python(t, line);
+    } else if (word > line && begins(word, "at ")) {
+        read_frame(t, word + strlen("at "));
+    } else if (has_any(line, errors)) {
+        copy_text(t->error, word);
+        t->error_age = 1;
+    }
+}
+
+void tc_trace_explain(const struct tc_trace *t, bool is_signal, const char **place, const char **message)
+{
+    const bool counts = t->is_fatal || (!is_signal && t->age <= RECENT_LINES);
+    *place = counts ? t->place : "";
+    *message = counts ? t->message : "";
+    if (!**place && !**message && !is_signal && t->error_age > 0 && t->error_age <= RECENT_LINES)
+        *message = t->error;
+}

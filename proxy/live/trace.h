@@ -1,0 +1,31 @@
+/* Finds the place of a failure in a program's output: stack traces of Go, Rust, Python, Java and Node.js, failed
+ * assertions of C, and reports of sanitizers. Pure. */
+#ifndef TC_LIVE_TRACE_H
+#define TC_LIVE_TRACE_H
+
+#include "proxy/base/types.h"
+
+#define TC_TRACE_TEXT_MAX 200
+
+/* Of one process; zeroed: it has printed nothing. */
+struct tc_trace {
+    uint8_t state;     /* private, like the next four */
+    bool is_fatal;     /* it began a failure that ends a thread or the process, so later ones are its consequences */
+    uint8_t age;       /* lines since the last one of the trace */
+    uint8_t error_age; /* 1 + the lines since `error`; 0: there is none */
+    char function[80]; /* Go: of the next frame */
+    char error[TC_TRACE_TEXT_MAX];   /* the latest line that names an error */
+    char message[TC_TRACE_TEXT_MAX]; /* of the trace */
+    char place[TC_TRACE_TEXT_MAX];
+};
+
+/* Reads the next line, without its newline. Lines of other output may come between those of a trace. */
+void tc_trace_read(struct tc_trace *trace, struct tc_slice line);
+
+/* What explains a failure that happens now. `place`: the first frame outside of the runtime and of logging libraries,
+ * as "FILE:LINE" or "FILE:LINE, in FUNCTION". `message`: the program's words. Each is "" if it is not known, and valid
+ * until the next line. An exception may have been caught, so it counts only if it was among the last lines, and the
+ * process did not end by a signal. */
+void tc_trace_explain(const struct tc_trace *trace, bool is_signal, const char **place, const char **message);
+
+#endif
