@@ -51,8 +51,8 @@ func openLedger(path string) (*ledger, error) {
 	return l, errors.Join(file.Truncate(end), err)
 }
 
-// append stores a decision and prints it. The digest is the one in the replicas' votes.
-func (l *ledger) append(d types.Decision) {
+// append stores a decision and prints it, with the call that it came by. The digest is the one in the replicas' votes.
+func (l *ledger) append(d types.Decision, call string) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	encoded := encodeDecision(d)
@@ -65,7 +65,7 @@ func (l *ledger) append(d types.Decision) {
 	l.add(d)
 	m := metadata(d)
 	requests := bytes.Count(d.Proposal.Payload, []byte("\n")) + 1
-	fmt.Printf("decided seq=%d view=%d digest=%s requests=%d\n", m.LatestSequence, m.ViewId, d.Proposal.Digest(), requests)
+	fmt.Printf("decided seq=%d view=%d digest=%s requests=%d by=%s\n", m.LatestSequence, m.ViewId, d.Proposal.Digest(), requests, call)
 }
 
 func (l *ledger) add(d types.Decision) {

@@ -171,7 +171,7 @@ func (r *replica) serve(connection net.Conn) error {
 			}
 			go r.submit(body)
 		case kind == request:
-			r.consensus.HandleRequest(sender, body)
+			go r.consensus.HandleRequest(sender, body) // blocks while the pool is full
 		default:
 			return fmt.Errorf("frame of kind %q from %s", kind, name(sender))
 		}

@@ -89,7 +89,7 @@ func configuration(id uint64) types.Configuration {
 
 // Deliver is called once for each decision, in order.
 func (r *replica) Deliver(proposal types.Proposal, signatures []types.Signature) types.Reconfig {
-	r.ledger.append(types.Decision{Proposal: proposal, Signatures: signatures})
+	r.ledger.append(types.Decision{Proposal: proposal, Signatures: signatures}, "deliver")
 	return types.Reconfig{}
 }
 
@@ -118,8 +118,7 @@ func (r *replica) parseRequest(request []byte) (types.RequestInfo, error) {
 	return info, nil
 }
 
-// submit passes a client's request on: at once if this replica leads, else if it is not decided after 2 s. SmartBFT never
-// forgets a request that it was given and whose decision came by Sync; it would complain of the leader, and stand aside.
+// submit passes a client's request on: at once if this replica leads, else if it is not decided after 2 s.
 func (r *replica) submit(request []byte) {
 	for waited := time.Duration(0); waited < 2*time.Second && r.consensus.GetLeaderID() != r.id; waited += 100 * time.Millisecond {
 		time.Sleep(100 * time.Millisecond)

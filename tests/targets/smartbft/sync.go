@@ -52,7 +52,11 @@ func (r *replica) fetchDecisions(peer uint64) error {
 		if err := r.verifyDecision(d, next); err != nil {
 			return err
 		}
-		r.ledger.append(d)
+		r.ledger.append(d, "sync")
+		// SmartBFT leaves this to the application, and would complain that the leader does not propose these requests.
+		for _, info := range r.RequestsFromProposal(d.Proposal) {
+			r.consensus.Pool.RemoveRequest(info) // most are not in the pool
+		}
 	}
 }
 
