@@ -58,21 +58,50 @@ static void begin_trace(struct tc_trace *t, enum state state, bool is_fatal, con
     t->state = (uint8_t)state;
     t->is_fatal = is_fatal;
     t->age = 0;
+    t->frame_count = 0;
     t->place[0] = t->function[0] = 0;
     copy_text(t->message, message);
 }
 
-/* Directories differ between machines and runs, so only the last `parts` of the path are kept. */
-static void set_place(struct tc_trace *t, const char *path, const char *end, int parts, const char *number,
-                      const char *function, size_t function_len)
+static void write_place(struct tc_trace *t)
 {
+    size_t len = 0; /* all parts together are shorter than the place */
+    for (size_t i = 0; i < t->frame_count; i++) {
+        const bool is_same = i > 0 && strcmp(t->frames[i].file, t->frames[i - 1].file) == 0;
+        len += (size_t)snprintf(t->place + len, sizeof t->place - len, "%s%s:%s", i ? " < " : "",
+                                is_same ? "" : t->frames[i].file, t->frames[i].line);
+    }
+    if (t->frames[0].function[0])
+        snprintf(t->place + len, sizeof t->place - len, ", in %s", t->frames[0].function);
+}
+
+static void copy_part(char *to, size_t size, const char *text, size_t len)
+{
+    snprintf(to, size, "%.*s", (int)(len < size ? len : size - 1), text);
+}
+
+/* The file's name ends at `end`. Directories differ between machines and runs, so only its last `parts` are kept. */
+static struct tc_trace_frame read_location(const char *line, const char *end, int parts, const char *number)
+{
+    struct tc_trace_frame frame = {0};
     const char *name = end;
-    while (name > path && !strchr(" (,'\"", name[-1]) && (name[-1] != '/' || --parts > 0))
+    while (name > line && !strchr(" (,'\"", name[-1]) && (name[-1] != '/' || --parts > 0))
         name--;
-    const size_t digits = strspn(number, "0123456789");
-    snprintf(t->place, sizeof t->place, "%.*s:%.*s%s%.*s", end - name < 70 ? (int)(end - name) : 70, name,
-             digits < 9 ? (int)digits : 9, number, function_len ? ", in " : "",
-             function_len < 100 ? (int)function_len : 100, function);
+    copy_part(frame.file, sizeof frame.file, name, (size_t)(end - name));
+    copy_part(frame.line, sizeof frame.line, number, strspn(number, "0123456789"));
+    return frame;
+}
+
+/* Adds the frame at NAME:LINE, which called those that are there. */
+static void add_caller(struct tc_trace *t, const char *line, const char *colon, int parts, const char *function,
+                       size_t function_len)
+{
+    if (t->frame_count == TC_TRACE_FRAMES)
+        return;
+    struct tc_trace_frame *frame = &t->frames[t->frame_count++];
+    *frame = read_location(line, colon, parts, colon + 1);
+    copy_part(frame->function, sizeof frame->function, function, function_len);
+    write_place(t);
 }
 
 /* The colon of the first NAME.EXTENSION:DIGIT; NULL: none. */
@@ -111,16 +140,17 @@ static void read_go_frame(struct tc_trace *t, char *line)
     if (begins(line, "goroutine ") || begins(line, "created by ")) {
         t->state = IDLE;
     } else if (begins(line, "panic(")) {
+        t->frame_count = 0;
         t->place[0] = t->function[0] = 0;
     } else if (line[0] == ' ' && colon) {
-        if (!t->place[0] && t->function[0])
-            set_place(t, line, colon, 1, colon + 1, t->function, strlen(t->function));
+        if (t->function[0])
+            add_caller(t, line, colon, 1, t->function, strlen(t->function));
         t->function[0] = 0;
     } else if (arguments && line[strlen(line) - 1] == ')' && strchr(line, ' ') != line &&
                strcspn(line, " ") > (size_t)(arguments - line)) {
         *arguments = 0;
         const char *package = strrchr(line, '/');
-        snprintf(t->function, sizeof t->function, "%.79s", is_go_library(line) ? "" : package ? package + 1 : line);
+        snprintf(t->function, sizeof t->function, "%.47s", is_go_library(line) ? "" : package ? package + 1 : line);
     }
 }
 
@@ -176,7 +206,7 @@ static void read_rust_place(struct tc_trace *t, const char *line)
     for (const char *at = line; (at = strstr(at, ".rs:")); at++)
         end = isdigit((unsigned char)at[4]) ? at + 3 : end;
     if (end && !t->place[0] && !strstr(line, "/rustc/") && !strstr(line, " library/") && !strstr(line, "/rustlib/"))
-        set_place(t, line, end, 2, end + 1, "", 0);
+        add_caller(t, line, end, 2, "", 0);
 }
 
 static void read_rust(struct tc_trace *t, const char *line)
@@ -195,8 +225,13 @@ static void read_python(struct tc_trace *t, const char *line)
     if (begins(line, "  File \"") && end) {
         const bool is_standard = strstr(line, "/lib/python") && !strstr(line, "-packages/");
         function = function ? function + strlen(", in ") : "";
-        if (!is_standard && !begins(line, "  File \"<"))
-            set_place(t, line, end, 1, end + strlen("\", line "), function, strlen(function));
+        if (!is_standard && !begins(line, "  File \"<")) {
+            memmove(t->frames + 1, t->frames, sizeof t->frames - sizeof *t->frames);
+            t->frames[0] = read_location(line, end, 1, end + strlen("\", line "));
+            copy_part(t->frames[0].function, sizeof t->frames[0].function, function, strlen(function));
+            t->frame_count += t->frame_count < TC_TRACE_FRAMES;
+            write_place(t);
+        }
         t->age = 0;
     } else if (name_len > 0 && line[name_len] != ' ' && isalpha((unsigned char)line[0])) {
         copy_text(t->message, line);
@@ -230,11 +265,11 @@ static void read_frame(struct tc_trace *t, const char *frame)
     if (t->state != FRAMES)
         return;
     t->age = 0;
-    if (t->place[0] || !colon || begins_any(frame, packages) || has_any(frame, files))
+    if (!colon || begins_any(frame, packages) || has_any(frame, files))
         return;
     size_t len = open && open < colon ? (size_t)(open - frame) : 0;
     len -= len > 0 && frame[len - 1] == ' ';
-    set_place(t, frame, colon, 1, colon + 1, frame, len);
+    add_caller(t, frame, colon, 1, frame, len);
 }
 
 static bool read_beginning(struct tc_trace *t, const char *line)
@@ -251,7 +286,7 @@ static bool read_beginning(struct tc_trace *t, const char *line)
         const char *colon = find_location(line);
         begin_trace(t, IDLE, true, line);
         if (colon)
-            set_place(t, line, colon, 1, colon + 1, "", 0);
+            add_caller(t, line, colon, 1, "", 0);
     } else if (begins(line, "terminate called ") || begins(line, "  what():  ")) {
         begin_trace(t, IDLE, line[0] == ' ', line + strspn(line, " "));
     } else {

@@ -6,26 +6,31 @@
 #include "proxy/base/types.h"
 
 #define TC_TRACE_TEXT_MAX 200
+#define TC_TRACE_FRAMES   3
 
-/* Of one process; zeroed: it has printed nothing. */
+/* Of one process; zeroed: it has printed nothing. The members are private. */
 struct tc_trace {
-    uint8_t state;     /* private, like the next four */
+    uint8_t state;
     bool is_fatal;     /* it began a failure that ends a thread or the process, so later ones are its consequences */
     uint8_t age;       /* lines since the last one of the trace */
     uint8_t error_age; /* 1 + the lines since `error`; 0: there is none */
-    char function[80]; /* Go: of the next frame */
+    uint8_t frame_count;
+    struct tc_trace_frame {
+        char file[40], line[8], function[48];
+    } frames[TC_TRACE_FRAMES];       /* the innermost first */
+    char function[48];               /* Go: of the next frame */
     char error[TC_TRACE_TEXT_MAX];   /* the latest line that names an error */
     char message[TC_TRACE_TEXT_MAX]; /* of the trace */
-    char place[TC_TRACE_TEXT_MAX];
+    char place[TC_TRACE_TEXT_MAX + 16];
 };
 
 /* Reads the next line, without its newline. Lines of other output may come between those of a trace. */
 void tc_trace_read(struct tc_trace *trace, struct tc_slice line);
 
-/* What explains a failure that happens now. `place`: the first frame outside of the runtime and of logging libraries,
- * as "FILE:LINE" or "FILE:LINE, in FUNCTION". `message`: the program's words. Each is "" if it is not known, and valid
- * until the next line. An exception may have been caught, so it counts only if it was among the last lines, and the
- * process did not end by a signal. */
+/* What explains a failure that happens now. `place`: the innermost frames outside of the runtime and of logging
+ * libraries, as "view.go:12 < :40 < main.go:7, in FUNCTION", or as much of that as is known. `message`: the program's
+ * words. Each is "" if it is not known, and valid until the next line. An exception may have been caught, so it counts
+ * only if it was among the last lines, and the process did not end by a signal. */
 void tc_trace_explain(const struct tc_trace *trace, bool is_signal, const char **place, const char **message);
 
 #endif
