@@ -207,6 +207,7 @@ void tc_api_act_methods(lua_State *L);
 void tc_api_heard_methods(lua_State *L);
 void tc_api_await_methods(lua_State *L);
 void tc_api_edit_methods(lua_State *L);
+void tc_api_alter_methods(lua_State *L);
 void tc_api_release_methods(lua_State *L);
 void tc_api_member_methods(lua_State *L);
 

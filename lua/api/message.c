@@ -441,6 +441,7 @@ void tc_api_message_open(lua_State *L)
     tc_api_owned_open(L);
     tc_api_owned_methods(L);
     tc_api_edit_methods(L);
+    tc_api_alter_methods(L);
     lua_createtable(L, TC_KIND_COUNT, 0);
     for (int kind = 0; kind < TC_KIND_COUNT; kind++) {
         lua_pushstring(L, tc_kind_name((enum tc_kind)kind));

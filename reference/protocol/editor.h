@@ -76,6 +76,22 @@ struct tc_editor {
 
     /* Computes the value of a committed proposal from its block again. */
     int (*renew)(struct tc_edit *e);
+
+    /* Signs an embedded statement as it is, with the key of its signer. A refusal changes nothing. */
+    int (*sign_embedded)(struct tc_edit *e, uint32_t index);
+
+    /* The sender that the message names without a signature over it, or TC_NODE_NONE. NULL: links or signatures prove
+     * the sender of each message. */
+    uint16_t (*sender)(const struct tc_protocol *self, const struct tc_message *m);
+
+    /* For messages that stand in bytes. type_at: the types that they may have, from index 0 until NULL. unpack: `type`
+     * is NULL if none of these fits; TC_EMALFORMED. pack: in the form of `original`. NULL (all three): protobuf, of the
+     * types of the rows. */
+    const void *(*type_at)(const struct tc_protocol *self, size_t index);
+    int (*unpack)(const struct tc_protocol *self, const void *type, struct tc_slice bytes, struct tc_arena *arena,
+                  struct tc_fields *out);
+    int (*pack)(const struct tc_protocol *self, struct tc_fields fields, struct tc_slice original,
+                struct tc_arena *arena, struct tc_slice *bytes);
 };
 
 /* Decodes the frame, which must outlive the edit, into e->m; the link of e->m stays. */
@@ -139,6 +155,7 @@ bool tc_place_find(const struct tc_protocol *protocol, const struct tc_message *
 /* ---- editor_envelope.c: members for the reference protocols ---- */
 
 int tc_envelope_set_signer(struct tc_edit *e, uint32_t index, uint16_t node);
+int tc_envelope_sign_embedded(struct tc_edit *e, uint32_t index);
 int tc_envelope_spoil(struct tc_edit *e);
 int tc_envelope_sign_as_stranger(struct tc_edit *e);
 int tc_envelope_set_signers(struct tc_edit *e, uint32_t index, const uint16_t *signers, size_t count);
@@ -147,7 +164,7 @@ int tc_envelope_set_requests(struct tc_edit *e, const struct tc_message *source)
 #define TC_ENVELOPE_EDITOR                                                                                             \
     .set_signer = tc_envelope_set_signer, .spoil = tc_envelope_spoil,                                                  \
     .sign_as_stranger = tc_envelope_sign_as_stranger, .set_signers = tc_envelope_set_signers,                          \
-    .set_requests = tc_envelope_set_requests
+    .set_requests = tc_envelope_set_requests, .sign_embedded = tc_envelope_sign_embedded
 
 /* Writes a digest into the value field of the message. */
 int tc_envelope_set_digest(struct tc_edit *e, const uint8_t digest[static TC_VALUE_SIZE]);

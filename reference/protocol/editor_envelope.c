@@ -12,6 +12,15 @@ int tc_envelope_set_signer(struct tc_edit *e, uint32_t index, uint16_t node)
     return 0;
 }
 
+int tc_envelope_sign_embedded(struct tc_edit *e, uint32_t index)
+{
+    struct tc_place place;
+    if (!tc_place_find(e->protocol, &e->m, index, &place) ||
+        place.value.message.descriptor != (const void *)&wire__envelope__descriptor)
+        return tc_edit_refuse(e, "the statement has no envelope of its own");
+    return tc_wire_sign(e->env, place.value.message.base, e->arena);
+}
+
 int tc_envelope_spoil(struct tc_edit *e)
 {
     Wire__Envelope *envelope = e->m.envelope.base;

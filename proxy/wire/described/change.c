@@ -115,11 +115,11 @@ static int find_signed_bytes(struct tc_described *p, const struct tc_protocol_en
 }
 
 static int add_signature(const struct change *c, const struct tc_protocol_env *env, const struct tc_keyring *keys,
-                         uint16_t node)
+                         const struct tc_statement *s, uint16_t node)
 {
     const struct tc_signing *signing = &c->says->signing;
     struct tc_slice bytes, signature;
-    int rc = find_signed_bytes(c->p, env, c->says, &c->decoded.statements[0], c->arena, &bytes);
+    int rc = find_signed_bytes(c->p, env, c->says, s, c->arena, &bytes);
     if (rc == 0 && signing->by_adapter)
         rc = tc_adapter_sign(c->p, node, c->says->key, bytes, c->arena, &signature);
     else if (rc == 0)
@@ -147,7 +147,7 @@ static int sign_change(struct change *c, const struct tc_protocol_env *env, cons
     if (rc == 0)
         rc = open_change(c, &c->p->base, frame, c->arena);
     if (rc == 0)
-        rc = add_signature(c, env, keys, node);
+        rc = add_signature(c, env, keys, c->decoded.statements, node);
     return rc != 0 ? rc : close_change(c, like, out);
 }
 
@@ -173,6 +173,20 @@ int tc_described_sign_with(const struct tc_protocol *self, const struct tc_proto
     struct change c;
     const int rc = open_change(&c, self, m->frame, arena);
     return rc != 0 ? rc : sign_change(&c, env, keys, m, node, out);
+}
+
+int tc_described_sign_embedded(struct tc_edit *e, uint32_t index)
+{
+    const struct tc_statement *s = &e->m.statements[index];
+    const struct change c = {.p = tc_described_of(e->protocol),
+                             .arena = e->arena,
+                             .parts = (struct tc_parts *)(uintptr_t)s->parts,
+                             .says = tc_saying_of(e->protocol, s),
+                             .message = s->fields};
+    if (!c.says || !c.says->signing.given || c.says->signing.into.is_list)
+        return tc_edit_refuse(e, "the statement has no signature of its own");
+    const int rc = fill_fields(&c, e->env, s->signer);
+    return rc != 0 ? rc : add_signature(&c, e->env, e->env->keys, s, s->signer);
 }
 
 /* Whether the row names a field for the item that no message had so far. */

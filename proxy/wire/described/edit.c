@@ -346,6 +346,62 @@ static bool carries(const struct tc_protocol *self, enum tc_kind outer, enum tc_
     return s.kinds >> inner & 1u;
 }
 
+/* ---- senders, and messages in bytes ---- */
+
+static uint16_t find_sender(const struct tc_protocol *self, const struct tc_message *m)
+{
+    struct tc_described *p = tc_described_of(self);
+    const struct tc_statement *s = m->statements;
+    struct tc_parts parts = *(const struct tc_parts *)s->parts; /* a failure is noted in the scratch arena */
+    struct tc_item_source from = {.p = p, .parts = &parts, .arena = &p->scratch, .message = s->fields, .row = s->type};
+    const struct tc_term *sender = &p->description->sender;
+    struct tc_field_value name;
+    if (s->type == 0)
+        return sender->kind == TC_TERM_PATH && tc_path_get(&sender->path, &parts, s->fields, &name) == 0
+                   ? tc_described_node(p->description, &name)
+                   : TC_NODE_NONE;
+    tc_arena_reset(&p->scratch);
+    const uint16_t node = tc_item_node(&from, TC_ITEM_SENDER);
+    return node != TC_NODE_NONE || tc_saying_of(self, s)->signing.given ? node : tc_item_node(&from, TC_ITEM_SIGNER);
+}
+
+static const void *get_type(const struct tc_protocol *self, size_t index)
+{
+    const struct tc_description *d = tc_described_of(self)->description;
+    return d->codec && d->codec->type_at ? d->codec->type_at(d->schema, index) : NULL;
+}
+
+/* Whether it begins as an object of JSON does in base64. */
+static bool is_base64_object(const struct tc_description *d, struct tc_slice bytes)
+{
+    return d->codec->describes_itself && bytes.len > 4 && memcmp(bytes.data, "ey", 2) == 0;
+}
+
+/* Whether it begins as an object of JSON or a small map of MessagePack does. */
+static bool is_object(struct tc_slice bytes)
+{
+    return bytes.len > 2 && (bytes.data[0] == '{' || (bytes.data[0] > 0x80 && bytes.data[0] <= 0x8f));
+}
+
+static int unpack(const struct tc_protocol *self, const void *type, struct tc_slice bytes, struct tc_arena *arena,
+                  struct tc_fields *out)
+{
+    const struct tc_description *d = tc_described_of(self)->description;
+    if (!d->codec || (is_base64_object(d, bytes) && tc_text_decode(bytes, false, arena, &bytes) != 0))
+        return TC_EMALFORMED;
+    if (!type && !(d->codec->describes_itself && is_object(bytes)))
+        return TC_EMALFORMED;
+    return d->codec->decode(d->schema, type, bytes, arena, out, NULL);
+}
+
+static int pack(const struct tc_protocol *self, struct tc_fields fields, struct tc_slice original,
+                struct tc_arena *arena, struct tc_slice *bytes)
+{
+    const struct tc_description *d = tc_described_of(self)->description;
+    const int rc = d->codec ? d->codec->encode(d->schema, fields, (struct tc_slice){NULL, 0}, arena, bytes) : TC_EUSAGE;
+    return rc == 0 && is_base64_object(d, original) ? tc_text_encode(*bytes, false, arena, bytes) : rc;
+}
+
 const struct tc_editor tc_described_editor = {
     .carries = carries,
     .set_signer = set_signer,
@@ -358,4 +414,9 @@ const struct tc_editor tc_described_editor = {
     .convert = convert,
     .extend = extend,
     .renew = renew,
+    .sign_embedded = tc_described_sign_embedded,
+    .sender = find_sender,
+    .type_at = get_type,
+    .unpack = unpack,
+    .pack = pack,
 };

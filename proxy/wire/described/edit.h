@@ -47,4 +47,7 @@ int tc_described_sign_with(const struct tc_protocol *self, const struct tc_proto
                            const struct tc_keyring *keys, const struct tc_message *m, uint16_t node,
                            struct tc_arena *arena, struct tc_message *out);
 
+/* tc_editor.sign_embedded. It has no effect on a statement that stands in bytes. */
+int tc_described_sign_embedded(struct tc_edit *e, uint32_t index);
+
 #endif

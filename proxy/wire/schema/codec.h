@@ -35,6 +35,10 @@ struct tc_codec_class {
     /* Says where and why `decode` refuses these bytes as a whole message; `err` is left alone if only the arena was too
      * small. NULL: the codec cannot tell. */
     void (*explain)(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err);
+
+    /* The types of the user's files, from index 0 until NULL. NULL: the encoding has no tags by which a type could be
+     * told from other bytes. */
+    const void *(*type_at)(const struct tc_schema *schema, size_t index);
 };
 
 /* Whether `name` is the full name of a type, or its end after a dot or "::". For codec_class.find. */

@@ -10,6 +10,11 @@ static const void *find(const struct tc_schema *schema, const char *name)
     return tc_build_find(&schema->build, name);
 }
 
+static const void *get_type(const struct tc_schema *schema, size_t index)
+{
+    return index < schema->own_count ? schema->own[index] : NULL;
+}
+
 static int decode(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_arena *arena,
                   struct tc_fields *out, size_t *used)
 {
@@ -70,5 +75,10 @@ static void explain(const struct tc_schema *schema, const void *type, struct tc_
         (void)find_damage(type, bytes, bytes, TC_FIELDS_DEPTH_MADE_MAX, err);
 }
 
-const struct tc_codec_class tc_proto_codec = {
-    .name = "protobuf", .find = find, .decode = decode, .encode = encode, .free = release, .explain = explain};
+const struct tc_codec_class tc_proto_codec = {.name = "protobuf",
+                                              .find = find,
+                                              .decode = decode,
+                                              .encode = encode,
+                                              .free = release,
+                                              .explain = explain,
+                                              .type_at = get_type};
