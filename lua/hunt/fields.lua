@@ -1,0 +1,192 @@
+-- The lies that change one field, or some bytes, of a traitor's messages. m:alter and m:garble refuse what it could not say.
+
+local traitor, new_random = schedule.use "lies_traitor", schedule.use "random"
+local try = traitor.try
+
+local fields = {}
+
+local TRIES_MAX = 24 -- changes that are drawn for one message
+local CHOICES_MAX = 50 -- messages for which that is done
+local BOUNDARIES = { 0, 0, 1, 255, 65536, (1 << 31) - 1, 1 << 31, 1 << 32, math.maxinteger, math.mininteger, -1, -1 }
+local CHANGES = {
+  number  = { { add = 1 }, { add = 1 }, { add = -1 }, { add = -1 }, { add = 2 }, { absent = true } },
+  boolean = { { value = true }, { value = false }, { absent = true } },
+  bytes   = { { value = "" }, { value = "" }, { add = 1 }, { add = 1 }, { size = -1 }, { size = 1 }, { times = 2 }, { size = 70000 },
+              { absent = true } },
+  message = { { absent = true }, { absent = true }, { size = 0 } },
+  list    = { { size = 0 }, { size = 0 }, { size = -1 }, { size = -1 }, { size = 1 }, { times = 2 }, { size = 300 } },
+}
+-- Names of the sender that a description may not know of.
+local SENDERS = { sender = true, from = true, node = true, replica = true, signer = true, proposer = true, author = true, origin = true,
+                  source = true, validator = true, peer = true, leader = true, id = true }
+local LYING = { propose = true, vote = true, certificate = true, view_change = true, new_view = true, checkpoint = true, sync = true,
+                other = true }
+
+local function get_name(path)
+  return (path:gsub("%[%d+%]$", "[]"):match("[^.]*$"))
+end
+
+local function is_signed(c, m)
+  for _, row in ipairs(c.types) do
+    if row.name == m.type then return row.signed end
+  end
+end
+
+---The parts of a message, in groups that differ only in the elements of lists, so that long lists do not crowd out the rest.
+local function group_parts(c, m)
+  local groups, places, may_name = {}, {}, is_signed(c, m)
+  for _, part in ipairs(m:paths()) do
+    local key = part.path:gsub("%[%d+%]", "[]")
+    local word = get_name(part.path):lower():gsub("_", ""):gsub("(.)id$", "%1"):gsub("(.)index$", "%1")
+    if may_name or not SENDERS[word] or key:find("[", 1, true) then
+      places[key] = places[key] or #groups + 1
+      groups[places[key]] = groups[places[key]] or {}
+      table.insert(groups[places[key]], part)
+    end
+  end
+  return groups
+end
+
+---Tries changes until the message can have one, and writes that into the fault. The choice has a generator of its own: the fault's
+---then draws the same when the line is repeated.
+---@param draw fun(r: Random, part: table): table? the keys of a change
+---@param apply fun(c: table, f: table, m: Message, change: table): Message?
+local function choose(c, f, m, draw, apply)
+  f._choices, f._chooser = (f._choices or 0) + 1, f._chooser or new_random(~(f.seed or 0))
+  local r, groups = f._chooser, f._choices <= CHOICES_MAX and group_parts(c, m) or {}
+  for _ = 1, groups[1] and TRIES_MAX or 0 do
+    local part = r:pick(r:pick(groups))
+    local change = draw(r, part)
+    if change then change.field = part.path end
+    local lie = change and apply(c, f, m, change)
+    if lie then
+      for key, value in pairs(change) do f[key] = value end
+      f.type = m.type
+      return lie
+    end
+  end
+end
+
+local function draw_messages(c, r, cast)
+  local row = r:pick(traitor.rows(c, LYING))
+  return row and { type = row.name, to = traitor.draw_receivers(c, r, cast, 0.6), count = r:chance(0.25) and c.n - 1 or nil }
+end
+
+local function has_fields(c)
+  if #traitor.rows(c, LYING) > 1 then return true end
+  return nil, "its messages are not decoded"
+end
+
+---With `rehash` a proposal gets the value of its changed content, by the description's `second`.
+local function alter(c, f, m, change, how)
+  local lie = try(m, "alter", change.field, how or change)
+  if lie and change.rehash then
+    local second = lie.kind == "propose" and traitor.get(lie, "value") == traitor.get(m, "value") and try(lie, "perturb")
+    lie = second and try(second, "sign", f.by)
+  end
+  return traitor.permit(c, f, lie or nil)
+end
+
+local function draw_change(r, part)
+  local change = { rehash = r:chance(0.25) or nil }
+  if part.type == "number" and (part.absent or r:chance(0.55)) then
+    change.value = r:pick(BOUNDARIES)
+    return change
+  end
+  local key, value = next(r:pick(CHANGES[part.type]))
+  change[key] = value
+  return change
+end
+
+fields.set = {
+  summary = "A field of the traitor's messages gets a neighbouring or extreme value, or is left out.",
+  lies    = true,
+  weight  = 3,
+  can     = has_fields,
+  draw    = draw_messages,
+  message = function(c, f, m)
+    local lie
+    if f.field then lie = alter(c, f, m, f) else lie = choose(c, f, m, draw_change, alter) end
+    return lie and replace(lie, "another " .. f.field) or nil
+  end,
+}
+
+-- ---- parts of earlier messages ----
+
+local function splice(c, f, m, change)
+  local source = change.source or m.type
+  local earlier = traitor.recall(f, source, (change.back or 1) - (source == m.type and 0 or 1))
+  return earlier and alter(c, f, m, change, { like = earlier, path = change.part })
+end
+
+---A part of the same type: a message of the same schema, bytes of the same length, or a field of the same name.
+local function is_alike(part, other)
+  if part.type ~= other.type then return false end
+  if part.of and other.of and part.of == other.of then return true end
+  return get_name(part.path) == get_name(other.path) or part.type == "bytes" and part.size >= 16 and part.size == other.size
+end
+
+local function draw_source(r, part, f, m)
+  local change, names, alike = { back = r:pick { 1, 1, 2, 3, 4, 6, 9, 14 }, rehash = r:chance(0.25) or nil }, {}, {}
+  if r:chance(0.6) then return change end
+  for name in pairs(f._kept or {}) do names[#names + 1] = name end
+  local source = r:pick(names)
+  local earlier = source and traitor.recall(f, source, change.back - (source == m.type and 0 or 1))
+  for _, other in ipairs(earlier and earlier:paths() or {}) do
+    if is_alike(part, other) then alike[#alike + 1] = other.path end
+  end
+  local path = r:pick(alike)
+  change.source, change.part = source ~= m.type and source or nil, path ~= part.path and path or nil
+  return path and change
+end
+
+fields.splice = {
+  summary = "A field of the traitor's messages gets the value that an earlier message had there, or in a part of the same type.",
+  lies    = true,
+  weight  = 2,
+  can     = has_fields,
+  draw    = draw_messages,
+  see     = function(_, f, m) return m.kind ~= "request" and traitor.remember(f, m, m.type) end,
+  message = function(c, f, m)
+    local lie
+    if f.field then
+      lie = splice(c, f, m, f)
+    else
+      lie = choose(c, f, m, function(r, part) return draw_source(r, part, f, m) end, splice)
+    end
+    return lie and replace(lie, "an earlier " .. f.field) or nil
+  end,
+}
+
+fields.corrupt = {
+  summary = "One to four bytes of the traitor's messages change.",
+  lies    = true,
+  weight  = 0.5,
+  can     = has_fields,
+  draw    = function(c, r, cast)
+    local f = draw_messages(c, r, cast)
+    if f then f.variant = r:int(1, 999) end
+    return f
+  end,
+  message = function(c, f, m)
+    f._garbled = (f._garbled or -1) + 1
+    local lie = traitor.permit(c, f, try(m, "garble", (tonumber(f.variant) or 0) * 1000 + f._garbled // (c.n - 1)))
+    return lie and replace(lie, "other bytes") or nil
+  end,
+}
+
+---Empties a list or leaves out a message, in what the traitor reports; the first call chooses it, unless the fault has a `field`.
+---@param c table
+---@param f table
+---@param m Message
+---@return Message?
+local function hide(c, f, m)
+  local function empty(_, _, _, change) return alter(c, f, m, change, { absent = true }) end
+  if f.field then return empty(c, f, m, f) end
+  return choose(c, f, m, function(r, part)
+    local is_report = part.type == "list" and part.size > 0 or part.type == "message" and not part.absent
+    return is_report and not part.path:find("^envelope%.") and (not part.path:find("[", 1, true) or r:chance(0.2)) and {} or nil
+  end, empty)
+end
+
+return { kinds = fields, hide = hide }
