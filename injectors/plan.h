@@ -46,11 +46,12 @@ struct tc_verdict {
 
 /* An action other than a verdict on the current message. */
 struct tc_op {
-    enum tc_verb verb;     /* SEND … TWIN */
-    uint16_t from, to;     /* SEND, SEVER, HANDSHAKE (TC_NODE_NONE, TC_NODE_NONE: none) */
-    uint16_t node;         /* PAUSE … WIPE, STOP … TWIN */
-    struct tc_slice frame; /* SEND; RELEASE: only the messages with these ids (tc_held_id), sorted; empty = all */
-    const char *name;      /* RELEASE: hold name; NULL = all */
+    enum tc_verb verb; /* SEND … TWIN */
+    uint16_t from, to; /* SEND, SEVER, HANDSHAKE (TC_NODE_NONE, TC_NODE_NONE: none) */
+    uint16_t node;     /* PAUSE … WIPE, STOP … TWIN */
+    struct tc_slice
+        frame; /* SEND: whole frames; RELEASE: only the messages with these ids (tc_held_id), sorted; empty = all */
+    const char *name; /* RELEASE: hold name; NULL = all */
     /* PARTITION: nodes in different blocks cannot communicate: connections between them are reset and new ones refused,
      * until HEAL or the end of the attack. Replicas that are in no block form one more block; clients that are in no
      * block reach every node. SEVER does the same to the link from – to, in both directions (a connection has two).

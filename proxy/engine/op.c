@@ -14,6 +14,16 @@ static void observe_note(struct tc_engine *e, uint16_t node, uint16_t peer, cons
     tc_engine_observe(e, TC_OBS_NOTE, node, peer)->text = text;
 }
 
+/* The first of the frames in `bytes`; all of them if together they may be one message, or if they are no frames. */
+static struct tc_slice take_frame(const struct tc_engine *e, struct tc_slice *bytes)
+{
+    const struct tc_protocol *p = e->protocol;
+    const int64_t len = p->gather || p->is_whole_connection ? 0 : p->frame(p, *bytes);
+    const struct tc_slice first = {bytes->data, len > 0 ? (size_t)len : bytes->len};
+    *bytes = (struct tc_slice){first.data ? first.data + first.len : NULL, bytes->len - first.len};
+    return first;
+}
+
 /* Written at once, between whole frames: a message that a script creates does not queue behind the link's others. */
 static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
 {
@@ -29,7 +39,8 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
     struct tc_slice frame = op->frame;
     if (e->protocol->fit && (frame = tc_arena_copy(&e->arena, frame)).data)
         e->protocol->fit(e->protocol, (struct tc_slice){NULL, 0}, (uint8_t *)(uintptr_t)frame.data, frame.len);
-    struct tc_message *m = tc_engine_decode(e, lane, conn, frame);
+    struct tc_slice rest = frame;
+    struct tc_message *m = tc_engine_decode(e, lane, conn, take_frame(e, &rest));
     struct tc_decision d = tc_engine_decide(e, TC_SEND, m);
     d.from = op->from;
     d.to = op->to;
@@ -40,9 +51,10 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
         tc_engine_record_fault(e, m, TC_SEND, true);
     tc_engine_faults_update(e);
     tc_engine_write(e, TC_CONN_PEER(conn), frame);
-    if (m) {
+    while (m) {
         m->touched = true;
         tc_engine_observe_message(e, m, false, true);
+        m = rest.len > 0 ? tc_engine_decode(e, lane, conn, take_frame(e, &rest)) : NULL;
     }
     tc_engine_resolve(e, &d);
 }
