@@ -338,6 +338,9 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
         struct {
             int status; /* exit code, or minus the signal; broken: the TC_E code */
             bool asked; /* turncoat killed or stopped it; panicked: it was ending for that */
+            /* also of halted and panicked: where it failed ("FILE:LINE, in FUNCTION") and its own words, if its output
+             * tells; else NULL or "". They are not recorded. */
+            const char *place, *message;
         } exit;
         struct {
             enum tc_run_phase phase;

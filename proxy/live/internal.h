@@ -29,6 +29,7 @@
 #include "proxy/net/listen.h"
 #include "proxy/net/loop.h"
 #include "reference/node/lines.h"
+#include "trace.h"
 
 #define TC_LIVE_READ_DEFAULT   ((size_t)64 << 10)
 #define TC_LIVE_QUEUE_MAX      ((size_t)256 << 20) /* bytes in one connection's queue; beyond it the connection is reset */
@@ -229,7 +230,8 @@ struct tc_live {
     struct tc_live_machine machines[TC_REPLICAS_MAX];
     uint16_t machine_count; /* none from here on was changed */
 
-    char panics[TC_REPLICAS_MAX][256]; /* of the present processes, in their own words; "": none */
+    char panics[TC_REPLICAS_MAX][256];       /* of the present processes, in their own words; "": none */
+    struct tc_trace traces[TC_REPLICAS_MAX]; /* of the present processes */
     struct tc_live_source *sources;
     struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch;
     int inotify_fd;

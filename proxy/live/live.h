@@ -110,6 +110,9 @@ struct tc_live_config {
     void *unread_self;
     void (*say)(void *self, const char *text); /* messages for the user during the run; NULL: not needed */
     void *say_self;
+    void (*line)(void *self, uint16_t node,
+                 struct tc_slice line); /* each line of a node's output or log; may be NULL */
+    void *line_self;
     struct tc_live_feed feed;
     struct tc_live_starting starting;
     const char *unconnected; /* advice for the user if no node connects to turncoat; NULL: to configure the nodes */

@@ -161,6 +161,10 @@ static void handle_line(struct tc_live_stream *stream, struct tc_slice line)
     live->stats.lines++;
     if (live->config.starting.line)
         live->config.starting.line(live->config.starting.self, source->node, line);
+    if (live->config.line)
+        live->config.line(live->config.line_self, source->node, line);
+    if (source->node < TC_REPLICAS_MAX)
+        tc_trace_read(&live->traces[source->node], line);
     read_failed_command(source, line);
     struct tc_live_source *log = find_log(source);
     if (log && log->log.is_written)

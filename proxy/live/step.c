@@ -37,6 +37,20 @@ void tc_live_queue_event(struct tc_live_conn *conn, uint32_t what)
     live->event_last = conn;
 }
 
+/* A failure gets its place from the node's output. */
+static void pass_observation(struct tc_live *live, const struct tc_observation *o)
+{
+    struct tc_observation explained;
+    const bool is_exit = o->kind == TC_OBS_NODE_EXIT;
+    if ((is_exit || o->kind == TC_OBS_HALTED || o->kind == TC_OBS_PANICKED) && o->node < TC_REPLICAS_MAX) {
+        explained = *o;
+        tc_trace_explain(&live->traces[o->node], is_exit && o->exit.status < 0, &explained.exit.place,
+                         &explained.exit.message);
+        o = &explained;
+    }
+    live->config.sink.observe(live->config.sink.self, o);
+}
+
 static void execute_action(struct tc_live *live, const struct tc_action *action)
 {
     switch (action->kind) {
@@ -49,7 +63,7 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
     case TC_ACT_OBSERVE:
         if (tc_live_phase_needs(live, action->observation))
             tc_live_phase_observe(live, action->observation);
-        live->config.sink.observe(live->config.sink.self, action->observation);
+        pass_observation(live, action->observation);
         break;
     case TC_ACT_DECISION:
         live->config.sink.decide(live->config.sink.self, action->decision);
