@@ -4,13 +4,11 @@
 #include "oracles/judge/judge.h"
 #include "proxy/base/random.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#define LAG_MAX        2                   /* heights or views behind the highest that are told apart */
-#define FAILED_MAX     3                   /* likewise, views since the last decision */
-#define STATEMENTS_MAX 64                  /* of one message that are looked at */
-#define CHANGE_GAP_NS  UINT64_C(250000000) /* between view changes that are noted */
+#define LAG_MAX        2  /* heights or views behind the highest that are told apart */
+#define FAILED_MAX     3  /* likewise, views since the last decision */
+#define STATEMENTS_MAX 64 /* of one message that are looked at */
 
 enum sort { SORT_POSITIONS = 1, SORT_TYPE, SORT_LINE };
 enum step { STEP_NONE = 0, STEP_PROPOSAL, STEP_VIEW_CHANGE, STEP_NEW_VIEW, STEP_SYNC, STEP_VOTE /* + its phase */ };
@@ -132,17 +130,7 @@ static void read_step(struct tc_coverage *c, uint16_t node, const struct tc_stat
     add_positions(c);
 }
 
-/* Where views restart, a later one is begun without a message of its own. */
-static void note_change(struct tc_coverage *c, uint16_t node, const struct tc_statement *s, uint64_t now_ns)
-{
-    const bool is_change = s->kind == TC_KIND_VIEW_CHANGE || s->kind == TC_KIND_NEW_VIEW ||
-                           (s->kind == TC_KIND_VOTE && s->signer == node && s->view > c->replicas[node].view);
-    const uint64_t last_ns = c->change_ns[(c->change_count - 1) % TC_COVERAGE_CHANGES];
-    if (is_change && !tc_nodeset_has(&c->faulty, node) && now_ns >= last_ns + CHANGE_GAP_NS)
-        c->change_ns[c->change_count++ % TC_COVERAGE_CHANGES] = now_ns;
-}
-
-static void read_message(struct tc_coverage *c, const struct tc_message *m, uint64_t now_ns)
+static void read_message(struct tc_coverage *c, const struct tc_message *m)
 {
     for (uint32_t i = 0; i < m->statement_count && i < STATEMENTS_MAX; i++) {
         const uint8_t type = m->statements[i].type;
@@ -150,10 +138,8 @@ static void read_message(struct tc_coverage *c, const struct tc_message *m, uint
             add_state(c, SORT_TYPE, type);
         c->is_sent[type] = true;
     }
-    if (m->statement_count == 0 || m->from >= c->n)
-        return;
-    note_change(c, m->from, &m->statements[0], now_ns);
-    read_step(c, m->from, &m->statements[0]);
+    if (m->statement_count > 0 && m->from < c->n)
+        read_step(c, m->from, &m->statements[0]);
 }
 
 void tc_coverage_init(struct tc_coverage *c, const struct tc_protocol *protocol, uint32_t n)
@@ -167,9 +153,7 @@ void tc_coverage_init(struct tc_coverage *c, const struct tc_protocol *protocol,
 void tc_coverage_observe(struct tc_coverage *c, const struct tc_observation *o)
 {
     if (o->kind == TC_OBS_MESSAGE && o->message.sent && !o->message.message->touched)
-        read_message(c, o->message.message, o->time_ns);
-    else if (o->kind == TC_OBS_FAULTS)
-        c->faulty = o->faults.liveness;
+        read_message(c, o->message.message);
     if (o->kind == TC_OBS_MESSAGE || o->node >= c->n)
         return;
     struct tc_coverage_replica *r = &c->replicas[o->node];
@@ -208,20 +192,4 @@ void tc_coverage_finish(struct tc_coverage *c, const struct tc_judge *judge)
         if (!j->result.foreign && (j->oracle->property == TC_SAFETY || j->oracle->property == TC_LIVENESS))
             tc_reach_add(&c->reach.rules, j->oracle->name, j->result.compared > 0 || j->finding_total > 0);
     }
-}
-
-/* The first third of the wait is left out: its view changes may have led to the halt. With timers that double, the rest
- * has one. */
-const char *tc_coverage_cause(const struct tc_coverage *c, const struct tc_finding *f, char *buffer, size_t size)
-{
-    if (*tc_finding_cause(f, buffer, size) || !f->oracle || strcmp(f->oracle, "bounded-recovery") != 0 ||
-        f->evidence_count == 0 || f->evidence[0].time_ns > f->time_ns)
-        return buffer;
-    const uint64_t since_ns = f->evidence[0].time_ns + (f->time_ns - f->evidence[0].time_ns) / 3;
-    bool changes =
-        c->change_count > TC_COVERAGE_CHANGES && c->change_ns[c->change_count % TC_COVERAGE_CHANGES] > f->time_ns;
-    for (size_t i = 0; i < c->change_count && i < TC_COVERAGE_CHANGES; i++)
-        changes |= c->change_ns[i] >= since_ns && c->change_ns[i] <= f->time_ns;
-    snprintf(buffer, size, "%s", changes ? "while views change" : "without a view change");
-    return buffer;
 }

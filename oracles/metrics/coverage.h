@@ -13,7 +13,6 @@
 #include "reach.h"
 
 #define TC_COVERAGE_LINES_MAX 256 /* kinds of line in one run; further ones are left out */
-#define TC_COVERAGE_CHANGES   256
 
 struct tc_coverage_replica {
     uint64_t height;   /* of its last decision */
@@ -31,8 +30,6 @@ struct tc_coverage {
     uint16_t leader;       /* the last proposer; TC_NODE_NONE: none yet */
     bool has_executions;   /* else heights are those of the messages */
     uint64_t decided_view; /* the highest view at the latest first decision of a height */
-    struct tc_nodeset faulty;
-    uint64_t change_count, change_ns[TC_COVERAGE_CHANGES]; /* ring: when correct replicas tried to change the view */
     struct tc_coverage_replica replicas[TC_REPLICAS_MAX];
     bool is_sent[UINT8_MAX + 1];             /* by row */
     uint16_t index[2 * TC_REACH_STATES_MAX]; /* hash table of 1 + the place in reach.states */
@@ -55,10 +52,6 @@ void tc_coverage_finish(struct tc_coverage *coverage, const struct tc_judge *jud
  * else its message without numbers, else "signal N" or "exit code N"; else "". It may contain spaces and slashes.
  * Returns `buffer`, in which it is cut to `size` ≥ 1. */
 const char *tc_finding_cause(const struct tc_finding *finding, char *buffer, size_t size);
-
-/* The same for a finding of this run, and for a halt "while views change" or "without a view change". */
-const char *tc_coverage_cause(const struct tc_coverage *coverage, const struct tc_finding *finding, char *buffer,
-                              size_t size);
 
 /* Writes the first words of a line that have no digits and are no digests, with spaces between them. Returns their
  * length, which is less than `size` ≥ 1. */
