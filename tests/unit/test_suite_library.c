@@ -73,7 +73,8 @@ static bool has_no_effect(const char *attack)
 
 static void check_attack(void *self, const struct tc_script_info *info)
 {
-    if (tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines || has_no_effect(info->name))
+    if (tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines ||
+        info->processes & 1u << TC_TWIN || has_no_effect(info->name))
         return;
     checked++;
     for (uint32_t i = 0; i < run_count; i++)
