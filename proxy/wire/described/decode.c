@@ -483,6 +483,7 @@ static void attribute_statement(const struct tc_description *d, const struct tc_
 void tc_described_attribute(const struct tc_protocol *self, const struct tc_protocol_env *env, struct tc_message *m)
 {
     const struct tc_described *p = (const struct tc_described *)self;
+    const bool is_genuine = !m->touched && !(m->parts && ((const struct tc_parts *)m->parts)->is_forged);
     for (uint32_t i = 0; i < m->statement_count; i++) {
         struct tc_statement *s = &m->statements[i];
         attribute_statement(p->description, m, s);
@@ -499,11 +500,11 @@ void tc_described_attribute(const struct tc_protocol *self, const struct tc_prot
                                                             .signer = s->signer,
                                                             .frame = m->frame});
     }
-    if (!m->touched && m->statement_count > 0 && m->statements[0].has_epoch && env->cluster &&
+    if (is_genuine && m->statement_count > 0 && m->statements[0].has_epoch && env->cluster &&
         m->from < env->cluster->n)
         tc_members_note(p->known, env->cluster, m->from, &m->statements[0]);
     if (m->sender == TC_NODE_NONE)
         m->sender = m->from;
-    if (p->audit_max > 0 && !m->touched)
+    if (p->audit_max > 0 && is_genuine)
         tc_described_audit((struct tc_described *)(uintptr_t)p, env, m);
 }
