@@ -5,8 +5,9 @@ local try = traitor.try
 
 local fields = {}
 
-local TRIES_MAX = 24 -- changes that are drawn for one message
-local CHOICES_MAX = 50 -- messages for which that is done
+local TRIES_MAX = 24    -- changes that are drawn for one message
+local CHOICES_MAX = 50  -- messages for which that is done
+local TYPE_CHANCE = 0.4 -- that a fault without a type takes the next one that it meets
 local BOUNDARIES = { 0, 0, 1, 255, 65536, (1 << 31) - 1, 1 << 31, 1 << 32, math.maxinteger, math.mininteger, -1, -1 }
 local CHANGES = {
   number  = { { add = 1 }, { add = 1 }, { add = -1 }, { add = -1 }, { add = 2 }, { absent = true } },
@@ -47,29 +48,43 @@ local function group_parts(c, m)
   return groups
 end
 
+---Whether a fault without a type takes that of this message. Each type is asked once, at its first message, and so a line with
+---the type repeats the run. With `share` or `slots` it would not: such a fault stays without one.
+local function takes_type(f, m, r)
+  if f.type or f.share or f.slots then return true end
+  f._passed = f._passed or {}
+  f._passed[m.type] = f._passed[m.type] or m.kind == "request" or not r:chance(TYPE_CHANCE)
+  return not f._passed[m.type]
+end
+
 ---Tries changes until the message can have one, and writes that into the fault. The choice has a generator of its own: the fault's
 ---then draws the same when the line is repeated.
 ---@param draw fun(r: Random, part: table): table? the keys of a change
 ---@param apply fun(c: table, f: table, m: Message, change: table): Message?
 local function choose(c, f, m, draw, apply)
-  f._choices, f._chooser = (f._choices or 0) + 1, f._chooser or new_random(~(f.seed or 0))
-  local r, groups = f._chooser, f._choices <= CHOICES_MAX and group_parts(c, m) or {}
+  local r = f._chooser or new_random(~(f.seed or 0))
+  f._chooser = r
+  if not f.hide and not takes_type(f, m, r) then return end
+  f._choices = (f._choices or 0) + 1
+  local groups = f._choices <= CHOICES_MAX and group_parts(c, m) or {}
   for _ = 1, groups[1] and TRIES_MAX or 0 do
     local part = r:pick(r:pick(groups))
-    local change = draw(r, part)
+    local change = (not part.path:find("^envelope%.") or r:chance(0.25)) and draw(r, part)
     if change then change.field = part.path end
     local lie = change and apply(c, f, m, change)
     if lie then
       for key, value in pairs(change) do f[key] = value end
-      f.type = m.type
+      f.type = f.type or not (f.share or f.slots or f.hide) and m.type or nil
       return lie
     end
   end
 end
 
+---Without a type the fault takes one of those that the traitor then sends. One for a rare type waits for that.
 local function draw_messages(c, r, cast)
-  local row = r:pick(traitor.rows(c, LYING))
-  return row and { type = row.name, to = traitor.draw_receivers(c, r, cast, 0.6), count = r:chance(0.25) and c.n - 1 or nil }
+  local row = r:chance(0.5) and r:pick(traitor.rows(c, LYING)) or nil
+  return { type = row and row.name, at = row and traitor.draw_event(r, row.kind), to = traitor.draw_receivers(c, r, cast, 0.6),
+           count = r:chance(0.25) and c.n - 1 or nil }
 end
 
 local function has_fields(c)
@@ -165,7 +180,7 @@ fields.corrupt = {
   can     = has_fields,
   draw    = function(c, r, cast)
     local f = draw_messages(c, r, cast)
-    if f then f.variant = r:int(1, 999) end
+    f.variant = r:int(1, 999)
     return f
   end,
   message = function(c, f, m)

@@ -6,9 +6,9 @@ local try, get, recall = traitor.try, traitor.get, traitor.recall
 local lies = {}
 for name, kind in pairs(fields.kinds) do lies[name] = kind end
 
-local SENDS_MAX = 48    -- in one call, of the 256 that all faults share
-local USURPED_MAX = 32  -- proposals of one fault
-local FLOOD_MAX = 2000  -- messages of one fault, for each receiver
+local SENDS_MAX = 48      -- in one call, of the 256 that all faults share
+local USURPED_MAX = 32    -- proposals of one fault
+local FLOOD_MAX = 2000    -- messages of one fault, for each receiver
 local FLOOD_PAUSE = 0.005 -- seconds between two bursts
 local PROPOSALS, VOTES = { propose = true }, { vote = true }
 local LEADING, REPORTING = { propose = true, new_view = true }, { propose = true, view_change = true }
@@ -138,7 +138,7 @@ lies.stale = {
   draw    = function(c, r, cast)
     local kind = r:pick(traitor.rows(c, REPORTING)).kind
     local hides = kind == "view_change" and r:chance(0.5)
-    return { what = kind, to = traitor.draw_receivers(c, r, cast, 0.7), hide = hides or nil,
+    return { what = kind, to = traitor.draw_receivers(c, r, cast, 0.7), hide = hides or nil, at = traitor.draw_event(r, kind),
              back = not hides and r:pick { 1, 1, 2, 3, 4 } or nil }
   end,
   see     = function(c, f, m)

@@ -2,9 +2,9 @@
 
 local traitor = {}
 
-local KEPT_MAX = 24           -- messages of one type or kind
+local KEPT_MAX = 24            -- messages of one type or kind
 local KEPT_BYTES_MAX = 1 << 20 -- for one fault
-local SLOTS_MAX = 64          -- second proposals of one fault
+local SLOTS_MAX = 64           -- second proposals of one fault
 
 ---Calls a method that raises an error where the description lacks a part.
 ---@param object Message|table
@@ -65,6 +65,15 @@ function traitor.draw_receivers(c, r, cast, all)
   local some = r:subset(others)
   if #some == #others and #some > 1 then table.remove(some, r:int(1, #some)) end
   return some
+end
+
+---When a lie in messages of this kind begins, if they are sent only after other faults.
+---@param r Random
+---@param kind string
+---@return table? event nil: at any time
+function traitor.draw_event(r, kind)
+  local is_rare = kind == "view_change" or kind == "new_view" or kind == "sync"
+  return is_rare and r:chance(0.8) and { kind = kind } or nil
 end
 
 -- ---- memory ----
