@@ -23,7 +23,7 @@ struct tc_supervisor {
     pid_t pid;
     int fd;
     bool dead;
-    struct tc_nodeset known;
+    struct tc_nodeset known, wiped;
     int pids[TC_NODES_MAX];
     struct waiting *first, **end; /* events received while a command waited for space in the socket */
 };
@@ -261,6 +261,8 @@ int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_v
 {
     if (!tc_nodeset_has(&supervisor->known, node))
         return tc_error_set(err, TC_ENOT_FOUND, "node %u is not a process that turncoat started", (unsigned)node);
+    if (verb == TC_WIPE)
+        tc_nodeset_add(&supervisor->wiped, node);
     const struct tc_process_command command = {.op = TC_PROCESS_ACT, .node = node, .verb = verb};
     return send_command(supervisor, &command, NULL, 0, err);
 }
@@ -276,6 +278,11 @@ int tc_supervisor_terminate(struct tc_supervisor *supervisor, uint16_t node)
 int tc_supervisor_pid(const struct tc_supervisor *supervisor, uint16_t node)
 {
     return node < TC_NODES_MAX ? supervisor->pids[node] : 0;
+}
+
+bool tc_supervisor_is_wiped(const struct tc_supervisor *supervisor, uint16_t node)
+{
+    return tc_nodeset_has(&supervisor->wiped, node);
 }
 
 int tc_supervisor_fd(const struct tc_supervisor *supervisor)

@@ -13,7 +13,7 @@ enum tc_process_mount_kind {
     TC_MOUNT_CHANGES, /* the machine's directory `at`; what the process writes there goes to `by`/changes */
     TC_MOUNT_SOCKETS, /* the same, and the Unix sockets that are bound below `at` can be reached, but not replaced */
     TC_MOUNT_SHARED,  /* as the last, but one copy for all processes, which tc_mounts_open has mounted */
-    TC_MOUNT_FILE,    /* the file `by` in place of `at`, if there is one */
+    TC_MOUNT_FILE,    /* the file or directory `by` in place of `at`, if there is one */
     TC_MOUNT_WIPED    /* the directory `by` in place of `at`, from the first wipe on */
 };
 struct tc_process_mount {
@@ -111,6 +111,9 @@ int tc_supervisor_terminate(struct tc_supervisor *supervisor, uint16_t node);
 
 /* The pid, and so the process group, that tc_supervisor_next last reported of this node. 0: none yet. */
 int tc_supervisor_pid(const struct tc_supervisor *supervisor, uint16_t node);
+
+/* True if TC_WIPE was ever ordered for this node. */
+bool tc_supervisor_is_wiped(const struct tc_supervisor *supervisor, uint16_t node);
 
 /* Readable (poll, epoll) when tc_supervisor_next has an event. */
 int tc_supervisor_fd(const struct tc_supervisor *supervisor);

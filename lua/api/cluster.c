@@ -167,6 +167,28 @@ static int context_can(lua_State *L)
     return 2;
 }
 
+/* c:twin(replica, nodes) */
+static int context_twin(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    const char *why = find_obstacle(script->call, TC_TWIN);
+    const uint16_t node = tc_lua_node(L, 2);
+    struct tc_nodeset nodes;
+    if (node >= TC_CLIENT_FIRST)
+        return tc_lua_expected(L, 2, "a replica");
+    tc_lua_nodeset(L, 3, &nodes);
+    if (why)
+        return luaL_error(L, "twin: %s", why);
+    if (!tc_nodeset_has(&script->traitors, node) &&
+        !(script->call->traitors && tc_nodeset_has(script->call->traitors, node)))
+        return luaL_error(L, "twin: replica %d is no traitor; name it in `traitors`, or by c:betray", node);
+    struct tc_op *op = tc_plan_op(L, TC_TWIN);
+    op->node = node;
+    op->blocks[0] = nodes;
+    op->block_count = 1;
+    return 0;
+}
+
 void tc_api_cluster_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"peers", context_peers},
@@ -179,6 +201,7 @@ void tc_api_cluster_methods(lua_State *L)
                                        {"kill", context_kill},
                                        {"restart", context_restart},
                                        {"wipe", context_wipe},
+                                       {"twin", context_twin},
                                        {"can", context_can},
                                        {"break_handshake", context_break_handshake},
                                        {NULL, NULL}};

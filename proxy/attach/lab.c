@@ -3,6 +3,7 @@
 #include "proxy/cluster/commands.h"
 #include "proxy/lab/names.h"
 #include "proxy/net/listen_link.h"
+#include "twins.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,6 +124,7 @@ void tc_run_lab_close(struct tc_run_lab *lab)
     if (!lab)
         return;
     tc_run_lab_ports_close();
+    tc_run_twins_reset();
     tc_lab_close(lab->lab);
     tc_commands_free(lab->commands);
     free(lab);
@@ -230,13 +232,19 @@ struct tc_lab *tc_run_lab_network(const struct tc_run_lab *lab)
     return lab->lab;
 }
 
+struct tc_commands *tc_run_lab_commands(const struct tc_run_lab *lab)
+{
+    return lab->commands;
+}
+
 int tc_run_lab_connect(void *self, uint16_t from, uint16_t to, struct tc_error *err)
 {
     struct tc_run_lab *lab = ((struct tc_run_nodes *)self)->lab;
     struct tc_endpoint address = lab->endpoints[to];
+    const uint16_t member = tc_run_twin_route(self, to, from);
     if (tc_run_lab_is_made(lab))
-        (void)tc_run_lab_find_link(to, &address);
-    return tc_lab_connect(lab->lab, to, find_member(lab, from), &address, err);
+        (void)tc_run_lab_find_link(member, &address);
+    return tc_lab_connect(lab->lab, member, find_member(lab, from), &address, err);
 }
 
 int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *address)

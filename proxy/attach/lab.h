@@ -25,6 +25,8 @@ void tc_run_lab_restore(struct tc_run_nodes *nodes);
 
 struct tc_lab *tc_run_lab_network(const struct tc_run_lab *lab); /* borrowed */
 
+struct tc_commands *tc_run_lab_commands(const struct tc_run_lab *lab); /* borrowed; NULL: the replicas ran already */
+
 /* The address of a replica, and of its RPC ("": none), as numbers. */
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node);
 const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node);
@@ -43,8 +45,9 @@ struct tc_live_network tc_run_lab_ports_network(const struct tc_run_nodes *nodes
 int tc_run_lab_ports_open(struct tc_run_nodes *nodes, struct tc_error *err);
 void tc_run_lab_ports_close(void); /* tc_run_lab_close calls it */
 
-/* Sets where the replica accepts its links: at its address, or for "localhost" perhaps at ::1. False: it does not. */
-bool tc_run_lab_find_link(uint16_t node, struct tc_endpoint *address);
+/* Sets where the replica, or the member that is its twin, accepts its links: at its address, or for "localhost" perhaps
+ * at ::1. False: it does not. */
+bool tc_run_lab_find_link(uint16_t member, struct tc_endpoint *address);
 
 /* Prints where on this machine's loopback the replicas can be reached. */
 void tc_run_lab_show(struct tc_run_nodes *nodes);

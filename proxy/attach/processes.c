@@ -6,6 +6,7 @@
 #include "proxy/base/names.h"
 #include "proxy/net/loop.h"
 #include "settings.h"
+#include "twins.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -125,7 +126,7 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
     if (verb >= TC_SKEW && verb <= TC_REPAIR)
         return nodes->world->has_machines ? NULL : "it needs --world virtual";
     if (verb == TC_TWIN)
-        return "turncoat cannot start a replica of this cluster a second time";
+        return tc_run_twin_obstacle(nodes);
     if (!processes || verb < TC_PAUSE || verb == TC_HANDSHAKE)
         return NULL;
     if (verb == TC_WIPE || (verb == TC_RESTART && !tc_adopted_can_start(processes->adopted)))
@@ -137,6 +138,10 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
 int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     static const char *cannot[TC_VERB_COUNT]; /* one run at a time */
+    const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
+    if (info && info->processes & 1u << TC_TWIN && tc_run_twin_obstacle(nodes))
+        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot start a replica a second time: %s", info->name,
+                            tc_run_twin_obstacle(nodes));
     if (nodes->processes)
         tc_run_start_again(nodes, nodes->processes->adopted);
     const int result = nodes->processes ? check_attack(nodes, nodes->processes, err) : 0;

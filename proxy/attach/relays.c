@@ -1,6 +1,10 @@
 /* The ports of a laboratory. For each socket on which a member listens, its owner, turncoat keeps one with the same
- * address in the network of each other member, its viewer: a relay. proxy/lab/README.md has the rules. */
+ * address in the network of each other member, its viewer: a relay. proxy/lab/README.md has the rules.
+ *
+ * A twin is a viewer of its own, but no owner: the relays of its replica stand for the sockets of the process to which
+ * their viewer is connected. */
 #include "sockets.h"
+#include "twins.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +29,9 @@ struct relay {
 struct owner {
     struct relay *relays[OUTSIDE + 1]; /* by viewer */
     uint64_t changes;                  /* those that its relays follow */
-    enum tc_live_port_state links;
+    enum tc_live_port_state links, twin_links;
+    bool is_moved; /* viewers have changed between its processes */
+    bool has_twin_listened;
     bool has_work; /* a relay is still to be bound or freed */
 };
 
@@ -34,15 +40,21 @@ static struct {
     struct tc_run_nodes *nodes;
     struct owner *owners; /* NULL: no laboratory was made */
     uint16_t n;
-    uint32_t count;   /* of relays */
-    uint64_t changes; /* of sockets, dials and the stage, so far */
+    uint16_t viewer_count; /* replicas and clients; with the first twin, also all places for twins */
+    uint32_t count;        /* of relays */
+    uint64_t changes;      /* of sockets, dials and the stage, so far */
     enum tc_live_stage stage;
     uint64_t ready_ns;
 } net;
 
+static uint16_t get_original(uint16_t member)
+{
+    return tc_run_twin_original(net.nodes, member);
+}
+
 static const struct tc_endpoint *get_host(uint16_t member)
 {
-    return tc_run_lab_endpoint(net.nodes->lab, member);
+    return tc_run_lab_endpoint(net.nodes->lab, get_original(member));
 }
 
 static uint16_t get_member(uint16_t node)
@@ -52,7 +64,28 @@ static uint16_t get_member(uint16_t node)
 
 static uint16_t get_node(uint16_t member)
 {
-    return member < net.n ? member : member == OUTSIDE ? TC_NODE_NONE : TC_CLIENT_FIRST;
+    return member == OUTSIDE ? TC_NODE_NONE : member == net.n ? TC_CLIENT_FIRST : get_original(member);
+}
+
+/* The member with the sockets that the viewer reaches at the owner's address. */
+static uint16_t get_target(uint16_t owner, uint16_t viewer)
+{
+    return viewer == OUTSIDE ? owner : tc_run_twin_route(net.nodes, owner, get_node(viewer));
+}
+
+static bool has_twin(uint16_t member)
+{
+    return tc_run_twin_state(member) != TC_TWIN_NONE;
+}
+
+/* Whether the member has a process that may dial the owner. */
+static bool is_viewer(uint16_t member, uint16_t owner)
+{
+    if (get_original(member) == owner)
+        return false;
+    if (member == net.n)
+        return net.nodes->scenario->cluster.clients.argument_count > 0;
+    return member < net.n || has_twin(get_original(member));
 }
 
 static struct tc_endpoint make_address(const char *text, uint16_t port)
@@ -65,7 +98,7 @@ static struct tc_endpoint make_address(const char *text, uint16_t port)
 static bool is_declared(uint16_t member, uint16_t port)
 {
     uint16_t declared;
-    for (size_t i = 0; (declared = tc_run_declared_port(net.nodes, member, i)); i++)
+    for (size_t i = 0; (declared = tc_run_declared_port(net.nodes, get_original(member), i)); i++)
         if (declared == port)
             return true;
     return false;
@@ -89,13 +122,13 @@ static bool is_open(uint16_t member, const struct tc_endpoint *address, bool is_
     return socket && socket->is_open;
 }
 
-bool tc_run_lab_find_link(uint16_t node, struct tc_endpoint *address)
+bool tc_run_lab_find_link(uint16_t member, struct tc_endpoint *address)
 {
-    *address = *get_host(node);
-    if (is_open(node, address, false))
+    *address = *get_host(member);
+    if (is_open(member, address, false))
         return true;
     const struct tc_endpoint six = make_address("[::1]:0", tc_endpoint_port(address));
-    if (!is_localhost(node) || !is_open(node, &six, false))
+    if (!is_localhost(get_original(member)) || !is_open(member, &six, false))
         return false;
     *address = six;
     return true;
@@ -131,6 +164,7 @@ static int bind_relay(struct relay *relay, uint16_t owner, uint16_t viewer, stru
     struct tc_live_route route = {.from = get_node(viewer), .to = get_node(owner), .address = relay->address};
     route.carriage = relay->is_udp ? (is_link ? TC_CARRY_LINK_DATAGRAMS : TC_CARRY_DATAGRAMS)
                                    : (is_link ? TC_CARRY_LINK : TC_CARRY_SERVICE);
+    route.is_from_twin = get_original(viewer) != viewer;
     if (route.carriage == TC_CARRY_LINK && viewer == net.n) /* the first message names a client */
         route.from = TC_NODE_NONE;
     const int fd = viewer == OUTSIDE ? tc_listen_open(&relay->bound, err)
@@ -146,7 +180,8 @@ static bool is_ours(uint16_t member, const struct tc_listener *listener)
 {
     const struct tc_endpoint address = tc_endpoint_of(listener->local.ip, listener->local.port);
     for (uint16_t owner = 0; owner <= net.n; owner++) {
-        if (owner != member && owner < net.n && !listener->is_udp && tc_endpoint_equal(&address, get_host(owner)))
+        if (owner != get_original(member) && owner < net.n && !listener->is_udp &&
+            tc_endpoint_equal(&address, get_host(owner)))
             return true;
         for (const struct relay *relay = net.owners[owner].relays[member]; relay; relay = relay->next)
             if (relay->port && relay->is_udp == listener->is_udp && tc_endpoint_equal(&relay->bound, &address))
@@ -162,7 +197,7 @@ static bool is_ours(uint16_t member, const struct tc_listener *listener)
 static bool can_share(uint16_t owner, uint16_t viewer, const struct tc_endpoint *address, bool is_udp)
 {
     const uint16_t port = tc_endpoint_port(address);
-    if (tc_run_socket_at(viewer, address, is_udp))
+    if (tc_run_socket_at(viewer, address, is_udp) || tc_run_socket_at(get_original(viewer), address, is_udp))
         return false;
     if (is_link_port(owner, port))
         return true;
@@ -179,11 +214,12 @@ static bool can_share(uint16_t owner, uint16_t viewer, const struct tc_endpoint 
 static bool is_wanted(uint16_t owner, uint16_t viewer, const struct tc_endpoint *address, bool is_udp)
 {
     struct tc_endpoint link;
+    const uint16_t target = get_target(owner, viewer);
     if (viewer == OUTSIDE)
         return is_open(owner, address, is_udp);
     if (!is_udp && is_localhost(owner) && is_link_port(owner, tc_endpoint_port(address)))
-        return tc_run_lab_find_link(owner, &link);
-    if (!is_open(owner, address, is_udp))
+        return tc_run_lab_find_link(target, &link);
+    if (!is_open(target, address, is_udp))
         return false;
     return tc_endpoint_same_machine(get_host(owner), get_host(viewer))
                ? can_share(owner, viewer, address, is_udp)
@@ -191,14 +227,12 @@ static bool is_wanted(uint16_t owner, uint16_t viewer, const struct tc_endpoint 
                      !tc_endpoint_is_loopback(get_host(viewer));
 }
 
-/* The listeners of the links exist for the whole run, and are no relays. */
+/* The listeners of the links exist for the whole run, and are no relays, except in the networks of twins. */
 static void add_relays(uint16_t owner, const struct tc_endpoint *address, bool is_udp)
 {
-    if (!is_udp && owner < net.n && tc_endpoint_equal(address, get_host(owner)))
-        return;
-    const uint16_t viewers = net.n + (net.nodes->scenario->cluster.clients.argument_count > 0);
-    for (uint16_t viewer = 0; viewer < viewers; viewer++)
-        if (viewer != owner && is_wanted(owner, viewer, address, is_udp))
+    const bool is_link = !is_udp && owner < net.n && tc_endpoint_equal(address, get_host(owner));
+    for (uint16_t viewer = is_link ? net.n + 1 : 0; viewer < net.viewer_count; viewer++)
+        if (is_viewer(viewer, owner) && is_wanted(owner, viewer, address, is_udp))
             (void)get_relay(owner, viewer, address, is_udp);
 }
 
@@ -223,8 +257,8 @@ static bool is_still_awaited(uint16_t owner)
  * stays as long as that does. */
 static bool update_relay(struct relay *relay, uint16_t owner, uint16_t viewer)
 {
-    const bool is_used =
-        relay->is_udp ? is_open(owner, &relay->address, true) : is_wanted(owner, viewer, &relay->address, false);
+    const bool is_used = relay->is_udp ? is_open(get_target(owner, viewer), &relay->address, true)
+                                       : is_wanted(owner, viewer, &relay->address, false);
     const bool is_early = owner < net.n && net.stage == TC_STAGE_STARTING;
     relay->is_awaited = relay->is_awaited && (is_early || (!is_used && is_still_awaited(owner)));
     if (!relay->port && (is_used || relay->is_awaited) && relay->tries < TRIES_MAX)
@@ -239,28 +273,62 @@ static bool update_relay(struct relay *relay, uint16_t owner, uint16_t viewer)
     return is_kept;
 }
 
-static void update_links(uint16_t owner)
+static enum tc_live_port_state find_links_state(uint16_t member)
 {
     struct tc_endpoint link;
-    const enum tc_live_port_state state = net.stage == TC_STAGE_STARTING       ? TC_PORT_AWAITED
-                                          : tc_run_lab_find_link(owner, &link) ? TC_PORT_OPEN
-                                                                               : TC_PORT_CLOSED;
-    if (state != net.owners[owner].links)
-        tc_live_links_set(net.nodes->live, owner, state);
-    net.owners[owner].links = state;
+    return net.stage == TC_STAGE_STARTING        ? TC_PORT_AWAITED
+           : tc_run_lab_find_link(member, &link) ? TC_PORT_OPEN
+                                                 : TC_PORT_CLOSED;
+}
+
+/* Nodes dial again as soon as they are moved, and some only once: they wait while a twin starts. */
+static enum tc_live_port_state find_twin_links_state(uint16_t owner)
+{
+    const enum tc_live_port_state state = find_links_state(tc_run_twin_member(net.nodes, owner));
+    net.owners[owner].has_twin_listened |= state == TC_PORT_OPEN;
+    if (net.owners[owner].has_twin_listened || !tc_run_twin_is_young(net.nodes, owner))
+        return state;
+    net.owners[owner].has_work = true;
+    return TC_PORT_AWAITED;
+}
+
+static void update_links(uint16_t owner)
+{
+    struct owner *o = &net.owners[owner];
+    const enum tc_live_port_state state = find_links_state(owner);
+    const enum tc_live_port_state twin_state = has_twin(owner) ? find_twin_links_state(owner) : state;
+    const bool has_changed = state != o->links || twin_state != o->twin_links || o->is_moved;
+    o->links = state;
+    o->twin_links = twin_state;
+    o->is_moved = false;
+    if (has_changed)
+        tc_live_links_set(net.nodes->live, owner, state, twin_state);
+}
+
+/* `member`: the owner, or its twin. */
+static void add_relays_by(uint16_t owner, uint16_t member)
+{
+    size_t count;
+    const struct tc_run_socket *sockets = tc_run_sockets(member, &count);
+    for (size_t i = 0; i < count; i++)
+        if (sockets[i].is_open && !sockets[i].listener.is_connected)
+            add_relays_of(owner, &sockets[i].listener);
 }
 
 static void update_owner(uint16_t owner)
 {
-    size_t count;
-    const struct tc_run_socket *sockets = tc_run_sockets(owner, &count);
     net.owners[owner].changes = net.changes;
     net.owners[owner].has_work = false;
     if (owner < net.n)
         update_links(owner);
-    for (size_t i = 0; i < count; i++)
-        if (sockets[i].is_open && !sockets[i].listener.is_connected)
-            add_relays_of(owner, &sockets[i].listener);
+    add_relays_by(owner, owner);
+    if (has_twin(owner))
+        add_relays_by(owner, tc_run_twin_member(net.nodes, owner));
+    if (net.viewer_count > net.n + 1 && is_localhost(owner)) { /* reached by both, on whichever it listens */
+        const struct tc_endpoint six = make_address("[::1]:0", tc_endpoint_port(get_host(owner)));
+        add_relays(owner, get_host(owner), false);
+        add_relays(owner, &six, false);
+    }
     for (uint16_t viewer = 0; viewer <= OUTSIDE; viewer++)
         for (struct relay **at = &net.owners[owner].relays[viewer], *relay; (relay = *at);) {
             if (update_relay(relay, owner, viewer)) {
@@ -275,6 +343,26 @@ static void update_owner(uint16_t owner)
 
 /* ---- callbacks of struct tc_live_network ---- */
 
+/* A twin finds the ports of all others when it starts. While those start, too, its dials wait as theirs do. */
+static void start_twin(uint16_t node)
+{
+    const uint16_t twin = tc_run_twin_member(net.nodes, node);
+    for (uint16_t owner = 0; owner <= net.n; owner++) {
+        struct relay *link = owner < net.n && owner != node ? get_relay(owner, twin, get_host(owner), false) : NULL;
+        if (link)
+            link->is_awaited = true;
+        update_owner(owner);
+    }
+    if (tc_run_twin_state(node) == TC_TWIN_PREPARED) /* a script may have run meanwhile */
+        tc_run_twin_start(net.nodes, node);
+}
+
+static void read_sockets(uint16_t member, bool with_udp)
+{
+    net.changes += tc_run_sockets_read(net.nodes, member, false, is_ours);
+    net.changes += with_udp && tc_run_sockets_read(net.nodes, member, true, is_ours);
+}
+
 static void survey_member(void *self, uint16_t node, bool with_udp, enum tc_live_stage stage)
 {
     const uint16_t member = get_member(node);
@@ -285,8 +373,11 @@ static void survey_member(void *self, uint16_t node, bool with_udp, enum tc_live
         net.ready_ns = tc_live_now_ns(net.nodes->live);
         net.changes++;
     }
-    net.changes += tc_run_sockets_read(net.nodes, member, false, is_ours);
-    net.changes += with_udp && tc_run_sockets_read(net.nodes, member, true, is_ours);
+    read_sockets(member, with_udp);
+    if (tc_run_twin_state(member) == TC_TWIN_PREPARED)
+        start_twin(member);
+    else if (has_twin(member))
+        read_sockets(tc_run_twin_member(net.nodes, member), with_udp);
     net.changes += stage != TC_STAGE_READY && tc_run_dials_collect(net.nodes, member);
     if (net.owners[member].changes != net.changes || net.owners[member].has_work)
         update_owner(member);
@@ -295,24 +386,24 @@ static void survey_member(void *self, uint16_t node, bool with_udp, enum tc_live
 static int connect_route(void *self, const struct tc_live_route *route, struct tc_error *err)
 {
     struct tc_lab *lab = tc_run_lab_network(net.nodes->lab);
-    const uint16_t to = get_member(route->to);
+    const uint16_t to = get_member(route->to), target = get_target(to, get_member(route->from));
     if (route->carriage == TC_CARRY_LINK)
-        return is_open(to, &route->address, false)
-                   ? tc_lab_connect(lab, to, get_member(route->from), &route->address, err)
+        return is_open(target, &route->address, false)
+                   ? tc_lab_connect(lab, target, get_member(route->from), &route->address, err)
                    : tc_run_lab_connect(net.nodes, route->from, to, err);
     if (route->from == TC_NODE_NONE)
         return tc_connect_start_on(tc_lab_socket(lab, to, &route->address), &route->address, NULL, err);
     if (route->from < net.n && to < net.n && !is_declared(to, tc_endpoint_port(&route->address)))
         (void)tc_run_dials_add(route->from,
                                &(struct tc_lab_dial){.kind = TC_DIAL_SERVICE, .address = route->address, .member = to});
-    return tc_lab_connect(lab, to, get_member(route->from), &route->address, err);
+    return tc_lab_connect(lab, target, get_member(route->from), &route->address, err);
 }
 
 /* On a shared address the receiver may have the sender's port itself; it then sees another. */
 static struct tc_live_port *reverse_route(void *self, const struct tc_live_route *route,
                                           const struct tc_endpoint *source)
 {
-    const uint16_t owner = get_member(route->from), viewer = get_member(route->to);
+    const uint16_t owner = get_member(route->from), viewer = get_target(get_member(route->to), owner);
     struct relay *relay = get_relay(owner, viewer, source, true);
     net.owners[owner].has_work = true;
     if (relay && !relay->port && bind_relay(relay, owner, viewer, NULL) < 0) {
@@ -324,14 +415,34 @@ static struct tc_live_port *reverse_route(void *self, const struct tc_live_route
     return relay ? relay->port : NULL;
 }
 
+static int set_twin(void *self, uint16_t node, const struct tc_nodeset *connected, struct tc_error *err)
+{
+    net.viewer_count = tc_run_twin_member(net.nodes, net.n);
+    net.owners[node].is_moved = true;
+    net.changes++;
+    return tc_run_twin_set(net.nodes, node, connected, err);
+}
+
+static bool is_on_twin(void *self, uint16_t node, uint16_t other)
+{
+    return tc_run_twin_has(node, other);
+}
+
+static const char *get_twin_log(void *self, uint16_t node)
+{
+    return tc_run_twin_log(node);
+}
+
 /* ---- the run ---- */
 
 struct tc_live_network tc_run_lab_ports_network(const struct tc_run_nodes *nodes)
 {
     if (!tc_run_lab_is_made(nodes->lab))
         return (struct tc_live_network){0};
-    return (struct tc_live_network){NULL, (uint16_t)(nodes->session->cluster.n + 1), survey_member, connect_route,
-                                    reverse_route};
+    return (struct tc_live_network){NULL,          (uint16_t)(nodes->session->cluster.n + 1),
+                                    survey_member, connect_route,
+                                    reverse_route, set_twin,
+                                    is_on_twin,    get_twin_log};
 }
 
 static void await_address(uint16_t owner, const struct tc_endpoint *address)
@@ -373,6 +484,7 @@ int tc_run_lab_ports_open(struct tc_run_nodes *nodes, struct tc_error *err)
         return 0;
     net.nodes = nodes;
     net.n = (uint16_t)nodes->session->cluster.n;
+    net.viewer_count = net.n + 1;
     net.owners = calloc(net.n + 1u, sizeof *net.owners);
     if (!net.owners)
         return tc_error_set(err, TC_EMEMORY, "no memory for the replicas' ports");

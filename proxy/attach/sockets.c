@@ -1,4 +1,5 @@
 #include "sockets.h"
+#include "twins.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -67,8 +68,9 @@ static void add_socket(void *self, const struct tc_listener *listener)
 static void add_declared(const struct tc_run_nodes *nodes, struct reading *reading, bool is_udp)
 {
     struct tc_listener listener = {.is_udp = is_udp};
-    tc_endpoint_ip(tc_run_lab_endpoint(nodes->lab, reading->member), listener.local.ip);
-    for (size_t i = 0; (listener.local.port = tc_run_declared_port(nodes, reading->member, i)); i++)
+    const uint16_t member = tc_run_twin_original(nodes, reading->member);
+    tc_endpoint_ip(tc_run_lab_endpoint(nodes->lab, member), listener.local.ip);
+    for (size_t i = 0; (listener.local.port = tc_run_declared_port(nodes, member, i)); i++)
         add_socket(reading, &listener);
 }
 

@@ -1,5 +1,5 @@
 /* Where the members of a laboratory listen, and what they have dialled in vain. Members are the replicas, and after
- * them the clients. For relays.c. There is one run at a time. */
+ * them the clients; sockets are also read of twins (twins.h). For relays.c. There is one run at a time. */
 #ifndef TC_ATTACH_SOCKETS_H
 #define TC_ATTACH_SOCKETS_H
 

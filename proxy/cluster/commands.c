@@ -2,6 +2,7 @@
 #include "commands.h"
 
 #include "adopt.h"
+#include "copy.h"
 #include "injectors/process/mounts.h"
 #include "movable.h"
 #include "proxy/base/pattern.h"
@@ -22,9 +23,10 @@
 #define ROOM_BYTES      ((uint64_t)256 << 20) /* less on tmpfs: the changes go to the temporary directory */
 #define ADOPTED_BYTES   ((uint64_t)256 << 20)
 #define MOVABLE_BYTES   ((uint64_t)64 << 20) /* of all nodes together */
-#define MOVABLE_ENTRIES 4096                 /* that are looked at for one node */
-#define DIRECTORIES_MAX 4                    /* directory, home, data, and the cluster file's */
-#define TEMPORARY_MAX   7                    /* see add_temporary */
+#define TWIN_BYTES      ((uint64_t)1 << 30)
+#define MOVABLE_ENTRIES 4096 /* that are looked at for one node */
+#define DIRECTORIES_MAX 4    /* directory, home, data, and the cluster file's */
+#define TEMPORARY_MAX   7    /* see add_temporary */
 
 /* A directory of the machine, and where its changes go. */
 struct changed {
@@ -39,13 +41,22 @@ struct view {
     char directory[TC_PATH_MAX], data[TC_PATH_MAX], wiped[TC_PATH_MAX];
 };
 
+/* What the second process of a replica has in place of the first one's view and of the shared directories. */
+struct twin {
+    struct view view;
+    struct changed temporary[TEMPORARY_MAX];
+    struct tc_process_files files;
+    bool is_wiped;
+};
+
 struct tc_commands {
     const struct tc_cluster_spec *spec;
     char scratch[TC_PATH_MAX];
     struct view views[TC_REPLICAS_MAX + 1];  /* the last: the clients' */
     struct changed temporary[TEMPORARY_MAX]; /* shared by all processes */
     size_t temporary_count;
-    struct tc_process_files files; /* in which those are mounted, from the first start on */
+    struct tc_process_files files;       /* in which those are mounted, from the first start on */
+    struct twin *twins[TC_REPLICAS_MAX]; /* NULL: the replica has none */
 };
 
 static const struct tc_start_spec *get_start(const struct tc_commands *c, uint16_t node)
@@ -371,11 +382,15 @@ static bool needs_terminal(const struct tc_commands *c, uint16_t node)
     return node < TC_REPLICAS_MAX && protocol && protocol->is_described;
 }
 
-int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, int user_fd, int net_fd,
-                      struct tc_error *err)
+/* A `process` other than `node` is its twin. */
+static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, uint16_t process,
+                         int user_fd, int net_fd, struct tc_error *err)
 {
     const struct tc_start_spec *start = get_start(c, node);
-    const struct view *view = &c->views[get_index(c, node)];
+    struct twin *twin = process != node ? c->twins[node] : NULL;
+    const struct view *view = twin ? &twin->view : &c->views[get_index(c, node)];
+    const struct changed *temporary = twin ? twin->temporary : c->temporary;
+    struct tc_process_files *files = twin ? &twin->files : &c->files;
     _Static_assert(TC_BESIDE_MAX <= TC_PROCESS_BESIDE_MAX, "the supervisor takes all commands");
     const char *arguments[TC_COMMAND_WORDS_MAX + 1], *environment[TC_COMMAND_WORDS_MAX + 1];
     const char *beside[TC_COMMAND_WORDS_MAX + TC_BESIDE_MAX], **next = beside;
@@ -387,15 +402,16 @@ int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, u
     for (uint32_t i = 0; i < start->beside_count; i++)
         next = tc_start_list(start->beside[i].command, start->beside[i].argument_count, next);
     for (size_t i = 0; i < c->temporary_count; i++)
-        mounts[count++] = (struct tc_process_mount){TC_MOUNT_SHARED, c->temporary[i].at, c->temporary[i].by};
-    const int status = c->files.mount_fd < 0 ? tc_mounts_open(mounts, count, user_fd, &c->files, err) : 0;
+        mounts[count++] = (struct tc_process_mount){TC_MOUNT_SHARED, temporary[i].at, temporary[i].by};
+    const int status = files->mount_fd < 0 ? tc_mounts_open(mounts, count, user_fd, files, err) : 0;
     if (status < 0)
         return status;
     for (size_t i = 0; i < view->changed_count; i++)
         mounts[count++] = (struct tc_process_mount){view->changed[i].is_named ? TC_MOUNT_CHANGES : TC_MOUNT_SOCKETS,
                                                     view->changed[i].at, view->changed[i].by};
     if (view->data[0])
-        mounts[count++] = (struct tc_process_mount){TC_MOUNT_WIPED, view->data, view->wiped};
+        mounts[count++] =
+            (struct tc_process_mount){twin && twin->is_wiped ? TC_MOUNT_FILE : TC_MOUNT_WIPED, view->data, view->wiped};
     snprintf(hosts, sizeof hosts, "%s/hosts", c->scratch);
     snprintf(resolver, sizeof resolver, "%s/resolv.conf", c->scratch);
     if (net_fd >= 0) {
@@ -403,7 +419,7 @@ int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, u
         mounts[count++] = (struct tc_process_mount){TC_MOUNT_FILE, "/etc/resolv.conf", resolver};
     }
     const struct tc_process_spec spec = {
-        .node = node,
+        .node = process,
         .argv = arguments,
         .beside = beside,
         .beside_count = start->beside_count,
@@ -415,10 +431,66 @@ int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, u
         .environment = environment,
         .mounts = mounts,
         .mount_count = count,
-        .files = &c->files,
+        .files = files,
         .net_fd = net_fd,
     };
     return tc_supervisor_spawn(supervisor, &spec, err);
+}
+
+int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, int user_fd, int net_fd,
+                      struct tc_error *err)
+{
+    return start_process(c, supervisor, node, node, user_fd, net_fd, err);
+}
+
+/* ---- twins ---- */
+
+/* Copies are named after their originals, and stand beside them: overlay.h leaves the scratch directory out. */
+void tc_commands_twin_path(const struct tc_commands *c, uint16_t node, const char *path, char out[static TC_PATH_MAX])
+{
+    const char *below = find_below(path, c->scratch);
+    if (!below || !*below || snprintf(out, TC_PATH_MAX, "%s/twin%u.%s", c->scratch, node, below + 1) >= TC_PATH_MAX)
+        out[0] = '\0';
+}
+
+/* Copies the directory `path` with `part` appended, and replaces `path` by that of the copy. */
+static int copy_for_twin(const struct tc_commands *c, uint16_t node, char path[static TC_PATH_MAX], const char *part,
+                         uint64_t *room_bytes, struct tc_error *err)
+{
+    char from[TC_PATH_MAX + 16], to[TC_PATH_MAX + 16], copy[TC_PATH_MAX];
+    tc_commands_twin_path(c, node, path, copy);
+    snprintf(from, sizeof from, "%s%s", path, part);
+    snprintf(to, sizeof to, "%s%s", copy, part);
+    memcpy(path, copy, sizeof copy);
+    const int status = *part || !*copy ? tc_make_directories(copy, err) : 0;
+    return status < 0 ? status : tc_copy_changes(from, to, room_bytes, err);
+}
+
+int tc_commands_add_twin(struct tc_commands *c, uint16_t node, bool is_wiped, struct tc_error *err)
+{
+    uint64_t room_bytes = TWIN_BYTES;
+    assert(!c->twins[node]);
+    struct twin *twin = c->twins[node] = malloc(sizeof *twin);
+    if (!twin)
+        return tc_error_set(err, TC_EMEMORY, "no memory for its directories");
+    *twin = (struct twin){.view = c->views[node], .files = TC_PROCESS_FILES_NONE, .is_wiped = is_wiped};
+    memcpy(twin->temporary, c->temporary, sizeof twin->temporary);
+    int status = twin->view.data[0] ? copy_for_twin(c, node, twin->view.wiped, "", &room_bytes, err) : 0;
+    for (size_t i = 0; status == 0 && i < twin->view.changed_count; i++)
+        status = copy_for_twin(c, node, twin->view.changed[i].by, "/changes", &room_bytes, err);
+    for (size_t i = 0; status == 0 && i < c->temporary_count; i++)
+        status = copy_for_twin(c, node, twin->temporary[i].by, "/changes", &room_bytes, err);
+    if (status == TC_ELIMIT)
+        return tc_error_set(err, TC_ELIMIT,
+                            "expected at most 1 GiB to copy, but the replica has written more: start its twin earlier");
+    return status;
+}
+
+int tc_commands_start_twin(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, uint16_t process,
+                           int user_fd, int net_fd, struct tc_error *err)
+{
+    assert(c->twins[node] && process != node);
+    return start_process(c, supervisor, node, process, user_fd, net_fd, err);
 }
 
 const char *tc_commands_scratch(const struct tc_commands *c)
@@ -431,6 +503,11 @@ void tc_commands_free(struct tc_commands *c)
     if (!c)
         return;
     tc_mounts_close(&c->files);
+    for (size_t i = 0; i < TC_REPLICAS_MAX; i++) {
+        if (c->twins[i])
+            tc_mounts_close(&c->twins[i]->files);
+        free(c->twins[i]);
+    }
     if (c->scratch[0])
         (void)tc_remove_tree(c->scratch, NULL);
     free(c);

@@ -23,6 +23,19 @@ int tc_commands_log(const struct tc_commands *commands, uint16_t node, char out[
 int tc_commands_start(struct tc_commands *commands, struct tc_supervisor *supervisor, uint16_t node, int user_fd,
                       int net_fd, struct tc_error *err);
 
+/* Copies what the replica has written so far, and the temporary directories, for a second process that shares no file
+ * with the others. Once for each replica. is_wiped: its `data` was wiped. TC_ELIMIT: more than 1 GiB; TC_EIO with the
+ * path; TC_EMEMORY. */
+int tc_commands_add_twin(struct tc_commands *commands, uint16_t node, bool is_wiped, struct tc_error *err);
+
+/* Starts that process, which has the number `process` with the supervisor. Otherwise as tc_commands_start. */
+int tc_commands_start_twin(struct tc_commands *commands, struct tc_supervisor *supervisor, uint16_t node,
+                           uint16_t process, int user_fd, int net_fd, struct tc_error *err);
+
+/* Where the twin has what the first process has at `path`, a result of tc_commands_log; "": that is no copy. */
+void tc_commands_twin_path(const struct tc_commands *commands, uint16_t node, const char *path,
+                           char out[static TC_PATH_MAX]);
+
 /* The directory that holds the changes; for other files of the run, too. */
 const char *tc_commands_scratch(const struct tc_commands *commands);
 

@@ -88,6 +88,7 @@ void tc_engine_free(struct tc_engine *e)
         free(e->link_conn[i]);
     free(e->sealing);
     free(e->machines);
+    free(e->twin_nodes);
     free(e->plan);
     free(e->acts.items);
     free(e->later.items);

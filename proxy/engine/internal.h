@@ -263,6 +263,8 @@ struct tc_engine {
     struct tc_nodeset exit_asked;
     struct tc_nodeset restarting; /* a restart was ordered, and the new process is not reported yet */
     struct tc_nodeset wiped;
+    struct tc_nodeset twinned;          /* replicas that have a second process now */
+    struct tc_nodeset *twin_nodes;      /* twin.c: by replica, the nodes connected to that; NULL until the first twin */
     const char *const *cannot;          /* tc_engine_set_limits; NULL: not called */
     struct tc_engine_machine *machines; /* machine.c: one for each replica; NULL until the attack changes one */
     uint64_t settle_ns;                 /* when the next repaired machine stops counting as faulty; TC_NEVER_NS: none */

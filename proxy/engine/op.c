@@ -1,5 +1,6 @@
 /* Executes the actions of a script other than verdicts: sends, cuts, and operations on processes. */
 #include "internal.h"
+#include "twin.h"
 
 static struct tc_decision start_decision(struct tc_engine *e, const struct tc_op *op)
 {
@@ -162,7 +163,8 @@ static void act_on_node(struct tc_engine *e, uint16_t node, enum tc_verb verb)
 static void mark_stale(struct tc_engine *e, uint16_t node)
 {
     for (uint32_t i = 0; i < e->pair_count; i++)
-        if (e->pairs[i] && (e->pairs[i]->from == node || e->pairs[i]->to == node))
+        if (e->pairs[i] && (e->pairs[i]->from == node || e->pairs[i]->to == node) &&
+            !tc_engine_is_twins_pair(e, e->pairs[i], node))
             e->pairs[i]->is_stale = e->pairs[i]->up;
 }
 
@@ -273,6 +275,9 @@ void tc_engine_run_ops(struct tc_engine *e)
             d = start_decision(e, op);
             tc_engine_handshake_op(e, op, &d);
             break;
+        case TC_TWIN:
+            tc_engine_twin_op(e, op);
+            break;
         default: /* verdicts are handled in verdict.c */
             if (op->verb >= TC_SKEW && op->verb <= TC_REPAIR)
                 tc_engine_machine_op(e, op);
@@ -291,6 +296,7 @@ void tc_engine_heal_all(struct tc_engine *e)
     tc_engine_whole_turn(e, true);
     tc_engine_handshakes_end(e);
     tc_engine_machines_end(e);
+    tc_engine_twins_end(e);
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
         if (tc_nodeset_has(&e->paused, node)) {
             tc_nodeset_remove(&e->paused, node);

@@ -28,8 +28,8 @@ struct place {
 struct helper {
     const struct tc_lab_member *members;
     size_t count;
-    struct place *places;
-    int user_fd; /* -1: turncoat's own */
+    struct place *places; /* of the members, then of their twins */
+    int user_fd;          /* -1: turncoat's own */
 };
 
 static int open_namespace(const char *name, struct tc_error *err)
@@ -129,12 +129,13 @@ static int join_place(const struct helper *h, size_t member, struct tc_error *er
     return status < 0 ? status : 0;
 }
 
-static int make_place(const struct helper *h, size_t member, struct tc_error *err)
+static int make_place(const struct helper *h, size_t index, struct tc_error *err)
 {
+    const size_t member = index % h->count;
     if (h->members[member].pid)
         return join_place(h, member, err);
     struct tc_netlink *inside = NULL, *gate = NULL;
-    struct place *place = &h->places[member];
+    struct place *place = &h->places[index];
     int status = place->own_fd = make_namespace(&inside, err);
     if (status >= 0)
         status = place->gate_fd = make_namespace(&gate, err);
@@ -156,7 +157,7 @@ static int make_place(const struct helper *h, size_t member, struct tc_error *er
 static int make_all(struct helper *h, struct tc_error *err)
 {
     h->user_fd = -1;
-    h->places = calloc(h->count, sizeof *h->places);
+    h->places = calloc(2 * h->count, sizeof *h->places);
     if (!h->places)
         return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
     int status = tc_rights_unshare(CLONE_NEWNET, err);
@@ -235,7 +236,7 @@ static void reply_sockets(const struct helper *h, const struct tc_lab_request *r
 
 static void answer(const struct helper *h, const struct tc_lab_request *request)
 {
-    if (request->member >= h->count)
+    if (request->member >= 2 * h->count)
         _exit(1); /* only a programmer error sends such a packet */
     if (request->kind == TC_LAB_SOCKETS) {
         reply_sockets(h, request);
@@ -245,7 +246,12 @@ static void answer(const struct helper *h, const struct tc_lab_request *request)
         divert_members(h, request->pairs);
         return;
     }
-    const struct tc_lab_reply reply = {.reason = 0};
+    struct tc_lab_reply reply = {.reason = 0};
+    if (request->kind == TC_LAB_TWIN) {
+        (void)make_place(h, request->member, &reply.error);
+        (void)tc_pass_send(CONTROL_FD, &reply, sizeof reply, NULL, 0, 0);
+        return;
+    }
     const int namespaces[] = {h->places[request->member].own_fd, h->user_fd};
     (void)tc_pass_send(CONTROL_FD, &reply, sizeof reply, namespaces, h->user_fd >= 0 ? 2 : 1, 0);
 }

@@ -36,7 +36,7 @@ struct tc_lab {
     pid_t helper;
     int fd;
     struct tc_guard guard; /* if there are members that run already */
-    size_t count;
+    size_t count;          /* of members, and of the places for their twins, which are the second half */
     struct member members[];
 };
 
@@ -145,20 +145,33 @@ static void await_helper(void *self)
         poll(&end, 1, RESTORE_MS);
 }
 
-int tc_lab_divert_pairs(struct tc_lab *lab, enum tc_lab_half pairs, struct tc_error *err)
+/* Sends a request that has no descriptors for a reply, and returns its result. */
+static int order(const struct tc_lab *lab, const struct tc_lab_request *request, struct tc_error *err)
 {
-    const struct tc_lab_request request = {.kind = TC_LAB_DIVERT, .pairs = pairs};
     struct tc_lab_reply reply = {.reason = 0};
     size_t no_count = 0;
-    const int status = lab->guard.pid ? 0 : tc_guard_open(await_helper, lab, &lab->guard, err);
-    if (status < 0)
-        return status;
-    if (tc_pass_send(lab->fd, &request, sizeof request, NULL, 0, 0) < 0 ||
+    if (tc_pass_send(lab->fd, request, sizeof *request, NULL, 0, 0) < 0 ||
         tc_pass_receive(lab->fd, &reply, sizeof reply, NULL, &no_count, 0) != (int)sizeof reply)
         return tc_error_set(err, TC_EIO, "the laboratory's helper has ended");
     if (reply.error.code && err)
         *err = reply.error;
     return reply.error.code;
+}
+
+int tc_lab_divert_pairs(struct tc_lab *lab, enum tc_lab_half pairs, struct tc_error *err)
+{
+    const int status = lab->guard.pid ? 0 : tc_guard_open(await_helper, lab, &lab->guard, err);
+    return status < 0 ? status : order(lab, &(struct tc_lab_request){.kind = TC_LAB_DIVERT, .pairs = pairs}, err);
+}
+
+int tc_lab_add_twin(struct tc_lab *lab, size_t member, struct tc_error *err)
+{
+    const size_t twin = lab->count / 2 + member;
+    assert(twin < lab->count);
+    const int status = order(lab, &(struct tc_lab_request){.kind = TC_LAB_TWIN, .member = (uint16_t)twin}, err);
+    if (status == 0)
+        lab->members[twin].table_fd = ask_socket(lab, twin, false, AF_NETLINK);
+    return status;
 }
 
 int tc_lab_namespaces(struct tc_lab *lab, size_t member, int *user_fd, int *net_fd, struct tc_error *err)
@@ -213,7 +226,7 @@ static int start_helper(struct tc_lab *lab, const struct tc_lab_member *members,
         return tc_error_set(err, TC_EIO, "cannot make a socket for the laboratory: %s", strerror(errno));
     lab->helper = fork();
     if (lab->helper == 0)
-        tc_lab_help(pair[1], members, lab->count);
+        tc_lab_help(pair[1], members, lab->count / 2);
     close(pair[1]);
     lab->fd = pair[0];
     if (lab->helper < 0)
@@ -228,15 +241,15 @@ static int start_helper(struct tc_lab *lab, const struct tc_lab_member *members,
 int tc_lab_open(const struct tc_lab_member *members, size_t count, struct tc_lab **out, struct tc_error *err)
 {
     assert(count <= TC_LAB_MEMBERS_MAX);
-    struct tc_lab *lab = calloc(1, sizeof *lab + count * sizeof *lab->members);
+    struct tc_lab *lab = calloc(1, sizeof *lab + 2 * count * sizeof *lab->members);
     *out = NULL;
     if (!lab)
         return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
     lab->fd = -1;
-    lab->count = count;
-    for (size_t i = 0; i < count; i++)
-        lab->members[i] =
-            (struct member){.address = members[i].address, .user_fd = -1, .net_fd = -1, .dials_fd = -1, .table_fd = -1};
+    lab->count = 2 * count;
+    for (size_t i = 0; i < lab->count; i++)
+        lab->members[i] = (struct member){
+            .address = members[i % count].address, .user_fd = -1, .net_fd = -1, .dials_fd = -1, .table_fd = -1};
     const int status = start_helper(lab, members, err);
     if (status < 0) {
         tc_lab_close(lab);

@@ -51,6 +51,10 @@ int tc_lab_open(const struct tc_lab_member *members, size_t count, struct tc_lab
  * ended. Safe on NULL. */
 void tc_lab_close(struct tc_lab *lab);
 
+/* Adds the member `count` + `member`, with the address of `member` and namespaces of its own; once, and not for one
+ * that runs already. The functions below take its number, but it has no failed dials. TC_EIO. */
+int tc_lab_add_twin(struct tc_lab *lab, size_t member, struct tc_error *err);
+
 /* Leads the members that run already to their gates, once turncoat listens there, when they dial the others of these
  * pairs. Before, they notice nothing. Errors as tc_lab_open. */
 int tc_lab_divert_pairs(struct tc_lab *lab, enum tc_lab_half pairs, struct tc_error *err);

@@ -51,9 +51,14 @@ static void start_pair(struct tc_live_conn *near)
 {
     struct tc_live *live = near->live;
     const bool is_link = near->carriage == TC_CARRY_LINK;
+    near->state = TC_LIVE_OPEN;
+    if (tc_live_twin_refuses(near->port)) {
+        near->carriage = TC_CARRY_SERVICE; /* it has not entered the capture */
+        tc_live_close(live, near->number, true);
+        return;
+    }
     if (!is_link)
         note_service(near);
-    near->state = TC_LIVE_OPEN;
     live->stats.accepted += is_link;
     if (is_link && live->config.tls && !tc_live_tls_accept(live->pairs[near->number >> 1])) {
         tc_live_fail(live, TC_EMEMORY, NULL);

@@ -86,7 +86,7 @@ void tc_live_flows_read(void *self, uint32_t events)
         if (got < 0)
             return;
         struct tc_live_conn *conn = find_flow(port, &source);
-        if (!conn && port->state == TC_PORT_OPEN)
+        if (!conn && port->state == TC_PORT_OPEN && !tc_live_twin_refuses(port))
             conn = open_flow(port, &source);
         if (conn && !conn->read_stopped) /* else the lane's budget is spent, which the engine has reported */
             tc_live_receive(conn, (struct tc_slice){bytes, (size_t)got});

@@ -19,6 +19,7 @@
  *  - pace.c: the rate of decisions, and how it extends phases
  *  - dedup.c: deduplication of executions that both a node's output and a query report
  *  - node.c: processes: events of the supervisor, actions of the engine
+ *  - twin.c: the second processes of replicas
  *  - machine.c: faults of the nodes' machines, and their effects
  *  - verify.c, watch.c: helper threads */
 #ifndef TC_LIVE_PRIVATE_H
@@ -169,6 +170,7 @@ struct tc_live_source {
 
 struct tc_live_dedup;   /* dedup.c */
 struct tc_live_transit; /* transit.c */
+struct tc_live_twin;    /* twin.c */
 struct tc_live_verify;  /* verify.c */
 struct tc_live_watch;   /* watch.c */
 
@@ -203,6 +205,7 @@ struct tc_live {
     struct tc_live_port *added;        /* a list of the others */
     uint64_t survey_ns, changing_ns;   /* the next survey, TC_NEVER_NS: none; until when surveys are frequent */
     uint64_t surveys, surveys_paid_ns; /* regular ones so far; until when those for events have spent their share */
+    bool is_survey_whole;              /* the next survey is of all members */
     bool has_resumed;                  /* connections no longer wait for replicas that start */
     bool was_ready;                    /* all_ready, as the ports follow it */
     bool has_service_note, has_lost_datagrams; /* each is reported once */
@@ -227,6 +230,7 @@ struct tc_live {
     } votes[TC_REPLICAS_MAX];
     struct tc_nodeset printers; /* replicas with a decision in the output of any incarnation */
 
+    struct tc_live_twin *twins; /* a list; NULL: the run has had none */
     struct tc_live_machine machines[TC_REPLICAS_MAX];
     uint16_t machine_count; /* none from here on was changed */
 
@@ -464,6 +468,14 @@ int tc_live_nodes_open(struct tc_live *live, struct tc_error *err);
 /* TC_ACT_NODE: forwards the action to the supervisor, or to the process that was found; if there is none, or it cannot
  * be done, it only adds a note. */
 void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb);
+
+/* ---- twin.c ---- */
+
+void tc_live_twin_act(struct tc_live *live, uint16_t node, const struct tc_nodeset *nodes); /* TC_ACT_NODE, TC_TWIN */
+bool tc_live_twin_event(struct tc_live *live, const struct tc_process_event *event); /* false: it is not of a twin */
+/* True if the process that dials on this port is not the one of its replica to which the destination is connected. */
+bool tc_live_twin_refuses(const struct tc_live_port *port);
+void tc_live_twins_free(struct tc_live *live); /* keeps the rest of their output */
 
 /* ---- machine.c ---- */
 

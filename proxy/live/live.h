@@ -50,6 +50,7 @@ struct tc_live_route {
     uint16_t from, to; /* from: TC_NODE_NONE if that is not known */
     enum tc_carriage carriage;
     struct tc_endpoint address;
+    bool is_from_twin; /* the socket is in the network of the second process of `from` */
 };
 
 enum tc_live_port_state {
@@ -77,6 +78,11 @@ struct tc_live_network {
     /* A datagram came from `source` on this route: the open port that stands for that socket towards route->to. NULL:
      * there is no room for it. */
     struct tc_live_port *(*reverse)(void *self, const struct tc_live_route *route, const struct tc_endpoint *source);
+    /* TC_TWIN, within a step; a survey of all members follows. The replica's second process has the number `count` +
+     * node with the supervisor. An error ends the run. NULL with the next two: there are no twins. */
+    int (*twin)(void *self, uint16_t node, const struct tc_nodeset *nodes, struct tc_error *err);
+    bool (*is_on_twin)(void *self, uint16_t node, uint16_t other); /* `other` is connected to the twin of `node` */
+    const char *(*twin_log)(void *self, uint16_t node);            /* file or pattern of a twin's own log; "": none */
 };
 
 struct tc_live_config {
@@ -176,7 +182,9 @@ void tc_live_port_set(struct tc_live_port *port, enum tc_live_port_state state);
 /* Sets it to TC_PORT_CLOSED, and frees it. False: connections or datagrams still need it; call it again later.
  * tc_live_free frees the ports that are left. */
 bool tc_live_port_close(struct tc_live_port *port);
-void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_state state); /* the node's listeners */
+/* Sets the node's listeners: to `twin_state` for diallers that are connected to its twin, else to `state`. */
+void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_state state,
+                       enum tc_live_port_state twin_state);
 
 /* Reports a fact that the feed learnt of a node; time and incarnation are filled in. An execution that the node's
  * output has reported already is not repeated; a contradiction is noted. */

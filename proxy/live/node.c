@@ -42,7 +42,8 @@ static void read_supervisor(void *self, uint32_t events)
         if (got == 0)
             return;
         if (got == 1) {
-            handle_process_event(live, &event);
+            if (!tc_live_twin_event(live, &event))
+                handle_process_event(live, &event);
             continue;
         }
         struct tc_error err = {0};

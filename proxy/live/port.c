@@ -88,11 +88,17 @@ void tc_live_ports_free(struct tc_live *live)
     }
 }
 
-void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_state state)
+void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_state state,
+                       enum tc_live_port_state twin_state)
 {
-    for (size_t i = 0; i < live->config.listener_count; i++)
-        if (live->config.listeners[i].to == to)
-            tc_live_port_set(&live->ports[i], state);
+    const struct tc_live_network *network = &live->config.network;
+    for (size_t i = 0; i < live->config.listener_count; i++) {
+        const struct tc_live_listener *listener = &live->config.listeners[i];
+        if (listener->to == to)
+            tc_live_port_set(&live->ports[i], live->twins && network->is_on_twin(network->self, to, listener->from)
+                                                  ? twin_state
+                                                  : state);
+    }
 }
 
 /* ---- surveys ---- */
@@ -149,7 +155,8 @@ void tc_live_survey_turn(struct tc_live *live)
 {
     const uint64_t now_ns = tc_live_time_ns(live), count = live->config.network.count;
     const uint64_t interval_ns = !live->all_ready || now_ns < live->changing_ns ? SHORT_NS : LONG_NS;
-    if (live->config.is_clock_exact) {
+    if (live->config.is_clock_exact || live->is_survey_whole) {
+        live->is_survey_whole = false;
         live->survey_ns = now_ns + interval_ns;
         tc_live_survey_all(live);
         return;

@@ -82,7 +82,10 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
         tc_live_read_stop(live, action->conn, action->kind == TC_ACT_STOP_READ);
         break;
     case TC_ACT_NODE:
-        tc_live_node_act(live, action->node, action->verb);
+        if (action->verb == TC_TWIN)
+            tc_live_twin_act(live, action->node, action->nodes);
+        else
+            tc_live_node_act(live, action->node, action->verb);
         break;
     case TC_ACT_MACHINE:
         tc_live_machine_act(live, action);

@@ -1,0 +1,14 @@
+/* Copies the changes of an overlay, so that a second overlay of the same directory shows the same files. */
+#ifndef TC_CLUSTER_COPY_H
+#define TC_CLUSTER_COPY_H
+
+#include "proxy/base/error.h"
+#include "proxy/base/types.h"
+
+/* Copies the directory `from` to `to`, which must not exist, with permissions, times, extended attributes, holes, the
+ * marks of removed files and, for root, owners. Sockets and entries that vanish meanwhile are left out; hard links
+ * become separate files. The bytes of data are taken from *room_bytes. TC_ELIMIT: that is used up; TC_EIO with the
+ * path. What was copied before an error stays. */
+int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, struct tc_error *err);
+
+#endif
