@@ -234,12 +234,17 @@ static enum tc_verb classify_fault(const struct tc_verdict *v)
     return v->verb == TC_REPLACE && (v->frame_count == 0 || v->delay_ns > 0) ? TC_DROP : v->verb;
 }
 
+static bool replaces_unsigned(const struct tc_engine *e, const struct tc_message *m, const struct tc_verdict *v)
+{
+    return v->verb == TC_REPLACE && e->protocol->is_described && m->statement_count > 0 && m->statements[0].type > 0 &&
+           !e->protocol->rows[m->statements[0].type].is_signed;
+}
+
 /* Where a protocol does not sign a message, its channel vouches for it. What a correct node sent can then not be
  * changed on the way, and oracles could not attribute the change. */
 static bool is_vouched_for(const struct tc_engine *e, const struct tc_message *m, const struct tc_verdict *v)
 {
-    return v->verb == TC_REPLACE && e->protocol->is_described && m->statement_count > 0 && m->statements[0].type > 0 &&
-           !e->protocol->rows[m->statements[0].type].is_signed && !tc_nodeset_has(&e->traitors, m->from);
+    return replaces_unsigned(e, m, v) && !tc_nodeset_has(&e->traitors, m->from);
 }
 
 void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m, const struct tc_verdict *v)
@@ -266,6 +271,9 @@ void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m,
         tc_engine_resolve(e, &d);
         return;
     }
+    /* The receiver takes the new message for the traitor's own, as if turncoat had signed it. */
+    if (replaces_unsigned(e, m, v) && v->frame_count > 0 && has_effect(m, v) && e->config.ledger)
+        e->faults_dirty |= tc_ledger_sign(e->config.ledger, m->from, NULL) == 0;
     if (has_effect(m, v))
         tc_engine_record_fault(e, m, classify_fault(v), is_original_delivered(m, v));
     tc_engine_faults_update(e); /* the faulty set must be updated before the effects of the fault are observed */
