@@ -402,7 +402,8 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
 static uint32_t bounded_recovery_wants(const struct tc_oracle *o)
 {
     const uint32_t chain = TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_OTHER);
-    return o->env->protocol->views_restart ? UINT32_MAX : ~chain;
+    const uint32_t load = o->env->protocol->is_described ? TC_KIND_BIT(TC_KIND_OTHER) : 0; /* requests without a row */
+    return o->env->protocol->views_restart ? UINT32_MAX : ~chain | load;
 }
 
 const struct tc_oracle_class tc_oracle_bounded_recovery = {
@@ -413,7 +414,8 @@ const struct tc_oracle_class tc_oracle_bounded_recovery = {
                     TC_OBS_BIT(TC_OBS_REQUESTED) | TC_OBS_BIT(TC_OBS_REPLIED) | TC_OBS_BIT(TC_OBS_NODE_UP) |
                     TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_PHASE),
     .kinds = TC_WANT_QUORUM | TC_KIND_BIT(TC_KIND_REQUEST) | TC_KIND_BIT(TC_KIND_REPLY) | TC_KIND_BIT(TC_KIND_PROPOSE) |
-             TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_OTHER),
+             TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_OTHER) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) |
+             TC_KIND_BIT(TC_KIND_NEW_VIEW),
     .size = sizeof(struct tc_oracle),
     .init = bounded_recovery_init,
     .wants = bounded_recovery_wants,

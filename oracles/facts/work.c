@@ -54,6 +54,9 @@ struct tc_work {
     uint64_t newest;           /* key of the last of these */
     struct tc_nodeset holders; /* replicas that received one of these, and were not faulty since */
     uint64_t decisions, first_ns, last_ns;
+    /* Decisions since the load was cut off from some replicas, or since the last view change, if that was later. */
+    uint64_t cut_decisions, cut_first_ns;
+    struct tc_nodeset contacts; /* replicas that received a message of the load since the last decision */
     enum load load;
     int load_status; /* exit code, or minus the signal */
     uint64_t load_end_ns;
@@ -161,8 +164,12 @@ static void record_served(struct tc_work *w, const struct tc_value *value)
 static void record_message(struct tc_work *w, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
+    if (m->from == TC_CLIENT_FIRST && m->to < TC_CLIENT_FIRST && observation->message.delivered && !m->touched)
+        tc_nodeset_add(&w->contacts, m->to);
     if (m->statement_count == 0 || m->touched)
         return;
+    if (m->statements[0].kind == TC_KIND_VIEW_CHANGE || m->statements[0].kind == TC_KIND_NEW_VIEW)
+        w->cut_decisions = 0;
     if (m->statements[0].kind == TC_KIND_REQUEST)
         record_request(w, observation);
     else if (m->statements[0].kind == TC_KIND_REPLY && observation->message.sent)
@@ -198,6 +205,11 @@ void tc_work_decided(struct tc_work *work, uint64_t now_ns)
         work->first_ns = now_ns;
     work->last_ns = now_ns > work->last_ns ? now_ns : work->last_ns;
     work->waiting = work->sent = 0;
+    work->contacts = (struct tc_nodeset){0};
+    if (!tc_nodeset_has(&work->env->faults->liveness, TC_CLIENT_FIRST))
+        work->cut_decisions = 0;
+    else if (work->cut_decisions++ == 0)
+        work->cut_first_ns = now_ns;
     work->holders = (struct tc_nodeset){0};
     work->is_by_itself |=
         work->env->has_no_outside_clients && work->load == LOAD_NONE && work->seen == 0 && is_steady(work);
@@ -208,6 +220,14 @@ static bool has_waiting_requests(const struct tc_work *w)
 {
     const uint64_t batch = w->decisions > 0 ? (w->seen - w->waiting + w->decisions - 1) / w->decisions : 1;
     return w->waiting > 0 && w->waiting >= batch && !tc_nodeset_empty(&w->holders);
+}
+
+/* True if the replicas that a load still reaches have sufficed for steady decisions, under the same leader, and no
+ * replica is faulty. */
+static bool has_enough_contacts(const struct tc_work *w)
+{
+    return w->cut_decisions >= STEADY_DECISIONS && w->last_ns - w->cut_first_ns >= STEADY_NS &&
+           !tc_nodeset_empty(&w->contacts) && tc_nodeset_count(&w->env->faults->liveness) == 1;
 }
 
 static enum reason find_reason(const struct tc_work *w)
@@ -223,7 +243,7 @@ static enum reason find_reason(const struct tc_work *w)
         return ENDED;
     if (w->seen > 0 && w->matched >= w->seen)
         return ALL_DECIDED;
-    if (tc_nodeset_has(&w->env->faults->liveness, TC_CLIENT_FIRST))
+    if (tc_nodeset_has(&w->env->faults->liveness, TC_CLIENT_FIRST) && !has_enough_contacts(w))
         return CUT_OFF;
     if (is_exact && w->held == 0 && w->sent < INSISTING)
         return LOST;

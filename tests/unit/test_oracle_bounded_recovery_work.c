@@ -84,6 +84,24 @@ static void requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work(void 
     }
 }
 
+static void a_load_with_one_contact_is_work_if_that_sufficed(void **state)
+{
+    enum { SUFFICED, NEVER_SUFFICED, VIEW_CHANGED, IS_SILENT };
+    for (int how = SUFFICED; how <= IS_SILENT; how++) {
+        struct chain c;
+        chain_init(&c);
+        begin_with_load(&c, RUNS);
+        bench_cut_off(&c.b, TC_CLIENT_FIRST, true);
+        chain_steps(&c, how == NEVER_SUFFICED ? 2 : 25, ALL, ALL);
+        if (how == VIEW_CHANGED)
+            bench_broadcast(&c.b, (struct toy){.type = TOY_VIEW_CHANGE, .view = 1, .signer = 1});
+        if (how != IS_SILENT) /* a request that has no row */
+            bench_message(&c.b, TC_CLIENT_FIRST, 0, &(struct toy){.type = TOY_STEP, .signer = TC_CLIENT_FIRST}, 1);
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        assert_int_equal(bench_verdict(&c.b, "bounded-recovery") == TC_VIOLATED, how == SUFFICED);
+    }
+}
+
 static void a_load_that_ended_before_the_attack_shows_no_progress(void **state)
 {
     struct chain c;
@@ -222,6 +240,7 @@ int main(void)
         cmocka_unit_test(a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not),
         cmocka_unit_test(requests_are_work_even_if_nothing_was_ever_decided),
         cmocka_unit_test(requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work),
+        cmocka_unit_test(a_load_with_one_contact_is_work_if_that_sufficed),
         cmocka_unit_test(a_load_that_ended_before_the_attack_shows_no_progress),
         cmocka_unit_test(a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over),
         cmocka_unit_test(a_dead_leader_stays_dead_while_a_lossy_link_becomes_quiet),
