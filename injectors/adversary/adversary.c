@@ -15,3 +15,16 @@ const struct tc_adversary_class *tc_adversary_find(const char *name)
             return tc_adversaries[i];
     return NULL;
 }
+
+const char *tc_adversary_cannot(const struct tc_adversary_class *strategy, const struct tc_protocol *protocol)
+{
+    return strategy && strategy->cannot ? strategy->cannot(protocol) : NULL;
+}
+
+bool tc_adversary_has_rows(const struct tc_protocol *protocol, uint32_t kinds)
+{
+    for (size_t i = 0; i < protocol->row_count; i++)
+        if (kinds >> protocol->rows[i].kind & 1u)
+            return true;
+    return false;
+}

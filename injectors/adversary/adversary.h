@@ -16,6 +16,8 @@ struct tc_adversary_limits {
     bool any_scope;          /* mutate to any value of the type, not only to neighbouring values */
 };
 
+struct tc_step_guard; /* reference/replica/instance.h */
+
 struct tc_adversary_config {
     const struct tc_protocol *protocol;
     struct tc_protocol_env env; /* its pointers must stay valid as long as the adversary */
@@ -24,6 +26,13 @@ struct tc_adversary_config {
     uint64_t index;             /* number of this run in its hunt; selects the scenario of strategies that enumerate */
     struct tc_adversary_limits limits;
     uint64_t bugs; /* TC_BUG_BITs of the implementation under test, for replicas that the strategy runs itself */
+    const struct tc_step_guard *guard; /* around the steps of these replicas; NULL: none */
+};
+
+/* What a run needs beyond the hunt's number of decisions. */
+struct tc_adversary_length {
+    uint32_t factor;   /* on the number of decisions, at least 1 */
+    uint64_t least_ns; /* the run does not end before this time */
 };
 
 struct tc_adversary; /* defined by each strategy */
@@ -41,11 +50,21 @@ struct tc_adversary_class {
      * NULL: not needed. Called before every run of the strategy, including replays; a pure function of the
      * configuration. */
     void (*settle)(const struct tc_adversary_config *config, struct tc_cluster *cluster);
+    /* The length of a run, a pure function of the configuration. Runs of a strategy that has this function also wait
+     * for the requests that are open after their last decision, and are compared with the same seed without faults if
+     * theirs were harmless. NULL: a run ends with its last decision. */
+    struct tc_adversary_length (*length)(const struct tc_adversary_config *config);
+    /* Why the strategy can do nothing to this protocol in the simulation (a static clause); NULL (returned, or this
+     * field): it can act. */
+    const char *(*cannot)(const struct tc_protocol *protocol);
 };
 
 /* All strategies, terminated by NULL; the strategy of that name, or NULL. */
 extern const struct tc_adversary_class *const tc_adversaries[];
 const struct tc_adversary_class *tc_adversary_find(const char *name);
+
+/* strategy->cannot; NULL if `strategy` is NULL or can act. */
+const char *tc_adversary_cannot(const struct tc_adversary_class *strategy, const struct tc_protocol *protocol);
 
 /* The number of candidate actions of the strategy `performance` for a protocol, and the description of a candidate
  * (from 1): "pre-prepare dropped". Run 0 uses none (the baseline), runs 1 … tc_performance_count one each, later runs a

@@ -38,6 +38,9 @@ void tc_adversary_deinit(struct tc_adversary_base *base);
  * must have less than a third of the power. */
 bool tc_adversary_may_join(const struct tc_protocol_env *env, const struct tc_nodeset *traitors, uint32_t replica);
 
+/* Whether the protocol has a type of message of one of these kinds (bit set of enum tc_kind). */
+bool tc_adversary_has_rows(const struct tc_protocol *protocol, uint32_t kinds);
+
 /* Whether the protocol's votes are of several phases. */
 bool tc_adversary_has_phases(const struct tc_protocol *protocol);
 

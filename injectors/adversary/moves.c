@@ -142,7 +142,8 @@ static bool send_equivocation(struct tc_adversary *a, const struct tc_message *m
     struct tc_error err = {0};
     struct tc_message second;
     const uint64_t hash = tc_random_mix(tc_random_mix(a->base.config.seed, DRAW_LEAD_HOW), era);
-    return a->base.config.protocol->perturb(a->base.config.protocol, &a->base.config.env, m, hash, hash & 1,
+    return a->base.config.protocol->perturb &&
+           a->base.config.protocol->perturb(a->base.config.protocol, &a->base.config.env, m, hash, hash & 1,
                                             plan->arena, &second, &err) == 0 &&
            send_second(a, m, s, &second, plan);
 }

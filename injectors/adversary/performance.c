@@ -210,6 +210,11 @@ static void performance_destroy(struct tc_adversary *a)
     free(a);
 }
 
+static const char *performance_cannot(const struct tc_protocol *protocol)
+{
+    return tc_performance_count(protocol) > 0 ? NULL : "it acts on signed messages of replicas, and there are none";
+}
+
 const struct tc_adversary_class tc_adversary_performance = {
     .name = "performance",
     .summary = "looks for the action on a type of message that slows the cluster down most, against a baseline",
@@ -217,4 +222,5 @@ const struct tc_adversary_class tc_adversary_performance = {
     .create = performance_create,
     .handler = performance_handler,
     .destroy = performance_destroy,
+    .cannot = performance_cannot,
 };

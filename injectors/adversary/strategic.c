@@ -314,6 +314,12 @@ static void strategic_destroy(struct tc_adversary *a)
     free(a);
 }
 
+static const char *strategic_cannot(const struct tc_protocol *protocol)
+{
+    const bool can_aim = tc_adversary_has_rows(protocol, 1u << TC_KIND_PROPOSE | 1u << TC_KIND_VOTE);
+    return can_aim ? NULL : "its moves aim at proposals and votes, and the protocol file describes neither";
+}
+
 const struct tc_adversary_class tc_adversary_strategic = {
     .name = "strategic",
     .summary = "leads on any certificate it knows, hides, equivocates, lies in view changes, over consecutive views",
@@ -321,4 +327,5 @@ const struct tc_adversary_class tc_adversary_strategic = {
     .create = strategic_create,
     .handler = strategic_handler,
     .destroy = strategic_destroy,
+    .cannot = strategic_cannot,
 };

@@ -413,6 +413,11 @@ static const struct tc_handler *twins_handler(struct tc_adversary *a)
     return &a->base.handler;
 }
 
+static const char *twins_cannot(const struct tc_protocol *protocol)
+{
+    return tc_replica_find(protocol->name) ? NULL : "it runs a second reference replica, and the protocol has none";
+}
+
 const struct tc_adversary_class tc_adversary_twins = {
     .name = "twins",
     .summary = "runs a replica twice with one identity; enumerates partitions and leaders of each round",
@@ -420,5 +425,6 @@ const struct tc_adversary_class tc_adversary_twins = {
     .create = twins_create,
     .handler = twins_handler,
     .destroy = twins_destroy,
+    .cannot = twins_cannot,
     .settle = twins_settle,
 };
