@@ -274,6 +274,7 @@ static void describe_rules(const struct tc_oracle *o, struct tc_text *t)
 
 static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
+    result->justifier = o->justifier;
     snprintf(result->unit, sizeof result->unit, "statements");
     if (!o->justifier || !o->env->has_messages || o->bypassed || !o->env->links_complete) {
         tc_oracle_not_judged(result, !o->justifier           ? "the protocol states no rules of justification"

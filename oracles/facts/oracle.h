@@ -4,6 +4,7 @@
 #define TC_ORACLE_H
 
 #include "proxy/base/error.h"
+#include "proxy/base/meter.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/types.h"
 #include "reference/protocol/protocol.h"
@@ -97,6 +98,7 @@ struct tc_oracle_result {
     char untested[384]; /* why a claim of this property is open, also if it HOLDS; "": `status` and `reason` tell */
     char shown[200];    /* what shows the claim, also if it is NOT_JUDGED; "": `compared` and `unit` */
     bool foreign;       /* not judged because the protocol has nothing that it judges: shown only with --verbose */
+    const struct tc_justifier *justifier; /* by which it judged, valid as long as the oracle; NULL: none */
 };
 
 struct tc_oracle; /* defined by each class; its first member is `const struct tc_oracle_env *env` */
@@ -116,12 +118,14 @@ struct tc_oracle_class {
     uint32_t kinds;
     /* needs every message: once a connection is spliced, its findings are dropped and it is not judged */
     bool needs_links;
-    size_t size; /* of the class's struct tc_oracle; the judge allocates it, zeroed but for env */
+    bool needs_simulation; /* other worlds neither run nor list it */
+    size_t size;           /* of the class's struct tc_oracle; the judge allocates it, zeroed but for env */
     /* Initialises the struct; NULL if zeroes are enough. False: out of memory; `release` is called nevertheless. */
     bool (*init)(struct tc_oracle *o);
     /* Called after init: the subset of `kinds` that it needs for this protocol. NULL: all. */
     uint32_t (*wants)(const struct tc_oracle *o);
     void (*observe)(struct tc_oracle *o, const struct tc_observation *observation);
+    void (*meter)(struct tc_oracle *o, const struct tc_meter *meter); /* NULL: it reads none */
     void (*finish)(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result);
     /* Whether more time in this phase (`during`, `after`) can settle what is open. The phase has been lengthened since
      * `asked_ns`. NULL: never. */

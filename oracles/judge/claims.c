@@ -37,9 +37,9 @@ static const char *find_claim_name(const struct tc_oracle_class *oracle)
         return NULL;
     if (oracle->property != TC_LIVENESS)
         return "safety";
-    return oracle == &tc_oracle_replica_progress  ? "replicas"
-           : oracle == &tc_oracle_client_progress ? "clients"
-                                                  : "progress";
+    if (oracle == &tc_oracle_client_progress || oracle == &tc_oracle_starvation)
+        return "clients";
+    return oracle == &tc_oracle_replica_progress ? "replicas" : "progress";
 }
 
 /* ---- lists of claims ---- */
@@ -300,7 +300,7 @@ static void add_safety(struct tc_judge *judge)
 static bool is_claimed_of(const struct tc_judge *judge, const struct tc_judgement *judgement, const char *name)
 {
     const struct tc_oracle_class *oracle = judgement->oracle;
-    if (oracle->property != TC_LIVENESS || oracle == &tc_oracle_livelock)
+    if (oracle->property != TC_LIVENESS || oracle == &tc_oracle_livelock || oracle->needs_simulation)
         return false;
     const bool is_unseen =
         oracle == &tc_oracle_client_progress && judgement->status == TC_NOT_JUDGED && !judgement->result.untested[0];

@@ -157,6 +157,9 @@ static void store_finding(struct tc_judge *judge, struct subscriber *subscriber,
     place->faults = judge->faults;
     place->undecided = judge->decided + 1;
     place->order = judge->order;
+    if (subscriber->judgement.oracle == &tc_oracle_crashes && judge->place[0] &&
+        tc_nodeset_has(&finding->suspects, judge->place_node))
+        snprintf(place->because, sizeof place->because, "it was in %s", judge->place);
     put_words(judge, subscriber->judgement.oracle, place->text, sizeof place->text);
     put_words(judge, subscriber->judgement.oracle, place->because, sizeof place->because);
     for (uint32_t i = 0; i < place->evidence_count; i++)

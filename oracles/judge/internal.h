@@ -57,6 +57,8 @@ struct tc_judge {
     char unsure[256];    /* the reason given to tc_judge_unsure; "": none */
     char hidden[192];    /* why links were hidden during the whole run; "": they were not */
     char unread[400];    /* the reason given to tc_judge_unread; "": none */
+    char place[400];     /* of the last TC_METER_PLACE, for the crash of `place_node`; "": none */
+    uint16_t place_node;
     struct tc_pace pace;
     struct tc_lies lies;
     size_t check_count, aside_count, claim_count;

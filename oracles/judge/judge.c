@@ -10,6 +10,8 @@
 
 static bool is_oracle_disabled(const struct tc_judge_config *config, const struct tc_oracle_class *oracle)
 {
+    if (oracle->needs_simulation && !config->is_simulated)
+        return true;
     if (config->properties && !(config->properties & TC_PROPERTY_BIT(oracle->property)))
         return true;
     for (size_t i = 0; config->disabled && config->disabled[i]; i++)
@@ -247,6 +249,18 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
         const struct subscriber *subscriber = &judge->subscribers[__builtin_ctz(subscribed)];
         subscriber->judgement.oracle->observe(subscriber->oracle, observation);
     }
+}
+
+void tc_judge_meter(struct tc_judge *judge, const struct tc_meter *meter)
+{
+    if (meter->kind == TC_METER_PLACE) {
+        struct tc_text t = tc_text_begin(judge->place, sizeof judge->place);
+        tc_text_add(&t, "%s", meter->place);
+        judge->place_node = meter->node;
+    }
+    for (size_t i = 0; i < judge->subscriber_count; i++)
+        if (judge->subscribers[i].judgement.oracle->meter)
+            judge->subscribers[i].judgement.oracle->meter(judge->subscribers[i].oracle, meter);
 }
 
 void tc_judge_effective(struct tc_judge *judge, uint64_t effective)

@@ -17,6 +17,7 @@ struct tc_judge_config {
     struct tc_protocol_env env;
     uint64_t recovery_bound_ns;
     bool has_executions, has_client_history, has_messages, links_complete;
+    bool is_simulated;       /* adds the oracles that need the simulation */
     bool executions_partial; /* only some replicas report executions; those of the others are derived from messages */
     bool complaints_unread;  /* replicas report executions, but not which signatures they refuse */
     bool has_claims, declares_always, has_no_outside_clients; /* as in struct tc_oracle_env */
@@ -81,6 +82,9 @@ void tc_judge_free(struct tc_judge *judge);
 
 /* Dispatches one observation to every oracle that subscribed to its kind. TC_OBS_FAULTS updates env->faults first. */
 void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *observation);
+
+/* Passes a measurement of the simulation to the oracles that read such. */
+void tc_judge_meter(struct tc_judge *judge, const struct tc_meter *meter);
 
 /* Sets the number of faults that took effect. It may exceed that of the last TC_OBS_FAULTS, which is sent only when the
  * *set* of faulty nodes changes. Never lowers the number. Call before tc_judge_summary. */

@@ -1,0 +1,103 @@
+/* Memory that grows with every message that a replica is sent.
+ *
+ * Only frames between two steps of the cluster (an execution or a change of view at any replica) count, so the growth
+ * is not that of the log or of the state. The replica's heap is compared after N, 2N and 4N of them, where N is more
+ * than a window has messages. Memory with a limit has stopped growing by then; memory without one grows twice as much
+ * in the second interval as in the first, also if it is an array that doubles. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "oracles/facts/oracles.h"
+
+#define FRAME_BYTES_MIN 4 /* growth for each frame that is reported */
+
+struct flood {
+    uint64_t step;         /* the cluster's, when it began */
+    uint64_t frames;       /* since then */
+    uint64_t mark;         /* frames of the next comparison; 0: there is no further one */
+    uint64_t bytes, grown; /* at the last comparison; the growth before it, 0 if there was none */
+};
+
+struct tc_oracle {
+    const struct tc_oracle_env *env;
+    uint64_t step, compared; /* steps of the cluster; floods that were long enough */
+    struct flood floods[TC_REPLICAS_MAX];
+};
+
+static void memory_observe(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    o->step++;
+}
+
+static void report_growth(struct tc_oracle *o, const struct flood *flood, const struct tc_meter *meter)
+{
+    struct tc_finding f;
+    const uint64_t grown = meter->memory.bytes - flood->bytes;
+    tc_finding_begin(&f, &tc_oracle_memory, meter->time_ns);
+    tc_nodeset_add(&f.suspects, meter->node);
+    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    tc_text_add(&t, "the memory of replica %u grows by %" PRIu64 " bytes with each message", meter->node,
+                grown / (flood->frames / 2));
+    if (meter->memory.type)
+        tc_text_add(&t, ", such as the %s from ", meter->memory.type);
+    else
+        tc_text_add(&t, " from ");
+    tc_text_who(&t, meter->memory.peer);
+    t = tc_text_begin(f.because, sizeof f.because);
+    tc_text_add(&t, "it kept ");
+    tc_text_number(&t, flood->grown);
+    tc_text_add(&t, " more bytes after %" PRIu64 " messages, and another ", flood->frames / 4);
+    tc_text_number(&t, grown);
+    tc_text_add(&t, " after the next %" PRIu64 ", while no replica decided or changed its view", flood->frames / 2);
+    t = tc_finding_message(&f, meter->time_ns, meter->memory.peer, meter->node, TC_NODE_NONE, meter->memory.frame,
+                           false);
+    tc_text_add(&t, "the last of these messages");
+    o->env->report(o->env->judge, &f);
+}
+
+static void memory_meter(struct tc_oracle *o, const struct tc_meter *meter)
+{
+    if (meter->kind != TC_METER_MEMORY || !tc_oracle_judges(o->env, meter->node))
+        return;
+    struct flood *flood = &o->floods[meter->node];
+    const uint64_t first = tc_meter_flood_frames(o->env->protocol_env.cluster->window) / 4;
+    if (flood->step != o->step + 1) {
+        *flood = (struct flood){.step = o->step + 1, .mark = first};
+        return;
+    }
+    flood->frames += TC_METER_FRAMES;
+    if (flood->frames != flood->mark)
+        return;
+    const uint64_t bytes = meter->memory.bytes;
+    const uint64_t grown = flood->mark > first && bytes > flood->bytes ? bytes - flood->bytes : 0;
+    const bool is_unbounded =
+        flood->grown > 0 && 2 * grown >= 3 * flood->grown && grown >= flood->frames / 2 * FRAME_BYTES_MIN;
+    if (is_unbounded)
+        report_growth(o, flood, meter);
+    flood->mark = is_unbounded ? 0 : 2 * flood->mark;
+    flood->bytes = bytes;
+    flood->grown = grown;
+    o->compared += flood->frames == 4 * first;
+}
+
+static void memory_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
+{
+    result->status = TC_HOLDS;
+    result->compared = o->compared;
+    snprintf(result->unit, sizeof result->unit, "floods");
+    result->foreign = o->compared == 0;
+    if (o->compared == 0)
+        tc_oracle_not_judged(result, "no replica was flooded with messages between two decisions");
+}
+
+const struct tc_oracle_class tc_oracle_memory = {
+    .name = "memory",
+    .summary = "a replica's memory does not grow with each message of a flood (simulation)",
+    .property = TC_SAFETY,
+    .observations = TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_VIEW) | TC_OBS_BIT(TC_OBS_NODE_UP),
+    .needs_simulation = true,
+    .size = sizeof(struct tc_oracle),
+    .observe = memory_observe,
+    .meter = memory_meter,
+    .finish = memory_finish,
+};
