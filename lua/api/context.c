@@ -189,6 +189,14 @@ static int context_split(lua_State *L)
     return 1;
 }
 
+/* c:prolong(seconds) */
+static int context_prolong(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    script->prolonged_ns = script->call->now_ns + tc_lua_seconds(L, 2);
+    return 0;
+}
+
 static uint64_t read_number_argument(lua_State *L, int arg, uint64_t otherwise, const char *expected)
 {
     if (lua_isnoneornil(L, arg))
@@ -428,6 +436,7 @@ static int phase_word(lua_State *L)
 void tc_api_context_open(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"random", context_random},
+                                       {"prolong", context_prolong},
                                        {"split", context_split},
                                        {"leader", context_leader},
                                        {"backups", context_backups},

@@ -116,6 +116,7 @@ struct tc_script {
     bool has_run;        /* the attack has the function `run` */
     bool is_intercepted; /* the function of c:intercept stands for on_message */
 
+    uint64_t prolonged_ns; /* c:prolong: the attack lasts at least until then */
     uint64_t token_next;
     uint32_t timer_count;
     size_t note_bytes; /* bytes of notes so far */

@@ -16,15 +16,6 @@ struct tc_question {
     bool restarts;           /* it restarts a replica, so turncoat must have started the cluster */
 };
 
-struct lua_State;
-
-/* Adds the global `probe` to the environment on top of the stack. */
-void tc_api_probe_open(struct lua_State *L);
-
-/* Call it last when a script is loaded. A probe skips the questions that a cluster cannot be asked, so this clears what
- * its source seems to need. Nothing for an attack. TC_EMEMORY. */
-int tc_probe_finish_load(struct tc_script *script, struct tc_error *err);
-
 /* Whether the script's file declares a probe. */
 bool tc_script_is_probe(struct tc_script *script);
 

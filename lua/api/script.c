@@ -1,7 +1,7 @@
 /* Loads, checks and frees a script, and provides its handler. */
 #include "internal.h"
 
-#include "probe.h"
+#include "frame.h"
 #include "proxy/base/random.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,7 +91,7 @@ static void fill_handler(struct tc_script *script)
 void tc_api_open(lua_State *L)
 {
     static void (*const parts[])(lua_State * L) = {tc_api_message_open, tc_api_fields_open,  tc_api_verdict_open,
-                                                   tc_api_state_open,   tc_api_context_open, tc_api_probe_open};
+                                                   tc_api_state_open,   tc_api_context_open, tc_api_frames_open};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         lua_settop(L, 2);
         parts[i](L); /* verdict: adds drop, delay, … and NIL to the environment on top */
@@ -140,7 +140,7 @@ static int load_script(const struct tc_script_config *config, struct tc_script *
             return tc_error_set(err, TC_EMEMORY, "no memory for the messages of c:heard");
     }
     fill_handler(script);
-    return tc_probe_finish_load(script, err);
+    return tc_frame_finish_load(script, err);
 }
 
 int tc_script_load(const struct tc_script_config *config, struct tc_script **out, struct tc_error *err)
@@ -175,6 +175,11 @@ void tc_script_free(struct tc_script *script)
 void tc_script_halt(struct tc_script *script)
 {
     atomic_store_explicit(&script->box.halted, true, memory_order_relaxed);
+}
+
+uint64_t tc_script_prolonged_ns(const struct tc_script *script)
+{
+    return script->prolonged_ns;
 }
 
 const struct tc_script_info *tc_script_info(const struct tc_script *script)

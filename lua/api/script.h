@@ -39,14 +39,15 @@ struct tc_script_info {
     struct tc_script_arg args[TC_SCRIPT_ARGS_MAX];
     uint32_t arg_count;
     enum tc_expect expect_safety, expect_liveness, expect_evidence;
-    char protocol[TC_NAME_MAX]; /* of a scenario: its cluster's protocol; "" for an attack */
-    bool needs_keys;            /* it signs messages: the traitors' secret keys are needed */
-    bool tells_kinds;           /* it tells them apart; else any one of its kinds will do */
-    bool needs_second;          /* it asks for second proposals (m:perturb) */
-    bool needs_slots;           /* it is of the library, and chooses messages by their view or slot */
-    bool needs_vote_for;        /* it makes votes name other proposals (m:vote_for) */
-    bool needs_build;           /* it makes messages of its own (c:build, c:certificate) */
-    uint32_t processes;         /* what it does to processes with its arguments: bit set of enum tc_verb */
+    char protocol[TC_NAME_MAX];      /* of a scenario: its cluster's protocol; "" for an attack */
+    bool needs_keys;                 /* it signs messages: the traitors' secret keys are needed */
+    bool tells_kinds;                /* it tells them apart; else any one of its kinds will do */
+    bool needs_second;               /* it asks for second proposals (m:perturb) */
+    bool needs_slots;                /* it is of the library, and chooses messages by their view or slot */
+    bool needs_vote_for;             /* it makes votes name other proposals (m:vote_for) */
+    bool needs_build;                /* it makes messages of its own (c:build, c:certificate) */
+    uint32_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
+    uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
     bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
 };
 
@@ -78,6 +79,9 @@ const struct tc_script_info *tc_script_info(const struct tc_script *script);
 
 /* Whether the protocol lacks a part of the attack's `needs`; `text` then describes the first such part. */
 bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack, char *text, size_t size);
+
+/* The time until which c:prolong keeps the attack up; 0: it was not called. */
+uint64_t tc_script_prolonged_ns(const struct tc_script *script);
 
 /* Ends the current call and all later ones with an error. Another thread calls it if a script blocks the run; it is the
  * only function here that another thread may call. */

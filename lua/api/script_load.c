@@ -192,6 +192,26 @@ static int read_attack_expect(struct tc_script *script, struct tc_error *err)
     return 0;
 }
 
+static int read_attack_phases(struct tc_script *script, struct tc_error *err)
+{
+    static const char expected[] = "a table like { before = 1, during = 5, after = 1 }, of 0 to 86,400 seconds";
+    lua_State *L = script->box.L;
+    const int type = lua_getfield(L, script->at_attack, "phases"), table = lua_gettop(L);
+    if (type != LUA_TNIL && type != LUA_TTABLE)
+        return report_mistake(script, err, "phases", expected, table);
+    for (int phase = 0; phase < TC_RUN_ENDED; phase++) {
+        script->info.phase_ns[phase] = TC_NEVER_NS;
+        if (type == LUA_TNIL || lua_getfield(L, table, tc_run_phase_name((enum tc_run_phase)phase)) == LUA_TNIL)
+            continue;
+        const double seconds = lua_type(L, -1) == LUA_TNUMBER ? lua_tonumber(L, -1) : -1;
+        if (!(seconds >= 0 && seconds <= 86400))
+            return report_mistake(script, err, "phases", expected, lua_gettop(L));
+        script->info.phase_ns[phase] = tc_lua_seconds(L, -1);
+    }
+    lua_settop(L, table - 1);
+    return 0;
+}
+
 /* ---- arguments ---- */
 
 static bool is_in_range(const struct tc_script_arg *arg, double value)
@@ -304,6 +324,8 @@ static int check_attack(lua_State *L)
         rc = read_kinds(script, err);
     if (!rc)
         rc = read_attack_expect(script, err);
+    if (!rc)
+        rc = read_attack_phases(script, err);
     if (!rc)
         rc = declare_args(script, err);
     return 0;

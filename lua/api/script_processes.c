@@ -5,8 +5,8 @@
 #include "proxy/base/names.h"
 #include <string.h>
 
-static const enum tc_verb verbs[] = {TC_PAUSE,      TC_STOP,      TC_KILL,      TC_RESTART,   TC_WIPE,     TC_SKEW,
-                                     TC_STEP_CLOCK, TC_SLOW_DOWN, TC_SLOW_SYNC, TC_FAIL_SYNC, TC_FILL_DISK};
+static const enum tc_verb verbs[] = {TC_PAUSE,      TC_STOP,      TC_KILL,      TC_RESTART,   TC_WIPE,      TC_SKEW,
+                                     TC_STEP_CLOCK, TC_SLOW_DOWN, TC_SLOW_SYNC, TC_FAIL_SYNC, TC_FILL_DISK, TC_TWIN};
 
 #define VERB_COUNT (sizeof verbs / sizeof *verbs)
 
@@ -46,7 +46,7 @@ static int read_declared(lua_State *L)
         const uint32_t verb = parse_verb(L);
         if (!verb)
             return luaL_error(L, "processes: expected names out of pause, stop, kill, restart, wipe, skew, step_clock, "
-                                 "slow_down, slow_sync, fail_sync, fill_disk");
+                                 "slow_down, slow_sync, fail_sync, fill_disk, twin");
         *found |= verb;
         lua_pop(L, 1);
     }
@@ -57,6 +57,6 @@ int tc_script_find_processes(struct tc_script *script, struct tc_error *err)
 {
     script->info.processes = find_calls(&script->source);
     const int result = tc_sandbox_protect(&script->box, read_declared, &script->info.processes, err);
-    script->info.needs_machines = script->info.processes >> TC_SKEW != 0;
+    script->info.needs_machines = (script->info.processes & ~(1u << TC_TWIN)) >> TC_SKEW != 0;
     return result;
 }

@@ -109,6 +109,20 @@ static int describe_attack(const char *lua_dir, const char *path, struct tc_scri
     return 0;
 }
 
+void tc_scenario_take_phases(const char *lua_dir, struct tc_scenario *scenario)
+{
+    static struct tc_script_info info;
+    struct tc_error ignored = {0};
+    char path[512];
+    if (!scenario->attack[0] || tc_script_find(lua_dir, "attacks", scenario->attack, path, &ignored) < 0 ||
+        describe_attack(lua_dir, path, &info, &ignored) < 0)
+        return;
+    for (int phase = 0; phase < TC_RUN_ENDED; phase++)
+        if (info.phase_ns[phase] != TC_NEVER_NS)
+            scenario->phase_ns[phase] = info.phase_ns[phase];
+    scenario->is_during_given &= info.phase_ns[TC_RUN_DURING] == TC_NEVER_NS;
+}
+
 /* The scenario in the file at `path`; the file of an attack gives the attack's default scenario. */
 static int describe_scenario(const char *lua_dir, const char *path, struct tc_script_info *info, bool *is_attack,
                              struct tc_scenario *scenario, struct tc_error *err)

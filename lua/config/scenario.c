@@ -254,6 +254,8 @@ static int load_path(const char *lua_dir, const char *path, struct tc_scenario *
         snprintf(out->attack, sizeof out->attack, "%s", path);
         if (lua_getfield(box.L, -1, "summary") == LUA_TSTRING)
             snprintf(out->summary, sizeof out->summary, "%s", lua_tostring(box.L, -1));
+        if (lua_getfield(box.L, -2, "phases") != LUA_TNIL)
+            tc_scenario_take_phases(lua_dir, out);
     } else if (!rc) {
         rc = tc_error_set(err, TC_EUSAGE, "%s:1: expected 'return scenario \"name\" { … }', found %s", path,
                           kind ? kind : luaL_typename(box.L, -1));

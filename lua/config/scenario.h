@@ -256,6 +256,10 @@ int tc_scenario_load(const char *lua_dir, const char *name, struct tc_scenario *
 /* Reads a cluster file. Errors as tc_scenario_load. */
 int tc_cluster_load(const char *lua_dir, const char *path, struct tc_cluster_spec *out, struct tc_error *err);
 
+/* Replaces the scenario's phases by those that its attack states. An attack that does not load changes nothing: the run
+ * reports it. */
+void tc_scenario_take_phases(const char *lua_dir, struct tc_scenario *scenario);
+
 /* Finds the file of a name: NAME itself if it is an existing path, else lua_dir/KIND/NAME.lua, for the kinds "attacks",
  * "scenarios" and "suites". TC_ENOT_FOUND with the nearest names as a hint. */
 int tc_script_find(const char *lua_dir, const char *kind, const char *name, char path[static 512],

@@ -1,12 +1,21 @@
 /* The length of a run: the attack and the phase after it go on until the judge has settled the claims. */
 #include "internal.h"
+#include "lua/api/script.h"
 #include "oracles/facts/text.h"
 
-#define NOTED_NS UINT64_C(1000000000)
+#define NOTED_NS         UINT64_C(1000000000)
+#define PROLONGED_MAX_NS UINT64_C(3600000000000)
 
 static uint64_t get_added_ns(const struct tc_run *run)
 {
-    return run->added_ns[TC_RUN_DURING] + run->added_ns[TC_RUN_AFTER];
+    return run->added_ns[TC_RUN_DURING] - run->prolonged_ns + run->added_ns[TC_RUN_AFTER];
+}
+
+/* Whether the script asks for more time by c:prolong. The judge's time counts from the end of that. */
+static bool is_prolonged(const struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
+{
+    return phase == TC_RUN_DURING && run->session.script && now_ns < tc_script_prolonged_ns(run->session.script) &&
+           !run->scenario->is_during_given && run->added_ns[phase] < PROLONGED_MAX_NS;
 }
 
 static bool needs_more(const struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
@@ -18,14 +27,17 @@ static bool needs_more(const struct tc_run *run, enum tc_run_phase phase, uint64
         (phase == TC_RUN_DURING && run->scenario->is_during_given))
         return false;
     tc_judge_effective(run->session.judge, tc_engine_faults(run->session.engine)->effective);
-    return tc_judge_needs_time(run->session.judge, phase, now_ns, run->added_ns[phase]);
+    return tc_judge_needs_time(run->session.judge, phase, now_ns,
+                               run->added_ns[phase] - (phase == TC_RUN_DURING ? run->prolonged_ns : 0));
 }
 
 static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
 {
     struct tc_run *run = self;
-    const bool is_longer = needs_more(run, phase, now_ns);
+    const bool is_asked = is_prolonged(run, phase, now_ns), is_longer = is_asked || needs_more(run, phase, now_ns);
     run->added_ns[phase] += is_longer ? TC_WORLD_STEP_NS : 0;
+    if (is_asked)
+        run->prolonged_ns = run->added_ns[phase];
     /* Waits are judged now: the time that the nodes take to stop is no part of them. */
     const struct tc_observation end = {.kind = TC_OBS_PHASE,
                                        .node = TC_NODE_NONE,
@@ -47,7 +59,7 @@ void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan)
 
 const char *tc_run_length_note(const struct tc_run *run, char text[static 200])
 {
-    const double during_s = (double)run->added_ns[TC_RUN_DURING] / 1e9,
+    const double during_s = (double)(run->added_ns[TC_RUN_DURING] - run->prolonged_ns) / 1e9,
                  after_s = (double)run->added_ns[TC_RUN_AFTER] / 1e9;
     if (get_added_ns(run) < NOTED_NS)
         return NULL;

@@ -1,0 +1,170 @@
+/* The globals `probe` and `schedule`. Each declares an attack in another form: a Lua file of the library, its frame,
+ * makes an ordinary attack of the table. */
+#include "frame.h"
+
+#include "internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MODULES    "tc.modules"    /* registry: path → what the file returned; false while it runs */
+#define USES_HEARD "tc.uses_heard" /* registry: true if a shared file uses c:heard */
+
+struct frame {
+    const char *name;
+    const char *file;   /* below the library */
+    const char *shared; /* the folder of NAME.use, below the library */
+    const char *beside; /* a folder beside the script that comes before it; NULL: none */
+};
+
+static const struct frame frames[] = {{TC_FRAME_PROBE, "probe_prelude.lua", "probes/lib", "lib"},
+                                      {TC_FRAME_SCHEDULE, "hunt/schedule.lua", "hunt", NULL}};
+
+/* All functions have the environment and their frame as the first upvalues. */
+static const struct frame *get_frame(lua_State *L)
+{
+    return &frames[lua_tointeger(L, lua_upvalueindex(2))];
+}
+
+/* Pushes the file as a function, or an error's text. Returns TC_ENOT_FOUND, another negative code, or 0. */
+static int push_chunk(lua_State *L, const char *path, bool *uses_heard)
+{
+    struct tc_source source;
+    struct tc_error err = {0};
+    char name[sizeof source.chunk + 1];
+    int rc = tc_source_read(path, &source, &err);
+    if (rc == 0) {
+        snprintf(name, sizeof name, "@%s", source.chunk);
+        *uses_heard = tc_source_uses(&source, "heard");
+        rc = luaL_loadbufferx(L, source.text ? source.text : "", source.len, name, "t") == LUA_OK ? 0 : TC_ESCRIPT;
+    }
+    tc_source_free(&source);
+    if (err.code)
+        lua_pushstring(L, err.text);
+    return rc;
+}
+
+/* Pushes what the file returns; it runs once, with the environment in upvalue 1. False, with an error's text on top:
+ * there is no such file. Raises on other errors. */
+static bool push_module(lua_State *L, const char *path)
+{
+    bool uses_heard = false;
+    luaL_getsubtable(L, LUA_REGISTRYINDEX, MODULES);
+    const int modules = lua_gettop(L), type = lua_getfield(L, modules, path);
+    if (type == LUA_TBOOLEAN)
+        luaL_error(L, "%s uses itself, directly or through other files", path);
+    if (type != LUA_TNIL)
+        return true;
+    const int rc = push_chunk(L, path, &uses_heard);
+    if (rc == TC_ENOT_FOUND)
+        return false;
+    if (rc < 0)
+        lua_error(L);
+    if (uses_heard) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, LUA_REGISTRYINDEX, USES_HEARD);
+    }
+    lua_pushboolean(L, 0);
+    lua_setfield(L, modules, path);
+    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_setupvalue(L, -2, 1);
+    lua_call(L, 0, 1);
+    if (!lua_istable(L, -1) && !lua_isfunction(L, -1))
+        luaL_error(L, "%s: expected it to return a table or a function, found %s", path, tc_lua_found(L, -1));
+    lua_pushvalue(L, -1);
+    lua_setfield(L, modules, path);
+    return true;
+}
+
+/* NAME.use "module" */
+static int use_module(lua_State *L)
+{
+    const struct tc_sandbox *box = tc_sandbox_of(L);
+    const struct frame *frame = get_frame(L);
+    size_t len;
+    const char *name = luaL_checklstring(L, 1, &len);
+    if (len == 0 || len >= TC_NAME_MAX || strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_") != len)
+        return tc_lua_expected(L, 1, "a name of lower-case letters, digits and dashes");
+    const char *own = box->source ? box->source->path : "", *slash = strrchr(own, '/');
+    const char *folder = lua_pushlstring(L, own, slash ? (size_t)(slash - own) + 1 : 0);
+    if ((frame->beside && push_module(L, lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name))) ||
+        push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", box->lua_dir, frame->shared, name)))
+        return 1;
+    const char *first = frame->beside ? lua_pushfstring(L, "%s%s or ", folder, frame->beside) : "";
+    return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, box->lua_dir, frame->shared);
+}
+
+/* The second call of `NAME "name" { … }`. Further upvalues: the name, the line. */
+static int declare_table(lua_State *L)
+{
+    struct tc_sandbox *box = tc_sandbox_of(L);
+    const struct frame *frame = get_frame(L);
+    const int line = (int)lua_tointeger(L, lua_upvalueindex(4));
+    if (!lua_istable(L, 1))
+        return luaL_error(L, "expected %s \"name\" { … }, found %s", frame->name, tc_lua_found(L, 1));
+    if (!push_module(L, lua_pushfstring(L, "%s/%s", box->lua_dir, frame->file)))
+        return lua_error(L);
+    lua_pushvalue(L, lua_upvalueindex(3));
+    lua_pushvalue(L, 1);
+    lua_pushfstring(L, "%s:%d", box->source ? box->source->chunk : frame->name, line);
+    lua_call(L, 3, 2);
+    lua_setfield(L, LUA_REGISTRYINDEX, frame->name);
+    box->declared_line = (uint32_t)line;
+    return 1;
+}
+
+/* NAME "name": the arguments are the table NAME and the name. */
+static int declare_name(lua_State *L)
+{
+    lua_Debug at;
+    if (lua_type(L, 2) != LUA_TSTRING)
+        return luaL_error(L, "expected %s \"name\" { … }, found %s", get_frame(L)->name, tc_lua_found(L, 2));
+    const bool has_line = lua_getstack(L, 1, &at) && lua_getinfo(L, "l", &at) && at.currentline > 0;
+    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_pushvalue(L, lua_upvalueindex(2));
+    lua_pushvalue(L, 2);
+    lua_pushinteger(L, has_line ? at.currentline : 1);
+    lua_pushcclosure(L, declare_table, 4);
+    return 1;
+}
+
+/* Pushes a table with this one function. */
+static void push_table(lua_State *L, int env, size_t frame, const char *key, lua_CFunction function)
+{
+    lua_createtable(L, 0, 1);
+    lua_pushvalue(L, env);
+    lua_pushinteger(L, (lua_Integer)frame);
+    lua_pushcclosure(L, function, 2);
+    lua_setfield(L, -2, key);
+}
+
+void tc_api_frames_open(lua_State *L)
+{
+    const int env = lua_gettop(L);
+    for (size_t i = 0; i < sizeof frames / sizeof *frames; i++) {
+        push_table(L, env, i, "use", use_module);
+        push_table(L, env, i, "__call", declare_name);
+        lua_setmetatable(L, -2);
+        lua_setfield(L, env, frames[i].name);
+    }
+}
+
+bool tc_frame_is(struct tc_script *script, const char *name)
+{
+    const bool has_value = lua_getfield(script->box.L, LUA_REGISTRYINDEX, name) != LUA_TNIL;
+    lua_pop(script->box.L, 1);
+    return has_value;
+}
+
+int tc_frame_finish_load(struct tc_script *script, struct tc_error *err)
+{
+    struct tc_script_info *info = &script->info;
+    if (!tc_frame_is(script, TC_FRAME_PROBE))
+        return 0;
+    info->needs_keys = info->needs_second = info->needs_vote_for = info->needs_build = false;
+    if (script->heard || !tc_frame_is(script, USES_HEARD))
+        return 0;
+    script->heard = calloc(TC_HEARD_MAX, sizeof *script->heard);
+    return script->heard ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the messages of c:heard");
+}

@@ -1,0 +1,251 @@
+-- The kinds of fault that need no traitor: of the network, of processes and of the load. README.md describes a kind.
+
+local faults = {}
+
+---A time of the order of the view timer, in seconds, with two significant digits.
+local function draw_time(r, cast, factors)
+  return tonumber(("%.2g"):format(cast.timeout * r:pick(factors) * (0.8 + 0.4 * r:real())))
+end
+
+local function list_replicas(c, r, except)
+  local others = {}
+  for _, id in ipairs(c.replicas) do
+    if id ~= except then others[#others + 1] = id end
+  end
+  return r:subset(others)
+end
+
+---Some of the messages between replicas: of one type, one kind or all, and on some links.
+local function draw_messages(c, r, cast)
+  local f, row = {}, r:pick(cast.types)
+  local what = row and r:weighted { all = 2, kind = 3, type = 2, vote = 3, propose = 2 }
+  if what == "kind" or what == "type" then
+    f[what] = what == "kind" and row.kind or row.name
+  elseif what == "vote" and #cast.phases > 0 then
+    f.kind, f.phase = "vote", r:chance(0.6) and cast.phases[#cast.phases] or r:pick(cast.phases)
+  elseif what == "propose" then
+    f.kind = "propose"
+  end
+  local links = r:weighted { to = 5, from = 2, node = 1, except = 2, some = 2, all = (f.kind or f.type) and 2 or 0.2 }
+  if links == "some" then
+    f.to, f.from = list_replicas(c, r), r:chance(0.3) and list_replicas(c, r) or nil
+  elseif links ~= "all" then
+    f[links] = cast.target(r)
+  end
+  if (f.kind == "vote" or f.kind == "propose") and r:chance(0.4) then f.slots = r:pick { 1, 1, 2 } end
+  if not f.slots and r:chance(0.15) then f.share = r:pick { 0.1, 0.3, 0.5, 0.8 } end
+  return f
+end
+
+local function has_messages(c)
+  if #c.types > 0 then return true end
+  return nil, "its messages are not decoded"
+end
+
+local function can(...)
+  local actions = { ... }
+  return function(c)
+    for _, action in ipairs(actions) do
+      local is_possible, why = c:can(action)
+      if not is_possible then return nil, why end
+    end
+    return true
+  end
+end
+
+-- ---- messages ----
+
+faults.drop = {
+  summary = "the messages are lost",
+  weight  = 8,
+  draw    = draw_messages,
+  message = function() return drop() end,
+}
+
+faults.delay = {
+  summary = "they arrive `seconds` later, and hold up what follows them",
+  weight  = 2,
+  needs   = { seconds = "number" },
+  draw    = function(c, r, cast)
+    local f = draw_messages(c, r, cast)
+    f.seconds = draw_time(r, cast, { 0.05, 0.3, 0.8, 1.2, 2.5 })
+    return f
+  end,
+  message = function(_, f) return delay(f.seconds) end,
+}
+
+faults.hold = {
+  summary = "they wait until the fault ends, and later ones overtake them",
+  weight  = 2,
+  draw    = draw_messages,
+  message = function(_, f) return hold("fault " .. f._number) end,
+  finish  = function(c, f) c:release("fault " .. f._number) end,
+}
+
+faults.reorder = {
+  summary = "each arrives at a random time within `seconds`",
+  needs   = { seconds = "number" },
+  can     = has_messages,
+  draw    = function(c, r, cast)
+    local f = draw_messages(c, r, cast)
+    f.seconds = draw_time(r, cast, { 0.02, 0.2, 1 })
+    return f
+  end,
+  message = function(_, f) return reorder(f.seconds) end,
+}
+
+faults.duplicate = {
+  summary = "they arrive twice, or with `copies` more",
+  weight  = 0.5,
+  can     = has_messages,
+  draw    = draw_messages,
+  message = function(_, f) return duplicate(f.copies or 1) end,
+}
+
+-- ---- links ----
+
+local cuts = {} -- the active faults "cut"
+
+local function apply_cuts(c)
+  c:heal()
+  for _, f in pairs(cuts) do
+    local inside, outside = {}, {}
+    for _, id in ipairs(c.replicas) do table.insert(f._node[id] and inside or outside, id) end
+    for _, id in ipairs(#inside == 1 and outside or {}) do c:sever(inside[1], id) end
+    if #inside > 1 then c:partition { inside } end
+  end
+end
+
+faults.cut = {
+  summary = "the connections between `node` and the other replicas are cut",
+  weight  = 2,
+  needs   = { node = "nodes" },
+  draw    = function(c, r, cast)
+    local side = r:chance(0.3) and list_replicas(c, r, cast.victim)
+    return { node = side and #side > 1 and side or cast.target(r) }
+  end,
+  begin   = function(c, f)
+    cuts[f._number], f._acted = f, true
+    if c.n > 8 then return c:partition { f._node } end -- the links would be too many for one call
+    apply_cuts(c)
+  end,
+  finish  = function(c, f)
+    cuts[f._number] = nil
+    if c.n > 8 then return c:heal() end
+    apply_cuts(c)
+  end,
+}
+
+-- ---- processes and machines ----
+
+local function on_nodes(action, ...)
+  local keys = { ... }
+  return function(c, f)
+    for id in pairs(f._node) do c[action](c, id, f[keys[1]], f[keys[2]]) end
+    f._acted = true
+  end
+end
+
+local function draw_node(_, r, cast)
+  return { node = cast.target(r) }
+end
+
+local function define_restart(action, summary, weight)
+  return {
+    summary = summary .. ", and started again when the fault ends",
+    weight  = weight,
+    needs   = { node = "nodes" },
+    actions = { action, "restart" },
+    can     = can(action, "restart"),
+    restarts = true,
+    draw    = function(c, r, cast)
+      if r:chance(0.08) then return { node = r:chance(0.5) and c.replicas or list_replicas(c, r) } end
+      return draw_node(c, r, cast)
+    end,
+    begin   = on_nodes(action),
+    finish  = on_nodes "restart",
+  }
+end
+
+faults.kill = define_restart("kill", "`node` is killed", 3)
+faults.stop = define_restart("stop", "`node` is asked to end", 0.3)
+
+faults.down = {
+  summary = "`node` is killed, and stays down until the others have decided without it",
+  weight  = 3,
+  needs   = { node = "nodes" },
+  actions = { "kill" },
+  can     = can "kill",
+  lasting = true,
+  draw    = function(_, r, cast) return { node = r:chance(0.6) and "leader" or cast.target(r) } end,
+  begin   = on_nodes "kill",
+}
+
+faults.pause = {
+  summary = "the process of `node` does not run",
+  weight  = 1.5,
+  needs   = { node = "nodes" },
+  actions = { "pause" },
+  can     = can "pause",
+  draw    = draw_node,
+  begin   = on_nodes "pause",
+  finish  = on_nodes "resume",
+}
+
+faults.skew = {
+  summary = "the clock of `node` is `seconds` ahead, and runs `rate` times as fast",
+  weight  = 0.3,
+  needs   = { node = "nodes", seconds = "number" },
+  actions = { "skew" },
+  can     = can "skew",
+  draw    = function(_, r, cast) return { node = cast.target(r), seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } } end,
+  begin   = on_nodes("skew", "seconds", "rate"),
+  finish  = on_nodes "repair",
+}
+
+faults.slow_sync = {
+  summary = "each fsync of `node` takes `seconds`",
+  weight  = 0.3,
+  needs   = { node = "nodes", seconds = "number" },
+  actions = { "slow_sync" },
+  can     = can "slow_sync",
+  draw    = function(_, r, cast) return { node = cast.target(r), seconds = draw_time(r, cast, { 0.05, 0.3, 1.2 }) } end,
+  begin   = on_nodes("slow_sync", "seconds"),
+  finish  = on_nodes "repair",
+}
+
+faults.twin = {
+  summary = "the traitor runs twice, and the replicas `sees` are connected to its second process",
+  lies    = true,
+  needs   = { sees = "nodes" },
+  actions = { "twin" },
+  can     = can "twin",
+  draw    = function(c, r, cast) return { sees = list_replicas(c, r, cast.traitor) } end,
+  begin   = function(c, f)
+    c:twin(f.by, f.sees)
+    f._acted = true
+  end,
+}
+
+-- ---- the load ----
+
+faults.burst = {
+  summary = "the clients are idle until the fault ends, and then all their requests arrive at once",
+  clients = true,
+  draw    = function() return {} end,
+  message = faults.hold.message,
+  finish  = faults.hold.finish,
+}
+
+faults.contact = {
+  summary = "the clients reach only `node`",
+  weight  = 2,
+  clients = true,
+  lasting = true,
+  needs   = { node = "nodes" },
+  can     = has_messages,
+  draw    = function(_, r, cast) return { node = r:chance(0.7) and "leader" or cast.target(r) } end,
+  message = function(_, f, m) return not f._node[m.to] and drop() or nil end,
+}
+
+return faults

@@ -1,0 +1,229 @@
+-- The frame of schedules: makes an attack of `schedule "name" { FAULT, … }`. README.md describes the format.
+--
+-- `turncoat hunt` reads the note that begins with "faults of the schedule:" (proxy/hunt/schedule.c).
+
+local new_random, write = schedule.use "random", schedule.use "text"
+
+local FAULTS_MAX = 24
+local RECOVERED = 2 -- decisions that follow the last fault
+local KEYS = { "summary", "source", "tags", "verdict", "expect", "phases" } -- shared with attacks
+local FILTERS = { "kind", "phase", "type", "from", "to" }
+local NODE_KEYS = { "node", "from", "to", "except" }
+
+local function find_kind(name)
+  return schedule.use "faults"[name] or schedule.use "lies"[name]
+end
+
+local function as_list(value)
+  return type(value) == "table" and value or { value }
+end
+
+-- ---- checking ----
+
+local function is_nodes(value, n)
+  for _, id in ipairs(as_list(value)) do
+    if id ~= "leader" and id ~= "next" and not (math.type(id) == "integer" and id >= 0 and (id < n or id >= 128)) then return false end
+  end
+  return value ~= nil
+end
+
+local function is_time(value)
+  return value == nil or type(value) == "number" and value >= 0 and value <= 3600
+end
+
+local function is_event(value)
+  return value == nil or value == "restart" or math.type(value) == "integer" or type(value) == "table"
+end
+
+---What is wrong with a fault in a cluster of n replicas; nil if nothing is.
+local function find_mistake(f, n)
+  local kind = type(f) == "table" and type(f[1]) == "string" and find_kind(f[1])
+  if not kind then return "expected a kind of fault as in { \"drop\", … }; 'turncoat help schedule' lists them" end
+  for _, key in ipairs(NODE_KEYS) do
+    if f[key] ~= nil and not is_nodes(f[key], n) then return key .. ": expected replicas of this cluster, \"leader\" or \"next\"" end
+  end
+  for key, wanted in pairs(kind.needs or {}) do
+    if not (wanted == "nodes" and is_nodes(f[key], n) or type(f[key]) == wanted) then return "expected " .. key .. " = " .. wanted end
+  end
+  if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then return "expected the traitor as by = ID" end
+  if not is_time(f.wait) or not is_time(f.lasts) then return "wait, lasts: expected 0 to 3600 seconds" end
+  if not is_event(f.at) or not is_event(f.ends) then return "at, ends: expected a number of decisions, \"restart\" or { kind = … }" end
+end
+
+-- ---- messages and events ----
+
+local function make_set(c, value)
+  local set = {}
+  for _, element in ipairs(as_list(value)) do
+    set[element == "leader" and c:leader() or element == "next" and c:leader(c.view + 1) or element] = true
+  end
+  return set
+end
+
+local function has(value, wanted)
+  if type(value) ~= "table" then return value == wanted end
+  for _, element in ipairs(value) do
+    if element == wanted then return true end
+  end
+  return false
+end
+
+local function is_event_message(run, event, m)
+  if type(event) ~= "table" or run.decisions < (event.decisions or 0) or m.from >= run.n then return false end
+  for _, key in ipairs(FILTERS) do
+    if event[key] ~= nil and not has(event[key], m[key]) then return false end
+  end
+  return not event.views or m:has("view") and m.view >= run.first_view + event.views
+end
+
+-- Whether the message is one of the first `slots` sequence numbers that the fault meets.
+local function is_in_slots(f, m)
+  local slot = m:has("sequence") and m.sequence or m:has("view") and m.view or 0
+  f._slot = f._slot or slot
+  f._is_spent = slot >= f._slot + f.slots
+  return slot >= f._slot and not f._is_spent
+end
+
+local function is_affected(run, f, m)
+  local from, to = m.from, m.to
+  if f._kind.clients then return from >= run.n end
+  if f.by and from ~= f.by or f._from and not f._from[from] or f._to and not f._to[to] then return false end
+  if from >= run.n and not f._from or to >= run.n and not f._to then return false end
+  if f._except and f._except[to] or f._node and not (f._node[from] or f._node[to]) then return false end
+  if f.kind and not has(f.kind, m.kind) or f.phase and not has(f.phase, m.phase) or f.type and not has(f.type, m.type) then return false end
+  return (not f.slots or is_in_slots(f, m)) and (not f.share or f._random:chance(f.share))
+end
+
+-- ---- the course of a fault: waiting for its event, due, active, over ----
+
+-- The attack lasts while a fault is timed, and while decisions that are still to come can be expected. In a longer standstill the
+-- oracles keep it up, with its lasting faults, until the cluster decides or their bound is over.
+local function prolong(c, run)
+  local needed, ends = math.max(run.least, run.recovered), c.now
+  for _, f in ipairs(run.faults) do
+    if f._due then ends = math.max(ends, f._due) end
+    local at = f._state == "waiting" and f.at
+    if at and at ~= "restart" then needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + 1 or at) end
+  end
+  if run.decisions < needed then ends = math.max(ends, c.now + math.max(c.view_timeout, 4 * c.pace)) end
+  c:prolong(math.min(ends - c.now, 3600))
+end
+
+local trigger
+
+local function end_fault(c, run, f)
+  if f._state ~= "active" then return end
+  f._state, f._due = "over", nil
+  if f._kind.finish then f._kind.finish(c, f) end
+  if f._acted then run.recovered = run.decisions + RECOVERED end
+  if f._kind.restarts then trigger(c, run, function(event) return event == "restart" end) end
+  prolong(c, run)
+end
+
+local function begin_fault(c, run, f)
+  f._state, f._due = "over", nil
+  if f.by and not c:is_traitor(f.by) and not c:betray(f.by) then return end
+  f._state, f._due, f._left, f._begun = "active", f.lasts and c.now + f.lasts, f.count, run.decisions
+  for _, key in ipairs(NODE_KEYS) do f["_" .. key] = f[key] and make_set(c, f[key]) end
+  if f._kind.begin then f._kind.begin(c, f) end
+  if f.lasts then c:after(f.lasts, function(c) end_fault(c, run, f) end) end
+  run.recovered = run.decisions + RECOVERED
+  prolong(c, run)
+end
+
+-- Ends the active faults, and then begins the waiting ones, whose event has come. `has_come` gets the event, and the decisions
+-- before the time from which it is counted.
+function trigger(c, run, has_come)
+  for _, f in ipairs(run.faults) do
+    if f._state == "active" and f.ends and has_come(f.ends, f._begun) then end_fault(c, run, f) end
+  end
+  for _, f in ipairs(run.faults) do
+    if f._state == "waiting" and has_come(f.at or 0, 0) then
+      f._state, f._due = "due", f.wait and c.now + f.wait
+      if f.wait then c:after(f.wait, function(c) begin_fault(c, run, f) end) else begin_fault(c, run, f) end
+      prolong(c, run)
+    end
+  end
+end
+
+local function count_decisions(c, run)
+  trigger(c, run, function(event, since) return type(event) == "number" and run.decisions >= since + event end)
+  prolong(c, run)
+end
+
+local function handle_message(c, run, m)
+  if run.has_message_events then trigger(c, run, function(event) return is_event_message(run, event, m) end) end
+  local verdict
+  for _, f in ipairs(run.faults) do
+    local kind = f._kind
+    if kind.see and f._state ~= "over" then kind.see(c, f, m) end
+    if not verdict and f._state == "active" and kind.message then
+      verdict = is_affected(run, f, m) and kind.message(c, f, m) or nil
+      if verdict then f._acted, f._left = true, f._left and f._left - 1 end
+      if f._is_spent or f._left == 0 then end_fault(c, run, f) end
+    end
+  end
+  return verdict
+end
+
+local function start_run(c, where, declared)
+  local run = { faults = {}, n = c.n, first_view = c.view, decisions = 0, recovered = 0, least = declared.decisions or 0, remarks = {} }
+  for i, f in ipairs(declared) do
+    local mistake = find_mistake(f, c.n)
+    if mistake and not declared.draw then error(("%s: fault %d: %s"):format(where, i, mistake), 0) end
+    if not mistake then table.insert(run.faults, f) end
+  end
+  if declared.draw then
+    run.faults, run.remarks = schedule.use "strategies"(c, declared.draw, run.faults)
+  end
+  for i, f in ipairs(run.faults) do
+    f._number, f._kind, f._state, f._random = i, find_kind(f[1]), "waiting", new_random(f.seed or 0)
+    run.has_message_events = run.has_message_events or type(f.at) == "table" or type(f.ends) == "table"
+  end
+  count_decisions(c, run)
+  return run
+end
+
+local function report_faults(c, run)
+  local lines = { "faults of the schedule:", table.unpack(run.remarks) }
+  for _, f in ipairs(run.faults) do
+    if f._random.state == f.seed then f.seed = nil end -- nothing was drawn from it
+    table.insert(lines, write(f) .. (f._acted and "," or ", -- no effect"))
+  end
+  c:note(table.concat(lines, "\n"))
+end
+
+---@param name string
+---@param declared table as its file has it
+---@param where string file and line of the declaration
+---@return table attack
+return function(name, declared, where)
+  local run
+  local actions, known = {}, { draw = true, decisions = true }
+  local made = {
+    kinds      = "all",
+    phases     = { before = 1, during = 0.1, after = 0.1 },
+    expect     = { safety = true, liveness = true },
+    processes  = function() return actions end,
+    on_start   = function(c) run = start_run(c, where, declared) end,
+    on_message = function(c, m) return handle_message(c, run, m) end,
+    on_end     = function(c) report_faults(c, run) end,
+    on_decide  = function(c, e)
+      if not e.first then return end
+      run.decisions = run.decisions + 1
+      count_decisions(c, run)
+    end,
+  }
+  for _, key in ipairs(KEYS) do
+    known[key], made[key] = true, declared[key] or made[key]
+  end
+  if #declared > FAULTS_MAX then error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #declared), 0) end
+  for key, f in pairs(declared) do
+    local is_fault = math.type(key) == "integer" and not declared.draw
+    local mistake = is_fault and find_mistake(f, 128)
+    if mistake then error(("%s: fault %d: %s"):format(where, key, mistake), 0) end
+    if type(key) == "string" and not known[key] then error(("%s: unknown key '%s' in a schedule"):format(where, key), 0) end
+    for _, action in ipairs(is_fault and find_kind(f[1]).actions or {}) do table.insert(actions, action) end
+  end
+  return attack(name)(made)
+end
