@@ -23,13 +23,19 @@ int tc_command_program(char path[static 512], struct tc_error *err);
 /* The value of --seed, or 32 random bits. TC_EUSAGE, TC_EINTERNAL. */
 int tc_command_seed(const struct tc_arguments *arguments, uint64_t *seed, struct tc_error *err);
 
+struct tc_cluster_spec;
 struct tc_decisions_header;
+struct tc_hunt_request;
 struct tc_run_request;
 struct tc_scenario;
+struct tc_world;
 
 /* Replaces settings of the scenario by those of the command line. TC_EUSAGE, and the errors of tc_cluster_load. */
 int tc_command_apply(const struct tc_arguments *arguments, const char *lua_dir, struct tc_scenario *scenario,
                      struct tc_error *err);
+
+/* Applies the options for phases and --max-wait; tc_command_apply does so, too. TC_EUSAGE. */
+int tc_command_apply_times(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err);
 
 /* Adds --require and --waive to the scenario's lists; tc_command_apply does so, too. TC_EUSAGE: they are too long. */
 int tc_command_apply_claims(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err);
@@ -50,6 +56,23 @@ int tc_command_apply_virtual(const struct tc_arguments *arguments, struct tc_run
 
 /* Fills in the header of a decisions file: the scenario as it was named, and every option that changes the run. */
 void tc_command_header(const struct tc_arguments *arguments, const char *named, struct tc_decisions_header *out);
+
+/* Whether turncoat starts the cluster, so that each run has a fresh one. */
+bool tc_command_can_renew(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster);
+
+/* Whether two of these clusters can run at once: they share no state and no ports. */
+bool tc_command_can_run_twice(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,
+                              const struct tc_world *world);
+
+/* The world of --world; else the simulation for reference replicas, else virtual time, else the live world. `why` gets
+ * an error if virtual time is not available. TC_EUSAGE, TC_EINTERRUPTED. */
+int tc_command_choose_world(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,
+                            const struct tc_world **world, struct tc_error *why, struct tc_error *err);
+
+/* Makes it a hunt by schedules, with their defaults; its scenario and run are set. TC_EUSAGE: turncoat does not start
+ * the cluster, or --live is wrong. */
+int tc_command_hunt_schedules(const struct tc_arguments *arguments, struct tc_hunt_request *request,
+                              struct tc_error *err);
 
 /* The worse of two exit codes: 130 (interrupted) is the worst, then 1 (violated), then the greater one. */
 int tc_command_worse_exit(int one, int other);

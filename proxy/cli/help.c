@@ -8,6 +8,7 @@
 #include "lua/config/scenario.h"
 #include "oracles/facts/oracles.h"
 #include "proxy/base/names.h"
+#include "proxy/hunt/hunt.h"
 #include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
 
@@ -220,7 +221,8 @@ static bool print_bug(const char *name)
 
 static bool print_strategy(const char *name)
 {
-    const struct tc_adversary_class *strategy = tc_adversary_find(name);
+    const struct tc_adversary_class *strategy =
+        strcmp(name, tc_hunt_swarm.name) == 0 ? &tc_hunt_swarm : tc_adversary_find(name);
     if (!strategy)
         return false;
     printf("strategy %s: %s\nsource    %s\nrun       turncoat hunt hunt-pbft --strategy %s\n", name, strategy->summary,

@@ -10,6 +10,7 @@
 #include "reports/screen.h"
 
 #include <inttypes.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,25 +24,18 @@
 #define LONG_RUN_NS       UINT64_C(4000000000) /* from here on the head names the options for shorter phases */
 #define SHARDS_MAX        100000               /* for --shard: six digits */
 
-/* TC_EUSAGE if the scenario cannot be simulated, or if it is a sweep over clusters of many sizes. */
-static int check_huntable(const struct tc_scenario *scenario, struct tc_error *err)
+/* TC_EUSAGE if the scenario cannot be simulated in a hunt that has to, or if it is a sweep over clusters of many sizes.
+ */
+static int check_huntable(const struct tc_scenario *scenario, const struct tc_world *world, struct tc_error *err)
 {
-    const char *protocol = scenario->cluster.protocol;
     if (scenario->sweep.protocol_count > 0)
         return tc_error_set(
             err, TC_EUSAGE,
             "%s has a sweep, which measures the cost of a decision in clusters of many sizes, and cannot be hunted; "
             "measure it with 'turncoat run %s --world sim'",
             scenario->name, scenario->name);
-    if (!tc_replica_find(protocol))
-        return tc_error_set(
-            err, TC_EUSAGE,
-            "%s: a hunt is simulated, and %s has no reference replica for the simulation; use 'turncoat "
-            "run' to attack a real cluster",
-            scenario->name, protocol);
-    if (!scenario->cluster.start)
-        return tc_error_set(err, TC_EUSAGE,
-                            "%s: a hunt is simulated, but this scenario attacks a cluster that already runs",
+    if (!world->has_processes && (!tc_replica_find(scenario->cluster.protocol) || !scenario->cluster.start))
+        return tc_error_set(err, TC_EUSAGE, "%s: only reference replicas can be simulated; leave --world out",
                             scenario->name);
     return 0;
 }
@@ -63,7 +57,8 @@ static const struct tc_arguments *shorten_phases(const struct tc_arguments *a, c
     } phases[] = {{TC_OPTION_BEFORE, "200ms"}, {TC_OPTION_DURING, "1s"}, {TC_OPTION_AFTER, "1s"}};
     static struct tc_arguments shortened;
     const uint64_t *phase_ns = scenario->phase_ns;
-    const bool is_own = tc_arguments_has(a, TC_OPTION_ATTACK) || strcmp(scenario->attack, a->operands[0]) == 0;
+    const bool is_own =
+        tc_arguments_has(a, TC_OPTION_ATTACK) || (a->operand_count && strcmp(scenario->attack, a->operands[0]) == 0);
     const bool is_slow = scenario->cluster.cluster.view_timeout_ns > SLOW_TIMEOUT_NS || scenario->world.has_network ||
                          scenario->cluster.links.given;
     if (!is_own || is_slow || !hunts_with_script(a, scenario) || tc_arguments_has(a, TC_OPTION_DURATION) ||
@@ -97,13 +92,15 @@ static int read_strategies(const struct tc_arguments *a, struct tc_hunt_request 
     const char *name = a->values[TC_OPTION_STRATEGY];
     const bool has_attack = request->scenario->attack[0] != 0;
     if (!name)
-        name = has_attack ? "script" : "all";
+        name = has_attack ? "script" : request->run->world->has_processes ? tc_hunt_swarm.name : "all";
     if (strcmp(name, "script") == 0) {
         request->strategy_count = 1;
         return has_attack ? 0
                           : tc_error_set(err, TC_EUSAGE, "--strategy script: scenario %s has no attack",
                                          request->scenario->name);
     }
+    if (strcmp(name, tc_hunt_swarm.name) == 0 || (strcmp(name, "all") == 0 && request->run->world->has_processes))
+        request->strategies[request->strategy_count++] = &tc_hunt_swarm;
     for (size_t i = 0; tc_adversaries[i]; i++)
         if ((strcmp(name, "all") == 0 || strcmp(name, tc_adversaries[i]->name) == 0) &&
             request->strategy_count < TC_HUNT_STRATEGIES_MAX)
@@ -113,12 +110,14 @@ static int read_strategies(const struct tc_arguments *a, struct tc_hunt_request 
     char known[512] = "";
     for (size_t i = 0, used = 0; tc_adversaries[i] && used < sizeof known; i++)
         used += (size_t)snprintf(known + used, sizeof known - used, "%s, ", tc_adversaries[i]->name);
-    return tc_error_set(err, TC_EUSAGE, "unknown strategy '%s'; expected %sscript or all", name, known);
+    return tc_error_set(err, TC_EUSAGE, "unknown strategy '%s'; expected %s%s, script or all", name, known,
+                        tc_hunt_swarm.name);
 }
 
 static int read_hunt_limits(const struct tc_arguments *a, struct tc_hunt_request *request, struct tc_error *err)
 {
-    const long processors = sysconf(_SC_NPROCESSORS_ONLN);
+    cpu_set_t allowed;
+    const int processors = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
     /* The scenario's own attack depends on the phases, which a limit of decisions would cut short. */
     const bool script = request->strategy_count == 1 && !request->strategies[0];
     uint64_t jobs, stop_after;
@@ -127,7 +126,8 @@ static int read_hunt_limits(const struct tc_arguments *a, struct tc_hunt_request
         status =
             tc_arguments_time_ns(a, TC_OPTION_BUDGET, request->runs ? 0 : BUDGET_DEFAULT_NS, &request->budget_ns, err);
     if (status == 0)
-        status = tc_arguments_u64(a, TC_OPTION_JOBS, processors > 0 ? (uint64_t)processors : 1, &jobs, err);
+        status = tc_arguments_u64(a, TC_OPTION_JOBS,
+                                  processors < TC_HUNT_JOBS_MAX ? (uint64_t)processors : TC_HUNT_JOBS_MAX, &jobs, err);
     if (status == 0)
         status = tc_arguments_u64(a, TC_OPTION_STOP_AFTER, 1, &stop_after, err);
     if (status == 0)
@@ -155,11 +155,13 @@ static int read_hunt_limits(const struct tc_arguments *a, struct tc_hunt_request
 static void write_hunt_command(const struct tc_arguments *a, const struct tc_run_request *run,
                                struct tc_hunt_request *request)
 {
-    static const enum tc_option_id repeated[] = {TC_OPTION_STRATEGY,  TC_OPTION_RUNS,      TC_OPTION_BUDGET,
-                                                 TC_OPTION_SHARD,     TC_OPTION_DECISIONS, TC_OPTION_STOP_AFTER,
-                                                 TC_OPTION_KEEP_GOING};
+    static const enum tc_option_id repeated[] = {TC_OPTION_STRATEGY,   TC_OPTION_RUNS,      TC_OPTION_BUDGET,
+                                                 TC_OPTION_SHARD,      TC_OPTION_DECISIONS, TC_OPTION_STOP_AFTER,
+                                                 TC_OPTION_KEEP_GOING, TC_OPTION_CORPUS};
     char seed[24], *line = request->repeat;
-    tc_shell_line(line, sizeof request->repeat, "hunt", run->named);
+    snprintf(line, sizeof request->repeat, "turncoat hunt");
+    if (a->operand_count > 0)
+        tc_shell_add(line, sizeof request->repeat, run->named);
     const size_t used = strlen(line);
     if (*run->repeat_with) /* is quoted already */
         snprintf(line + used, sizeof request->repeat - used, " %s", run->repeat_with);
@@ -177,6 +179,7 @@ static void write_hunt_command(const struct tc_arguments *a, const struct tc_run
 struct place {
     char parent[512], link[600], dir[640];
     char shard[48]; /* suffix of the directory and of the link; "" for a single shard */
+    bool is_given;  /* --run-dir: `link` is that directory */
 };
 
 static int find_hunt_place(const struct tc_arguments *a, const struct tc_hunt_request *request, struct place *out,
@@ -187,11 +190,19 @@ static int find_hunt_place(const struct tc_arguments *a, const struct tc_hunt_re
     const int status =
         tc_hunt_parent(tc_arguments_text(a, TC_OPTION_OUT, "out"), request->scenario->name, out->parent, err);
     snprintf(out->link, sizeof out->link, "%s/latest%s", out->parent, out->shard);
+    out->is_given = tc_arguments_has(a, TC_OPTION_RUN_DIR);
+    if (out->is_given && snprintf(out->link, sizeof out->link, "%s", a->values[TC_OPTION_RUN_DIR]) >= 512)
+        return tc_error_set(err, TC_EUSAGE, "%.100s…: the path is too long", out->link);
+    snprintf(out->dir, sizeof out->dir, "%s", out->link);
     return status;
 }
 
 static int make_hunt_dir(struct place *place, uint64_t seed, struct tc_error *err)
 {
+    if (place->is_given && tc_hunt_is(place->dir))
+        return tc_error_set(err, TC_EUSAGE, "--run-dir: %s has a hunt already; --resume continues it", place->dir);
+    if (place->is_given)
+        return tc_out_path(place->dir, err);
     int status = tc_out_path(place->parent, err);
     if (status == 0)
         status =
@@ -247,7 +258,8 @@ static int resume_hunt(const struct tc_arguments *a, const struct place *place, 
             "--resume: %s was started with other options, by another version, or before the scenario or "
             "attack was changed; its command was: %s",
             place->link, result->command);
-    request->jobs = result->jobs; /* each job continues with its own next run */
+    if (!request->prepare)
+        request->jobs = result->jobs; /* each job continues with its own next run */
     result->interrupted = false;
     result->error[0] = 0;
     return 0;
@@ -260,13 +272,15 @@ static void print_run_length(const struct tc_hunt_request *request)
 {
     const uint64_t *phase_ns = request->scenario->phase_ns;
     const uint64_t whole_ns = phase_ns[TC_RUN_BEFORE] + phase_ns[TC_RUN_DURING] + phase_ns[TC_RUN_AFTER];
-    if (request->header.decisions_max > 0) {
+    if (request->prepare && request->strategies[0])
+        return;
+    if (request->header.decisions_max > 0 && !request->prepare) {
         printf("each run  %" PRIu64 " decisions under attack, at most %.3g s simulated\n",
                request->header.decisions_max, (double)whole_ns / 1e9);
         return;
     }
-    printf("each run  %.3g s simulated: %.3g s before the attack, %.3g s during, %.3g s after%s\n",
-           (double)whole_ns / 1e9, (double)phase_ns[TC_RUN_BEFORE] / 1e9, (double)phase_ns[TC_RUN_DURING] / 1e9,
+    printf("each run  %.3g s %s: %.3g s before the attack, %.3g s during, %.3g s after%s\n", (double)whole_ns / 1e9,
+           request->run->world->label, (double)phase_ns[TC_RUN_BEFORE] / 1e9, (double)phase_ns[TC_RUN_DURING] / 1e9,
            (double)phase_ns[TC_RUN_AFTER] / 1e9,
            whole_ns >= LONG_RUN_NS ? " (less makes more runs: --before, --during, --after)" : "");
 }
@@ -276,9 +290,12 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
     const struct tc_cluster *cluster = &request->scenario->cluster.cluster;
     if (request->run->quiet)
         return;
-    printf("hunt      %s: %s, %u replicas (f=%u), %u client%s%s%s · simulated\n", result->name, result->protocol,
-           cluster->n, cluster->f, request->scenario->load.clients, request->scenario->load.clients == 1 ? "" : "s",
-           *result->bug ? " · seeded bug " : "", result->bug);
+    printf("hunt      %s: %s, %u replicas (f=%u), ", result->name, result->protocol, cluster->n, cluster->f);
+    if (request->scenario->cluster.start)
+        printf("%u client%s", request->scenario->load.clients, request->scenario->load.clients == 1 ? "" : "s");
+    else
+        printf("started from %s", request->scenario->cluster.path);
+    printf("%s%s · %s\n", *result->bug ? " · seeded bug " : "", result->bug, request->run->world->label);
     printf("strategy ");
     for (uint32_t i = 0; i < result->strategy_count; i++)
         printf("%s %s", i ? "," : "", result->strategies[i].name);
@@ -298,14 +315,79 @@ static int report_hunt(const struct tc_arguments *a, const struct tc_hunt_reques
     char *text = tc_hunt_terminal(result, request->dir, request->run->color);
     tc_screen_painted(text);
     free(text);
-    tc_run_index(request->run->out_dir);
-    tc_ci_show_run("hunt", result->name, request->dir);
+    if (!tc_arguments_has(a, TC_OPTION_RUN_DIR)) { /* else a gate shows it */
+        tc_run_index(request->run->out_dir);
+        tc_ci_show_run("hunt", result->name, request->dir);
+    }
     const char *junit = a->values[TC_OPTION_JUNIT];
     char from[700];
     snprintf(from, sizeof from, "%s/junit.xml", request->dir);
     if (status == 0 && junit)
         status = tc_hunt_copy(from, junit, err);
     return status;
+}
+
+/* Loads the scenario, chooses the world, and applies the options, which it may replace. Without a scenario, a cluster
+ * is hunted under the name of its protocol. */
+static int read_subject(const struct tc_arguments **given, struct tc_scenario *scenario, struct tc_run_request *run,
+                        struct tc_error *err)
+{
+    static struct tc_arguments with_world;
+    const struct tc_arguments *a = *given;
+    const char *lua_dir = tc_command_lua_dir(a), *named = a->operand_count ? a->operands[0] : "correct";
+    const struct tc_world *world = NULL;
+    struct tc_error why = {0};
+    if (a->operand_count > 1 || (a->operand_count == 0 && !tc_arguments_has(a, TC_OPTION_CLUSTER)))
+        return tc_error_set(
+            err, TC_EUSAGE,
+            "'turncoat hunt' needs --cluster FILE, or one scenario: a file, or a name from 'turncoat list scenarios'");
+    int status = tc_scenario_load(lua_dir, named, scenario, err);
+    const struct tc_arguments *shortened = status == 0 ? shorten_phases(a, scenario) : a;
+    if (status < 0 || (status = tc_command_apply(a, lua_dir, scenario, err)) < 0 ||
+        (status = tc_command_choose_world(a, &scenario->cluster, &world, &why, err)) < 0 ||
+        (status = check_huntable(scenario, world, err)) < 0)
+        return status;
+    if (why.code && !tc_arguments_has(a, TC_OPTION_QUIET))
+        printf("note      the hunt is live, since virtual time is not available: %s\n", why.text);
+    if (world->has_processes) {
+        with_world = *a;
+        with_world.values[TC_OPTION_WORLD] = world->name;
+        a = &with_world;
+    } else if (shortened != a) {
+        a = shortened;
+        status = tc_command_apply_times(a, scenario, err);
+    }
+    if (a->operand_count == 0)
+        snprintf(scenario->name, sizeof scenario->name, "%s", scenario->cluster.protocol);
+    *given = a;
+    return status < 0 ? status : tc_command_request(a, scenario, run, err);
+}
+
+static int read_request(const struct tc_arguments *a, struct tc_hunt_request *request, struct tc_error *err)
+{
+    tc_command_header(a, a->operand_count ? a->operands[0] : "correct", &request->header);
+    int status = hash_setting(tc_command_lua_dir(a), request, err);
+    if (status < 0 || (status = read_shard(a, request, err)) < 0 || (status = read_strategies(a, request, err)) < 0 ||
+        (status = read_hunt_limits(a, request, err)) < 0)
+        return status;
+    if (request->run->world->has_processes || request->strategies[0] == &tc_hunt_swarm)
+        return tc_command_hunt_schedules(a, request, err);
+    if (tc_arguments_has(a, TC_OPTION_CORPUS) || tc_arguments_has(a, TC_OPTION_LIVE))
+        return tc_error_set(err, TC_EUSAGE, "--corpus and --live expect a hunt on processes, or --strategy swarm");
+    return 0;
+}
+
+/* Only swarm varies earlier runs. */
+static void choose_corpus(const struct tc_arguments *a, struct tc_hunt_request *request, struct tc_hunt_result *result)
+{
+    const char *given = a->values[TC_OPTION_CORPUS];
+    if (request->strategies[0] != &tc_hunt_swarm || (given && strcmp(given, "none") == 0))
+        return;
+    if (given)
+        snprintf(result->corpus, sizeof result->corpus, "%s", given);
+    else if (!result->corpus[0])
+        snprintf(result->corpus, sizeof result->corpus, "%s/corpus", request->dir);
+    request->corpus = result->corpus;
 }
 
 int tc_command_hunt(const struct tc_arguments *a, struct tc_error *err)
@@ -316,44 +398,28 @@ int tc_command_hunt(const struct tc_arguments *a, struct tc_error *err)
     static struct tc_hunt_result result;
     static struct tc_greedy greedy;
     static struct place place;
-    if (a->operand_count != 1)
-        return tc_error_set(err, TC_EUSAGE,
-                            "'turncoat hunt' needs one scenario: a file, or a name from 'turncoat list scenarios'");
-    const char *lua_dir = tc_command_lua_dir(a);
-    int status = tc_scenario_load(lua_dir, a->operands[0], &scenario, err);
-    if (status == 0)
-        a = shorten_phases(a, &scenario);
-    if (status == 0)
-        status = tc_command_apply(a, lua_dir, &scenario, err);
-    if (status == 0)
-        status = check_huntable(&scenario, err);
-    if (status == 0)
-        status = tc_command_request(a, &scenario, &run, err);
+    int status = read_subject(&a, &scenario, &run, err);
     if (status < 0)
         return status;
-    run.ed25519 = strcmp(tc_arguments_text(a, TC_OPTION_SIGNATURES, ""), "ed25519") == 0;
     request.scenario = &scenario;
     request.run = &run;
     request.seed = run.seed;
     request.greedy = &greedy;
     greedy.seed = run.seed;
-    tc_command_header(a, a->operands[0], &request.header);
-    if ((status = hash_setting(lua_dir, &request, err)) < 0 || (status = read_shard(a, &request, err)) < 0 ||
-        (status = read_strategies(a, &request, err)) < 0 || (status = read_hunt_limits(a, &request, err)) < 0 ||
-        (status = find_hunt_place(a, &request, &place, err)) < 0)
+    if ((status = read_request(a, &request, err)) < 0 || (status = find_hunt_place(a, &request, &place, err)) < 0)
         return status;
     if (tc_arguments_has(a, TC_OPTION_RESUME)) {
         status = resume_hunt(a, &place, &request, &result, err);
-        snprintf(place.dir, sizeof place.dir, "%s", place.link);
     } else {
         status = make_hunt_dir(&place, request.seed, err);
         tc_hunt_init_result(&request, &result);
     }
-    if (status < 0 || (status = tc_hunt_find_unprovoked(&request, &request.unprovoked, err)) < 0)
+    if (status < 0 || (!request.prepare && (status = tc_hunt_find_unprovoked(&request, &request.unprovoked, err)) < 0))
         return status;
     write_hunt_command(a, &run, &request);
     snprintf(result.command, sizeof result.command, "%s", request.repeat);
     request.dir = place.dir;
+    choose_corpus(a, &request, &result);
     print_hunt_head(&request, &result);
     status = tc_hunt(&request, &result, err);
     if (status == 0)

@@ -5,6 +5,7 @@
 #include "lua/config/protocol_file.h"
 #include "lua/config/scenario.h"
 #include "oracles/facts/oracle.h"
+#include "proxy/hunt/hunt.h"
 #include "reference/protocol/protocol.h"
 #include "reference/replica/bugs.h"
 
@@ -90,6 +91,7 @@ static void list_strategies(const struct tc_arguments *a, bool names_only)
 {
     for (size_t i = 0; tc_adversaries[i]; i++)
         print_entry(tc_adversaries[i]->name, tc_adversaries[i]->summary, names_only);
+    print_entry(tc_hunt_swarm.name, tc_hunt_swarm.summary, names_only);
 }
 
 /* The kinds of entries, in the order of the list. */

@@ -61,43 +61,14 @@ static int load_cluster(const char *lua_dir, struct parts *p, struct tc_error *e
     return status < 0 ? status : tc_command_apply(&p->arguments, lua_dir, &p->scenario, err);
 }
 
-static bool can_renew(const struct tc_arguments *a, const struct tc_cluster_spec *cluster)
-{
-    return (cluster->start || cluster->commands) && !tc_arguments_has(a, TC_OPTION_INTERCEPT);
-}
-
 static int choose_world(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
-    const struct tc_cluster_spec *cluster = &p->scenario.cluster;
     struct tc_error why = {0};
-    if (tc_arguments_has(a, TC_OPTION_WORLD))
-        return tc_world_parse(a->values[TC_OPTION_WORLD], &p->world, err) < 0 ? TC_EUSAGE : 0;
-    if (cluster->start && tc_replica_find(cluster->protocol) && !tc_arguments_has(a, TC_OPTION_PROGRAM))
-        p->world = TC_WORLD(sim);
-    else if (can_renew(a, cluster) && tc_probe_has_virtual_time(&why))
-        p->world = TC_WORLD(virtual);
-    else
-        p->world = TC_WORLD(live);
-    if (why.code == TC_EINTERRUPTED)
-        return tc_error_set(err, why.code, "interrupted");
-    if (why.code)
+    const int status = tc_command_choose_world(a, &p->scenario.cluster, &p->world, &why, err);
+    if (status == 0 && why.code)
         tc_probe_note(&p->plan.notes, "the questions were asked live, since virtual time is not available: %s",
                       why.text);
-    return 0;
-}
-
-/* Whether two of these clusters can run at once: they share no state and no ports. */
-static bool can_run_twice(const struct parts *p)
-{
-    const struct tc_cluster_spec *cluster = &p->scenario.cluster;
-    if (!p->world->has_processes)
-        return true;
-    if (!p->request.can_renew || cluster->data_dir[0] || (cluster->commands && cluster->network != TC_NETWORK_LAB))
-        return false;
-    for (uint32_t i = 0; cluster->start && !p->world->has_virtual_time && i < cluster->cluster.n; i++)
-        if (cluster->nodes[i].address[0] || cluster->nodes[i].listen[0])
-            return false;
-    return true;
+    return status;
 }
 
 static int choose_jobs(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
@@ -108,7 +79,7 @@ static int choose_jobs(const struct tc_arguments *a, struct parts *p, struct tc_
     const int status = tc_arguments_u64(a, TC_OPTION_JOBS, jobs, &jobs, err);
     if (status == 0 && (jobs < 1 || jobs > TC_GATE_JOBS_MAX))
         return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_GATE_JOBS_MAX);
-    p->request.jobs = can_run_twice(p) ? (uint32_t)jobs : 1;
+    p->request.jobs = tc_command_can_run_twice(a, &p->scenario.cluster, p->world) ? (uint32_t)jobs : 1;
     return status;
 }
 
@@ -173,7 +144,7 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
                                   .dir = p->dir,
                                   .repeat_with = p->repeat_with,
                                   .waived = tc_arguments_text(a, TC_OPTION_WAIVE, ""),
-                                  .can_renew = can_renew(a, &p->scenario.cluster),
+                                  .can_renew = tc_command_can_renew(a, &p->scenario.cluster),
                                   .keeps_runs = tc_arguments_has(a, TC_OPTION_VERBOSE),
                                   .shows_progress = isatty(STDOUT_FILENO) && !tc_arguments_has(a, TC_OPTION_QUIET)};
     int status = tc_command_seed(a, &p->seed, err);

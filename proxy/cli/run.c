@@ -64,7 +64,7 @@ static int apply_thresholds(const struct tc_arguments *a, struct tc_scenario *sc
     return 0;
 }
 
-static int apply_times(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err)
+int tc_command_apply_times(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err)
 {
     uint64_t *phase_ns = scenario->phase_ns;
     int result = 0;
@@ -178,13 +178,14 @@ int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct t
     const char *attack = a->values[TC_OPTION_ATTACK];
     int result = apply_cluster(a, lua_dir, scenario, err);
     if (result == 0)
-        result = apply_times(a, scenario, err);
+        result = tc_command_apply_attack(a, attack && strcmp(attack, "none") == 0 ? "" : attack, scenario, err);
+    if (result == 0 && attack)
+        tc_scenario_take_phases(lua_dir, scenario);
+    if (result == 0)
+        result = tc_command_apply_times(a, scenario, err);
     if (result == 0)
         result = apply_thresholds(a, scenario, err);
-    if (result == 0)
-        result = tc_command_apply_claims(a, scenario, err);
-    return result < 0 ? result
-                      : tc_command_apply_attack(a, attack && strcmp(attack, "none") == 0 ? "" : attack, scenario, err);
+    return result < 0 ? result : tc_command_apply_claims(a, scenario, err);
 }
 
 /* The options that the command for repeating a run contains, apart from the seed. */

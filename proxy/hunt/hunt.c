@@ -1,6 +1,6 @@
 /* The parent process of a hunt: starts the workers, adds up their records, and stops them. */
 #define _GNU_SOURCE
-#include "hunt.h"
+#include "search.h"
 
 #include "oracles/facts/oracle.h"
 #include "proxy/net/loop.h"
@@ -56,6 +56,8 @@ void tc_hunt_init_result(const struct tc_hunt_request *request, struct tc_hunt_r
     snprintf(r->protocol, sizeof r->protocol, "%s", request->scenario->cluster.protocol);
     snprintf(r->bug, sizeof r->bug, "%s", request->scenario->cluster.bug);
     snprintf(r->command, sizeof r->command, "%s", request->repeat);
+    snprintf(r->world, sizeof r->world, "%s", request->run->world->name);
+    snprintf(r->cluster, sizeof r->cluster, "%s", request->scenario->cluster.path);
     r->setting = request->setting;
     r->seed = request->seed;
     r->runs_asked = request->runs;
@@ -338,33 +340,41 @@ static int examine_groups(struct hunt *h, struct tc_error *err)
     return status;
 }
 
-int tc_hunt(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err)
+static int hunt_trials(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err)
 {
     static struct hunt hunt;
-    struct sigaction old_interrupt, old_terminate, old_pipe;
-    const struct sigaction action = {.sa_handler = handle_signal}, ignore = {.sa_handler = SIG_IGN};
     hunt = (struct hunt){.request = request, .result = result, .limit = UINT64_MAX, .seconds_before = result->seconds};
     for (uint32_t i = 0; i < TC_HUNT_JOBS_MAX; i++)
         hunt.jobs[i].orders = hunt.jobs[i].records = -1;
-    interrupted = 0;
     hunt.began_ns = hunt.saved_ns = tc_loop_clock_ns();
-    sigaction(SIGINT, &action, &old_interrupt);
-    sigaction(SIGTERM, &action, &old_terminate);
-    sigaction(SIGPIPE, &ignore, &old_pipe);
     int status = start_workers(&hunt, err);
     if (status == 0)
         read_records(&hunt);
     end_workers(&hunt);
-    result->seconds = count_seconds(&hunt);
+    const double seconds = result->seconds = count_seconds(&hunt);
     drop_late_groups(&hunt);
     tc_screen_progress("");
     if (status == 0 && !request->find_only)
         status = examine_groups(&hunt, err);
+    result->seconds = seconds;
+    return status;
+}
+
+int tc_hunt(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err)
+{
+    struct sigaction old_interrupt, old_terminate, old_pipe;
+    struct tc_error writing = {0};
+    const struct sigaction action = {.sa_handler = handle_signal}, ignore = {.sa_handler = SIG_IGN};
+    interrupted = 0;
+    sigaction(SIGINT, &action, &old_interrupt);
+    sigaction(SIGTERM, &action, &old_terminate);
+    sigaction(SIGPIPE, request->prepare ? NULL : &ignore, &old_pipe); /* nodes would inherit it */
+    const int status = request->prepare ? tc_hunt_search(request, result, err) : hunt_trials(request, result, err);
+    tc_screen_progress("");
     result->interrupted = interrupted != 0;
     result->complete = !result->interrupted && !result->error[0] && status == 0;
-    hunt.seconds_before = result->seconds;
-    hunt.began_ns = tc_loop_clock_ns();
-    save_result(&hunt, true);
+    if (tc_hunt_write(request->dir, result, &writing) < 0)
+        fprintf(stderr, "turncoat: %s\n", writing.text);
     sigaction(SIGINT, &old_interrupt, NULL);
     sigaction(SIGTERM, &old_terminate, NULL);
     sigaction(SIGPIPE, &old_pipe, NULL);

@@ -1,6 +1,9 @@
-/* The hunt: runs of a scenario in the simulation, each with another seed for the adversary, distributed over processes
- * that share nothing. A run depends only on the hunt's seed and the run's number, so the numbers of jobs and shards do
- * not change what is found. found.c confirms, shrinks, attributes and stores each violation. */
+/* The hunt: runs of a scenario, each with another seed for the adversary, distributed over processes. The number of
+ * jobs does not change what is found. There are two ways to search:
+ *
+ * - by a strategy of injectors/adversary, in the simulation. A run depends only on the hunt's seed and the run's
+ *   number (worker.c); found.c confirms, shrinks, attributes and stores each violation;
+ * - by schedules, which is the only way on processes (search.h). */
 #ifndef TC_HUNT_H
 #define TC_HUNT_H
 
@@ -14,6 +17,17 @@ struct tc_hunt_rules {
     uint32_t count;
     char names[TC_HUNT_GROUPS_MAX][96];
 };
+
+/* A run as `turncoat run` would make it. */
+struct tc_hunt_run {
+    struct tc_scenario scenario;
+    struct tc_decisions_header header;
+    struct tc_run_request run; /* points to the others */
+    char attack[832];
+};
+
+/* The strategy that only a hunt by schedules has: it has a name and texts, but no functions. */
+extern const struct tc_adversary_class tc_hunt_swarm;
 
 struct tc_hunt_request {
     const struct tc_scenario *scenario;
@@ -31,11 +45,18 @@ struct tc_hunt_request {
     struct tc_hunt_rules unprovoked; /* from tc_hunt_find_unprovoked */
     const char *dir;                 /* directory of the hunt */
     char repeat[TC_SHELL_LINE_MAX];  /* the command that repeats the hunt, for the report */
+    /* Of a hunt by schedules; `prepare` is NULL in others. It fills in a run in this world with the hunt's options and
+     * this attack (NULL: the scenario's own); its errors are those of `turncoat run`. */
+    int (*prepare)(const char *attack, const struct tc_world *world, struct tc_hunt_run *out, struct tc_error *err);
+    const char *corpus;      /* its directory; NULL: no feedback */
+    uint32_t live_runs;      /* of each attack that is written */
+    bool can_run_live_twice; /* two live clusters do not disturb each other */
 };
 
 /* Runs the hunt, starting from the next[] and the sums in `result` (see tc_hunt_init_result). Fills in `result` and
  * writes it to DIR/result.json, also about once per second during the hunt. Returns 0 even if the hunt was interrupted
- * or a run ended with an error; `result` contains both. TC_EIO: a process or a pipe could not be created. */
+ * or a run ended with an error; `result` contains both. TC_EIO: a process or a pipe could not be created. By schedules:
+ * also the errors of tc_hunt_search. */
 int tc_hunt(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err);
 
 /* Fills in the result of a hunt that has not run yet. */

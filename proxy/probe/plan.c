@@ -2,13 +2,11 @@
 #include "probe.h"
 
 #include "lua/config/protocol_file.h"
-#include "proxy/warp/warp.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 struct planning {
     struct tc_probe_plan *plan;
@@ -198,19 +196,4 @@ void tc_probe_plan_free(struct tc_probe_plan *plan)
     free(plan->items);
     json_decref(plan->notes);
     memset(plan, 0, sizeof *plan);
-}
-
-static int do_nothing(void *self, struct tc_error *err)
-{
-    return 0;
-}
-
-bool tc_probe_has_virtual_time(struct tc_error *why)
-{
-    char unused = 0;
-    const struct tc_warp_config config = {.date_s = tc_virtual_default_date(time(NULL)),
-                                          .host = do_nothing,
-                                          .result = &unused,
-                                          .result_size = sizeof unused};
-    return tc_warp_run(&config, why) == 0;
 }

@@ -55,9 +55,6 @@ void tc_probe_note(json_t **notes, const char *format, ...) __attribute__((forma
 /* An answer with this detail ("": none); released by the caller. NULL if out of memory. */
 json_t *tc_probe_answer(enum tc_answer answer, const char *detail);
 
-/* Whether this machine can run the virtual world; if not, `why` says what it lacks. */
-bool tc_probe_has_virtual_time(struct tc_error *why);
-
 /* ---- answers.c: what one run found ---- */
 
 struct tc_probe_outcome {

@@ -203,6 +203,9 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     if (info.partial)
         add_partial(run->world->source, info.partial, &summary);
     info.exit_code = result->exit_code = choose_exit_code(ended, &summary);
+    tc_run_outcome_finish(run, &summary, ended < 0 ? why->text : "");
+    if (run->request->is_lean)
+        return;
     add_notes(run, &summary, &info);
     tc_run_add_note(&info, assumed);
     input.info = &info;

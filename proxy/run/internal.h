@@ -39,6 +39,7 @@ struct tc_run {
     struct tc_recorder *recorder;
     char dir[512];
     uint64_t added_ns[TC_RUN_PHASE_COUNT];   /* by how much each phase was lengthened: length.c */
+    uint64_t prolonged_ns;                   /* the part of the attack's that its script asked for */
     const struct tc_run_world *world;        /* the functions of request->world */
     const struct tc_virtual *virtual_record; /* NULL: the world has none */
     void *world_state;                       /* belongs to them */
@@ -98,9 +99,6 @@ void tc_run_show_end(struct tc_run *run);
  * else NULL. */
 const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]);
 
-/* The command line that repeats the run, quoted for a shell. */
-void tc_run_repeat(const struct tc_run_request *request, char *line, size_t size);
-
 /* The sink that passes observations and decisions to oracles, metrics, recorder and terminal. */
 struct tc_sink tc_run_sink(struct tc_run *run);
 
@@ -116,6 +114,15 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
 /* Adds the run to request->junit_path, if set: its results in `dir`, or `why` it could not begin. False: this failed;
  * the error is already printed. */
 bool tc_run_junit(const struct tc_run_request *request, const char *dir, const char *why);
+
+/* ---- outcome.c: nothing happens unless the request has an outcome ---- */
+
+/* Call it for every observation that the judge gets. */
+void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *observation);
+/* For tc_live_config.line; only if the request has an outcome. */
+void tc_run_outcome_line(void *run, uint16_t node, struct tc_slice line);
+/* Call it when the judge has given its summary. `error`: what ended the run; "": nothing. */
+void tc_run_outcome_finish(struct tc_run *run, const struct tc_verdict_summary *summary, const char *error);
 
 /* ---- interrupt.c ---- */
 

@@ -19,6 +19,8 @@ struct tc_check {
     uint64_t duration_ns;       /* of `interface`: end after this time; TC_NEVER_NS: when interrupted */
 };
 
+struct tc_run_outcome;
+
 struct tc_run_request {
     const struct tc_world *world; /* a row of tc_worlds */
     const struct tc_check *check; /* for the capture world, which uses only the cluster of the scenario */
@@ -50,7 +52,10 @@ struct tc_run_request {
     bool is_unrendered;        /* make no plots, page and junit.xml */
     bool is_lean;              /* the run leaves no file, and takes the same course as one that does */
     uint64_t start_timeout_ns; /* time limit for the cluster's first decision; 0: the default */
-    const char *dir;           /* run directory; NULL: OUT/NAME/TIME-SEED */
+    /* Receives the verdict as data; NULL: not needed. In shared memory, since a world may run in another process, and
+     * zeroed by the caller. */
+    struct tc_run_outcome *outcome;
+    const char *dir;    /* run directory; NULL: OUT/NAME/TIME-SEED */
     const char *repeat; /* command line that repeats the run; NULL: built from `named`, `repeat_with` and `seed` */
     const char *notes[4], *repeats[3]; /* additional notes and command lines for the report; NULL ends each list */
     /* Replace the scenario's attack by a strategy of a hunt (simulation only) or by recorded decisions; or NULL. */
@@ -77,6 +82,9 @@ struct tc_run_result {
  * result->exit_code. A negative code means that the run could not begin, and err contains the reason: TC_EUSAGE,
  * TC_EUNREACHABLE, TC_EKEY, TC_ESCRIPT, TC_EIO … */
 int tc_run(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err);
+
+/* The command line that repeats the run, quoted for a shell. */
+void tc_run_repeat(const struct tc_run_request *request, char *line, size_t size);
 
 /* False if the request replays a recording in another world than its own, or in one that does not repeat. */
 bool tc_run_is_in_recorded_world(const struct tc_run_request *request);

@@ -230,6 +230,7 @@ static void pass_on(struct tc_run *run, const struct tc_observation *observation
     tc_run_unread_observe(&run->checks, observation);
     tc_metrics_observe(run->session.metrics, observation);
     tc_recorder_observe(run->recorder, observation);
+    tc_run_outcome_observe(run, observation);
 }
 
 static void handle_observation(void *self, const struct tc_observation *original)

@@ -1,0 +1,143 @@
+/* The corpus: one file for each schedule that reached a new state, named by the hash of its content. Its first line
+ * lists these states, so the directories of several hunts can be copied together. */
+#define _GNU_SOURCE
+#include "search.h"
+
+#include "proxy/base/random.h"
+#include "reports/out.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ENTRIES_MAX 16384
+#define STATES_SIZE (UINT32_C(1) << 21) /* places of the hash table; half of them are used at most */
+#define FILE_MAX    65536               /* bytes */
+#define STATES_HEAD "-- new states:"
+
+struct entry {
+    struct tc_schedule faults;
+    uint64_t usable_from;
+};
+
+struct tc_corpus {
+    const char *dir;
+    uint64_t state_count, entry_count;
+    uint64_t states[STATES_SIZE]; /* open addressing; 0: free */
+    struct entry entries[ENTRIES_MAX];
+};
+
+/* False: it is known, or there is no room. */
+static bool add_state(struct tc_corpus *corpus, uint64_t state)
+{
+    uint64_t at = tc_random_mix(state, 0) % STATES_SIZE;
+    while (corpus->states[at] && corpus->states[at] != state)
+        at = (at + 1) % STATES_SIZE;
+    if (state == 0 || corpus->states[at] || corpus->state_count == STATES_SIZE / 2)
+        return false;
+    corpus->states[at] = state;
+    corpus->state_count++;
+    return true;
+}
+
+static void read_entry(struct tc_corpus *corpus, const char *name)
+{
+    struct tc_buf text = {0};
+    struct tc_error ignored = {0};
+    struct entry *entry = &corpus->entries[corpus->entry_count];
+    const char *at =
+        tc_out_read(corpus->dir, name, FILE_MAX, &text, &ignored) == 0 ? strstr(tc_buf_get(&text), STATES_HEAD) : NULL;
+    tc_schedule_read(tc_buf_get(&text), false, &entry->faults);
+    corpus->entry_count += entry->faults.text[0] != 0;
+    for (at = at ? at + strlen(STATES_HEAD) : ""; *at == ' ';) {
+        char *end;
+        add_state(corpus, strtoull(at, &end, 16));
+        at = end > at ? end : "";
+    }
+    tc_buf_free(&text);
+}
+
+static int is_lua_file(const struct dirent *file)
+{
+    const size_t len = strlen(file->d_name);
+    return len > 4 && file->d_name[0] != '.' && strcmp(file->d_name + len - 4, ".lua") == 0 &&
+           (file->d_type == DT_REG || file->d_type == DT_UNKNOWN);
+}
+
+static int compare_names(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err)
+{
+    struct dirent **files = NULL;
+    struct tc_corpus *corpus = *out = calloc(1, sizeof *corpus); /* its pages are touched as it fills */
+    if (!corpus)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the corpus");
+    corpus->dir = dir;
+    const int status = dir ? tc_out_path(dir, err) : 0;
+    const int count = dir && status == 0 ? scandir(dir, &files, is_lua_file, compare_names) : 0;
+    if (count < 0)
+        return tc_error_set(err, TC_EUSAGE, "cannot read the corpus %s: %s", dir, strerror(errno));
+    for (int i = 0; i < count; i++) {
+        if (corpus->entry_count < ENTRIES_MAX)
+            read_entry(corpus, files[i]->d_name);
+        free(files[i]);
+    }
+    free((void *)files);
+    return status;
+}
+
+void tc_corpus_free(struct tc_corpus *corpus)
+{
+    free(corpus);
+}
+
+int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const struct tc_schedule *faults,
+                  uint64_t usable_from, struct tc_error *err)
+{
+    const uint64_t known = corpus->state_count;
+    struct tc_buf text = {0};
+    char name[32];
+    int status = 0;
+    tc_buf_add(&text, STATES_HEAD);
+    for (uint32_t i = 0; i < reach->state_count; i++)
+        if (add_state(corpus, reach->states[i]))
+            tc_buf_format(&text, " %" PRIx64, reach->states[i]);
+    if (corpus->dir && corpus->state_count > known && faults && faults->text[0] && corpus->entry_count < ENTRIES_MAX) {
+        corpus->entries[corpus->entry_count++] = (struct entry){*faults, usable_from};
+        tc_buf_add(&text, "\n");
+        tc_schedule_write(faults, "corpus", "It reached new states in a hunt.", "", &text);
+        snprintf(name, sizeof name, "%016" PRIx64 ".lua", tc_random_mix_text(0, tc_buf_get(&text)));
+        status = tc_out_replace(corpus->dir, name, &text, err);
+    }
+    tc_buf_free(&text);
+    return status;
+}
+
+/* Later entries have rarer states, and have been varied less: the later of two draws counts. */
+const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_t index, uint64_t seed)
+{
+    uint64_t count = corpus->entry_count;
+    while (count > 0 && corpus->entries[count - 1].usable_from > index)
+        count--;
+    if (count == 0)
+        return NULL;
+    const uint64_t one = tc_random_below(tc_random_mix(seed, 1), count),
+                   other = tc_random_below(tc_random_mix(seed, 2), count);
+    return &corpus->entries[one > other ? one : other].faults;
+}
+
+uint64_t tc_corpus_states(const struct tc_corpus *corpus)
+{
+    return corpus->state_count;
+}
+
+uint64_t tc_corpus_size(const struct tc_corpus *corpus)
+{
+    return corpus->entry_count;
+}

@@ -1,0 +1,288 @@
+/* The jobs of a worker. Each run is `turncoat run` with a file that is written for it. */
+#define _GNU_SOURCE
+#include "search.h"
+
+#include "injectors/process/process.h"
+#include "proxy/base/random.h"
+#include "proxy/net/loop.h"
+#include "reports/out.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define HUNTED           "hunted" /* the attack's name in a hunt; some draws of the engine depend on it */
+#define TRIES            3        /* runs that may show a finding, where a run does not repeat */
+#define OTHER_SEEDS      4
+#define SHRINK_RUNS      80
+#define SHRINK_MAX_NS    UINT64_C(240000000000)
+#define SURVEY_DECISIONS 3
+
+struct work {
+    const struct tc_hunt_request *request;
+    struct tc_job *job;
+    char dir[700]; /* scratch */
+    uint64_t began_ns;
+};
+
+static uint64_t get_seed(const struct work *w)
+{
+    return tc_hunt_seed(w->request->seed, w->job->index);
+}
+
+static bool has_schedules(const struct tc_hunt_request *request)
+{
+    return request->strategies[0] != NULL;
+}
+
+/* Makes the run, and sets the job's outcome or error. */
+static void execute_run(struct work *w, struct tc_run_request *run, uint64_t seed)
+{
+    struct tc_job *job = w->job;
+    struct tc_run_result result;
+    memset(&job->outcome, 0, sizeof job->outcome);
+    job->error = (struct tc_error){0};
+    run->seed = seed;
+    run->outcome = &job->outcome;
+    run->silent = true;
+    run->terminal = false;
+    if (tc_run(run, &result, &job->error) < 0)
+        job->outcome.is_finished = false;
+    else if (result.exit_code > 3)
+        job->error.code = result.exit_code == 64 ? TC_EUSAGE : result.exit_code == 69 ? TC_EUNREACHABLE : TC_EINTERNAL;
+    if (job->outcome.is_finished)
+        snprintf(job->error.text, sizeof job->error.text, "%s", job->error.code ? job->outcome.doubt : "");
+    __atomic_store_n(&job->runs, job->runs + 1, __ATOMIC_RELAXED);
+}
+
+static void execute_lean(struct work *w, struct tc_run_request run, uint64_t seed)
+{
+    char dir[sizeof w->dir + 8]; /* for the files of replicas that turncoat sets up */
+    snprintf(dir, sizeof dir, "%s/run", w->dir);
+    run.dir = dir;
+    run.is_lean = true;
+    run.header = NULL;
+    execute_run(w, &run, seed);
+    tc_process_remove_directory(dir);
+}
+
+/* Runs these faults, and the further entries of a schedule; or the scenario's own attack. */
+static void run_faults(struct work *w, const struct tc_schedule *faults, const char *entries, uint64_t seed)
+{
+    static struct tc_hunt_run prepared; /* for all runs of this worker: the path of the file stays the same */
+    static bool is_prepared;
+    const struct tc_hunt_request *request = w->request;
+    struct tc_buf text = {0};
+    char path[sizeof w->dir + 16];
+    snprintf(path, sizeof path, "%s/attack.lua", w->dir);
+    tc_schedule_write(faults, HUNTED, "A run of a hunt.", "", &text);
+    int status = is_prepared ? 0 : tc_out_file(w->dir, "attack.lua", &text, &w->job->error);
+    if (status == 0 && !is_prepared)
+        status = request->prepare(has_schedules(request) ? path : NULL, request->run->world, &prepared, &w->job->error);
+    is_prepared = status == 0;
+    tc_buf_free(&text);
+    if (request->header.decisions_max > 0)
+        tc_buf_format(&text, "  decisions = %" PRIu64 ",\n", request->header.decisions_max);
+    tc_buf_add(&text, entries);
+    struct tc_buf whole = {0};
+    tc_schedule_write(faults, HUNTED, "A run of a hunt.", tc_buf_get(&text), &whole);
+    if (status == 0 && tc_out_file(w->dir, "attack.lua", &whole, &w->job->error) == 0)
+        execute_lean(w, prepared.run, seed);
+    tc_buf_free(&text);
+    tc_buf_free(&whole);
+}
+
+static void draw_run(struct work *w)
+{
+    const struct tc_hunt_request *request = w->request;
+    const struct tc_adversary_class *strategy = request->strategies[tc_hunt_strategy(request, w->job->index)];
+    char draw[160];
+    snprintf(draw, sizeof draw, "  draw = { strategy = \"%s\", seed = %" PRIu64 ", run = %" PRIu64 " },\n",
+             strategy ? strategy->name : "", get_seed(w), w->job->index / request->strategy_count);
+    run_faults(w, &w->job->faults, draw, get_seed(w));
+}
+
+/* The job's finding in its last run; NULL: it is not there. The circumstances may differ. */
+static const struct tc_outcome_finding *find_again(struct tc_job *job)
+{
+    const struct tc_run_outcome *outcome = &job->outcome;
+    for (uint32_t i = 0; outcome->is_finished && i < outcome->finding_count; i++) {
+        const struct tc_outcome_finding *f = &outcome->findings[i];
+        if (strcmp(f->oracle, job->finding.oracle) == 0 && strcmp(f->cause, job->finding.cause) == 0) {
+            job->hits++;
+            return f;
+        }
+    }
+    return NULL;
+}
+
+/* ---- shrinking ---- */
+
+static bool can_go_on(const struct work *w)
+{
+    return !tc_hunt_interrupted() && w->job->runs < SHRINK_RUNS && tc_loop_clock_ns() - w->began_ns < SHRINK_MAX_NS;
+}
+
+/* If a run with these faults has the finding, they become the job's. */
+static bool try_faults(struct work *w, const struct tc_schedule *faults, uint32_t tries)
+{
+    struct tc_job *job = w->job;
+    for (; tries > 0 && can_go_on(w); tries--) {
+        run_faults(w, faults, "", get_seed(w));
+        const struct tc_outcome_finding *found = find_again(job);
+        if (!found)
+            continue;
+        job->finding = *found;
+        job->faults = *faults;
+        job->traitors = job->outcome.traitors;
+        return true;
+    }
+    return false;
+}
+
+static void remove_faults(struct work *w, uint32_t tries)
+{
+    struct tc_schedule fewer = w->job->faults;
+    if (tc_schedule_remove_traitors(&fewer) && tc_schedule_count(&fewer) > 0)
+        (void)try_faults(w, &fewer, tries);
+    /* Goes round from the last fault on, until none of those that are left can be removed. */
+    uint32_t count = tc_schedule_count(&w->job->faults), at = 0;
+    for (uint32_t needed = 0; needed < count && can_go_on(w);) {
+        at = (at + count - 1) % count;
+        fewer = w->job->faults;
+        tc_schedule_remove(&fewer, at);
+        const bool is_removed = try_faults(w, &fewer, tries);
+        needed = is_removed ? 0 : needed + 1;
+        count -= is_removed;
+    }
+    w->job->is_minimal = can_go_on(w);
+}
+
+/* A fault without these keys is easier to read, and depends less on the timing of one run. */
+static void remove_keys(struct work *w, uint32_t tries)
+{
+    static const char *const keys[] = {"wait", "share", "ends", "count", "slots", "at"};
+    for (uint32_t at = 0; at < tc_schedule_count(&w->job->faults); at++)
+        for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+            struct tc_schedule simpler = w->job->faults;
+            if (tc_schedule_remove_key(&simpler, at, keys[k]))
+                (void)try_faults(w, &simpler, tries);
+        }
+}
+
+static void shrink_run(struct work *w)
+{
+    struct tc_job *job = w->job;
+    const struct tc_schedule whole = job->faults;
+    const bool can_repeat = w->request->run->world->can_repeat;
+    job->is_repeated = (strcmp(job->effective.text, whole.text) != 0 && try_faults(w, &job->effective, 1)) ||
+                       try_faults(w, &whole, TRIES);
+    if (!job->is_repeated)
+        return;
+    remove_faults(w, can_repeat ? 1 : TRIES - 1);
+    if (can_repeat)
+        remove_keys(w, 1);
+    for (; can_repeat && job->others_of < OTHER_SEEDS && !tc_hunt_interrupted(); job->others_of++) {
+        run_faults(w, &job->faults, "", get_seed(w) + 1 + job->others_of);
+        job->others += find_again(job) != NULL;
+    }
+}
+
+/* ---- the files of a finding ---- */
+
+static int prepare_stored(const struct tc_hunt_request *request, const struct tc_job *job, const struct tc_world *world,
+                          struct tc_hunt_run *out, struct tc_error *err)
+{
+    char path[sizeof job->dir + 16];
+    snprintf(path, sizeof path, "%s/attack.lua", job->dir);
+    return request->prepare(has_schedules(request) ? path : NULL, world, out, err);
+}
+
+int tc_job_write_attack(const struct tc_hunt_request *request, struct tc_job *job, bool is_named, struct tc_error *err)
+{
+    static struct tc_hunt_run prepared;
+    struct tc_buf text = {0};
+    char summary[sizeof job->finding.rule + 2 * TC_NAME_MAX + 64], decisions[48] = "";
+    const char *number = strrchr(job->dir, '/') + 1, *rule = job->finding.rule;
+    snprintf(summary, sizeof summary, "A hunt found that these faults violate %s%s%s%s.", job->finding.oracle,
+             *rule ? " (" : "", rule, *rule ? ")" : "");
+    if (request->header.decisions_max > 0)
+        snprintf(decisions, sizeof decisions, "  decisions = %" PRIu64 ",\n", request->header.decisions_max);
+    tc_buf_add(&text, "-- ");
+    tc_buf_escape_bytes(&text, TC_ESCAPE_TERMINAL, job->finding.text, strnlen(job->finding.text, 200));
+    tc_buf_add(&text, "\n");
+    tc_schedule_write(&job->faults, is_named ? strchr(number, '-') + 1 : HUNTED, summary, decisions, &text);
+    int status = tc_out_path(job->dir, err);
+    if (status == 0 && has_schedules(request))
+        status = tc_out_file(job->dir, "attack.lua", &text, err);
+    tc_buf_free(&text);
+    if (status == 0)
+        status = prepare_stored(request, job, request->run->world, &prepared, err);
+    prepared.run.seed = tc_hunt_seed(request->seed, job->index);
+    if (status == 0)
+        tc_run_repeat(&prepared.run, job->command, sizeof job->command);
+    return status;
+}
+
+/* The attack gets the finding's name, unless that changes the run so that the finding is gone. */
+static void store_run(struct work *w)
+{
+    static struct tc_hunt_run prepared;
+    const struct tc_hunt_request *request = w->request;
+    struct tc_job *job = w->job;
+    const bool can_repeat = request->run->world->can_repeat;
+    char dir[sizeof job->dir + 8], from[sizeof dir + 24], to[sizeof dir + 24];
+    snprintf(dir, sizeof dir, "%s/shrunk", job->dir);
+    snprintf(from, sizeof from, "%s/decisions.jsonl", dir);
+    snprintf(to, sizeof to, "%s/shrunk.jsonl", job->dir);
+    for (uint32_t tries = 0; tries < TRIES && job->hits == 0 && !tc_hunt_interrupted(); tries++) {
+        tc_process_remove_directory(dir);
+        if (tc_job_write_attack(request, job, tries == 0 || !can_repeat, &job->error) < 0 ||
+            prepare_stored(request, job, request->run->world, &prepared, &job->error) < 0)
+            return;
+        prepared.run.dir = dir;
+        prepared.run.command = job->command;
+        prepared.run.repeats[0] = request->repeat;
+        execute_run(w, &prepared.run, get_seed(w));
+        (void)find_again(job);
+    }
+    if (can_repeat && job->outcome.is_finished)
+        (void)tc_hunt_copy(from, to, &job->error);
+}
+
+static void run_live(struct work *w)
+{
+    static struct tc_hunt_run prepared;
+    if (prepare_stored(w->request, w->job, TC_WORLD(live), &prepared, &w->job->error) < 0)
+        return;
+    execute_lean(w, prepared.run, get_seed(w));
+    (void)find_again(w->job);
+}
+
+void tc_job_do(const struct tc_hunt_request *request, uint32_t worker, struct tc_job *job)
+{
+    struct work w = {.request = request, .job = job, .began_ns = tc_loop_clock_ns()};
+    char survey[64];
+    snprintf(w.dir, sizeof w.dir, "%s/work/%03u", request->dir, worker);
+    snprintf(survey, sizeof survey, "  draw = {}, decisions = %d,\n", SURVEY_DECISIONS);
+    if (tc_out_path(w.dir, &job->error) < 0)
+        return;
+    switch (job->kind) {
+    case TC_JOB_SURVEY:
+        run_faults(&w, &job->faults, survey, tc_random_mix_text(request->seed, "survey") >> 16);
+        break;
+    case TC_JOB_RUN:
+        draw_run(&w);
+        break;
+    case TC_JOB_SHRINK:
+        shrink_run(&w);
+        break;
+    case TC_JOB_STORE:
+        store_run(&w);
+        break;
+    case TC_JOB_LIVE:
+        run_live(&w);
+        break;
+    }
+    job->took_ns = tc_loop_clock_ns() - w.began_ns;
+}

@@ -1,0 +1,313 @@
+/* The parent process of a hunt by schedules. Results are taken in the order of the runs' numbers, and a schedule enters
+ * the corpus only for runs that are a window later. So the search does not depend on which job ends first. */
+#include "search.h"
+
+#include "injectors/process/process.h"
+#include "proxy/base/random.h"
+#include "proxy/net/loop.h"
+#include "reports/screen.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WINDOW_MIN  32 /* runs */
+#define SAVE_NS     UINT64_C(1000000000)
+#define LIVE_FACTOR 3   /* live runs at once for each job: they mostly wait */
+#define SLOW_MIN    1.5 /* times slower: less is not listed */
+
+const struct tc_adversary_class tc_hunt_swarm = {
+    .name = "swarm",
+    .summary = "a few faults of a drawn subset of all kinds, aimed at events of the protocol; varies the runs that "
+               "reach new states",
+    .source = "Groce et al., Swarm testing, ISSTA'12; Meng et al., Greybox fuzzing of distributed systems, CCS'23"};
+
+/* A run that has ended, and waits for those before it. */
+struct ended {
+    bool is_there;
+    uint64_t took_ns;
+    struct tc_error error;
+    struct tc_run_outcome outcome;
+};
+
+struct search {
+    const struct tc_hunt_request *request;
+    struct tc_hunt_result *result;
+    struct tc_workers *pool;
+    struct tc_corpus *corpus;
+    struct tc_findings findings;
+    struct ended *window;
+    uint32_t window_size;
+    uint32_t examining; /* jobs */
+    uint64_t next;      /* the next run to start; result->next[0] is the next one to take */
+    uint64_t limit;     /* runs from this number on are not needed */
+    uint64_t began_ns, saved_ns;
+    double seconds_before; /* of the resumed hunt */
+};
+
+static struct ended *find_place(const struct search *s, uint64_t index)
+{
+    return &s->window[index / s->request->shards % s->window_size];
+}
+
+static void update_result(struct search *s, bool must_save)
+{
+    struct tc_hunt_result *r = s->result;
+    const uint64_t now_ns = tc_loop_clock_ns();
+    struct tc_error ignored = {0}; /* the last write reports it */
+    char line[256];
+    r->seconds = s->seconds_before + (double)(now_ns - s->began_ns) / 1e9;
+    r->states = tc_corpus_states(s->corpus) > r->states ? tc_corpus_states(s->corpus) : r->states;
+    r->corpus_size = tc_corpus_size(s->corpus);
+    if (!must_save && now_ns - s->saved_ns < SAVE_NS)
+        return;
+    s->saved_ns = now_ns;
+    tc_hunt_add_point(r, r->seconds);
+    (void)tc_hunt_write(s->request->dir, r, &ignored);
+    snprintf(line, sizeof line, "%.0f s   %" PRIu64 " runs   %" PRIu64 " states   %u finding%s%s", r->seconds,
+             tc_hunt_total(r).runs, r->states, r->group_count, r->group_count == 1 ? "" : "s",
+             s->examining ? "   shrinking" : "");
+    if (s->request->run->terminal && !s->request->run->quiet)
+        tc_screen_progress(line);
+}
+
+/* ---- the run without faults ---- */
+
+/* Copies the rest of the note's line "-- strategy NAME WORD: …". */
+static void read_remark(const char *note, const char *name, const char *word, char *to, size_t size)
+{
+    char head[TC_NAME_MAX + 32];
+    snprintf(head, sizeof head, "-- strategy %s %s: ", name, word);
+    const char *line = strstr(note, head), *rest = line ? line + strlen(head) : "";
+    snprintf(to, size, "%.*s", (int)strcspn(rest, "\n"), rest);
+}
+
+/* Finds out whether the cluster runs at all, what is violated without a fault, and what the strategies can do. */
+static int survey_cluster(struct search *s, struct tc_error *err)
+{
+    struct tc_hunt_result *r = s->result;
+    const struct tc_job *job = NULL;
+    bool can_act = false;
+    int status = tc_workers_start(s->pool, tc_workers_take(s->pool, 1), err);
+    while (status == 0 && !job && !tc_hunt_interrupted())
+        job = tc_workers_wait(s->pool);
+    if (!job)
+        return status;
+    if (job->error.code)
+        return tc_error_set(err, job->error.code, "%s", job->error.text);
+    for (uint32_t i = 0; i < r->strategy_count; i++) {
+        read_remark(job->outcome.note, r->strategies[i].name, "cannot", r->strategies[i].cannot,
+                    sizeof r->strategies[i].cannot);
+        read_remark(job->outcome.note, r->strategies[i].name, "lacks", r->strategies[i].lacks,
+                    sizeof r->strategies[i].lacks);
+        can_act |= !r->strategies[i].cannot[0];
+    }
+    if (!can_act)
+        s->limit = 0;
+    if (!s->request->strategies[0]) /* the run had the scenario's attack */
+        return 0;
+    s->findings.unprovoked_count = job->outcome.finding_count;
+    memcpy(s->findings.unprovoked, job->outcome.findings, sizeof s->findings.unprovoked);
+    if (job->outcome.finding_count > 0 && !job->outcome.note[0]) /* no attack begins after such a finding */
+        s->limit = s->next + 1;
+    return tc_corpus_add(s->corpus, &job->outcome.coverage.reach, NULL, 0, err);
+}
+
+/* ---- runs ---- */
+
+static bool is_skipped(const struct search *s, uint64_t index)
+{
+    return s->result->strategies[tc_hunt_strategy(s->request, index)].cannot[0] != 0;
+}
+
+static bool has_feedback(const struct search *s, uint64_t index)
+{
+    return s->request->strategies[tc_hunt_strategy(s->request, index)] == &tc_hunt_swarm;
+}
+
+static bool is_in_budget(const struct search *s)
+{
+    return s->request->budget_ns == 0 || s->result->seconds * 1e9 < (double)s->request->budget_ns;
+}
+
+static bool fill_run(struct search *s, struct tc_job *job)
+{
+    const uint64_t step = s->request->shards, window_end = s->result->next[0] + step * s->window_size;
+    for (; s->next < s->limit && s->next < window_end && is_skipped(s, s->next); s->next += step)
+        find_place(s, s->next)->is_there = true;
+    if (s->next >= s->limit || s->next >= window_end || !is_in_budget(s))
+        return false;
+    const uint64_t seed = tc_random_mix_text(tc_hunt_seed(s->request->seed, s->next), "corpus");
+    const struct tc_schedule *parent =
+        has_feedback(s, s->next) && seed % 2 ? tc_corpus_pick(s->corpus, s->next, seed) : NULL;
+    if (parent)
+        job->faults = *parent;
+    job->kind = TC_JOB_RUN;
+    job->index = s->next;
+    s->next += step;
+    return true;
+}
+
+static void add_slowdown(struct tc_hunt_result *r, const struct tc_schedule *faults, double times)
+{
+    struct tc_hunt_slow row = {.round = 1, .times = times};
+    if (tc_schedule_count(faults) != 1 || times < SLOW_MIN)
+        return;
+    snprintf(row.action, sizeof row.action, "%.*s", (int)strlen(faults->text) - 2, faults->text);
+    if (r->slow_count == TC_HUNT_SLOW_MAX && r->slowest[r->slow_count - 1].times < times)
+        r->slow_count--;
+    tc_hunt_slow_add(r, &row);
+}
+
+static void count_run(struct search *s, uint64_t index, const struct ended *run)
+{
+    struct tc_hunt_result *r = s->result;
+    const struct tc_run_outcome *outcome = &run->outcome;
+    const char *doubt = outcome->is_finished ? outcome->doubt : run->error.text;
+    const struct tc_hunt_sum sum = {.runs = 1,
+                                    .violated = outcome->finding_count > 0,
+                                    .expected = outcome->status == TC_EXPECTED,
+                                    .inconclusive = outcome->effective == 0,
+                                    .effective = outcome->effective,
+                                    .choices = outcome->choices,
+                                    .decided = outcome->decided,
+                                    .busy_ns = run->took_ns};
+    tc_hunt_add_sum(&r->strategies[tc_hunt_strategy(s->request, index)].sum, &sum);
+    if ((*doubt || !outcome->is_finished) && !sum.violated && r->failed_runs++ == 0)
+        snprintf(r->failure, sizeof r->failure, "run %" PRIu64 " (seed 0x%012" PRIx64 "): %.*s", index,
+                 tc_hunt_seed(s->request->seed, index), (int)strcspn(doubt, "\n"), doubt);
+}
+
+static int take_run(struct search *s, uint64_t index, const struct ended *run, struct tc_error *err)
+{
+    struct tc_hunt_result *r = s->result;
+    const struct tc_run_outcome *outcome = &run->outcome;
+    struct tc_schedule faults;
+    uint32_t provoked = 0;
+    bool is_known = false;
+    count_run(s, index, run);
+    if (!outcome->is_finished)
+        return 0;
+    tc_findings_add(&s->findings, index, outcome, r->seconds);
+    for (uint32_t i = 0; i < r->group_count; i++)
+        provoked += r->groups[i].provoked_in != TC_HUNT_NEVER;
+    if (s->request->stop_after > 0 && provoked >= s->request->stop_after)
+        s->limit = index + 1;
+    tc_hunt_add_reach(r, &outcome->coverage.reach);
+    tc_schedule_read(outcome->note, true, &faults);
+    if (strcmp(r->strategies[tc_hunt_strategy(s->request, index)].name, "performance") == 0)
+        add_slowdown(r, &faults, outcome->slowdown);
+    for (uint32_t i = 0; i < outcome->finding_count; i++) /* its variations would mostly find the same again */
+        is_known |= !outcome->findings[i].is_unprovoked;
+    return tc_corpus_add(s->corpus, &outcome->coverage.reach, is_known ? NULL : &faults,
+                         index + (uint64_t)s->request->shards * s->window_size, err);
+}
+
+static int take_runs(struct search *s, struct tc_error *err)
+{
+    uint64_t *index = &s->result->next[0];
+    int status = 0;
+    for (; status == 0 && *index < s->limit && find_place(s, *index)->is_there; *index += s->request->shards) {
+        status = is_skipped(s, *index) ? 0 : take_run(s, *index, find_place(s, *index), err);
+        find_place(s, *index)->is_there = false;
+    }
+    return status;
+}
+
+/* ---- the loop ---- */
+
+/* While the search goes on, examinations get half of the jobs. */
+static bool fill_job(struct search *s, struct tc_job *job)
+{
+    const bool is_searching = s->next < s->limit && is_in_budget(s);
+    if (!s->request->find_only && (!is_searching || 2 * s->examining < s->request->jobs) &&
+        tc_findings_next(&s->findings, is_in_budget(s), job)) {
+        s->examining++;
+        return true;
+    }
+    return fill_run(s, job);
+}
+
+static bool fill_live_job(struct search *s, struct tc_job *job)
+{
+    return tc_findings_next_live(&s->findings, job);
+}
+
+static void take_job(struct search *s, const struct tc_job *job)
+{
+    if (job->kind != TC_JOB_RUN) {
+        s->examining -= job->kind != TC_JOB_LIVE;
+        tc_findings_take(&s->findings, job);
+        return;
+    }
+    struct ended *run = find_place(s, job->index);
+    assert(!run->is_there);
+    run->is_there = true;
+    run->took_ns = job->took_ns;
+    run->error = job->error;
+    run->outcome = job->outcome;
+    if (!job->outcome.is_finished)
+        memset(&run->outcome, 0, sizeof run->outcome);
+}
+
+/* Keeps up to `limit` workers busy until `fill` has no job left. */
+static int do_jobs(struct search *s, bool (*fill)(struct search *, struct tc_job *), uint32_t limit,
+                   struct tc_error *err)
+{
+    int status = 0;
+    while (status == 0 && !tc_hunt_interrupted()) {
+        const uint64_t taken = s->result->next[0];
+        for (struct tc_job *job; status == 0 && (job = tc_workers_take(s->pool, limit)) != NULL && fill(s, job);)
+            status = tc_workers_start(s->pool, job, err);
+        const bool is_idle = tc_workers_busy(s->pool) == 0;
+        const struct tc_job *ended = is_idle ? NULL : tc_workers_wait(s->pool);
+        update_result(s, false);
+        if (ended && !tc_hunt_interrupted())
+            take_job(s, ended);
+        if (status == 0)
+            status = take_runs(s, err);
+        if (is_idle && taken == s->result->next[0])
+            break;
+    }
+    return status;
+}
+
+int tc_hunt_search(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err)
+{
+    static struct search s;
+    char scratch[700];
+    s = (struct search){.request = request,
+                        .result = result,
+                        .window_size = 2 * request->jobs > WINDOW_MIN ? 2 * request->jobs : WINDOW_MIN,
+                        .next = result->next[0],
+                        .limit = request->runs ? request->runs : UINT64_MAX,
+                        .began_ns = tc_loop_clock_ns(),
+                        .seconds_before = result->seconds};
+    tc_findings_init(&s.findings, request, result);
+    s.findings.honest_runs = result->group_count > 0 ? result->groups[0].honest_of : 0;
+    s.window = calloc(s.window_size, sizeof *s.window);
+    int status = s.window ? tc_corpus_open(request->corpus, &s.corpus, err)
+                          : tc_error_set(err, TC_EMEMORY, "no memory for a hunt");
+    if (status == 0)
+        status = tc_workers_open(request, &s.pool, err);
+    if (status == 0)
+        status = survey_cluster(&s, err);
+    if (status == 0)
+        status = do_jobs(&s, fill_job, request->jobs, err);
+    if (status == 0)
+        update_result(&s, true);
+    const double seconds = result->seconds; /* the live runs are no part of the search */
+    if (status == 0)
+        status = do_jobs(&s, fill_live_job, request->can_run_live_twice ? LIVE_FACTOR * request->jobs : 1, err);
+    result->seconds = seconds;
+    tc_workers_free(s.pool);
+    tc_findings_finish(&s.findings);
+    tc_hunt_add_point(result, seconds);
+    snprintf(scratch, sizeof scratch, "%s/work", request->dir);
+    tc_process_remove_directory(scratch);
+    tc_corpus_free(s.corpus);
+    free(s.window);
+    return status;
+}

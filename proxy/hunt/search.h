@@ -1,0 +1,163 @@
+/* The hunt by schedules, which works in every world that can attack (README.md). A schedule is a list of faults, each
+ * one line of Lua; the library's folder `hunt` draws and performs them, and the code here handles them as text.
+ *
+ *   search.c    the parent: hands out jobs, and takes their results in the order of the runs
+ *   finding.c   the parent's record of each violation: which runs to shrink, and which result to keep
+ *   workers.c   the worker processes
+ *   job.c       a worker's jobs
+ *   schedule.c  the text of schedules
+ *   corpus.c    the schedules that reached new states */
+#ifndef TC_HUNT_SEARCH_H
+#define TC_HUNT_SEARCH_H
+
+#include "hunt.h"
+#include "proxy/run/outcome.h"
+
+/* ---- schedule.c ---- */
+
+#define TC_FAULTS_SIZE sizeof(((struct tc_hunt_group *)0)->faults)
+
+/* Lines of the form `{ "kind", … },`, each with a line feed. */
+struct tc_schedule {
+    char text[TC_FAULTS_SIZE];
+};
+
+/* Takes the faults from a run's note or a file; other lines are ignored, and so are faults beyond the size.
+ * `is_effective`: only those that had an effect. */
+void tc_schedule_read(const char *text, bool is_effective, struct tc_schedule *out);
+uint32_t tc_schedule_count(const struct tc_schedule *schedule);
+/* Removes the fault with this number, from 0. */
+void tc_schedule_remove(struct tc_schedule *schedule, uint32_t number);
+/* Removes the faults that name a traitor. False: there was none. */
+bool tc_schedule_remove_traitors(struct tc_schedule *schedule);
+/* Removes `key = value` from a fault. False: it has no such key. */
+bool tc_schedule_remove_key(struct tc_schedule *schedule, uint32_t number, const char *key);
+/* Adds the text of a file with these faults to `out`. `entries`: further lines of its table, or "". */
+void tc_schedule_write(const struct tc_schedule *schedule, const char *name, const char *summary, const char *entries,
+                       struct tc_buf *out);
+
+/* ---- corpus.c ---- */
+
+struct tc_corpus;
+
+/* Reads the directory, which is made if it does not exist; NULL: nothing is read or kept, and states are only counted.
+ * Files that are no entries are ignored. TC_EUSAGE, TC_EIO: it cannot be made or read; TC_EMEMORY. */
+int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err);
+void tc_corpus_free(struct tc_corpus *corpus);
+/* Counts the states of a run. If one is new and `faults` is neither NULL nor empty, keeps these, for the runs from
+ * `usable_from` on, which never decreases. A full corpus keeps no more. TC_EIO, TC_EMEMORY. */
+int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const struct tc_schedule *faults,
+                  uint64_t usable_from, struct tc_error *err);
+/* An entry for run `index` to vary, chosen by `seed`; NULL: there is none. */
+const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_t index, uint64_t seed);
+uint64_t tc_corpus_states(const struct tc_corpus *corpus);
+uint64_t tc_corpus_size(const struct tc_corpus *corpus);
+
+/* ---- job.c ---- */
+
+enum tc_job_kind {
+    TC_JOB_SURVEY, /* a run without faults; its note says what each strategy lacks */
+    TC_JOB_RUN,    /* run `index`; it varies `faults` if there are some */
+    TC_JOB_SHRINK, /* removes from `faults` what the finding does not need in run `index`, and tries other seeds */
+    TC_JOB_STORE,  /* writes attack.lua and the run directory of the shrunk run into `dir` */
+    TC_JOB_LIVE    /* runs attack.lua of `dir` live, with the seed of run `index` */
+};
+
+/* In memory that the parent shares with one worker. */
+struct tc_job {
+    enum tc_job_kind kind;
+    uint64_t index;
+    uint32_t group;                    /* not of SURVEY and RUN: its place in the result */
+    struct tc_outcome_finding finding; /* what is looked for; SHRINK replaces it by that of the shrunk run */
+    struct tc_schedule faults;         /* SHRINK replaces them */
+    struct tc_schedule effective;      /* SHRINK: those of them that had an effect */
+    char dir[800];
+    /* results */
+    struct tc_error error;           /* of the last run that could not begin or end */
+    uint64_t took_ns;                /* real time */
+    uint32_t runs, hits;             /* that were made; of these with the finding */
+    bool is_repeated, is_minimal;    /* SHRINK: the finding came again; no further fault can be removed */
+    uint32_t others, others_of;      /* SHRINK */
+    struct tc_nodeset traitors;      /* SHRINK */
+    char command[TC_SHELL_LINE_MAX]; /* STORE: the line that repeats the run */
+    struct tc_run_outcome outcome;   /* of the last run */
+};
+
+/* Does the job in a worker, whose number names its scratch directory. */
+void tc_job_do(const struct tc_hunt_request *request, uint32_t worker, struct tc_job *job);
+
+/* Writes attack.lua into `dir`, and the line that runs it into `command`. TC_EIO, TC_EMEMORY, and errors of the
+ * request's `prepare`. */
+int tc_job_write_attack(const struct tc_hunt_request *request, struct tc_job *job, bool is_named, struct tc_error *err);
+
+/* ---- workers.c ---- */
+
+struct tc_workers;
+
+/* Workers are started when they are first needed. TC_EMEMORY. */
+int tc_workers_open(const struct tc_hunt_request *request, struct tc_workers **out, struct tc_error *err);
+/* Interrupts the jobs that are left, and waits for the workers. */
+void tc_workers_free(struct tc_workers *pool);
+/* A zeroed job of an idle worker, to be filled in and started; NULL: `limit` workers are busy. */
+struct tc_job *tc_workers_take(struct tc_workers *pool, uint32_t limit);
+/* TC_EIO: its worker cannot be started. */
+int tc_workers_start(struct tc_workers *pool, struct tc_job *job, struct tc_error *err);
+/* Waits up to 200 ms for a job to end; it is valid until the next tc_workers_take. A job whose worker died or took too
+ * long has an error. NULL: none has ended. */
+const struct tc_job *tc_workers_wait(struct tc_workers *pool);
+uint32_t tc_workers_busy(const struct tc_workers *pool);
+
+/* ---- finding.c ---- */
+
+#define TC_FINDING_RUNS 4 /* that are kept to be shrunk; the last place is for one without a traitor */
+
+/* A run with a finding. */
+struct tc_finding_run {
+    uint64_t index;
+    bool has_traitor;
+    struct tc_outcome_finding finding;
+    struct tc_schedule faults, effective;
+};
+
+/* The examination of the group with the same place in the result. */
+struct tc_examination {
+    struct tc_finding_run runs[TC_FINDING_RUNS];
+    uint32_t run_count, shrunk_count;
+    struct tc_finding_run best; /* shrunk; valid if `has_best` */
+    bool has_best, is_busy, must_store;
+    uint32_t moved_to;     /* 1 + the group that one of its runs belonged to after shrinking; 0: none */
+    uint32_t live_started; /* runs */
+};
+
+struct tc_findings {
+    const struct tc_hunt_request *request;
+    struct tc_hunt_result *result;
+    struct tc_examination of[TC_HUNT_GROUPS_MAX];
+    struct tc_outcome_finding unprovoked[TC_OUTCOME_FINDINGS_MAX]; /* of the run without faults */
+    uint32_t unprovoked_count;
+    uint32_t honest_runs; /* in which faults took effect, and no replica was a traitor */
+};
+
+/* Continues with the groups that the result has already. */
+void tc_findings_init(struct tc_findings *findings, const struct tc_hunt_request *request,
+                      struct tc_hunt_result *result);
+/* Counts the findings of run `index`, which ended `seconds` after the hunt began. */
+void tc_findings_add(struct tc_findings *findings, uint64_t index, const struct tc_run_outcome *outcome,
+                     double seconds);
+/* Fills in the next job to shrink or store a finding. `may_improve`: also if it has been shrunk. False: there is none.
+ */
+bool tc_findings_next(struct tc_findings *findings, bool may_improve, struct tc_job *job);
+/* The same for live runs. */
+bool tc_findings_next_live(struct tc_findings *findings, struct tc_job *job);
+/* Takes the result of one of these jobs. */
+void tc_findings_take(struct tc_findings *findings, const struct tc_job *job);
+/* Writes the attacks that were not stored as they are, and merges groups that turned out to be others. Call it last. */
+void tc_findings_finish(struct tc_findings *findings);
+
+/* ---- search.c ---- */
+
+/* As tc_hunt, which has installed the handlers of signals; sets result->seconds. Also the errors of a run without
+ * faults, and of tc_corpus_open. */
+int tc_hunt_search(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err);
+
+#endif

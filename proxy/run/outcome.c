@@ -1,0 +1,223 @@
+/* Fills in the outcome of a run. */
+#include "outcome.h"
+
+#include "internal.h"
+#include "proxy/base/nodeset.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define CANDIDATES_MAX 64
+
+/* Where views restart with each sequence number, a vote in a later one is the view change. */
+static bool is_view_change(const struct tc_protocol *protocol, const struct tc_message *m)
+{
+    const struct tc_statement *s = m->statements;
+    return m->statement_count > 0 &&
+           (s->kind == TC_KIND_VIEW_CHANGE ||
+            (protocol->views_restart && s->kind == TC_KIND_VOTE && s->has_view && s->view > 0));
+}
+
+static void end_wait(struct tc_run_outcome *out, uint64_t now_ns)
+{
+    if (now_ns > out->_decided_ns + out->_longest_ns) {
+        out->_longest_ns = now_ns - out->_decided_ns;
+        out->_longest_has_view_change = out->_has_view_change;
+    }
+    out->_decided_ns = now_ns;
+    out->_has_view_change = false;
+}
+
+static struct tc_coverage *get_coverage(const struct tc_run *run)
+{
+    struct tc_run_outcome *out = run->request->outcome;
+    if (!out->_is_begun)
+        tc_coverage_init(&out->coverage, run->session.protocol, run->session.cluster.n);
+    out->_is_begun = true;
+    return &out->coverage;
+}
+
+void tc_run_outcome_line(void *run, uint16_t node, struct tc_slice line)
+{
+    tc_coverage_line(get_coverage(run), node, line);
+}
+
+void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *o)
+{
+    struct tc_run_outcome *out = run->request->outcome;
+    if (!out)
+        return;
+    tc_coverage_observe(get_coverage(run), o);
+    if (o->kind == TC_OBS_MESSAGE) {
+        out->_has_view_change |= o->message.sent && is_view_change(run->session.protocol, o->message.message);
+    } else if (o->kind == TC_OBS_EXECUTED && o->executed.sequence > out->_sequence) {
+        out->_sequence = o->executed.sequence;
+        out->decided++;
+        end_wait(out, o->time_ns);
+    } else if (o->kind == TC_OBS_NODE_UP && o->node < TC_REPLICAS_MAX && o->incarnation > 1 &&
+               !out->_restarted_ns[o->node]) {
+        out->_restarted_ns[o->node] = o->time_ns;
+    } else if (o->kind == TC_OBS_PHASE) {
+        out->_phase_decisions[o->phase.phase] = out->decided;
+        out->_phase_ns[o->phase.phase] = o->time_ns;
+    } else if (o->kind == TC_OBS_NOTE && strncmp(o->text, TC_OUTCOME_NOTE_HEAD, strlen(TC_OUTCOME_NOTE_HEAD)) == 0) {
+        snprintf(out->note, sizeof out->note, "%s", o->text + strlen(TC_OUTCOME_NOTE_HEAD));
+    }
+}
+
+/* ---- findings ---- */
+
+static bool is_of(const struct tc_finding *f, const char *oracle)
+{
+    return strcmp(f->oracle, oracle) == 0;
+}
+
+static bool follows_restart(const struct tc_run_outcome *out, const struct tc_finding *f)
+{
+    for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++)
+        if (out->_restarted_ns[node] && out->_restarted_ns[node] <= f->time_ns)
+            return true;
+    return false;
+}
+
+/* One oracle reports many bugs in the same words: every halt looks alike. The circumstances tell some of them apart. */
+static void describe_circumstances(const struct tc_run_outcome *out, const struct tc_finding *f, char *text,
+                                   size_t size)
+{
+    const bool is_halt = is_of(f, "bounded-recovery");
+    const char *const parts[] = {!is_halt                        ? NULL
+                                 : out->_longest_has_view_change ? "in-view-change"
+                                                                 : "no-view-change",
+                                 is_halt && !tc_nodeset_empty(&f->faults.down) ? "replica-down" : NULL,
+                                 follows_restart(out, f) ? "after-restart" : NULL};
+    for (size_t i = 0, used = 0; i < sizeof parts / sizeof *parts && used < size; i++)
+        if (parts[i])
+            used += (size_t)snprintf(text + used, size - used, "%s%s", used ? "-" : "", parts[i]);
+}
+
+bool tc_outcome_is_circumstance(const char *rule)
+{
+    return strcmp(rule, "after-restart") == 0 || strncmp(rule, "in-view-change", 14) == 0 ||
+           strncmp(rule, "no-view-change", 14) == 0;
+}
+
+static void add_finding(struct tc_run_outcome *out, const struct tc_finding *f, const char *cause)
+{
+    for (uint32_t i = 0; i < out->finding_count; i++)
+        if (is_of(f, out->findings[i].oracle) && strcmp(out->findings[i].cause, cause) == 0)
+            return;
+    if (out->finding_count == TC_OUTCOME_FINDINGS_MAX)
+        return;
+    struct tc_outcome_finding *to = &out->findings[out->finding_count++];
+    snprintf(to->oracle, sizeof to->oracle, "%s", f->oracle);
+    snprintf(to->cause, sizeof to->cause, "%s", cause);
+    snprintf(to->rule, sizeof to->rule, "%s", cause);
+    snprintf(to->text, sizeof to->text, "%s", f->text);
+    snprintf(to->because, sizeof to->because, "%s", f->because);
+    to->is_unprovoked = f->is_unprovoked;
+    if (!*cause)
+        describe_circumstances(out, f, to->rule, sizeof to->rule);
+}
+
+/* A detector's findings include those that name traitors, which are no violations. */
+static bool accuses_correct_replica(const struct tc_run_outcome *out, const struct tc_finding *f)
+{
+    struct tc_nodeset both = out->traitors;
+    tc_nodeset_union(&both, &f->suspects);
+    return f->property != TC_DETECTOR || !tc_nodeset_equal(&both, &out->traitors);
+}
+
+/* Writes the first finding of each cause of each violated oracle to `list`, earliest first. Returns their number. */
+static size_t list_violations(const struct tc_judge *judge, struct tc_run_outcome *out, const struct tc_finding **list)
+{
+    char cause[96], other[96];
+    size_t count = 0;
+    for (size_t i = 0; i < tc_judge_count(judge); i++) {
+        const struct tc_judgement *j = tc_judge_get(judge, i);
+        for (size_t k = 0; k < 64 && tc_oracle_classes[k]; k++)
+            out->violated |= (uint64_t)(j->status == TC_VIOLATED && tc_oracle_classes[k] == j->oracle) << k;
+        for (size_t k = 0; j->status == TC_VIOLATED && k < j->finding_count && count < CANDIDATES_MAX; k++) {
+            const struct tc_finding *f = &j->findings[k];
+            bool is_new = accuses_correct_replica(out, f);
+            tc_finding_cause(f, cause, sizeof cause);
+            for (size_t at = 0; is_new && at < count; at++)
+                is_new =
+                    !is_of(list[at], f->oracle) || strcmp(tc_finding_cause(list[at], other, sizeof other), cause) != 0;
+            size_t at = count;
+            for (; is_new && at > 0 && list[at - 1]->order > f->order; at--)
+                list[at] = list[at - 1];
+            if (is_new)
+                list[at] = f;
+            count += is_new;
+        }
+    }
+    return count;
+}
+
+/* Of the findings without a cause one counts: the fork, else the earliest. After a fork nothing else does, and after a
+ * crash no halt. */
+static void choose_findings(const struct tc_judge *judge, struct tc_run_outcome *out)
+{
+    const struct tc_finding *list[CANDIDATES_MAX];
+    const size_t count = list_violations(judge, out, list);
+    bool has_fork = false, has_plain = false, has_crash = false;
+    char cause[96];
+    for (size_t i = 0; i < count; i++)
+        has_fork |= is_of(list[i], "agreement");
+    for (size_t i = 0; i < count; i++) {
+        const struct tc_finding *f = list[i];
+        const bool is_fork = is_of(f, "agreement"), is_plain = !*tc_finding_cause(f, cause, sizeof cause);
+        if (!is_fork && ((is_plain && (has_fork || has_plain)) || (has_crash && f->property == TC_LIVENESS)))
+            continue;
+        add_finding(out, f, cause);
+        if (is_fork)
+            return;
+        has_plain |= is_plain;
+        has_crash |= is_of(f, "crashes");
+    }
+}
+
+/* ---- */
+
+static double find_slowdown(const struct tc_run_outcome *out)
+{
+    const uint64_t *ns = out->_phase_ns, *decisions = out->_phase_decisions;
+    if (ns[TC_RUN_BEFORE] == 0 || ns[TC_RUN_DURING] <= ns[TC_RUN_BEFORE] || ns[TC_RUN_AFTER] <= ns[TC_RUN_DURING])
+        return 0;
+    const uint64_t before = decisions[TC_RUN_DURING] - decisions[TC_RUN_BEFORE];
+    const uint64_t during = decisions[TC_RUN_AFTER] - decisions[TC_RUN_DURING];
+    return (double)before / (double)(ns[TC_RUN_DURING] - ns[TC_RUN_BEFORE]) *
+           (double)(ns[TC_RUN_AFTER] - ns[TC_RUN_DURING]) / (double)(during ? during : 1);
+}
+
+static const char *find_doubt(const struct tc_verdict_summary *summary)
+{
+    for (size_t i = 0; i < summary->claim_count && summary->status != TC_VIOLATED; i++) {
+        const struct tc_claim *claim = &summary->claims[i];
+        if (claim->outcome == TC_OPEN && !claim->is_waived &&
+            (strcmp(claim->name, "safety") == 0 || strcmp(claim->name, "run") == 0))
+            return claim->text;
+    }
+    return "";
+}
+
+void tc_run_outcome_finish(struct tc_run *run, const struct tc_verdict_summary *summary, const char *error)
+{
+    struct tc_run_outcome *out = run->request->outcome;
+    if (!out)
+        return;
+    const struct tc_faults *faults = tc_engine_faults(run->session.engine);
+    end_wait(out, run->world->now_ns(run));
+    out->status = summary->status;
+    snprintf(out->doubt, sizeof out->doubt, "%s", *error ? error : find_doubt(summary));
+    out->traitors = run->session.ledger->traitors;
+    tc_nodeset_union(&out->traitors, &faults->signed_for);
+    out->effective = faults->effective;
+    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
+        out->choices += tc_engine_stats(run->session.engine)->asked[verb];
+    out->slowdown = find_slowdown(out);
+    if (summary->status == TC_VIOLATED)
+        choose_findings(run->session.judge, out);
+    tc_coverage_finish(get_coverage(run), run->session.judge);
+    out->is_finished = true;
+}

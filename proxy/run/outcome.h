@@ -1,0 +1,46 @@
+/* The verdict of a run as flat data, for a caller that makes many runs and reads no files. */
+#ifndef TC_RUN_OUTCOME_H
+#define TC_RUN_OUTCOME_H
+
+#include "oracles/facts/oracle.h"
+#include "oracles/metrics/coverage.h"
+
+#define TC_OUTCOME_FINDINGS_MAX 8
+#define TC_OUTCOME_NOTE_MAX     8192 /* bytes */
+#define TC_OUTCOME_NOTE_HEAD    "faults of the schedule:\n"
+
+struct tc_outcome_finding {
+    char oracle[TC_NAME_MAX];
+    char cause[96]; /* tc_finding_cause; "": the oracle names none */
+    char rule[96];  /* the cause, or else the circumstances: "in-view-change-replica-down" */
+    char text[512], because[768];
+    bool is_unprovoked; /* as in struct tc_finding */
+};
+
+struct tc_run_outcome {
+    bool is_finished; /* the run came to its end, and the rest is filled in */
+    enum tc_status status;
+    char doubt[512]; /* why the run says nothing: an error, or safety was not judged; "": it has a verdict */
+    /* The violations that may be different bugs, earliest first. Left out: those that follow from a fork or a crash,
+     * and those that say the same in other words. */
+    uint32_t finding_count;
+    struct tc_outcome_finding findings[TC_OUTCOME_FINDINGS_MAX];
+    uint64_t violated;          /* bit set of the violated oracles, by tc_oracle_classes */
+    struct tc_nodeset traitors; /* those that the attack named, and the Byzantine set */
+    uint64_t effective, choices, decided;
+    double slowdown;                /* decisions a second before the attack, divided by those during it; 0: not known */
+    char note[TC_OUTCOME_NOTE_MAX]; /* the last note that begins with TC_OUTCOME_NOTE_HEAD, without that; "": none */
+    struct tc_coverage coverage;
+
+    /* while the run goes on */
+    bool _is_begun, _has_view_change,
+        _longest_has_view_change; /* since the last decision; in the longest wait for one */
+    uint64_t _sequence, _decided_ns, _longest_ns;
+    uint64_t _phase_decisions[TC_RUN_PHASE_COUNT], _phase_ns[TC_RUN_PHASE_COUNT]; /* at the beginning of each */
+    uint64_t _restarted_ns[TC_REPLICAS_MAX];                                      /* first restart; 0: none */
+};
+
+/* Whether the `rule` of a finding names its circumstances, and no cause. */
+bool tc_outcome_is_circumstance(const char *rule);
+
+#endif
