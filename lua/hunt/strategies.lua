@@ -56,7 +56,7 @@ local function draw_timing(r, cast, f, earlier)
     f.at = when == "restart" and when or { kind = when }
   end
   if kind.lasting then return f end
-  f.lasts = draw_time(r, cast, kind.lies and { 1, 2, 4 } or kind.message and { 0.2, 1, 1.5, 2.5, 4 } or { 0.05, 0.3, 1, 1.5, 2.5 })
+  f.lasts = draw_time(r, cast, kind.lies and { 1, 2, 4 } or kind.message and { 0.2, 1, 1.5, 2.5, 4.5 } or { 0.05, 0.3, 1, 1.5, 2.5 })
   if cast.has.new_view and when ~= "new_view" and r:chance(0.1) then f.ends = { kind = r:pick { "view_change", "new_view" } } end
   return f
 end

@@ -77,7 +77,7 @@ static struct tc_hunt_group *count_run(struct tc_findings *findings, const struc
         r->groups_lost++;
         return NULL;
     }
-    const bool is_new = g->all.runs == 0, is_idle = is_unprovoked(findings, &run->finding);
+    const bool is_new = g->all.runs == 0, is_idle = run->finding.is_unprovoked;
     tc_hunt_count(&g->all, run->index, seconds);
     tc_hunt_count(&g->by[strategy], run->index, seconds);
     if (g->all.index == run->index) {
@@ -118,6 +118,7 @@ void tc_findings_add(struct tc_findings *findings, uint64_t index, const struct 
     }
     for (uint32_t i = 0; i < outcome->finding_count; i++) {
         run.finding = outcome->findings[i];
+        run.finding.is_unprovoked = is_unprovoked(findings, &run.finding);
         struct tc_hunt_group *g = count_run(findings, &run, seconds);
         if (!g)
             continue;

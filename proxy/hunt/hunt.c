@@ -70,6 +70,11 @@ void tc_hunt_init_result(const struct tc_hunt_request *request, struct tc_hunt_r
     for (uint32_t i = 0; i < request->strategy_count; i++)
         snprintf(r->strategies[i].name, sizeof r->strategies[i].name, "%s",
                  request->strategies[i] ? request->strategies[i]->name : "script");
+    const struct tc_protocol *protocol = tc_protocol_find(r->protocol);
+    for (uint32_t i = 0; protocol && !request->prepare && i < request->strategy_count; i++) {
+        const char *cannot = request->strategies[i] ? tc_adversary_cannot(request->strategies[i], protocol) : NULL;
+        snprintf(r->strategies[i].cannot, sizeof r->strategies[i].cannot, "%s", cannot ? cannot : "");
+    }
     for (uint32_t i = 0; i < r->jobs; i++)
         r->next[i] = request->shard + (uint64_t)request->shards * i;
 }

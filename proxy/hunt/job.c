@@ -17,6 +17,7 @@
 #define SHRINK_RUNS      80
 #define SHRINK_MAX_NS    UINT64_C(240000000000)
 #define SURVEY_DECISIONS 3
+#define COMMENT_WIDTH 117
 
 struct work {
     const struct tc_hunt_request *request;
@@ -66,30 +67,33 @@ static void execute_lean(struct work *w, struct tc_run_request run, uint64_t see
     tc_process_remove_directory(dir);
 }
 
-/* Runs these faults, and the further entries of a schedule; or the scenario's own attack. */
-static void run_faults(struct work *w, const struct tc_schedule *faults, const char *entries, uint64_t seed)
+static void add_decisions(const struct tc_hunt_request *request, struct tc_buf *entries)
+{
+    if (request->header.decisions_max > 0)
+        tc_buf_format(entries, "  decisions = %" PRIu64 ",\n", request->header.decisions_max);
+}
+
+/* Runs these faults, with the further entries of a schedule; or the scenario's own attack. */
+static void run_faults(struct work *w, const struct tc_schedule *faults, const char *further, uint64_t seed)
 {
     static struct tc_hunt_run prepared; /* for all runs of this worker: the path of the file stays the same */
     static bool is_prepared;
     const struct tc_hunt_request *request = w->request;
-    struct tc_buf text = {0};
+    struct tc_buf entries = {0}, text = {0};
     char path[sizeof w->dir + 16];
     snprintf(path, sizeof path, "%s/attack.lua", w->dir);
-    tc_schedule_write(faults, HUNTED, "A run of a hunt.", "", &text);
-    int status = is_prepared ? 0 : tc_out_file(w->dir, "attack.lua", &text, &w->job->error);
+    add_decisions(request, &entries);
+    tc_buf_add(&entries, further);
+    tc_schedule_write(faults, HUNTED, "A run of a hunt.", tc_buf_get(&entries), &text);
+    int status = tc_out_file(w->dir, "attack.lua", &text, &w->job->error);
+    tc_buf_free(&entries);
+    tc_buf_free(&text);
     if (status == 0 && !is_prepared)
         status = request->prepare(has_schedules(request) ? path : NULL, request->run->world, &prepared, &w->job->error);
-    is_prepared = status == 0;
-    tc_buf_free(&text);
-    if (request->header.decisions_max > 0)
-        tc_buf_format(&text, "  decisions = %" PRIu64 ",\n", request->header.decisions_max);
-    tc_buf_add(&text, entries);
-    struct tc_buf whole = {0};
-    tc_schedule_write(faults, HUNTED, "A run of a hunt.", tc_buf_get(&text), &whole);
-    if (status == 0 && tc_out_file(w->dir, "attack.lua", &whole, &w->job->error) == 0)
+    is_prepared |= status == 0;
+    w->job->outcome.is_finished = false;
+    if (status == 0)
         execute_lean(w, prepared.run, seed);
-    tc_buf_free(&text);
-    tc_buf_free(&whole);
 }
 
 static void draw_run(struct work *w)
@@ -170,11 +174,21 @@ static void remove_keys(struct work *w, uint32_t tries)
         }
 }
 
+/* Two seeds are enough if both have the finding. */
+static bool needs_other_seed(const struct tc_job *job)
+{
+    return job->others_of < OTHER_SEEDS && (job->others_of < 2 || job->others < job->others_of) && !tc_hunt_interrupted();
+}
+
 static void shrink_run(struct work *w)
 {
     struct tc_job *job = w->job;
     const struct tc_schedule whole = job->faults;
     const bool can_repeat = w->request->run->world->can_repeat;
+    if (job->finding.is_unprovoked && try_faults(w, &(struct tc_schedule){""}, 1)) {
+        job->is_repeated = job->is_minimal = true;
+        return;
+    }
     job->is_repeated = (strcmp(job->effective.text, whole.text) != 0 && try_faults(w, &job->effective, 1)) ||
                        try_faults(w, &whole, TRIES);
     if (!job->is_repeated)
@@ -182,7 +196,7 @@ static void shrink_run(struct work *w)
     remove_faults(w, can_repeat ? 1 : TRIES - 1);
     if (can_repeat)
         remove_keys(w, 1);
-    for (; can_repeat && job->others_of < OTHER_SEEDS && !tc_hunt_interrupted(); job->others_of++) {
+    for (; can_repeat && needs_other_seed(job); job->others_of++) {
         run_faults(w, &job->faults, "", get_seed(w) + 1 + job->others_of);
         job->others += find_again(job) != NULL;
     }
@@ -198,20 +212,33 @@ static int prepare_stored(const struct tc_hunt_request *request, const struct tc
     return request->prepare(has_schedules(request) ? path : NULL, world, out, err);
 }
 
+/* Breaks the lines at spaces. */
+static void add_comment(struct tc_buf *out, const char *text)
+{
+    while (*text) {
+        size_t len = strnlen(text, COMMENT_WIDTH);
+        while (text[len] && len > 0 && text[len] != ' ')
+            len--;
+        len = len ? len : strcspn(text, " ");
+        tc_buf_add(out, "-- ");
+        tc_buf_escape_bytes(out, TC_ESCAPE_TERMINAL, text, len);
+        tc_buf_add(out, "\n");
+        text += len + strspn(text + len, " ");
+    }
+}
+
 int tc_job_write_attack(const struct tc_hunt_request *request, struct tc_job *job, bool is_named, struct tc_error *err)
 {
     static struct tc_hunt_run prepared;
-    struct tc_buf text = {0};
-    char summary[sizeof job->finding.rule + 2 * TC_NAME_MAX + 64], decisions[48] = "";
+    struct tc_buf entries = {0}, text = {0};
+    char summary[sizeof job->finding.rule + 2 * TC_NAME_MAX + 64];
     const char *number = strrchr(job->dir, '/') + 1, *rule = job->finding.rule;
     snprintf(summary, sizeof summary, "A hunt found that these faults violate %s%s%s%s.", job->finding.oracle,
              *rule ? " (" : "", rule, *rule ? ")" : "");
-    if (request->header.decisions_max > 0)
-        snprintf(decisions, sizeof decisions, "  decisions = %" PRIu64 ",\n", request->header.decisions_max);
-    tc_buf_add(&text, "-- ");
-    tc_buf_escape_bytes(&text, TC_ESCAPE_TERMINAL, job->finding.text, strnlen(job->finding.text, 200));
-    tc_buf_add(&text, "\n");
-    tc_schedule_write(&job->faults, is_named ? strchr(number, '-') + 1 : HUNTED, summary, decisions, &text);
+    add_decisions(request, &entries);
+    add_comment(&text, job->finding.text);
+    tc_schedule_write(&job->faults, is_named ? strchr(number, '-') + 1 : HUNTED, summary, tc_buf_get(&entries), &text);
+    tc_buf_free(&entries);
     int status = tc_out_path(job->dir, err);
     if (status == 0 && has_schedules(request))
         status = tc_out_file(job->dir, "attack.lua", &text, err);
