@@ -4,6 +4,7 @@
 #include "lua/config/protocol_file.h"
 #include "proxy/wire/described/described.h"
 #include "proxy/wire/keys/keys.h"
+#include "reference/protocol/alter.h"
 #include "reference/protocol/crypto.h"
 #include "reference/protocol/fields.h"
 
@@ -142,6 +143,41 @@ static void write_fields(const struct tc_protocol *p, const struct tc_message *m
     must(rc != 0 || p->decode(p, frame, arena, &out) <= 0); /* other types may need other bytes */
 }
 
+struct choice {
+    size_t left; /* parts before the chosen one; the last one if there are fewer */
+    char path[TC_ALTER_PATH_MAX];
+};
+
+static void choose_part(void *self, const struct tc_part *part)
+{
+    struct choice *choice = self;
+    must(strlen(part->path) < sizeof choice->path);
+    if (choice->left > 0) {
+        choice->left--;
+        snprintf(choice->path, sizeof choice->path, "%s", part->path);
+    }
+}
+
+/* Changes one part, chosen by the frame's length, in each way. */
+static void alter_part(const struct tc_protocol *p, const struct tc_message *m, struct tc_arena *arena)
+{
+    struct choice choice = {.left = 1 + m->frame.len % 16};
+    for (int kind = TC_ALTER_VALUE; kind <= TC_ALTER_COPY; kind++) {
+        struct tc_edit e = {.protocol = p, .env = &env, .arena = arena, .m.from = m->from};
+        const struct tc_alteration how = {.kind = (enum tc_alteration_kind)kind,
+                                          .value = {.type = TC_FIELD_INT, .int_value = -1},
+                                          .number = (int64_t)(m->frame.len % 4) - 1,
+                                          .source = m,
+                                          .source_path = choice.path};
+        if (tc_edit_open(&e, m->frame) != 0)
+            return;
+        if (kind == TC_ALTER_VALUE)
+            tc_alter_visit(&e, choose_part, &choice);
+        if (tc_alter(&e, choice.path, &how) == 0 && tc_edit_commit(&e) == 0)
+            (void)tc_alter_find_forgery(p, m, NULL, &e.m);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct tc_arena arena;
@@ -165,6 +201,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(m.statement_count > 0 && p->encode(p, &m, &arena, &frame) == 0);
     must(frame.len == (size_t)len && memcmp(frame.data, in.data, frame.len) == 0);
     make_others(p, &m, &arena);
+    alter_part(p, &m, &arena);
     write_fields(p, &m, &arena);
     return 0;
 }
