@@ -116,9 +116,9 @@ static uint64_t estimate_state_bytes(const struct tc_launch *launch)
     return launch->replicas * (STATE_BYTES + run_ns / UINT64_C(1000000000) * STATE_BYTES_S);
 }
 
-/* Creates the directory that the scenario names, or a new one. That is on tmpfs, or in the run directory if tmpfs is
- * too small (in containers it often has 64 MiB) and the run directory has more space. */
-static int make_data_dir(struct tc_launch *launch, struct tc_error *err)
+/* Creates the directory that the scenario names, or a new one. That is on tmpfs, or in `other` if tmpfs is
+ * too small (in containers it often has 64 MiB) and `other` has more space. */
+static int make_data_dir(struct tc_launch *launch, const char *other, struct tc_error *err)
 {
     const char *chosen = launch->scenario.cluster.data_dir;
     if (chosen[0]) {
@@ -127,7 +127,7 @@ static int make_data_dir(struct tc_launch *launch, struct tc_error *err)
     }
     const uint64_t needed = estimate_state_bytes(launch);
     const bool has_tmpfs = access(TMPFS, W_OK | X_OK) == 0;
-    const char *parent = has_tmpfs ? tc_choose_directory(TMPFS, launch->nodes_dir, needed) : launch->nodes_dir;
+    const char *parent = has_tmpfs ? tc_choose_directory(TMPFS, other, needed) : other;
     if (has_tmpfs && parent == launch->nodes_dir)
         (void)snprintf(launch->note, sizeof launch->note,
                        "the replicas' state is in the run directory, because %s has %llu MiB of free space and up to "
@@ -138,6 +138,14 @@ static int make_data_dir(struct tc_launch *launch, struct tc_error *err)
                ? 0
                : tc_error_set(err, TC_EIO, "%s: cannot create a directory for the replicas' state: %s", parent,
                               strerror(errno));
+}
+
+static int make_file_dirs(struct tc_launch *launch, const char *dir, struct tc_error *err)
+{
+    (void)snprintf(launch->nodes_dir, sizeof launch->nodes_dir, "%.1000s/nodes", dir);
+    (void)snprintf(launch->logs_dir, sizeof launch->logs_dir, "%.1000s/logs", dir);
+    const int rc = tc_make_directories(launch->nodes_dir, err);
+    return rc == 0 ? tc_make_directories(launch->logs_dir, err) : rc;
 }
 
 const char *tc_launch_note(const struct tc_launch *launch)
@@ -202,15 +210,13 @@ int tc_launch_prepare(const struct tc_scenario *scenario, const char *program, c
     for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
         launch->listen_fds[i] = -1;
     (void)snprintf(launch->program, sizeof launch->program, "%s", program);
-    (void)snprintf(launch->nodes_dir, sizeof launch->nodes_dir, "%s/nodes", dir);
-    (void)snprintf(launch->logs_dir, sizeof launch->logs_dir, "%s/logs", dir);
     int rc = fill_config(launch, err);
+    if (rc == 0 && *dir)
+        rc = make_file_dirs(launch, dir, err);
     if (rc == 0)
-        rc = tc_make_directories(launch->nodes_dir, err);
-    if (rc == 0)
-        rc = tc_make_directories(launch->logs_dir, err);
-    if (rc == 0)
-        rc = make_data_dir(launch, err);
+        rc = make_data_dir(launch, *dir ? launch->nodes_dir : "/tmp", err);
+    if (rc == 0 && !*dir)
+        rc = make_file_dirs(launch, launch->data_dir, err);
     if (rc == 0)
         rc = launch->launcher
                  ? launch->launcher->prepare(scenario, launch->data_dir, launch->logs_dir, seed, &launch->launched, err)

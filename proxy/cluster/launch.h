@@ -8,8 +8,8 @@
 struct tc_launch;
 
 /* Derives keys from `seed`, binds a socket for each replica (127.0.0.1 with a free port, inherited by the child), and
- * creates `dir`/nodes (configurations, keys) and a data directory (on tmpfs if that has enough space). `program` is the
- * path of turncoat. TC_EIO, TC_EUNREACHABLE. */
+ * creates `dir`/nodes (configurations, keys) and a data directory (on tmpfs if that has enough space). With "" as
+ * `dir` all files are in the data directory. `program` is the path of turncoat. TC_EIO, TC_EUNREACHABLE. */
 int tc_launch_prepare(const struct tc_scenario *scenario, const char *program, const char *dir, uint64_t seed,
                       struct tc_launch **out, struct tc_error *err);
 

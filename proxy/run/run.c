@@ -172,7 +172,7 @@ static int open_run(struct tc_run *run, struct tc_error *err)
         tc_run_description_open(&run->checks);
     if (result == 0 && run->world->prepare)
         result = run->world->prepare(run, err);
-    if (result == 0 && (!run->request->is_lean || (run->scenario->cluster.start && run->request->world->has_processes)))
+    if (result == 0 && !run->request->is_lean)
         result = open_recorder(run, err);
     if (result == 0)
         result = start_adapter(run, err);
