@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include "lua/config/protocol_file.h"
+#include "proxy/sockets/listeners.h"
 #include "proxy/warp/warp.h"
 #include "reports/virtual.h"
 
@@ -87,6 +88,7 @@ static int run_host(void *request, struct tc_error *err)
     world.stop = stop_nodes;
     world.add_notes = add_notes;
     tc_supervisor_observe(&observer);
+    tc_listeners_follow(tc_warp_read_ports_version);
     const int status = tc_run_here(request, &world, &outcome.result, err);
     outcome.record = *tc_warp_record();
     return status;

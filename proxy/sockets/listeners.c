@@ -14,6 +14,20 @@ struct reading {
     void *self;
 };
 
+static uint64_t (*read_current_version)(void); /* NULL: changes are not known */
+
+void tc_listeners_follow(uint64_t (*read_version)(void))
+{
+    read_current_version = read_version;
+}
+
+bool tc_listeners_may_differ(uint64_t *version)
+{
+    const uint64_t before = *version;
+    *version = read_current_version ? read_current_version() : 0;
+    return *version == 0 || *version != before;
+}
+
 static void read_listener(struct nlmsghdr *header, const struct reading *reading)
 {
     struct inet_diag_msg *entry = NLMSG_DATA(header);

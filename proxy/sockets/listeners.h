@@ -16,6 +16,13 @@ struct tc_listener {
  * False: the kernel does not tell, or not of all. */
 bool tc_listeners_read(int fd, bool is_udp, void (*found)(void *self, const struct tc_listener *listener), void *self);
 
+/* For a world that sees all calls of its processes. `read_version` returns another number, never 0, whenever a listener
+ * of any namespace may have changed. */
+void tc_listeners_follow(uint64_t (*read_version)(void));
+
+/* False if no listener has changed since the last call with this `version`, which begins as 0 and is updated. */
+bool tc_listeners_may_differ(uint64_t *version);
+
 /* True if what is sent to this address and the listener's port arrives there. IPv4 as ::ffff:a.b.c.d. */
 bool tc_listener_has_address(const struct tc_listener *listener, const uint8_t ip[static 16]);
 

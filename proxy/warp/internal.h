@@ -31,6 +31,7 @@ struct tc_warp_shared {
     struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
     char scratch[PATH_MAX];
+    uint64_t turns, port_changes; /* so far: of all threads; calls that may have opened a port */
     bool omits_files;  /* from the record */
     bool has_returned; /* the host has returned `status`, or the scheduler has failed with it */
     int status;
@@ -369,6 +370,8 @@ enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short even
 /* ---- sockets.c, flows.c: ports, and bytes that are under way ---- */
 
 tc_warp_handler tc_warp_on_socket, tc_warp_on_bind, tc_warp_on_listen, tc_warp_on_connect, tc_warp_on_tcp_option;
+/* Prepares tc_warp_read_ports_version. Call it before the host is forked. */
+void tc_warp_watch_ports(void);
 /* IPPROTO_TCP, IPPROTO_UDP, or another number. */
 int tc_warp_protocol(int copy);
 /* Binds a socket that has no port yet. */

@@ -215,6 +215,7 @@ static void run_turn(struct tc_warp_thread *t)
         tc_warp_count_effect(node, TC_MACHINE_PROCESSOR);
     if (node->machine.offset_ns || node->machine.drift_ppm)
         tc_warp_count_effect(node, TC_MACHINE_CLOCK);
+    tc_warp.shared->turns++;
     const uint32_t calls = tc_warp_take_turn(t);
     tc_warp.shared->record.turns += node->id < TC_NODES_MAX && tc_warp.is_recording;
     node->handoffs = node->handoffs < HANDOFFS_MAX && has_handed_off(t, node) ? node->handoffs + 1 : 0;

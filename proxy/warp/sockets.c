@@ -11,6 +11,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -93,6 +94,51 @@ enum tc_warp_next tc_warp_on_socket(struct tc_warp_thread *t)
     return GO_ON;
 }
 
+/* ---- changes of ports ---- */
+
+/* An epoll set of all listeners and UDP sockets with a port. close is not trapped, but the kernel takes a closed socket
+ * out of the set. */
+static int ports_fd = -1;
+
+void tc_warp_watch_ports(void)
+{
+    ports_fd = epoll_create1(EPOLL_CLOEXEC);
+}
+
+static void note_port(int copy)
+{
+    tc_warp.shared->port_changes++;
+    if (epoll_ctl(ports_fd, EPOLL_CTL_ADD, copy, &(struct epoll_event){.events = EPOLLET}) && errno != EEXIST &&
+        errno != EBADF && errno != EPERM)
+        tc_warp_fail(TC_ELIMIT, "virtual time cannot follow another port: %s", strerror(errno));
+}
+
+/* False if the set is as it was at the last call. shutdown on a listener shows as an event. */
+static bool has_lost_port(void)
+{
+    static int info_fd = -1;
+    static off_t last_size;
+    char text[4096];
+    off_t size = 0;
+    ssize_t got;
+    snprintf(text, sizeof text, "/proc/self/fdinfo/%d", ports_fd);
+    info_fd = info_fd < 0 ? open(text, O_RDONLY | O_CLOEXEC) : info_fd;
+    while ((got = pread(info_fd, text, sizeof text, size)) > 0) /* a line for each socket */
+        size += got;
+    const bool has_changed = got < 0 || size != last_size;
+    last_size = size;
+    return epoll_wait(ports_fd, (struct epoll_event[64]){{0}}, 64, 0) != 0 || has_changed;
+}
+
+uint64_t tc_warp_read_ports_version(void)
+{
+    static uint64_t losses = 1, checked_turn;
+    if (checked_turn != tc_warp.shared->turns)
+        losses += has_lost_port();
+    checked_turn = tc_warp.shared->turns;
+    return losses + tc_warp.shared->port_changes;
+}
+
 /* ---- ports ---- */
 
 int tc_warp_protocol(int copy)
@@ -125,8 +171,11 @@ void tc_warp_give_port(int copy)
 {
     union address address = {0};
     socklen_t size = sizeof address;
-    if (getsockname(copy, &address.any, &size) == 0 && is_internet(&address) && address.v4.sin_port == 0)
-        (void)bind_next_port(copy, &address, size);
+    if (getsockname(copy, &address.any, &size) || !is_internet(&address) || address.v4.sin_port)
+        return;
+    (void)bind_next_port(copy, &address, size);
+    if (tc_warp_protocol(copy) == IPPROTO_UDP)
+        note_port(copy);
 }
 
 static bool peek_address(const struct tc_warp_thread *t, union address *address)
@@ -144,10 +193,13 @@ static socklen_t get_size(const union address *address)
 enum tc_warp_next tc_warp_on_bind(struct tc_warp_thread *t)
 {
     union address address;
-    if (!peek_address(t, &address) || !is_internet(&address) || address.v4.sin_port)
+    if (!peek_address(t, &address) || !is_internet(&address))
         return GO_ON;
     const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
-    tc_warp_answer(t, bind_next_port(copy, &address, get_size(&address)));
+    if (tc_warp_protocol(copy) == IPPROTO_UDP)
+        note_port(copy);
+    if (address.v4.sin_port == 0)
+        tc_warp_answer(t, bind_next_port(copy, &address, get_size(&address)));
     close(copy);
     return GO_ON;
 }
@@ -163,6 +215,7 @@ enum tc_warp_next tc_warp_on_listen(struct tc_warp_thread *t)
 {
     const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
     prepare_socket(copy);
+    note_port(copy);
     close(copy);
     return GO_ON;
 }
@@ -184,12 +237,15 @@ enum tc_warp_next tc_warp_on_connect(struct tc_warp_thread *t)
 {
     union address address;
     t->retry_ns = MS_NS;
-    if (!peek_address(t, &address) || !is_internet(&address))
+    if (!peek_address(t, &address) || !is_internet(&address)) {
+        tc_warp.shared->port_changes += address.any.sa_family == AF_UNSPEC; /* it dissolves a connection */
         return ATTEMPT;
+    }
     const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
     prepare_socket(copy);
     tc_warp_note_activity(t);
     if (tc_warp_protocol(copy) != IPPROTO_TCP) {
+        note_port(copy);
         close(copy);
         return GO_ON;
     }

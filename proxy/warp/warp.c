@@ -208,6 +208,7 @@ static _Noreturn void run_scheduler(const struct tc_warp_config *config, const s
     int status = tc_warp_furnish(shared->record.processors, &shared->error);
     if (status < 0 || (status = tc_warp_make_vdso(&shared->error)) < 0)
         finish(status);
+    tc_warp_watch_ports();
     tc_warp.host_pid = pipe(traced) ? -1 : fork();
     if (tc_warp.host_pid < 0)
         tc_warp_fail(TC_EIO, "cannot start a process: %s", strerror(errno));

@@ -53,6 +53,10 @@ void tc_warp_take_environment(void);
 /* Names a directory that is removed with its contents at the end, however the run ends. A later call replaces it. */
 void tc_warp_set_scratch(const char *path);
 
+/* A number, never 0, that changes when a TCP socket begins or ceases to listen, or a UDP socket is bound, connected or
+ * closed, in any namespace. It may also change without that. */
+uint64_t tc_warp_read_ports_version(void);
+
 /* The record is complete: nothing is added from now on. */
 void tc_warp_end_record(void);
 
