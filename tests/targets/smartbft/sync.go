@@ -31,7 +31,8 @@ func (r *replica) fetchDecisions(peer uint64) error {
 		return err
 	}
 	defer connection.Close()
-	connection.SetDeadline(time.Now().Add(5 * time.Second))
+	// Nothing is delivered during Sync, so a silent peer must cost much less than ViewChangeTimeout. What it has sent by then is kept.
+	connection.SetDeadline(time.Now().Add(time.Second))
 	last := metadata(r.ledger.last())
 	if _, err := connection.Write(encodeMessage(decisionsRequest, r.id, last)); err != nil {
 		return err
