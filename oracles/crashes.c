@@ -13,6 +13,8 @@
 
 #include "oracles/facts/oracles.h"
 
+#define TEXT_MAX 256
+
 struct tc_oracle {
     const struct tc_oracle_env *env;
     uint64_t exits, asked, up;
@@ -22,9 +24,29 @@ struct tc_oracle {
     const char *excuses[TC_REPLICAS_MAX];
     const char *excuse; /* the first of them, and its node in `excused`; NULL none */
     uint16_t excused, unread_node;
-    uint32_t unread;           /* replicas without a readable log */
-    struct tc_nodeset stopped; /* exited, halted or panicked after an injected disk error */
+    uint32_t unread;                       /* replicas without a readable log */
+    struct tc_nodeset stopped;             /* exited, halted or panicked after an injected disk error */
+    char halts[TC_REPLICAS_MAX][TEXT_MAX]; /* the reason of the present incarnation's halt, as `because`; "": none */
 };
+
+/* An exit after a halt has the halt's reason. oracles/metrics/cause.c reads these sentences. */
+static void explain_crash(struct tc_oracle *o, const struct tc_observation *observation, struct tc_finding *f)
+{
+    const char *place = observation->kind == TC_OBS_COMPLAINT ? NULL : observation->exit.place;
+    char *halt = o->halts[observation->node];
+    struct tc_text t = tc_text_begin(f->because, sizeof f->because);
+    if (observation->kind == TC_OBS_NODE_EXIT && halt[0])
+        tc_text_add(&t, "%s", halt);
+    else if (place && *place)
+        tc_text_add(&t, "it failed at %s", place);
+    if (observation->kind != TC_OBS_HALTED || halt[0])
+        return;
+    t = tc_text_begin(halt, TEXT_MAX);
+    if (f->because[0])
+        tc_text_add(&t, "%s", f->because);
+    else if (observation->text && *observation->text)
+        tc_text_add(&t, "it had reported: %s", observation->text);
+}
 
 static void report_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *what)
 {
@@ -34,9 +56,12 @@ static void report_crash(struct tc_oracle *o, const struct tc_observation *obser
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, observation->node);
     const char *text = observation->text ? observation->text : "";
+    if (!*text && observation->kind == TC_OBS_NODE_EXIT && observation->exit.message)
+        text = observation->exit.message;
     tc_text_add(&t, " %s%s%.200s", what, *text ? ": " : "", text);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "incarnation %" PRIu32 "%s%s", observation->incarnation, *text ? ": " : "", text);
+    explain_crash(o, observation, &f);
     o->env->report(o->env->judge, &f);
 }
 
@@ -85,7 +110,9 @@ static void record_exit(struct tc_oracle *o, const struct tc_observation *observ
     if (is_excused(o, observation))
         return;
     char what[96];
-    if (is_sanitizer(observation->text))
+    if (observation->text && strncmp(observation->text, "endless loop", strlen("endless loop")) == 0)
+        snprintf(what, sizeof what, "stopped responding");
+    else if (is_sanitizer(observation->text))
         snprintf(what, sizeof what, "was ended by a sanitizer or a failed assertion");
     else if (observation->exit.status < 0)
         snprintf(what, sizeof what, "was ended by an unexpected signal %d", -observation->exit.status);
@@ -102,6 +129,7 @@ static void record_process_start(struct tc_oracle *o, const struct tc_observatio
         return;
     *life = observation->incarnation + 1;
     o->excuses[observation->node] = NULL;
+    o->halts[observation->node][0] = 0;
     o->up++;
 }
 

@@ -1,0 +1,35 @@
+/* Any output of a replica gives a place and a message that are terminated and have no control characters, and words
+ * without digits. */
+#include "oracles/metrics/coverage.h"
+#include "proxy/live/trace.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static void check_text(const char *text)
+{
+    for (; *text; text++)
+        if ((unsigned char)*text < ' ')
+            abort();
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct tc_trace trace = {0};
+    for (size_t at = 0; at < size;) {
+        const uint8_t *newline = memchr(data + at, '\n', size - at);
+        const struct tc_slice line = {data + at, newline ? (size_t)(newline - data) - at : size - at};
+        const char *place, *message;
+        char words[48];
+        tc_trace_read(&trace, line);
+        tc_trace_explain(&trace, false, &place, &message);
+        check_text(place);
+        check_text(message);
+        if (tc_coverage_words(line, words, sizeof words) != strlen(words) || strpbrk(words, "0123456789"))
+            abort();
+        at += line.len + 1;
+    }
+    return 0;
+}
