@@ -125,6 +125,29 @@ static int render_run(const char *dir, struct tc_error *err)
     return status;
 }
 
+/* Merges the shards' corpora into DIR/corpus. A shard may have been moved since it ran, with its own corpus in it. */
+static int merge_corpora(const struct shards *s, const char *dir, struct tc_hunt_result *whole, struct tc_error *err)
+{
+    static struct tc_hunt_result one;
+    char own[600];
+    whole->corpus_size = 0;
+    if (snprintf(whole->corpus, sizeof whole->corpus, "%s/corpus", dir) >= (int)sizeof whole->corpus)
+        return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", dir);
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < s->count; i++) {
+        struct tc_error why = {0};
+        snprintf(own, sizeof own, "%s/corpus", s->list[i].dir);
+        status = tc_hunt_read(s->list[i].dir, &one, err);
+        if (status == 0 && one.corpus[0] &&
+            tc_hunt_merge_corpus(access(own, F_OK) == 0 ? own : one.corpus, whole->corpus, &whole->corpus_size, &why) <
+                0)
+            fprintf(stderr, "turncoat: the corpus of %s is not merged completely: %s\n", s->list[i].dir, why.text);
+    }
+    if (whole->corpus_size == 0)
+        whole->corpus[0] = 0;
+    return status;
+}
+
 static int merge_shards(const struct tc_arguments *a, const struct shards *s, struct tc_error *err)
 {
     static struct tc_hunt_result whole, one;
@@ -142,6 +165,8 @@ static int merge_shards(const struct tc_arguments *a, const struct shards *s, st
     snprintf(dir, sizeof dir, "%s/merged", parent);
     if (status == 0)
         status = tc_out_path(dir, err);
+    if (status == 0)
+        status = merge_corpora(s, dir, &whole, err);
     if (status == 0)
         status = tc_hunt_write(dir, &whole, err);
     if (status == 0)

@@ -103,7 +103,10 @@ static void copy_found(json_t *item, const json_t *result, const char *dir)
     copy_text(item, "finding", tc_json_string(found, "oracle"));
     copy_text(item, "because", tc_json_string(found, "because"));
     copy_text(item, "first_bad", tc_json_string(found, "first_bad"));
-    tc_json_set(item, "repeat", json_sprintf("turncoat replay %s/%s/shrunk.jsonl", dir, below));
+    if (tc_json_true(found, "has_attack"))
+        copy_text(item, "repeat", tc_json_string(found, "attack_command"));
+    else
+        tc_json_set(item, "repeat", json_sprintf("turncoat replay %s/%s/shrunk.jsonl", dir, below));
     tc_json_set(item, "dir", json_sprintf("%s/%s/shrunk", dir, below));
 }
 

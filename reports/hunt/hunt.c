@@ -68,10 +68,27 @@ int tc_hunt_exit_code(const struct tc_hunt_result *r)
     return tc_hunt_why(r) ? 3 : 0;
 }
 
+static bool has_failed_mostly(const struct tc_hunt_result *r)
+{
+    return r->failed_runs > tc_hunt_total(r).runs / 2;
+}
+
+static bool can_do_nothing(const struct tc_hunt_result *r)
+{
+    for (uint32_t i = 0; i < r->strategy_count; i++)
+        if (!r->strategies[i].cannot[0])
+            return false;
+    return r->strategy_count > 0;
+}
+
 const char *tc_hunt_why(const struct tc_hunt_result *r)
 {
     if (r->group_count > 0 || tc_hunt_total(r).violated > 0)
         return NULL;
+    if (can_do_nothing(r))
+        return "no strategy can do anything with this cluster: nothing was tested";
+    if (has_failed_mostly(r))
+        return "more than half of the runs ended without a verdict";
     if (r->shards_merged > 0 && r->shards_merged < r->shards)
         return "some shards are missing: their results are not known";
     if (!r->complete)
@@ -206,6 +223,8 @@ static const char *find_difference(const struct tc_hunt_result *a, const struct 
         return "of another scenario";
     if (strcmp(a->bug, b->bug) != 0)
         return "with another seeded bug";
+    if (a->world[0] && b->world[0] && strcmp(a->world, b->world) != 0)
+        return "in another world";
     if (a->seed != b->seed)
         return "with another seed";
     if (a->shards != b->shards)
@@ -238,17 +257,54 @@ static void merge_group(struct tc_hunt_result *into, const struct tc_hunt_group 
         into->groups_lost += from->all.runs;
         return;
     }
-    struct tc_hunt_group was = *g;
-    if (from->all.index < g->all.index) { /* the shard with the earlier run describes the group */
+    const struct tc_hunt_group was = *g;
+    /* The shard with the earlier run describes the group, unless only the other has written an attack. */
+    if (from->has_attack != was.has_attack ? from->has_attack : from->all.index < was.all.index) {
         *g = *from;
         if (from->dir[0] && snprintf(g->dir, sizeof g->dir, "%s/%s", dir, from->dir) >= (int)sizeof g->dir)
             g->dir[0] = 0;
         g->all = was.all;
         memcpy(g->by, was.by, sizeof g->by);
     }
+    if (was.has_attack && from->has_attack) { /* each shard has counted its own runs */
+        g->honest = was.honest + from->honest;
+        g->honest_of = was.honest_of + from->honest_of;
+    }
     merge_first(&g->all, &from->all);
     for (size_t i = 0; i < TC_HUNT_STRATEGIES_MAX; i++)
         merge_first(&g->by[i], &from->by[i]);
+}
+
+/* The shards ran side by side: their runs add up, and of their states, which overlap, the most are certain. */
+static void merge_points(struct tc_hunt_result *into, const struct tc_hunt_result *from)
+{
+    struct tc_hunt_point own[TC_HUNT_POINTS_MAX], a = {0}, b = {0};
+    const uint32_t count = into->point_count;
+    memcpy(own, into->points, sizeof own);
+    into->point_count = 0;
+    for (uint32_t i = 0, k = 0; i < count || k < from->point_count;) {
+        if (k == from->point_count || (i < count && own[i].seconds <= from->points[k].seconds))
+            a = own[i++];
+        else
+            b = from->points[k++];
+        struct tc_hunt_point sum = {a.seconds > b.seconds ? a.seconds : b.seconds, a.runs + b.runs,
+                                    a.states > b.states ? a.states : b.states, 0};
+        for (uint32_t g = 0; g < into->group_count; g++)
+            sum.findings += into->groups[g].all.seconds <= sum.seconds;
+        put_point(into, sum);
+    }
+}
+
+/* The corpus of the first shard stands for all until their files are merged. */
+static void merge_reach(struct tc_hunt_result *into, const struct tc_hunt_result *from)
+{
+    into->states = from->states > into->states ? from->states : into->states;
+    into->failed_runs += from->failed_runs;
+    if (!into->failure[0])
+        memcpy(into->failure, from->failure, sizeof into->failure);
+    add_items(&into->types, &from->types);
+    add_items(&into->rules, &from->rules);
+    merge_points(into, from);
 }
 
 /* Removes the option that selects a shard: the command repeats the whole hunt. */
@@ -268,7 +324,8 @@ int tc_hunt_merge(struct tc_hunt_result *into, const struct tc_hunt_result *from
     if (into->shards_merged == 0) {
         *into = *from;
         into->group_count = into->oracle_count = into->slow_count = 0;
-        into->groups_lost = 0;
+        into->types.count = into->rules.count = into->point_count = 0;
+        into->groups_lost = into->failed_runs = 0;
         into->seconds = 0;
         into->complete = true;
         leave_out_shard(into->command);
@@ -299,6 +356,7 @@ int tc_hunt_merge(struct tc_hunt_result *into, const struct tc_hunt_result *from
     }
     for (uint32_t i = 0; i < from->slow_count; i++)
         tc_hunt_slow_add(into, &from->slowest[i]);
+    merge_reach(into, from);
     tc_hunt_sort(into);
     return 0;
 }

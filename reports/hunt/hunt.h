@@ -136,7 +136,7 @@ struct tc_hunt_result {
     struct tc_hunt_point points[TC_HUNT_POINTS_MAX]; /* by time */
 };
 
-/* 1 violated, 130 interrupted, 70 error, 3 no fault took effect in any run or part of the hunt is missing, else 0. */
+/* 1 violated, 130 interrupted, 70 error, 3 it proves nothing (tc_hunt_why), else 0. */
 int tc_hunt_exit_code(const struct tc_hunt_result *result);
 
 /* Names the run that was shrunk, between `before` and `after`, if it is not the one that was found first; else "". */
@@ -183,6 +183,29 @@ bool tc_hunt_is(const char *dir);
 int tc_hunt_merge(struct tc_hunt_result *into, const struct tc_hunt_result *shard, const char *dir,
                   struct tc_error *err);
 
+/* Copies the files of the corpus `from` that the corpus `to` lacks, which is made if necessary, and sets *size to the
+ * number of its files. TC_ENOT_FOUND: there is no `from`. TC_EIO, TC_ELIMIT, TC_EMEMORY. */
+int tc_hunt_merge_corpus(const char *from, const char *to, uint64_t *size, struct tc_error *err);
+
+/* ---- words.c: what all reports say; the added texts are not escaped ---- */
+
+bool tc_hunt_has_processes(const struct tc_hunt_result *result);
+/* Runs an hour on processes, else a second, of one processor; TC_NEVER_NS: not measured. */
+uint64_t tc_hunt_rate(const struct tc_hunt_result *result, const struct tc_hunt_sum *sum);
+/* "812 runs (9,744 an hour), 30,112 effective faults, 1,204 states" */
+void tc_hunt_add_effort(const struct tc_hunt_result *result, struct tc_buf *out);
+/* "network alone does not suffice (0 of 20 runs without the traitor)" */
+void tc_hunt_add_attribution(const struct tc_hunt_group *group, struct tc_buf *out);
+/* "confirmed 3 of 3 times; live 2 of 3; 4 of 5 other seeds" */
+void tc_hunt_add_repeats(const struct tc_hunt_group *group, struct tc_buf *out);
+
+/* Calls `note` for each thing that the hunt did not test: runs without a verdict, strategies and kinds of fault that
+ * were left out, message types and rules that were never reached. `label` is static, `text` valid during the call. */
+typedef void tc_hunt_note_fn(void *self, const char *label, const char *text);
+void tc_hunt_notes(const struct tc_hunt_result *result, tc_hunt_note_fn *note, void *self);
+
+/* ---- reports ---- */
+
 /* Writes DIR/junit.xml and DIR/report.html. TC_EIO, TC_EMEMORY. */
 int tc_hunt_report(const char *dir, const struct tc_hunt_result *result, struct tc_error *err);
 
@@ -192,8 +215,15 @@ int tc_hunt_junit(const char *dir, const struct tc_hunt_result *result, struct t
 /* The summary for the terminal. The returned text is malloc'ed. NULL if out of memory. */
 char *tc_hunt_terminal(const struct tc_hunt_result *result, const char *dir, bool color);
 
-/* Adds the command that repeats FILE (shrunk.jsonl, decisions.jsonl) of a group; `dir` is the hunt's. */
-void tc_hunt_repeat(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
+#define TC_HUNT_PATH_MAX 1600
+
+/* Writes the path of FILE of a group; `dir` is the hunt's. Returns whether the group has that file. */
+bool tc_hunt_find_file(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
+                       char path[static TC_HUNT_PATH_MAX]);
+
+/* Adds the command that repeats FILE (shrunk.jsonl, decisions.jsonl) of a group; `dir` is the hunt's. False: it has no
+ * such file. */
+bool tc_hunt_repeat(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
                     char line[static TC_SHELL_LINE_MAX]);
 
 /* Adds the description of a group to `out`: what differs, why, the first needed decision, and how to repeat it. */

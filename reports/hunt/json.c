@@ -47,6 +47,7 @@ static json_t *sum_json(const struct tc_hunt_sum *s)
 static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_group *g)
 {
     json_t *o = json_object(), *by = json_object();
+    struct tc_buf attribution = {0};
     tc_json_set(o, "oracle", tc_json_text(g->oracle));
     tc_json_set(o, "rule", tc_json_text(g->rule));
     tc_json_set(o, "strategy", tc_json_text(g->strategy));
@@ -61,6 +62,9 @@ static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_g
     tc_json_set(o, "stored", json_boolean(g->stored));
     tc_json_set(o, "cause", json_integer(g->cause));
     tc_json_set(o, "cause_text", tc_json_text(tc_hunt_cause_name(g->cause)));
+    tc_hunt_add_attribution(g, &attribution);
+    tc_json_set(o, "attribution", tc_json_text(tc_buf_get(&attribution)));
+    tc_buf_free(&attribution);
     tc_json_set(o, "traitors", tc_json_nodes(&g->traitors));
     tc_json_set(o, "confirmed", json_pack("[ii]", g->confirmed, g->confirmed_of));
     tc_json_set(o, "neighbours", json_pack("[ii]", g->neighbours, g->neighbours_of));
@@ -123,7 +127,7 @@ static void add_coverage(json_t *o, const struct tc_hunt_result *r)
     tc_json_set(o, "corpus_size", tc_json_count(r->corpus_size));
     tc_json_set(o, "types", items_json(&r->types));
     tc_json_set(o, "rules", items_json(&r->rules));
-    tc_json_set(o, "points", points);
+    tc_json_set(o, "over_time", points);
 }
 
 static void add_lists(json_t *o, const struct tc_hunt_result *r)
@@ -178,6 +182,7 @@ static json_t *result_json(const struct tc_hunt_result *r)
     tc_json_set(o, "complete", json_boolean(r->complete));
     tc_json_set(o, "interrupted", json_boolean(r->interrupted));
     tc_json_set(o, "exit", json_integer(tc_hunt_exit_code(r)));
+    tc_json_set(o, "why", tc_json_text(tc_hunt_exit_code(r) == 3 ? tc_hunt_why(r) : ""));
     tc_json_set(o, "error", tc_json_text(r->error));
     tc_json_set(o, "total", sum_json(&total));
     add_lists(o, r);
@@ -297,7 +302,7 @@ static void read_coverage(const json_t *o, struct tc_hunt_result *r)
     copy_member(o, "corpus", r->corpus, sizeof r->corpus);
     read_items(json_object_get(o, "types"), &r->types);
     read_items(json_object_get(o, "rules"), &r->rules);
-    json_array_foreach(json_object_get(o, "points"), i, item)
+    json_array_foreach(json_object_get(o, "over_time"), i, item)
     {
         const double seconds = tc_json_number(item, "seconds");
         if (r->point_count < TC_HUNT_POINTS_MAX &&

@@ -35,6 +35,15 @@ static void add_group_failure(struct cases *c, const struct tc_hunt_result *r, c
                   "runs of this strategy with this violation: %" PRIu64 ", the first is run %" PRIu64 "\nhunt: ",
                   g->by[strategy].runs, g->by[strategy].index);
     add_markup(&c->text, r->command);
+    for (uint32_t i = 0; i < r->group_count; i++) {
+        const struct tc_hunt_group *other = &r->groups[i];
+        if (other == g || strcmp(other->oracle, g->oracle) != 0 || other->by[strategy].runs == 0)
+            continue;
+        tc_buf_add(&block, "\n\n");
+        tc_hunt_group_text(r, other, c->dir, false, &block);
+    }
+    add_markup(&c->text, tc_buf_get(&block));
+    tc_buf_free(&block);
     tc_buf_add(&c->text, "</failure>\n    </testcase>\n");
 }
 
@@ -66,6 +75,11 @@ static void add_case(struct cases *c, const struct tc_hunt_result *r, uint32_t s
     tc_buf_format(&c->text, "\" time=\"%.3f\"", (double)sum->busy_ns / 1e9);
     if (g) {
         add_group_failure(c, r, g, strategy);
+    } else if (r->strategies[strategy].cannot[0]) {
+        c->sums.skipped++;
+        tc_buf_add(&c->text, ">\n      <skipped message=\"it can do nothing here: ");
+        add_markup(&c->text, r->strategies[strategy].cannot);
+        tc_buf_add(&c->text, "\"/>\n    </testcase>\n");
     } else if (sum->effective == 0) {
         c->sums.skipped++;
         tc_buf_add(&c->text, ">\n      <skipped message=\"no fault took effect in any run: nothing was tested\"/>\n    "
@@ -75,20 +89,38 @@ static void add_case(struct cases *c, const struct tc_hunt_result *r, uint32_t s
     }
 }
 
+static void add_error(struct cases *c, const char *name, const char *message)
+{
+    tc_buf_format(&c->text, "    <testcase classname=\"hunt\" name=\"%s\"><error message=\"", name);
+    add_markup(&c->text, message);
+    tc_buf_add(&c->text, "\"/></testcase>\n");
+    c->sums.tests++;
+    c->sums.errors++;
+}
+
+static void add_note(void *out, const char *label, const char *text)
+{
+    tc_buf_add(out, label);
+    tc_junit_line(out, ": ", text);
+}
+
 int tc_hunt_junit(const char *dir, const struct tc_hunt_result *r, struct tc_error *err)
 {
     struct cases c = {.dir = dir, .sums.seconds = r->seconds};
     struct tc_buf out = {0};
     for (uint32_t i = 0; i < r->strategy_count; i++)
         for (size_t k = 0; tc_oracle_classes[k]; k++)
-            add_case(&c, r, i, tc_oracle_classes[k]->name);
-    if (r->error[0]) {
-        tc_buf_add(&c.text, "    <testcase classname=\"hunt\" name=\"all runs ended in order\"><error message=\"");
-        add_markup(&c.text, r->error);
-        tc_buf_add(&c.text, "\"/></testcase>\n");
-        c.sums.tests++;
-        c.sums.errors++;
-    }
+            if (!tc_oracle_classes[k]->needs_simulation || !tc_hunt_has_processes(r))
+                add_case(&c, r, i, tc_oracle_classes[k]->name);
+    if (r->error[0])
+        add_error(&c, "all runs ended in order", r->error);
+    else if (tc_hunt_exit_code(r) == 3 && tc_hunt_has_processes(r))
+        add_error(&c, "the hunt is conclusive", tc_hunt_why(r));
+    tc_buf_add(&c.text, "    <system-out>");
+    tc_hunt_add_effort(r, &c.text);
+    tc_buf_add(&c.text, "\n");
+    tc_hunt_notes(r, add_note, &c.text);
+    tc_buf_add(&c.text, "</system-out>\n");
     tc_buf_add(&out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n  <testsuite name=\"hunt ");
     add_markup(&out, r->name);
     tc_buf_add(&out, "\"");

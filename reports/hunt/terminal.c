@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static void paint_text(struct tc_buf *out, bool color, const char *code, const char *text)
 {
@@ -38,38 +39,55 @@ static void describe_traitors(const struct tc_hunt_group *g, char *out, size_t s
 static void print_cause(const struct tc_hunt_group *g, struct tc_buf *out)
 {
     char of[TC_HUNT_OF_MAX];
+    struct tc_buf repeats = {0};
     if (g->cause == TC_HUNT_UNKNOWN)
         return;
     tc_buf_add(out, "  ");
-    if (g->cause == TC_HUNT_NETWORK && g->kept == 0)
-        tc_buf_add(out, "no fault is needed: it also occurs without one");
-    else if (g->cause == TC_HUNT_NETWORK)
-        tc_buf_add(out, "network alone suffices: no message has to be changed");
-    else if (g->honest > 0)
-        tc_buf_format(out, "network alone suffices in %u of %u runs without the traitor, not in this one", g->honest,
-                      g->honest_of);
-    else
-        tc_buf_format(out, "network alone does not suffice (%u of %u runs without the traitor)", g->honest,
-                      g->honest_of);
-    if (g->cause == TC_HUNT_FORGED)
-        tc_buf_add(out, ", but no valid signature is needed");
-    else if (g->cause == TC_HUNT_OUTSIDE)
-        tc_buf_add(out, ", and more than f must sign: outside of the model");
-    tc_buf_format(out, "; shrunk from %u decision%s to %u%s", g->choices, g->choices == 1 ? "" : "s", g->kept,
-                  g->minimal ? "" : ", and more could perhaps be removed");
+    tc_hunt_add_attribution(g, out);
+    tc_buf_format(out, "; shrunk from %u %s%s to %u%s", g->choices, g->has_attack ? "fault" : "decision",
+                  g->choices == 1 ? "" : "s", g->kept, g->minimal ? "" : ", and more could perhaps be removed");
     tc_hunt_shrunk_of(g, " (", ")", of);
-    tc_buf_format(out, "%s\n", of);
-    tc_buf_format(out, "  confirmed %u of %u times; %u of %u runs of %s with other seeds have it, too\n", g->confirmed,
-                  g->confirmed_of, g->neighbours, g->neighbours_of, g->strategy);
+    tc_buf_format(out, "%s\n  ", of);
+    tc_hunt_add_repeats(g, &repeats);
+    print_line(out, tc_buf_get(&repeats));
+    tc_buf_add(out, "\n");
+    tc_buf_free(&repeats);
 }
 
-void tc_hunt_repeat(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
+static void print_faults(const struct tc_hunt_group *g, struct tc_buf *out)
+{
+    for (const char *line = g->faults, *label = "schedule"; *line; label = "") {
+        line += strspn(line, " \n");
+        const size_t len = strcspn(line, "\n");
+        if (len == 0)
+            return;
+        tc_buf_format(out, "  %-19s", label);
+        tc_buf_escape_bytes(out, TC_ESCAPE_TERMINAL, line, len);
+        tc_buf_add(out, "\n");
+        line += len;
+    }
+}
+
+/* The simulation always stores the same files. On processes they depend on world and strategy. */
+bool tc_hunt_find_file(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
+                       char path[static TC_HUNT_PATH_MAX])
+{
+    const bool below = r->shards_merged == 0; /* else g->dir contains the shard's directory */
+    snprintf(path, TC_HUNT_PATH_MAX, "%s%s%s/%s", below ? dir : "", below ? "/" : "", g->dir, file);
+    if (strcmp(file, "attack.lua") == 0)
+        return g->has_attack;
+    if (tc_hunt_has_processes(r))
+        return g->dir[0] && access(path, F_OK) == 0;
+    return g->stored && (g->cause != TC_HUNT_UNKNOWN || strncmp(file, "shrunk", strlen("shrunk")) != 0);
+}
+
+bool tc_hunt_repeat(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
                     char line[static TC_SHELL_LINE_MAX])
 {
-    char path[1600];
-    const bool below = r->shards_merged == 0; /* else g->dir contains the shard's directory */
-    snprintf(path, sizeof path, "%s%s%s/%s", below ? dir : "", below ? "/" : "", g->dir, file);
+    char path[TC_HUNT_PATH_MAX];
+    const bool has_file = tc_hunt_find_file(r, g, dir, file, path);
     tc_shell_line(line, TC_SHELL_LINE_MAX, "replay", path);
+    return has_file;
 }
 
 void tc_hunt_group_text(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, bool color,
@@ -93,35 +111,58 @@ void tc_hunt_group_text(const struct tc_hunt_result *r, const struct tc_hunt_gro
     if (g->is_unprovoked)
         print_labelled(out, "note", TC_HUNT_UNPROVOKED);
     print_labelled(out, "first decision", g->first_bad);
+    print_faults(g, out);
     print_cause(g, out);
     snprintf(line, sizeof line,
              "run %" PRIu64 ", seed 0x%012" PRIx64 ", strategy %s, after %.1f s; %" PRIu64 " run%s in all",
              g->all.index, g->seed, g->strategy, g->all.seconds, g->all.runs, g->all.runs == 1 ? "" : "s");
     print_labelled(out, "found in", line);
-    if (!g->stored)
-        return;
-    if (g->cause != TC_HUNT_UNKNOWN) {
-        tc_hunt_repeat(r, g, dir, "shrunk.jsonl", line);
+    if (tc_hunt_has_processes(r) && tc_hunt_find_file(r, g, dir, "shrunk/report.html", line))
+        print_labelled(out, "report", line);
+    if (tc_hunt_find_file(r, g, dir, "attack.lua", line))
+        print_labelled(out, "attack", line);
+    print_labelled(out, "repeat", g->attack_command);
+    if (!g->has_attack && tc_hunt_repeat(r, g, dir, "shrunk.jsonl", line))
         print_labelled(out, "repeat", line);
-    }
-    tc_hunt_repeat(r, g, dir, "decisions.jsonl", line);
-    print_labelled(out, "repeat", line);
+    if (tc_hunt_repeat(r, g, dir, "decisions.jsonl", line))
+        print_labelled(out, "repeat", line);
 }
 
 static void print_strategies(const struct tc_hunt_result *r, struct tc_buf *out)
 {
-    tc_buf_add(out, "  strategy           runs   runs/s   effective faults   inconclusive   violated   first find\n");
+    tc_buf_format(out,
+                  "  strategy           runs   runs/%s   effective faults   inconclusive   violated   first find\n",
+                  tc_hunt_has_processes(r) ? "h" : "s");
     for (uint32_t i = 0; i < r->strategy_count; i++) {
         const struct tc_hunt_sum *s = &r->strategies[i].sum;
         const struct tc_hunt_first first = tc_hunt_first_find(r, i);
-        const double busy = (double)s->busy_ns / 1e9;
-        tc_buf_format(out, "  %-14s %8" PRIu64 " %8.0f   %16" PRIu64 "   %12" PRIu64 "   %8" PRIu64,
-                      r->strategies[i].name, s->runs, busy > 0 ? (double)s->runs / busy : 0, s->effective,
-                      s->inconclusive, s->violated);
+        const uint64_t rate = tc_hunt_rate(r, s);
+        const size_t len = strlen(r->strategies[i].name);
+        tc_buf_add(out, "  ");
+        print_line(out, r->strategies[i].name);
+        tc_buf_format(out, "%*s", len < 14 ? (int)(14 - len) : 0, "");
+        if (r->strategies[i].cannot[0] && s->runs == 0)
+            tc_buf_add(out, "        -   can do nothing here");
+        else
+            tc_buf_format(out, " %8" PRIu64 " %8" PRIu64 "   %16" PRIu64 "   %12" PRIu64 "   %8" PRIu64, s->runs,
+                          rate == TC_NEVER_NS ? 0 : rate, s->effective, s->inconclusive, s->violated);
         if (first.index != TC_HUNT_NEVER)
             tc_buf_format(out, "   run %" PRIu64 ", %.1f s", first.index, first.seconds);
         tc_buf_add(out, "\n");
     }
+}
+
+static void print_note(void *out, const char *label, const char *text)
+{
+    print_labelled(out, label, text);
+}
+
+static void print_corpus(const struct tc_hunt_result *r, struct tc_buf *out)
+{
+    char line[sizeof r->corpus + 48];
+    snprintf(line, sizeof line, "%" PRIu64 " schedule%s in %s", r->corpus_size, r->corpus_size == 1 ? "" : "s",
+             r->corpus);
+    print_labelled(out, "corpus", r->corpus[0] ? line : "");
 }
 
 static void print_oracles(const struct tc_hunt_result *r, struct tc_buf *out)
@@ -151,7 +192,6 @@ static void print_slowest(const struct tc_hunt_result *r, struct tc_buf *out)
 
 static void print_summary(const struct tc_hunt_result *r, const char *dir, bool color, struct tc_buf *out)
 {
-    const struct tc_hunt_sum total = tc_hunt_total(r);
     const int code = tc_hunt_exit_code(r);
     const char *word = code == 0     ? "PASS"
                        : code == 3   ? "INCONCLUSIVE"
@@ -160,11 +200,8 @@ static void print_summary(const struct tc_hunt_result *r, const char *dir, bool 
                                      : "ERROR";
     paint_text(out, color, code == 0 ? "\033[1;32m" : code == 1 || code == 70 ? "\033[1;31m" : "\033[1;33m", word);
     tc_buf_add(out, "  ");
-    tc_buf_count(out, total.runs);
-    tc_buf_add(out, total.runs == 1 ? " run, " : " runs, ");
-    tc_buf_count(out, total.effective);
-    tc_buf_format(out, " effective faults, %u kind%s of violation   %.1f s", r->group_count,
-                  r->group_count == 1 ? "" : "s", r->seconds);
+    tc_hunt_add_effort(r, out);
+    tc_buf_format(out, ", %u kind%s of violation   %.1f s", r->group_count, r->group_count == 1 ? "" : "s", r->seconds);
     if (code != 0)
         tc_buf_format(out, "   exit %d", code);
     tc_buf_format(out, "   report %s/report.html\n", dir);
@@ -184,6 +221,8 @@ char *tc_hunt_terminal(const struct tc_hunt_result *r, const char *dir, bool col
     print_oracles(r, &out);
     print_slowest(r, &out);
     tc_buf_add(&out, "\n");
+    tc_hunt_notes(r, print_note, &out);
+    print_corpus(r, &out);
     print_labelled(&out, "error", r->error);
     if (tc_hunt_exit_code(r) == 3)
         print_labelled(&out, "why", tc_hunt_why(r));

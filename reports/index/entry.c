@@ -93,6 +93,8 @@ static void set_hunt_text(json_t *entry, const json_t *result)
         tc_buf_format(&text, ", %zu kind%s of violation: %s: %s", json_array_size(found),
                       json_array_size(found) == 1 ? "" : "s", tc_json_string(first, "oracle"),
                       tc_json_string(first, "text"));
+    else if (*tc_json_string(result, "why"))
+        tc_buf_format(&text, ": %s", tc_json_string(result, "why"));
     set_text(entry, "text", tc_buf_get(&text));
     tc_buf_free(&text);
 }

@@ -308,6 +308,173 @@ static void reports_name_the_cause(void **state)
     }
 }
 
+/* A hunt on processes of 100 s, with one finding and its attack. */
+static void begin_processes(struct tc_hunt_result *r, uint32_t shard, uint32_t shards)
+{
+    static struct tc_reach reach;
+    begin(r, shard, shards);
+    snprintf(r->world, sizeof r->world, "virtual");
+    snprintf(r->cluster, sizeof r->cluster, "<u>.lua");
+    snprintf(r->strategies[0].cannot, sizeof r->strategies[0].cannot, "no <u> key");
+    snprintf(r->strategies[1].lacks, sizeof r->strategies[1].lacks, "skew: <u> has no clock");
+    snprintf(r->failure, sizeof r->failure, "port <u>\033[2J in use");
+    r->failed_runs = 2;
+    r->seconds = 100;
+    r->strategies[1].sum.busy_ns = UINT64_C(100000000000);
+    reach.types.count = reach.rules.count = 0;
+    tc_reach_add(&reach.types, "Commit", 1);
+    tc_reach_add(&reach.types, "New<u>View", shard);
+    tc_reach_add(&reach.rules, "adopts", 0);
+    tc_hunt_add_reach(r, &reach);
+    tc_hunt_add_reach(r, &reach);
+    add_find(r, "crashes", "view.go:12 < :40", 41 + 2 * shard);
+    struct tc_hunt_group *g = &r->groups[0];
+    g->provoked_in = g->shrunk_in = g->all.index;
+    g->stored = g->has_attack = true;
+    g->cause = TC_HUNT_TRAITOR;
+    g->honest_of = 1200;
+    g->live = 2;
+    g->live_of = 3;
+    g->others = 4;
+    g->others_of = 5;
+    snprintf(g->faults, sizeof g->faults, "{ \"drop\", type = \"<u>\" },\n{ \"kill\", node = 0 },\n");
+    snprintf(g->attack_command, sizeof g->attack_command, "turncoat run attack.lua --cluster '<u>.lua'");
+    for (uint32_t second = 1; second <= 100; second++) {
+        r->states = (uint64_t)second * (shard + 1);
+        tc_hunt_add_point(r, second);
+    }
+}
+
+static void expect_in_file(const char *folder, const char *name, const char *const *parts)
+{
+    struct tc_error err = {0};
+    struct tc_buf text = {0};
+    assert_int_equal(tc_out_read(folder, name, 1 << 20, &text, &err), 0);
+    for (; *parts; parts++)
+        if (!strstr(tc_buf_get(&text), *parts))
+            fail_msg("%s lacks '%s'", name, *parts);
+    assert_true(strcmp(name, "result.json") == 0 || !strstr(tc_buf_get(&text), "<u>"));
+    assert_null(strchr(tc_buf_get(&text), '\033'));
+    tc_buf_free(&text);
+}
+
+static void all_reports_tell_what_was_found_and_what_was_not_tested(void **state)
+{
+    static const char *const parts[] = {"network alone does not suffice (0 of 1,200 runs without the traitor)",
+                                        "live 2 of 3; 4 of 5 other seeds",
+                                        "node = 0 },",
+                                        "found/1-crashes/attack.lua",
+                                        "random can do nothing here: no ",
+                                        "by byzzfuzz: skew",
+                                        "2 of 10 runs; the first: port",
+                                        "never sent",
+                                        "adopts",
+                                        "10 runs (360 an hour), 7 effective faults, 100 states",
+                                        NULL};
+    static struct tc_hunt_result r, back;
+    struct tc_error err = {0};
+    begin_processes(&r, 0, 1);
+    assert_int_equal(tc_hunt_write(dir, &r, &err), 0);
+    assert_int_equal(tc_hunt_read(dir, &back, &err), 0);
+    assert_memory_equal(&back.groups, &r.groups, sizeof r.groups);
+    assert_memory_equal(&back.strategies, &r.strategies, sizeof r.strategies);
+    assert_int_equal(back.point_count, 100);
+    assert_int_equal(tc_hunt_report(dir, &back, &err), 0);
+    expect_in_file(dir, "report.html", parts);
+    expect_in_file(dir, "report.html", (const char *[]){"States over time", "#finding-1", "runs/hour", NULL});
+    expect_in_file(dir, "junit.xml", parts);
+    expect_in_file(dir, "result.json", (const char *[]){parts[0], NULL});
+    char *sent = tc_hunt_terminal(&back, dir, false);
+    for (size_t i = 0; parts[i]; i++)
+        assert_non_null(strstr(sent, parts[i]));
+    assert_null(strchr(sent, '\033'));
+    assert_null(strstr(sent, "decisions.jsonl")); /* it has no such file */
+    free(sent);
+}
+
+static void a_hunt_that_could_not_test_proves_nothing(void **state)
+{
+    static struct tc_hunt_result r;
+    struct tc_error err = {0};
+    begin_processes(&r, 0, 1);
+    r.group_count = 0;
+    r.strategies[1].sum.violated = 0;
+    r.failed_runs = 5;
+    assert_int_equal(tc_hunt_exit_code(&r), 0);
+    r.failed_runs = 6;
+    assert_int_equal(tc_hunt_exit_code(&r), 3);
+    assert_int_equal(tc_hunt_report(dir, &r, &err), 0);
+    expect_in_file(dir, "junit.xml", (const char *[]){"<error message=\"more than half of the runs", NULL});
+    expect_in_file(dir, "report.html", (const char *[]){"more than half of the runs", NULL});
+    r.failed_runs = 0;
+    snprintf(r.strategies[1].cannot, sizeof r.strategies[1].cannot, "no key");
+    assert_int_equal(tc_hunt_exit_code(&r), 3);
+    assert_non_null(strstr(tc_hunt_why(&r), "no strategy can do anything"));
+}
+
+static void points_are_thinned_out_evenly(void **state)
+{
+    static struct tc_hunt_result r;
+    begin(&r, 0, 1);
+    for (r.states = 1; r.states <= 86400; r.states++)
+        tc_hunt_add_point(&r, (double)r.states);
+    assert_in_range(r.point_count, TC_HUNT_POINTS_MAX / 2, TC_HUNT_POINTS_MAX);
+    assert_int_equal(r.points[r.point_count - 1].states, 86400);
+    for (uint32_t i = 1; i < r.point_count; i++)
+        assert_in_range(r.points[i].states - r.points[i - 1].states, 1, 86400 / 32);
+}
+
+static void write_text(const char *folder, const char *name, char path[static 256])
+{
+    struct tc_error err = {0};
+    struct tc_buf text = {0};
+    snprintf(path, 256, "%s/%s", dir, folder);
+    tc_buf_add(&text, name);
+    assert_int_equal(tc_out_path(path, &err), 0);
+    assert_int_equal(tc_out_file(path, name, &text, &err), 0);
+    tc_buf_free(&text);
+}
+
+static void shards_on_processes_are_merged(void **state)
+{
+    static struct tc_hunt_result shard, whole;
+    struct tc_error err = {0};
+    char path[256], merged[256];
+    for (uint32_t i = 0; i < 2; i++) {
+        begin_processes(&shard, i, 2);
+        shard.groups[0].has_attack = i == 0;
+        snprintf(path, sizeof path, "%s/shard %u", dir, i);
+        assert_int_equal(tc_hunt_merge(&whole, &shard, path, &err), 0);
+    }
+    assert_true(whole.states == 200 && whole.failed_runs == 4);
+    assert_true(whole.types.items[0].runs == 4 && whole.types.items[1].runs == 2 && whole.rules.items[0].runs == 0);
+    const struct tc_hunt_point last = whole.points[whole.point_count - 1];
+    assert_true(last.seconds == 100 && last.runs == 20 && last.states == 200 && last.findings == 1);
+    write_text("shard 0/found/1-crashes", "attack.lua", path);
+    write_text("merged", "other", merged);
+    assert_int_equal(tc_hunt_report(merged, &whole, &err), 0);
+    expect_in_file(merged, "report.html",
+                   (const char *[]){"href=\"../shard%200/found/1-crashes/attack.lua\"", "at least 200 states", NULL});
+}
+
+static void corpora_are_merged_by_their_names(void **state)
+{
+    struct tc_error err = {0};
+    char first[256], second[256], to[256];
+    uint64_t size = 0;
+    write_text("one", "0123456789abcdef.lua", first);
+    write_text("one", "notes.txt", first);
+    write_text("two", "0123456789abcdef.lua", second);
+    write_text("two", "fedcba9876543210.lua", second);
+    snprintf(to, sizeof to, "%s/all/corpus", dir);
+    assert_int_equal(tc_hunt_merge_corpus(first, to, &size, &err), 0);
+    assert_int_equal(size, 1);
+    assert_int_equal(tc_hunt_merge_corpus(second, to, &size, &err), 0);
+    assert_int_equal(size, 2);
+    expect_in_file(to, "fedcba9876543210.lua", (const char *[]){"fedcba9876543210.lua", NULL});
+    assert_int_equal(tc_hunt_merge_corpus("/nowhere", to, &size, &err), TC_ENOT_FOUND);
+}
+
 /* Scripts look for a hunt's newest result under this path. */
 static void directories_are_named_after_the_scenario(void **state)
 {
@@ -332,6 +499,11 @@ int main(void)
         cmocka_unit_test(reports_contain_the_violations),
         cmocka_unit_test(missing_parts_are_inconclusive),
         cmocka_unit_test(reports_name_the_cause),
+        cmocka_unit_test(all_reports_tell_what_was_found_and_what_was_not_tested),
+        cmocka_unit_test(a_hunt_that_could_not_test_proves_nothing),
+        cmocka_unit_test(points_are_thinned_out_evenly),
+        cmocka_unit_test(shards_on_processes_are_merged),
+        cmocka_unit_test(corpora_are_merged_by_their_names),
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

@@ -1,0 +1,172 @@
+/* States and findings over time, as inline SVG, and the message types and rules that a hunt reached. */
+#include "page_reach.h"
+
+#define WIDTH  440.0
+#define HEIGHT 230.0
+#define LEFT   58.0
+#define RIGHT  (WIDTH - 24)
+#define TOP    12.0
+#define BOTTOM (HEIGHT - 28)
+#define TICKS  5    /* steps of an axis, at most */
+#define LIMIT  1e15 /* of both axes, for edited results */
+
+const char tc_hunt_page_style[] =
+    ".pair{display:grid;grid-template-columns:1fr 1fr;gap:30px 28px;margin-top:18px}.pair>div{min-width:0}"
+    ".pair svg{display:block;width:100%;height:auto;background:var(--card);border:1px solid var(--rule);"
+    "border-radius:8px;font-size:12px;fill:var(--muted)}"
+    ".pair path{fill:none;stroke:var(--tone);stroke-width:2;stroke-linejoin:round}"
+    ".pair .grid{stroke:var(--rule);stroke-width:1}.pair circle{fill:var(--bad);stroke:var(--card)}"
+    ".pair figcaption{min-height:4.7em}.names{margin:0;padding:0;list-style:none}"
+    ".names li{display:flex;justify-content:space-between;gap:16px;padding:5px 0;border-top:1px solid var(--rule);"
+    "font-size:14.5px}.names code,section h2,section>p{overflow-wrap:anywhere}.names small{white-space:nowrap}"
+    "@media(max-width:860px){.pair{grid-template-columns:1fr}.pair figcaption{min-height:0}}";
+
+struct plot {
+    struct tc_buf *out;
+    double seconds, most; /* at the ends of the axes */
+};
+
+/* 1, 2 or 5 times a power of ten times `least`, of which TICKS reach the top. */
+static double choose_step(double top, double least)
+{
+    static const double factors[] = {2, 2.5, 2};
+    double step = least;
+    for (size_t i = 0; step * TICKS < top; i++)
+        step *= factors[i % 3];
+    return step;
+}
+
+static double place_x(const struct plot *p, double seconds)
+{
+    return LEFT + (RIGHT - LEFT) * (seconds <= 0 ? 0 : seconds < p->seconds ? seconds / p->seconds : 1);
+}
+
+static double place_y(const struct plot *p, double value)
+{
+    return BOTTOM - (BOTTOM - TOP) * (value < p->most ? value / p->most : 1);
+}
+
+static void add_time_axis(const struct plot *p)
+{
+    const double unit = p->seconds >= 3 * 3600 ? 3600 : p->seconds >= 180 ? 60 : 1;
+    const double step = choose_step(p->seconds, unit == 1 ? 0.01 : unit);
+    for (int i = 0; i * step <= p->seconds; i++)
+        tc_buf_format(p->out, "<text x=\"%.1f\" y=\"%.0f\" text-anchor=\"middle\">%g %s</text>", place_x(p, i * step),
+                      BOTTOM + 19, i * step / unit,
+                      unit == 1    ? "s"
+                      : unit == 60 ? "min"
+                                   : "h");
+}
+
+/* Adds the caption and the axes. The caller adds the curve and </svg></figure>. */
+static struct plot begin_plot(struct tc_buf *out, const struct tc_hunt_result *r, double most, const char *tone,
+                              const char *title, const char *caption)
+{
+    const double last = r->points[r->point_count - 1].seconds, end = last > r->seconds ? last : r->seconds;
+    const double step = choose_step(most < LIMIT ? most : LIMIT, 1);
+    struct plot p = {out, end < 0.01 ? 0.01 : end < LIMIT ? end : LIMIT, step};
+    for (int i = 1; i < TICKS && p.most < most; i++)
+        p.most += step;
+    tc_buf_format(out,
+                  "<figure class=\"%s\"><figcaption><b>%s</b>%s</figcaption><svg viewBox=\"0 0 %.0f %.0f\" "
+                  "role=\"img\" aria-label=\"%s over time\">",
+                  tone, title, caption, WIDTH, HEIGHT, title);
+    for (int i = 0; i * step <= p.most; i++) {
+        const double y = place_y(&p, i * step);
+        tc_buf_format(out,
+                      "<path class=\"grid\" d=\"M%.0f %.1fH%.0f\"/><text x=\"%.0f\" y=\"%.1f\" text-anchor=\"end\">",
+                      LEFT, y, RIGHT, LEFT - 8, y + 4);
+        tc_buf_count(out, (uint64_t)(i * step));
+        tc_buf_add(out, "</text>");
+    }
+    add_time_axis(&p);
+    return p;
+}
+
+static void add_states(struct tc_buf *out, const struct tc_hunt_result *r)
+{
+    const struct plot p = begin_plot(out, r, (double)r->states, "info", "States",
+                                     "Different positions of the replicas, message types and kinds of log line. While "
+                                     "the curve rises, more time reaches more.");
+    tc_buf_format(out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
+    for (uint32_t i = 0; i < r->point_count; i++)
+        tc_buf_format(out, "L%.1f %.1f", place_x(&p, r->points[i].seconds), place_y(&p, (double)r->points[i].states));
+    tc_buf_add(out, "\"/></svg></figure>\n");
+}
+
+/* How many groups were found before this one, which it follows in the plot. */
+static uint32_t count_earlier(const struct tc_hunt_result *r, uint32_t at)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < r->group_count; i++)
+        count += r->groups[i].all.seconds < r->groups[at].all.seconds ||
+                 (r->groups[i].all.seconds == r->groups[at].all.seconds && i < at);
+    return count;
+}
+
+static void add_findings(struct tc_html *h, const struct tc_hunt_result *r)
+{
+    uint32_t order[TC_HUNT_GROUPS_MAX] = {0};
+    const struct plot p = begin_plot(h->out, r, r->group_count, r->group_count ? "bad" : "good", "Findings",
+                                     "Different violations. Each dot is the first run with one, and leads to it.");
+    for (uint32_t i = 0; i < r->group_count; i++)
+        order[count_earlier(r, i)] = i;
+    tc_buf_format(h->out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
+    for (uint32_t i = 0; i < r->group_count; i++)
+        tc_buf_format(h->out, "H%.1fV%.1f", place_x(&p, r->groups[order[i]].all.seconds), place_y(&p, i + 1));
+    tc_buf_format(h->out, "H%.0f\"/>", RIGHT);
+    for (uint32_t i = 0; i < r->group_count; i++) {
+        const struct tc_hunt_group *g = &r->groups[order[i]];
+        tc_buf_format(h->out, "<a href=\"#finding-%u\"><circle cx=\"%.1f\" cy=\"%.1f\" r=\"5\"><title>", order[i] + 1,
+                      place_x(&p, g->all.seconds), place_y(&p, i + 1));
+        tc_html_text(h, g->oracle);
+        tc_buf_add(h->out, g->rule[0] ? ": " : "");
+        tc_html_text(h, g->rule);
+        tc_buf_add(h->out, "</title></circle></a>");
+    }
+    tc_buf_add(h->out, "</svg></figure>\n");
+}
+
+static void add_item(struct tc_html *h, const struct tc_reach_item *item, const char *never)
+{
+    tc_buf_add(h->out, "<li><code>");
+    tc_html_text(h, item->name);
+    if (item->runs == 0) {
+        tc_buf_format(h->out, "</code><span class=\"pill warn\">%s</span></li>\n", never);
+        return;
+    }
+    tc_buf_add(h->out, "</code><small>in ");
+    tc_buf_count(h->out, item->runs);
+    tc_buf_format(h->out, " run%s</small></li>\n", item->runs == 1 ? "" : "s");
+}
+
+/* Those that were never reached come first. */
+static void add_items(struct tc_html *h, const struct tc_reach_list *list, const char *title, const char *never)
+{
+    if (list->count == 0)
+        return;
+    tc_buf_format(h->out, "<div><h3>%s</h3><ul class=\"names\">", title);
+    for (int is_reached = 0; is_reached < 2; is_reached++)
+        for (uint32_t i = 0; i < list->count; i++)
+            if ((list->items[i].runs > 0) == is_reached)
+                add_item(h, &list->items[i], never);
+    tc_buf_add(h->out, "</ul></div>\n");
+}
+
+void tc_hunt_page_reach(struct tc_html *h, const struct tc_hunt_result *r)
+{
+    if (r->point_count > 0 && r->states > 0) {
+        tc_buf_add(h->out, "<section><h2>Over time</h2><div class=\"pair\">");
+        add_states(h->out, r);
+        add_findings(h, r);
+        tc_buf_add(h->out, "</div></section>\n");
+    }
+    if (r->types.count == 0 && r->rules.count == 0)
+        return;
+    tc_buf_add(h->out, "<section><h2>What was reached</h2><p class=\"lead\">The hunt says nothing about the code "
+                       "behind a message that no node sent, or behind a rule that never applied.</p>"
+                       "<div class=\"pair\">");
+    add_items(h, &r->types, "Message types", "never sent");
+    add_items(h, &r->rules, "Rules", "never applied");
+    tc_buf_add(h->out, "</div></section>\n");
+}
