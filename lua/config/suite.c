@@ -15,6 +15,7 @@
 #define SUITE_THRESHOLDS_MAX 16
 #define TIME_MAX_S           86400
 #define REPEATS_DEFAULT      2
+#define RUNS_MAX             1000000000
 #define BUDGET_MAX_S         (7 * 86400)
 
 /* The arguments of the protected reading. */
@@ -36,9 +37,9 @@ void tc_suite_note(struct tc_suite *suite, const char *format, ...)
     va_end(arguments);
 }
 
-/* Makes a path that is relative to the suite's file relative to the current directory, and checks that it leads to
- * something. `key` is the word that gives it. */
-static void resolve_path(struct tc_reader *r, const char *suite, const char *key, char path[static TC_PATH_MAX])
+/* Makes a path that is relative to the suite's file relative to the current directory. `key` is the word that gives
+ * it. */
+static void join_path(struct tc_reader *r, const char *suite, const char *key, char path[static TC_PATH_MAX])
 {
     char given[TC_PATH_MAX];
     const char *slash = strrchr(suite, '/');
@@ -48,7 +49,13 @@ static void resolve_path(struct tc_reader *r, const char *suite, const char *key
     const int folder = given[0] == '/' || !slash ? 0 : (int)(slash - suite) + 1;
     if (snprintf(path, TC_PATH_MAX, "%.*s%s", folder, suite, given) >= TC_PATH_MAX)
         tc_read_fail(r, key, "%s%spath longer than %d bytes", key, *key ? ": " : "", TC_PATH_MAX - 1);
-    else if (access(path, R_OK) != 0)
+}
+
+/* The same, and checks that it leads to something. */
+static void resolve_path(struct tc_reader *r, const char *suite, const char *key, char path[static TC_PATH_MAX])
+{
+    join_path(r, suite, key, path);
+    if (!r->code && access(path, R_OK) != 0)
         tc_read_fail(r, key, "%s%s%s: %s", key, *key ? ": " : "", path, strerror(errno));
 }
 
@@ -242,17 +249,42 @@ static uint32_t find_entry_line(const struct tc_reader *r, const struct tc_suite
     return tc_source_text_line(r->source, name, nth, r->line);
 }
 
-/* The entry "probe" and those of scenarios take different keys. */
-static void check_entry_kind(struct tc_reader *r, int entry, const struct tc_suite_entry *e)
+/* Refuses the first of these keys, which end with NULL, that the table has. */
+static void refuse_keys(struct tc_reader *r, int table, const char *const *keys, const char *why, const char *entry)
 {
-    static const char *const keys[] = {"probes", "attacks", "args", "thresholds", "require", "max_wait", "phases"};
-    const bool is_probe = strcmp(e->scenario, TC_SUITE_PROBE) == 0;
-    for (size_t i = is_probe; i < (is_probe ? sizeof keys / sizeof *keys : 1) && !r->code; i++) {
-        if (lua_getfield(r->L, entry, keys[i]) != LUA_TNIL)
-            tc_read_fail(r, keys[i], "%s: %s the entry \"" TC_SUITE_PROBE "\"", keys[i],
-                         is_probe ? "it has no meaning for" : "it has a meaning only for");
+    for (; *keys && !r->code; keys++) {
+        if (lua_getfield(r->L, table, *keys) != LUA_TNIL)
+            tc_read_fail(r, *keys, "%s: it has %s the entry \"%s\"", *keys, why, entry);
         lua_pop(r->L, 1);
     }
+}
+
+/* The suite has a budget of its own, so that key is the first. */
+static const char *const hunt_keys[] = {"budget", "scenario", "runs", "strategy", "corpus", NULL};
+
+/* The entries "probe" and "hunt", and those of scenarios, take different keys. */
+static void check_entry_kind(struct tc_reader *r, int entry, const struct tc_suite_entry *e)
+{
+    static const char *const run_keys[] = {"attacks", "args", "thresholds", "require", "max_wait", "phases", NULL};
+    static const char *const probe_keys[] = {"probes", NULL};
+    const bool is_probe = strcmp(e->scenario, TC_SUITE_PROBE) == 0, is_hunt = strcmp(e->scenario, TC_SUITE_HUNT) == 0;
+    if (is_probe || is_hunt)
+        refuse_keys(r, entry, run_keys, "no meaning for", e->scenario);
+    if (!is_probe)
+        refuse_keys(r, entry, probe_keys, "a meaning only for", TC_SUITE_PROBE);
+    if (!is_hunt)
+        refuse_keys(r, entry, hunt_keys, "a meaning only for", TC_SUITE_HUNT);
+}
+
+static void read_hunt(struct tc_reader *r, int entry, const char *suite, struct tc_suite_hunt *hunt)
+{
+    if (tc_read_string(r, entry, "", "scenario", hunt->scenario, sizeof hunt->scenario))
+        resolve_name(r, suite, "scenario", hunt->scenario);
+    if (tc_read_string(r, entry, "", "corpus", hunt->corpus, sizeof hunt->corpus) && strcmp(hunt->corpus, "none") != 0)
+        join_path(r, suite, "corpus", hunt->corpus);
+    tc_read_string(r, entry, "", "strategy", hunt->strategy, sizeof hunt->strategy);
+    tc_read_integer(r, entry, "", "runs", 1, RUNS_MAX, &hunt->runs);
+    hunt->budget.is_given = tc_read_seconds(r, entry, "", "budget", 1, BUDGET_MAX_S, &hunt->budget.ns);
 }
 
 static void check_probes_used(struct tc_reader *r, const struct tc_suite *s, const struct tc_suite_entry *common)
@@ -291,6 +323,7 @@ static void read_entry(struct tc_reader *r, struct tc_suite *s)
         lua_rawseti(L, entry, 1);
         check_entry_kind(r, entry, e);
         read_common(r, entry, s->path, e);
+        read_hunt(r, entry, s->path, &e->hunt);
     }
     r->line = suite_line;
     lua_settop(L, entry);
@@ -323,6 +356,7 @@ static void check_suite_keys(struct tc_reader *r)
     const size_t own = tc_api_names(TC_API_SUITE, known, 64);
     const size_t common = tc_api_names(TC_API_ENTRY, known + own, 64 - own);
     tc_read_keys(r, 1, "", "a suite", known, own + common);
+    refuse_keys(r, 1, hunt_keys + 1, "a meaning only in", TC_SUITE_HUNT);
 }
 
 /* Arguments: the table, the job. */

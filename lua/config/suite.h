@@ -26,11 +26,20 @@
 #define TC_SUITE_PROTOCOL_MAX (TC_SCENARIO_OTHERS_MAX + 1)
 
 #define TC_SUITE_PROBE "probe" /* the entry that stands for `turncoat probe`, and for no scenario */
+#define TC_SUITE_HUNT  "hunt"  /* likewise, for `turncoat hunt` */
 
 /* A time that replaces the scenario's own if it is given. */
 struct tc_suite_time {
     bool is_given;
     uint64_t ns;
+};
+
+/* The words of the entry TC_SUITE_HUNT; "" or 0: not given. */
+struct tc_suite_hunt {
+    char scenario[TC_PATH_MAX], corpus[TC_PATH_MAX]; /* paths are from the current directory */
+    char strategy[TC_NAME_MAX];
+    struct tc_suite_time budget;
+    uint64_t runs;
 };
 
 /* One of the suite's scenarios. */
@@ -54,6 +63,7 @@ struct tc_suite_entry {
     uint32_t threshold_count;
     char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */
     struct tc_suite_time max_wait, phases[TC_RUN_ENDED];
+    struct tc_suite_hunt hunt;
 };
 
 struct tc_suite {
@@ -92,8 +102,9 @@ struct tc_suite_case {
     const char *attack;                   /* for --attack; NULL: the scenario's own */
     const char *args[TC_SCRIPT_ARGS_MAX]; /* for --arg */
     uint32_t arg_count;
-    const struct tc_world *world; /* of a probe whose entry names none: the one that it will probably choose */
+    const struct tc_world *world; /* of a probe or hunt whose entry names none: the one that it will probably choose */
     bool is_probe; /* it runs `turncoat probe`; `scenario` is "", and so is `protocol` if the entry names none */
+    bool is_hunt;  /* it runs `turncoat hunt`; `scenario` and `protocol` are "" if only a cluster is given */
 };
 
 /* Lists the suite's cases; *cases is malloc'ed, borrows from the suite, and is freed by the caller. TC_EUSAGE: names

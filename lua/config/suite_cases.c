@@ -57,9 +57,9 @@ static int check_attack(const struct list *l, const struct tc_suite_case *c, con
     const char *attack = c->attack ? c->attack : scenario->attack;
     if (!*attack && strncmp(scenario->name, "hunt-", strlen("hunt-")) == 0)
         return tc_error_set(err, TC_EUSAGE,
-                            "%s has no attack of its own, and a gate does not hunt: use 'turncoat hunt', or give the "
-                            "entry attacks",
-                            c->entry->scenario);
+                            "%s has no attack of its own, and a gate does not hunt it unasked: write { \"hunt\", "
+                            "scenario = \"%s\" }, or give the entry attacks",
+                            c->entry->scenario, c->entry->scenario);
     if (strcmp(attack, "none") == 0 || !*attack)
         return c->arg_count == 0 ? 0
                                  : tc_error_set(err, TC_EUSAGE, "%s: args, but there is no attack that takes them",
@@ -186,6 +186,48 @@ static int add_probes(struct list *l, const struct tc_suite_entry *e, struct tc_
     return rc;
 }
 
+/* A case of the entry "hunt"; `operand` is "" for the cluster alone. */
+static int add_hunt(struct list *l, const struct tc_suite_entry *e, const char *operand, struct tc_error *err)
+{
+    static struct tc_scenario scenario;
+    static struct tc_suite_case c;
+    char name[TC_SUITE_CASE_MAX];
+    const int rc = *operand ? tc_scenario_load(l->lua_dir, operand, &scenario, err) : 0;
+    if (rc)
+        return rc;
+    const char *of = *operand ? scenario.name : "";
+    const bool is_simulated =
+        *operand && !e->cluster[0] && tc_replica_find(scenario.cluster.protocol) && scenario.cluster.start;
+    if (strncmp(of, TC_SUITE_HUNT "-", strlen(TC_SUITE_HUNT "-")) == 0)
+        of += strlen(TC_SUITE_HUNT "-");
+    c = (struct tc_suite_case){.entry = e, .is_hunt = true};
+    c.world = e->world ? e->world : is_simulated ? TC_WORLD(sim) : TC_WORLD(virtual);
+    snprintf(c.scenario, sizeof c.scenario, "%s", operand);
+    snprintf(c.protocol, sizeof c.protocol, "%s", *operand ? scenario.cluster.protocol : "");
+    snprintf(c.run_name, sizeof c.run_name, TC_SUITE_HUNT "%s%.58s", *of ? "-" : "", of);
+    snprintf(name, sizeof name, TC_SUITE_HUNT "%s%s%s%s", *of ? " " : "", of, e->hunt.strategy[0] ? " strategy=" : "",
+             e->hunt.strategy);
+    return add_case(l, &c, name, err);
+}
+
+/* One case for the entry's scenario or cluster, or else for the library's hunt of each of its protocols. */
+static int add_hunts(struct list *l, const struct tc_suite_entry *e, struct tc_error *err)
+{
+    char operand[TC_PATH_MAX];
+    int rc = 0;
+    if (e->hunt.scenario[0] || e->cluster[0])
+        return add_hunt(l, e, e->hunt.scenario, err);
+    for (uint32_t i = 0; rc == 0 && i < (e->protocol_count ? e->protocol_count : 1); i++) {
+        const char *protocol = e->protocol_count ? e->protocols[i] : tc_protocols[0]->name;
+        snprintf(operand, sizeof operand, TC_SUITE_HUNT "-%s", protocol);
+        rc = tc_replica_find(protocol)
+                 ? add_hunt(l, e, operand, err)
+                 : tc_error_set(err, TC_EUSAGE, "%s has no reference replicas: give the hunt a cluster or a scenario",
+                                protocol);
+    }
+    return rc;
+}
+
 static int add_entry(struct list *l, const struct tc_suite_entry *e, struct tc_error *err)
 {
     static struct tc_scenario scenario, chosen;
@@ -228,7 +270,7 @@ static const char *get_world(const struct tc_suite_case *c)
 
 static const char *get_file(const struct tc_suite_case *c)
 {
-    return c->entry->scenario;
+    return c->is_hunt ? c->scenario : c->entry->scenario;
 }
 
 static const char *get_attack(const struct tc_suite_case *c)
@@ -296,7 +338,8 @@ int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_
     int rc = 0;
     for (uint32_t i = 0; rc == 0 && i < suite->entry_count; i++) {
         const bool is_probe = strcmp(suite->entries[i].scenario, TC_SUITE_PROBE) == 0;
-        rc = (is_probe ? add_probes : add_entry)(&l, &suite->entries[i], err);
+        const bool is_hunt = strcmp(suite->entries[i].scenario, TC_SUITE_HUNT) == 0;
+        rc = (is_probe ? add_probes : is_hunt ? add_hunts : add_entry)(&l, &suite->entries[i], err);
         if (rc)
             rc = report_entry(&l, &suite->entries[i], err);
     }

@@ -79,7 +79,7 @@ int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, u
     request->first_compared = request->case_count;
     for (uint32_t i = 0; request->against && status == 0 && i < request->first_compared; i++) {
         bool is_identical = false;
-        if ((*cases)[i].is_probe || has_attack(&(*cases)[i], lua_dir))
+        if ((*cases)[i].is_probe || (*cases)[i].is_hunt || has_attack(&(*cases)[i], lua_dir))
             continue;
         if (request->case_count - request->first_compared == TC_GATE_COMPARED_MAX)
             return tc_error_set(err, TC_EUSAGE,

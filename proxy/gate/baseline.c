@@ -141,7 +141,7 @@ int tc_gate_compare_baseline(const struct tc_gate_request *request, struct tc_ga
     int status = b.runs && b.live && b.live_cases ? tc_archive_read(&b.archive, request->baseline, err)
                                                   : tc_error_set(err, TC_EMEMORY, "out of memory");
     for (uint32_t i = 0; status == 0 && i < count; i++)
-        status = request->cases[i].is_probe ? 0 : compare_case(&b, i, err);
+        status = request->cases[i].is_probe || request->cases[i].is_hunt ? 0 : compare_case(&b, i, err);
     if (status == 0)
         status = compare_live(&b, err);
     if (status == 0)

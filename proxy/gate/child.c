@@ -1,4 +1,4 @@
-/* One run of a gate: a process `turncoat run …`, or `turncoat probe …`. */
+/* One run of a gate: a process `turncoat run …`, `turncoat probe …` or `turncoat hunt …`. */
 #define _GNU_SOURCE
 #include "gate.h"
 
@@ -25,7 +25,7 @@
 struct line {
     const char *words[WORDS_MAX];
     size_t count;
-    char seed[24], jobs[12], times[TC_RUN_ENDED + 1][32], texts[TC_THRESHOLDS_MAX][260];
+    char seed[24], runs[24], jobs[12], times[TC_RUN_ENDED + 1][32], texts[TC_THRESHOLDS_MAX][260];
 };
 
 static void add_word(struct line *line, const char *word)
@@ -67,6 +67,29 @@ static void add_probe_words(const struct tc_gate_request *request, const struct 
     add_option(line, "--date", c->world->has_machines ? request->date : NULL);
 }
 
+/* A finding in quarantine must not end the hunt, which would then hide the others. */
+static void add_hunt_words(const struct tc_gate_request *request, const struct tc_suite_case *c, struct line *line)
+{
+    const struct tc_suite_entry *e = c->entry;
+    bool has_quarantine = false;
+    add_word(line, "hunt");
+    if (c->scenario[0])
+        add_word(line, c->scenario);
+    add_option(line, "--cluster", e->cluster);
+    add_option(line, "--bug", request->bug);
+    add_option(line, "--world", e->world ? e->world->name : NULL);
+    add_option(line, "--date", c->world->has_machines ? request->date : NULL);
+    add_time(line, "--budget", &e->hunt.budget, line->times[0]);
+    snprintf(line->runs, sizeof line->runs, "%" PRIu64, e->hunt.runs);
+    add_option(line, "--runs", e->hunt.runs ? line->runs : NULL);
+    add_option(line, "--strategy", e->hunt.strategy);
+    add_option(line, "--corpus", e->hunt.corpus);
+    for (uint32_t i = 0; i < request->quarantine->count; i++)
+        has_quarantine |= strcmp(request->quarantine->entries[i].name, c->name) == 0;
+    if (has_quarantine)
+        add_word(line, "--keep-going");
+}
+
 static void add_run_words(const struct tc_gate_request *request, const struct tc_suite_case *c, struct line *line)
 {
     static const char *const phases[TC_RUN_ENDED] = {"--before", "--during", "--after"};
@@ -96,7 +119,7 @@ static void write_command(const struct tc_gate_request *request, const struct tc
 {
     *line = (struct line){0};
     add_word(line, "turncoat");
-    (c->is_probe ? add_probe_words : add_run_words)(request, c, line);
+    (c->is_probe ? add_probe_words : c->is_hunt ? add_hunt_words : add_run_words)(request, c, line);
     add_option(line, "--waive", c->entry->waive);
     add_option(line, "--lua-dir", request->lua_dir);
     snprintf(line->seed, sizeof line->seed, "0x%" PRIx64, seed);
@@ -149,7 +172,7 @@ int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_c
     add_option(&line, "--color", "never");
     add_word(&line, "--quiet");
     snprintf(line.jobs, sizeof line.jobs, "%u", request->jobs);
-    if (what->is_probe)
+    if (what->is_probe || what->is_hunt)
         add_option(&line, "--jobs", line.jobs);
     else
         add_word(&line, "--drop-logs"); /* CI stores the runs of many commits */

@@ -96,6 +96,11 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
 /* Takes from the result of `turncoat probe` which replicas ran, and the questions that fail the case. */
 void tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, struct tc_gate_run *run);
 
+/* ---- hunts.c ---- */
+
+/* Judges a run of `turncoat hunt` by the result in its directory. False: that does not explain its exit code. */
+bool tc_gate_read_hunt(struct tc_quarantine *quarantine, struct tc_gate_case *what, struct tc_gate_run *run);
+
 /* ---- quarantine.c ---- */
 
 /* The quarantine's part of tc_gate_check. `metrics` has measured nothing. */

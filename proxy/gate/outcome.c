@@ -248,6 +248,14 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
     struct tc_gate_case *what = &result->cases[run->at];
     if (*tc_json_string(json, "protocol"))
         snprintf(what->protocol, sizeof what->protocol, "%s", tc_json_string(json, "protocol"));
+    if (request->cases[run->at].is_hunt) {
+        if (!tc_gate_read_hunt(request->quarantine, what, run)) {
+            run->verdict = TC_GATE_ERROR;
+            tc_gate_set_text(&run->text, last_line);
+        }
+        json_decref(json);
+        return;
+    }
     if (tc_probe_is_result(json)) {
         tc_gate_read_questions(json, what, run);
         judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"),

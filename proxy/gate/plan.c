@@ -39,9 +39,10 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
         snprintf(result->cases[i].protocol, sizeof result->cases[i].protocol, "%s", c->protocol);
         if (tc_gate_count_planned(request, i) == 0)
             continue;
-        result->cases[i].is_exclusive = c->is_probe || tc_gate_is_exclusive(request, c); /* a probe has its own jobs */
+        const bool has_jobs = c->is_probe || c->is_hunt;
+        result->cases[i].is_exclusive = has_jobs || tc_gate_is_exclusive(request, c);
         result->cases[i].file = tc_script_is_path(c->entry->scenario) ? c->entry->scenario : NULL;
-        if (!c->is_probe)
+        if (!has_jobs)
             tc_gate_describe_replicas(request, c, result->cases[i].whose, sizeof result->cases[i].whose);
     }
     for (uint32_t i = 0; i < request->suite->note_count; i++)

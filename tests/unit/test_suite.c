@@ -63,6 +63,31 @@ static void a_name_is_enough(void **state)
     forget();
 }
 
+static void a_suite_holds_hunts(void **state)
+{
+    load("return suite \"a\" { budget = 900, protocols = { \"pbft\", \"hotstuff\" }, scenarios = {\n"
+         "  { \"hunt\", budget = 30, corpus = \"kept\" }, { \"hunt\", scenario = \"hunt-pbft-mac\", runs = 5, strategy "
+         "= \"twins\" },\n"
+         "  { \"hunt\", cluster = \"" TC_SOURCE_DIR "/tests/targets/smartbft/cluster.lua\" } } }");
+    assert_int_equal(count, 4);
+    assert_string_equal(cases[1].name, "hunt hotstuff");
+    assert_string_equal(cases[1].scenario, "hunt-hotstuff");
+    assert_int_equal(cases[1].entry->hunt.budget.ns, UINT64_C(30000000000));
+    assert_non_null(strstr(cases[1].entry->hunt.corpus, "/kept"));
+    assert_string_equal(cases[2].name, "hunt pbft-mac strategy=twins");
+    assert_string_equal(cases[2].world->name, "sim");
+    assert_false(cases[2].entry->hunt.budget.is_given); /* the suite's is that of the whole gate */
+    assert_string_equal(cases[3].name, "hunt");
+    assert_string_equal(cases[3].world->name, "virtual");
+    forget();
+    refused(1, "return suite \"a\" { scenarios = { { \"correct\", runs = 5 } } }", "only for the entry \"hunt\"");
+    refused(1, "return suite \"a\" { runs = 5, scenarios = { \"hunt\" } }", "only in the entry \"hunt\"");
+    refused(1, "return suite \"a\" { scenarios = { { \"hunt\", attacks = \"none\" } } }", "no meaning for the entry");
+    refused(1, "return suite \"a\" { scenarios = { { \"hunt\", runs = 0 } } }", "runs");
+    refused(1, "return suite \"a\" { scenarios = { { \"hunt\", scenario = \"hunt-pbtf\" } } }", "did you mean");
+    refused(1, "return suite \"a\" { protocols = \"cometbft\", scenarios = { \"hunt\" } }", "give the hunt a cluster");
+}
+
 static void words_of_the_suite_hold_unless_an_entry_has_its_own(void **state)
 {
     load("return suite \"two\" {\n"
@@ -240,6 +265,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_name_is_enough),
+        cmocka_unit_test(a_suite_holds_hunts),
         cmocka_unit_test(words_of_the_suite_hold_unless_an_entry_has_its_own),
         cmocka_unit_test(protocols_attacks_and_arguments_are_combined),
         cmocka_unit_test(mistakes_are_named_with_their_line),

@@ -500,8 +500,7 @@ void tc_described_attribute(const struct tc_protocol *self, const struct tc_prot
                                                             .signer = s->signer,
                                                             .frame = m->frame});
     }
-    if (is_genuine && m->statement_count > 0 && m->statements[0].has_epoch && env->cluster &&
-        m->from < env->cluster->n)
+    if (is_genuine && m->statement_count > 0 && m->statements[0].has_epoch && env->cluster && m->from < env->cluster->n)
         tc_members_note(p->known, env->cluster, m->from, &m->statements[0]);
     if (m->sender == TC_NODE_NONE)
         m->sender = m->from;
