@@ -30,7 +30,7 @@ static void deliver_item(struct tc_engine *e, const struct tc_scheduled *item)
     }
     tc_engine_write(e, TC_CONN_PEER(conn), item->bytes);
     if (!(item->flags & TC_ITEM_RAW) && e->config.observe) {
-        struct tc_message *m = tc_engine_decode(e, lane, conn, item->bytes);
+        struct tc_message *m = tc_engine_decode(e, lane, conn, item->bytes, item->flags & TC_ITEM_TOUCHED);
         if (m) {
             m->touched = item->flags & TC_ITEM_TOUCHED;
             m->occurrence = (uint32_t)(item->flags >> 32);

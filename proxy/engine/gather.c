@@ -24,7 +24,7 @@ void tc_engine_gather_flush(struct tc_engine *e, uint32_t conn)
     if (lane->gathered.len == 0)
         return;
     const struct tc_slice frames = take_gathered(e, lane);
-    struct tc_message *m = tc_engine_decode(e, lane, conn, frames);
+    struct tc_message *m = tc_engine_decode(e, lane, conn, frames, false);
     if (m)
         tc_engine_forward_message(e, conn, m);
     else
@@ -59,7 +59,7 @@ struct tc_message *tc_engine_gather(struct tc_engine *e, uint32_t conn, struct t
     if (what == TC_GATHER_KEEP)
         return NULL;
     const struct tc_slice frames = take_gathered(e, lane);
-    struct tc_message *whole = tc_engine_decode(e, lane, conn, frames);
+    struct tc_message *whole = tc_engine_decode(e, lane, conn, frames, false);
     if (!whole) { /* no room to decode it as a whole: forward it unchanged */
         tc_engine_forward_bytes(e, conn, frames, TC_ITEM_RAW, 0);
         return NULL;

@@ -135,7 +135,7 @@ static bool forward_held(struct tc_engine *e, const struct tc_held *held)
     }
     tc_engine_write(e, TC_CONN_PEER(held->conn), frame);
     const bool is_observed = e->config.observe && !held->is_chunk;
-    struct tc_message *m = is_observed ? tc_engine_decode(e, lane, held->conn, frame) : NULL;
+    struct tc_message *m = is_observed ? tc_engine_decode(e, lane, held->conn, frame, false) : NULL;
     if (m) {
         m->occurrence = held->occurrence;
         tc_engine_observe_message(e, m, false, true);

@@ -463,9 +463,10 @@ void tc_engine_lane_flush(struct tc_engine *e, uint32_t conn); /* after a FIN: f
 /* Handles one whole frame that arrived on conn, which feeds `lane`: decodes it, asks the script for a verdict and
  * executes it. */
 void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_slice frame);
-/* Decodes into the step's arena; NULL if there is no room. Malformed input is not an error. */
+/* Decodes into the step's arena; NULL if there is no room. Malformed input is not an error. `is_forged`: an attack
+ * made the frame, so what cannot be read in it is no mistake of the description. */
 struct tc_message *tc_engine_decode(struct tc_engine *e, const struct tc_lane *lane, uint32_t conn,
-                                    struct tc_slice frame);
+                                    struct tc_slice frame, bool is_forged);
 /* Reports TC_OBS_MESSAGE if config.observe is set and both ends are known; requests a signature check if
  * config.verify_all is set. */
 void tc_engine_observe_message(struct tc_engine *e, const struct tc_message *m, bool sent, bool delivered);

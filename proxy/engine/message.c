@@ -7,11 +7,15 @@
 
 /* Decodes the frame into m. If that fails, m holds only the frame and has the type "other". */
 static inline void decode_or_default(struct tc_engine *e, const struct tc_lane *lane, struct tc_arena *arena,
-                                     struct tc_slice frame, struct tc_message *m)
+                                     struct tc_slice frame, bool is_forged, struct tc_message *m)
 {
     memset(m, 0, sizeof *m);
     m->from = lane->from; /* the sending node: distinguishes a signer's own message from a relayed one */
-    int rc = tc_protocol_decode(e->protocol, &e->config.env, frame, arena, m);
+    m->touched = is_forged;
+    const int rc = e->protocol->decode(e->protocol, frame, arena, m);
+    m->touched = false; /* a delivered proposal is remembered, also a forged one */
+    if (rc == 0 && e->protocol->attribute)
+        e->protocol->attribute(e->protocol, &e->config.env, m);
     if (rc) {
         const void *parts = m->parts; /* they may tell why */
         memset(m, 0, sizeof *m);
@@ -59,7 +63,7 @@ static bool decode_cached(struct tc_engine *e, const struct tc_lane *lane, struc
         kept->filled = copy.data != NULL;
         if (!kept->filled)
             return false;
-        decode_or_default(e, lane, &kept->arena, copy, &kept->message);
+        decode_or_default(e, lane, &kept->arena, copy, false, &kept->message);
         kept->message.frame_hash = tc_message_fold(&kept->message);
     }
     kept->step = e->step;
@@ -69,13 +73,14 @@ static bool decode_cached(struct tc_engine *e, const struct tc_lane *lane, struc
 }
 
 struct tc_message *tc_engine_decode(struct tc_engine *e, const struct tc_lane *lane, uint32_t conn,
-                                    struct tc_slice frame)
+                                    struct tc_slice frame, bool is_forged)
 {
     struct tc_message *m = tc_arena_alloc(&e->arena, sizeof *m);
     if (!m)
         return NULL;
-    if (!e->config.broadcasts || !decode_cached(e, lane, frame, m))
-        decode_or_default(e, lane, &e->arena, frame, m);
+    is_forged = is_forged && e->protocol->is_described;
+    if (is_forged || !e->config.broadcasts || !decode_cached(e, lane, frame, m))
+        decode_or_default(e, lane, &e->arena, frame, is_forged, m);
     m->to = lane->to;
     m->conn = conn & ~1u;
     return m;
@@ -297,7 +302,7 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
 {
     lane->messages++;
     e->stats.messages += lane->shows != TC_SHOWS_DELIVERED; /* a capture shows a message twice: count it once */
-    struct tc_message *m = tc_engine_decode(e, lane, conn, frame);
+    struct tc_message *m = tc_engine_decode(e, lane, conn, frame, false);
     if (!m) {
         tc_engine_overflow(e, lane->from, lane->to, "one step decodes too much");
         tc_engine_forward_bytes(e, conn, frame, TC_ITEM_RAW, 0);

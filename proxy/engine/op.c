@@ -41,7 +41,7 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
     if (e->protocol->fit && (frame = tc_arena_copy(&e->arena, frame)).data)
         e->protocol->fit(e->protocol, (struct tc_slice){NULL, 0}, (uint8_t *)(uintptr_t)frame.data, frame.len);
     struct tc_slice rest = frame;
-    struct tc_message *m = tc_engine_decode(e, lane, conn, take_frame(e, &rest));
+    struct tc_message *m = tc_engine_decode(e, lane, conn, take_frame(e, &rest), true);
     struct tc_decision d = tc_engine_decide(e, TC_SEND, m);
     d.from = op->from;
     d.to = op->to;
@@ -55,7 +55,7 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
     while (m) {
         m->touched = true;
         tc_engine_observe_message(e, m, false, true);
-        m = rest.len > 0 ? tc_engine_decode(e, lane, conn, take_frame(e, &rest)) : NULL;
+        m = rest.len > 0 ? tc_engine_decode(e, lane, conn, take_frame(e, &rest), true) : NULL;
     }
     tc_engine_resolve(e, &d);
 }

@@ -132,10 +132,11 @@ static void observe_replacement(struct tc_engine *e, uint32_t conn, const struct
 {
     if (!e->config.observe)
         return;
-    struct tc_message *m = tc_engine_decode(e, tc_engine_lane(e, conn), conn, frame);
+    const bool is_forged = !is_same_bytes(frame, original->frame);
+    struct tc_message *m = tc_engine_decode(e, tc_engine_lane(e, conn), conn, frame, is_forged);
     if (!m)
         return;
-    m->touched = !is_same_bytes(frame, original->frame);
+    m->touched = is_forged;
     m->occurrence = original->occurrence;
     tc_engine_observe_message(e, m, false, true);
 }
