@@ -101,7 +101,7 @@ static void compute_faults(struct tc_engine *e)
         e->lossy_any = !tc_links_empty(&e->lost);
     }
     struct tc_faults *f = &e->faults;
-    f->signed_for = e->wiped;
+    f->signed_for = e->byzantine;
     if (e->config.ledger)
         tc_nodeset_union(&f->signed_for, &e->config.ledger->signed_for);
     f->down = e->exited;

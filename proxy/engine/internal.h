@@ -261,8 +261,8 @@ struct tc_engine {
     uint32_t incarnation[TC_NODES_MAX];
     struct tc_nodeset paused, exited, killed; /* killed: by turncoat, and not running since */
     struct tc_nodeset exit_asked;
-    struct tc_nodeset restarting; /* a restart was ordered, and the new process is not reported yet */
-    struct tc_nodeset wiped;
+    struct tc_nodeset restarting;       /* a restart was ordered, and the new process is not reported yet */
+    struct tc_nodeset byzantine;        /* beside the ledger: wiped, twinned, or an unsigned message was replaced */
     struct tc_nodeset twinned;          /* replicas that have a second process now */
     struct tc_nodeset *twin_nodes;      /* twin.c: by replica, the nodes connected to that; NULL until the first twin */
     const char *const *cannot;          /* tc_engine_set_limits; NULL: not called */

@@ -54,8 +54,9 @@ static const char *admit_twin(struct tc_engine *e, uint16_t node)
 {
     if (!e->cannot || e->cannot[TC_TWIN] || !e->attacking)
         return "twin: no second process can be started here";
-    if (node >= e->config.env.cluster->n || !e->config.ledger || tc_ledger_sign(e->config.ledger, node, NULL) < 0)
+    if (node >= e->config.env.cluster->n || !tc_nodeset_has(&e->traitors, node))
         return "twin: only a traitor can have a second process";
+    tc_nodeset_add(&e->byzantine, node);
     e->traitors_acted = e->faults_dirty = true;
     tc_engine_faults_update(e);
     return NULL;

@@ -273,8 +273,10 @@ void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m,
         return;
     }
     /* The receiver takes the new message for the traitor's own, as if turncoat had signed it. */
-    if (replaces_unsigned(e, m, v) && v->frame_count > 0 && has_effect(m, v) && e->config.ledger)
-        e->faults_dirty |= tc_ledger_sign(e->config.ledger, m->from, NULL) == 0;
+    if (replaces_unsigned(e, m, v) && v->frame_count > 0 && has_effect(m, v)) {
+        e->faults_dirty |= !tc_nodeset_has(&e->byzantine, m->from);
+        tc_nodeset_add(&e->byzantine, m->from);
+    }
     if (has_effect(m, v))
         tc_engine_record_fault(e, m, classify_fault(v), is_original_delivered(m, v));
     tc_engine_faults_update(e); /* the faulty set must be updated before the effects of the fault are observed */
