@@ -37,7 +37,7 @@ static void add_supporting_vote(struct tc_finding *f, const struct tc_oracle_env
 {
     struct tc_arena arena;
     tc_arena_init(&arena, 64u << 20);
-    struct tc_message m = {0};
+    struct tc_message m = {.touched = true}; /* it may be an attack's */
     bool decoded =
         tc_protocol_decode(env->protocol, &env->protocol_env, frame, &arena, &m) == 0 && m.statement_count > 0;
     const struct tc_statement *s = decoded ? &m.statements[0] : NULL;

@@ -238,7 +238,10 @@ int tc_votes_verify(struct tc_votes *votes, struct tc_slot *slot, uint8_t column
     struct tc_kept_frame kept;
     if (!tc_votes_frame(votes, slot, column, value, signer, &kept))
         return TC_ENOT_FOUND;
-    struct tc_message m = {.from = kept.from, .to = kept.to};
+    struct tc_message m = {.from = kept.from,
+                           .to = kept.to,
+                           .touched = tc_nodeset_has(&votes->signed_for, kept.from) ||
+                                      (votes->faults && tc_nodeset_has(&votes->faults->signed_for, kept.from))};
     tc_arena_reset(&votes->arena);
     if (tc_protocol_decode(votes->protocol, votes->env, kept.bytes, &votes->arena, &m) != 0)
         return TC_ENOT_FOUND;
