@@ -326,7 +326,7 @@ static int call_without_forging(void *self, const struct tc_call *call, struct t
         return status;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < plan->op_count; i++)
-        if (plan->ops[i].verb != TC_SEND && plan->ops[i].verb != TC_WIPE)
+        if (plan->ops[i].verb != TC_SEND && plan->ops[i].verb != TC_WIPE && plan->ops[i].verb != TC_TWIN)
             plan->ops[kept++] = plan->ops[i];
     plan->op_count = kept;
     if (plan->verdict.verb == TC_REPLACE && plan->verdict.frame_count > 0)

@@ -213,7 +213,7 @@ static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_v
     op->drift_ppm = read_signed(r, line, "drift_ppm");
     if (verb == TC_SEND || (verb == TC_RELEASE && json_object_get(line, "bytes")))
         op->frame = tc_decisions_bytes(r, line);
-    if (verb == TC_PARTITION)
+    if (verb == TC_PARTITION || verb == TC_TWIN)
         read_blocks(r, line, op);
 }
 

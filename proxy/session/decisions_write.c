@@ -194,7 +194,7 @@ static void add_op(struct tc_buf *out, const struct tc_op *op)
         tc_buf_format(out, ",\"amount_ns\":%" PRId64, op->amount_ns);
     if (op->verb == TC_SKEW && op->drift_ppm)
         tc_buf_format(out, ",\"drift_ppm\":%" PRId64, op->drift_ppm);
-    if (op->verb != TC_PARTITION)
+    if (op->verb != TC_PARTITION && op->verb != TC_TWIN)
         return;
     tc_buf_add(out, ",\"blocks\":[");
     for (uint32_t i = 0; i < op->block_count && i < sizeof op->blocks / sizeof *op->blocks; i++) {
