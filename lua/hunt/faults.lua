@@ -2,11 +2,6 @@
 
 local faults = {}
 
----A time of the order of the view timer, in seconds, with two significant digits.
-local function draw_time(r, cast, factors)
-  return tonumber(("%.2g"):format(cast.timeout * r:pick(factors) * (0.8 + 0.4 * r:real())))
-end
-
 local function list_replicas(c, r, except)
   local others = {}
   for _, id in ipairs(c.replicas) do
@@ -68,7 +63,7 @@ faults.delay = {
   needs   = { seconds = "number" },
   draw    = function(c, r, cast)
     local f = draw_messages(c, r, cast)
-    f.seconds = draw_time(r, cast, { 0.05, 0.3, 0.8, 1.2, 2.5 })
+    f.seconds = cast.time(r, { 0.05, 0.3, 0.8, 1.2, 2.5 })
     return f
   end,
   message = function(_, f) return delay(f.seconds) end,
@@ -88,7 +83,7 @@ faults.reorder = {
   can     = has_messages,
   draw    = function(c, r, cast)
     local f = draw_messages(c, r, cast)
-    f.seconds = draw_time(r, cast, { 0.02, 0.2, 1 })
+    f.seconds = cast.time(r, { 0.02, 0.2, 1 })
     return f
   end,
   message = function(_, f) return reorder(f.seconds) end,
@@ -209,7 +204,7 @@ faults.slow_sync = {
   needs   = { node = "nodes", seconds = "number" },
   actions = { "slow_sync" },
   can     = can "slow_sync",
-  draw    = function(_, r, cast) return { node = cast.target(r), seconds = draw_time(r, cast, { 0.05, 0.3, 1.2 }) } end,
+  draw    = function(_, r, cast) return { node = cast.target(r), seconds = cast.time(r, { 0.05, 0.3, 1.2 }) } end,
   begin   = on_nodes("slow_sync", "seconds"),
   finish  = on_nodes "repair",
 }

@@ -1,0 +1,88 @@
+-- The strategy swarm. Each run has one of a few forms, and its own subset of the kinds of fault.
+
+local Draft = schedule.use "draft"
+
+local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" } -- alone in the first runs, which then need no shrinking
+local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
+
+local benign, lying = {}, {}
+for name, kind in pairs(Draft.kinds) do
+  if name ~= "contact" then table.insert(kind.lies and lying or benign, name) end
+end
+
+---The replicas get different parts of one decision or a few, or one of them falls behind.
+local function add_lag(d)
+  local r, cast = d.r, d.cast
+  local at = cast.decision
+  if not cast.has.vote or r:chance(0.15) then
+    return d:add(r:pick { "pause", "cut", "kill", "drop" }, { node = cast.target(r), at = at, lasts = cast.time(r, { 0.1, 0.3, 0.7 }) })
+  end
+  local step = r:int(0, #cast.phases + 1) -- the last phase twice as often
+  local f = { kind = step == 0 and "propose" or "vote", phase = cast.phases[math.min(step, #cast.phases)], at = at,
+              slots = r:chance(0.4) and 1 or nil, lasts = cast.time(r, { 0.3, 0.7, 1.5, 2.5 }) }
+  f[r:weighted { to = 3, except = 2 }] = r:chance(0.92) and cast.target(r) or nil
+  return d:add(r:chance(0.85) and "drop" or "hold", f)
+end
+
+---The leader fails, or the one replica that is ahead does, in the decision that `lag` is about or just after it.
+local function add_failure(d, lag)
+  local r, cast = d.r, d.cast
+  local how = r:weighted { down = 4, silent = 2, cut = 1, kill = 1, pause = 1 }
+  local f = { at = cast.decision + r:pick { 0, 1, 1, 1, 2 }, lasts = how ~= "down" and cast.time(r, { 1.5, 2.5 }) or nil }
+  f[how == "silent" and "from" or "node"] = lag and lag.except or "leader"
+  if lag and not lag.slots and r:chance(0.3) then Draft.follow(f, lag) end
+  return d:add(how == "silent" and "drop" or how, f)
+end
+
+---Messages of the view change or of catching up are lost or late.
+local function add_setback(d)
+  local r, cast, weights = d.r, d.cast, {}
+  for kind, weight in pairs { view_change = 3, new_view = 2, sync = 2, vote = 0.5 } do weights[kind] = cast.has[kind] and weight or nil end
+  if not next(weights) then return end
+  local kind, how = r:weighted(weights), r:weighted { drop = 3, hold = 2 }
+  local times = how == "drop" and kind ~= "sync" and { 0.5, 1.5, 3.5, 4.5 } or { 0.05, 0.2, 0.6, 1.2 }
+  local f = { kind = kind, at = { kind = kind == "vote" and cast.has.view_change and "view_change" or kind }, lasts = cast.time(r, times) }
+  f[r:weighted { to = 5, from = 1, except = 1 }] = r:chance(0.9) and cast.target(r) or nil
+  d:add(how, f)
+end
+
+local forms = {}
+
+-- Most of a protocol's code runs only when replicas that differ change the view or catch up.
+function forms.recovery(d)
+  local r = d.r
+  local lag = r:chance(0.85) and add_lag(d)
+  if not lag or r:chance(0.75) then add_failure(d, lag) end
+  for _ = 1, r:pick { 0, 0, 1, 1, 2 } + (lag and 0 or 1) do add_setback(d) end
+  if r:chance(0.15) then d:add_some(r:subset(r:chance(0.5) and benign or lying), 1) end
+end
+
+function forms.benign(d)
+  d:add_some(d.r:subset(benign), d.r:pick { 1, 2, 2, 3, 3, 4, 5 })
+end
+
+function forms.traitor(d)
+  d:add_some(d.r:subset(benign), d.r:int(0, 2))
+  d:add_some(d.r:subset(lying), d.r:int(1, 2))
+end
+
+-- Receivers refuse most changed messages, so a run tries many.
+function forms.fields(d)
+  if d.r:chance(0.3) then d:add_some(benign, 1) end
+  d:add_some({ "set", "splice" }, d.r:int(3, 6))
+end
+
+return {
+  needs = benign,
+  uses  = { "contact", table.unpack(lying) },
+  draw  = function(d, run)
+    if run < #FIRST_KINDS then
+      d.cast.traitor = d.cast.leader
+      if d:add(FIRST_KINDS[run + 1]) then return end
+    end
+    local contact = d.r:chance(0.12) and d:add "contact"
+    if contact then contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED end
+    forms[d.r:weighted { recovery = 5, benign = 2, traitor = 1.5, fields = 1.5 }](d)
+    if #d.faults == 0 then forms.benign(d) end
+  end,
+}
