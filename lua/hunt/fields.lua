@@ -5,9 +5,9 @@ local try = traitor.try
 
 local fields = {}
 
-local TRIES_MAX = 24    -- changes that are drawn for one message
-local CHOICES_MAX = 50  -- messages for which that is done
-local TYPE_CHANCE = 0.4 -- that a fault without a type takes the next one that it meets
+local TRIES_MAX = 24               -- changes that are drawn for one message
+local CHOICES_MAX = 50             -- messages for which that is done
+local TYPE_CHANCES = { 0.5, 0.75 } -- that a fault without a type takes the first one that it meets, and the second
 local BOUNDARIES = { 0, 0, 1, 255, 65536, (1 << 31) - 1, 1 << 31, 1 << 32, math.maxinteger, math.mininteger, -1, -1 }
 local CHANGES = {
   number  = { { add = 1 }, { add = 1 }, { add = -1 }, { add = -1 }, { add = 2 }, { absent = true } },
@@ -52,9 +52,12 @@ end
 ---the type repeats the run. With `share` or `slots` it would not: such a fault stays without one.
 local function takes_type(f, m, r)
   if f.type or f.share or f.slots then return true end
-  f._passed = f._passed or {}
-  f._passed[m.type] = f._passed[m.type] or m.kind == "request" or not r:chance(TYPE_CHANCE)
-  return not f._passed[m.type]
+  f._takes = f._takes or {}
+  if f._takes[m.type] == nil and m.kind ~= "request" then
+    f._asked = (f._asked or 0) + 1
+    f._takes[m.type] = r:chance(TYPE_CHANCES[f._asked] or 1)
+  end
+  return f._takes[m.type]
 end
 
 ---Tries changes until the message can have one, and writes that into the fault. The choice has a generator of its own: the fault's

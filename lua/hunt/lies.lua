@@ -186,6 +186,7 @@ end
 lies.certificate = {
   summary = "The traitor's certificates are one signer short, empty, padded with a repeated signer, or have a non-member.",
   lies    = true,
+  needs   = { how = "string" },
   can     = has_certificates,
   draw    = function(c, r, cast)
     return { how = r:pick { "short", "empty", "padded", has_signed_votes(c) and "foreign" or "padded" },
@@ -260,6 +261,7 @@ lies.flood = {
   summary = "The traitor sends many valid messages of one type, each for a later view or sequence number.",
   lies    = true,
   weight  = 0.5,
+  needs   = { what = "string", ahead = "string" },
   can     = traitor.needs(PLACED, "its messages are not decoded"),
   draw    = function(c, r, cast)
     local row = r:pick(traitor.rows(c, PLACED))
