@@ -13,6 +13,7 @@ return suite "NAME" {
     "equivocate-half",
     { "silent-leader", seeds = 2, protocols = { "pbft", "hotstuff" } },
     -- "probe", -- the questions of 'turncoat probe'
+    -- { "hunt", budget = 300, corpus = "corpus" }, -- 'turncoat hunt' for so many seconds
   },
 
   -- Your replicas in place of turncoat's own ('turncoat new cluster mycluster'): live, one run at a time.

@@ -21,6 +21,11 @@ static bool is_in_word(uint8_t c)
            c == '.';
 }
 
+static bool is_apostrophe(const uint8_t *at, const uint8_t *end)
+{
+    return *at == '\'' && at + 1 < end && is_letter(at[1]);
+}
+
 static bool is_constant(const uint8_t *word, size_t len)
 {
     size_t letters = 0, hex = 0;
@@ -47,7 +52,8 @@ size_t tc_coverage_words(struct tc_slice line, char *buffer, size_t size)
     size_t len = 0, words = 0;
     for (size_t at = 0; at < end && words < WORDS_MAX && !begins_data(line.data + at, line.data + end);) {
         const size_t first = at;
-        while (at < end && is_in_word(line.data[at]))
+        while (at < end &&
+               (is_in_word(line.data[at]) || (at > first && is_apostrophe(line.data + at, line.data + end))))
             at++;
         const bool is_cut =
             at < line.len && (at == end || begins_data(line.data + at, line.data + end)) && line.data[at] != '\r';

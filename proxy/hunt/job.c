@@ -17,7 +17,7 @@
 #define SHRINK_RUNS      80
 #define SHRINK_MAX_NS    UINT64_C(240000000000)
 #define SURVEY_DECISIONS 3
-#define COMMENT_WIDTH 117
+#define COMMENT_WIDTH    117
 
 struct work {
     const struct tc_hunt_request *request;
@@ -177,7 +177,8 @@ static void remove_keys(struct work *w, uint32_t tries)
 /* Two seeds are enough if both have the finding. */
 static bool needs_other_seed(const struct tc_job *job)
 {
-    return job->others_of < OTHER_SEEDS && (job->others_of < 2 || job->others < job->others_of) && !tc_hunt_interrupted();
+    return job->others_of < OTHER_SEEDS && (job->others_of < 2 || job->others < job->others_of) &&
+           !tc_hunt_interrupted();
 }
 
 static void shrink_run(struct work *w)

@@ -32,8 +32,8 @@ struct tc_warp_shared {
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
     char scratch[PATH_MAX];
     uint64_t turns, port_changes; /* so far: of all threads; calls that may have opened a port */
-    bool omits_files;  /* from the record */
-    bool has_returned; /* the host has returned `status`, or the scheduler has failed with it */
+    bool omits_files;             /* from the record */
+    bool has_returned;            /* the host has returned `status`, or the scheduler has failed with it */
     int status;
     struct tc_error error;
     char result[];

@@ -110,8 +110,9 @@ static void add_examination(struct tc_html *h, const struct tc_hunt_group *g)
     if (g->cause == TC_HUNT_UNKNOWN)
         return;
     tc_hunt_shrunk_of(g, "; ", "", of);
-    snprintf(line, sizeof line, "from %u %s%s to %u, in %u runs%s%s", g->choices, g->has_attack ? "fault" : "decision",
-             g->choices == 1 ? "" : "s", g->kept, g->tried, g->minimal ? "; none of them can be left out" : "", of);
+    snprintf(line, sizeof line, "from %u %s%s to %u, in %u run%s%s%s", g->choices, g->has_attack ? "fault" : "decision",
+             g->choices == 1 ? "" : "s", g->kept, g->tried, g->tried == 1 ? "" : "s",
+             g->minimal && g->kept > 0 ? "; none of them can be left out" : "", of);
     tc_html_pair(h, "shrunk", line);
     tc_hunt_add_repeats(g, &text);
     tc_html_pair(h, "reproduced", tc_buf_get(&text));

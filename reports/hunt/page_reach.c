@@ -5,7 +5,7 @@
 #define HEIGHT 230.0
 #define LEFT   58.0
 #define RIGHT  (WIDTH - 24)
-#define TOP    12.0
+#define TOP    18.0
 #define BOTTOM (HEIGHT - 28)
 #define TICKS  5    /* steps of an axis, at most */
 #define LIMIT  1e15 /* of both axes, for edited results */
@@ -16,7 +16,7 @@ const char tc_hunt_page_style[] =
     "border-radius:8px;font-size:12px;fill:var(--muted)}"
     ".pair path{fill:none;stroke:var(--tone);stroke-width:2;stroke-linejoin:round}"
     ".pair .grid{stroke:var(--rule);stroke-width:1}.pair circle{fill:var(--bad);stroke:var(--card)}"
-    ".pair figcaption{min-height:4.7em}.names{margin:0;padding:0;list-style:none}"
+    ".pair figcaption{min-height:5em}.names{margin:0;padding:0;list-style:none}"
     ".names li{display:flex;justify-content:space-between;gap:16px;padding:5px 0;border-top:1px solid var(--rule);"
     "font-size:14.5px}.names code,section h2,section>p{overflow-wrap:anywhere}.names small{white-space:nowrap}"
     "@media(max-width:860px){.pair{grid-template-columns:1fr}.pair figcaption{min-height:0}}";
