@@ -76,6 +76,15 @@ static const char *skip_words(const char *text, const char *words)
     return strncmp(text, words, strlen(words)) == 0 ? text + strlen(words) : NULL;
 }
 
+/* Rust names one place, often that of an `expect` for many errors. The error's name comes before its data. */
+static void add_rust_error(const char *message, char *buffer, size_t size)
+{
+    const size_t len = strlen(buffer);
+    const struct tc_slice name = {(const uint8_t *)message, strcspn(message, "{[\"")};
+    if (len + 1 < size && tc_coverage_words(name, buffer + len + 1, size - len - 1) > 0)
+        buffer[len] = ' ';
+}
+
 /* Reads the sentences of oracles/crashes.c. */
 static void find_crash_cause(const struct tc_finding *f, char *buffer, size_t size)
 {
@@ -87,6 +96,8 @@ static void find_crash_cause(const struct tc_finding *f, char *buffer, size_t si
         snprintf(buffer, size, "%.*s", (int)strcspn(place, ","), place);
     else if (message)
         tc_coverage_words((struct tc_slice){(const uint8_t *)message, strlen(message)}, buffer, size);
+    if (place && message && strstr(buffer, ".rs:") && !strstr(message, " panicked at "))
+        add_rust_error(message, buffer, size);
     if (!buffer[0] && status)
         snprintf(buffer, size, "%.*s", (int)strcspn(status, ":"), status);
 }

@@ -115,7 +115,7 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
 {
     static const char *const causes[] = {"view.go:12 < :40",  "KeyError view", "panic no quorum for in view",
                                          "signal 11",         "exit code 3",   "FAILURE bad block",
-                                         "FAILURE bad block", "exit code 1"};
+                                         "FAILURE bad block", "exit code 1",   "src/a.rs:7 failure Stale"};
     struct bench b;
     char cause[96];
     bench_open(&b, 7, 2, "crashes");
@@ -128,6 +128,7 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
     fail_node(&b, TC_OBS_NODE_EXIT, 5, 2, "", "main.go:1", "");
     bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 5, .incarnation = 2});
     fail_node(&b, TC_OBS_NODE_EXIT, 5, 1, "", "", "");
+    fail_node(&b, TC_OBS_NODE_EXIT, 6, 101, "failure: Stale { by: Leader }", "src/a.rs:7", "");
     const struct tc_judgement *j = bench_finish(&b, "crashes");
     assert_int_equal(j->finding_count, sizeof causes / sizeof *causes);
     for (size_t i = 0; i < j->finding_count; i++)
