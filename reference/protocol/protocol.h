@@ -148,6 +148,9 @@ struct tc_justifier_ops {
     const char *(*undescribed)(const struct tc_justifier *j);
     /* The names of the rules that are turned off; "": none. NULL (this field): none can be. */
     const char *(*off)(const struct tc_justifier *j);
+    /* The index-th rule that is in force, and to how many steps it was applied. False: there are no more. NULL (this
+     * field): the rules are not listed. */
+    bool (*use)(const struct tc_justifier *j, size_t index, const char **name, uint64_t *applied);
     const char *unjudged; /* why statements are not judged that are not late; NULL: messages were no longer stored */
     void (*destroy)(struct tc_justifier *j);
 };

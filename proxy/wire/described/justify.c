@@ -204,6 +204,7 @@ const struct tc_justifier_ops tc_described_justifier = {
     .counts = tc_rules_counts,
     .undescribed = tc_rules_undescribed,
     .off = tc_rules_off,
+    .use = tc_rules_use,
     .unjudged = "they may rest on messages that were not understood or no longer stored, or on an unknown leader, "
                 "member or block",
     .destroy = tc_rules_destroy,
