@@ -211,6 +211,8 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
                  /* Replicas that were started are ready, and would log a connection that checks it. */
                  .every_node =
                      !request->interrupt_ends && !run->scenario->cluster.start && !tc_run_is_unknown(&run->nodes)},
+        .line = request->outcome ? tc_run_outcome_line : NULL,
+        .line_self = run,
         .reload = tc_run_reload,
         .reload_self = run,
         .parse_line = run->nodes.driver->parse_line,
