@@ -2,7 +2,7 @@
  * the kernel unseen. tests/unit/test_warp_calls.c has a test for each row. */
 #define _GNU_SOURCE
 #include "injectors/process/terminal.h"
-#include "internal.h"
+#include "shortcut.h"
 
 #include <asm/termbits.h>
 #include <errno.h>
@@ -155,6 +155,7 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
     return tc_warp_answer(t, 0);
 }
 
+#define SHORT     .has_shortcut = true
 #define READ_ONLY (O_ACCMODE | O_CREAT | O_DIRECTORY | O_PATH)
 
 /* clang-format off */
@@ -170,7 +171,7 @@ static const struct tc_warp_call calls[] = {
     {"nanosleep",          tc_warp_on_sleep,         .time = 0, .unit = TIMESPEC},
     {"clock_nanosleep",    tc_warp_on_sleep,         .time = 2, .unit = TIMESPEC, .flags = 1},
     {"sched_yield",        tc_warp_on_yield,         .unit = NO_TIME},
-    {"futex",              tc_warp_on_futex,         .time = 3, .unit = TIMESPEC},
+    {"futex",              tc_warp_on_futex,         .time = 3, .unit = TIMESPEC, SHORT},
     {"alarm",              tc_warp_on_alarm,         .unit = NO_TIME},
     {"setitimer",          tc_warp_on_itimer,        .time = 1, .unit = TIMEVAL},
     {"getitimer",          tc_warp_on_itimer,        .unit = TIMEVAL},
@@ -189,13 +190,13 @@ static const struct tc_warp_call calls[] = {
     {"ppoll",              tc_warp_on_poll,          .time = 2, .unit = TIMESPEC, .mask = 3},
     {"select",             tc_warp_on_select,        .time = 4, .unit = TIMEVAL},
     {"pselect6",           tc_warp_on_select,        .time = 4, .unit = TIMESPEC, .mask = 5},
-    {"read",               tc_warp_on_read,          .buffer = ONE_BUFFER},
+    {"read",               tc_warp_on_read,          .buffer = ONE_BUFFER, SHORT},
     {"readv",              tc_warp_on_read,          .buffer = IOVEC},
-    {"recvfrom",           tc_warp_on_read,          .buffer = ONE_BUFFER, .flags = 3, .only = {3, MSG_DONTWAIT, 0}},
+    {"recvfrom",           tc_warp_on_read,          .buffer = ONE_BUFFER, .flags = 3, .only = {3, MSG_DONTWAIT, 0}, SHORT},
     {"recvmsg",            tc_warp_on_read,          .buffer = MSGHDR, .flags = 2, .only = {2, MSG_DONTWAIT, 0}},
-    {"write",              tc_warp_on_write,         .buffer = ONE_BUFFER},
+    {"write",              tc_warp_on_write,         .buffer = ONE_BUFFER, SHORT},
     {"writev",             tc_warp_on_write,         .buffer = IOVEC},
-    {"sendto",             tc_warp_on_write,         .buffer = ONE_BUFFER, .flags = 3},
+    {"sendto",             tc_warp_on_write,         .buffer = ONE_BUFFER, .flags = 3, SHORT},
     {"sendmsg",            tc_warp_on_write,         .buffer = MSGHDR, .flags = 2},
     {"sendfile",           tc_warp_on_splice,        .fd = 0},
     {"splice",             tc_warp_on_splice,        .fd = 2, .flags = 5},
@@ -206,7 +207,7 @@ static const struct tc_warp_call calls[] = {
     {"connect",            tc_warp_on_connect,       .unit = NO_TIME},
     {"accept",             tc_warp_on_read,          .unit = NO_TIME},
     {"accept4",            tc_warp_on_read,          .unit = NO_TIME},
-    {"setsockopt",         tc_warp_on_tcp_option,    .only = {1, ALL, IPPROTO_TCP}},
+    {"setsockopt",         tc_warp_on_tcp_option,    .only = {1, ALL, IPPROTO_TCP}, SHORT},
     /* files */
     {"open",               tc_warp_on_open,          .flags = 1, .only = {1, READ_ONLY, 0}},
     {"openat",             tc_warp_on_open,          .flags = 2, .only = {2, READ_ONLY, 0}},
@@ -215,8 +216,8 @@ static const struct tc_warp_call calls[] = {
     {"pwritev2",           tc_warp_on_disk_write,    .fd = 0},
     {"fallocate",          tc_warp_on_disk_write,    .fd = 0},
     {"copy_file_range",    tc_warp_on_disk_write,    .fd = 2},
-    {"fsync",              tc_warp_on_sync,          .unit = NO_TIME},
-    {"fdatasync",          tc_warp_on_sync,          .unit = NO_TIME},
+    {"fsync",              tc_warp_on_sync,          SHORT},
+    {"fdatasync",          tc_warp_on_sync,          SHORT},
     {"syncfs",             tc_warp_on_sync,          .unit = NO_TIME},
     {"sync_file_range",    tc_warp_on_sync,          .unit = NO_TIME},
     {"msync",              tc_warp_on_sync,          .only = {2, MS_SYNC, MS_SYNC}},
@@ -283,7 +284,7 @@ static bool may_glance(const struct tc_warp_call *call)
 bool tc_warp_is_trapped(const struct tc_warp_thread *t, long number)
 {
     const struct tc_warp_call *call = tc_warp_find_call(number);
-    return call && (t->args[call->only.argument] & call->only.mask) == call->only.value;
+    return call && t->args[5] != SHORTCUT_MARK && (t->args[call->only.argument] & call->only.mask) == call->only.value;
 }
 
 void tc_warp_count_call(const struct tc_warp_thread *t, long number)
@@ -296,13 +297,14 @@ void tc_warp_count_call(const struct tc_warp_thread *t, long number)
 static int add_rule(scmp_filter_ctx filter, const struct tc_warp_call *call)
 {
     const int number = seccomp_syscall_resolve_name(call->name);
-    const struct scmp_arg_cmp condition =
+    const struct scmp_arg_cmp conditions[] = {
+        {5, SCMP_CMP_NE, SHORTCUT_MARK, 0},
         may_glance(call)
             ? (struct scmp_arg_cmp){call->time, SCMP_CMP_NE, 0, 0}
-            : (struct scmp_arg_cmp){call->only.argument, SCMP_CMP_MASKED_EQ, call->only.mask, call->only.value};
+            : (struct scmp_arg_cmp){call->only.argument, SCMP_CMP_MASKED_EQ, call->only.mask, call->only.value}};
     return number < 0 ? 0
                       : seccomp_rule_add_array(filter, call->handle ? SCMP_ACT_TRACE(0) : SCMP_ACT_ERRNO(ENOSYS),
-                                               number, may_glance(call) || call->only.mask, &condition);
+                                               number, 1 + (may_glance(call) || call->only.mask), conditions);
 }
 
 int tc_warp_install_filter(struct tc_error *err)

@@ -16,9 +16,8 @@ static void wake_thread(struct tc_warp_thread *t)
 
 /* Wakes the `most` longest waiters of the process. Others may have mapped the word elsewhere, but at the same place
  * in a page. */
-static long wake(const struct tc_warp_thread *waker, uint64_t address, long most, uint32_t bits)
+static long wake(const struct tc_warp_thread *waker, uint64_t address, long most, uint32_t bits, bool is_shared)
 {
-    const bool is_shared = !(waker->args[1] & FUTEX_PRIVATE_FLAG);
     long woken = 0, others = 0;
     for (struct tc_warp_thread *first = NULL; woken < most; first = NULL, woken++) {
         for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
@@ -36,6 +35,11 @@ static long wake(const struct tc_warp_thread *waker, uint64_t address, long most
         wake_thread(first);
     }
     return woken + others < most ? woken + others : most;
+}
+
+void tc_warp_wake_private(const struct tc_warp_thread *waker, uint64_t address)
+{
+    (void)wake(waker, address, 1, UINT32_MAX, false);
 }
 
 static enum tc_warp_next wait_on_word(struct tc_warp_thread *t, uint32_t bits, bool is_absolute)
@@ -57,6 +61,7 @@ enum tc_warp_next tc_warp_on_futex(struct tc_warp_thread *t)
     const int operation = (int)t->args[1] & FUTEX_CMD_MASK, most = (int)t->args[2];
     const bool has_bits = operation == FUTEX_WAIT_BITSET || operation == FUTEX_WAKE_BITSET;
     const uint32_t bits = has_bits ? (uint32_t)t->args[5] : UINT32_MAX;
+    const bool is_shared = !(t->args[1] & FUTEX_PRIVATE_FLAG);
     uint32_t value;
     switch (operation) {
     case FUTEX_WAIT:
@@ -64,7 +69,7 @@ enum tc_warp_next tc_warp_on_futex(struct tc_warp_thread *t)
         return wait_on_word(t, bits, has_bits);
     case FUTEX_WAKE:
     case FUTEX_WAKE_BITSET:
-        tc_warp_answer(t, wake(t, t->args[0], most > 0 ? most : 1, bits));
+        tc_warp_answer(t, wake(t, t->args[0], most > 0 ? most : 1, bits, is_shared));
         /* Nothing else ends a turn of the host, and its other threads empty queues that it fills. */
         return tc_warp_is_host(t) && t->result > 0 ? tc_warp_make_ready(t) : GO_ON;
     case FUTEX_REQUEUE:
@@ -72,10 +77,10 @@ enum tc_warp_next tc_warp_on_futex(struct tc_warp_thread *t)
         if (operation == FUTEX_CMP_REQUEUE &&
             (!tc_warp_peek(t, t->args[0], &value, sizeof value) || value != (uint32_t)t->args[5]))
             return GO_ON; /* the kernel names the error */
-        return tc_warp_answer(t, wake(t, t->args[0], THREADS_MAX, bits));
+        return tc_warp_answer(t, wake(t, t->args[0], THREADS_MAX, bits, is_shared));
     case FUTEX_WAKE_OP: /* the kernel changes the second word */
-        (void)wake(t, t->args[0], THREADS_MAX, bits);
-        (void)wake(t, t->args[4], THREADS_MAX, bits);
+        (void)wake(t, t->args[0], THREADS_MAX, bits, is_shared);
+        (void)wake(t, t->args[4], THREADS_MAX, bits, is_shared);
         return GO_ON;
     default: /* priority inheritance: the thread waits in the kernel */
         tc_warp_count_call(t, SYS_futex);

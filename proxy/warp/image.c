@@ -150,6 +150,8 @@ void tc_warp_prepare_image(struct tc_warp_thread *t)
         return;
     }
     const long page = tc_warp_inject(t, SYS_shmat, (uint64_t[4]){(uint64_t)segment_id, 0, SHM_EXEC});
+    if (page > 0)
+        tc_warp_attach_shortcuts(t, (uint64_t)page);
     /* Without a vDSO the program makes system calls, which only takes longer. */
     const Elf64_auxv_t vdso = {page < 0 ? AT_IGNORE : AT_SYSINFO_EHDR, {(uint64_t)page + PAGE_BYTES}};
     Elf64_auxv_t entry;

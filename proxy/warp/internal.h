@@ -85,6 +85,9 @@ struct tc_warp_process {
     uint64_t seed, random;                 /* of its program; the state of its stream */
     int64_t cpu_ns;                        /* modelled */
     int timer_ids;
+    uint64_t page;      /* its address of tc_warp.page; 0: it has no shortcuts */
+    uint32_t calls;     /* trapped ones of its program, up to a limit */
+    uint64_t sites[32]; /* of calls that were examined for a shortcut, by their hash */
     char name[16];
 };
 
@@ -125,6 +128,7 @@ struct tc_warp_call {
     uint8_t mask;            /* the argument with a signal mask; 0: none */
     uint8_t fd;              /* the argument with the descriptor that is written to */
     enum tc_warp_buffer buffer;
+    bool has_shortcut;
     /* The call is trapped only if (argument & mask) == value; without a mask, always. */
     struct {
         uint8_t argument;
@@ -341,6 +345,8 @@ tc_warp_handler tc_warp_on_alarm, tc_warp_on_itimer, tc_warp_on_timerfd, tc_warp
 /* ---- futex.c ---- */
 
 tc_warp_handler tc_warp_on_futex;
+/* Wakes the longest waiter of the thread's process at this address. */
+void tc_warp_wake_private(const struct tc_warp_thread *waker, uint64_t address);
 /* The kernel has changed words on behalf of a thread that ended, such as the one on which pthread_join waits. */
 void tc_warp_recheck_futexes(const struct tc_warp_process *p);
 
@@ -364,6 +370,8 @@ tc_warp_handler tc_warp_on_epoll, tc_warp_on_poll, tc_warp_on_select;
 /* ---- transfer.c: reading and writing ---- */
 
 tc_warp_handler tc_warp_on_read, tc_warp_on_write, tc_warp_on_splice, tc_warp_on_disk_write, tc_warp_on_sync;
+/* The node has written these bytes to the network. */
+void tc_warp_note_sent(const struct tc_warp_node *node, const void *bytes, size_t size);
 /* Waits for the events on the copy, which it takes, as long as the socket's timeout allows. */
 enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short events, long timeout_result);
 
@@ -394,6 +402,24 @@ void tc_warp_prepare_image(struct tc_warp_thread *t);
 /* For a SIGSEGV: true if it came from an instruction that is emulated. */
 bool tc_warp_handle_fault(struct tc_warp_thread *t);
 tc_warp_handler tc_warp_on_sigaction;
+
+/* ---- shortcut.c: calls without a trap ---- */
+
+/* Call it before the host is forked. If it fails, all calls trap. */
+void tc_warp_make_shortcuts(void);
+/* For the host, and after an exec. `page`: the address of tc_warp.page in the process. */
+void tc_warp_attach_shortcuts(struct tc_warp_thread *t, uint64_t page);
+/* For a trapped call, with the place of the next instruction: later calls from there may take a shortcut. */
+void tc_warp_add_shortcut(const struct tc_warp_thread *t, long number, uint64_t place);
+/* Before the thread is resumed, and when it has stopped or ended. The latter returns the number of its calls. */
+void tc_warp_open_shortcuts(struct tc_warp_thread *t, uint64_t calls_max);
+uint32_t tc_warp_close_shortcuts(void);
+/* Does the scheduler's part of the calls made so far. Call it before any event is handled. */
+void tc_warp_follow_shortcuts(void);
+/* Whether the running thread has taken one since this was last asked. */
+bool tc_warp_has_taken_shortcut(void);
+/* Of a trapped write of `size` bytes: how many a shortcut has written already. The next call returns 0. */
+size_t tc_warp_take_sent(size_t size);
 
 /* ---- memory.c ---- */
 
@@ -433,8 +459,10 @@ void tc_warp_count_call(const struct tc_warp_thread *t, long number);
 /* ---- x86_64.c: all that depends on the processor ---- */
 
 enum tc_warp_entry { ENTRY_CLOCK_GETTIME, ENTRY_GETTIMEOFDAY, ENTRY_TIME, ENTRY_GETCPU, ENTRY_GETRANDOM, ENTRY_COUNT };
-#define CODE_OFFSET 6144 /* of the vDSO's code from the page */
-#define JUMP_SIZE   16
+#define CODE_OFFSET  6144 /* of the vDSO's code from the page */
+#define SPARE_OFFSET 7168 /* of the room after it */
+#define SPARE_BYTES  1024
+#define JUMP_SIZE    16
 
 /* ELF's number of the machine; 0: this processor is not supported, and the functions below must not be called. */
 uint16_t tc_warp_elf_machine(void);

@@ -39,6 +39,7 @@ static struct tc_warp_process *add_process(pid_t pid, struct tc_warp_thread *par
         p->node = parent->child_node ? parent->child_node : parent->process->node;
         p->has_executed = parent->process->has_executed;
         p->has_signalfd = parent->process->has_signalfd;
+        p->page = parent->process->page;
         memcpy(p->name, parent->process->name, sizeof p->name);
         memcpy(p->segv_action, parent->process->segv_action, sizeof p->segv_action);
         parent->child_node = NULL;
@@ -92,6 +93,8 @@ void tc_warp_thread_executed(struct tc_warp_thread *t)
         p->node = &tc_warp.nodes[NODE_TOOLS];
     p->has_signalfd = p->has_blocked_signal = false;
     memset(p->segv_action, 0, sizeof p->segv_action);
+    memset(p->sites, 0, sizeof p->sites);
+    p->page = p->calls = 0;
     tc_warp_forget_timers(p, false);
     release_vfork_parent(p);
 }
@@ -106,6 +109,7 @@ pid_t tc_warp_next_event_of(pid_t wanted, int *status)
     const pid_t tid = waitpid(wanted, status, __WALL);
     if (tid < 0 && errno != EINTR && wanted < 0)
         tc_warp_fail(TC_EINTERNAL, "virtual time has lost a thread: %s", strerror(errno));
+    tc_warp_follow_shortcuts();
     if (tid < 0 || WIFSTOPPED(*status))
         return tid;
     struct tc_warp_thread *t = tc_warp_find_thread(tid);

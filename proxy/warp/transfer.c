@@ -226,6 +226,12 @@ enum tc_warp_next tc_warp_on_sync(struct tc_warp_thread *t)
 
 /* ---- writing ---- */
 
+void tc_warp_note_sent(const struct tc_warp_node *node, const void *bytes, size_t size)
+{
+    tc_warp_charge_write(node);
+    tc_warp_record_bytes(node, bytes, size);
+}
+
 /* No other thread runs, so none sees the changed flags. */
 static ssize_t write_bytes(int copy, const uint8_t *bytes, size_t size)
 {
@@ -245,10 +251,10 @@ static ssize_t write_bytes(int copy, const uint8_t *bytes, size_t size)
  * gets a second try once its bytes have arrived, so that it does not matter how fast the kernel is. */
 static size_t write_all(const struct tc_warp_thread *t, int copy, size_t size, bool is_tcp)
 {
-    size_t done = 0;
+    size_t done = 0, sent = tc_warp_take_sent(size);
     int queued;
-    for (bool is_settled = false; done < size;) {
-        const ssize_t written = write_bytes(copy, piece + done, size - done);
+    for (bool is_settled = false; done < size; sent = 0) {
+        const ssize_t written = sent ? (ssize_t)sent : write_bytes(copy, piece + done, size - done);
         if (written < 0 && (errno != EAGAIN || !is_tcp || is_settled))
             break;
         is_settled = written < 0;
@@ -273,10 +279,8 @@ static int write_buffers(struct tc_warp_thread *t, int copy, struct buffers *b, 
         const int reason = errno;
         t->done += written;
         skip_bytes(b, written);
-        if (is_tcp && written > 0) {
-            tc_warp_charge_write(t->process->node);
-            tc_warp_record_bytes(t->process->node, piece, written);
-        }
+        if (is_tcp && written > 0)
+            tc_warp_note_sent(t->process->node, piece, written);
         if (written < (size_t)size)
             return reason;
     }
@@ -302,10 +306,8 @@ static void prepare_datagram(const struct tc_warp_thread *t, int copy)
     const ssize_t size =
         b ? process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts, b->count, 0) : -1;
     tc_warp_give_port(copy);
-    if (size < 0)
-        return;
-    tc_warp_charge_write(t->process->node);
-    tc_warp_record_bytes(t->process->node, piece, (size_t)size);
+    if (size >= 0)
+        tc_warp_note_sent(t->process->node, piece, (size_t)size);
 }
 
 enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)

@@ -38,8 +38,7 @@ static bool is_own_event(const struct tc_warp_thread *t, pid_t from, int status)
     return from == t->tid || (from == t->process->pid && WIFSTOPPED(status) && status >> 16 == PTRACE_EVENT_EXEC);
 }
 
-/* Lets the thread run to its next stop. False if it has ended. */
-static bool resume(struct turn *turn, int *status)
+static bool run_to_stop(struct turn *turn, int *status)
 {
     struct tc_warp_thread *t = turn->thread;
     if (t->is_answered)
@@ -56,6 +55,8 @@ static bool resume(struct turn *turn, int *status)
     for (; !is_own_event(t, from, *status); from = tc_warp_next_event(status)) {
         if (from > 0 || turn->alarm || turn->is_attempting || ++ticks < 2)
             continue;
+        if (tc_warp_has_taken_shortcut())
+            t->began_cpu_ns = t->slices = 0;
         turn->alarm = tc_warp_watch(t, &asleep);
         if (turn->alarm == IS_ZOMBIE) {
             /* Not parked, which draws from the seed: a tick may also find it here while its whole process exits. */
@@ -73,6 +74,23 @@ static bool resume(struct turn *turn, int *status)
     return t->state != DEAD;
 }
 
+/* Lets the thread run to its next stop. False if it has ended. */
+static bool resume(struct turn *turn, int *status)
+{
+    struct tc_warp_thread *t = turn->thread;
+    tc_warp_open_shortcuts(t, tc_warp_is_host(t) ? UINT32_MAX : turn->calls < CALLS_MAX ? CALLS_MAX - turn->calls : 0);
+    const bool has_stopped = run_to_stop(turn, status);
+    const uint32_t calls = tc_warp_close_shortcuts();
+    turn->calls += calls;
+    if (calls > 0) { /* its next call is no repetition of the last one that was trapped */
+        t->call = NULL;
+        t->deadline = NO_DEADLINE;
+        t->has_wait_mask = false;
+        t->began_cpu_ns = t->slices = 0;
+    }
+    return has_stopped;
+}
+
 static void run_handler(struct turn *turn)
 {
     struct tc_warp_thread *t = turn->thread;
@@ -85,13 +103,15 @@ static void run_handler(struct turn *turn)
 }
 
 /* Several times as fast as reading the registers. */
-static const struct tc_warp_call *read_call(struct tc_warp_thread *t)
+static void read_call(struct tc_warp_thread *t)
 {
     struct __ptrace_syscall_info info;
+    t->call = NULL;
     if (ptrace(PTRACE_GET_SYSCALL_INFO, t->tid, sizeof info, &info) <= 0)
-        return NULL;
+        return;
     memcpy(t->args, info.seccomp.args, sizeof t->args);
-    return tc_warp_find_call((long)info.seccomp.nr);
+    t->call = tc_warp_find_call((long)info.seccomp.nr);
+    tc_warp_add_shortcut(t, (long)info.seccomp.nr, info.instruction_pointer);
 }
 
 static void handle_call(struct turn *turn)
@@ -100,7 +120,7 @@ static void handle_call(struct turn *turn)
     const struct tc_warp_call *before = t->call;
     uint64_t args[COUNT(t->args)];
     memcpy(args, t->args, sizeof args);
-    t->call = read_call(t);
+    read_call(t);
     t->is_repeated = turn->will_repeat && t->call == before && memcmp(args, t->args, sizeof args) == 0;
     turn->will_repeat = false;
     t->began_cpu_ns = t->slices = 0;

@@ -209,6 +209,7 @@ static _Noreturn void run_scheduler(const struct tc_warp_config *config, const s
     if (status < 0 || (status = tc_warp_make_vdso(&shared->error)) < 0)
         finish(status);
     tc_warp_watch_ports();
+    tc_warp_make_shortcuts();
     tc_warp.host_pid = pipe(traced) ? -1 : fork();
     if (tc_warp.host_pid < 0)
         tc_warp_fail(TC_EIO, "cannot start a process: %s", strerror(errno));
@@ -221,7 +222,9 @@ static _Noreturn void run_scheduler(const struct tc_warp_config *config, const s
                      "virtual time needs ptrace: %s; a debugger, kernel.yama.ptrace_scope or a container's rules "
                      "forbid it. --world live does not need it",
                      strerror(errno));
-    tc_warp_redirect_vdso(tc_warp_add_thread(tc_warp.host_pid, NULL));
+    struct tc_warp_thread *host = tc_warp_add_thread(tc_warp.host_pid, NULL);
+    tc_warp_redirect_vdso(host);
+    tc_warp_attach_shortcuts(host, (uintptr_t)tc_warp.page);
     if (write(traced[1], "", 1) != 1)
         tc_warp_fail(TC_EIO, "cannot start a process: %s", strerror(errno));
     close(traced[1]);
