@@ -1,0 +1,36 @@
+---Connects the second process to its side. The clients change between the processes, so that each has requests to propose.
+local function connect(c, a)
+  local nodes = { c.state.has_clients and 128 or nil }
+  for id in pairs(c.state.side) do nodes[#nodes + 1] = id end
+  c:twin(c.traitors[1], nodes)
+  c.state.has_clients = not c.state.has_clients
+  if a.period > 0 then c:after(a.period, connect) end
+end
+
+return attack "twins" {
+  summary  = "The leader runs twice with the same keys, and each process is connected to a part of the backups. Needs a cluster file with `start`.",
+  source   = "Bano et al., Twins, OPODIS'21",
+  tags     = { "safety", "equivocation" },
+  kinds    = "all",
+  args     = {
+    share  = { 1/2, "share of the backups that are connected to the second process, 0 to 1", min = 0, max = 1 },
+    period = { 1, "seconds after which the clients move to the other process; 0: they stay with the first", min = 0 },
+  },
+  traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
+  expect   = { safety = true },
+  phases   = { before = 0 }, -- a replica that keeps its state in memory begins as its twin does
+  verdict  = "holds  agreement  the replicas on both sides decided the same values",
+
+  on_start = function(c, a)
+    local traitor = c.traitors[1]
+    c.state.side = c:split(c:peers(traitor), a.share)
+    connect(c, a)
+    premise_open(c, "the second process of replica %d sent nothing to a replica: see logs/node-%d-twin.log", traitor, traitor)
+  end,
+
+  on_message = function(c, m)
+    if c:is_traitor(m.from) and c.state.side[m.to] then
+      premise_shown(c, "the second process of replica %d sent a message to replica %d", m.from, m.to)
+    end
+  end,
+}
