@@ -118,6 +118,8 @@ void tc_live_twin_act(struct tc_live *live, uint16_t node, const struct tc_nodes
     twin->has_ended = !nodes;
     if (network->twin(network->self, node, nodes, &err) < 0)
         tc_live_fail(live, tc_error_wrap(&err, "the second process of replica %u", node), &err);
+    if (twin->has_ended)
+        keep_files(twin);
     tc_live_survey_soon(live);
     live->survey_ns = tc_live_time_ns(live);
     live->is_survey_whole = true;
@@ -159,7 +161,6 @@ void tc_live_twins_free(struct tc_live *live)
         live->twins = twin->next;
         close_output(&twin->outputs[0]);
         close_output(&twin->outputs[1]);
-        keep_files(twin);
         if (twin->log_fd >= 0)
             close(twin->log_fd);
         free(twin);
