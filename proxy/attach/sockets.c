@@ -13,6 +13,7 @@ static struct member {
     size_t count;
     struct tc_lab_dial *dials; /* DIALS_MAX, or NULL */
     size_t dial_count, dials_taken;
+    uint64_t versions[2]; /* at which its TCP and UDP sockets were last read */
 } members[TC_LAB_MEMBERS_MAX];
 
 void tc_run_sockets_reset(void)
@@ -80,6 +81,8 @@ bool tc_run_sockets_read(const struct tc_run_nodes *nodes, uint16_t member, bool
     struct member *m = &members[member];
     struct reading reading = {member, is_ours, false};
     size_t kept = 0;
+    if (!tc_listeners_may_differ(&m->versions[is_udp]))
+        return false;
     if (!m->sockets && !(m->sockets = calloc(TC_RUN_SOCKETS_MAX, sizeof *m->sockets)))
         return false;
     if (!tc_listeners_read(tc_lab_table(tc_run_lab_network(nodes->lab), member), is_udp, add_socket, &reading))
