@@ -184,7 +184,7 @@ static int close_lie(lua_State *L, struct tc_edit *e, const struct tc_message *b
         rc = tc_edit_refuse(e, "the message would stay as it is");
     if (rc != 0)
         return tc_lua_refuse(L, rc == TC_EUNSUPPORTED && e->why ? e->why : "the message's fields cannot hold that");
-    (void)tc_ledger_sign(tc_script_of(L)->ledger, e->m.from, &err); /* open_lie has checked the node */
+    (void)tc_ledger_sign(tc_script_of(L)->ledger, before->from, &err); /* open_lie has checked the node */
     tc_lua_push_copy(L, &e->m);
     return 1;
 }

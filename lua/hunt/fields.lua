@@ -22,6 +22,7 @@ local SENDERS = { sender = true, from = true, node = true, replica = true, signe
                   source = true, validator = true, peer = true, leader = true, id = true }
 local LYING = { propose = true, vote = true, certificate = true, view_change = true, new_view = true, checkpoint = true, sync = true,
                 other = true }
+local RARE = { view_change = true, new_view = true, checkpoint = true, sync = true }
 
 local function get_name(path)
   return (path:gsub("%[%d+%]$", "[]"):match("[^.]*$"))
@@ -48,12 +49,19 @@ local function group_parts(c, m)
   return groups
 end
 
----Whether a fault without a type takes that of this message. Each type is asked once, at its first message, and so a line with
----the type repeats the run. With `share` or `slots` it would not: such a fault stays without one.
+---Notes the types that the traitor sends before a fault without a type begins.
+local function note_type(_, f, m)
+  if f.type or f._state == "active" or m.from ~= f.by or m.to >= 128 or not LYING[m.kind] then return end
+  f._sent = f._sent or {}
+  if not f._sent[m.type] then f._sent[m.type], f._sent[#f._sent + 1] = true, m.type end
+end
+
+---Whether a fault without a type takes that of this message: one of those that were noted, else one of the first three. A type is
+---taken from its first message on, so a line with it repeats the run. With `share` or `slots` it would not: such a fault gets none.
 local function takes_type(f, m, r)
   if f.type or f.share or f.slots then return true end
-  f._takes = f._takes or {}
-  if f._takes[m.type] == nil and m.kind ~= "request" then
+  f._takes = f._takes or f._sent and r:chance(0.85) and { [r:pick(f._sent)] = true, is_fixed = true } or {}
+  if f._takes[m.type] == nil and m.kind ~= "request" and not f._takes.is_fixed then
     f._asked = (f._asked or 0) + 1
     f._takes[m.type] = r:chance(TYPE_CHANCES[f._asked] or 1)
   end
@@ -72,7 +80,7 @@ local function choose(c, f, m, draw, apply)
   local groups = f._choices <= CHOICES_MAX and group_parts(c, m) or {}
   for _ = 1, groups[1] and TRIES_MAX or 0 do
     local part = r:pick(r:pick(groups))
-    local change = (not part.path:find("^envelope%.") or r:chance(0.25)) and draw(r, part)
+    local change = (not part.path:find("^envelope%.") or r:chance(0.1)) and draw(r, part)
     if change then change.field = part.path end
     local lie = change and apply(c, f, m, change)
     if lie then
@@ -83,11 +91,16 @@ local function choose(c, f, m, draw, apply)
   end
 end
 
----Without a type the fault takes one of those that the traitor then sends. One for a rare type waits for that.
+---Most faults get no type, since many rows of a protocol never occur. One for a rare type waits for that.
 local function draw_messages(c, r, cast)
-  local row = r:chance(0.5) and r:pick(traitor.rows(c, LYING)) or nil
-  return { type = row and row.name, at = row and traitor.draw_event(r, row.kind), to = traitor.draw_receivers(c, r, cast, 0.6),
-           count = r:chance(0.25) and c.n - 1 or nil }
+  local f = { to = traitor.draw_receivers(c, r, cast, 0.6), count = r:chance(0.5) and c.n - 1 or nil }
+  local row = r:chance(0.3) and r:pick(traitor.rows(c, RARE))
+  if row then
+    f.type, f.at = row.name, traitor.draw_event(r, row.kind)
+  elseif r:chance(0.7) then
+    f.at = r:int(1, 2)
+  end
+  return f
 end
 
 local function has_fields(c)
@@ -120,8 +133,10 @@ fields.set = {
   summary = "A field of the traitor's messages gets a neighbouring or extreme value, or is left out.",
   lies    = true,
   weight  = 3,
+  keys    = { "field", "value", "add", "size", "times", "absent", "rehash" },
   can     = has_fields,
   draw    = draw_messages,
+  see     = note_type,
   message = function(c, f, m)
     local lie
     if f.field then lie = alter(c, f, m, f) else lie = choose(c, f, m, draw_change, alter) end
@@ -162,9 +177,13 @@ fields.splice = {
   summary = "A field of the traitor's messages gets the value that an earlier message had there, or in a part of the same type.",
   lies    = true,
   weight  = 2,
+  keys    = { "field", "back", "source", "part", "rehash" },
   can     = has_fields,
   draw    = draw_messages,
-  see     = function(_, f, m) return m.kind ~= "request" and traitor.remember(f, m, m.type) end,
+  see     = function(c, f, m)
+    note_type(c, f, m)
+    if m.kind ~= "request" then traitor.remember(f, m, m.type) end
+  end,
   message = function(c, f, m)
     local lie
     if f.field then
@@ -180,6 +199,7 @@ fields.corrupt = {
   summary = "One to four bytes of the traitor's messages change.",
   lies    = true,
   weight  = 0.5,
+  keys    = { "variant" },
   can     = has_fields,
   draw    = function(c, r, cast)
     local f = draw_messages(c, r, cast)

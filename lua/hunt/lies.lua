@@ -40,9 +40,10 @@ lies.equivocate = {
   summary = "The traitor, when it leads, sends the receivers a second proposal, and its votes for that.",
   lies    = true,
   weight  = 2,
+  keys    = { "both", "empty" },
   can     = traitor.needs(PROPOSALS, "it has no proposals"),
   draw    = function(c, r, cast)
-    return { to = traitor.draw_receivers(c, r, cast, 0), both = r:chance(0.1) or nil }
+    return { to = traitor.draw_receivers(c, r, cast, 0), both = r:chance(0.1) or nil, empty = r:chance(0.15) or nil }
   end,
   message = function(c, f, m) return traitor.lead(c, f, m, make_second) end,
 }
@@ -63,6 +64,7 @@ end
 lies.double_vote = {
   summary = "The traitor votes for another value or for nil, in place of its true vote or beside it.",
   lies    = true,
+  keys    = { "value", "beside" },
   can     = traitor.needs(VOTES, "it has no votes"),
   draw    = function(c, r, cast)
     local row = r:pick(traitor.rows(c, VOTES))
@@ -101,6 +103,7 @@ end
 lies.usurp = {
   summary = "The traitor sends a proposal or new view like the latest one, so many views and sequence numbers further on.",
   lies    = true,
+  keys    = { "what", "views", "sequences" },
   can     = traitor.needs(LEADING, "it has no proposals"),
   draw    = function(c, r, cast)
     local kind = r:pick(traitor.rows(c, LEADING)).kind
@@ -134,6 +137,7 @@ end
 lies.stale = {
   summary = "The traitor leads on an older certificate or value, or its view changes hide what it knows or report something older.",
   lies    = true,
+  keys    = { "what", "back", "hide", "field" },
   can     = traitor.needs(REPORTING, "it has no proposals or view changes"),
   draw    = function(c, r, cast)
     local kind = r:pick(traitor.rows(c, REPORTING)).kind
@@ -187,6 +191,7 @@ lies.certificate = {
   summary = "The traitor's certificates are one signer short, empty, padded with a repeated signer, or have a non-member.",
   lies    = true,
   needs   = { how = "string" },
+  keys    = { "how" },
   can     = has_certificates,
   draw    = function(c, r, cast)
     return { how = r:pick { "short", "empty", "padded", has_signed_votes(c) and "foreign" or "padded" },
@@ -208,17 +213,15 @@ local function replay(c, f)
   for _, row in ipairs(c.types) do signed[row.name] = row.signed end
   for back = math.min(get_number(f, "last", 8), SENDS_MAX // (c.n - 1) + 1) - 1, 0, -1 do
     local m = recall(f, "what", back + get_number(f, "back", 0))
-    if m and (is_own(m) and m.from == f.by or not signed[m.type] and not m:is_anonymous()) then
-      traitor.send(c, f, try(m, "sign", f.by))
-    elseif m and signed[m.type] and not m:is_anonymous() then
-      traitor.send(c, f, m)
-    end
+    local own = m and (m.from == f.by or not m:is_anonymous()) and try(m, "sign", f.by)
+    if own then traitor.send(c, f, signed[m.type] and get(m, "signer") ~= f.by and m or own) end
   end
 end
 
 lies.replay = {
   summary = "The traitor sends earlier messages again, its own or those that it received, when the fault begins and when it ends.",
   lies    = true,
+  keys    = { "what", "of", "last", "back" },
   can     = traitor.needs(PLACED, "its messages are not decoded"),
   draw    = function(c, r, cast)
     return { what = r:chance(0.8) and r:pick(cast.types).kind or nil, of = r:pick { "own", "others", false } or nil,
@@ -262,6 +265,7 @@ lies.flood = {
   lies    = true,
   weight  = 0.5,
   needs   = { what = "string", ahead = "string" },
+  keys    = { "step", "messages" },
   can     = traitor.needs(PLACED, "its messages are not decoded"),
   draw    = function(c, r, cast)
     local row = r:pick(traitor.rows(c, PLACED))

@@ -253,7 +253,8 @@ static int store_number(struct tc_edit *e, const struct step *at, uint64_t bits,
     struct tc_field_value value = {.type = TC_FIELD_INT, .uint_value = bits, .int_value = (int64_t)bits};
     if (at->value.type == TC_FIELD_UINT) {
         value.type = TC_FIELD_UINT;
-        value.uint_value = is_narrow && (wraps || value.int_value < 0) ? (uint32_t)bits : bits;
+        wraps |= value.int_value < 0 && value.int_value >= INT32_MIN;
+        value.uint_value = is_narrow && wraps ? (uint32_t)bits : bits;
     } else if (is_narrow && wraps) {
         value.int_value = (int32_t)bits;
     }
