@@ -8,7 +8,7 @@ local function connect(c, a)
 end
 
 return attack "twins" {
-  summary  = "The leader runs twice with the same keys, and each process is connected to a part of the backups. Needs a cluster file with `start`.",
+  summary  = "The leader runs twice, each process with a part of the backups. Needs a cluster file with `start`.",
   source   = "Bano et al., Twins, OPODIS'21",
   tags     = { "safety", "equivocation" },
   kinds    = "all",

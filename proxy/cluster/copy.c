@@ -113,8 +113,9 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 
 int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, struct tc_error *err)
 {
-    char path[PATH_MAX];
-    char *const roots[] = {(char *)(uintptr_t)from, NULL};
+    char root[PATH_MAX], path[PATH_MAX];
+    char *const roots[] = {root, NULL};
+    (void)snprintf(root, sizeof root, "%s", from);
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
     if (!walk)
         return tc_error_set(err, TC_EIO, "cannot copy %s: %s", from, strerror(errno));
