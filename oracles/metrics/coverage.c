@@ -183,10 +183,27 @@ void tc_coverage_line(struct tc_coverage *c, uint16_t node, struct tc_slice line
         c->line_count += add_state(c, SORT_LINE, tc_random_fold_bytes(1, (struct tc_slice){(uint8_t *)words, len}));
 }
 
+/* False: the protocol lists no rules. */
+static bool list_rules(struct tc_coverage *c, const struct tc_judge *judge)
+{
+    const struct tc_justifier_ops *ops = c->protocol->justifier;
+    for (size_t i = 0; ops && ops->use && i < tc_judge_count(judge); i++) {
+        const struct tc_justifier *justifier = tc_judge_get(judge, i)->result.justifier;
+        const char *name;
+        uint64_t applied;
+        for (size_t k = 0; justifier && ops->use(justifier, k, &name, &applied); k++)
+            tc_reach_add(&c->reach.rules, name, applied > 0);
+    }
+    return c->reach.rules.count > 0;
+}
+
 void tc_coverage_finish(struct tc_coverage *c, const struct tc_judge *judge)
 {
     for (size_t i = 0; i < c->protocol->row_count && i <= UINT8_MAX; i++)
-        tc_reach_add(&c->reach.types, c->protocol->rows[i].name, c->is_sent[i]);
+        if (strcmp(c->protocol->rows[i].name, "other") != 0) /* stands for all that have no row */
+            tc_reach_add(&c->reach.types, c->protocol->rows[i].name, c->is_sent[i]);
+    if (list_rules(c, judge))
+        return;
     for (size_t i = 0; i < tc_judge_count(judge); i++) {
         const struct tc_judgement *j = tc_judge_get(judge, i);
         if (!j->result.foreign && (j->oracle->property == TC_SAFETY || j->oracle->property == TC_LIVENESS))

@@ -295,27 +295,27 @@ static bool read_beginning(struct tc_trace *t, const char *line)
     return true;
 }
 
-void tc_trace_read(struct tc_trace *t, struct tc_slice bytes)
+void tc_trace_read(struct tc_trace *t, struct tc_slice line)
 {
     static const char *const errors[] = {"Error", "Exception", "Throwable", "FATAL", "fatal", NULL};
-    char line[LINE_BYTES];
-    copy_line(line, bytes);
-    const char *word = line + strspn(line, " ");
+    char text[LINE_BYTES];
+    copy_line(text, line);
+    const char *word = text + strspn(text, " ");
     t->age += t->age < UINT8_MAX;
     t->error_age += t->error_age > 0 && t->error_age < UINT8_MAX;
     if (t->state == GO_MESSAGE) {
-        t->state = begins(line, "goroutine ") ? GO_STACK : GO_MESSAGE;
+        t->state = begins(text, "goroutine ") ? GO_STACK : GO_MESSAGE;
     } else if (t->state == GO_STACK) {
-        read_go_frame(t, line);
+        read_go_frame(t, text);
     } else if (t->state == RUST_MESSAGE || t->state == RUST_STACK) {
-        read_rust(t, line);
-    } else if (t->is_fatal || read_beginning(t, line) || read_go_inline(t, bytes)) {
+        read_rust(t, text);
+    } else if (t->is_fatal || read_beginning(t, text) || read_go_inline(t, line)) {
         return;
     } else if (t->state == PYTHON) {
-        read_python(t, line);
-    } else if (word > line && begins(word, "at ")) {
+        read_python(t, text);
+    } else if (word > text && begins(word, "at ")) {
         read_frame(t, word + strlen("at "));
-    } else if (has_any(line, errors)) {
+    } else if (has_any(text, errors)) {
         copy_text(t->error, word);
         t->error_age = 1;
     }

@@ -25,12 +25,12 @@ struct tc_trace {
 };
 
 /* Reads the next line, without its newline. Lines of other output may come between those of a trace. */
-void tc_trace_read(struct tc_trace *trace, struct tc_slice line);
+void tc_trace_read(struct tc_trace *t, struct tc_slice line);
 
 /* What explains a failure that happens now. `place`: the innermost frames outside of the runtime and of logging
  * libraries, as "view.go:12 < :40 < main.go:7, in FUNCTION", or as much of that as is known. `message`: the program's
  * words. Each is "" if it is not known, and valid until the next line. An exception may have been caught, so it counts
  * only if it was among the last lines, and the process did not end by a signal. */
-void tc_trace_explain(const struct tc_trace *trace, bool is_signal, const char **place, const char **message);
+void tc_trace_explain(const struct tc_trace *t, bool is_signal, const char **place, const char **message);
 
 #endif

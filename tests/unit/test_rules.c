@@ -279,9 +279,36 @@ static void more_offers_never_accuse(void **state)
     }
 }
 
+static void rules_that_demanded_nothing_are_not_applied(void **state)
+{
+    static const struct {
+        const char *rules, *events, *unapplied;
+    } cases[] = {
+        {REPORTS, COMMITTED "3= 1 a\n", " enter leaves reports adopts"},
+        {REPORTS, PREPARED "2>* " COMMIT(0, 1, a) "2>* " REPORT(1, 0, 1, a) "3>* " CHANGE(1) "1>* " ORDER(1, 1, a),
+         " decide leaves"},
+        {TENDERMINT, LOCKED, " decide enter lock leaves"},
+        {TENDERMINT, LOCKED "1>* " PROPOSE(1, 1, a) "3>* " PREPARE(1, 1, a), " decide"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct trial t;
+        char unapplied[200] = "";
+        const char *name;
+        uint64_t applied;
+        trial_begin(&t, cases[i].rules, true, false);
+        trial_play(&t, cases[i].events);
+        for (size_t k = 0, len = 0; t.protocol->justifier->use(t.justifier, k, &name, &applied); k++)
+            if (applied == 0)
+                len += (size_t)snprintf(unapplied + len, sizeof unapplied - len, " %s", name);
+        trial_end(&t);
+        assert_string_equal(unapplied, cases[i].unapplied);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(rules_that_demanded_nothing_are_not_applied),
         cmocka_unit_test(each_rule_fires_where_it_must_and_nowhere_else),
         cmocka_unit_test(a_finding_says_the_rule_the_need_and_the_offer),
         cmocka_unit_test(what_could_carry_votes_is_named),
