@@ -92,6 +92,7 @@ faults.reorder = {
 faults.duplicate = {
   summary = "they arrive twice, or with `copies` more",
   weight  = 0.5,
+  keys    = { "copies" },
   can     = has_messages,
   draw    = draw_messages,
   message = function(_, f) return duplicate(f.copies or 1) end,
@@ -191,6 +192,7 @@ faults.skew = {
   summary = "the clock of `node` is `seconds` ahead, and runs `rate` times as fast",
   weight  = 0.3,
   needs   = { node = "nodes", seconds = "number" },
+  keys    = { "rate" },
   actions = { "skew" },
   can     = can "skew",
   draw    = function(_, r, cast) return { node = cast.target(r), seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } } end,

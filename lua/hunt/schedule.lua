@@ -9,6 +9,7 @@ local RECOVERED = 2 -- decisions that follow the last fault
 local KEYS = { "summary", "source", "tags", "verdict", "expect", "phases" } -- shared with attacks
 local FILTERS = { "kind", "phase", "type", "from", "to" }
 local NODE_KEYS = { "node", "from", "to", "except" }
+local TIME_KEYS = { "share", "count", "slots", "seed", "at", "wait", "lasts", "ends" }
 
 local function find_kind(name)
   return schedule.use "faults"[name] or schedule.use "lies"[name]
@@ -19,6 +20,12 @@ local function as_list(value)
 end
 
 -- ---- checking ----
+
+local function list_keys(set)
+  local keys = {}
+  for key in pairs(set) do table.insert(keys, key) end
+  return table.concat(keys, ", ")
+end
 
 local function is_nodes(value, n)
   for _, id in ipairs(as_list(value)) do
@@ -38,7 +45,18 @@ end
 ---What is wrong with a fault in a cluster of n replicas; nil if nothing is.
 local function find_mistake(f, n)
   local kind = type(f) == "table" and type(f[1]) == "string" and find_kind(f[1])
-  if not kind then return "expected a kind of fault as in { \"drop\", … }; 'turncoat help schedule' lists them" end
+  if not kind then return "expected { KIND, … } with one of the kinds " .. list_keys(schedule.use "draft".kinds) end
+  local known = { by = true }
+  for _, keys in ipairs { FILTERS, NODE_KEYS, TIME_KEYS, kind.keys or {} } do
+    for _, key in ipairs(keys) do known[key] = true end
+  end
+  for key in pairs(kind.needs or {}) do known[key] = true end
+  for key in pairs(f) do
+    if key ~= 1 and not known[key] then return ("unknown key '%s'; expected %s"):format(key, list_keys(known)) end
+  end
+  for _, key in ipairs { "count", "slots", "seed" } do
+    if f[key] ~= nil and math.type(f[key]) ~= "integer" then return key .. ": expected a whole number" end
+  end
   for _, key in ipairs(NODE_KEYS) do
     if f[key] ~= nil and not is_nodes(f[key], n) then return key .. ": expected replicas of this cluster, \"leader\" or \"next\"" end
   end
@@ -46,6 +64,7 @@ local function find_mistake(f, n)
     if not (wanted == "nodes" and is_nodes(f[key], n) or type(f[key]) == wanted) then return "expected " .. key .. " = " .. wanted end
   end
   if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then return "expected the traitor as by = ID" end
+  if not is_time(f.share) or (f.share or 0) > 1 then return "share: expected 0 to 1" end
   if not is_time(f.wait) or not is_time(f.lasts) then return "wait, lasts: expected 0 to 3600 seconds" end
   if not is_event(f.at) or not is_event(f.ends) then return "at, ends: expected a number of decisions, \"restart\" or { kind = … }" end
 end

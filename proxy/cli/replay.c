@@ -1,7 +1,7 @@
 /* turncoat replay and shrink: restore a run from its decisions file and repeat it. */
 #define _GNU_SOURCE
 #include "command.h"
-#include "proxy/hunt/hunt.h"
+#include "proxy/hunt/search.h"
 #include "proxy/run/repetition.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"
@@ -260,11 +260,12 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
 
 /* ---- shrink ---- */
 
-static int open_recorded_trial(const struct tc_decisions *decisions, const struct tc_scenario *scenario,
-                               const struct tc_run_request *request, struct tc_trial **out, struct tc_error *err)
+static int shrink_simulated_run(const struct tc_decisions *decisions, const struct tc_run_request *request,
+                                struct tc_hunt_shrunk *out, struct tc_error *err)
 {
     static struct tc_scenario lengthened;
-    lengthened = *scenario;
+    struct tc_trial *trial;
+    lengthened = *request->scenario;
     for (int phase = 0; phase < TC_RUN_PHASE_COUNT; phase++)
         lengthened.phase_ns[phase] += decisions->end.added_ns[phase];
     const struct tc_trial_setup setup = {.scenario = &lengthened,
@@ -274,7 +275,25 @@ static int open_recorded_trial(const struct tc_decisions *decisions, const struc
                                          .limits = decisions->header.limits,
                                          .decisions_max = decisions->header.decisions_max,
                                          .ed25519 = request->ed25519};
-    return tc_trial_new(&setup, out, err);
+    int status = tc_trial_new(&setup, &trial, err);
+    if (status == 0)
+        status = tc_hunt_shrink(trial, decisions->header.seed, decisions->header.index, &decisions->tape,
+                                request->scenario, "", "", out, err);
+    tc_trial_free(trial);
+    return status;
+}
+
+/* Makes the request follow the recorded decisions. */
+static int shrink_virtual_run(const char *path, struct tc_decisions *decisions, struct tc_run_request *request,
+                              struct tc_hunt_shrunk *out, struct tc_error *err)
+{
+    struct tc_outcome_finding finding = {0};
+    char scratch[1100];
+    uint32_t runs = 0;
+    snprintf(scratch, sizeof scratch, "%s.%d", path, (int)getpid());
+    snprintf(decisions->header.strategy, sizeof decisions->header.strategy, TC_HUNT_RECORDED);
+    request->replay = &decisions->tape;
+    return tc_hunt_shrink_recording(request, scratch, &finding, &runs, out, err);
 }
 
 /* The path of shrunk.jsonl in the folder of `path`. */
@@ -298,10 +317,10 @@ static int store_smallest_run(const char *path, struct tc_run_request *request, 
         snprintf(note, sizeof note, "shrunk from %u decisions to 0: no fault is needed, it also occurs without one",
                  decisions->tape.choice_count);
     else
-        snprintf(note, sizeof note, "shrunk from %u decisions to %u%s; first decision kept %s; %s",
+        snprintf(note, sizeof note, "shrunk from %u decisions to %u%s%s%s; %s",
                  decisions->tape.choice_count, shrunk->result.kept,
                  shrunk->result.minimal ? "" : " (perhaps not minimal: the limit of runs was reached)",
-                 shrunk->first_bad, tc_hunt_cause_name(shrunk->cause));
+                 shrunk->first_bad[0] ? "; first decision kept " : "", shrunk->first_bad, tc_hunt_cause_name(shrunk->cause));
     request->left_out = shrunk->left_out;
     request->repeat = repeat;
     request->repeats[0] = whole;
@@ -324,30 +343,23 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
     struct tc_run_request request;
     struct tc_run_result result = {0};
     struct tc_hunt_shrunk shrunk = {0};
-    struct tc_trial *trial = NULL;
     char changed[CHANGED_MAX];
     if (a->operand_count != 1)
         return tc_error_set(err, TC_EUSAGE,
-                            "'turncoat shrink' needs one file: decisions.jsonl of a simulated run that was violated");
+                            "'turncoat shrink' needs one file: decisions.jsonl of a simulated or virtual run that was violated");
     const char *path = a->operands[0];
     int status = tc_decisions_read(path, &decisions, err);
-    if (status == 0 && tc_world_of(decisions.header.world)->has_processes)
-        status = tc_error_set(err, TC_EUSAGE, "%s: expected decisions of a simulated run, found a %s one", path,
-                              decisions.header.world);
     if (status == 0)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
     if (status == 0)
-        status = open_recorded_trial(&decisions, &scenario, &request, &trial, err);
-    if (status == 0)
-        status = tc_hunt_shrink(trial, decisions.header.seed, decisions.header.index, &decisions.tape, &scenario, "",
-                                "", &shrunk, err);
+        status = request.world->has_processes ? shrink_virtual_run(path, &decisions, &request, &shrunk, err)
+                                              : shrink_simulated_run(&decisions, &request, &shrunk, err);
     if (status == 0 && !shrunk.fails)
         status = tc_error_set(err, TC_EUSAGE, "%s: expected a run with a violation, found none (%s%s)", path,
                               decisions.cut ? "the run was killed" : decisions.end.verdict, changed);
     if (status == 0)
         status = store_smallest_run(path, &request, &decisions, &shrunk, &result, err);
     free(shrunk.left_out);
-    tc_trial_free(trial);
     tc_decisions_free(&decisions);
     return status < 0 ? status : result.exit_code;
 }

@@ -174,6 +174,7 @@ static bool is_promising(const struct tc_hunt_group *g, const struct tc_finding_
 
 bool tc_findings_next(struct tc_findings *findings, bool may_improve, struct tc_job *job)
 {
+    may_improve &= findings->request->strategies[0] != NULL; /* other attacks are shrunk only when they are stored */
     for (int is_first = 1; is_first >= !may_improve; is_first--)
         for (uint32_t at = 0; at < findings->result->group_count; at++) {
             struct tc_examination *e = &findings->of[at];
@@ -263,6 +264,19 @@ static void take_files(const struct tc_findings *findings, struct tc_hunt_group 
         snprintf(findings->result->error, sizeof findings->result->error, "%.100s: %.400s", g->dir, job->error.text);
 }
 
+/* The scenario's own attack has decisions in place of faults. Unless they were shrunk, its cause is not known. */
+static void take_recording(const struct tc_findings *findings, struct tc_hunt_group *g, const struct tc_job *job)
+{
+    if (findings->request->strategies[0])
+        return;
+    g->cause = job->shrunk.cause;
+    g->traitors = job->shrunk.signed_for;
+    g->choices = job->choices;
+    g->kept = job->shrunk.result.kept;
+    g->tried = job->shrunk.result.tried;
+    g->minimal = job->shrunk.result.minimal;
+}
+
 void tc_findings_take(struct tc_findings *findings, const struct tc_job *job)
 {
     struct tc_hunt_group *g = &findings->result->groups[job->group];
@@ -272,7 +286,8 @@ void tc_findings_take(struct tc_findings *findings, const struct tc_job *job)
     } else if (job->kind == TC_JOB_STORE) {
         g->stored = job->outcome.is_finished;
         g->confirmed += job->hits;
-        g->confirmed_of += job->runs;
+        g->confirmed_of += job->stored;
+        take_recording(findings, g, job);
         take_files(findings, g, job);
     } else if (job->error.code && job->hits == 0) {
         snprintf(g->live_why, sizeof g->live_why, "%.*s", (int)strcspn(job->error.text, "\n"), job->error.text);

@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define HUNTED           "hunted" /* the attack's name in a hunt; some draws of the engine depend on it */
@@ -109,15 +110,9 @@ static void draw_run(struct work *w)
 /* The job's finding in its last run; NULL: it is not there. The circumstances may differ. */
 static const struct tc_outcome_finding *find_again(struct tc_job *job)
 {
-    const struct tc_run_outcome *outcome = &job->outcome;
-    for (uint32_t i = 0; outcome->is_finished && i < outcome->finding_count; i++) {
-        const struct tc_outcome_finding *f = &outcome->findings[i];
-        if (strcmp(f->oracle, job->finding.oracle) == 0 && strcmp(f->cause, job->finding.cause) == 0) {
-            job->hits++;
-            return f;
-        }
-    }
-    return NULL;
+    const struct tc_outcome_finding *found = tc_hunt_find_again(&job->outcome, &job->finding);
+    job->hits += found != NULL;
+    return found;
 }
 
 /* ---- shrinking ---- */
@@ -252,30 +247,70 @@ int tc_job_write_attack(const struct tc_hunt_request *request, struct tc_job *jo
     return status;
 }
 
-/* The attack gets the finding's name, unless that changes the run so that the finding is gone. */
+/* Makes the run with the directory `name` below the job's, and copies its decisions to `file` beside that. */
+static void execute_stored(struct work *w, struct tc_run_request run, const char *name, const char *file)
+{
+    struct tc_job *job = w->job;
+    char dir[sizeof job->dir + 8], from[sizeof dir + 24], to[sizeof dir + 24];
+    snprintf(dir, sizeof dir, "%s/%s", job->dir, name);
+    snprintf(from, sizeof from, "%s/decisions.jsonl", dir);
+    snprintf(to, sizeof to, "%s/%s", job->dir, file);
+    tc_process_remove_directory(dir);
+    run.dir = dir;
+    run.command = job->command;
+    run.repeats[0] = w->request->repeat;
+    execute_run(w, &run, get_seed(w));
+    job->stored++;
+    if (run.world->can_repeat && job->outcome.is_finished)
+        (void)tc_hunt_copy(from, to, &job->error);
+    (void)find_again(job);
+}
+
+/* Shrinks the decisions that the scenario's own attack made in the stored run. */
+static void store_recording(struct work *w, struct tc_run_request run)
+{
+    static struct tc_decisions decisions;
+    static char repeat[TC_SHELL_LINE_MAX];
+    struct tc_job *job = w->job;
+    char path[sizeof job->dir + 24], scratch[sizeof w->dir + 8];
+    snprintf(path, sizeof path, "%s/decisions.jsonl", job->dir);
+    snprintf(scratch, sizeof scratch, "%s/run", w->dir);
+    int status = tc_decisions_read(path, &decisions, &job->error);
+    snprintf(decisions.header.strategy, sizeof decisions.header.strategy, TC_HUNT_RECORDED);
+    snprintf(path, sizeof path, "%s/shrunk.jsonl", job->dir);
+    tc_shell_line(repeat, sizeof repeat, "replay", path);
+    run.seed = get_seed(w);
+    run.header = &decisions.header;
+    run.replay = &decisions.tape;
+    run.added_ns = decisions.end.added_ns;
+    run.repeat = repeat;
+    if (status == 0)
+        status = tc_hunt_shrink_recording(&run, scratch, &job->finding, &job->runs, &job->shrunk, &job->error);
+    run.left_out = job->shrunk.left_out;
+    if (status == 0 && job->shrunk.fails) {
+        job->choices = decisions.tape.choice_count;
+        execute_stored(w, run, "shrunk", "shrunk.jsonl");
+    }
+    free(job->shrunk.left_out);
+    job->shrunk.left_out = NULL;
+    tc_decisions_free(&decisions);
+}
+
+/* A schedule gets the finding's name, unless that changes the run so that the finding is gone. */
 static void store_run(struct work *w)
 {
     static struct tc_hunt_run prepared;
     const struct tc_hunt_request *request = w->request;
     struct tc_job *job = w->job;
-    const bool can_repeat = request->run->world->can_repeat;
-    char dir[sizeof job->dir + 8], from[sizeof dir + 24], to[sizeof dir + 24];
-    snprintf(dir, sizeof dir, "%s/shrunk", job->dir);
-    snprintf(from, sizeof from, "%s/decisions.jsonl", dir);
-    snprintf(to, sizeof to, "%s/shrunk.jsonl", job->dir);
-    for (uint32_t tries = 0; tries < TRIES && job->hits == 0 && !tc_hunt_interrupted(); tries++) {
-        tc_process_remove_directory(dir);
-        if (tc_job_write_attack(request, job, tries == 0 || !can_repeat, &job->error) < 0 ||
+    const bool can_repeat = request->run->world->can_repeat, is_recorded = can_repeat && !has_schedules(request);
+    while (job->stored < TRIES && job->hits == 0 && !tc_hunt_interrupted()) {
+        if (tc_job_write_attack(request, job, job->stored == 0 || !can_repeat, &job->error) < 0 ||
             prepare_stored(request, job, request->run->world, &prepared, &job->error) < 0)
             return;
-        prepared.run.dir = dir;
-        prepared.run.command = job->command;
-        prepared.run.repeats[0] = request->repeat;
-        execute_run(w, &prepared.run, get_seed(w));
-        (void)find_again(job);
+        execute_stored(w, prepared.run, is_recorded ? "full" : "shrunk", is_recorded ? "decisions.jsonl" : "shrunk.jsonl");
     }
-    if (can_repeat && job->outcome.is_finished)
-        (void)tc_hunt_copy(from, to, &job->error);
+    if (is_recorded && job->hits > 0)
+        store_recording(w, prepared.run);
 }
 
 static void run_live(struct work *w)

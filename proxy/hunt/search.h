@@ -6,7 +6,8 @@
  *   workers.c   the worker processes
  *   job.c       a worker's jobs
  *   schedule.c  the text of schedules
- *   corpus.c    the schedules that reached new states */
+ *   corpus.c    the schedules that reached new states
+ *   recording.c shrinks decisions, where the attack is no schedule */
 #ifndef TC_HUNT_SEARCH_H
 #define TC_HUNT_SEARCH_H
 
@@ -53,6 +54,22 @@ const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_
 uint64_t tc_corpus_states(const struct tc_corpus *corpus);
 uint64_t tc_corpus_size(const struct tc_corpus *corpus);
 
+/* ---- recording.c ---- */
+
+/* The strategy in the header of a shrunk recording: a replay then follows its decisions, and not the attack. */
+#define TC_HUNT_RECORDED "script"
+
+/* The finding with the oracle and cause of `wanted`, in any circumstances; if its oracle is "", the first one that is
+ * not unprovoked, else the first. NULL: there is none. */
+const struct tc_outcome_finding *tc_hunt_find_again(const struct tc_run_outcome *outcome,
+                                                    const struct tc_outcome_finding *wanted);
+
+/* As tc_hunt_shrink, for a request that replays a tape in virtual time. `finding`, as `wanted` above, is replaced by
+ * that of the shrunk run. The directory `scratch` is removed after each run, and *runs is counted up. Errors of tc_run;
+ * TC_EMEMORY, TC_EINTERRUPTED. */
+int tc_hunt_shrink_recording(const struct tc_run_request *run, const char *scratch, struct tc_outcome_finding *finding,
+                             uint32_t *runs, struct tc_hunt_shrunk *out, struct tc_error *err);
+
 /* ---- job.c ---- */
 
 enum tc_job_kind {
@@ -79,7 +96,10 @@ struct tc_job {
     bool is_repeated, is_minimal;    /* SHRINK: the finding came again; no further fault can be removed */
     uint32_t others, others_of;      /* SHRINK */
     struct tc_nodeset traitors;      /* SHRINK */
+    uint32_t stored; /* STORE: the runs with a directory, which `hits` is of */
     char command[TC_SHELL_LINE_MAX]; /* STORE: the line that repeats the run */
+    uint32_t choices; /* STORE of the scenario's own attack: its decisions; 0: they were not shrunk */
+    struct tc_hunt_shrunk shrunk; /* likewise; without `left_out` */
     struct tc_run_outcome outcome;   /* of the last run */
 };
 
