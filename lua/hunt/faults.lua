@@ -51,14 +51,12 @@ end
 -- ---- messages ----
 
 faults.drop = {
-  summary = "the messages are lost",
   weight  = 8,
   draw    = draw_messages,
   message = function() return drop() end,
 }
 
 faults.delay = {
-  summary = "they arrive `seconds` later, and hold up what follows them",
   weight  = 2,
   needs   = { seconds = "number" },
   draw    = function(c, r, cast)
@@ -70,7 +68,6 @@ faults.delay = {
 }
 
 faults.hold = {
-  summary = "they wait until the fault ends, and later ones overtake them",
   weight  = 2,
   draw    = draw_messages,
   message = function(_, f) return hold("fault " .. f._number) end,
@@ -78,7 +75,6 @@ faults.hold = {
 }
 
 faults.reorder = {
-  summary = "each arrives at a random time within `seconds`",
   needs   = { seconds = "number" },
   can     = has_messages,
   draw    = function(c, r, cast)
@@ -90,7 +86,6 @@ faults.reorder = {
 }
 
 faults.duplicate = {
-  summary = "they arrive twice, or with `copies` more",
   weight  = 0.5,
   keys    = { "copies" },
   can     = has_messages,
@@ -113,7 +108,6 @@ local function apply_cuts(c)
 end
 
 faults.cut = {
-  summary = "the connections between `node` and the other replicas are cut",
   weight  = 2,
   needs   = { node = "nodes" },
   draw    = function(c, r, cast)
@@ -146,9 +140,8 @@ local function draw_node(_, r, cast)
   return { node = cast.target(r) }
 end
 
-local function define_restart(action, summary, weight)
+local function define_restart(action, weight)
   return {
-    summary = summary .. ", and started again when the fault ends",
     weight  = weight,
     needs   = { node = "nodes" },
     actions = { action, "restart" },
@@ -163,11 +156,10 @@ local function define_restart(action, summary, weight)
   }
 end
 
-faults.kill = define_restart("kill", "`node` is killed", 3)
-faults.stop = define_restart("stop", "`node` is asked to end", 0.3)
+faults.kill = define_restart("kill", 3)
+faults.stop = define_restart("stop", 0.3)
 
 faults.down = {
-  summary = "`node` is killed, and stays down until the others have decided without it",
   weight  = 3,
   needs   = { node = "nodes" },
   actions = { "kill" },
@@ -178,7 +170,6 @@ faults.down = {
 }
 
 faults.pause = {
-  summary = "the process of `node` does not run",
   weight  = 1.5,
   needs   = { node = "nodes" },
   actions = { "pause" },
@@ -189,7 +180,6 @@ faults.pause = {
 }
 
 faults.skew = {
-  summary = "the clock of `node` is `seconds` ahead, and runs `rate` times as fast",
   weight  = 0.3,
   needs   = { node = "nodes", seconds = "number" },
   keys    = { "rate" },
@@ -201,7 +191,6 @@ faults.skew = {
 }
 
 faults.slow_sync = {
-  summary = "each fsync of `node` takes `seconds`",
   weight  = 0.3,
   needs   = { node = "nodes", seconds = "number" },
   actions = { "slow_sync" },
@@ -212,7 +201,6 @@ faults.slow_sync = {
 }
 
 faults.twin = {
-  summary = "the traitor runs twice, and the replicas `sees` are connected to its second process",
   lies    = true,
   needs   = { sees = "nodes" },
   actions = { "twin" },
@@ -227,7 +215,6 @@ faults.twin = {
 -- ---- the load ----
 
 faults.burst = {
-  summary = "the clients are idle until the fault ends, and then all their requests arrive at once",
   clients = true,
   draw    = function() return {} end,
   message = faults.hold.message,
@@ -235,7 +222,6 @@ faults.burst = {
 }
 
 faults.contact = {
-  summary = "the clients reach only `node`",
   weight  = 2,
   clients = true,
   lasting = true,

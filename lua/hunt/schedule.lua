@@ -92,7 +92,7 @@ local function is_event_message(run, event, m)
   for _, key in ipairs(FILTERS) do
     if event[key] ~= nil and not has(event[key], m[key]) then return false end
   end
-  return not event.views or m:has("view") and m.view >= run.first_view + event.views
+  return true
 end
 
 -- Whether the message is one of the first `slots` sequence numbers that the fault meets.
@@ -186,7 +186,7 @@ local function handle_message(c, run, m)
 end
 
 local function start_run(c, where, declared)
-  local run = { faults = {}, n = c.n, first_view = c.view, decisions = 0, recovered = 0, least = declared.decisions or 0, remarks = {} }
+  local run = { faults = {}, n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0, remarks = {} }
   for i, f in ipairs(declared) do
     local mistake = find_mistake(f, c.n)
     if mistake and not declared.draw then error(("%s: fault %d: %s"):format(where, i, mistake), 0) end
