@@ -317,10 +317,10 @@ static int store_smallest_run(const char *path, struct tc_run_request *request, 
         snprintf(note, sizeof note, "shrunk from %u decisions to 0: no fault is needed, it also occurs without one",
                  decisions->tape.choice_count);
     else
-        snprintf(note, sizeof note, "shrunk from %u decisions to %u%s%s%s; %s",
-                 decisions->tape.choice_count, shrunk->result.kept,
-                 shrunk->result.minimal ? "" : " (perhaps not minimal: the limit of runs was reached)",
-                 shrunk->first_bad[0] ? "; first decision kept " : "", shrunk->first_bad, tc_hunt_cause_name(shrunk->cause));
+        snprintf(
+            note, sizeof note, "shrunk from %u decisions to %u%s%s%s; %s", decisions->tape.choice_count,
+            shrunk->result.kept, shrunk->result.minimal ? "" : " (perhaps not minimal: the limit of runs was reached)",
+            shrunk->first_bad[0] ? "; first decision kept " : "", shrunk->first_bad, tc_hunt_cause_name(shrunk->cause));
     request->left_out = shrunk->left_out;
     request->repeat = repeat;
     request->repeats[0] = whole;
@@ -345,8 +345,9 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
     struct tc_hunt_shrunk shrunk = {0};
     char changed[CHANGED_MAX];
     if (a->operand_count != 1)
-        return tc_error_set(err, TC_EUSAGE,
-                            "'turncoat shrink' needs one file: decisions.jsonl of a simulated or virtual run that was violated");
+        return tc_error_set(
+            err, TC_EUSAGE,
+            "'turncoat shrink' needs one file: decisions.jsonl of a simulated or virtual run that was violated");
     const char *path = a->operands[0];
     int status = tc_decisions_read(path, &decisions, err);
     if (status == 0)

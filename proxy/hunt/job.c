@@ -307,7 +307,8 @@ static void store_run(struct work *w)
         if (tc_job_write_attack(request, job, job->stored == 0 || !can_repeat, &job->error) < 0 ||
             prepare_stored(request, job, request->run->world, &prepared, &job->error) < 0)
             return;
-        execute_stored(w, prepared.run, is_recorded ? "full" : "shrunk", is_recorded ? "decisions.jsonl" : "shrunk.jsonl");
+        execute_stored(w, prepared.run, is_recorded ? "full" : "shrunk",
+                       is_recorded ? "decisions.jsonl" : "shrunk.jsonl");
     }
     if (is_recorded && job->hits > 0)
         store_recording(w, prepared.run);

@@ -75,15 +75,18 @@ int tc_hunt_shrink_recording(const struct tc_run_request *run, const char *scrat
     s.run.dir = scratch;
     s.run.is_lean = s.run.silent = true;
     s.run.junit_path = NULL;
-    int status = out->left_out && s.run.outcome != MAP_FAILED ? test_decisions(&s, out->left_out, count)
-                                                              : tc_error_set(err, TC_EMEMORY, "no memory for shrinking");
+    int status = out->left_out && s.run.outcome != MAP_FAILED
+                     ? test_decisions(&s, out->left_out, count)
+                     : tc_error_set(err, TC_EMEMORY, "no memory for shrinking");
     out->fails = status > 0;
     if (out->fails)
         status = tc_shrink(count, out->left_out, &how, test_decisions, &s, &out->result);
     if (out->fails) {
         const bool needs_traitor = has_forgeries(run->replay, out->left_out) && !tc_nodeset_empty(&s.traitors);
         out->signed_for = needs_traitor ? s.traitors : (struct tc_nodeset){0};
-        out->cause = needs_traitor ? TC_HUNT_TRAITOR : has_forgeries(run->replay, out->left_out) ? TC_HUNT_FORGED : TC_HUNT_NETWORK;
+        out->cause = needs_traitor                               ? TC_HUNT_TRAITOR
+                     : has_forgeries(run->replay, out->left_out) ? TC_HUNT_FORGED
+                                                                 : TC_HUNT_NETWORK;
     }
     if (s.run.outcome != MAP_FAILED)
         munmap(s.run.outcome, sizeof *s.run.outcome);

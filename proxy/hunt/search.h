@@ -96,10 +96,10 @@ struct tc_job {
     bool is_repeated, is_minimal;    /* SHRINK: the finding came again; no further fault can be removed */
     uint32_t others, others_of;      /* SHRINK */
     struct tc_nodeset traitors;      /* SHRINK */
-    uint32_t stored; /* STORE: the runs with a directory, which `hits` is of */
+    uint32_t stored;                 /* STORE: the runs with a directory, which `hits` is of */
     char command[TC_SHELL_LINE_MAX]; /* STORE: the line that repeats the run */
-    uint32_t choices; /* STORE of the scenario's own attack: its decisions; 0: they were not shrunk */
-    struct tc_hunt_shrunk shrunk; /* likewise; without `left_out` */
+    uint32_t choices;                /* STORE of the scenario's own attack: its decisions; 0: they were not shrunk */
+    struct tc_hunt_shrunk shrunk;    /* likewise; without `left_out` */
     struct tc_run_outcome outcome;   /* of the last run */
 };
 
