@@ -82,7 +82,7 @@ function Draft:draw_timing(f)
   local function weigh(event, weight) return other and cast.has[event] and weight or 0 end
   local when = r:weighted { decision = 6, vote = cast.has.vote and 1 or 0, restart = has_restart and 2 or 0, after = other and 1.5 or 0,
                             view_change = weigh("view_change", 2), new_view = weigh("new_view", 0.7), sync = weigh("sync", 1) }
-  f.at, f.wait, f.lasts, f.ends = nil, nil, nil, nil
+  f.at, f.wait = nil, nil
   if when == "decision" then
     f.at = cast.decision + r:pick { 0, 0, 0, 1, 1, 2 }
     f.wait = r:chance(0.15) and cast.time(r, { 0.02, 0.2, 1 }) or nil
@@ -95,7 +95,7 @@ function Draft:draw_timing(f)
   end
   if kind.lasting then return f end
   f.lasts = cast.time(r, kind.lies and { 1, 2, 3 } or kind.message and { 0.2, 1, 1.5, 2.5, 4 } or { 0.05, 0.3, 1, 1.5, 2.5 })
-  if cast.has.new_view and when ~= "new_view" and r:chance(0.1) then f.ends = { kind = r:pick { "view_change", "new_view" } } end
+  f.ends = cast.has.new_view and when ~= "new_view" and r:chance(0.1) and { kind = r:pick { "view_change", "new_view" } } or nil
   return f
 end
 

@@ -227,7 +227,11 @@ faults.contact = {
   lasting = true,
   needs   = { node = "nodes" },
   can     = has_messages,
-  draw    = function(_, r, cast) return { node = r:chance(0.7) and "leader" or cast.target(r) } end,
+  -- Not every protocol passes requests on, so a contact that does not lead is never the only one for long.
+  draw    = function(_, r, cast)
+    local is_leader = cast.has.view_change and r:chance(0.75)
+    return is_leader and { node = "leader", ends = { kind = "view_change" } } or { node = cast.target(r), lasts = cast.time(r, { 1, 2 }) }
+  end,
   message = function(_, f, m) return not f._node[m.to] and drop() or nil end,
 }
 

@@ -228,8 +228,8 @@ return function(name, declared, where)
     on_message = function(c, m) return handle_message(c, run, m) end,
     on_end     = function(c) report_faults(c, run) end,
     on_decide  = function(c, e)
-      if not e.first then return end
-      run.decisions = run.decisions + 1
+      if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
+      run.decisions, run.sequence = run.decisions + 1, e.sequence
       count_decisions(c, run)
     end,
   }

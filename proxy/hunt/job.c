@@ -327,7 +327,7 @@ void tc_job_do(const struct tc_hunt_request *request, uint32_t worker, struct tc
 {
     struct work w = {.request = request, .job = job, .began_ns = tc_loop_clock_ns()};
     char survey[64];
-    snprintf(w.dir, sizeof w.dir, "%s/work/%03u", request->dir, worker);
+    snprintf(w.dir, sizeof w.dir, "%s/" TC_HUNT_SCRATCH "/%03u", request->dir, worker);
     snprintf(survey, sizeof survey, "  draw = {}, decisions = %d,\n", SURVEY_DECISIONS);
     if (tc_out_path(w.dir, &job->error) < 0)
         return;

@@ -305,7 +305,7 @@ int tc_hunt_search(const struct tc_hunt_request *request, struct tc_hunt_result 
     tc_workers_free(s.pool);
     tc_findings_finish(&s.findings);
     tc_hunt_add_point(result, seconds);
-    snprintf(scratch, sizeof scratch, "%s/work", request->dir);
+    snprintf(scratch, sizeof scratch, "%s/" TC_HUNT_SCRATCH, request->dir);
     tc_process_remove_directory(scratch);
     tc_corpus_free(s.corpus);
     free(s.window);

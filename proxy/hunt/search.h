@@ -72,6 +72,8 @@ int tc_hunt_shrink_recording(const struct tc_run_request *run, const char *scrat
 
 /* ---- job.c ---- */
 
+#define TC_HUNT_SCRATCH "scratch" /* in the hunt's directory while it runs */
+
 enum tc_job_kind {
     TC_JOB_SURVEY, /* a run without faults; its note says what each strategy lacks */
     TC_JOB_RUN,    /* run `index`; it varies `faults` if there are some */
