@@ -130,7 +130,6 @@ local function draw_change(r, part)
 end
 
 fields.set = {
-  summary = "A field of the traitor's messages gets a neighbouring or extreme value, or is left out.",
   lies    = true,
   weight  = 3,
   keys    = { "field", "value", "add", "size", "times", "absent", "rehash" },
@@ -174,7 +173,6 @@ local function draw_source(r, part, f, m)
 end
 
 fields.splice = {
-  summary = "A field of the traitor's messages gets the value that an earlier message had there, or in a part of the same type.",
   lies    = true,
   weight  = 2,
   keys    = { "field", "back", "source", "part", "rehash" },
@@ -196,7 +194,6 @@ fields.splice = {
 }
 
 fields.corrupt = {
-  summary = "One to four bytes of the traitor's messages change.",
   lies    = true,
   weight  = 0.5,
   keys    = { "variant" },

@@ -37,7 +37,6 @@ local function make_second(_, f, m)
 end
 
 lies.equivocate = {
-  summary = "The traitor, when it leads, sends the receivers a second proposal, and its votes for that.",
   lies    = true,
   weight  = 2,
   keys    = { "both", "empty" },
@@ -62,7 +61,6 @@ local function make_other_vote(f, m)
 end
 
 lies.double_vote = {
-  summary = "The traitor votes for another value or for nil, in place of its true vote or beside it.",
   lies    = true,
   keys    = { "value", "beside" },
   can     = traitor.needs(VOTES, "it has no votes"),
@@ -101,7 +99,6 @@ local function usurp(c, f)
 end
 
 lies.usurp = {
-  summary = "The traitor sends a proposal or new view like the latest one, so many views and sequence numbers further on.",
   lies    = true,
   keys    = { "what", "views", "sequences" },
   can     = traitor.needs(LEADING, "it has no proposals"),
@@ -135,7 +132,6 @@ local function make_stale_report(f, m)
 end
 
 lies.stale = {
-  summary = "The traitor leads on an older certificate or value, or its view changes hide what it knows or report something older.",
   lies    = true,
   keys    = { "what", "back", "hide", "field" },
   can     = traitor.needs(REPORTING, "it has no proposals or view changes"),
@@ -188,7 +184,6 @@ local function has_certificates(c)
 end
 
 lies.certificate = {
-  summary = "The traitor's certificates are one signer short, empty, padded with a repeated signer, or have a non-member.",
   lies    = true,
   needs   = { how = "string" },
   keys    = { "how" },
@@ -219,7 +214,6 @@ local function replay(c, f)
 end
 
 lies.replay = {
-  summary = "The traitor sends earlier messages again, its own or those that it received, when the fault begins and when it ends.",
   lies    = true,
   keys    = { "what", "of", "last", "back" },
   can     = traitor.needs(PLACED, "its messages are not decoded"),
@@ -261,7 +255,6 @@ local function begin_flood(c, f)
 end
 
 lies.flood = {
-  summary = "The traitor sends many valid messages of one type, each for a later view or sequence number.",
   lies    = true,
   weight  = 0.5,
   needs   = { what = "string", ahead = "string" },

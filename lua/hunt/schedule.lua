@@ -116,7 +116,7 @@ end
 -- ---- the course of a fault: waiting for its event, due, active, over ----
 
 -- The attack lasts while a fault is timed, and while decisions that are still to come can be expected. In a longer standstill the
--- oracles keep it up, with its lasting faults, until the cluster decides or their bound is over.
+-- oracles keep it up, with its lasting faults, until the cluster decides or their bound is over. Returns whether it must last.
 local function prolong(c, run)
   local needed, ends = math.max(run.least, run.recovered), c.now
   for _, f in ipairs(run.faults) do
@@ -126,6 +126,7 @@ local function prolong(c, run)
   end
   if run.decisions < needed then ends = math.max(ends, c.now + math.max(c.view_timeout, 4 * c.pace)) end
   c:prolong(math.min(ends - c.now, 3600))
+  return ends > c.now
 end
 
 local trigger
@@ -167,7 +168,7 @@ end
 
 local function count_decisions(c, run)
   trigger(c, run, function(event, since) return type(event) == "number" and run.decisions >= since + event end)
-  prolong(c, run)
+  return prolong(c, run)
 end
 
 local function handle_message(c, run, m)
@@ -230,7 +231,7 @@ return function(name, declared, where)
     on_decide  = function(c, e)
       if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
       run.decisions, run.sequence = run.decisions + 1, e.sequence
-      count_decisions(c, run)
+      if not count_decisions(c, run) then c:finish() end
     end,
   }
   for _, key in ipairs(KEYS) do
