@@ -44,6 +44,7 @@ struct search {
     uint64_t next;      /* the next run to start; result->next[0] is the next one to take */
     uint64_t limit;     /* runs from this number on are not needed */
     uint64_t began_ns, saved_ns;
+    uint64_t searched_ns, examined_ns; /* sums of the jobs' times */
     double seconds_before; /* of the resumed hunt */
 };
 
@@ -218,12 +219,14 @@ static int take_runs(struct search *s, struct tc_error *err)
 
 /* ---- the loop ---- */
 
-/* While the search goes on, examinations get half of the jobs. */
+/* While the search goes on, examinations get half of the jobs; and better attacks are looked for only while they have had
+ * less than a quarter of the time. */
 static bool fill_job(struct search *s, struct tc_job *job)
 {
     const bool is_searching = s->next < s->limit && is_in_budget(s);
+    const bool may_improve = is_in_budget(s) && (!is_searching || 3 * s->examined_ns < s->searched_ns);
     if (!s->request->find_only && (!is_searching || 2 * s->examining < s->request->jobs) &&
-        tc_findings_next(&s->findings, is_in_budget(s), job)) {
+        tc_findings_next(&s->findings, may_improve, job)) {
         s->examining++;
         return true;
     }
@@ -239,6 +242,7 @@ static void take_job(struct search *s, const struct tc_job *job)
 {
     if (job->kind != TC_JOB_RUN) {
         s->examining -= job->kind != TC_JOB_LIVE;
+        s->examined_ns += job->took_ns;
         tc_findings_take(&s->findings, job);
         return;
     }
@@ -246,6 +250,7 @@ static void take_job(struct search *s, const struct tc_job *job)
     assert(!run->is_there);
     run->is_there = true;
     run->took_ns = job->took_ns;
+    s->searched_ns += job->took_ns;
     run->error = job->error;
     run->outcome = job->outcome;
     if (!job->outcome.is_finished)

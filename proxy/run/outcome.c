@@ -72,10 +72,12 @@ static bool is_of(const struct tc_finding *f, const char *oracle)
     return strcmp(f->oracle, oracle) == 0;
 }
 
+/* A fork or a halt may come from any replica's restart; other findings count only those of the replicas they name. */
 static bool follows_restart(const struct tc_run_outcome *out, const struct tc_finding *f)
 {
+    const bool is_of_all = tc_nodeset_empty(&f->suspects) || is_of(f, "agreement");
     for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++)
-        if (out->_restarted_ns[node] && out->_restarted_ns[node] <= f->time_ns)
+        if (out->_restarted_ns[node] && out->_restarted_ns[node] <= f->time_ns && (is_of_all || tc_nodeset_has(&f->suspects, node)))
             return true;
     return false;
 }
