@@ -45,7 +45,7 @@ struct search {
     uint64_t limit;     /* runs from this number on are not needed */
     uint64_t began_ns, saved_ns;
     uint64_t searched_ns, examined_ns; /* sums of the jobs' times */
-    double seconds_before; /* of the resumed hunt */
+    double seconds_before;             /* of the resumed hunt */
 };
 
 static struct ended *find_place(const struct search *s, uint64_t index)
@@ -219,8 +219,8 @@ static int take_runs(struct search *s, struct tc_error *err)
 
 /* ---- the loop ---- */
 
-/* While the search goes on, examinations get half of the jobs; and better attacks are looked for only while they have had
- * less than a quarter of the time. */
+/* While the search goes on, examinations get half of the jobs; and better attacks are looked for only while they have
+ * had less than a quarter of the time. */
 static bool fill_job(struct search *s, struct tc_job *job)
 {
     const bool is_searching = s->next < s->limit && is_in_budget(s);

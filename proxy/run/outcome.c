@@ -77,7 +77,8 @@ static bool follows_restart(const struct tc_run_outcome *out, const struct tc_fi
 {
     const bool is_of_all = tc_nodeset_empty(&f->suspects) || is_of(f, "agreement");
     for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++)
-        if (out->_restarted_ns[node] && out->_restarted_ns[node] <= f->time_ns && (is_of_all || tc_nodeset_has(&f->suspects, node)))
+        if (out->_restarted_ns[node] && out->_restarted_ns[node] <= f->time_ns &&
+            (is_of_all || tc_nodeset_has(&f->suspects, node)))
             return true;
     return false;
 }

@@ -78,7 +78,7 @@ static void judge_leaving(struct tc_justifier *j, const struct place *at)
 {
     const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
     bool is_late = false;
-    j->applied[USE_LEAVES] += j->replicas[at->replica].left_view > j->first_view;
+    j->applied[USE_LEAVES] += at->view > j->first_view || j->replicas[at->replica].left_view > j->first_view;
     for (const struct tc_ballot *b = slot->newest; b; b = b->older) {
         const struct block *block = b->data;
         if (!tc_rules_is_proposal_of(b, at) || tc_rules_had_proposal(j, at->replica, b) == TC_NO)

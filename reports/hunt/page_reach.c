@@ -100,7 +100,7 @@ static uint32_t count_earlier(const struct tc_hunt_result *r, uint32_t at)
     uint32_t count = 0;
     for (uint32_t i = 0; i < r->group_count; i++)
         count += r->groups[i].all.seconds < r->groups[at].all.seconds ||
-                 (r->groups[i].all.seconds == r->groups[at].all.seconds && i < at);
+                 (i < at && r->groups[i].all.seconds == r->groups[at].all.seconds);
     return count;
 }
 
