@@ -143,8 +143,8 @@ static void sign_again(lua_State *L, struct tc_edit *e, const struct tc_message 
             tc_edit_commit(&signing) == 0)
             *e = signing;
     }
-    const struct tc_statement *s = e->m.statements;
-    if (e->m.statement_count > 0 && is_traitor(ledger, s->signer) && has_signature(before, s) &&
+    const struct tc_statement *s = e->m.statement_count > 0 ? e->m.statements : NULL;
+    if (s && is_traitor(ledger, s->signer) && has_signature(before, s) &&
         tc_forge_sign(e->protocol, e->env, ledger, &e->m, s->signer, e->arena, &made, &err) == 0)
         e->m.frame = made.frame;
 }

@@ -152,7 +152,7 @@ static void visit_message(struct visit *v, struct tc_fields message, size_t len,
     for (size_t i = 0; depth < DEPTH_MAX && i < tc_fields_count(message) && v->count < TC_ALTER_PARTS_MAX; i++) {
         const char *name = tc_fields_name(message, i);
         const size_t size = strlen(name);
-        if (size == 0 || strpbrk(name, ".[") || len + size >= sizeof v->path)
+        if (size == 0 || strcspn(name, ".[") < size || len + size >= sizeof v->path)
             continue;
         memcpy(v->path + len, name, size + 1);
         visit_field(v, message, name, len + size, depth);
@@ -281,8 +281,8 @@ static int add(struct tc_edit *e, const struct step *at, int64_t number)
             e, at, (value.type == TC_FIELD_INT ? (uint64_t)value.int_value : value.uint_value) + (uint64_t)number,
             true);
     value.uint_value ^= (uint64_t)number & 1;
-    value.bytes = tc_arena_copy(e->arena, value.bytes);
-    uint8_t *bytes = (uint8_t *)(uintptr_t)value.bytes.data;
+    uint8_t *bytes = value.bytes.len > 0 ? tc_arena_alloc(e->arena, value.bytes.len) : NULL;
+    value.bytes.data = bytes ? memcpy(bytes, value.bytes.data, value.bytes.len) : NULL;
     size_t end = bytes ? value.bytes.len : 0;
     while (end > 0 && value.type == TC_FIELD_STRING && !add_to_character(bytes[end - 1], 0))
         end--;
