@@ -378,6 +378,8 @@ enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short even
 /* ---- sockets.c, flows.c: ports, and bytes that are under way ---- */
 
 tc_warp_handler tc_warp_on_socket, tc_warp_on_bind, tc_warp_on_listen, tc_warp_on_connect, tc_warp_on_tcp_option;
+/* Call it when the host has ended. */
+void tc_warp_close_packet_sockets(void);
 /* Prepares tc_warp_read_ports_version. Call it before the host is forked. */
 void tc_warp_watch_ports(void);
 /* IPPROTO_TCP, IPPROTO_UDP, or another number. */

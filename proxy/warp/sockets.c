@@ -8,6 +8,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <netlink/route/route.h>
+#include <pthread.h>
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
@@ -92,6 +93,32 @@ enum tc_warp_next tc_warp_on_socket(struct tc_warp_thread *t)
     change_routes();
     tc_warp_follow_namespace();
     return GO_ON;
+}
+
+/* ---- the host's packet sockets ---- */
+
+/* The last close of one sleeps for some 15 ms, and a laboratory has one for each node. So the scheduler keeps copies,
+ * and closes them side by side. */
+static struct kept {
+    int fd;
+    pthread_t closer;
+    bool has_closer;
+} kept[TC_NODES_MAX];
+static size_t kept_count;
+
+static void *close_kept(void *self)
+{
+    close(((const struct kept *)self)->fd);
+    return NULL;
+}
+
+void tc_warp_close_packet_sockets(void)
+{
+    for (size_t i = 0; i < kept_count; i++)
+        kept[i].has_closer = pthread_create(&kept[i].closer, NULL, close_kept, &kept[i]) == 0;
+    for (size_t i = 0; i < kept_count; i++)
+        if (kept[i].has_closer)
+            pthread_join(kept[i].closer, NULL);
 }
 
 /* ---- changes of ports ---- */
@@ -193,7 +220,11 @@ static socklen_t get_size(const union address *address)
 enum tc_warp_next tc_warp_on_bind(struct tc_warp_thread *t)
 {
     union address address;
-    if (!peek_address(t, &address) || !is_internet(&address))
+    if (!peek_address(t, &address))
+        return GO_ON;
+    if (address.any.sa_family == AF_PACKET && tc_warp_is_host(t) && kept_count < COUNT(kept))
+        kept[kept_count++].fd = tc_warp_borrow(t->process, (int)t->args[0]);
+    if (!is_internet(&address))
         return GO_ON;
     const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
     if (tc_warp_protocol(copy) == IPPROTO_UDP)

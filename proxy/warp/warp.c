@@ -229,6 +229,7 @@ static _Noreturn void run_scheduler(const struct tc_warp_config *config, const s
         tc_warp_fail(TC_EIO, "cannot start a process: %s", strerror(errno));
     close(traced[1]);
     tc_warp_schedule();
+    tc_warp_close_packet_sockets();
     const int signal = WIFSIGNALED(tc_warp.host_status) ? WTERMSIG(tc_warp.host_status) : 0;
     if (shared->has_returned)
         _exit(0);
