@@ -73,7 +73,7 @@ static size_t list_processes(struct relation *list, size_t max)
         const int fd = open(path, O_RDONLY | O_CLOEXEC);
         if (fd < 0)
             continue;
-        const ssize_t got = read(fd, text, sizeof text - 1);
+        const ssize_t got = pread(fd, text, sizeof text - 1, 0); /* virtual time does not trap this call */
         close(fd);
         if (got <= 0)
             continue;

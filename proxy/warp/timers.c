@@ -225,12 +225,19 @@ static long exchange(struct tc_warp_thread *t, struct timer *timer)
     return 0;
 }
 
-static clockid_t read_clock_id(const struct tc_warp_thread *t, int fd)
+/* An event loop sets the same timer again and again, so the last answer is kept. */
+static clockid_t read_clock_id(const struct tc_warp_thread *t, int fd, int id)
 {
+    static int known_id;
+    static clockid_t known;
     char file[32], text[512];
+    if (id == known_id)
+        return known;
     snprintf(file, sizeof file, "fdinfo/%d", fd);
     const char *line = strstr(tc_warp_read_proc(t->tid, file, text, sizeof text), "clockid:");
-    return line ? (clockid_t)strtol(line + strlen("clockid:"), NULL, 10) : CLOCK_MONOTONIC;
+    known_id = id;
+    known = line ? (clockid_t)strtol(line + strlen("clockid:"), NULL, 10) : CLOCK_MONOTONIC;
+    return known;
 }
 
 enum tc_warp_next tc_warp_on_timerfd(struct tc_warp_thread *t)
@@ -245,7 +252,7 @@ enum tc_warp_next tc_warp_on_timerfd(struct tc_warp_thread *t)
         timer->process = t->process;
         timer->fd = (int)t->args[0];
         timer->clock =
-            t->call->flags && t->args[t->call->flags] & TIMER_ABSTIME ? read_clock_id(t, timer->fd) : FROM_NOW;
+            t->call->flags && t->args[t->call->flags] & TIMER_ABSTIME ? read_clock_id(t, timer->fd, id) : FROM_NOW;
         tc_warp_answer(t, exchange(t, timer));
         if (t->call->time && t->result == 0) /* also forgets earlier expirations */
             timerfd_settime(copy, 0, &(struct itimerspec){.it_interval = {id, 0}}, NULL);
