@@ -1,5 +1,6 @@
 /* The table of system calls: those that wait, tell the time, draw random bytes or show the machine. All others go to
- * the kernel unseen. tests/unit/test_warp_calls.c has a test for each row. */
+ * the kernel unseen. tests/unit/test_warp_calls.c has a test for each row. A change to a handler of a row that is
+ * SHORT must be made in x86_64_shortcut.c, too. */
 #define _GNU_SOURCE
 #include "injectors/process/terminal.h"
 #include "shortcut.h"

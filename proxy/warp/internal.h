@@ -458,7 +458,7 @@ bool tc_warp_is_trapped(const struct tc_warp_thread *t, long number);
 /* Counts the call as not emulated. */
 void tc_warp_count_call(const struct tc_warp_thread *t, long number);
 
-/* ---- x86_64.c: all that depends on the processor ---- */
+/* ---- x86_64.c: what depends on the processor ---- */
 
 enum tc_warp_entry { ENTRY_CLOCK_GETTIME, ENTRY_GETTIMEOFDAY, ENTRY_TIME, ENTRY_GETCPU, ENTRY_GETRANDOM, ENTRY_COUNT };
 #define CODE_OFFSET  6144 /* of the vDSO's code from the page */

@@ -1,4 +1,4 @@
-/* All that depends on the processor: registers, the code of the vDSO, and instructions that are emulated. */
+/* What depends on the processor: registers, the code of the vDSO, and instructions that are emulated. */
 #define _GNU_SOURCE
 #include "internal.h"
 
