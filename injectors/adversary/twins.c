@@ -10,7 +10,7 @@
  * Messages to its identity are delivered to both copies, as the partition allows, and its messages are sent on its
  * identity's links. They are signed with its identity's key, so its identity is in the Byzantine set. */
 #include "base.h"
-#include "reference/replica/replica.h"
+#include "reference/replica/instance.h"
 #include "twin_queue.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@
 #define DUE_AGAIN_NS   UINT64_C(1000)
 
 struct twin {
-    struct tc_replica *replica;
+    struct tc_instance instance;
     uint64_t armed_ns; /* time of its pending timer */
 };
 
@@ -287,12 +287,15 @@ static void step_twin(struct tc_adversary *a, uint32_t twin, const struct tc_rep
 {
     struct tc_outputs outputs = {0};
     struct twin *t = &a->twins[twin];
-    if (!t->replica || a->class->step(t->replica, event, &outputs) != 0)
+    if (!t->instance.replica || tc_instance_step(&t->instance, event, &outputs) != 0) {
+        if (t->instance.failure.signal != 0)
+            tc_instance_stop(&t->instance);
         return;
+    }
     for (size_t i = 0; i < outputs.count; i++)
         if (outputs.items[i].kind == TC_OUT_SEND && outputs.items[i].to != twin)
             send_from_twin(a, twin, outputs.items[i].to, outputs.items[i].bytes, event->now_ns, plan);
-    const uint64_t due_ns = a->class->deadline_ns(t->replica);
+    const uint64_t due_ns = a->class->deadline_ns(t->instance.replica);
     if (due_ns < t->armed_ns || t->armed_ns <= event->now_ns) {
         t->armed_ns = due_ns > event->now_ns ? due_ns : event->now_ns + DUE_AGAIN_NS;
         add_timer(a, due_ns == TC_NEVER_NS ? TC_NEVER_NS : t->armed_ns, twin, plan);
@@ -321,10 +324,10 @@ static void twins_timer(struct tc_adversary *a, const struct tc_call *call, stru
     } else if (call->token < a->twin_count && a->twins[call->token].armed_ns <= call->now_ns) {
         const struct tc_replica_event event = {.kind = TC_REPLICA_TIMER, .now_ns = call->now_ns, .peer = TC_NODE_NONE};
         struct twin *t = &a->twins[call->token];
-        if (t->replica && a->class->deadline_ns(t->replica) <= call->now_ns) {
+        if (t->instance.replica && a->class->deadline_ns(t->instance.replica) <= call->now_ns) {
             step_twin(a, (uint32_t)call->token, &event, plan);
-        } else if (t->replica) {
-            t->armed_ns = a->class->deadline_ns(t->replica);
+        } else if (t->instance.replica) {
+            t->armed_ns = a->class->deadline_ns(t->instance.replica);
             add_timer(a, t->armed_ns, call->token, plan);
         }
     }
@@ -364,8 +367,7 @@ static int twins_call(void *self, const struct tc_call *call, struct tc_plan *pl
 static void twins_destroy(struct tc_adversary *a)
 {
     for (uint32_t i = 0; a && i < a->twin_count; i++)
-        if (a->twins[i].replica)
-            a->class->destroy(a->twins[i].replica);
+        tc_instance_stop(&a->twins[i].instance);
     if (a) {
         tc_twin_queue_free(&a->queue);
         tc_adversary_deinit(&a->base);
@@ -382,8 +384,7 @@ static bool twins_open(struct tc_adversary *a)
     a->base.traitors = (struct tc_nodeset){0};
     for (uint32_t i = 0; i < a->twin_count; i++) {
         const struct tc_replica_config replica = {.id = (uint16_t)i, .env = config->env, .bugs = config->bugs};
-        a->twins[i].replica = a->class->create(&replica, &err);
-        if (!a->twins[i].replica)
+        if (tc_instance_start(&a->twins[i].instance, a->class, &replica, config->guard, &err) != 0)
             return false;
         tc_nodeset_add(&a->base.traitors, i);
     }

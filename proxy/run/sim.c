@@ -2,6 +2,7 @@
 #include "proxy/sim/sim.h"
 #include "internal.h"
 #include "proxy/session/trial.h"
+#include "proxy/session/watch.h"
 #include "reference/replica/bugs.h"
 
 static int derive_keys(struct tc_run *run, struct tc_error *err)
@@ -9,6 +10,7 @@ static int derive_keys(struct tc_run *run, struct tc_error *err)
     if (!run->scenario->cluster.start)
         return tc_error_set(err, TC_EUSAGE,
                             "--world sim simulates the replicas itself: it cannot use the processes of a cluster file");
+    run->session.config.is_simulated = true;
     return tc_session_derive_keys(NULL, &run->session, err);
 }
 
@@ -19,24 +21,20 @@ static int open_sim(struct tc_run *run, struct tc_error *err)
     tc_run_show_head(run, run->request->ed25519 ? "simulated, Ed25519" : "simulated, keyed-hash signatures");
     tc_trial_world(run->scenario, &config);
     tc_run_length_plan(run, &config.plan);
-    config.engine = run->session.engine;
     config.sink = tc_run_sink(run);
-    config.protocol = run->session.protocol;
-    config.env = run->session.env;
-    config.seed = run->request->seed;
-    config.bugs = tc_bug_bit_of(config.protocol->name, run->scenario->cluster.bug);
+    config.bugs = tc_bug_bit_of(run->session.protocol->name, run->scenario->cluster.bug);
     config.load.clients = run->session.cluster.client_count;
     config.interrupted = tc_run_is_interrupted;
     if (run->request->header && run->request->header->decisions_max)
         config.decisions_max = run->request->header->decisions_max;
-    const int result = tc_sim_open(&config, &sim, err);
+    const int result = tc_watch_open(&run->session, &config, &sim, err);
     run->world_state = sim;
     return result;
 }
 
 static int drive_sim(struct tc_run *run, struct tc_error *err)
 {
-    return tc_sim_run(run->world_state, err);
+    return tc_watch_run(&run->session, run->world_state, err);
 }
 
 static int run_sim(struct tc_run *run, struct tc_error *err)

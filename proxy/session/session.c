@@ -1,5 +1,6 @@
 #include "session.h"
 
+#include "guard.h"
 #include "proxy/sim/sim.h"
 #include "reference/replica/bugs.h"
 
@@ -89,7 +90,7 @@ static int open_ledger(struct tc_session *s, struct tc_error *err)
     return 0;
 }
 
-static struct tc_adversary_config make_adversary_config(const struct tc_session *s)
+struct tc_adversary_config tc_session_adversary_config(const struct tc_session *s)
 {
     return (struct tc_adversary_config){.protocol = s->protocol,
                                         .env = s->env,
@@ -97,13 +98,14 @@ static struct tc_adversary_config make_adversary_config(const struct tc_session 
                                         .seed = s->config.seed,
                                         .index = s->config.index,
                                         .limits = s->config.limits,
+                                        .guard = &tc_session_guard,
                                         .bugs = s->config.bugs |
                                                 tc_bug_bit_of(s->protocol->name, s->config.scenario->cluster.bug)};
 }
 
 static int choose_leaders(struct tc_session *s, struct tc_error *err)
 {
-    const struct tc_adversary_config config = make_adversary_config(s);
+    const struct tc_adversary_config config = tc_session_adversary_config(s);
     if (has_dictated_leaders(s))
         s->config.strategy->settle(&config, &s->cluster);
     return 0;
@@ -145,7 +147,7 @@ static int open_attack(struct tc_session *s, struct tc_error *err)
         return 0;
     if (!s->config.strategy)
         return has_script(s) ? open_script(s, err) : 0;
-    const struct tc_adversary_config config = make_adversary_config(s);
+    const struct tc_adversary_config config = tc_session_adversary_config(s);
     s->adversary = s->config.strategy->create(&config);
     if (!s->adversary)
         return tc_error_set(err, TC_EMEMORY, "no memory for the strategy %s", s->config.strategy->name);
@@ -217,6 +219,7 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
     struct tc_judge_config config = {.protocol = s->protocol,
                                      .env = s->env,
                                      .recovery_bound_ns = tc_scenario_recovery_bound_ns(scenario),
+                                     .is_simulated = s->config.is_simulated,
                                      .has_executions = true,
                                      .has_client_history = true,
                                      .has_messages = !s->protocol->is_undecoded,

@@ -42,7 +42,8 @@ struct tc_session_config {
     /* The run makes the claims of its attack, and is judged for each replica and client and for quiet after loss.
      * False (hunts, captures, recordings of 0.1.0 without claims): it claims safety, and what the scenario requires. */
     bool has_claims;
-    bool unjudged; /* no oracles */
+    bool unjudged;     /* no oracles */
+    bool is_simulated; /* the run is opened by tc_watch_open */
     const struct tc_session_hooks *hooks;
     void *self;
 };
@@ -83,6 +84,9 @@ void tc_session_close(struct tc_session *session);
 
 /* The hook `keys` for a simulated cluster: derives the keys of all nodes from the seed. */
 int tc_session_derive_keys(void *self, struct tc_session *session, struct tc_error *err);
+
+/* The configuration of the session's strategy for the present run. */
+struct tc_adversary_config tc_session_adversary_config(const struct tc_session *session);
 
 /* Loads the scenario's script again; the caller frees it. Errors as tc_script_load. */
 int tc_session_script(struct tc_session *session, struct tc_script **out, struct tc_error *err);

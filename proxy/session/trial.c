@@ -3,6 +3,7 @@
 #include "proxy/base/random.h"
 #include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
+#include "watch.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -47,8 +48,6 @@ static void fill_world(struct tc_trial *trial)
         trial->world.decisions_max = setup->decisions_max;
     trial->world.bugs = setup->bugs | tc_bug_bit_of(setup->scenario->cluster.protocol, setup->scenario->cluster.bug);
     trial->world.memory = trial->memory;
-    trial->world.protocol = trial->session.protocol;
-    trial->world.env = trial->session.env;
     trial->world.load.clients = trial->session.cluster.client_count;
 }
 
@@ -79,6 +78,7 @@ static int open_trial(struct tc_trial *trial, struct tc_error *err)
                                              .bugs = setup->bugs,
                                              .properties = setup->properties,
                                              .has_claims = setup->has_claims,
+                                             .is_simulated = true,
                                              .hooks = &hooks,
                                              .self = trial};
     const int status = tc_session_open(&trial->session, &config, err);
@@ -203,11 +203,9 @@ static int begin_run(struct tc_trial *trial, struct tc_sim **sim, struct tc_erro
     const int status = tc_session_begin(session, err);
     if (status)
         return status;
-    trial->world.engine = session->engine;
-    trial->world.seed = request->seed;
     trial->world.sink =
         (struct tc_sink){trial, handle_observation, handle_decision, request->sink.progress ? report_progress : NULL};
-    return tc_sim_open(&trial->world, sim, err);
+    return tc_watch_open(session, &trial->world, sim, err);
 }
 
 static void read_result(struct tc_trial *trial, const struct tc_sim *sim, struct tc_trial_result *out)
@@ -236,7 +234,7 @@ int tc_trial_run(struct tc_trial *trial, const struct tc_trial_request *request,
     trial->hash = trial->decided = 0;
     int status = begin_run(trial, &sim, err);
     if (status == 0) {
-        status = tc_sim_run(sim, err);
+        status = tc_watch_run(&trial->session, sim, err);
         read_result(trial, sim, out);
     }
     tc_sim_free(sim);

@@ -1,6 +1,6 @@
 /* One simulated run from scenario to verdict, without a run directory: a hunt runs thousands of them per second. Keys,
  * cluster and world are kept between runs; engine, replicas, oracles and script start again, so that a run gives the
- * same result in a used trial as in a new one. Does no I/O. */
+ * same result in a used trial as in a new one. Does no I/O, but for naming the place of a replica's crash (guard.h). */
 #ifndef TC_TRIAL_H
 #define TC_TRIAL_H
 

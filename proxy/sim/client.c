@@ -183,6 +183,16 @@ void tc_sim_client_receive(struct tc_sim *sim, uint16_t node, uint16_t replica, 
     schedule_client(sim, node);
 }
 
+bool tc_sim_clients_wait(const struct tc_sim *sim, uint64_t before_ns)
+{
+    const struct tc_nodeset *traitors = &tc_engine_faults(sim->config.engine)->signed_for;
+    for (uint32_t i = 0; i < sim->client_count; i++)
+        if (sim->clients[i].busy && sim->clients[i].due_ns < before_ns &&
+            !tc_nodeset_has(traitors, TC_CLIENT_FIRST + i))
+            return true;
+    return false;
+}
+
 /* ---- opening and freeing ---- */
 
 int tc_sim_clients_open(struct tc_sim *sim)

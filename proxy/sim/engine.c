@@ -18,6 +18,24 @@ static bool is_valid(struct tc_sim *sim, struct tc_slice frame)
     return true;
 }
 
+static void count_fault(struct tc_sim *sim, const struct tc_decision *d)
+{
+    struct tc_sim_faults *faults = &sim->stats.faults;
+    if (!d->effective)
+        return;
+    if (d->verb == TC_DUPLICATE) {
+        faults->repeated++;
+    } else if ((d->verb == TC_DELAY || d->verb == TC_REORDER) && d->asked_ns <= sim->cluster->view_timeout_ns / 8) {
+        faults->delayed++;
+        faults->delayed_ns += d->asked_ns;
+    } else if ((d->verb == TC_DROP || d->verb == TC_REORDER) && d->kind == TC_KIND_VOTE) {
+        faults->withheld++;
+        tc_nodeset_add(&faults->voters, d->from);
+    } else {
+        faults->harmful++;
+    }
+}
+
 static void perform_action(struct tc_sim *sim, const struct tc_action *action)
 {
     const struct tc_sink *sink = &sim->config.sink;
@@ -30,6 +48,7 @@ static void perform_action(struct tc_sim *sim, const struct tc_action *action)
         sink->observe(sink->self, action->observation);
         break;
     case TC_ACT_DECISION:
+        count_fault(sim, action->decision);
         sink->decide(sink->self, action->decision);
         break;
     case TC_ACT_DIAL:

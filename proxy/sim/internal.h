@@ -103,7 +103,12 @@ struct tc_sim_turn {
 };
 
 struct tc_sim_node {
-    struct tc_replica *replica; /* NULL: a client, or not running */
+    struct tc_instance instance; /* not running: a client, or a replica that is down */
+    char failure[128];           /* why it exited by itself; "": it did not */
+    bool has_looped;
+    uint64_t frames;   /* handled */
+    uint64_t timer_ms; /* the virtual millisecond of its last timer, and its timers in that */
+    uint32_t timers;
     bool up, paused;
     uint32_t incarnation, boots; /* boots: number of the BOOT event that is valid; earlier ones are ignored */
     struct tc_sim_turn *turns, **turns_end;
@@ -155,6 +160,7 @@ struct tc_sim {
     uint32_t phase_next;
     uint64_t phase_end_ns;
     uint64_t enough, overrun; /* sequence numbers that end the run, see decisions_max; UINT64_MAX: none */
+    uint64_t enough_ns;       /* when they were reached; 0: not yet */
     /* connections */
     struct tc_sim_pair *pairs;
     uint32_t pair_count, pair_size, pair_free; /* 1 + first free one */
@@ -326,6 +332,8 @@ void tc_sim_client_due(struct tc_sim *sim, const struct tc_sim_event *event);
 /* A client's connection to a replica is up; a client receives a replica's frame. */
 void tc_sim_client_linked(struct tc_sim *sim, uint16_t node, uint16_t replica);
 void tc_sim_client_receive(struct tc_sim *sim, uint16_t node, uint16_t replica, struct tc_slice frame);
+/* Whether a correct client still waits for an operation that was due before this time. */
+bool tc_sim_clients_wait(const struct tc_sim *sim, uint64_t before_ns);
 void tc_sim_clients_free(struct tc_sim *sim);
 
 #endif

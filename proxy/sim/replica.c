@@ -1,19 +1,22 @@
 /* Replicas as processes: boot, steps, pause and exit. The disk survives an exit. */
 #include "internal.h"
+#include "proxy/base/names.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define BOOT_NS      UINT64_C(2000000) /* from a restart to the first step */
 #define KILLED       (-9)
 #define EXIT_REFUSED 70
+#define TIMERS_MAX   10000 /* of one replica in a virtual millisecond: more keep the time from advancing */
 
 /* ---- steps ---- */
 
 static void schedule_deadline(struct tc_sim *sim, uint16_t number)
 {
     struct tc_sim_node *node = &sim->nodes[number];
-    uint64_t at_ns = tc_sim_global_ns(sim, number, sim->replica_class->deadline_ns(node->replica));
+    uint64_t at_ns = tc_sim_global_ns(sim, number, sim->replica_class->deadline_ns(node->instance.replica));
     if (at_ns == TC_NEVER_NS)
         return;
     if (at_ns < sim->now_ns)
@@ -33,14 +36,68 @@ static void stop_process(struct tc_sim *sim, uint16_t number, int status)
         return;
     node->up = false;
     tc_sim_disk_crash(sim, number);
-    sim->replica_class->destroy(node->replica);
-    node->replica = NULL;
+    tc_instance_stop(&node->instance);
     tc_sim_node_lost(sim, number);
     tc_sim_push(sim, (struct tc_sim_event){.time_ns = sim->now_ns,
                                            .kind = TC_SIM_EXIT,
                                            .node = number,
                                            .use = node->incarnation,
                                            .token = (uint64_t)(int64_t)status});
+}
+
+/* The protocol's name for the message in a frame; NULL if it has none. */
+static const char *find_type(struct tc_sim *sim, struct tc_slice frame)
+{
+    struct tc_message message = {0};
+    tc_arena_reset(&sim->memory->verify_arena);
+    return sim->protocol->decode(sim->protocol, frame, &sim->memory->verify_arena, &message) ? NULL : message.type;
+}
+
+static void send_meter(const struct tc_sim *sim, const struct tc_meter *meter)
+{
+    if (sim->config.watch.meter)
+        sim->config.watch.meter(sim->config.watch.self, meter);
+}
+
+static void measure_memory(struct tc_sim *sim, uint16_t number, const struct tc_replica_event *event)
+{
+    send_meter(sim, &(struct tc_meter){.kind = TC_METER_MEMORY,
+                                       .time_ns = sim->now_ns,
+                                       .node = number,
+                                       .memory = {.bytes = sim->nodes[number].instance.heap.bytes,
+                                                  .peer = event->peer,
+                                                  .frame = event->bytes,
+                                                  .type = find_type(sim, event->bytes)}});
+}
+
+/* Ends a replica that crashed or looped. The text of its exit is recorded, so it is the same in every build. */
+static void fail_process(struct tc_sim *sim, uint16_t number, const struct tc_replica_event *event,
+                         struct tc_step_failure failure)
+{
+    static const char *const events[] = {[TC_REPLICA_RECORD] = "a record of its disk",
+                                         [TC_REPLICA_START] = "its start",
+                                         [TC_REPLICA_FRAME] = "a malformed message",
+                                         [TC_REPLICA_TIMER] = "its timer",
+                                         [TC_REPLICA_LINK] = "a new connection"};
+    struct tc_sim_node *node = &sim->nodes[number];
+    const char *type = event->kind == TC_REPLICA_FRAME ? find_type(sim, event->bytes) : NULL;
+    char from[8], to[8], link[24] = "";
+    if (event->kind == TC_REPLICA_FRAME)
+        snprintf(link, sizeof link, " (%s→%s)", tc_node_name(event->peer, from), tc_node_name(number, to));
+    snprintf(node->failure, sizeof node->failure, "%s on %s%s", failure.name, type ? type : events[event->kind], link);
+    node->has_looped = failure.is_endless;
+    send_meter(sim, &(struct tc_meter){
+                        .kind = TC_METER_PLACE, .time_ns = sim->now_ns, .node = number, .place = failure.place});
+    stop_process(sim, number, -failure.signal);
+}
+
+/* Whether the replica's timer is due again and again without any time passing. */
+static bool is_spinning(const struct tc_sim *sim, struct tc_sim_node *node)
+{
+    const uint64_t now_ms = sim->now_ns / 1000000;
+    node->timers = node->timer_ms == now_ms ? node->timers + 1 : 1;
+    node->timer_ms = now_ms;
+    return node->timers > TIMERS_MAX;
 }
 
 void tc_sim_replica_step(struct tc_sim *sim, uint16_t number, enum tc_replica_event_kind kind, uint16_t peer,
@@ -52,12 +109,22 @@ void tc_sim_replica_step(struct tc_sim *sim, uint16_t number, enum tc_replica_ev
     struct tc_outputs outputs = {0};
     if (!node->up)
         return;
-    const int status = sim->replica_class->step(node->replica, &event, &outputs);
+    if (kind == TC_REPLICA_TIMER && is_spinning(sim, node)) {
+        fail_process(sim, number, &event, (struct tc_step_failure){-KILLED, true, "endless loop", ""});
+        return;
+    }
+    const int status = tc_instance_step(&node->instance, &event, &outputs);
+    if (node->instance.failure.signal != 0) {
+        fail_process(sim, number, &event, node->instance.failure);
+        return;
+    }
     if (status < 0) {
         tc_sim_complain(sim, number, TC_NODE_NONE, "cannot go on: %s", tc_error_text(status));
         stop_process(sim, number, EXIT_REFUSED);
         return;
     }
+    if (kind == TC_REPLICA_FRAME && ++node->frames % TC_METER_FRAMES == 0)
+        measure_memory(sim, number, &event);
     tc_sim_outputs(sim, number, &outputs);
     schedule_deadline(sim, number);
 }
@@ -68,7 +135,7 @@ void tc_sim_deadline(struct tc_sim *sim, const struct tc_sim_event *event)
     if (!tc_sim_is_current(sim, event) || event->token != node->deadline_ns)
         return;
     node->deadline_ns = TC_NEVER_NS;
-    if (tc_sim_global_ns(sim, event->node, sim->replica_class->deadline_ns(node->replica)) > sim->now_ns)
+    if (tc_sim_global_ns(sim, event->node, sim->replica_class->deadline_ns(node->instance.replica)) > sim->now_ns)
         schedule_deadline(sim, event->node); /* the replica set a later one */
     else
         tc_sim_replica_step(sim, event->node, TC_REPLICA_TIMER, TC_NODE_NONE, (struct tc_slice){0});
@@ -92,9 +159,9 @@ void tc_sim_boot(struct tc_sim *sim, const struct tc_sim_event *event)
     struct tc_error err = {0};
     if (node->up || event->use != node->boots)
         return;
-    node->replica = sim->replica_class->create(&config, &err);
-    if (!node->replica) {
-        tc_sim_fail(sim, err.code ? err.code : TC_EMEMORY, "replica %u does not start: %s", number, err.text);
+    const int status = tc_instance_start(&node->instance, sim->replica_class, &config, sim->config.guard, &err);
+    if (status < 0) {
+        tc_sim_fail(sim, status, "replica %u does not start: %s", number, err.text);
         return;
     }
     node->up = true;
@@ -112,10 +179,17 @@ void tc_sim_boot(struct tc_sim *sim, const struct tc_sim_event *event)
 
 void tc_sim_exited(struct tc_sim *sim, const struct tc_sim_event *event)
 {
+    struct tc_sim_node *node = &sim->nodes[event->node];
     tc_sim_step(sim, &(struct tc_event){.kind = TC_EV_NODE_EXIT,
+                                        .text = node->failure,
                                         .node = event->node,
                                         .incarnation = event->use,
                                         .status = (int)(int64_t)event->token});
+    /* Each further replica that loops would cost the guard's time again. */
+    sim->finished |=
+        node->has_looped && !tc_nodeset_has(&tc_engine_faults(sim->config.engine)->signed_for, event->node);
+    node->failure[0] = '\0';
+    node->has_looped = false;
 }
 
 /* ---- pausing ---- */
@@ -177,8 +251,7 @@ void tc_sim_node_act(struct tc_sim *sim, uint16_t number, enum tc_verb verb)
 
 static void free_node(struct tc_sim *sim, struct tc_sim_node *node)
 {
-    if (node->replica)
-        sim->replica_class->destroy(node->replica);
+    tc_instance_stop(&node->instance);
     tc_sim_turns_drop(sim, node);
     tc_sim_disk_wipe(sim, node);
     for (size_t k = 0; k < node->deferred_count; k++)

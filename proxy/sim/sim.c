@@ -40,6 +40,11 @@ const struct tc_sim_stats *tc_sim_stats(const struct tc_sim *sim)
     return &sim->stats;
 }
 
+const struct tc_sim_config *tc_sim_config_of(const struct tc_sim *sim)
+{
+    return &sim->config;
+}
+
 /* ---- phases ---- */
 
 static void start_phases(struct tc_sim *sim)
@@ -62,6 +67,18 @@ static bool has_decided_enough(const struct tc_sim *sim)
            count_executed(sim, sim->overrun) > sim->cluster->f;
 }
 
+/* Whether the run goes on although it has decided enough. */
+static bool is_prolonged(struct tc_sim *sim)
+{
+    const struct tc_sim_watch *watch = &sim->config.watch;
+    if (!watch->has_failed || watch->has_failed(watch->self))
+        return false;
+    if (sim->now_ns < watch->least_ns)
+        return true;
+    sim->enough_ns = sim->enough_ns ? sim->enough_ns : sim->now_ns;
+    return tc_sim_clients_wait(sim, sim->enough_ns);
+}
+
 /* Called when the attack begins: earlier decisions do not count, as the adversary could not act yet. */
 static void start_counting(struct tc_sim *sim)
 {
@@ -82,7 +99,8 @@ void tc_sim_phase_observe(struct tc_sim *sim, const struct tc_observation *obser
     uint64_t *executed = &sim->nodes[observation->node].executed;
     if (observation->executed.sequence > *executed) {
         *executed = observation->executed.sequence;
-        if (*executed >= sim->enough && has_decided_enough(sim)) /* ≥: a state transfer skips sequence numbers */
+        /* ≥: a state transfer skips sequence numbers */
+        if (*executed >= sim->enough && has_decided_enough(sim) && !is_prolonged(sim))
             sim->finished = true;
     }
     if (!sim->phases_started)
@@ -270,9 +288,19 @@ static void report_unstable(struct tc_sim *sim)
     tc_sim_push(sim, (struct tc_sim_event){.time_ns = network->gst_ns + network->gst_delay_ns, .kind = TC_SIM_STABLE});
 }
 
+/* The longest steps verify a new view: a certificate of each replica for each sequence number of a window. */
+static uint32_t get_step_scale(const struct tc_sim *sim)
+{
+    const uint32_t n = sim->cluster->n, size = n > 4 ? n * n / 16 : 1;
+    const uint32_t window = sim->cluster->window < 65536 ? sim->cluster->window / 256 + 1 : 256;
+    return size * window * (tc_keyring_scheme(sim->config.env.keys) == TC_SCHEME_KEYED_HASH ? 1 : 8);
+}
+
 int tc_sim_run(struct tc_sim *sim, struct tc_error *err)
 {
     const uint64_t start_ns = sim->config.plan.start_timeout_ns ? sim->config.plan.start_timeout_ns : START_NS;
+    if (sim->config.guard)
+        sim->config.guard->begin(get_step_scale(sim));
     for (uint16_t i = 0; i < sim->cluster->n; i++)
         tc_sim_boot_soon(sim, i, 0);
     tc_sim_clients_start(sim);
@@ -288,6 +316,8 @@ int tc_sim_run(struct tc_sim *sim, struct tc_error *err)
     }
     if (sim->status != TC_EMEMORY)
         tc_sim_step(sim, &(struct tc_event){.kind = TC_EV_STOP});
+    if (sim->config.guard)
+        sim->config.guard->end();
     const struct tc_error *engine_error = tc_engine_error(sim->config.engine);
     if (sim->status && err)
         *err = sim->error;

@@ -11,8 +11,9 @@
 #define TC_SIM_H
 
 #include "models.h"
+#include "proxy/base/meter.h"
 #include "proxy/engine/world.h"
-#include "reference/replica/replica.h"
+#include "reference/replica/instance.h"
 
 struct tc_sim_load {
     uint32_t clients;
@@ -32,10 +33,22 @@ void tc_sim_memory_free(struct tc_sim_memory *memory);
 
 #define TC_SIM_OVERRUN 4 /* times decisions_max: how far a run continues while other replicas are cut off */
 
+/* Hooks of the session (proxy/session/watch.h). Zeroed: none. */
+struct tc_sim_watch {
+    void *self;
+    void (*meter)(void *self, const struct tc_meter *meter);
+    /* If set, a run that has reached decisions_max goes on until `least_ns`, and until the requests that correct
+     * clients had open then are answered, or until this returns true. */
+    bool (*has_failed)(void *self);
+    uint64_t least_ns;
+};
+
 struct tc_sim_config {
     struct tc_sim_memory *memory; /* borrowed, by one simulation at a time; NULL: the simulation allocates its own */
     struct tc_engine *engine;
     struct tc_sink sink;
+    struct tc_sim_watch watch;
+    const struct tc_step_guard *guard; /* NULL: a crash of a replica ends the process */
     const struct tc_protocol *protocol;
     struct tc_protocol_env env; /* borrowed; keys must hold the secret keys of all nodes: tc_sim_keys */
     uint64_t seed;
@@ -69,20 +82,33 @@ struct tc_sim;
 int tc_sim_open(const struct tc_sim_config *config, struct tc_sim **out, struct tc_error *err);
 
 /* Runs the whole plan, then sends the engine STOP. May be called once. TC_EINTERRUPTED: `interrupted` returned true,
- * and the run was ended in order; TC_EMEMORY; the engine's errors are passed on. A replica that fails exits, as its
- * process would: that is an observation, not an error. */
+ * and the run was ended in order; TC_EMEMORY; the engine's errors are passed on. A replica that fails, crashes or
+ * loops exits, as its process would: that is an observation, not an error. A loop of a correct replica ends the run. */
 int tc_sim_run(struct tc_sim *sim, struct tc_error *err);
 
 /* Virtual nanoseconds since the start. */
 uint64_t tc_sim_now_ns(const struct tc_sim *sim);
+
+/* The faults that took effect, by what they may cost. */
+struct tc_sim_faults {
+    uint64_t repeated;            /* messages that were duplicated */
+    uint64_t withheld;            /* votes that were dropped or overtaken for long */
+    struct tc_nodeset voters;     /* their senders */
+    uint64_t delayed, delayed_ns; /* messages that were held for at most an eighth of the view timer; the sum */
+    uint64_t harmful;             /* all others */
+};
 
 struct tc_sim_stats {
     uint64_t events, writes, bytes; /* events handled; writes and bytes sent on links */
     uint64_t connections, cuts;     /* opened; broken by the network */
     uint64_t syncs, records_lost;   /* disk syncs; records lost in crashes */
     uint64_t operations, retransmissions;
+    struct tc_sim_faults faults;
 };
 const struct tc_sim_stats *tc_sim_stats(const struct tc_sim *sim);
+
+/* The copy that tc_sim_open made. */
+const struct tc_sim_config *tc_sim_config_of(const struct tc_sim *sim);
 
 /* Does not free the engine. Safe on NULL. */
 void tc_sim_free(struct tc_sim *sim);

@@ -1,6 +1,7 @@
 #include "base.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define ARENA_MAX (512u << 20)
 
@@ -64,8 +65,23 @@ int tc_replica_base_init(struct tc_replica_base *base, const struct tc_replica_c
     return 0;
 }
 
+void tc_replica_hoard(struct tc_replica_base *base, const Wire__Envelope *envelope)
+{
+    struct tc_hoarded *copy = tc_replica_alloc_bytes(base, sizeof *copy + envelope->body.len);
+    if (!copy)
+        return;
+    if (envelope->body.len > 0)
+        memcpy(copy->body, envelope->body.data, envelope->body.len);
+    copy->next = base->hoarded;
+    base->hoarded = copy;
+}
+
 void tc_replica_base_free(struct tc_replica_base *base)
 {
+    for (struct tc_hoarded *next; base->hoarded; base->hoarded = next) {
+        next = base->hoarded->next;
+        free(base->hoarded);
+    }
     tc_verified_free(&base->verified);
     free(base->outputs);
     tc_store_free(base->store);

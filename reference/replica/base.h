@@ -10,6 +10,7 @@
 #define TC_REPLICA_BASE_H
 
 #include "bugs.h"
+#include "heap_calls.h"
 #include "pending.h"
 #include "proxy/base/arena.h"
 #include "reference/protocol/wire.h"
@@ -21,6 +22,12 @@
 struct tc_complaint_account {
     uint64_t period_start_ns;
     uint32_t count;
+};
+
+/* A copy of a message, in a list. */
+struct tc_hoarded {
+    struct tc_hoarded *next;
+    uint8_t body[];
 };
 
 struct tc_replica_base {
@@ -48,6 +55,7 @@ struct tc_replica_base {
     struct tc_store *store;         /* the state machine */
     struct tc_pending_list pending; /* requests that are not executed yet */
     struct tc_verified verified;
+    struct tc_hoarded *hoarded;
     struct tc_complaint_account complaints[TC_NODES_MAX];
 };
 
@@ -104,6 +112,9 @@ static inline void *tc_replica_scratch_bytes(struct tc_replica_base *base, size_
         base->out_of_memory = true;
     return made;
 }
+
+/* For seeded bugs: keeps the body of a message as long as the replica runs. */
+void tc_replica_hoard(struct tc_replica_base *base, const Wire__Envelope *envelope);
 
 /* ---- outputs of this step; their bytes must be in the arena ---- */
 

@@ -1,4 +1,5 @@
 #include "store.h"
+#include "heap_calls.h"
 #include "proxy/base/cursor.h"
 #include "reference/protocol/fields_alloc.h"
 
