@@ -4,8 +4,13 @@
 #include <string.h>
 
 const struct tc_adversary_class *const tc_adversaries[] = {
-    &tc_adversary_random, &tc_adversary_byzzfuzz,    &tc_adversary_strategic,
-    &tc_adversary_twins,  &tc_adversary_performance, NULL,
+    &tc_adversary_random,
+    &tc_adversary_byzzfuzz,
+    &tc_adversary_strategic,
+    &tc_adversary_twins,
+    &tc_adversary_performance,
+    &tc_adversary_stress,
+    NULL,
 };
 
 const struct tc_adversary_class *tc_adversary_find(const char *name)

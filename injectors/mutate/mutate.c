@@ -104,10 +104,10 @@ static int perturb_proposal(const struct tc_mutator *mutator, uint64_t hash, con
     return rc;
 }
 
-/* Applies an operator to the body. The unsigned encodings are compared before signing, because a mutation that changes
+/* The unsigned encodings are compared before signing, because a mutation that changes
  * nothing must not be recorded as a signature. */
-static int mutate_body(const struct tc_mutator *mutator, enum tc_operator op, uint64_t hash, uint32_t depth,
-                       const struct tc_message *m, struct tc_arena *arena, struct tc_slice *frame)
+int tc_mutate_body(const struct tc_mutator *mutator, tc_operator_fn *apply, uint64_t hash, uint32_t depth,
+                   const struct tc_message *m, struct tc_arena *arena, struct tc_slice *frame)
 {
     struct tc_message edited, sealed;
     struct tc_slice plain;
@@ -124,7 +124,7 @@ static int mutate_body(const struct tc_mutator *mutator, enum tc_operator op, ui
     mutation->hash = hash;
     mutation->depth = depth;
     tc_mutate_walk(mutation);
-    rc = operators[op].apply(mutation);
+    rc = apply(mutation);
     if (rc == 0)
         rc = mutator->protocol->encode(mutator->protocol, &edited, arena, &plain);
     if (rc)
@@ -149,7 +149,7 @@ int tc_mutate_nested(const struct tc_mutator *mutator, enum tc_operator op, uint
     else if (op == TC_OP_PERTURB)
         rc = perturb_proposal(mutator, hash, m, arena, frame);
     else
-        rc = mutate_body(mutator, op, hash, depth, m, arena, frame);
+        rc = tc_mutate_body(mutator, operators[op].apply, hash, depth, m, arena, frame);
     return rc == 0 && (frame->len > TC_FRAME_MAX || is_same_frame(*frame, m->frame)) ? TC_EUNSUPPORTED : rc;
 }
 

@@ -59,6 +59,20 @@ int tc_mutate(const struct tc_mutator *mutator, enum tc_operator op, uint64_t ha
 int tc_mutate_any(const struct tc_mutator *mutator, uint32_t operators, uint64_t hash, const struct tc_message *m,
                   struct tc_arena *arena, struct tc_slice *frame, enum tc_operator *op);
 
+/* Decodes a stored message. Errors as for decode. */
+int tc_mutate_recall(const struct tc_mutator *mutator, const struct tc_memory_item *item, struct tc_arena *arena,
+                     struct tc_message *out);
+
+/* Changes one field at any depth, chosen by `hash`: to a boundary value, to nothing, or to a part of an earlier
+ * message. Results as tc_mutate. */
+int tc_mutate_field(const struct tc_mutator *mutator, uint64_t hash, const struct tc_message *m, struct tc_arena *arena,
+                    struct tc_slice *frame);
+
+/* Adds `amount`, which may be 0, to the field of the body that `hash` chooses: a number, or the first bytes of a value.
+ * Errors as tc_mutate. */
+int tc_mutate_advance(const struct tc_mutator *mutator, uint64_t hash, uint64_t amount, const struct tc_message *m,
+                      struct tc_arena *arena, struct tc_slice *frame);
+
 /* Signs the changed message if its sender is a traitor (the ledger records it), else only encodes it. `out` is
  * allocated in `arena`. Errors as above. */
 int tc_mutate_seal(const struct tc_mutator *mutator, const struct tc_message *changed, struct tc_arena *arena,

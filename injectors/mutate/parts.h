@@ -3,6 +3,7 @@
  *  - mutate.c: choosing an operator, copying, signing
  *  - walk.c: lists the parts of a body, and tells messages and certificates apart
  *  - numbers.c: numbers, values, fields of earlier messages
+ *  - any_field.c: any one field, for the strategy stress
  *  - lists.c: elements of lists
  *  - embedded.c: messages inside messages
  *  - forge.c: certificates
@@ -49,16 +50,16 @@ tc_operator_fn tc_mutate_embedded, tc_mutate_forge;
 /* Lists the parts of the edited body, in the order of the descriptors; parts beyond TC_MUTATE_PARTS_MAX are ignored. */
 void tc_mutate_walk(struct tc_mutation *mutation);
 
+/* Applies an operator to a copy of the body, and signs the result. Errors as tc_mutate. */
+int tc_mutate_body(const struct tc_mutator *mutator, tc_operator_fn *apply, uint64_t hash, uint32_t depth,
+                   const struct tc_message *m, struct tc_arena *arena, struct tc_slice *frame);
+
 /* Like tc_mutate, for an embedded message at this depth. */
 int tc_mutate_nested(const struct tc_mutator *mutator, enum tc_operator op, uint64_t hash, uint32_t depth,
                      const struct tc_message *m, struct tc_arena *arena, struct tc_slice *frame);
 
 /* Decodes the message in an embedded envelope. Errors as for decode. */
 int tc_mutate_open(const struct tc_mutation *mutation, struct tc_fields envelope, struct tc_message *out);
-
-/* Decodes a stored message. Errors as for decode. */
-int tc_mutate_recall(const struct tc_mutator *mutator, const struct tc_memory_item *item, struct tc_arena *arena,
-                     struct tc_message *out);
 
 /* A random number below `bound`, determined by the mutation's hash and `what`. */
 static inline uint64_t tc_mutate_draw(const struct tc_mutation *mutation, uint64_t what, uint64_t bound)
