@@ -9,7 +9,8 @@
 
 #define CONFIRM_RUNS   3
 #define NEIGHBOUR_RUNS 20
-/* Limits for shrinking other runs with the same violation: their number, and the simulated events of the search. */
+/* Limits for shrinking other runs with the same violation: their number, and the simulated events of the search
+ * and of the shrinking. */
 #define OTHERS_MAX    3
 #define OTHERS_EVENTS UINT64_C(10000000)
 
@@ -303,6 +304,7 @@ static int shrink_other_runs(struct examination *e, struct tc_hunt_shrunk *best)
         if (!is_violated || e->spare->full)
             continue;
         compared++;
+        events += 2 * result.stats.events * best->result.tried; /* an estimate of both shrinkings */
         const int better =
             replace_if_better(e, tc_hunt_seed(e->request->seed, run), tc_hunt_index(e->request, run), best);
         if (better < 0)

@@ -1,6 +1,7 @@
 /* Shrinks a violated run to the decisions that it needs, and determines which kind of fault they are. */
 #define _GNU_SOURCE
 #include "hunt.h"
+#include "oracles/metrics/coverage.h"
 
 #include "injectors/replay/sent.h"
 #include "proxy/base/names.h"
@@ -12,8 +13,9 @@
 #include <string.h>
 
 #define TRIED_MAX  5000 /* runs */
+#define TRIED_MIN  200
 #define ORDERS     4
-#define EVENTS_MAX UINT64_C(20000000) /* simulated events (about ten seconds) after which no further order is tried */
+#define EVENTS_MAX UINT64_C(4000000) /* simulated events (some seconds) that limit the runs of a long tape */
 
 struct shrinking {
     struct tc_trial *trial;
@@ -40,7 +42,7 @@ bool tc_hunt_is_violated(const struct tc_trial_result *result, const char *oracl
             continue;
         bool same = *rule == 0;
         for (size_t k = 0; k < j->finding_count && !same; k++)
-            same = strcmp(tc_run_rule(&j->findings[k], found, sizeof found), rule) == 0;
+            same = strcmp(tc_finding_cause(&j->findings[k], found, sizeof found), rule) == 0;
         return same;
     }
     return false;
@@ -177,11 +179,13 @@ static int repeat_shrunk(struct shrinking *s, const struct tc_tape *tape, const 
 static int search_smallest(struct shrinking *s, const struct tc_tape *tape, struct tc_hunt_shrunk *out)
 {
     uint32_t *orders = calloc(ORDERS * (tape->choice_count + (size_t)1), sizeof *orders);
-    const struct tc_shrink_search how = {.tried_max = TRIED_MAX,
+    const uint64_t runs = TRIED_MIN + EVENTS_MAX / (s->events + 1);
+    const uint32_t tried_max = runs < TRIED_MAX ? (uint32_t)runs : TRIED_MAX;
+    const struct tc_shrink_search how = {.tried_max = tried_max,
                                          .orders = orders,
                                          .order_count = ORDERS,
                                          .enough = TC_HUNT_READABLE,
-                                         .enough_runs = (uint32_t)(EVENTS_MAX / (s->events + EVENTS_MAX / TRIED_MAX))};
+                                         .enough_runs = tried_max / 4 * 3};
     int status = orders ? 0 : tc_error_set(s->err, TC_EMEMORY, "no memory for shrinking");
     for (uint32_t i = 0; status == 0 && i < ORDERS; i++)
         status = tc_tape_order(tape, i, orders + (size_t)i * tape->choice_count);
@@ -208,7 +212,7 @@ int tc_hunt_shrink(struct tc_trial *trial, uint64_t seed, uint64_t index, const 
     s.events = s.result.stats.events;
     if (is_violated == 0 && !*oracle && s.result.summary.status == TC_VIOLATED && s.result.summary.first) {
         snprintf(out->oracle, sizeof out->oracle, "%s", s.result.summary.first->oracle);
-        tc_run_rule(s.result.summary.first, out->rule, sizeof out->rule);
+        tc_finding_cause(s.result.summary.first, out->rule, sizeof out->rule);
         is_violated = 1;
     } else {
         snprintf(out->oracle, sizeof out->oracle, "%s", oracle);

@@ -1,6 +1,7 @@
 /* Rules of a described protocol that are broken without any attack. They are mistakes of the program or of its
  * description, and would end every hunt in its first run: the hunt reports each once, and looks past it. */
 #include "hunt.h"
+#include "oracles/metrics/coverage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +25,8 @@ static void add_rules(struct tc_hunt_rules *rules, const struct tc_judgement *j)
 {
     char name[sizeof rules->names[0]];
     for (size_t i = 0; i < j->finding_count && rules->count < TC_HUNT_GROUPS_MAX; i++)
-        if (j->findings[i].is_unprovoked && *tc_run_rule(&j->findings[i], name, sizeof name) && !is_listed(rules, name))
+        if (j->findings[i].is_unprovoked && *tc_finding_cause(&j->findings[i], name, sizeof name) &&
+            !is_listed(rules, name))
             memcpy(rules->names[rules->count++], name, sizeof name);
 }
 
@@ -50,5 +52,5 @@ int tc_hunt_find_unprovoked(const struct tc_hunt_request *request, struct tc_hun
 bool tc_hunt_is_unprovoked(const struct tc_hunt_rules *rules, const struct tc_finding *finding)
 {
     char name[sizeof rules->names[0]];
-    return finding->is_unprovoked || is_listed(rules, tc_run_rule(finding, name, sizeof name));
+    return finding->is_unprovoked || is_listed(rules, tc_finding_cause(finding, name, sizeof name));
 }

@@ -2,6 +2,7 @@
  * which each has from before the fork. */
 #define _GNU_SOURCE
 #include "hunt.h"
+#include "oracles/metrics/coverage.h"
 #include "proxy/base/random.h"
 #include "proxy/net/loop.h"
 
@@ -117,7 +118,7 @@ static void send_finding(struct worker *w, const struct tc_trial_result *result,
     snprintf(r->because, sizeof r->because, "%s", first ? first->because : "");
     r->rule[0] = 0;
     if (first)
-        tc_run_rule(first, r->rule, sizeof r->rule);
+        tc_finding_cause(first, r->rule, sizeof r->rule);
     send_record(w, TC_HUNT_FOUND);
     memset(r->violated, 0, sizeof r->violated);
 }
@@ -125,9 +126,9 @@ static void send_finding(struct worker *w, const struct tc_trial_result *result,
 static bool is_first_of_rule(const struct tc_judgement *j, size_t at)
 {
     char rule[96], other[96];
-    tc_run_rule(&j->findings[at], rule, sizeof rule);
+    tc_finding_cause(&j->findings[at], rule, sizeof rule);
     for (size_t i = 0; i < at; i++)
-        if (strcmp(tc_run_rule(&j->findings[i], other, sizeof other), rule) == 0)
+        if (strcmp(tc_finding_cause(&j->findings[i], other, sizeof other), rule) == 0)
             return false;
     return true;
 }
