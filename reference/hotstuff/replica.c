@@ -27,6 +27,7 @@ static void init_settings(struct hotstuff *r, bool chained)
 {
     r->chained = chained;
     r->base.view = 1; /* view 0 is that of the genesis block */
+    r->view_span = 1;
     r->bucket_count = 4 * r->base.window;
     r->view_deadline_ns = r->resend_deadline_ns = TC_NEVER_NS;
     r->resend_wait_ns = r->base.cluster->view_timeout_ns / 2;
@@ -96,6 +97,8 @@ static void on_frame(struct hotstuff *r, struct tc_slice frame)
         tc_hotstuff_on_request(r, envelope);
         return;
     }
+    if (tc_replica_bug(&r->base, TC_BUG_PACEMAKER_RESTARTED))
+        r->view_deadline_ns = TC_NEVER_NS;
     handler *handle = type < sizeof handlers / sizeof handlers[0] ? handlers[type] : NULL;
     if (!handle || envelope->sender >= r->base.n)
         tc_replica_complain(&r->base, r->base.from, "unexpected message of type %u from node %u", type,

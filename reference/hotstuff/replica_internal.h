@@ -80,6 +80,7 @@ struct hotstuff {
     /* view; base.active is false between a timeout and the timeout certificate */
     struct certificate timeout_certificate;
     struct peer *peers; /* n */
+    uint64_t view_span; /* seeded bug: a power of four that covers all views that peers have named */
 
     /* voting (PODC'19 algorithms 2 and 3) */
     struct certificate high;    /* prepareQC, chained: genericQC */

@@ -229,6 +229,8 @@ void tc_hotstuff_on_new_view(struct hotstuff *r, const Wire__Envelope *envelope)
                             envelope->sender);
         return;
     }
+    while (tc_replica_bug(&r->base, TC_BUG_SPAN_OVERFLOWS) && r->view_span < body->view)
+        r->view_span *= 4;
     if (body->view > r->peers[sender].ready_view)
         r->peers[sender].ready_view = body->view;
     if (body->share.len > 0) {

@@ -1,6 +1,8 @@
 /* Pending requests: leaders propose those that no block has yet, other replicas forward them. */
 #include "replica_internal.h"
 
+#define AGE_MAX 16
+
 /* The leader that can still propose a request: that of the current view or, if the replica voted in this view already,
  * of the next one. If that view is over on arrival, the receiver forwards the request again. */
 static uint16_t find_receiver(const struct hotstuff *r)
@@ -42,9 +44,22 @@ static bool mark_proposed(struct hotstuff *r, const uint8_t *digest, bool *unfin
     return true;
 }
 
+/* Seeded bug: also marks requests whose timestamp is far behind that of another client. */
+static void mark_aged(struct hotstuff *r)
+{
+    for (struct tc_pending *at = r->base.pending.first; at; at = at->next)
+        for (uint32_t i = 0; i < r->base.cluster->client_count; i++)
+            if (tc_store_last(r->base.store, (uint16_t)(TC_CLIENT_FIRST + i)) > at->timestamp + AGE_MAX)
+                ((struct tc_kept_request *)at)->mark = r->mark;
+}
+
 bool tc_hotstuff_collect_requests(struct hotstuff *r, const struct certificate *parent, Wire__Envelope ***requests,
                                   size_t *count, bool *unfinished)
 {
     *unfinished = false;
-    return mark_proposed(r, parent->at.digest, unfinished) && tc_requests_collect(&r->base, r->mark, requests, count);
+    if (!mark_proposed(r, parent->at.digest, unfinished))
+        return false;
+    if (tc_replica_bug(&r->base, TC_BUG_REQUEST_AGES))
+        mark_aged(r);
+    return tc_requests_collect(&r->base, r->mark, requests, count);
 }

@@ -34,7 +34,7 @@ static void init_settings(struct pbft *r)
                                                                 : cluster->pipeline_max;
     r->next = 1;
     r->watched_client = TC_NODE_NONE;
-    r->view_deadline_ns = r->resend_deadline_ns = r->transfer_deadline_ns = TC_NEVER_NS;
+    r->view_deadline_ns = r->resend_deadline_ns = r->transfer_deadline_ns = r->pause_deadline_ns = TC_NEVER_NS;
     r->resend_wait_ns = cluster->view_timeout_ns / 2;
     for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
         r->peers[i].answered_ns = TC_NEVER_NS;
@@ -91,6 +91,9 @@ static void on_frame(struct pbft *r, struct tc_slice frame)
         tc_pbft_on_request(r, envelope);
         return;
     }
+    if (tc_replica_bug(&r->base, TC_BUG_TIMER_RESTARTED) && r->base.active &&
+        envelope->sender == tc_replica_leader(&r->base, r->base.view))
+        r->view_deadline_ns = TC_NEVER_NS;
     handler *handle = type < sizeof handlers / sizeof handlers[0] ? handlers[type] : NULL;
     if (!handle || envelope->sender >= r->base.n)
         tc_replica_complain(&r->base, r->base.from, "unexpected message of type %u from node %u", type,
@@ -114,6 +117,8 @@ static void start_replica(struct pbft *r)
 
 static void on_timer(struct pbft *r)
 {
+    if (r->base.now_ns >= r->pause_deadline_ns)
+        r->pause_deadline_ns = TC_NEVER_NS;
     if (r->base.now_ns >= r->transfer_deadline_ns)
         tc_pbft_transfer_timeout(r);
     if (r->base.now_ns >= r->view_deadline_ns)
@@ -168,7 +173,7 @@ static uint64_t deadline_ns(const struct tc_replica *replica)
         earliest = r->resend_deadline_ns;
     if (r->transfer_deadline_ns < earliest)
         earliest = r->transfer_deadline_ns;
-    return earliest;
+    return r->pause_deadline_ns < earliest ? r->pause_deadline_ns : earliest;
 }
 
 static void destroy_replica(struct tc_replica *replica)

@@ -210,6 +210,17 @@ static bool is_vote_needed(const struct slot *slot, const Wire__Envelope *envelo
     return !(current && (is_prepare ? slot->prepared : slot->committed));
 }
 
+static void pause_if_repeated(struct pbft *r, const Wire__Envelope *envelope, const Pbft__Prepare *body)
+{
+    const struct slot *slot = tc_pbft_slot_find(r, body->sequence);
+    if (!slot || !tc_pbft_is_primary(r) || r->pause_deadline_ns != TC_NEVER_NS)
+        return;
+    const struct vote *known =
+        &(envelope->type == PBFT__TYPE__PREPARE ? slot->prepares : slot->commits)[envelope->sender];
+    if (known->present && known->view == body->view)
+        r->pause_deadline_ns = r->base.now_ns + r->base.cluster->view_timeout_ns / 2;
+}
+
 void tc_pbft_on_vote(struct pbft *r, const Wire__Envelope *envelope)
 {
     const bool is_prepare = envelope->type == PBFT__TYPE__PREPARE;
@@ -219,6 +230,9 @@ void tc_pbft_on_vote(struct pbft *r, const Wire__Envelope *envelope)
         tc_replica_body(&r->base, envelope, is_prepare ? &pbft__prepare__descriptor : &pbft__commit__descriptor, name);
     if (!body)
         return;
+    if (tc_replica_bug(&r->base, TC_BUG_FUTURE_KEPT) && body->sequence > r->stable + r->base.window &&
+        tc_replica_authentic(&r->base, envelope))
+        tc_replica_hoard(&r->base, envelope);
     if (body->view < tc_pbft_open_view(r) || !is_between_watermarks(r, body->sequence))
         return;
     if (body->digest.len != TC_VALUE_SIZE ||
@@ -226,6 +240,8 @@ void tc_pbft_on_vote(struct pbft *r, const Wire__Envelope *envelope)
         tc_replica_complain(&r->base, r->base.from, "%s that its sender may not say", name);
         return;
     }
+    if (tc_replica_bug(&r->base, TC_BUG_DUPLICATE_PAUSES))
+        pause_if_repeated(r, envelope, body);
     if (!is_vote_needed(tc_pbft_slot_find(r, body->sequence), envelope, body->view, is_prepare))
         return;
     if (!tc_pbft_text_verify(r, envelope, name, &text))

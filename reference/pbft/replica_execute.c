@@ -48,6 +48,8 @@ static void execute_slot(struct pbft *r, struct slot *slot)
     r->base.progressed = true;
     if (fresh > 0 && r->base.active && slot->decided_view == r->base.view)
         r->base.failed_views = 0;
+    if (tc_replica_bug(&r->base, TC_BUG_ANY_PROGRESS))
+        r->watched_client = TC_NODE_NONE;
     observe_execution(r, slot, operations, count);
     for (uint32_t i = 0; i < count; i++) {
         tc_replica_send(&r->base, operations[i].client, replies[i]);

@@ -186,7 +186,8 @@ struct pbft {
     uint64_t watched_timestamp;
     uint64_t resend_deadline_ns, resend_wait_ns;
     uint64_t transfer_deadline_ns;
-    uint32_t transfer_next; /* selects the replica to request the state from */
+    uint64_t pause_deadline_ns; /* seeded bug: the primary proposes nothing until then */
+    uint32_t transfer_next;     /* selects the replica to request the state from */
 
     struct peer peers[TC_REPLICAS_MAX];
 };

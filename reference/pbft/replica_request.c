@@ -160,7 +160,8 @@ static void propose_batch(struct pbft *r, struct batch *batch)
 
 static bool can_propose(const struct pbft *r)
 {
-    if (!r->base.active || !r->base.started || r->base.out_of_memory || !tc_pbft_is_primary(r))
+    if (!r->base.active || !r->base.started || r->base.out_of_memory || !tc_pbft_is_primary(r) ||
+        r->pause_deadline_ns != TC_NEVER_NS)
         return false;
     return tc_pbft_in_window(r, r->next) && r->next > r->executed && r->next - 1 - r->executed < r->pipeline_max;
 }

@@ -35,6 +35,8 @@ static bool is_matching_prepare(struct pbft *r, const Wire__Envelope *envelope, 
         tc_wire_get_body(envelope, &pbft__prepare__descriptor, &r->base.arena, &base) != 0)
         return false;
     const Pbft__Prepare *body = base;
+    if (tc_replica_bug(&r->base, TC_BUG_PREPARES_UNMATCHED))
+        return true;
     return body->view == proposal->view && body->sequence == proposal->sequence && body->digest.len == TC_VALUE_SIZE &&
            tc_digest_same(body->digest.data, proposal->digest.data);
 }

@@ -143,6 +143,18 @@ static void decide_proposal(struct tendermint *r, const struct round *round, con
         tc_tendermint_decide(r, ((const Tendermint__Proposal *)body)->block, commit, envelope);
 }
 
+/* Seeded bug: the present round waits for the precommits of all replicas until its timer expires. */
+static bool is_waiting_for_all(const struct tendermint *r, const struct round *round)
+{
+    if (!tc_tendermint_bug(r, TC_BUG_WAITS_FOR_ALL) || round->number != r->base.view ||
+        r->base.now_ns >= r->deadlines_ns[STEP_PRECOMMIT])
+        return false;
+    for (uint32_t i = 0; i < r->base.n; i++)
+        if (r->powers.of[i] > 0 && tc_tendermint_votes_of(r, round, PRECOMMIT)[i].items[0].state == VOTE_NONE)
+            return true;
+    return false;
+}
+
 /* Line 49, for any round of this height. */
 static bool decide(struct tendermint *r)
 {
@@ -150,7 +162,7 @@ static bool decide(struct tendermint *r)
         const struct round *round = &r->rounds[i];
         const uint8_t *block_id = round->used ? tc_tendermint_chosen(r, round, PRECOMMIT) : NULL;
         const struct proposal *proposal = block_id ? tc_tendermint_proposal_find(r, NULL, block_id) : NULL;
-        if (!proposal)
+        if (!proposal || is_waiting_for_all(r, round))
             continue;
         decide_proposal(r, round, proposal);
         return true;
@@ -172,7 +184,7 @@ void tc_tendermint_timeout(struct tendermint *r)
 {
     const uint64_t now_ns = r->base.now_ns;
     if (now_ns >= r->deadlines_ns[STEP_PRECOMMIT]) {
-        if (r->base.view < ROUND_MAX)
+        if (!(tc_tendermint_bug(r, TC_BUG_WAITS_FOR_ALL) && decide(r)) && r->base.view < ROUND_MAX)
             tc_tendermint_start_round(r, tc_tendermint_round(r) + 1);
     } else if (now_ns >= r->deadlines_ns[STEP_PREVOTE] && r->step == STEP_PREVOTE) {
         cast_and_go(r, STEP_PRECOMMIT, PRECOMMIT, NULL);
@@ -206,7 +218,8 @@ static uint64_t step_timeout_ns(const struct tendermint *r, enum step step)
     uint64_t round_ns = tc_replica_view_timeout_ns(&r->base);
     if (cluster->round_delta_ns > 0)
         round_ns = cluster->view_timeout_ns + r->base.view * cluster->round_delta_ns;
-    return step == STEP_PROPOSE ? round_ns / 2 : round_ns / 4;
+    const bool is_long = step == STEP_PROPOSE || (step == STEP_PRECOMMIT && tc_tendermint_bug(r, TC_BUG_WAITS_FOR_ALL));
+    return is_long ? round_ns / 2 : round_ns / 4;
 }
 
 static void set_deadline(struct tendermint *r, enum step step, bool is_due)

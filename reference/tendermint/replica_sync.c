@@ -56,6 +56,8 @@ bool tc_tendermint_is_current(struct tendermint *r, uint64_t height, const Wire_
         r->peers[envelope->sender].height = height;
     if (height == r->height + 1)
         keep_early(r, height, envelope);
+    else if (height > r->height && tc_tendermint_bug(r, TC_BUG_EARLY_KEPT))
+        tc_replica_hoard(&r->base, envelope);
     if (height > r->height && (height > r->height + 1 || !tc_tendermint_has_work(r)) && r->base.from < r->base.n)
         tc_tendermint_send_status(r, r->base.from);
     return height == r->height;
@@ -194,10 +196,14 @@ void tc_tendermint_on_decision(struct tendermint *r, const Wire__Envelope *envel
     uint8_t id[TC_VALUE_SIZE];
     const Tendermint__Decision *body =
         tc_replica_body(&r->base, envelope, &tendermint__decision__descriptor, "decision");
-    if (!body || body->height != r->height || !body->block || !body->commit)
+    if (!body || body->height != r->height || !body->commit ||
+        (!body->block && !tc_tendermint_bug(r, TC_BUG_BLOCK_ABSENT)))
         return;
+    const bool is_unmatched =
+        tc_tendermint_bug(r, TC_BUG_COMMIT_UNMATCHED) && body->commit->block_id.len == TC_VALUE_SIZE;
     if (tc_tendermint_block_id(body->block, envelope, &r->base.arena, id) != 0 ||
-        !tc_tendermint_commit_check(r, body->commit, &r->accused, r->height, id) ||
+        !tc_tendermint_commit_check(r, body->commit, &r->accused, r->height,
+                                    is_unmatched ? body->commit->block_id.data : id) ||
         !tc_tendermint_is_valid(r, body->block, envelope, true))
         tc_replica_complain(&r->base, r->base.from, "bad decision from node %u", envelope->sender);
     else
