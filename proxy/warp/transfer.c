@@ -43,7 +43,7 @@ static void skip_bytes(struct buffers *b, uint64_t bytes)
         bytes -= b->parts[b->first].iov_len;
     if (b->first == b->count)
         return;
-    b->parts[b->first].iov_base = (char *)b->parts[b->first].iov_base + bytes;
+    b->parts[b->first].iov_base = tc_warp_pointer((uintptr_t)b->parts[b->first].iov_base + bytes);
     b->parts[b->first].iov_len -= bytes;
 }
 
