@@ -100,8 +100,8 @@ enum tc_warp_next tc_warp_on_socket(struct tc_warp_thread *t)
 /* The last close of one sleeps for some 15 ms, and a laboratory has one for each node. So the scheduler keeps copies,
  * and closes them side by side. */
 static struct kept {
-    int fd;
     pthread_t closer;
+    int fd;
     bool has_closer;
 } kept[TC_NODES_MAX];
 static size_t kept_count;

@@ -26,13 +26,26 @@
 #define STRING(x)      #x
 #define NUMBER(x)      STRING(x)
 
-/* The routine is entered with the registers of a system call and the address of its `syscall` in %rcx. It changes only
- * what that instruction may change, and uses no stack, since that of a goroutine has no room to spare. It is
- * assembled within a function, which must exist only once, for the sake of C's constants. */
 /* clang-format off */
-__attribute__((noinline)) void tc_warp_copy_routine(uint8_t *code)
+/* Saves the registers, and goes on at .Lwake, .Loption or .Lfile, if the call may have a shortcut. */
+#define ENTER_CODE \
+    "    mov .Lcalls, %%r11; cmp .Lcalls_max, %%r11; jae .Lleave\n" \
+    "    cmpq $0, .Lsite; jne .Lleave\n" \
+    "    cmpq $.Lused_max, .Lused; ja .Lleave\n" \
+    "    mov %%rcx, .Lsite; mov %%rax, .Lsaved; mov %%rdi, .Lsaved+8; mov %%rsi, .Lsaved+16\n" \
+    "    mov %%rdx, .Lsaved+24; mov %%r10, .Lsaved+32; mov %%r8, .Lsaved+40; mov %%r9, .Lsaved+48\n" \
+    "    movabs $" NUMBER(SHORTCUT_MARK) ", %%r9\n" \
+    "    cmp $" NUMBER(SYS_futex) ", %%eax; je .Lwake\n" \
+    "    cmp $" NUMBER(SYS_setsockopt) ", %%eax; je .Loption\n" \
+    "    cmp $" NUMBER(SYS_write) ", %%eax; jbe .Lfile\n" /* or read */ \
+    "    cmp $" NUMBER(SYS_fsync) ", %%eax; je .Lfile; cmp $" NUMBER(SYS_fdatasync) ", %%eax; je .Lfile\n" \
+    /* sendto and recvfrom, where they are write and read */ \
+    "    test %%r8, %%r8; jnz .Ltrap\n" \
+    "    cmp $" NUMBER(SYS_sendto) ", %%eax; jne 1f; test $~.Lsend_flags, %%r10d; jz .Lfile; jmp .Ltrap\n" \
+    "1:  cmp $" NUMBER(SYS_recvfrom) ", %%eax; jne .Ltrap; test %%r10d, %%r10d; jnz .Ltrap\n"
+
+static inline __attribute__((always_inline)) void set_constants(void)
 {
-    const uint8_t *begin, *end;
     SET(calls, AT(calls));           SET(calls_max, AT(calls_max)); SET(used, AT(used));
     SET(sent, AT(sent));             SET(site, AT(site));           SET(may_wake, AT(may_wake));
     SET(may_send, AT(may_send));     SET(may_write, AT(may_write)); SET(may_sync, AT(may_sync));
@@ -44,23 +57,18 @@ __attribute__((noinline)) void tc_warp_copy_routine(uint8_t *code)
     SET(wake_private, FUTEX_WAKE_PRIVATE);
     SET(send_flags, MSG_DONTWAIT | MSG_NOSIGNAL);
     SET(tcp, IPPROTO_TCP);
+}
+
+/* The routine is entered with the registers of a system call and the address of its `syscall` in %rcx. It changes only
+ * what that instruction may change, and uses no stack, since that of a goroutine has no room to spare. It is
+ * assembled within a function, which must exist only once, for the sake of C's constants. */
+__attribute__((noinline)) void tc_warp_copy_routine(uint8_t *code)
+{
+    const uint8_t *begin, *end;
+    set_constants();
     __asm__ volatile(
         "lea .Lroutine(%%rip), %0; lea .Lroutine_end(%%rip), %1; jmp .Lroutine_end\n"
-        ".Lroutine:\n"
-        "    mov .Lcalls, %%r11; cmp .Lcalls_max, %%r11; jae .Lleave\n"
-        "    cmpq $0, .Lsite; jne .Lleave\n"
-        "    cmpq $.Lused_max, .Lused; ja .Lleave\n"
-        "    mov %%rcx, .Lsite; mov %%rax, .Lsaved; mov %%rdi, .Lsaved+8; mov %%rsi, .Lsaved+16\n"
-        "    mov %%rdx, .Lsaved+24; mov %%r10, .Lsaved+32; mov %%r8, .Lsaved+40; mov %%r9, .Lsaved+48\n"
-        "    movabs $" NUMBER(SHORTCUT_MARK) ", %%r9\n"
-        "    cmp $" NUMBER(SYS_futex) ", %%eax; je .Lwake\n"
-        "    cmp $" NUMBER(SYS_setsockopt) ", %%eax; je .Loption\n"
-        "    cmp $" NUMBER(SYS_write) ", %%eax; jbe .Lfile\n" /* or read */
-        "    cmp $" NUMBER(SYS_fsync) ", %%eax; je .Lfile; cmp $" NUMBER(SYS_fdatasync) ", %%eax; je .Lfile\n"
-        /* sendto and recvfrom, where they are write and read */
-        "    test %%r8, %%r8; jnz .Ltrap\n"
-        "    cmp $" NUMBER(SYS_sendto) ", %%eax; jne 1f; test $~.Lsend_flags, %%r10d; jz .Lfile; jmp .Ltrap\n"
-        "1:  cmp $" NUMBER(SYS_recvfrom) ", %%eax; jne .Ltrap; test %%r10d, %%r10d; jnz .Ltrap\n"
+        ".Lroutine:\n" ENTER_CODE
         /* the type of the file goes to %r8d */
         ".Lfile: mov $" NUMBER(SYS_fstat) ", %%eax; mov $.Lscratch, %%esi; syscall; test %%eax, %%eax; jnz .Ltrap\n"
         "    mov .Lmode, %%r8d; and $" NUMBER(S_IFMT) ", %%r8d; mov .Lsaved, %%eax\n"
@@ -85,7 +93,7 @@ __attribute__((noinline)) void tc_warp_copy_routine(uint8_t *code)
         "    mov $" NUMBER(SYS_poll) ", %%eax; mov $.Lscratch, %%edi; mov $1, %%esi; xor %%edx, %%edx; syscall\n"
         "    cmpw $" NUMBER(POLLOUT) ", .Lscratch+6; je .Ldirect; jmp .Ltrap\n"
 
-        /* as write_stream, but not for standard output. The handler goes on from `sent` if bytes are left or under way. */
+        /* as write_stream, except for standard output; the handler goes on from `sent` if not all has arrived */
         ".Lsend: cmp $2, %%edi; jbe .Ltrap; cmpb $0, .Lmay_send; je .Ltrap\n"
         "    dec %%rdx; cmp $" NUMBER(SHORTCUT_SEND_MAX) ", %%rdx; jae .Ltrap\n"
         "    movl $0, .Lscratch; movl $4, .Lscratch+4; mov $.Lscratch, %%r10d; mov $.Lscratch+4, %%r8d\n"
@@ -180,7 +188,8 @@ uint64_t tc_warp_find_site(uint64_t place)
 /* clang-format off */
 void tc_warp_copy_routine(uint8_t *code) { abort(); }
 size_t tc_warp_count_displaced(const uint8_t before[static 8], long number) { abort(); }
-void tc_warp_write_trampoline(uint8_t code[static TRAMPOLINE_BYTES], struct tc_slice displaced, uint64_t site) { abort(); }
+void tc_warp_write_trampoline(uint8_t code[static TRAMPOLINE_BYTES], struct tc_slice displaced, uint64_t site)
+    { abort(); }
 bool tc_warp_write_near_jump(uint8_t *code, size_t size, uint64_t site, uint64_t target) { abort(); }
 uint64_t tc_warp_find_site(uint64_t place) { abort(); }
 /* clang-format on */
