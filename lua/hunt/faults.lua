@@ -89,7 +89,11 @@ faults.duplicate = {
   weight  = 0.5,
   keys    = { "copies" },
   can     = has_messages,
-  draw    = draw_messages,
+  draw    = function(c, r, cast) -- limited, since copies of answers to copies multiply
+    local f = draw_messages(c, r, cast)
+    f.count = r:pick { 1, 10, 100 }
+    return f
+  end,
   message = function(_, f) return duplicate(f.copies or 1) end,
 }
 

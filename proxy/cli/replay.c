@@ -284,16 +284,14 @@ static int shrink_simulated_run(const struct tc_decisions *decisions, const stru
 }
 
 /* Makes the request follow the recorded decisions. */
-static int shrink_virtual_run(const char *path, struct tc_decisions *decisions, struct tc_run_request *request,
+static int shrink_virtual_run(struct tc_decisions *decisions, struct tc_run_request *request,
                               struct tc_hunt_shrunk *out, struct tc_error *err)
 {
     struct tc_outcome_finding finding = {0};
-    char scratch[1100];
     uint32_t runs = 0;
-    snprintf(scratch, sizeof scratch, "%s.%d", path, (int)getpid());
     snprintf(decisions->header.strategy, sizeof decisions->header.strategy, TC_HUNT_RECORDED);
     request->replay = &decisions->tape;
-    return tc_hunt_shrink_recording(request, scratch, &finding, &runs, out, err);
+    return tc_hunt_shrink_recording(request, &finding, &runs, out, err);
 }
 
 /* The path of shrunk.jsonl in the folder of `path`. */
@@ -353,7 +351,7 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
     if (status == 0)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
     if (status == 0)
-        status = request.world->has_processes ? shrink_virtual_run(path, &decisions, &request, &shrunk, err)
+        status = request.world->has_processes ? shrink_virtual_run(&decisions, &request, &shrunk, err)
                                               : shrink_simulated_run(&decisions, &request, &shrunk, err);
     if (status == 0 && !shrunk.fails)
         status = tc_error_set(err, TC_EUSAGE, "%s: expected a run with a violation, found none (%s%s)", path,

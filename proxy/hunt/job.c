@@ -59,13 +59,9 @@ static void execute_run(struct work *w, struct tc_run_request *run, uint64_t see
 
 static void execute_lean(struct work *w, struct tc_run_request run, uint64_t seed)
 {
-    char dir[sizeof w->dir + 8]; /* for the files of replicas that turncoat sets up */
-    snprintf(dir, sizeof dir, "%s/run", w->dir);
-    run.dir = dir;
     run.is_lean = true;
     run.header = NULL;
     execute_run(w, &run, seed);
-    tc_process_remove_directory(dir);
 }
 
 static void add_decisions(const struct tc_hunt_request *request, struct tc_buf *entries)
@@ -272,9 +268,8 @@ static void store_recording(struct work *w, struct tc_run_request run)
     static struct tc_decisions decisions;
     static char repeat[TC_SHELL_LINE_MAX];
     struct tc_job *job = w->job;
-    char path[sizeof job->dir + 24], scratch[sizeof w->dir + 8];
+    char path[sizeof job->dir + 24];
     snprintf(path, sizeof path, "%s/decisions.jsonl", job->dir);
-    snprintf(scratch, sizeof scratch, "%s/run", w->dir);
     int status = tc_decisions_read(path, &decisions, &job->error);
     snprintf(decisions.header.strategy, sizeof decisions.header.strategy, TC_HUNT_RECORDED);
     snprintf(path, sizeof path, "%s/shrunk.jsonl", job->dir);
@@ -285,7 +280,7 @@ static void store_recording(struct work *w, struct tc_run_request run)
     run.added_ns = decisions.end.added_ns;
     run.repeat = repeat;
     if (status == 0)
-        status = tc_hunt_shrink_recording(&run, scratch, &job->finding, &job->runs, &job->shrunk, &job->error);
+        status = tc_hunt_shrink_recording(&run, &job->finding, &job->runs, &job->shrunk, &job->error);
     run.left_out = job->shrunk.left_out;
     if (status == 0 && job->shrunk.fails) {
         job->choices = decisions.tape.choice_count;

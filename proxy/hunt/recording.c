@@ -3,7 +3,6 @@
 #define _GNU_SOURCE
 #include "search.h"
 
-#include "injectors/process/process.h"
 #include "proxy/base/nodeset.h"
 
 #include <stdio.h>
@@ -52,7 +51,6 @@ static int test_decisions(void *self, bool *left_out, uint32_t count)
     memset(s->run.outcome, 0, sizeof *s->run.outcome);
     s->run.left_out = left_out;
     const int status = tc_run(&s->run, &result, s->err);
-    tc_process_remove_directory(s->run.dir);
     __atomic_fetch_add(s->runs, 1, __ATOMIC_RELAXED);
     if (status < 0 || result.exit_code == 130)
         return status < 0 ? status : tc_error_set(s->err, TC_EINTERRUPTED, "interrupted while shrinking");
@@ -64,15 +62,14 @@ static int test_decisions(void *self, bool *left_out, uint32_t count)
     return 1;
 }
 
-int tc_hunt_shrink_recording(const struct tc_run_request *run, const char *scratch, struct tc_outcome_finding *finding,
-                             uint32_t *runs, struct tc_hunt_shrunk *out, struct tc_error *err)
+int tc_hunt_shrink_recording(const struct tc_run_request *run, struct tc_outcome_finding *finding, uint32_t *runs,
+                             struct tc_hunt_shrunk *out, struct tc_error *err)
 {
     const struct tc_shrink_search how = {.tried_max = TRIED_MAX};
     const uint32_t count = run->replay->choice_count;
     struct shrinking s = {.run = *run, .finding = finding, .runs = runs, .err = err};
     *out = (struct tc_hunt_shrunk){.left_out = calloc(count + (size_t)1, sizeof *out->left_out)};
     s.run.outcome = mmap(NULL, sizeof *s.run.outcome, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    s.run.dir = scratch;
     s.run.is_lean = s.run.silent = true;
     s.run.junit_path = NULL;
     int status = out->left_out && s.run.outcome != MAP_FAILED

@@ -14,6 +14,8 @@
 #include <string.h>
 
 #define WINDOW_MIN  32 /* runs */
+#define RUN_FACTOR  30 /* in virtual time a run may take so many times as long as the one without faults … */
+#define RUN_MIN_NS  UINT64_C(30000000000) /* … and at least this long */
 #define SAVE_NS     UINT64_C(1000000000)
 #define LIVE_FACTOR 3   /* live runs at once for each job: they mostly wait */
 #define SLOW_MIN    1.5 /* times slower: less is not listed */
@@ -105,6 +107,8 @@ static int survey_cluster(struct search *s, struct tc_error *err)
                     sizeof r->strategies[i].lacks);
         can_act |= !r->strategies[i].cannot[0];
     }
+    if (s->request->run->world->has_virtual_time)
+        tc_workers_limit(s->pool, RUN_FACTOR * job->took_ns > RUN_MIN_NS ? RUN_FACTOR * job->took_ns : RUN_MIN_NS);
     if (!can_act)
         s->limit = 0;
     if (!s->request->strategies[0]) /* the run had the scenario's attack */
@@ -162,11 +166,11 @@ static void add_slowdown(struct tc_hunt_result *r, const struct tc_schedule *fau
     tc_hunt_slow_add(r, &row);
 }
 
-static void count_run(struct search *s, uint64_t index, const struct ended *run)
+static void count_run(struct search *s, uint64_t index, const struct ended *run, const struct tc_schedule *faults)
 {
     struct tc_hunt_result *r = s->result;
     const struct tc_run_outcome *outcome = &run->outcome;
-    const char *doubt = outcome->is_finished ? outcome->doubt : run->error.text;
+    const char *doubt = run->error.code ? run->error.text : outcome->doubt;
     const struct tc_hunt_sum sum = {.runs = 1,
                                     .violated = outcome->finding_count > 0,
                                     .expected = outcome->status == TC_EXPECTED,
@@ -176,9 +180,13 @@ static void count_run(struct search *s, uint64_t index, const struct ended *run)
                                     .decided = outcome->decided,
                                     .busy_ns = run->took_ns};
     tc_hunt_add_sum(&r->strategies[tc_hunt_strategy(s->request, index)].sum, &sum);
-    if ((*doubt || !outcome->is_finished) && !sum.violated && r->failed_runs++ == 0)
-        snprintf(r->failure, sizeof r->failure, "run %" PRIu64 " (seed 0x%012" PRIx64 "): %.*s", index,
-                 tc_hunt_seed(s->request->seed, index), (int)strcspn(doubt, "\n"), doubt);
+    if ((!*doubt && outcome->is_finished) || sum.violated || r->failed_runs++ > 0)
+        return;
+    snprintf(r->failure, sizeof r->failure, "run %" PRIu64 " (seed 0x%012" PRIx64 "): %.*s%s%s", index,
+             tc_hunt_seed(s->request->seed, index), (int)strcspn(doubt, "\n"), doubt,
+             faults->text[0] ? "; its faults: " : "", faults->text);
+    for (char *end = r->failure; (end = strchr(end, '\n')) != NULL;)
+        *end = ' ';
 }
 
 static int take_run(struct search *s, uint64_t index, const struct ended *run, struct tc_error *err)
@@ -187,8 +195,9 @@ static int take_run(struct search *s, uint64_t index, const struct ended *run, s
     const struct tc_run_outcome *outcome = &run->outcome;
     struct tc_schedule faults;
     uint32_t provoked = 0;
-    bool is_known = false;
-    count_run(s, index, run);
+    bool is_barren = run->error.code != 0;
+    tc_schedule_read(outcome->note, true, &faults);
+    count_run(s, index, run, &faults);
     if (!outcome->is_finished)
         return 0;
     tc_findings_add(&s->findings, index, outcome, r->seconds);
@@ -197,12 +206,11 @@ static int take_run(struct search *s, uint64_t index, const struct ended *run, s
     if (s->request->stop_after > 0 && provoked >= s->request->stop_after)
         s->limit = index + 1;
     tc_hunt_add_reach(r, &outcome->coverage.reach);
-    tc_schedule_read(outcome->note, true, &faults);
     if (strcmp(r->strategies[tc_hunt_strategy(s->request, index)].name, "performance") == 0)
         add_slowdown(r, &faults, outcome->slowdown);
-    for (uint32_t i = 0; i < outcome->finding_count; i++) /* its variations would mostly find the same again */
-        is_known |= !outcome->findings[i].is_unprovoked;
-    return tc_corpus_add(s->corpus, &outcome->coverage.reach, is_known ? NULL : &faults,
+    for (uint32_t i = 0; i < outcome->finding_count; i++) /* its variations would mostly end in the same way */
+        is_barren |= !outcome->findings[i].is_unprovoked;
+    return tc_corpus_add(s->corpus, &outcome->coverage.reach, is_barren ? NULL : &faults,
                          index + (uint64_t)s->request->shards * s->window_size, err);
 }
 
@@ -304,6 +312,8 @@ int tc_hunt_search(const struct tc_hunt_request *request, struct tc_hunt_result 
     if (status == 0)
         update_result(&s, true);
     const double seconds = result->seconds; /* the live runs are no part of the search */
+    if (status == 0)
+        tc_workers_limit(s.pool, 0);
     if (status == 0)
         status = do_jobs(&s, fill_live_job, request->can_run_live_twice ? LIVE_FACTOR * request->jobs : 1, err);
     result->seconds = seconds;

@@ -65,10 +65,10 @@ const struct tc_outcome_finding *tc_hunt_find_again(const struct tc_run_outcome 
                                                     const struct tc_outcome_finding *wanted);
 
 /* As tc_hunt_shrink, for a request that replays a tape in virtual time. `finding`, as `wanted` above, is replaced by
- * that of the shrunk run. The directory `scratch` is removed after each run, and *runs is counted up. Errors of tc_run;
+ * that of the shrunk run. *runs is counted up. Errors of tc_run;
  * TC_EMEMORY, TC_EINTERRUPTED. */
-int tc_hunt_shrink_recording(const struct tc_run_request *run, const char *scratch, struct tc_outcome_finding *finding,
-                             uint32_t *runs, struct tc_hunt_shrunk *out, struct tc_error *err);
+int tc_hunt_shrink_recording(const struct tc_run_request *run, struct tc_outcome_finding *finding, uint32_t *runs,
+                             struct tc_hunt_shrunk *out, struct tc_error *err);
 
 /* ---- job.c ---- */
 
@@ -124,6 +124,8 @@ void tc_workers_free(struct tc_workers *pool);
 struct tc_job *tc_workers_take(struct tc_workers *pool, uint32_t limit);
 /* TC_EIO: its worker cannot be started. */
 int tc_workers_start(struct tc_workers *pool, struct tc_job *job, struct tc_error *err);
+/* Sets the real time after which a run is interrupted; 0, or more than ten minutes: ten minutes. */
+void tc_workers_limit(struct tc_workers *pool, uint64_t run_ns);
 /* Waits up to 200 ms for a job to end; it is valid until the next tc_workers_take. A job whose worker died or took too
  * long has an error. NULL: none has ended. */
 const struct tc_job *tc_workers_wait(struct tc_workers *pool);

@@ -19,16 +19,16 @@
 #include <unistd.h>
 
 #define WAIT_MS    200
-#define RUN_MAX_S  600   /* real seconds of one run; then its worker is killed */
-#define END_MAX_MS 30000 /* for an interrupted worker to stop its cluster */
+#define RUN_MAX_NS (600 * SECOND_NS) /* real time of one run, unless a limit is set */
+#define END_MAX_MS 30000             /* for an interrupted worker to stop its cluster */
 #define SECOND_NS  UINT64_C(1000000000)
 
 struct worker {
     pid_t pid; /* 0: not started */
     int fd;
-    bool is_busy;
-    uint32_t runs;     /* of its job, when they were last looked at */
-    uint64_t since_ns; /* when that number changed */
+    bool is_busy, is_overdue; /* overdue: it was interrupted, since a run took too long */
+    uint32_t runs;            /* of its job, when they were last looked at */
+    uint64_t since_ns;        /* when that number changed */
 };
 
 struct tc_workers {
@@ -36,6 +36,7 @@ struct tc_workers {
     struct tc_job *jobs; /* shared, one for each worker */
     struct worker workers[TC_HUNT_JOBS_MAX];
     uint32_t busy;
+    uint64_t run_max_ns;
 };
 
 int tc_workers_open(const struct tc_hunt_request *request, struct tc_workers **out, struct tc_error *err)
@@ -48,6 +49,7 @@ int tc_workers_open(const struct tc_hunt_request *request, struct tc_workers **o
         return tc_error_set(err, TC_EMEMORY, "no memory for the jobs of a hunt");
     pool->request = request;
     pool->jobs = jobs;
+    pool->run_max_ns = RUN_MAX_NS;
     return 0;
 }
 
@@ -154,13 +156,36 @@ int tc_workers_start(struct tc_workers *pool, struct tc_job *job, struct tc_erro
     return 0;
 }
 
-static bool is_overdue(struct worker *w, const struct tc_job *job)
+void tc_workers_limit(struct tc_workers *pool, uint64_t run_ns)
+{
+    pool->run_max_ns = run_ns > 0 && run_ns < RUN_MAX_NS ? run_ns : RUN_MAX_NS;
+}
+
+/* Interrupts a run that takes too long. True: that has not ended it either. */
+static bool watch_worker(const struct tc_workers *pool, struct worker *w, const struct tc_job *job)
 {
     const uint32_t runs = __atomic_load_n(&job->runs, __ATOMIC_RELAXED);
     if (runs != w->runs)
         w->since_ns = tc_loop_clock_ns();
     w->runs = runs;
-    return tc_loop_clock_ns() - w->since_ns > RUN_MAX_S * SECOND_NS;
+    const uint64_t took_ns = tc_loop_clock_ns() - w->since_ns;
+    if (took_ns > pool->run_max_ns && !w->is_overdue)
+        w->is_overdue = kill(w->pid, SIGTERM) == 0;
+    return took_ns > pool->run_max_ns + END_MAX_MS * (SECOND_NS / 1000);
+}
+
+/* An interrupted worker takes no further job, so it is replaced. */
+static void end_job(const struct tc_workers *pool, struct worker *w, struct tc_job *job, bool has_answered)
+{
+    const int status = has_answered && !w->is_overdue ? 0 : kill_worker(w);
+    if (!has_answered)
+        job->outcome.is_finished = job->is_repeated = false;
+    if (w->is_overdue)
+        tc_error_set(&job->error, TC_ELIMIT, "it did not end within %.0f real seconds", (double)pool->run_max_ns / 1e9);
+    else if (!has_answered)
+        tc_error_set(&job->error, TC_EINTERNAL, "a process of the hunt ended unexpectedly: %s",
+                     WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it exited");
+    w->is_busy = w->is_overdue = false;
 }
 
 const struct tc_job *tc_workers_wait(struct tc_workers *pool)
@@ -174,18 +199,9 @@ const struct tc_job *tc_workers_wait(struct tc_workers *pool)
     for (uint32_t i = 0; i < TC_HUNT_JOBS_MAX; i++) {
         struct worker *w = &pool->workers[i];
         struct tc_job *job = &pool->jobs[i];
-        if (!w->is_busy || (!fds[i].revents && !is_overdue(w, job)))
+        if (!w->is_busy || (!fds[i].revents && !watch_worker(pool, w, job)))
             continue;
-        if (!fds[i].revents || read(w->fd, &byte, 1) != 1) {
-            const int status = kill_worker(w);
-            job->outcome.is_finished = job->is_repeated = false;
-            if (fds[i].revents)
-                tc_error_set(&job->error, TC_EINTERNAL, "a process of the hunt ended unexpectedly: %s",
-                             WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it exited");
-            else
-                tc_error_set(&job->error, TC_ELIMIT, "the run did not end within %d real seconds", RUN_MAX_S);
-        }
-        w->is_busy = false;
+        end_job(pool, w, job, fds[i].revents && read(w->fd, &byte, 1) == 1);
         pool->busy--;
         return job;
     }
