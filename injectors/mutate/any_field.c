@@ -232,11 +232,13 @@ static int add_to_field(const struct site *site, uint64_t amount, struct tc_aren
     struct tc_field_value value;
     if (site->type != TC_FIELD_BYTES)
         return set_number(site, get_number(site) + amount, arena);
-    const int rc = tc_fields_get(site->fields, site->name, 0, &value);
-    if (rc != 0 || !(value.bytes = tc_arena_copy(arena, value.bytes)).data)
+    uint8_t *bytes =
+        tc_fields_get(site->fields, site->name, 0, &value) == 0 ? tc_arena_alloc(arena, value.bytes.len) : NULL;
+    if (!bytes)
         return TC_EUNSUPPORTED;
-    for (size_t i = 0; i < sizeof amount && i < value.bytes.len; i++)
-        ((uint8_t *)(uintptr_t)value.bytes.data)[i] += (uint8_t)(amount >> 8 * i);
+    for (size_t i = 0; i < value.bytes.len; i++)
+        bytes[i] = (uint8_t)(value.bytes.data[i] + (i < sizeof amount ? amount >> 8 * i : 0));
+    value.bytes.data = bytes;
     return tc_fields_set(site->fields, site->name, 0, &value, arena);
 }
 

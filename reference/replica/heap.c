@@ -40,16 +40,17 @@ static bool reserve_entry(struct tc_heap *heap)
 {
     if (2 * (heap->_used + 1) <= heap->_size)
         return true;
-    struct tc_heap larger = *heap;
-    larger._size = heap->_size ? 2 * heap->_size : SIZE_FIRST;
-    larger._blocks = calloc(larger._size, sizeof *larger._blocks);
-    if (!larger._blocks)
+    struct tc_heap_block *const before = heap->_blocks;
+    const size_t size_before = heap->_size, size = size_before ? 2 * size_before : SIZE_FIRST;
+    struct tc_heap_block *blocks = calloc(size, sizeof *blocks);
+    if (!blocks)
         return false;
-    for (size_t i = 0; i < heap->_size; i++)
-        if (heap->_blocks[i].start)
-            *find_entry(&larger, heap->_blocks[i].start) = heap->_blocks[i];
-    free(heap->_blocks);
-    *heap = larger;
+    heap->_blocks = blocks;
+    heap->_size = size;
+    for (size_t i = 0; i < size_before; i++)
+        if (before[i].start)
+            *find_entry(heap, before[i].start) = before[i];
+    free(before);
     return true;
 }
 
@@ -83,7 +84,7 @@ static void *allocate(size_t size, bool is_zeroed)
     void *start = NULL;
     current.is_busy = true;
     if (!heap || (size <= TC_HEAP_BYTES_MAX - heap->bytes && reserve_entry(heap)))
-        start = is_zeroed ? calloc(1, size) : malloc(size);
+        start = is_zeroed ? calloc(1, size > 0 ? size : 1) : malloc(size > 0 ? size : 1);
     if (heap && start) {
         *find_entry(heap, start) = (struct tc_heap_block){start, size};
         heap->bytes += size;

@@ -77,6 +77,19 @@ static void names_are_found(void **state)
     assert_null(tc_adversary_find(NULL));
 }
 
+static void a_strategy_says_why_it_cannot_act(void **state)
+{
+    struct tc_protocol opaque = *tc_protocol_find("pbft");
+    opaque.row_count = 0;
+    opaque.name = "opaque";
+    for (size_t s = 0; tc_adversaries[s]; s++)
+        assert_null(tc_adversary_cannot(tc_adversaries[s], tc_protocol_find("pbft")));
+    assert_non_null(strstr(tc_adversary_cannot(tc_adversary_find("strategic"), &opaque), "proposals and votes"));
+    assert_non_null(strstr(tc_adversary_cannot(tc_adversary_find("performance"), &opaque), "signed messages"));
+    assert_non_null(strstr(tc_adversary_cannot(tc_adversary_find("twins"), &opaque), "reference replica"));
+    assert_null(tc_adversary_cannot(tc_adversary_find("random"), &opaque));
+}
+
 /* ---- clients ---- */
 
 static void count_partial_authenticators(void *self, const struct tc_decision *d)
@@ -354,6 +367,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(strategies_are_decided_by_seed_and_index),
                                        cmocka_unit_test(names_are_found),
+                                       cmocka_unit_test(a_strategy_says_why_it_cannot_act),
                                        cmocka_unit_test(some_client_requests_convince_only_a_part_of_the_replicas),
                                        cmocka_unit_test(only_traitors_act_after_the_attack),
                                        cmocka_unit_test(partitions_are_uniform),

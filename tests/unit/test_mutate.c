@@ -299,11 +299,41 @@ static void memory_is_a_ring(void **state)
     tc_memory_free(NULL);
 }
 
+/* Only the link vouches for such a message, so to change it is a lie of its sender. */
+static void an_unsigned_lie_makes_its_sender_byzantine(void **state)
+{
+    static struct recording recorded;
+    struct tc_message_row rows[32];
+    struct tc_arena arena;
+    record_runs(&recorded, "pbft");
+    struct tc_protocol protocol = *recorded.protocol;
+    assert_true(protocol.row_count <= 32);
+    for (size_t i = 0; i < protocol.row_count; i++) {
+        rows[i] = protocol.rows[i];
+        rows[i].is_signed = false;
+    }
+    protocol.rows = rows;
+    protocol.is_described = true;
+    const struct tc_mutator mutator = {&protocol, &recorded.env, &recorded.ledger, recorded.memory};
+    tc_arena_init(&arena, 1u << 20);
+    for (int is_traitor = 0; is_traitor < 2; is_traitor++) {
+        struct tc_message m, sealed;
+        assert_true(decode(&recorded, (struct tc_slice){recorded.frames[0], recorded.lens[0]}, &arena, &m));
+        m.from = is_traitor ? TRAITOR : 3;
+        assert_int_equal(tc_mutate_seal(&mutator, &m, &arena, &sealed), 0);
+        assert_int_equal(tc_nodeset_count(&recorded.ledger.signed_for), is_traitor);
+    }
+    tc_arena_free(&arena);
+    free_messages(&recorded);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(operators_change_what_they_apply_to),
                                        cmocka_unit_test(changed_authenticators_convince_a_part_of_the_replicas),
                                        cmocka_unit_test(without_a_key_nothing_is_signed),
-                                       cmocka_unit_test(a_full_arena_is_an_error), cmocka_unit_test(memory_is_a_ring)};
+                                       cmocka_unit_test(an_unsigned_lie_makes_its_sender_byzantine),
+                                       cmocka_unit_test(a_full_arena_is_an_error),
+                                       cmocka_unit_test(memory_is_a_ring)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
