@@ -5,6 +5,7 @@
 local new_random, write = schedule.use "random", schedule.use "text"
 
 local FAULTS_MAX = 24
+local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last two are lengthened as needed
 local RECOVERED = 2 -- decisions that follow the last fault
 local KEYS = { "summary", "source", "tags", "verdict", "expect", "phases" } -- shared with attacks
 local FILTERS = { "kind", "phase", "type", "from", "to" }
@@ -222,7 +223,7 @@ return function(name, declared, where)
   local actions, known = {}, { draw = true, decisions = true }
   local made = {
     kinds      = "all",
-    phases     = { before = 1, during = 0.1, after = 0.1 },
+    phases     = {},
     expect     = { safety = true, liveness = true },
     processes  = function() return actions end,
     on_start   = function(c) run = start_run(c, where, declared) end,
@@ -237,6 +238,7 @@ return function(name, declared, where)
   for _, key in ipairs(KEYS) do
     known[key], made[key] = true, declared[key] or made[key]
   end
+  for phase, seconds in pairs(type(made.phases) == "table" and PHASES or {}) do made.phases[phase] = made.phases[phase] or seconds end
   if #declared > FAULTS_MAX then error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #declared), 0) end
   for key, f in pairs(declared) do
     local is_fault = math.type(key) == "integer" and not declared.draw

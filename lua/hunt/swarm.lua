@@ -18,7 +18,8 @@ local function add_lag(d)
     return d:add(r:pick { "pause", "cut", "kill", "drop" }, { node = cast.target(r), at = at, lasts = cast.time(r, { 0.1, 0.3, 0.7 }) })
   end
   local step = r:int(0, #cast.phases + 1) -- the last phase twice as often
-  local f = { kind = step == 0 and "propose" or "vote", phase = cast.phases[math.min(step, #cast.phases)], at = at,
+  local f = { kind = step == 0 and "propose" or "vote", phase = cast.phases[math.min(step, #cast.phases)],
+              at = cast.has.propose and { kind = "propose", decisions = at > 0 and at or nil } or at, -- before the decision's first vote
               slots = r:chance(0.4) and 1 or nil, lasts = cast.time(r, { 0.3, 0.7, 1.5, 2.5 }) }
   f[r:weighted { to = 3, except = 2 }] = r:chance(0.92) and cast.target(r) or nil
   return d:add(r:chance(0.85) and "drop" or "hold", f)
@@ -28,22 +29,25 @@ end
 local function add_failure(d, lag)
   local r, cast = d.r, d.cast
   local how = r:weighted { down = 4, silent = 2, cut = 1, kill = 1, pause = 1 }
-  local f = { at = cast.decision + r:pick { 0, 1, 1, 1, 2 }, lasts = how ~= "down" and cast.time(r, { 1.5, 2.5 }) or nil }
+  local f = { at = cast.decision + r:pick { 0, 1, 1, 1, 1, 2 }, lasts = how ~= "down" and cast.time(r, { 1.5, 2.5 }) or nil }
   f[how == "silent" and "from" or "node"] = lag and lag.except or "leader"
   if lag and not lag.slots and r:chance(0.3) then Draft.follow(f, lag) end
   return d:add(how == "silent" and "drop" or how, f)
 end
 
----Messages of the view change or of catching up are lost or late.
-local function add_setback(d)
+---Messages of the view change or of catching up are lost, or come late: after a time, or in the middle of the other step.
+local function add_setback(d, lag)
   local r, cast, weights = d.r, d.cast, {}
-  for kind, weight in pairs { view_change = 3, new_view = 2, sync = 2, vote = 0.5 } do weights[kind] = cast.has[kind] and weight or nil end
+  for kind, weight in pairs { view_change = 3, new_view = 2.5, sync = 2, vote = 0.5 } do weights[kind] = cast.has[kind] and weight or nil end
   if not next(weights) then return end
-  local kind, how = r:weighted(weights), r:weighted { drop = 3, hold = 2 }
+  local kind = r:weighted(weights)
+  local how = r:weighted { drop = kind == "new_view" and 1 or 3, hold = 2 }
   local times = how == "drop" and kind ~= "sync" and { 0.5, 1.5, 3.5, 4.5 } or { 0.05, 0.2, 0.6, 1.2 }
   local f = { kind = kind, at = { kind = kind == "vote" and cast.has.view_change and "view_change" or kind }, lasts = cast.time(r, times) }
-  f[r:weighted { to = 5, from = 1, except = 1 }] = r:chance(0.9) and cast.target(r) or nil
-  d:add(how, f)
+  f[r:weighted { to = 5, from = 1, except = 1 }] = r:chance(0.9) and (r:chance(0.5) and lag and lag.to or cast.target(r)) or nil
+  local other = kind == "sync" and r:pick { "view_change", "new_view" } or "sync"
+  f = d:add(how, f)
+  if f and how == "hold" and cast.has[other] and r:chance(0.5) then f.ends, f.lasts = { kind = other }, cast.time(r, { 2 }) end
 end
 
 local forms = {}
@@ -53,7 +57,7 @@ function forms.recovery(d)
   local r = d.r
   local lag = r:chance(0.85) and add_lag(d)
   if not lag or r:chance(0.75) then add_failure(d, lag) end
-  for _ = 1, r:pick { 0, 0, 1, 1, 2 } + (lag and 0 or 1) do add_setback(d) end
+  for _ = 1, r:pick { 0, 0, 1, 1, 2 } + (lag and 0 or 1) do add_setback(d, lag) end
   if r:chance(0.15) then d:add_some(r:subset(r:chance(0.5) and benign or lying), 1) end
 end
 

@@ -158,6 +158,11 @@ static void name_directory(const struct tc_findings *findings, struct tc_hunt_gr
 static void fill_job(const struct tc_findings *findings, uint32_t at, const struct tc_finding_run *run,
                      struct tc_job *job)
 {
+    const struct tc_hunt_result *r = findings->result;
+    for (uint32_t i = 0; i < r->group_count; i++)
+        if (i != at && findings->of[i].has_best && strcmp(r->groups[i].oracle, r->groups[at].oracle) == 0)
+            memcpy(job->known[job->known_count++], r->groups[i].rule, sizeof *job->known);
+    job->before_ds = findings->before_ds;
     job->group = at;
     job->index = run->index;
     job->finding = run->finding;
@@ -236,6 +241,8 @@ static void take_shrunk(struct tc_findings *findings, const struct tc_job *job)
                       source->all.index == job->index ? source->all.seconds : findings->result->seconds);
         e->moved_to = g ? 1 + (uint32_t)(g - findings->result->groups) : 0;
         e = g ? &findings->of[e->moved_to - 1] : NULL;
+        if (e && e->has_best) /* it was not shrunk to the end */
+            return;
     }
     if (!g || (e->has_best && rank_attack(run.has_traitor, job->others, kept) <=
                                   rank_attack(g->cause == TC_HUNT_TRAITOR, g->others, g->kept)))

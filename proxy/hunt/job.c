@@ -64,8 +64,11 @@ static void execute_lean(struct work *w, struct tc_run_request run, uint64_t see
     execute_run(w, &run, seed);
 }
 
-static void add_decisions(const struct tc_hunt_request *request, struct tc_buf *entries)
+/* The entries of a schedule that all runs of the hunt have. */
+static void add_entries(const struct tc_hunt_request *request, const struct tc_job *job, struct tc_buf *entries)
 {
+    if (job->before_ds > 0)
+        tc_buf_format(entries, "  phases  = { before = %u.%u },\n", job->before_ds / 10, job->before_ds % 10);
     if (request->header.decisions_max > 0)
         tc_buf_format(entries, "  decisions = %" PRIu64 ",\n", request->header.decisions_max);
 }
@@ -79,7 +82,7 @@ static void run_faults(struct work *w, const struct tc_schedule *faults, const c
     struct tc_buf entries = {0}, text = {0};
     char path[sizeof w->dir + 16];
     snprintf(path, sizeof path, "%s/attack.lua", w->dir);
-    add_decisions(request, &entries);
+    add_entries(request, w->job, &entries);
     tc_buf_add(&entries, further);
     tc_schedule_write(faults, HUNTED, "A run of a hunt.", tc_buf_get(&entries), &text);
     int status = tc_out_file(w->dir, "attack.lua", &text, &w->job->error);
@@ -87,7 +90,7 @@ static void run_faults(struct work *w, const struct tc_schedule *faults, const c
     tc_buf_free(&text);
     if (status == 0 && !is_prepared)
         status = request->prepare(has_schedules(request) ? path : NULL, request->run->world, &prepared, &w->job->error);
-    is_prepared |= status == 0;
+    is_prepared |= status == 0 && w->job->kind != TC_JOB_SURVEY; /* which has other phases */
     w->job->outcome.is_finished = false;
     if (status == 0)
         execute_lean(w, prepared.run, seed);
@@ -113,9 +116,18 @@ static const struct tc_outcome_finding *find_again(struct tc_job *job)
 
 /* ---- shrinking ---- */
 
+static bool is_known(const struct tc_job *job)
+{
+    for (uint32_t i = 0; i < job->known_count; i++)
+        if (strcmp(job->known[i], job->finding.rule) == 0)
+            return true;
+    return false;
+}
+
 static bool can_go_on(const struct work *w)
 {
-    return !tc_hunt_interrupted() && w->job->runs < SHRINK_RUNS && tc_loop_clock_ns() - w->began_ns < SHRINK_MAX_NS;
+    return !tc_hunt_interrupted() && !is_known(w->job) && w->job->runs < SHRINK_RUNS &&
+           tc_loop_clock_ns() - w->began_ns < SHRINK_MAX_NS;
 }
 
 /* If a run with these faults has the finding, they become the job's. */
@@ -188,6 +200,8 @@ static void shrink_run(struct work *w)
     remove_faults(w, can_repeat ? 1 : TRIES - 1);
     if (can_repeat)
         remove_keys(w, 1);
+    if (is_known(job))
+        return;
     for (; can_repeat && needs_other_seed(job); job->others_of++) {
         run_faults(w, &job->faults, "", get_seed(w) + 1 + job->others_of);
         job->others += find_again(job) != NULL;
@@ -227,7 +241,7 @@ int tc_job_write_attack(const struct tc_hunt_request *request, struct tc_job *jo
     const char *number = strrchr(job->dir, '/') + 1, *rule = job->finding.rule;
     snprintf(summary, sizeof summary, "A hunt found that these faults violate %s%s%s%s.", job->finding.oracle,
              *rule ? " (" : "", rule, *rule ? ")" : "");
-    add_decisions(request, &entries);
+    add_entries(request, job, &entries);
     add_comment(&text, job->finding.text);
     tc_schedule_write(&job->faults, is_named ? strchr(number, '-') + 1 : HUNTED, summary, tc_buf_get(&entries), &text);
     tc_buf_free(&entries);

@@ -87,6 +87,14 @@ static void read_remark(const char *note, const char *name, const char *word, ch
     snprintf(to, size, "%.*s", (int)strcspn(rest, "\n"), rest);
 }
 
+/* The oracles' bounds are tight once they have seen eight decisions, and a load counts as steady after half a second.
+ * If those decisions take long, the wider bound costs less. */
+static uint32_t choose_before_ds(uint64_t interval_ns)
+{
+    const uint64_t least_ds = 6, most_ds = 25, needed_ds = 9 * interval_ns / 100000000 + 1;
+    return (uint32_t)(interval_ns == 0 ? 0 : needed_ds < least_ds || needed_ds > most_ds ? least_ds : needed_ds);
+}
+
 /* Finds out whether the cluster runs at all, what is violated without a fault, and what the strategies can do. */
 static int survey_cluster(struct search *s, struct tc_error *err)
 {
@@ -113,6 +121,7 @@ static int survey_cluster(struct search *s, struct tc_error *err)
         s->limit = 0;
     if (!s->request->strategies[0]) /* the run had the scenario's attack */
         return 0;
+    s->findings.before_ds = choose_before_ds(job->outcome.interval_ns);
     s->findings.unprovoked_count = job->outcome.finding_count;
     memcpy(s->findings.unprovoked, job->outcome.findings, sizeof s->findings.unprovoked);
     if (job->outcome.finding_count > 0 && !job->outcome.note[0]) /* no attack begins after such a finding */
@@ -150,6 +159,7 @@ static bool fill_run(struct search *s, struct tc_job *job)
     if (parent)
         job->faults = *parent;
     job->kind = TC_JOB_RUN;
+    job->before_ds = s->findings.before_ds;
     job->index = s->next;
     s->next += step;
     return true;

@@ -90,6 +90,10 @@ struct tc_job {
     struct tc_outcome_finding finding; /* what is looked for; SHRINK replaces it by that of the shrunk run */
     struct tc_schedule faults;         /* SHRINK replaces them */
     struct tc_schedule effective;      /* SHRINK: those of them that had an effect */
+    uint32_t before_ds;                /* tenths of a second before the attack; 0: as schedules have by default */
+    uint32_t known_count;
+    char known[TC_HUNT_GROUPS_MAX]
+              [96]; /* SHRINK: other rules of the oracle that have an attack: it ends if it comes to one */
     char dir[800];
     /* results */
     struct tc_error error;           /* of the last run that could not begin or end */
@@ -159,6 +163,7 @@ struct tc_findings {
     struct tc_examination of[TC_HUNT_GROUPS_MAX];
     struct tc_outcome_finding unprovoked[TC_OUTCOME_FINDINGS_MAX]; /* of the run without faults */
     uint32_t unprovoked_count;
+    uint32_t before_ds;   /* as in struct tc_job */
     uint32_t honest_runs; /* in which faults took effect, and no replica was a traitor */
 };
 

@@ -52,10 +52,12 @@ void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *o)
         out->_has_view_change |= o->message.sent && is_view_change(run->session.protocol, o->message.message);
     } else if (o->kind == TC_OBS_EXECUTED && o->executed.sequence > out->_sequence) {
         out->_sequence = o->executed.sequence;
+        out->_first_ns = out->decided == 0 ? o->time_ns : out->_first_ns;
+        out->interval_ns = out->decided == 0 ? 0 : (o->time_ns - out->_first_ns) / out->decided;
         out->decided++;
         end_wait(out, o->time_ns);
     } else if (o->kind == TC_OBS_NODE_UP && o->node < TC_REPLICAS_MAX && o->incarnation > 1 &&
-               !out->_restarted_ns[o->node]) {
+               !out->_phase_ns[TC_RUN_AFTER] && !out->_restarted_ns[o->node]) {
         out->_restarted_ns[o->node] = o->time_ns;
     } else if (o->kind == TC_OBS_PHASE) {
         out->_phase_decisions[o->phase.phase] = out->decided;

@@ -28,6 +28,7 @@ struct tc_run_outcome {
     uint64_t violated;          /* bit set of the violated oracles, by tc_oracle_classes */
     struct tc_nodeset traitors; /* those that the attack named, and the Byzantine set */
     uint64_t effective, choices, decided;
+    uint64_t interval_ns;           /* mean time between two decisions; 0: there were fewer */
     double slowdown;                /* decisions a second before the attack, divided by those during it; 0: not known */
     char note[TC_OUTCOME_NOTE_MAX]; /* the last note that begins with TC_OUTCOME_NOTE_HEAD, without that; "": none */
     struct tc_coverage coverage;
@@ -35,9 +36,9 @@ struct tc_run_outcome {
     /* while the run goes on */
     bool _is_begun, _has_view_change,
         _longest_has_view_change; /* since the last decision; in the longest wait for one */
-    uint64_t _sequence, _decided_ns, _longest_ns;
+    uint64_t _sequence, _first_ns, _decided_ns, _longest_ns;
     uint64_t _phase_decisions[TC_RUN_PHASE_COUNT], _phase_ns[TC_RUN_PHASE_COUNT]; /* at the beginning of each */
-    uint64_t _restarted_ns[TC_REPLICAS_MAX];                                      /* first restart; 0: none */
+    uint64_t _restarted_ns[TC_REPLICAS_MAX]; /* first restart during the attack; 0: none */
 };
 
 /* Whether the `rule` of a finding names its circumstances, and no cause. */
