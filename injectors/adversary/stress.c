@@ -152,7 +152,8 @@ static void restart_victim(struct tc_adversary *a, struct tc_plan *plan)
 static void stress_message(struct tc_adversary *a, const struct tc_call *call, struct tc_plan *plan)
 {
     const struct tc_message *m = call->message;
-    if (m->statement_count == 0)
+    /* A message without a description may be the hello of its connection, which nothing may overtake or repeat. */
+    if (m->statement_count == 0 || (a->base.config.protocol->is_described && m->statements[0].type == 0))
         return;
     if (a->parts >> STRESS_FLOOD) /* the parts from this one on use earlier messages */
         tc_memory_add(a->base.delivered, m);
