@@ -304,7 +304,8 @@ static int shrink_other_runs(struct examination *e, struct tc_hunt_shrunk *best)
         if (!is_violated || e->spare->full)
             continue;
         compared++;
-        events += 2 * result.stats.events * best->result.tried; /* an estimate of both shrinkings */
+        /* An estimate of the shrinking, weighted so that one which reaches its limit is the last. */
+        events += 3 * result.stats.events * best->result.tried;
         const int better =
             replace_if_better(e, tc_hunt_seed(e->request->seed, run), tc_hunt_index(e->request, run), best);
         if (better < 0)
