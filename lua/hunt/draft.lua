@@ -61,7 +61,7 @@ function Draft.new(c, r, able, parent)
   for _, f in ipairs(parent) do
     if able[f[1]] and #draft.faults < FAULTS_MAX then table.insert(draft.faults, f) end
     draft.cast.traitor = f.by or draft.cast.traitor
-    draft.cast.decision = math.type(f.at) == "integer" and f.at or draft.cast.decision
+    draft.cast.decision = math.type(f.at) == "integer" and f.at or type(f.at) == "table" and f.at.decisions or draft.cast.decision
   end
   return draft
 end
@@ -70,6 +70,11 @@ end
 ---@param f table
 ---@param other table
 function Draft.follow(f, other)
+  local at = type(other.at) == "table" and other.at.kind == "propose" and (other.at.decisions or 0) or other.at or 0
+  if math.type(at) == "integer" and math.type(other.ends) == "integer" and not other.wait then
+    f.at, f.wait = at + other.ends, nil
+    return
+  end
   f.at, f.wait = other.at, other.lasts and tonumber(("%.3g"):format((other.wait or 0) + other.lasts)) or other.wait
 end
 
@@ -95,7 +100,8 @@ function Draft:draw_timing(f)
   end
   if kind.lasting then return f end
   f.lasts = cast.time(r, kind.lies and { 1, 2, 3 } or kind.message and { 0.2, 1, 1.5, 2.5, 4 } or { 0.05, 0.3, 1, 1.5, 2.5 })
-  f.ends = cast.has.new_view and when ~= "new_view" and r:chance(0.1) and { kind = r:pick { "view_change", "new_view" } } or nil
+  f.ends = r:chance(0.8) and r:pick(kind.lies and { 3, 5, 10 } or { 1, 2, 3, 5 }) or nil -- little is new while the cluster just decides
+  if cast.has.new_view and when ~= "new_view" and r:chance(0.1) then f.ends = { kind = r:pick { "view_change", "new_view" } } end
   return f
 end
 
@@ -106,11 +112,11 @@ end
 function Draft:add(name, given)
   local f = self.able[name] and #self.faults < FAULTS_MAX and (given or kinds[name].draw(self.c, self.r, self.cast))
   if not f then return nil end
-  local own = { at = f.at, wait = f.wait, lasts = f.lasts }
+  local own = { at = f.at, wait = f.wait, lasts = f.lasts, ends = f.ends }
   f[1], f.by, f.seed = name, f.by or kinds[name].lies and self.cast.traitor or nil, self.r:int(1, 999)
   self:draw_timing(f)
   if own.at or own.wait then f.at, f.wait = own.at, own.wait end
-  if own.lasts then f.lasts, f.ends = own.lasts, nil end
+  if own.lasts then f.lasts, f.ends = own.lasts, own.ends end
   table.insert(self.faults, f)
   return f
 end
@@ -124,19 +130,17 @@ function Draft:add_some(names, count)
   for _ = 1, next(weights) and count or 0 do self:add(self.r:weighted(weights)) end
 end
 
----Changes the faults a little: adds one, removes one, or draws the time or the rest of one again.
----@param names string[] the kinds that may be added
-function Draft:vary(names)
+---Removes a fault, or draws its time or the rest of it again.
+function Draft:change()
   local r, faults = self.r, self.faults
-  local change, at = r:weighted { add = 4, retime = 2, redraw = 1.5, remove = #faults > 2 and #faults / 2 or 0 }, r:int(1, #faults)
-  local f = change ~= "add" and table.remove(faults, at)
-  if change == "retime" then
+  local change, at = r:weighted { retime = 2, redraw = 1.5, remove = #faults > 2 and #faults or 0 }, r:int(1, #faults)
+  local f = table.remove(faults, at)
+  local redrawn = change == "redraw" and self:add(f[1])
+  if redrawn then
+    redrawn.at, redrawn.wait = f.at, f.wait
+  elseif change ~= "remove" then
     table.insert(faults, at, self:draw_timing(f))
-  elseif change == "redraw" then
-    local redrawn = self:add(f[1])
-    if redrawn then redrawn.at, redrawn.wait = f.at, f.wait end
   end
-  if change == "add" or #faults == 0 then self:add_some(names, 1) end
 end
 
 return Draft

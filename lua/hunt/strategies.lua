@@ -6,6 +6,7 @@ local new_random, Draft = schedule.use "random", schedule.use "draft"
 ---@field needs string[] it can do nothing without one of these kinds of fault
 ---@field uses string[] the further kinds
 ---@field draw fun(d: Draft, run: integer) `run` counts its runs from 0
+---@field vary? fun(d: Draft) changes the faults of an earlier run a little
 
 ---@type table<string, Strategy>
 local strategies = { swarm = schedule.use "swarm" }
@@ -17,7 +18,7 @@ strategies.random = {
     local share, lasts = d.r:pick { 0.25, 0.06, 0.02 }, d.cast.time(d.r, { 2, 4 })
     d:add("drop", { by = d.cast.traitor, share = share, at = 0, lasts = lasts })
     local lie = d:add(d.r:pick { "corrupt", "set" })
-    if lie then lie.share, lie.at, lie.wait, lie.lasts = share, nil, nil, lasts end
+    if lie then lie.share, lie.at, lie.wait, lie.lasts, lie.ends = share, nil, nil, lasts, nil end
     if d.r:chance(0.5) then d:add("drop", { share = share / 4, at = 0, lasts = lasts }) end
   end,
 }
@@ -122,10 +123,10 @@ return function(c, draw, parent)
   end
   if not draw.strategy then return {}, remarks end
   local strategy, d = assert(strategies[draw.strategy], "unknown strategy"), Draft.new(c, new_random(draw.seed), able, parent)
-  if #d.faults == 0 then
+  if #d.faults == 0 or not strategy.vary then
     strategy.draw(d, draw.run)
   else
-    for _ = 1, d.r:pick { 1, 1, 2 } do d:vary(d.r:chance(0.8) and strategy.needs or strategy.uses) end
+    for _ = 1, d.r:pick { 1, 1, 2 } do strategy.vary(d) end
   end
   for _, f in ipairs(d.faults) do f.at = f.at ~= 0 and f.at or nil end
   return d.faults, remarks

@@ -20,7 +20,7 @@ local function add_lag(d)
   local step = r:int(0, #cast.phases + 1) -- the last phase twice as often
   local f = { kind = step == 0 and "propose" or "vote", phase = cast.phases[math.min(step, #cast.phases)],
               at = cast.has.propose and { kind = "propose", decisions = at > 0 and at or nil } or at, -- before the decision's first vote
-              slots = r:chance(0.4) and 1 or nil, lasts = cast.time(r, { 0.3, 0.7, 1.5, 2.5 }) }
+              slots = r:chance(0.4) and 1 or nil, lasts = cast.time(r, { 0.7, 1.5, 2.5 }), ends = r:pick { 2, 3, 5, false } or nil }
   f[r:weighted { to = 3, except = 2 }] = r:chance(0.92) and cast.target(r) or nil
   return d:add(r:chance(0.85) and "drop" or "hold", f)
 end
@@ -30,6 +30,7 @@ local function add_failure(d, lag)
   local r, cast = d.r, d.cast
   local how = r:weighted { down = 4, silent = 2, cut = 1, kill = 1, pause = 1 }
   local f = { at = cast.decision + r:pick { 0, 1, 1, 1, 1, 2 }, lasts = how ~= "down" and cast.time(r, { 1.5, 2.5 }) or nil }
+  f.ends = f.lasts and r:pick { 1, 2 }
   f[how == "silent" and "from" or "node"] = lag and lag.except or "leader"
   if lag and not lag.slots and r:chance(0.3) then Draft.follow(f, lag) end
   return d:add(how == "silent" and "drop" or how, f)
@@ -43,7 +44,8 @@ local function add_setback(d, lag)
   local kind = r:weighted(weights)
   local how = r:weighted { drop = kind == "new_view" and 1 or 3, hold = 2 }
   local times = how == "drop" and kind ~= "sync" and { 0.5, 1.5, 3.5, 4.5 } or { 0.05, 0.2, 0.6, 1.2 }
-  local f = { kind = kind, at = { kind = kind == "vote" and cast.has.view_change and "view_change" or kind }, lasts = cast.time(r, times) }
+  local f = { kind = kind, at = { kind = kind == "vote" and cast.has.view_change and "view_change" or kind }, lasts = cast.time(r, times),
+              ends = 2 }
   f[r:weighted { to = 5, from = 1, except = 1 }] = r:chance(0.9) and (r:chance(0.5) and lag and lag.to or cast.target(r)) or nil
   local other = kind == "sync" and r:pick { "view_change", "new_view" } or "sync"
   f = d:add(how, f)
@@ -88,5 +90,12 @@ return {
     if contact then contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED end
     forms[d.r:weighted { recovery = 5, benign = 2, traitor = 1.5, fields = 1.5 }](d)
     if #d.faults == 0 then forms.benign(d) end
+  end,
+  vary  = function(d)
+    local how = d.r:weighted { change = #d.faults, fail = 1, setback = 2, benign = 1, lie = 0.5 }
+    if how == "change" then return d:change() end
+    if how == "fail" then return add_failure(d, d.faults[1]) end
+    if how == "setback" then return add_setback(d, d.faults[1]) end
+    d:add_some(how == "lie" and lying or benign, 1)
   end,
 }
