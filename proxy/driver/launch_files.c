@@ -2,6 +2,7 @@
 #include "launch_files.h"
 
 #include "injectors/process/process.h"
+#include "proxy/base/random.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -64,12 +65,30 @@ const char *tc_choose_directory(const char *first, const char *other, uint64_t n
 /* Locked as long as the process that made the directory runs, wherever the lock is looked at from. */
 #define LOCK_FILE "lock"
 
+/* As mkdtemp. In virtual time that function finds the same names in all runs that one process starts, and a run that
+ * ends then removes the directory of one that has just begun. The kernel's UUIDs stay random there. */
+static bool make_unique_directory(char *path)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+    char uuid[40] = "", *name = path + strlen(path) - strlen("XXXXXX");
+    const int fd = open("/proc/sys/kernel/random/uuid", O_RDONLY | O_CLOEXEC);
+    const bool has_uuid = fd >= 0 && read(fd, uuid, sizeof uuid - 1) > 0;
+    if (fd >= 0)
+        close(fd);
+    for (size_t i = 0; has_uuid && name[i]; i++)
+        name[i] = letters[tc_random_below(tc_random_mix_text(i, uuid), sizeof letters - 1)];
+    if (has_uuid && mkdir(path, 0700) == 0)
+        return true;
+    memset(name, 'X', strlen(name));
+    return mkdtemp(path) != NULL;
+}
+
 bool tc_make_scratch(const char *parent, char *path, size_t size)
 {
     static int lock_fd = -1; /* there is one run at a time */
     char name[1024];
     const int len = snprintf(path, size, "%s/turncoat-XXXXXX", parent);
-    if (len <= 0 || (size_t)len >= size || !mkdtemp(path))
+    if (len <= 0 || (size_t)len >= size || !make_unique_directory(path))
         return false;
     tc_process_report_scratch(path);
     if (lock_fd >= 0)
