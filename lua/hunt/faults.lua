@@ -99,6 +99,7 @@ faults.duplicate = {
 
 -- ---- links ----
 
+local SEVERED_MAX = 16 -- replicas; with more, the links are too many for one call
 local cuts = {} -- the active faults "cut"
 
 local function apply_cuts(c)
@@ -106,8 +107,11 @@ local function apply_cuts(c)
   for _, f in pairs(cuts) do
     local inside, outside = {}, {}
     for _, id in ipairs(c.replicas) do table.insert(f._node[id] and inside or outside, id) end
-    for _, id in ipairs(#inside == 1 and outside or {}) do c:sever(inside[1], id) end
-    if #inside > 1 then c:partition { inside } end
+    if #inside == 1 and c.n <= SEVERED_MAX then
+      for _, id in ipairs(outside) do c:sever(inside[1], id) end -- its clients stay connected
+    else
+      c:partition { inside }
+    end
   end
 end
 
@@ -120,12 +124,10 @@ faults.cut = {
   end,
   begin   = function(c, f)
     cuts[f._number], f._acted = f, true
-    if c.n > 8 then return c:partition { f._node } end -- the links would be too many for one call
     apply_cuts(c)
   end,
   finish  = function(c, f)
     cuts[f._number] = nil
-    if c.n > 8 then return c:heal() end
     apply_cuts(c)
   end,
 }

@@ -10,6 +10,8 @@ local RECOVERED = 2 -- decisions that follow the last fault
 local KEYS = { "summary", "source", "tags", "verdict", "expect", "phases" } -- shared with attacks
 local FILTERS = { "kind", "phase", "type", "from", "to" }
 local NODE_KEYS = { "node", "from", "to", "except" }
+local MESSAGE_KINDS = { request = true, propose = true, vote = true, certificate = true, new_view = true, view_change = true,
+                        checkpoint = true, reply = true, sync = true, other = true }
 local TIME_KEYS = { "share", "count", "slots", "seed", "at", "wait", "lasts", "ends" }
 
 local function find_kind(name)
@@ -28,46 +30,66 @@ local function list_keys(set)
   return table.concat(keys, ", ")
 end
 
-local function is_nodes(value, n)
+local function is_nodes(value, n, has_clients)
   for _, id in ipairs(as_list(value)) do
-    if id ~= "leader" and id ~= "next" and not (math.type(id) == "integer" and id >= 0 and (id < n or id >= 128)) then return false end
+    local is_number = math.type(id) == "integer" and id >= 0 and (id < n or has_clients and id >= 128 and id < 256)
+    if not is_number and id ~= "leader" and id ~= "next" then return false end
   end
   return value ~= nil
 end
 
-local function is_time(value)
-  return value == nil or type(value) == "number" and value >= 0 and value <= 3600
+local function is_within(value, low, high)
+  return value == nil or type(value) == "number" and value >= low and value <= high
 end
 
-local function is_event(value)
-  return value == nil or value == "restart" or math.type(value) == "integer" or type(value) == "table"
+local function make_key_set(...)
+  local set = {}
+  for _, keys in ipairs { ... } do
+    for key, name in pairs(keys) do set[type(key) == "string" and key or name] = true end
+  end
+  return set
+end
+
+---What is wrong with a fault or an event as a choice of messages; nil if nothing is.
+local function find_filter_mistake(filter, known, n)
+  for key in pairs(filter) do
+    if key ~= 1 and not known[key] then return ("unknown key '%s'; expected %s"):format(key, list_keys(known)) end
+  end
+  for _, kind in ipairs(as_list(filter.kind)) do
+    if not MESSAGE_KINDS[kind] then return ("kind: expected %s, found %s"):format(list_keys(MESSAGE_KINDS), kind) end
+  end
+  for _, key in ipairs(NODE_KEYS) do
+    if filter[key] ~= nil and not is_nodes(filter[key], n, key ~= "node") then
+      return key .. ": expected replicas of this cluster, \"leader\" or \"next\""
+    end
+  end
+  for _, key in ipairs { "count", "slots", "seed", "decisions" } do
+    if filter[key] ~= nil and math.type(filter[key]) ~= "integer" then return key .. ": expected a whole number" end
+  end
+end
+
+local function find_event_mistake(event, n)
+  if type(event) == "table" then return find_filter_mistake(event, make_key_set(FILTERS, { "decisions" }), n) end
+  if event == nil or event == "restart" or math.type(event) == "integer" then return nil end
+  return "at, ends: expected a number of decisions, \"restart\" or { kind = … }"
 end
 
 ---What is wrong with a fault in a cluster of n replicas; nil if nothing is.
 local function find_mistake(f, n)
   local kind = type(f) == "table" and type(f[1]) == "string" and find_kind(f[1])
   if not kind then return "expected { KIND, … } with one of the kinds " .. list_keys(schedule.use "draft".kinds) end
-  local known = { by = true }
-  for _, keys in ipairs { FILTERS, NODE_KEYS, TIME_KEYS, kind.keys or {} } do
-    for _, key in ipairs(keys) do known[key] = true end
-  end
-  for key in pairs(kind.needs or {}) do known[key] = true end
-  for key in pairs(f) do
-    if key ~= 1 and not known[key] then return ("unknown key '%s'; expected %s"):format(key, list_keys(known)) end
-  end
-  for _, key in ipairs { "count", "slots", "seed" } do
-    if f[key] ~= nil and math.type(f[key]) ~= "integer" then return key .. ": expected a whole number" end
-  end
-  for _, key in ipairs(NODE_KEYS) do
-    if f[key] ~= nil and not is_nodes(f[key], n) then return key .. ": expected replicas of this cluster, \"leader\" or \"next\"" end
-  end
+  local mistake = find_filter_mistake(f, make_key_set({ "by" }, FILTERS, NODE_KEYS, TIME_KEYS, kind.keys or {}, kind.needs or {}), n)
   for key, wanted in pairs(kind.needs or {}) do
-    if not (wanted == "nodes" and is_nodes(f[key], n) or type(f[key]) == wanted) then return "expected " .. key .. " = " .. wanted end
+    local is_given = wanted == "nodes" and is_nodes(f[key], n, key ~= "node") or type(f[key]) == wanted
+    mistake = mistake or not is_given and "expected " .. key .. " = " .. wanted
   end
+  if mistake then return mistake end
   if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then return "expected the traitor as by = ID" end
-  if not is_time(f.share) or (f.share or 0) > 1 then return "share: expected 0 to 1" end
-  if not is_time(f.wait) or not is_time(f.lasts) then return "wait, lasts: expected 0 to 3600 seconds" end
-  if not is_event(f.at) or not is_event(f.ends) then return "at, ends: expected a number of decisions, \"restart\" or { kind = … }" end
+  if not is_within(f.share, 0, 1) then return "share: expected 0 to 1" end
+  if not is_within(f.wait, 0, 3600) or not is_within(f.lasts, 0, 3600) or not is_within(f.seconds, f[1] == "skew" and -3600 or 0, 3600) then
+    return "wait, lasts, seconds: expected 0 to 3600 seconds"
+  end
+  return find_event_mistake(f.at, n) or find_event_mistake(f.ends, n)
 end
 
 -- ---- messages and events ----
@@ -239,6 +261,7 @@ return function(name, declared, where)
     known[key], made[key] = true, declared[key] or made[key]
   end
   for phase, seconds in pairs(type(made.phases) == "table" and PHASES or {}) do made.phases[phase] = made.phases[phase] or seconds end
+  if not is_within(declared.decisions, 0, math.huge) then error(where .. ": decisions: expected a number", 0) end
   if #declared > FAULTS_MAX then error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #declared), 0) end
   for key, f in pairs(declared) do
     local is_fault = math.type(key) == "integer" and not declared.draw

@@ -74,12 +74,17 @@ strategies.performance = {
   needs = { "delay" },
   uses  = { "drop", "duplicate" },
   draw  = function(d, run)
-    local actions, type_count = { "delay", "drop", "duplicate" }, math.max(#d.cast.types, 1)
+    local actions, types = { "delay", "drop", "duplicate" }, {}
+    for _, row in ipairs(d.cast.types) do -- others are sent only after a fault
+      if row.kind ~= "view_change" and row.kind ~= "new_view" and row.kind ~= "sync" then table.insert(types, row) end
+    end
+    local type_count = math.max(#types, 1)
     for step = 1, run < #actions * type_count and 1 or d.r:int(2, 3) do
       local at = step == 1 and run or d.r:int(0, 1 << 20)
-      local name, row = actions[at % #actions + 1], d.cast.types[at // #actions % type_count + 1]
+      local name, row = actions[at % #actions + 1], types[at // #actions % type_count + 1]
       d:add(name, { by = d.cast.leader, type = row and row.name, at = 0, lasts = 4 * d.cast.timeout,
-                    copies = name == "duplicate" and 20 or nil, seconds = name == "delay" and d.cast.time(d.r, { 0.2, 0.6 }) or nil })
+                    copies = name == "duplicate" and 20 or nil, count = name == "duplicate" and 100 or nil,
+                    seconds = name == "delay" and d.cast.time(d.r, { 0.2, 0.6 }) or nil })
     end
   end,
 }

@@ -36,13 +36,23 @@ local function add_failure(d, lag)
   return d:add(how == "silent" and "drop" or how, f)
 end
 
----Messages of the view change or of catching up are lost, or come late: after a time, or in the middle of the other step.
+---The traitor changes its messages of this kind.
+local function add_false_help(d, kind)
+  for _, row in ipairs(d.cast.types) do
+    if row.kind == kind and d.r:chance(0.7) then
+      d:add(d.r:pick { "set", "set", "splice" }, { type = row.name, at = { kind = kind }, lasts = d.cast.time(d.r, { 2 }), ends = 3 })
+    end
+  end
+end
+
+---Messages of the view change or of catching up are false, lost or late: by some time, or until the other step has begun.
 local function add_setback(d, lag)
   local r, cast, weights = d.r, d.cast, {}
   for kind, weight in pairs { view_change = 3, new_view = 2.5, sync = 2, vote = 0.5 } do weights[kind] = cast.has[kind] and weight or nil end
   if not next(weights) then return end
   local kind = r:weighted(weights)
-  local how = r:weighted { drop = kind == "new_view" and 1 or 3, hold = 2 }
+  local how = r:weighted { drop = kind == "new_view" and 1 or 3, hold = 2, lie = 1.2 }
+  if how == "lie" then return add_false_help(d, kind) end
   local times = how == "drop" and kind ~= "sync" and { 0.5, 1.5, 3.5, 4.5 } or { 0.05, 0.2, 0.6, 1.2 }
   local f = { kind = kind, at = { kind = kind == "vote" and cast.has.view_change and "view_change" or kind }, lasts = cast.time(r, times),
               ends = 2 }

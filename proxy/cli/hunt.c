@@ -35,8 +35,8 @@ static int check_huntable(const struct tc_scenario *scenario, const struct tc_wo
             "measure it with 'turncoat run %s --world sim'",
             scenario->name, scenario->name);
     if (!world->has_processes && (!tc_replica_find(scenario->cluster.protocol) || !scenario->cluster.start))
-        return tc_error_set(err, TC_EUSAGE, "%s: only reference replicas can be simulated; leave --world out",
-                            scenario->name);
+        return tc_error_set(err, TC_EUSAGE, "--world sim: only reference replicas can be simulated, not these of %s",
+                            scenario->cluster.protocol);
     return 0;
 }
 
@@ -230,7 +230,7 @@ static int hash_setting(const char *lua_dir, struct tc_hunt_request *request, st
 
 /* Reads the result of the newest hunt, to continue it. TC_EUSAGE if anything but its length (--runs, --budget) differs
  * from the hunt that is resumed. */
-static int resume_hunt(const struct tc_arguments *a, const struct place *place, struct tc_hunt_request *request,
+static int resume_hunt(const struct tc_arguments *a, struct place *place, struct tc_hunt_request *request,
                        struct tc_hunt_result *result, struct tc_error *err)
 {
     static struct tc_hunt_result fresh;
@@ -260,6 +260,10 @@ static int resume_hunt(const struct tc_arguments *a, const struct place *place, 
             place->link, result->command);
     if (!request->prepare)
         request->jobs = result->jobs; /* each job continues with its own next run */
+    char name[128];
+    const ssize_t len = place->is_given ? -1 : readlink(place->link, name, sizeof name - 1);
+    if (len > 0) /* a later hunt moves the link */
+        snprintf(place->dir, sizeof place->dir, "%s/%.*s", place->parent, (int)len, name);
     result->interrupted = false;
     result->error[0] = 0;
     return 0;
@@ -304,6 +308,10 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
         printf(" · shard %u of %u", result->shard, result->shards);
     printf("\n");
     print_run_length(request);
+    const struct tc_protocol *protocol = tc_protocol_find(result->protocol);
+    if (request->prepare && protocol && protocol->is_described && protocol->loss == TC_LOSS_FINAL)
+        printf("note      a replica that lost messages or was restarted need not catch up; if yours do, say loss = "
+               "\"retransmitted\" in the protocol file\n");
     printf("seed      0x%08" PRIx64 "\n", result->seed);
     fflush(stdout);
 }

@@ -79,8 +79,9 @@ int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err
     if (!corpus)
         return tc_error_set(err, TC_EMEMORY, "no memory for the corpus");
     corpus->dir = dir;
-    const int status = dir ? tc_out_path(dir, err) : 0;
-    const int count = dir && status == 0 ? scandir(dir, &files, is_lua_file, compare_names) : 0;
+    if (dir && tc_out_path(dir, err) < 0)
+        return tc_error_set(err, TC_EUSAGE, "cannot make the directory %s for the corpus; --corpus names another", dir);
+    const int count = dir ? scandir(dir, &files, is_lua_file, compare_names) : 0;
     if (count < 0)
         return tc_error_set(err, TC_EUSAGE, "cannot read the corpus %s: %s", dir, strerror(errno));
     for (int i = 0; i < count; i++) {
@@ -89,7 +90,7 @@ int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err
         free(files[i]);
     }
     free((void *)files);
-    return status;
+    return 0;
 }
 
 void tc_corpus_free(struct tc_corpus *corpus)

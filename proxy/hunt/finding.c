@@ -267,7 +267,7 @@ static void take_files(const struct tc_findings *findings, struct tc_hunt_group 
 {
     g->has_attack = findings->request->strategies[0] && job->command[0];
     snprintf(g->attack_command, sizeof g->attack_command, "%s", job->command);
-    if (job->error.code && !findings->result->error[0])
+    if (job->error.code && job->hits == 0 && !findings->result->error[0])
         snprintf(findings->result->error, sizeof findings->result->error, "%.100s: %.400s", g->dir, job->error.text);
 }
 

@@ -64,33 +64,41 @@ static void execute_lean(struct work *w, struct tc_run_request run, uint64_t see
     execute_run(w, &run, seed);
 }
 
-/* The entries of a schedule that all runs of the hunt have. */
-static void add_entries(const struct tc_hunt_request *request, const struct tc_job *job, struct tc_buf *entries)
+/* The entries of a schedule beside its faults. One without faults is as the survey's. */
+static void add_entries(const struct tc_hunt_request *request, uint32_t before_ds, struct tc_buf *entries)
 {
-    if (job->before_ds > 0)
-        tc_buf_format(entries, "  phases  = { before = %u.%u },\n", job->before_ds / 10, job->before_ds % 10);
-    if (request->header.decisions_max > 0)
-        tc_buf_format(entries, "  decisions = %" PRIu64 ",\n", request->header.decisions_max);
+    const uint64_t decisions = before_ds > 0 ? request->header.decisions_max : SURVEY_DECISIONS;
+    if (before_ds > 0)
+        tc_buf_format(entries, "  phases  = { before = %u.%u },\n", before_ds / 10, before_ds % 10);
+    if (decisions > 0)
+        tc_buf_format(entries, "  decisions = %" PRIu64 ",\n", decisions);
+}
+
+/* 0 for a run without faults. */
+static uint32_t get_before_ds(const struct tc_job *job, const struct tc_schedule *faults)
+{
+    return faults->text[0] || job->kind == TC_JOB_RUN ? job->before_ds : 0;
 }
 
 /* Runs these faults, with the further entries of a schedule; or the scenario's own attack. */
 static void run_faults(struct work *w, const struct tc_schedule *faults, const char *further, uint64_t seed)
 {
     static struct tc_hunt_run prepared; /* for all runs of this worker: the path of the file stays the same */
-    static bool is_prepared;
+    static uint32_t prepared_ds = UINT32_MAX;
+    const uint32_t before_ds = get_before_ds(w->job, faults);
     const struct tc_hunt_request *request = w->request;
     struct tc_buf entries = {0}, text = {0};
     char path[sizeof w->dir + 16];
     snprintf(path, sizeof path, "%s/attack.lua", w->dir);
-    add_entries(request, w->job, &entries);
+    add_entries(request, before_ds, &entries);
     tc_buf_add(&entries, further);
     tc_schedule_write(faults, HUNTED, "A run of a hunt.", tc_buf_get(&entries), &text);
     int status = tc_out_file(w->dir, "attack.lua", &text, &w->job->error);
     tc_buf_free(&entries);
     tc_buf_free(&text);
-    if (status == 0 && !is_prepared)
+    if (status == 0 && prepared_ds != before_ds)
         status = request->prepare(has_schedules(request) ? path : NULL, request->run->world, &prepared, &w->job->error);
-    is_prepared |= status == 0 && w->job->kind != TC_JOB_SURVEY; /* which has other phases */
+    prepared_ds = status == 0 ? before_ds : UINT32_MAX;
     w->job->outcome.is_finished = false;
     if (status == 0)
         execute_lean(w, prepared.run, seed);
@@ -168,13 +176,17 @@ static void remove_faults(struct work *w, uint32_t tries)
 /* A fault without these keys is easier to read, and depends less on the timing of one run. */
 static void remove_keys(struct work *w, uint32_t tries)
 {
-    static const char *const keys[] = {"wait", "share", "ends", "count", "slots", "at"};
-    for (uint32_t at = 0; at < tc_schedule_count(&w->job->faults); at++)
+    static const char *const keys[] = {"wait", "share", "count", "slots", "at"};
+    for (uint32_t at = 0; at < tc_schedule_count(&w->job->faults); at++) {
+        struct tc_schedule simpler = w->job->faults;
+        if (tc_schedule_blame_link(&simpler, at))
+            (void)try_faults(w, &simpler, tries);
         for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-            struct tc_schedule simpler = w->job->faults;
+            simpler = w->job->faults;
             if (tc_schedule_remove_key(&simpler, at, keys[k]))
                 (void)try_faults(w, &simpler, tries);
         }
+    }
 }
 
 /* Two seeds are enough if both have the finding. */
@@ -241,7 +253,7 @@ int tc_job_write_attack(const struct tc_hunt_request *request, struct tc_job *jo
     const char *number = strrchr(job->dir, '/') + 1, *rule = job->finding.rule;
     snprintf(summary, sizeof summary, "A hunt found that these faults violate %s%s%s%s.", job->finding.oracle,
              *rule ? " (" : "", rule, *rule ? ")" : "");
-    add_entries(request, job, &entries);
+    add_entries(request, get_before_ds(job, &job->faults), &entries);
     add_comment(&text, job->finding.text);
     tc_schedule_write(&job->faults, is_named ? strchr(number, '-') + 1 : HUNTED, summary, tc_buf_get(&entries), &text);
     tc_buf_free(&entries);
@@ -335,14 +347,12 @@ static void run_live(struct work *w)
 void tc_job_do(const struct tc_hunt_request *request, uint32_t worker, struct tc_job *job)
 {
     struct work w = {.request = request, .job = job, .began_ns = tc_loop_clock_ns()};
-    char survey[64];
     snprintf(w.dir, sizeof w.dir, "%s/" TC_HUNT_SCRATCH "/%03u", request->dir, worker);
-    snprintf(survey, sizeof survey, "  draw = {}, decisions = %d,\n", SURVEY_DECISIONS);
     if (tc_out_path(w.dir, &job->error) < 0)
         return;
     switch (job->kind) {
     case TC_JOB_SURVEY:
-        run_faults(&w, &job->faults, survey, tc_random_mix_text(request->seed, "survey") >> 16);
+        run_faults(&w, &job->faults, "  draw = {},\n", get_seed(&w));
         break;
     case TC_JOB_RUN:
         draw_run(&w);

@@ -80,6 +80,21 @@ bool tc_schedule_remove_key(struct tc_schedule *schedule, uint32_t number, const
     return false;
 }
 
+bool tc_schedule_blame_link(struct tc_schedule *schedule, uint32_t number)
+{
+    static const char *const heads[] = {"{ \"drop\", by = ", "{ \"delay\", by = ", "{ \"duplicate\", by = "};
+    char *line = find_line(schedule, number);
+    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
+        if (strncmp(line, heads[i], strlen(heads[i])) != 0 || strlen(schedule->text) + 2 >= sizeof schedule->text)
+            continue;
+        char *key = line + strlen(heads[i]) - strlen("by = ");
+        memmove(key + 2, key, strlen(key) + 1);
+        memcpy(key, (const char[]){'f', 'r', 'o', 'm'}, 4);
+        return true;
+    }
+    return false;
+}
+
 bool tc_schedule_remove_traitors(struct tc_schedule *schedule)
 {
     const uint32_t count = tc_schedule_count(schedule);

@@ -92,40 +92,57 @@ static void read_remark(const char *note, const char *name, const char *word, ch
 static uint32_t choose_before_ds(uint64_t interval_ns)
 {
     const uint64_t least_ds = 6, most_ds = 25, needed_ds = 9 * interval_ns / 100000000 + 1;
-    return (uint32_t)(interval_ns == 0 ? 0 : needed_ds < least_ds || needed_ds > most_ds ? least_ds : needed_ds);
+    return (uint32_t)(interval_ns == 0 ? 10 : needed_ds < least_ds || needed_ds > most_ds ? least_ds : needed_ds);
+}
+
+/* Whether one of the strategies that this shard's runs have can do something. */
+static bool read_limits(struct search *s, const char *note)
+{
+    struct tc_hunt_result *r = s->result;
+    bool can_act = false;
+    for (uint32_t i = 0; i < r->strategy_count; i++) {
+        read_remark(note, r->strategies[i].name, "cannot", r->strategies[i].cannot, sizeof r->strategies[i].cannot);
+        read_remark(note, r->strategies[i].name, "lacks", r->strategies[i].lacks, sizeof r->strategies[i].lacks);
+    }
+    for (uint64_t i = 0; i < r->strategy_count; i++)
+        can_act |= !r->strategies[tc_hunt_strategy(s->request, r->shard + i * r->shards)].cannot[0];
+    return can_act;
+}
+
+/* Counts the findings of the run without faults as those of run 0. After one that keeps an attack from beginning,
+ * further runs are pointless, unless it is a crash: that may be rare. */
+static void take_unprovoked(struct search *s, const struct tc_job *job)
+{
+    const struct tc_run_outcome *outcome = &job->outcome;
+    s->findings.unprovoked_count = outcome->finding_count;
+    memcpy(s->findings.unprovoked, outcome->findings, sizeof s->findings.unprovoked);
+    if (s->next == s->request->shard)
+        tc_findings_add(&s->findings, 0, outcome, (double)job->took_ns / 1e9);
+    if (!job->error.code || strcmp(outcome->findings[0].oracle, "crashes") == 0)
+        return;
+    s->limit = 0;
+    snprintf(s->result->error, sizeof s->result->error, "%s", job->error.text);
 }
 
 /* Finds out whether the cluster runs at all, what is violated without a fault, and what the strategies can do. */
 static int survey_cluster(struct search *s, struct tc_error *err)
 {
-    struct tc_hunt_result *r = s->result;
     const struct tc_job *job = NULL;
-    bool can_act = false;
     int status = tc_workers_start(s->pool, tc_workers_take(s->pool, 1), err);
     while (status == 0 && !job && !tc_hunt_interrupted())
         job = tc_workers_wait(s->pool);
-    if (!job)
+    if (!job || tc_hunt_interrupted())
         return status;
-    if (job->error.code)
+    if (job->error.code && (!job->outcome.is_finished || job->outcome.finding_count == 0))
         return tc_error_set(err, job->error.code, "%s", job->error.text);
-    for (uint32_t i = 0; i < r->strategy_count; i++) {
-        read_remark(job->outcome.note, r->strategies[i].name, "cannot", r->strategies[i].cannot,
-                    sizeof r->strategies[i].cannot);
-        read_remark(job->outcome.note, r->strategies[i].name, "lacks", r->strategies[i].lacks,
-                    sizeof r->strategies[i].lacks);
-        can_act |= !r->strategies[i].cannot[0];
-    }
     if (s->request->run->world->has_virtual_time)
         tc_workers_limit(s->pool, RUN_FACTOR * job->took_ns > RUN_MIN_NS ? RUN_FACTOR * job->took_ns : RUN_MIN_NS);
-    if (!can_act)
+    if (!read_limits(s, job->outcome.note))
         s->limit = 0;
     if (!s->request->strategies[0]) /* the run had the scenario's attack */
         return 0;
     s->findings.before_ds = choose_before_ds(job->outcome.interval_ns);
-    s->findings.unprovoked_count = job->outcome.finding_count;
-    memcpy(s->findings.unprovoked, job->outcome.findings, sizeof s->findings.unprovoked);
-    if (job->outcome.finding_count > 0 && !job->outcome.note[0]) /* no attack begins after such a finding */
-        s->limit = s->next + 1;
+    take_unprovoked(s, job);
     return tc_corpus_add(s->corpus, &job->outcome.coverage.reach, NULL, 0, err);
 }
 

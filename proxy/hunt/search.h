@@ -31,6 +31,8 @@ uint32_t tc_schedule_count(const struct tc_schedule *schedule);
 void tc_schedule_remove(struct tc_schedule *schedule, uint32_t number);
 /* Removes the faults that name a traitor. False: there was none. */
 bool tc_schedule_remove_traitors(struct tc_schedule *schedule);
+/* Makes a traitor's loss, delay or copy of a message one of its links: `from` for `by`. False: the fault is another. */
+bool tc_schedule_blame_link(struct tc_schedule *schedule, uint32_t number);
 /* Removes `key = value` from a fault. False: it has no such key. */
 bool tc_schedule_remove_key(struct tc_schedule *schedule, uint32_t number, const char *key);
 /* Adds the text of a file with these faults to `out`. `entries`: further lines of its table, or "". */
@@ -75,7 +77,7 @@ int tc_hunt_shrink_recording(const struct tc_run_request *run, struct tc_outcome
 #define TC_HUNT_SCRATCH "scratch" /* in the hunt's directory while it runs */
 
 enum tc_job_kind {
-    TC_JOB_SURVEY, /* a run without faults; its note says what each strategy lacks */
+    TC_JOB_SURVEY, /* a run without faults, with the seed of run 0; its note says what each strategy lacks */
     TC_JOB_RUN,    /* run `index`; it varies `faults` if there are some */
     TC_JOB_SHRINK, /* removes from `faults` what the finding does not need in run `index`, and tries other seeds */
     TC_JOB_STORE,  /* writes attack.lua and the run directory of the shrunk run into `dir` */
@@ -90,7 +92,7 @@ struct tc_job {
     struct tc_outcome_finding finding; /* what is looked for; SHRINK replaces it by that of the shrunk run */
     struct tc_schedule faults;         /* SHRINK replaces them */
     struct tc_schedule effective;      /* SHRINK: those of them that had an effect */
-    uint32_t before_ds;                /* tenths of a second before the attack; 0: as schedules have by default */
+    uint32_t before_ds;                /* tenths of a second before the attack */
     uint32_t known_count;
     char known[TC_HUNT_GROUPS_MAX]
               [96]; /* SHRINK: other rules of the oracle that have an attack: it ends if it comes to one */
