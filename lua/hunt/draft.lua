@@ -15,6 +15,7 @@ end
 ---@field timeout number seconds of the view timer
 ---@field decision integer of the attack, at which most faults begin
 ---@field types table[] rows of c.types between replicas
+---@field sent string[] the types that are sent without faults, as far as known
 ---@field phases string[] of votes, in their order
 ---@field has table<string, boolean> the kinds of message and phases that the protocol has
 ---@field target fun(r: Random): integer|string a replica or a role, mostly the victim
@@ -25,7 +26,8 @@ local function draw_cast(c, r)
   local roles = { leader = c:leader(), next = c:leader(c.view + 1), other = r:pick(c.replicas) }
   local role = r:weighted { leader = 0.5, next = 1.5, other = 2 }
   local cast = { victim = roles[role], traitor = c:traitor(roles[r:weighted { leader = 3, next = 1, other = 1 }]),
-                 leader = c:traitor(roles.leader), timeout = c.view_timeout, decision = r:int(0, 1), types = {}, phases = {}, has = {} }
+                 leader = c:traitor(roles.leader), timeout = c.view_timeout, decision = r:int(0, 1), sent = {}, types = {},
+                 phases = {}, has = {} }
   for _, row in ipairs(c.types) do
     if row.kind ~= "request" and row.kind ~= "reply" then table.insert(cast.types, row) end
     if row.kind == "vote" and not cast.has[row.phase] then table.insert(cast.phases, row.phase) end

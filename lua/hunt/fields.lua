@@ -91,14 +91,17 @@ local function choose(c, f, m, draw, apply)
   end
 end
 
----Most faults get no type, since many rows of a protocol never occur. One for a rare type waits for that.
+---Many rows of a protocol never occur, so most faults get a type that is sent in every run, or none. One for a rare type waits for that.
 local function draw_messages(c, r, cast)
-  local f = { to = traitor.draw_receivers(c, r, cast, 0.6), count = r:chance(0.5) and c.n - 1 or nil }
-  local row = r:chance(0.3) and r:pick(traitor.rows(c, RARE))
+  local f, usual = { to = traitor.draw_receivers(c, r, cast, 0.4), count = r:chance(0.5) and c.n - 1 or nil }, {}
+  for _, name in ipairs(cast.sent) do
+    for _, row in ipairs(cast.types) do usual[#usual + 1] = row.name == name and name or nil end
+  end
+  local row = r:chance(0.2) and r:pick(traitor.rows(c, RARE))
   if row then
     f.type, f.at = row.name, traitor.draw_event(r, row.kind)
-  elseif r:chance(0.7) then
-    f.at = r:int(1, 2)
+  else
+    f.type, f.at = r:chance(0.7) and r:pick(usual) or nil, r:chance(0.7) and r:int(0, 1) or nil
   end
   return f
 end

@@ -75,8 +75,8 @@ strategies.performance = {
   uses  = { "drop", "duplicate" },
   draw  = function(d, run)
     local actions, types = { "delay", "drop", "duplicate" }, {}
-    for _, row in ipairs(d.cast.types) do -- others are sent only after a fault
-      if row.kind ~= "view_change" and row.kind ~= "new_view" and row.kind ~= "sync" then table.insert(types, row) end
+    for _, name in ipairs(d.cast.sent) do
+      for _, row in ipairs(d.cast.types) do types[#types + 1] = row.name == name and row or nil end
     end
     local type_count = math.max(#types, 1)
     for step = 1, run < #actions * type_count and 1 or d.r:int(2, 3) do
@@ -113,7 +113,7 @@ local function describe_limits(name, strategy, able, reasons)
 end
 
 ---@param c table the context
----@param draw { strategy: string?, seed: integer, run: integer } without a strategy: draws nothing, and says what each lacks
+---@param draw { strategy: string?, seed: integer, run: integer, sent: string[]? } without a strategy: says what each lacks
 ---@param parent table[] faults to vary; empty: new ones are drawn
 ---@return table[] faults
 ---@return string[] remarks lines for the hunt
@@ -128,6 +128,7 @@ return function(c, draw, parent)
   end
   if not draw.strategy then return {}, remarks end
   local strategy, d = assert(strategies[draw.strategy], "unknown strategy"), Draft.new(c, new_random(draw.seed), able, parent)
+  d.cast.sent = draw.sent or {}
   if #d.faults == 0 or not strategy.vary then
     strategy.draw(d, draw.run)
   else

@@ -48,7 +48,9 @@ end
 ---Messages of the view change or of catching up are false, lost or late: by some time, or until the other step has begun.
 local function add_setback(d, lag)
   local r, cast, weights = d.r, d.cast, {}
-  for kind, weight in pairs { view_change = 3, new_view = 2.5, sync = 2, vote = 0.5 } do weights[kind] = cast.has[kind] and weight or nil end
+  for kind, weight in pairs { view_change = 3, new_view = 2.5, sync = 2, vote = 0.5 } do
+    weights[kind] = cast.has[kind] and weight or nil
+  end
   if not next(weights) then return end
   local kind = r:weighted(weights)
   local how = r:weighted { drop = kind == "new_view" and 1 or 3, hold = 2, lie = 1.2 }
@@ -85,7 +87,7 @@ end
 -- Receivers refuse most changed messages, so a run tries many.
 function forms.fields(d)
   if d.r:chance(0.3) then d:add_some(benign, 1) end
-  d:add_some({ "set", "splice" }, d.r:int(3, 6))
+  d:add_some({ "set", "splice" }, d.r:int(4, 7))
 end
 
 return {

@@ -41,6 +41,7 @@ struct search {
     struct tc_corpus *corpus;
     struct tc_findings findings;
     struct ended *window;
+    char sent[sizeof(((struct tc_job *)0)->sent)];
     uint32_t window_size;
     uint32_t examining; /* jobs */
     uint64_t next;      /* the next run to start; result->next[0] is the next one to take */
@@ -95,6 +96,20 @@ static uint32_t choose_before_ds(uint64_t interval_ns)
     return (uint32_t)(interval_ns == 0 ? 10 : needed_ds < least_ds || needed_ds > most_ds ? least_ds : needed_ds);
 }
 
+static void list_sent_types(struct search *s, const struct tc_reach_list *types)
+{
+    struct tc_buf list = {0};
+    for (uint32_t i = 0; i < types->count; i++) {
+        if (types->items[i].runs == 0)
+            continue;
+        tc_buf_lua(&list, types->items[i].name);
+        tc_buf_add(&list, ", ");
+        if (!list.failed && list.len < sizeof s->sent)
+            memcpy(s->sent, list.data, list.len + 1);
+    }
+    tc_buf_free(&list);
+}
+
 /* Whether one of the strategies that this shard's runs have can do something. */
 static bool read_limits(struct search *s, const char *note)
 {
@@ -142,6 +157,7 @@ static int survey_cluster(struct search *s, struct tc_error *err)
     if (!s->request->strategies[0]) /* the run had the scenario's attack */
         return 0;
     s->findings.before_ds = choose_before_ds(job->outcome.interval_ns);
+    list_sent_types(s, &job->outcome.coverage.reach.types);
     take_unprovoked(s, job);
     return tc_corpus_add(s->corpus, &job->outcome.coverage.reach, NULL, 0, err);
 }
@@ -175,6 +191,7 @@ static bool fill_run(struct search *s, struct tc_job *job)
         has_feedback(s, s->next) && seed % 2 ? tc_corpus_pick(s->corpus, s->next, seed) : NULL;
     if (parent)
         job->faults = *parent;
+    memcpy(job->sent, s->sent, sizeof job->sent);
     job->kind = TC_JOB_RUN;
     job->before_ds = s->findings.before_ds;
     job->index = s->next;

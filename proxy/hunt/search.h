@@ -93,6 +93,7 @@ struct tc_job {
     struct tc_schedule faults;         /* SHRINK replaces them */
     struct tc_schedule effective;      /* SHRINK: those of them that had an effect */
     uint32_t before_ds;                /* tenths of a second before the attack */
+    char sent[1024]; /* RUN: the types of message that are sent without faults, as a list of Lua without its braces */
     uint32_t known_count;
     char known[TC_HUNT_GROUPS_MAX]
               [96]; /* SHRINK: other rules of the oracle that have an attack: it ends if it comes to one */
