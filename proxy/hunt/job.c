@@ -109,7 +109,8 @@ static void draw_run(struct work *w)
     const struct tc_hunt_request *request = w->request;
     const struct tc_adversary_class *strategy = request->strategies[tc_hunt_strategy(request, w->job->index)];
     char draw[sizeof w->job->sent + 192];
-    snprintf(draw, sizeof draw, "  draw = { strategy = \"%s\", seed = %" PRIu64 ", run = %" PRIu64 ", sent = { %s} },\n",
+    snprintf(draw, sizeof draw,
+             "  draw = { strategy = \"%s\", seed = %" PRIu64 ", run = %" PRIu64 ", sent = { %s} },\n",
              strategy ? strategy->name : "", get_seed(w), w->job->index / request->strategy_count, w->job->sent);
     run_faults(w, &w->job->faults, draw, get_seed(w));
 }

@@ -203,6 +203,8 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     if (info.partial)
         add_partial(run->world->source, info.partial, &summary);
     info.exit_code = result->exit_code = choose_exit_code(ended, &summary);
+    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
+        result->effective += tc_engine_stats(run->session.engine)->effective[verb];
     tc_run_outcome_finish(run, &summary, ended < 0 ? why->text : "");
     if (run->request->is_lean)
         return;
@@ -215,8 +217,6 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     input.summary = &summary;
     input.metrics = run->session.metrics;
     input.stats = tc_engine_stats(run->session.engine);
-    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
-        result->effective += input.stats->effective[verb];
     tc_run_decisions_end(run, &summary, info.exit_code);
     int wrote = tc_report_write(run->recorder, &input, &writing);
     input.recorder = run->recorder;

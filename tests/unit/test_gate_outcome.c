@@ -26,6 +26,7 @@
     "{\"sentence\": \"s\", \"claims\": [" claims "], \"oracles\": [" oracles "], \"thresholds\": [" thresholds "]}"
 #define PREMISE CLAIM("premise", "open", "false")
 
+static const struct tc_suite_case cases[8];         /* none is a hunt */
 static char out[] = "/tmp/tc-gate-XXXXXX", dir[64]; /* dir: OUT/a/1, the run directory */
 static struct tc_gate_result result;
 static struct tc_quarantine quarantine;
@@ -46,7 +47,7 @@ static void write_result(const char *text)
 /* The verdict of a run with this exit code and result.json (NULL: none). */
 static enum tc_gate_verdict read_run(int exit_code, const char *text)
 {
-    const struct tc_gate_request request = {.quarantine = &quarantine};
+    const struct tc_gate_request request = {.cases = cases, .quarantine = &quarantine};
     write_result(text);
     tc_gate_result_free(&result);
     result.cases = calloc(1, sizeof *result.cases);
@@ -172,7 +173,7 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
 {
     static const char *const parts[] = {"seed 0x00000000 missed its premise: why", "clients: why", "lock: why",
                                         "yours, of c.lua", "1 of 2 oracles; not agreement"};
-    const struct tc_gate_request request = {.quarantine = &quarantine};
+    const struct tc_gate_request request = {.cases = cases, .quarantine = &quarantine};
     struct tc_buf junit = {0}, terminal = {0};
     read_run(3, CLAIMED(PREMISE, "", ""));
     result.runs[0].is_repeated = true;
@@ -208,7 +209,7 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
 /* Adds a run of the same case. */
 static void read_next_run(int exit_code, const char *text)
 {
-    const struct tc_gate_request request = {.quarantine = &quarantine};
+    const struct tc_gate_request request = {.cases = cases, .quarantine = &quarantine};
     write_result(text);
     struct tc_gate_run *run = tc_gate_add_run(&result);
     run->exit_code = exit_code;
