@@ -177,26 +177,36 @@ static bool is_promising(const struct tc_hunt_group *g, const struct tc_finding_
     return g->kept > READABLE || 2 * g->others < g->others_of || (g->cause == TC_HUNT_TRAITOR && !run->has_traitor);
 }
 
+/* `may_improve`: also for a group that has a shrunk run. */
+static bool fill_examination(struct tc_findings *findings, uint32_t at, bool may_improve, struct tc_job *job)
+{
+    struct tc_examination *e = &findings->of[at];
+    struct tc_hunt_group *g = &findings->result->groups[at];
+    if (e->is_busy)
+        return false;
+    while (e->has_best && e->shrunk_count < e->run_count && !is_promising(g, &e->runs[e->shrunk_count]))
+        e->shrunk_count++;
+    if (!e->must_store && (e->shrunk_count == e->run_count || (e->has_best && !may_improve)))
+        return false;
+    if (e->must_store)
+        name_directory(findings, g);
+    job->kind = e->must_store ? TC_JOB_STORE : TC_JOB_SHRINK;
+    fill_job(findings, at, e->must_store ? &e->best : &e->runs[e->shrunk_count++], job);
+    e->must_store = false;
+    e->is_busy = true;
+    return true;
+}
+
 bool tc_findings_next(struct tc_findings *findings, bool may_improve, struct tc_job *job)
 {
-    may_improve &= findings->request->strategies[0] != NULL; /* other attacks are shrunk only when they are stored */
-    for (int is_first = 1; is_first >= !may_improve; is_first--)
-        for (uint32_t at = 0; at < findings->result->group_count; at++) {
-            struct tc_examination *e = &findings->of[at];
-            struct tc_hunt_group *g = &findings->result->groups[at];
-            while (e->has_best && !e->is_busy && e->shrunk_count < e->run_count &&
-                   !is_promising(g, &e->runs[e->shrunk_count]))
-                e->shrunk_count++;
-            if (e->is_busy || (!e->must_store && (e->shrunk_count == e->run_count || (is_first && e->has_best))))
-                continue;
-            if (e->must_store)
-                name_directory(findings, g);
-            job->kind = e->must_store ? TC_JOB_STORE : TC_JOB_SHRINK;
-            fill_job(findings, at, e->must_store ? &e->best : &e->runs[e->shrunk_count++], job);
-            e->must_store = false;
-            e->is_busy = true;
+    const uint32_t count = findings->result->group_count;
+    for (uint32_t at = 0; at < count; at++)
+        if (fill_examination(findings, at, false, job))
             return true;
-        }
+    /* Attacks that are no schedules are shrunk only when they are stored. */
+    for (uint32_t at = 0; at < count && may_improve && findings->request->strategies[0]; at++)
+        if (fill_examination(findings, at, true, job))
+            return true;
     return false;
 }
 
