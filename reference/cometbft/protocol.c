@@ -17,7 +17,13 @@
         .phase = (the_phase), .descriptor = &cometbft__##message##__descriptor, .view_field = (view),                  \
         .sequence_field = (sequence), .value_field = (value), .is_signed = (is_it_signed)                              \
     }
-/* A node sends each vote only once on a connection. */
+/* A node notes what it has sent on a connection, and sends it only once: its steps, the parts of blocks, and votes. */
+#define ONCE(number, text, the_kind, message)                                                                          \
+    {                                                                                                                  \
+        .wire_type = TC_COMETBFT_TYPE(TC_COMETBFT_CONSENSUS, number), .name = (text), .kind = (the_kind),              \
+        .descriptor = &cometbft__##message##__descriptor, .view_field = "round", .sequence_field = "height",           \
+        .sent_once = true                                                                                              \
+    }
 #define VOTE(text, the_phase)                                                                                          \
     {                                                                                                                  \
         .wire_type = TC_COMETBFT_TYPE_VOTE, .name = (text), .kind = TC_KIND_VOTE, .phase = (the_phase),                \
@@ -35,10 +41,10 @@ const struct tc_message_row tc_cometbft_rows[] = {
     ROW(CONSENSUS, 3, "proposal", TC_KIND_PROPOSE, TC_PHASE_NONE, proposal, "round", "height", "block_id", true),
     VOTE("prevote", TC_PHASE_PREVOTE),
     VOTE("precommit", TC_PHASE_PRECOMMIT),
-    CONSENSUS(1, "new-round-step", new_round_step, "round"),
-    CONSENSUS(2, "new-valid-block", new_valid_block, "round"),
+    ONCE(1, "new-round-step", TC_KIND_OTHER, new_round_step),
+    ONCE(2, "new-valid-block", TC_KIND_OTHER, new_valid_block),
     CONSENSUS(4, "proposal-pol", proposal_pol, "proposal_pol_round"),
-    ROW(CONSENSUS, 5, "block-part", TC_KIND_SYNC, TC_PHASE_NONE, block_part, "round", "height", NULL, false),
+    ONCE(5, "block-part", TC_KIND_SYNC, block_part),
     CONSENSUS(7, "has-vote", has_vote, "round"),
     CONSENSUS(8, "vote-set-maj23", vote_set_maj23, "round"),
     CONSENSUS(9, "vote-set-bits", vote_set_bits, "round"),
