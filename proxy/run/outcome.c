@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define CANDIDATES_MAX 64
+#define NEW_VIEWS      3 /* with a proposal each: the view change works, and something else does not */
 
 /* Where views restart with each sequence number, a vote in a later one is the view change. */
 static bool is_view_change(const struct tc_protocol *protocol, const struct tc_message *m)
@@ -18,14 +19,25 @@ static bool is_view_change(const struct tc_protocol *protocol, const struct tc_m
             (protocol->views_restart && s->kind == TC_KIND_VOTE && s->has_view && s->view > 0));
 }
 
+static void note_sent(struct tc_outcome_wait *wait, const struct tc_protocol *protocol, const struct tc_message *m)
+{
+    const struct tc_statement *s = m->statements;
+    wait->has_view_change |= is_view_change(protocol, m);
+    if (wait->has_view_change && m->statement_count > 0 && s->kind == TC_KIND_PROPOSE && s->has_view &&
+        s->view > wait->view) {
+        wait->view = s->view;
+        wait->new_views++;
+    }
+}
+
 static void end_wait(struct tc_run_outcome *out, uint64_t now_ns)
 {
     if (now_ns > out->_decided_ns + out->_longest_ns) {
         out->_longest_ns = now_ns - out->_decided_ns;
-        out->_longest_has_view_change = out->_has_view_change;
+        out->_longest = out->_wait;
     }
     out->_decided_ns = now_ns;
-    out->_has_view_change = false;
+    out->_wait = (struct tc_outcome_wait){0};
 }
 
 static struct tc_coverage *get_coverage(const struct tc_run *run)
@@ -48,8 +60,8 @@ void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *o)
     if (!out)
         return;
     tc_coverage_observe(get_coverage(run), o);
-    if (o->kind == TC_OBS_MESSAGE) {
-        out->_has_view_change |= o->message.sent && is_view_change(run->session.protocol, o->message.message);
+    if (o->kind == TC_OBS_MESSAGE && o->message.sent) {
+        note_sent(&out->_wait, run->session.protocol, o->message.message);
     } else if (o->kind == TC_OBS_EXECUTED && o->executed.sequence > out->_sequence) {
         out->_sequence = o->executed.sequence;
         out->_first_ns = out->decided == 0 ? o->time_ns : out->_first_ns;
@@ -57,7 +69,7 @@ void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *o)
         out->decided++;
         end_wait(out, o->time_ns);
     } else if (o->kind == TC_OBS_NODE_UP && o->node < TC_REPLICAS_MAX && o->incarnation > 1 &&
-               !out->_phase_ns[TC_RUN_AFTER] && !out->_restarted_ns[o->node]) {
+               !out->_restarted_ns[o->node]) {
         out->_restarted_ns[o->node] = o->time_ns;
     } else if (o->kind == TC_OBS_PHASE) {
         out->_phase_decisions[o->phase.phase] = out->decided;
@@ -74,25 +86,30 @@ static bool is_of(const struct tc_finding *f, const char *oracle)
     return strcmp(f->oracle, oracle) == 0;
 }
 
-/* A fork or a halt may come from any replica's restart; other findings count only those of the replicas they name. */
+/* A fork or a halt may come from any replica's restart; other findings count only those of the replicas they name.
+ * A replica that was down is started again when the attack ends, which a halt has begun before. */
 static bool follows_restart(const struct tc_run_outcome *out, const struct tc_finding *f)
 {
     const bool is_of_all = tc_nodeset_empty(&f->suspects) || is_of(f, "agreement");
+    const uint64_t after_ns = out->_phase_ns[TC_RUN_AFTER];
+    const uint64_t last_ns =
+        is_of(f, "bounded-recovery") && after_ns > 0 && after_ns <= f->time_ns ? after_ns - 1 : f->time_ns;
     for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++)
-        if (out->_restarted_ns[node] && out->_restarted_ns[node] <= f->time_ns &&
+        if (out->_restarted_ns[node] && out->_restarted_ns[node] <= last_ns &&
             (is_of_all || tc_nodeset_has(&f->suspects, node)))
             return true;
     return false;
 }
+
+static const char *const halts[] = {"no-view-change", "in-view-change", "in-new-views"};
 
 /* One oracle reports many bugs in the same words: every halt looks alike. The circumstances tell some of them apart. */
 static void describe_circumstances(const struct tc_run_outcome *out, const struct tc_finding *f, char *text,
                                    size_t size)
 {
     const bool is_halt = is_of(f, "bounded-recovery");
-    const char *const parts[] = {!is_halt                        ? NULL
-                                 : out->_longest_has_view_change ? "in-view-change"
-                                                                 : "no-view-change",
+    const char *const parts[] = {is_halt ? halts[out->_longest.has_view_change + (out->_longest.new_views >= NEW_VIEWS)]
+                                         : NULL,
                                  is_halt && !tc_nodeset_empty(&f->faults.down) ? "replica-down" : NULL,
                                  follows_restart(out, f) ? "after-restart" : NULL};
     for (size_t i = 0, used = 0; i < sizeof parts / sizeof *parts && used < size; i++)
@@ -102,8 +119,10 @@ static void describe_circumstances(const struct tc_run_outcome *out, const struc
 
 bool tc_outcome_is_circumstance(const char *rule)
 {
-    return strcmp(rule, "after-restart") == 0 || strncmp(rule, "in-view-change", 14) == 0 ||
-           strncmp(rule, "no-view-change", 14) == 0;
+    for (size_t i = 0; i < sizeof halts / sizeof *halts; i++)
+        if (strncmp(rule, halts[i], strlen(halts[i])) == 0)
+            return true;
+    return strcmp(rule, "after-restart") == 0;
 }
 
 static void add_finding(struct tc_run_outcome *out, const struct tc_finding *f, const char *cause)

@@ -6,7 +6,7 @@
 #include "oracles/metrics/coverage.h"
 
 #define TC_OUTCOME_FINDINGS_MAX 8
-#define TC_OUTCOME_NOTE_MAX     8192 /* bytes */
+#define TC_OUTCOME_NOTE_MAX     16384 /* bytes */
 #define TC_OUTCOME_NOTE_HEAD    "faults of the schedule:\n"
 
 struct tc_outcome_finding {
@@ -15,6 +15,13 @@ struct tc_outcome_finding {
     char rule[96];  /* the cause, or else the circumstances: "in-view-change-replica-down" */
     char text[512], because[768];
     bool is_unprovoked; /* as in struct tc_finding */
+};
+
+/* What the replicas sent between two decisions. */
+struct tc_outcome_wait {
+    bool has_view_change;
+    uint32_t new_views; /* that had a proposal after that */
+    uint64_t view;      /* the last of them */
 };
 
 struct tc_run_outcome {
@@ -34,11 +41,11 @@ struct tc_run_outcome {
     struct tc_coverage coverage;
 
     /* while the run goes on */
-    bool _is_begun, _has_view_change,
-        _longest_has_view_change; /* since the last decision; in the longest wait for one */
+    bool _is_begun;
+    struct tc_outcome_wait _wait, _longest; /* since the last decision; the longest wait for one */
     uint64_t _sequence, _first_ns, _decided_ns, _longest_ns;
     uint64_t _phase_decisions[TC_RUN_PHASE_COUNT], _phase_ns[TC_RUN_PHASE_COUNT]; /* at the beginning of each */
-    uint64_t _restarted_ns[TC_REPLICAS_MAX]; /* first restart during the attack; 0: none */
+    uint64_t _restarted_ns[TC_REPLICAS_MAX];                                      /* first restart; 0: none */
 };
 
 /* Whether the `rule` of a finding names its circumstances, and no cause. */
