@@ -15,7 +15,7 @@ end
 ---@field timeout number seconds of the view timer
 ---@field decision integer of the attack, at which most faults begin
 ---@field types table[] rows of c.types between replicas
----@field sent string[] the types that are sent without faults, as far as known
+---@field sent SentType[] the types that replicas send each other without faults, as far as known
 ---@field phases string[] of votes, in their order
 ---@field has table<string, boolean> the kinds of message and phases that the protocol has
 ---@field target fun(r: Random): integer|string a replica or a role, mostly the victim
@@ -49,6 +49,7 @@ end
 ---@field r Random
 ---@field cast Cast
 ---@field faults table[]
+---@field surveyed SentType[] all that the hunt's surveys saw
 ---@field able table<string, boolean> the kinds of fault that the cluster can have
 local Draft = { kinds = kinds }
 Draft.__index = Draft
@@ -56,16 +57,22 @@ Draft.__index = Draft
 ---@param c table the context
 ---@param r Random
 ---@param able table<string, boolean>
----@param parent table[] faults to begin with; those that the cluster cannot have are left out
 ---@return Draft
-function Draft.new(c, r, able, parent)
-  local draft = setmetatable({ c = c, r = r, able = able, faults = {}, cast = draw_cast(c, r) }, Draft)
+function Draft.new(c, r, able)
+  return setmetatable({ c = c, r = r, able = able, faults = {}, cast = draw_cast(c, r) }, Draft)
+end
+
+---Begins with the faults of an earlier run, without those that the cluster cannot have.
+---@param parent table[]
+---@return boolean has_faults
+function Draft:inherit(parent)
+  local cast = self.cast
   for _, f in ipairs(parent) do
-    if able[f[1]] and #draft.faults < FAULTS_MAX then table.insert(draft.faults, f) end
-    draft.cast.traitor = f.by or draft.cast.traitor
-    draft.cast.decision = math.type(f.at) == "integer" and f.at or type(f.at) == "table" and f.at.decisions or draft.cast.decision
+    if self.able[f[1]] and #self.faults < FAULTS_MAX then table.insert(self.faults, f) end
+    cast.traitor = f.by or cast.traitor
+    cast.decision = math.type(f.at) == "integer" and f.at or type(f.at) == "table" and f.at.decisions or cast.decision
   end
-  return draft
+  return #self.faults > 0
 end
 
 ---Makes a fault begin when another one ends.

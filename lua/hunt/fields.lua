@@ -35,6 +35,9 @@ local function is_signed(c, m)
 end
 
 ---The parts of a message, in groups that differ only in the elements of lists, so that long lists do not crowd out the rest.
+---@param c table
+---@param m Message
+---@return table[][] groups of the rows of m:paths()
 local function group_parts(c, m)
   local groups, places, may_name = {}, {}, is_signed(c, m)
   for _, part in ipairs(m:paths()) do
@@ -93,15 +96,12 @@ end
 
 ---Many rows of a protocol never occur, so most faults get a type that is sent in every run, or none. One for a rare type waits for that.
 local function draw_messages(c, r, cast)
-  local f, usual = { to = traitor.draw_receivers(c, r, cast, 0.4), count = r:chance(0.5) and c.n - 1 or nil }, {}
-  for _, name in ipairs(cast.sent) do
-    for _, row in ipairs(cast.types) do usual[#usual + 1] = row.name == name and name or nil end
-  end
+  local f = { to = traitor.draw_receivers(c, r, cast, 0.4), count = r:chance(0.5) and c.n - 1 or nil }
   local row = r:chance(0.2) and r:pick(traitor.rows(c, RARE))
   if row then
     f.type, f.at = row.name, traitor.draw_event(r, row.kind)
   else
-    f.type, f.at = r:chance(0.7) and r:pick(usual) or nil, r:chance(0.7) and r:int(0, 1) or nil
+    f.type, f.at = cast.sent[1] and r:chance(0.7) and r:pick(cast.sent).type or nil, r:chance(0.7) and r:int(0, 1) or nil
   end
   return f
 end
@@ -111,9 +111,18 @@ local function has_fields(c)
   return nil, "its messages are not decoded"
 end
 
+---A receiver that ignores the label of a message would act on what the oracles read as another type, and be accused for it.
+local function is_relabelled(c, m, lie)
+  for _, row in ipairs(lie and lie.type ~= m.type and c.types or {}) do
+    if row.name == lie.type then return true end
+  end
+  return false
+end
+
 ---With `rehash` a proposal gets the value of its changed content, by the description's `second`.
 local function alter(c, f, m, change, how)
   local lie = try(m, "alter", change.field, how or change)
+  if change.field:find("^envelope%.") and is_relabelled(c, m, lie) then return nil end
   if lie and change.rehash then
     local second = lie.kind == "propose" and traitor.get(lie, "value") == traitor.get(m, "value") and try(lie, "perturb")
     lie = second and try(second, "sign", f.by)
@@ -209,7 +218,7 @@ fields.corrupt = {
   message = function(c, f, m)
     f._garbled = (f._garbled or -1) + 1
     local lie = traitor.permit(c, f, try(m, "garble", (tonumber(f.variant) or 0) * 1000 + f._garbled // (c.n - 1)))
-    return lie and replace(lie, "other bytes") or nil
+    return lie and not is_relabelled(c, m, lie) and replace(lie, "other bytes") or nil
   end,
 }
 
@@ -227,4 +236,4 @@ local function hide(c, f, m)
   end, empty)
 end
 
-return { kinds = fields, hide = hide }
+return { kinds = fields, hide = hide, group_parts = group_parts }

@@ -196,6 +196,7 @@ end
 
 local function handle_message(c, run, m)
   if run.has_message_events then trigger(c, run, function(event) return is_event_message(run, event, m) end) end
+  if run.survey then schedule.use "sweep".see(c, run.survey, m) end
   local verdict
   for _, f in ipairs(run.faults) do
     local kind = f._kind
@@ -217,7 +218,7 @@ local function start_run(c, where, declared)
     if not mistake then table.insert(run.faults, f) end
   end
   if declared.draw then
-    run.faults, run.remarks = schedule.use "strategies"(c, declared.draw, run.faults)
+    run.faults, run.remarks, run.survey = schedule.use "strategies"(c, declared.draw, run.faults)
   end
   for i, f in ipairs(run.faults) do
     f._number, f._kind, f._state, f._random = i, find_kind(f[1]), "waiting", new_random(f.seed or 0)
@@ -229,6 +230,9 @@ end
 
 local function report_faults(c, run)
   local lines = { "faults of the schedule:", table.unpack(run.remarks) }
+  for _, entry in ipairs(run.survey and schedule.use "sweep".list(c, run.survey) or {}) do
+    table.insert(lines, "-- sent: " .. write(entry) .. ",")
+  end
   for _, f in ipairs(run.faults) do
     if f._random.state == f.seed then f.seed = nil end -- nothing was drawn from it
     table.insert(lines, write(f) .. (f._acted and "," or ", -- no effect"))

@@ -1,11 +1,12 @@
 -- The strategies of a hunt on processes: each draws the faults of one run.
 
-local new_random, Draft = schedule.use "random", schedule.use "draft"
+local new_random, Draft, sweep = schedule.use "random", schedule.use "draft", schedule.use "sweep"
 
 ---@class Strategy
 ---@field needs string[] it can do nothing without one of these kinds of fault
 ---@field uses string[] the further kinds
 ---@field draw fun(d: Draft, run: integer) `run` counts its runs from 0
+---@field plan? fun(d: Draft, run: integer): boolean adds the faults of a run that is neither drawn nor varied, if this is one
 ---@field vary? fun(d: Draft) changes the faults of an earlier run a little
 
 ---@type table<string, Strategy>
@@ -74,15 +75,12 @@ strategies.performance = {
   needs = { "delay" },
   uses  = { "drop", "duplicate" },
   draw  = function(d, run)
-    local actions, types = { "delay", "drop", "duplicate" }, {}
-    for _, name in ipairs(d.cast.sent) do
-      for _, row in ipairs(d.cast.types) do types[#types + 1] = row.name == name and row or nil end
-    end
+    local actions, types = { "delay", "drop", "duplicate" }, d.cast.sent
     local type_count = math.max(#types, 1)
     for step = 1, run < #actions * type_count and 1 or d.r:int(2, 3) do
       local at = step == 1 and run or d.r:int(0, 1 << 20)
       local name, row = actions[at % #actions + 1], types[at // #actions % type_count + 1]
-      d:add(name, { by = d.cast.leader, type = row and row.name, at = 0, lasts = 4 * d.cast.timeout,
+      d:add(name, { by = d.cast.leader, type = row and row.type, at = 0, lasts = 4 * d.cast.timeout,
                     copies = name == "duplicate" and 20 or nil, count = name == "duplicate" and 100 or nil,
                     seconds = name == "delay" and d.cast.time(d.r, { 0.2, 0.6 }) or nil })
     end
@@ -113,10 +111,11 @@ local function describe_limits(name, strategy, able, reasons)
 end
 
 ---@param c table the context
----@param draw { strategy: string?, seed: integer, run: integer, sent: string[]? } without a strategy: says what each lacks
+---@param draw { strategy: string?, seed: integer, run: integer, sent: SentType[]?, setting: integer? } without a strategy: a survey
 ---@param parent table[] faults to vary; empty: new ones are drawn
 ---@return table[] faults
----@return string[] remarks lines for the hunt
+---@return string[] remarks lines for the hunt: what each strategy lacks
+---@return table? survey of sweep.begin_survey
 return function(c, draw, parent)
   local able, reasons, remarks = {}, {}, {}
   for name, kind in pairs(Draft.kinds) do
@@ -126,13 +125,16 @@ return function(c, draw, parent)
   for name, strategy in pairs(draw.strategy and {} or strategies) do
     remarks[#remarks + 1] = describe_limits(name, strategy, able, reasons)
   end
-  if not draw.strategy then return {}, remarks end
-  local strategy, d = assert(strategies[draw.strategy], "unknown strategy"), Draft.new(c, new_random(draw.seed), able, parent)
-  d.cast.sent = draw.sent or {}
-  if #d.faults == 0 or not strategy.vary then
-    strategy.draw(d, draw.run)
-  else
+  local survey = not draw.strategy and sweep.begin_survey(c, draw, able)
+  if survey then return survey.faults, remarks, survey end
+  local strategy, d = assert(strategies[draw.strategy], "unknown strategy"), Draft.new(c, new_random(draw.seed), able)
+  d.surveyed = draw.sent or {}
+  d.cast.sent = sweep.select_usual(d.surveyed)
+  local is_planned = strategy.plan and strategy.plan(d, draw.run)
+  if not is_planned and strategy.vary and d:inherit(parent) then
     for _ = 1, d.r:pick { 1, 1, 2 } do strategy.vary(d) end
+  elseif not is_planned then
+    strategy.draw(d, draw.run)
   end
   for _, f in ipairs(d.faults) do f.at = f.at ~= 0 and f.at or nil end
   return d.faults, remarks

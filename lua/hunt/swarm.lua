@@ -1,8 +1,9 @@
 -- The strategy swarm. Each run has one of a few forms, and its own subset of the kinds of fault.
 
-local Draft = schedule.use "draft"
+local Draft, sweep = schedule.use "draft", schedule.use "sweep"
 
 local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" } -- alone in the first runs, which then need no shrinking
+local SWEEP_EVERY = 4 -- runs
 local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
 
 local benign, lying = {}, {}
@@ -75,6 +76,19 @@ function forms.recovery(d)
   if r:chance(0.15) then d:add_some(r:subset(r:chance(0.5) and benign or lying), 1) end
 end
 
+-- A replica that lags has two ways to catch up, the view change and fetching. One is held up until the other has begun, and is slow.
+function forms.race(d)
+  local r, cast = d.r, d.cast
+  local steps = { cast.has.new_view and "new_view" or "view_change", "sync" }
+  local lag = cast.has[steps[1]] and cast.has.sync and add_lag(d)
+  if not lag then return forms.recovery(d) end
+  local node, held = lag.to or lag.node or cast.victim, r:pick { 1, 1, 2 }
+  local first, second = steps[held], steps[3 - held]
+  add_failure(d, lag)
+  d:add("hold", { kind = first, to = node, at = { kind = first }, lasts = cast.time(r, { 2.5 }), ends = { kind = second } })
+  d:add("delay", { kind = second, to = node, seconds = cast.time(r, { 0.02, 0.1 }), at = { kind = second }, lasts = cast.time(r, { 1 }) })
+end
+
 function forms.benign(d)
   d:add_some(d.r:subset(benign), d.r:pick { 1, 2, 2, 3, 3, 4, 5 })
 end
@@ -93,14 +107,16 @@ end
 return {
   needs = benign,
   uses  = { "contact", table.unpack(lying) },
-  draw  = function(d, run)
-    if run < #FIRST_KINDS then
-      d.cast.traitor = d.cast.leader
-      if d:add(FIRST_KINDS[run + 1]) then return end
-    end
+  plan  = function(d, run)
+    local later = run - #FIRST_KINDS
+    if later >= 0 then return later % SWEEP_EVERY == 0 and sweep.draw(d, later // SWEEP_EVERY) end
+    d.cast.traitor = d.cast.leader
+    return d:add(FIRST_KINDS[run + 1]) ~= nil
+  end,
+  draw  = function(d)
     local contact = d.r:chance(0.12) and d:add "contact"
     if contact then contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED end
-    forms[d.r:weighted { recovery = 5, benign = 2, traitor = 1.5, fields = 1.5 }](d)
+    forms[d.r:weighted { recovery = 5, race = 0.8, benign = 1.7, traitor = 1.5, fields = 1 }](d)
     if #d.faults == 0 then forms.benign(d) end
   end,
   vary  = function(d)

@@ -15,9 +15,10 @@
 #define HUNTED           "hunted" /* the attack's name in a hunt; some draws of the engine depend on it */
 #define TRIES            3        /* runs that may show a finding, where a run does not repeat */
 #define OTHER_SEEDS      4
+#define HALVED_ABOVE     4 /* faults */
 #define SHRINK_RUNS      80
 #define SHRINK_MAX_NS    UINT64_C(240000000000)
-#define SURVEY_DECISIONS 3
+#define SURVEY_DECISIONS 6
 #define COMMENT_WIDTH    117
 
 struct work {
@@ -77,7 +78,7 @@ static void add_entries(const struct tc_hunt_request *request, uint32_t before_d
 /* 0 for a run without faults. */
 static uint32_t get_before_ds(const struct tc_job *job, const struct tc_schedule *faults)
 {
-    return faults->text[0] || job->kind == TC_JOB_RUN ? job->before_ds : 0;
+    return faults->text[0] || job->kind == TC_JOB_RUN || job->kind == TC_JOB_SURVEY ? job->before_ds : 0;
 }
 
 /* Runs these faults, with the further entries of a schedule; or the scenario's own attack. */
@@ -112,6 +113,14 @@ static void draw_run(struct work *w)
     snprintf(draw, sizeof draw,
              "  draw = { strategy = \"%s\", seed = %" PRIu64 ", run = %" PRIu64 ", sent = { %s} },\n",
              strategy ? strategy->name : "", get_seed(w), w->job->index / request->strategy_count, w->job->sent);
+    run_faults(w, &w->job->faults, draw, get_seed(w));
+}
+
+static void survey_run(struct work *w)
+{
+    char draw[sizeof w->job->sent + 64] = "  draw = {},\n";
+    if (w->job->setting > 0)
+        snprintf(draw, sizeof draw, "  draw = { setting = %u, sent = { %s} },\n", w->job->setting, w->job->sent);
     run_faults(w, &w->job->faults, draw, get_seed(w));
 }
 
@@ -156,11 +165,24 @@ static bool try_faults(struct work *w, const struct tc_schedule *faults, uint32_
     return false;
 }
 
+/* Most findings of a long schedule need one fault. So it is halved while one half suffices. */
+static void remove_halves(struct work *w, uint32_t tries)
+{
+    for (uint32_t count; (count = tc_schedule_count(&w->job->faults)) > HALVED_ABOVE;) {
+        struct tc_schedule first = w->job->faults, second = first;
+        for (uint32_t i = 0; i < count; i++)
+            tc_schedule_remove(i < count / 2 ? &second : &first, i < count / 2 ? 0 : count / 2);
+        if (!try_faults(w, &first, tries) && !try_faults(w, &second, tries))
+            return;
+    }
+}
+
 static void remove_faults(struct work *w, uint32_t tries)
 {
     struct tc_schedule fewer = w->job->faults;
     if (tc_schedule_remove_traitors(&fewer) && tc_schedule_count(&fewer) > 0)
         (void)try_faults(w, &fewer, tries);
+    remove_halves(w, tries);
     /* Goes round from the last fault on, until none of those that are left can be removed. */
     uint32_t count = tc_schedule_count(&w->job->faults), at = 0;
     for (uint32_t needed = 0; needed < count && can_go_on(w);) {
@@ -353,7 +375,7 @@ void tc_job_do(const struct tc_hunt_request *request, uint32_t worker, struct tc
         return;
     switch (job->kind) {
     case TC_JOB_SURVEY:
-        run_faults(&w, &job->faults, "  draw = {},\n", get_seed(&w));
+        survey_run(&w);
         break;
     case TC_JOB_RUN:
         draw_run(&w);

@@ -41,7 +41,8 @@ struct search {
     struct tc_corpus *corpus;
     struct tc_findings findings;
     struct ended *window;
-    char sent[sizeof(((struct tc_job *)0)->sent)];
+    char sent[TC_JOB_SENT_SIZE];
+    uint32_t settings; /* surveys with faults that were started */
     uint32_t window_size;
     uint32_t examining; /* jobs */
     uint64_t next;      /* the next run to start; result->next[0] is the next one to take */
@@ -96,18 +97,17 @@ static uint32_t choose_before_ds(uint64_t interval_ns)
     return (uint32_t)(interval_ns == 0 ? 10 : needed_ds < least_ds || needed_ds > most_ds ? least_ds : needed_ds);
 }
 
-static void list_sent_types(struct search *s, const struct tc_reach_list *types)
+/* Adds the rest of each line "-- sent: …" of a survey's note. The order in which surveys end does not matter. */
+static void read_sent(struct search *s, const char *note)
 {
-    struct tc_buf list = {0};
-    for (uint32_t i = 0; i < types->count; i++) {
-        if (types->items[i].runs == 0)
-            continue;
-        tc_buf_lua(&list, types->items[i].name);
-        tc_buf_add(&list, ", ");
-        if (!list.failed && list.len < sizeof s->sent)
-            memcpy(s->sent, list.data, list.len + 1);
+    static const char head[] = "-- sent: ";
+    for (const char *line = note; (line = strstr(line, head)) != NULL;) {
+        line += strlen(head);
+        const size_t used = strlen(s->sent), len = strcspn(line, "\n");
+        if (line[len - 1] == ',' && used + len + 1 < sizeof s->sent)
+            snprintf(s->sent + used, sizeof s->sent - used, "%.*s ", (int)len, line);
+        line += len;
     }
-    tc_buf_free(&list);
 }
 
 /* Whether one of the strategies that this shard's runs have can do something. */
@@ -157,7 +157,7 @@ static int survey_cluster(struct search *s, struct tc_error *err)
     if (!s->request->strategies[0]) /* the run had the scenario's attack */
         return 0;
     s->findings.before_ds = choose_before_ds(job->outcome.interval_ns);
-    list_sent_types(s, &job->outcome.coverage.reach.types);
+    read_sent(s, job->outcome.note);
     take_unprovoked(s, job);
     return tc_corpus_add(s->corpus, &job->outcome.coverage.reach, NULL, 0, err);
 }
@@ -290,8 +290,28 @@ static bool fill_live_job(struct search *s, struct tc_job *job)
     return tc_findings_next_live(&s->findings, job);
 }
 
+/* Only swarm sweeps the fields of the messages of recoveries. */
+static bool fill_survey(struct search *s, struct tc_job *job)
+{
+    bool is_needed = false;
+    for (uint32_t i = 0; i < s->request->strategy_count; i++)
+        is_needed |= s->request->strategies[i] == &tc_hunt_swarm;
+    if (!is_needed || s->settings == TC_JOB_SETTINGS || s->next >= s->limit)
+        return false;
+    memcpy(job->sent, s->sent, sizeof job->sent);
+    job->kind = TC_JOB_SURVEY;
+    job->before_ds = s->findings.before_ds;
+    job->setting = ++s->settings;
+    return true;
+}
+
 static void take_job(struct search *s, const struct tc_job *job)
 {
+    if (job->kind == TC_JOB_SURVEY) { /* a setting with a finding of its own would hide those of the lies */
+        if (job->outcome.is_finished && job->outcome.finding_count <= s->findings.unprovoked_count)
+            read_sent(s, job->outcome.note);
+        return;
+    }
     if (job->kind != TC_JOB_RUN) {
         s->examining -= job->kind != TC_JOB_LIVE;
         s->examined_ns += job->took_ns;
@@ -351,6 +371,8 @@ int tc_hunt_search(const struct tc_hunt_request *request, struct tc_hunt_result 
         status = tc_workers_open(request, &s.pool, err);
     if (status == 0)
         status = survey_cluster(&s, err);
+    if (status == 0)
+        status = do_jobs(&s, fill_survey, request->jobs, err);
     if (status == 0)
         status = do_jobs(&s, fill_job, request->jobs, err);
     if (status == 0)

@@ -74,10 +74,12 @@ int tc_hunt_shrink_recording(const struct tc_run_request *run, struct tc_outcome
 
 /* ---- job.c ---- */
 
-#define TC_HUNT_SCRATCH "scratch" /* in the hunt's directory while it runs */
+#define TC_HUNT_SCRATCH  "scratch" /* in the hunt's directory while it runs */
+#define TC_JOB_SETTINGS  3         /* surveys with faults */
+#define TC_JOB_SENT_SIZE ((size_t)(1 + TC_JOB_SETTINGS) * 8192)
 
 enum tc_job_kind {
-    TC_JOB_SURVEY, /* a run without faults, with the seed of run 0; its note says what each strategy lacks */
+    TC_JOB_SURVEY, /* with the seed of run 0; its note lists the types and fields sent, and what each strategy lacks */
     TC_JOB_RUN,    /* run `index`; it varies `faults` if there are some */
     TC_JOB_SHRINK, /* removes from `faults` what the finding does not need in run `index`, and tries other seeds */
     TC_JOB_STORE,  /* writes attack.lua and the run directory of the shrunk run into `dir` */
@@ -93,7 +95,8 @@ struct tc_job {
     struct tc_schedule faults;         /* SHRINK replaces them */
     struct tc_schedule effective;      /* SHRINK: those of them that had an effect */
     uint32_t before_ds;                /* tenths of a second before the attack */
-    char sent[1024]; /* RUN: the types of message that are sent without faults, as a list of Lua without its braces */
+    uint32_t setting;                  /* SURVEY: of lua/hunt/sweep.lua; 0: no faults */
+    char sent[TC_JOB_SENT_SIZE];       /* SURVEY, RUN: what surveys have listed, as a list of Lua without its braces */
     uint32_t known_count;
     char known[TC_HUNT_GROUPS_MAX]
               [96]; /* SHRINK: other rules of the oracle that have an attack: it ends if it comes to one */

@@ -70,7 +70,7 @@ struct tc_hunt_group {
     /* On processes a run is a schedule of faults. `choices` and `kept` then count faults, `neighbours_of` is 0, and
      * `honest` and `honest_of` count the runs of the whole hunt without a traitor. */
     bool has_attack;                        /* `dir` holds attack.lua */
-    char faults[2048];                      /* its faults, one on a line */
+    char faults[4096];                      /* its faults, one on a line */
     char attack_command[TC_SHELL_LINE_MAX]; /* the line that runs it */
     uint32_t live, live_of;                 /* live runs of the attack that have the violation; all of them */
     char live_why[160];                     /* why none was made; "": some were, or the hunt was live */
