@@ -29,22 +29,24 @@ struct tc_oracle {
     char halts[TC_REPLICAS_MAX][TEXT_MAX]; /* the reason of the present incarnation's halt, as `because`; "": none */
 };
 
-/* An exit after a halt has the halt's reason. oracles/metrics/cause.c reads these sentences. */
+/* An exit after a halt has the halt's reason, unless both are one panic, whose place only the exit knows.
+ * oracles/metrics/cause.c reads these sentences. */
 static void explain_crash(struct tc_oracle *o, const struct tc_observation *observation, struct tc_finding *f)
 {
     const char *place = observation->kind == TC_OBS_COMPLAINT ? NULL : observation->exit.place;
     char *halt = o->halts[observation->node];
     struct tc_text t = tc_text_begin(f->because, sizeof f->because);
-    if (observation->kind == TC_OBS_NODE_EXIT && halt[0])
+    const bool is_placed = place && *place, has_text = observation->text && *observation->text;
+    if (observation->kind == TC_OBS_NODE_EXIT && halt[0] && !(is_placed && has_text && strstr(halt, observation->text)))
         tc_text_add(&t, "%s", halt);
-    else if (place && *place)
+    else if (is_placed)
         tc_text_add(&t, "it failed at %s", place);
     if (observation->kind != TC_OBS_HALTED || halt[0])
         return;
     t = tc_text_begin(halt, TEXT_MAX);
     if (f->because[0])
         tc_text_add(&t, "%s", f->because);
-    else if (observation->text && *observation->text)
+    else if (has_text)
         tc_text_add(&t, "it had reported: %s", observation->text);
 }
 

@@ -151,6 +151,18 @@ static bool accuses_correct_replica(const struct tc_run_outcome *out, const stru
     return f->property != TC_DETECTOR || !tc_nodeset_equal(&both, &out->traitors);
 }
 
+/* A panic that a node's log shows is reported again when its process ends, and then with its place. */
+static bool is_reported_again(const struct tc_judgement *j, size_t k)
+{
+    const struct tc_finding *f = &j->findings[k];
+    for (const struct tc_finding *later = f + 1;
+         is_of(f, "crashes") && !f->because[0] && later < j->findings + j->finding_count; later++)
+        if (tc_nodeset_equal(&f->suspects, &later->suspects) && later->because[0] &&
+            strcmp(f->evidence[0].text, later->evidence[0].text) == 0)
+            return true;
+    return false;
+}
+
 /* Writes the first finding of each cause of each violated oracle to `list`, earliest first. Returns their number. */
 static size_t list_violations(const struct tc_judge *judge, struct tc_run_outcome *out, const struct tc_finding **list)
 {
@@ -162,7 +174,7 @@ static size_t list_violations(const struct tc_judge *judge, struct tc_run_outcom
             out->violated |= (uint64_t)(j->status == TC_VIOLATED && tc_oracle_classes[k] == j->oracle) << k;
         for (size_t k = 0; j->status == TC_VIOLATED && k < j->finding_count && count < CANDIDATES_MAX; k++) {
             const struct tc_finding *f = &j->findings[k];
-            bool is_new = accuses_correct_replica(out, f);
+            bool is_new = accuses_correct_replica(out, f) && !is_reported_again(j, k);
             tc_finding_cause(f, cause, sizeof cause);
             for (size_t at = 0; is_new && at < count; at++)
                 is_new =

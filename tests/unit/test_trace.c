@@ -115,7 +115,8 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
 {
     static const char *const causes[] = {"view.go:12 < :40",  "KeyError view", "panic no quorum for in view",
                                          "signal 11",         "exit code 3",   "FAILURE bad block",
-                                         "FAILURE bad block", "exit code 1",   "src/a.rs:7 failure Stale"};
+                                         "FAILURE bad block", "exit code 1",   "src/a.rs:7 failure Stale",
+                                         "panic nil",         "bits.go:9"};
     struct bench b;
     char cause[96];
     bench_open(&b, 7, 2, "crashes");
@@ -129,6 +130,9 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
     bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 5, .incarnation = 2});
     fail_node(&b, TC_OBS_NODE_EXIT, 5, 1, "", "", "");
     fail_node(&b, TC_OBS_NODE_EXIT, 6, 101, "failure: Stale { by: Leader }", "src/a.rs:7", "");
+    bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 6, .incarnation = 2});
+    fail_node(&b, TC_OBS_HALTED, 6, 0, "panic: nil", "", "");
+    fail_node(&b, TC_OBS_NODE_EXIT, 6, 2, "panic: nil", "bits.go:9", "");
     const struct tc_judgement *j = bench_finish(&b, "crashes");
     assert_int_equal(j->finding_count, sizeof causes / sizeof *causes);
     for (size_t i = 0; i < j->finding_count; i++)
