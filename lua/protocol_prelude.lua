@@ -64,7 +64,7 @@ end
 ---lines is matched against the latest ones of a replica, joined by "\n"; those that it has matched are not used again.
 ---@param pattern string|function
 ---@param read? function gets the captures and the context; returns a decision, a list of them, or nil
----@param options? { lines: integer }
+---@param options? { lines: integer?, once: boolean? } once: a line that repeats the latest decision is a second execution
 ---@return table
 function log(pattern, read, options)
   if type(pattern) == "function" then return { made = "log", read = pattern } end
@@ -85,7 +85,7 @@ function log(pattern, read, options)
     windows[node] = not found[1] and window or nil
     return found
   end
-  return { made = "log", read = function(line, c)
+  return { made = "log", once = type(options) == "table" and options.once, read = function(line, c)
     local found = match(line, c)
     if not found[1] then return end
     found[#found + 1] = c

@@ -82,9 +82,14 @@ static void report_gap(struct tc_oracle *o, const struct tc_observation *observa
     tc_text_who(&t, observation->node);
     tc_text_add(&t, " executed sequence ");
     tc_text_number(&t, observation->executed.sequence);
-    tc_text_add(&t, " after sequence ");
-    tc_text_number(&t, last);
-    tc_text_add(&t, observation->executed.sequence > last ? ": what lies between is missing" : ": its log went back");
+    if (observation->executed.sequence == last) {
+        tc_text_add(&t, " twice");
+    } else {
+        tc_text_add(&t, " after sequence ");
+        tc_text_number(&t, last);
+        tc_text_add(&t,
+                    observation->executed.sequence > last ? ": what lies between is missing" : ": its log went back");
+    }
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64 ", incarnation %" PRIu32, observation->executed.sequence,
                 observation->incarnation);

@@ -21,6 +21,13 @@ int tc_protocol_log(struct tc_reader *r, struct tc_protocol_file *file, int inde
     return 0;
 }
 
+static void read_log(struct tc_reader *r, struct tc_protocol_file *file, int decided)
+{
+    file->description.logs_once = lua_getfield(r->L, decided, "once") == LUA_TBOOLEAN && lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+    file->description.decided = tc_protocol_log(r, file, decided, "decided");
+}
+
 static void read_endpoint(struct tc_reader *r, struct tc_protocol_file *file, int decided)
 {
     lua_State *L = r->L;
@@ -76,7 +83,7 @@ void tc_protocol_decided(struct tc_reader *r, struct tc_protocol_file *file, int
     if (type == LUA_TTABLE)
         tc_read_string(r, decided, "", "made", made, sizeof made);
     if (strcmp(made, "log") == 0)
-        d->decided = tc_protocol_log(r, file, decided, "decided");
+        read_log(r, file, decided);
     else if (strcmp(made, "endpoint") == 0)
         read_endpoint(r, file, decided);
     else if (strcmp(made, "call") == 0)

@@ -53,5 +53,5 @@ return protocol "smartbft" {
   loss    = "retransmitted",
   decided = log("decided seq=(%d+) view=(%d+) digest=(%x+)", function(sequence, view, value)
     return { sequence = tonumber(sequence), view = tonumber(view), value = from_hex(value) }
-  end),
+  end, { once = true }),
 }

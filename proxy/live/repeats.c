@@ -31,7 +31,7 @@ static bool is_same_value(const struct tc_value *a, const struct tc_value *b)
     return a->state == b->state && memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
 
-enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution, uint8_t stream)
+enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution, uint8_t stream, bool logs_once)
 {
     assert(execution->node < TC_REPLICAS_MAX);
     struct history *history = histories[execution->node];
@@ -45,7 +45,7 @@ enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution,
         return TC_REPEAT_NONE;
     const bool was_shown = (kept->streams & stream) != 0;
     kept->streams |= stream;
-    if (sequence == history->latest)
+    if (sequence == history->latest && !logs_once)
         return TC_REPEAT_LATEST;
     return was_shown ? TC_REPEAT_EARLIER : TC_REPEAT_MIRROR;
 }

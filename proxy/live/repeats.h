@@ -15,8 +15,8 @@ enum tc_live_repeat {
 /* A bit for a new stream of a node, other than those of its last seven. */
 uint8_t tc_live_repeats_stream(uint16_t node);
 
-/* Compares an execution of a replica with those recorded. */
-enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution, uint8_t stream);
+/* Compares an execution of a replica with those recorded. `logs_once`: the latest one counts like earlier ones. */
+enum tc_live_repeat tc_live_repeats_find(const struct tc_observation *execution, uint8_t stream, bool logs_once);
 
 /* Records it as the replica's latest. Without memory it is not recorded, and its repetitions are reported. */
 void tc_live_repeats_add(const struct tc_observation *execution, uint8_t stream);

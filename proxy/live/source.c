@@ -77,7 +77,8 @@ static bool is_repeated(struct tc_live_stream *stream, const struct tc_observati
     const bool is_described = protocol && protocol->is_described;
     if (observation->node >= TC_REPLICAS_MAX || (!is_described && !stream->source.path))
         return false;
-    const enum tc_live_repeat repeat = tc_live_repeats_find(observation, stream->bit);
+    const enum tc_live_repeat repeat =
+        tc_live_repeats_find(observation, stream->bit, is_described && protocol->logs_once);
     if (repeat != TC_REPEAT_NONE && (stream->is_rereading || stream->is_dump)) {
         stream->is_dump |= stream->is_rewritten && repeat != TC_REPEAT_LATEST;
         return true;

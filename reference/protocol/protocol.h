@@ -180,12 +180,13 @@ struct tc_protocol {
     bool votes_weigh;                           /* votes have weights, and members change; replicas report both */
     bool views_restart;                         /* views start at 0 for every sequence number (rounds of a height) */
     bool has_gaps;                              /* sequence numbers of executions rise, but not by one */
-    bool is_described;                          /* made from a file: proxy/wire/described */
-    bool is_undecoded;                          /* its messages are unknown: scripts get the bytes of each read */
-    bool is_whole_connection;                   /* a message ends with its connection: `frame` never finds one */
-    const char *view_word, *sequence_word;      /* the protocol's own terms ("round"); NULL: "view", "sequence" */
-    const char *prepare_word, *commit_word;     /* its names of these phases ("prevote"); NULL: "prepare", "commit" */
-    const char *const *own_phases;              /* names of the phases from TC_PHASE_OWN on */
+    bool logs_once;           /* described: a line that repeats the latest decision is a second execution */
+    bool is_described;        /* made from a file: proxy/wire/described */
+    bool is_undecoded;        /* its messages are unknown: scripts get the bytes of each read */
+    bool is_whole_connection; /* a message ends with its connection: `frame` never finds one */
+    const char *view_word, *sequence_word;  /* the protocol's own terms ("round"); NULL: "view", "sequence" */
+    const char *prepare_word, *commit_word; /* its names of these phases ("prevote"); NULL: "prepare", "commit" */
+    const char *const *own_phases;          /* names of the phases from TC_PHASE_OWN on */
     uint8_t own_phase_count;
     const uint8_t *phase_order; /* its phases in the order of voting, ended by TC_PHASE_NONE; NULL: not stated */
     bool has_epochs;            /* `members` differ from epoch to epoch */

@@ -206,6 +206,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .loss = description->loss,
         .transport = description->transport,
         .has_gaps = description->is_sparse,
+        .logs_once = description->logs_once,
         .is_described = true,
         .views_restart = description->has_rounds,
         .own_phases = description->own_phases,
