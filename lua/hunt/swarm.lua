@@ -76,15 +76,18 @@ function forms.recovery(d)
   if r:chance(0.15) then d:add_some(r:subset(r:chance(0.5) and benign or lying), 1) end
 end
 
--- A replica that lags has two ways to catch up, the view change and fetching. One is held up until the other has begun, and is slow.
+-- A replica that is one decision behind has two ways to catch up: the view change, and fetching. One is held up until the other, which is
+-- slow, has begun.
 function forms.race(d)
   local r, cast = d.r, d.cast
   local steps = { cast.has.new_view and "new_view" or "view_change", "sync" }
-  local lag = cast.has[steps[1]] and cast.has.sync and add_lag(d)
-  if not lag then return forms.recovery(d) end
-  local node, held = lag.to or lag.node or cast.victim, r:pick { 1, 1, 2 }
+  if not (cast.has[steps[1]] and cast.has.sync and cast.has.propose and cast.has.vote) then return forms.recovery(d) end
+  local node, held = r:pick(d.c:backups()), r:pick { 1, 1, 2 }
   local first, second = steps[held], steps[3 - held]
-  add_failure(d, lag)
+  d:add("drop", { kind = "vote", phase = cast.phases[#cast.phases], to = node, slots = 1, lasts = cast.time(r, { 1.5 }),
+                  at = { kind = "propose", decisions = cast.decision > 0 and cast.decision or nil } })
+  local failure = add_failure(d)
+  if failure then failure.at = cast.decision + 1 end
   d:add("hold", { kind = first, to = node, at = { kind = first }, lasts = cast.time(r, { 2.5 }), ends = { kind = second } })
   d:add("delay", { kind = second, to = node, seconds = cast.time(r, { 0.02, 0.1 }), at = { kind = second }, lasts = cast.time(r, { 1 }) })
 end
