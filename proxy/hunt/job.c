@@ -19,6 +19,8 @@
 #define SHRINK_RUNS      80
 #define SHRINK_MAX_NS    UINT64_C(240000000000)
 #define SURVEY_DECISIONS 6
+#define FIRST_SLOT_EVERY 8 /* runs of a strategy */
+#define FIRST_SLOT_RUN   6 /* neither one of swarm's first runs, nor one of its sweep */
 #define COMMENT_WIDTH    117
 
 struct work {
@@ -65,29 +67,41 @@ static void execute_lean(struct work *w, struct tc_run_request run, uint64_t see
     execute_run(w, &run, seed);
 }
 
-/* The entries of a schedule beside its faults. One without faults is as the survey's. */
-static void add_entries(const struct tc_hunt_request *request, uint32_t before_ds, struct tc_buf *entries)
+/* The entries of a schedule beside its faults. */
+static void add_entries(const struct tc_hunt_request *request, int32_t before_ds, struct tc_buf *entries)
 {
-    const uint64_t decisions = before_ds > 0 ? request->header.decisions_max : SURVEY_DECISIONS;
-    if (before_ds > 0)
-        tc_buf_format(entries, "  phases  = { before = %u.%u },\n", before_ds / 10, before_ds % 10);
+    const uint64_t decisions = before_ds >= 0 ? request->header.decisions_max : SURVEY_DECISIONS;
+    if (before_ds >= 0)
+        tc_buf_format(entries, "  phases  = { before = %g },\n", before_ds / 10.0);
     if (decisions > 0)
         tc_buf_format(entries, "  decisions = %" PRIu64 ",\n", decisions);
 }
 
-/* 0 for a run without faults. */
-static uint32_t get_before_ds(const struct tc_job *job, const struct tc_schedule *faults)
+/* Before its first decision a program runs other code, and a twin needs no durable state. A slowdown cannot be measured
+ * then. */
+static bool attacks_first_slot(const struct tc_hunt_request *request, uint64_t index)
 {
-    return faults->text[0] || job->kind == TC_JOB_RUN || job->kind == TC_JOB_SURVEY ? job->before_ds : 0;
+    const struct tc_adversary_class *strategy = request->strategies[tc_hunt_strategy(request, index)];
+    return request->run->world->has_processes && strategy && strcmp(strategy->name, "performance") != 0 &&
+           index / request->strategy_count % FIRST_SLOT_EVERY == FIRST_SLOT_RUN;
+}
+
+/* Tenths of a second before the attack; -1 for a run that is as the first survey. */
+static int32_t get_before_ds(const struct tc_hunt_request *request, const struct tc_job *job,
+                             const struct tc_schedule *faults)
+{
+    if (job->before_ds == 0 || (!faults->text[0] && job->kind != TC_JOB_RUN && job->kind != TC_JOB_SURVEY))
+        return -1;
+    return attacks_first_slot(request, job->index) ? 0 : (int32_t)job->before_ds;
 }
 
 /* Runs these faults, with the further entries of a schedule; or the scenario's own attack. */
 static void run_faults(struct work *w, const struct tc_schedule *faults, const char *further, uint64_t seed)
 {
     static struct tc_hunt_run prepared; /* for all runs of this worker: the path of the file stays the same */
-    static uint32_t prepared_ds = UINT32_MAX;
-    const uint32_t before_ds = get_before_ds(w->job, faults);
+    static int32_t prepared_ds = INT32_MIN;
     const struct tc_hunt_request *request = w->request;
+    const int32_t before_ds = get_before_ds(request, w->job, faults);
     struct tc_buf entries = {0}, text = {0};
     char path[sizeof w->dir + 16];
     snprintf(path, sizeof path, "%s/attack.lua", w->dir);
@@ -99,7 +113,7 @@ static void run_faults(struct work *w, const struct tc_schedule *faults, const c
     tc_buf_free(&text);
     if (status == 0 && prepared_ds != before_ds)
         status = request->prepare(has_schedules(request) ? path : NULL, request->run->world, &prepared, &w->job->error);
-    prepared_ds = status == 0 ? before_ds : UINT32_MAX;
+    prepared_ds = status == 0 ? before_ds : INT32_MIN;
     w->job->outcome.is_finished = false;
     if (status == 0)
         execute_lean(w, prepared.run, seed);
@@ -276,7 +290,7 @@ int tc_job_write_attack(const struct tc_hunt_request *request, struct tc_job *jo
     const char *number = strrchr(job->dir, '/') + 1, *rule = job->finding.rule;
     snprintf(summary, sizeof summary, "A hunt found that these faults violate %s%s%s%s.", job->finding.oracle,
              *rule ? " (" : "", rule, *rule ? ")" : "");
-    add_entries(request, get_before_ds(job, &job->faults), &entries);
+    add_entries(request, get_before_ds(request, job, &job->faults), &entries);
     add_comment(&text, job->finding.text);
     tc_schedule_write(&job->faults, is_named ? strchr(number, '-') + 1 : HUNTED, summary, tc_buf_get(&entries), &text);
     tc_buf_free(&entries);
