@@ -60,14 +60,14 @@ function from_der(bytes)
   return value
 end
 
----Reads decisions from the replicas' output: log(pattern, read [, { lines = n }]), or log(read) for whole lines. A pattern for several
----lines is matched against the latest ones of a replica, joined by "\n"; those that it has matched are not used again.
+---Reads decisions from the replicas' output: log(pattern, read [, { lines = n }]), or log(read [, options]) for whole lines. A pattern for
+---several lines is matched against the latest ones of a replica, joined by "\n"; those that it has matched are not used again.
 ---@param pattern string|function
----@param read? function gets the captures and the context; returns a decision, a list of them, or nil
+---@param read? function|table gets the captures and the context; returns a decision, a list of them, or nil
 ---@param options? { lines: integer?, once: boolean? } once: a line that repeats the latest decision is a second execution
 ---@return table
 function log(pattern, read, options)
-  if type(pattern) == "function" then return { made = "log", read = pattern } end
+  if type(pattern) == "function" then return { made = "log", read = pattern, once = type(read) == "table" and read.once } end
   if type(pattern) ~= "string" or type(read) ~= "function" then return { made = "log" } end
   local lines = type(options) == "table" and options.lines or 1
   if math.type(lines) ~= "integer" or lines < 1 or lines > LINES_MAX then return { made = "log" } end

@@ -196,7 +196,6 @@ end
 
 local function handle_message(c, run, m)
   if run.has_message_events then trigger(c, run, function(event) return is_event_message(run, event, m) end) end
-  if run.survey then schedule.use "sweep".see(c, run.survey, m) end
   local verdict
   for _, f in ipairs(run.faults) do
     local kind = f._kind
@@ -207,6 +206,7 @@ local function handle_message(c, run, m)
       if f._is_spent or f._left == 0 then end_fault(c, run, f) end
     end
   end
+  if run.survey and not verdict then schedule.use "sweep".see(c, run.survey, m) end
   return verdict
 end
 

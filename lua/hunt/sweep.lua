@@ -51,7 +51,7 @@ end
 
 ---@param c table
 ---@param survey table
----@param m Message
+---@param m Message that the setting lets pass
 function sweep.see(c, survey, m)
   if m.from >= c.n or m.to >= c.n or survey.known[m.type] then return end
   local rows = survey.rows
@@ -113,8 +113,9 @@ end
 -- ---- the runs ----
 
 ---Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a type, or only one
----that lasts.
-local function place(runs, first, entry, lie, is_lasting)
+---that lasts. Returns the run's number.
+local function place(runs, first, lie, is_lasting)
+  local entry = lie.entry
   for at = first, #runs + 1 do
     local run = runs[at] or { by = entry.by, setting = entry.setting, is_lasting = is_lasting, taken = {} }
     runs[at] = run
@@ -123,7 +124,7 @@ local function place(runs, first, entry, lie, is_lasting)
       local link = is_lasting and not entry.setting and lie.to or lie.to .. " " .. entry.type
       if not run.taken[link] then
         run.taken[link], run[#run + 1] = true, lie
-        return
+        return at
       end
     end
   end
@@ -133,11 +134,11 @@ end
 local function find_run(entries, number)
   local runs = {}
   for _, round in ipairs(ROUNDS) do
-    local first = #runs + 1
+    local first, last = #runs + 1, {}
     for _, sort in ipairs(SORTS) do
       for _, entry in ipairs(round[sort] and entries or {}) do
         for _, path in ipairs(entry[sort] or {}) do
-          place(runs, first, entry, { entry = entry, field = path, change = round[sort] }, round.is_lasting)
+          last[entry] = place(runs, last[entry] or first, { entry = entry, field = path, change = round[sort] }, round.is_lasting)
         end
       end
     end
@@ -145,12 +146,19 @@ local function find_run(entries, number)
   end
 end
 
----The types that need a setting, each with the first that has it; or those that need none.
+local function count_paths(entry)
+  local count = 0
+  for _, sort in ipairs(SORTS) do count = count + #(entry[sort] or {}) end
+  return count
+end
+
+---The types that need a setting, each with the one in which it had most fields; or those that need none.
 local function select_types(sent, needs_setting)
-  local entries, has = {}, {}
+  local entries, places = {}, {}
   for setting = needs_setting and 1 or 0, needs_setting and #SETTINGS or 0 do
     for _, entry in ipairs(sent) do
-      if (entry.setting or 0) == setting and not has[entry.type] then has[entry.type], entries[#entries + 1] = true, entry end
+      local at = (entry.setting or 0) == setting and (places[entry.type] or #entries + 1)
+      if at and (not entries[at] or count_paths(entry) > count_paths(entries[at])) then places[entry.type], entries[at] = at, entry end
     end
   end
   return entries
@@ -175,7 +183,7 @@ function sweep.draw(d, number)
     local f = { "set", by = run.by, type = lie.entry.type, to = lie.to, field = lie.field, lasts = d.cast.time(d.r, { 3 }) }
     for key, value in pairs(lie.change) do f[key] = value end
     if run.setting then -- where leaders take turns, a single receiver may be another in this run
-      f.at, f.ends, f.to = { type = f.type }, 3, lie.entry.to[2] and f.to
+      f.at, f.ends, f.to = { type = f.type }, d.faults[1].ends + 3, lie.entry.to[2] and f.to
     elseif run.is_lasting then
       f.ends = LASTING
     else -- a receiver may close the connection for a lie, so it gets one in each decision

@@ -45,6 +45,14 @@ static bool is_unprovoked(const struct tc_findings *findings, const struct tc_ou
     return f->is_unprovoked;
 }
 
+bool tc_findings_has_provoked(const struct tc_findings *findings, const struct tc_run_outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->finding_count; i++)
+        if (!is_unprovoked(findings, &outcome->findings[i]))
+            return true;
+    return false;
+}
+
 static void describe_group(struct tc_hunt_group *g, const struct tc_outcome_finding *f,
                            const struct tc_schedule *faults)
 {

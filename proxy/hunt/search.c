@@ -42,6 +42,7 @@ struct search {
     struct tc_findings findings;
     struct ended *window;
     char sent[TC_JOB_SENT_SIZE];
+    struct tc_run_outcome surveys[TC_JOB_SETTINGS];
     uint32_t settings; /* surveys with faults that were started */
     uint32_t window_size;
     uint32_t examining; /* jobs */
@@ -97,7 +98,7 @@ static uint32_t choose_before_ds(uint64_t interval_ns)
     return (uint32_t)(interval_ns == 0 ? 10 : needed_ds < least_ds || needed_ds > most_ds ? least_ds : needed_ds);
 }
 
-/* Adds the rest of each line "-- sent: …" of a survey's note. The order in which surveys end does not matter. */
+/* Adds the rest of each line "-- sent: …" of a survey's note. */
 static void read_sent(struct search *s, const char *note)
 {
     static const char head[] = "-- sent: ";
@@ -239,7 +240,6 @@ static int take_run(struct search *s, uint64_t index, const struct ended *run, s
     const struct tc_run_outcome *outcome = &run->outcome;
     struct tc_schedule faults;
     uint32_t provoked = 0;
-    bool is_barren = run->error.code != 0;
     tc_schedule_read(outcome->note, true, &faults);
     count_run(s, index, run, &faults);
     if (!outcome->is_finished)
@@ -252,8 +252,8 @@ static int take_run(struct search *s, uint64_t index, const struct ended *run, s
     tc_hunt_add_reach(r, &outcome->coverage.reach);
     if (strcmp(r->strategies[tc_hunt_strategy(s->request, index)].name, "performance") == 0)
         add_slowdown(r, &faults, outcome->slowdown);
-    for (uint32_t i = 0; i < outcome->finding_count; i++) /* its variations would mostly end in the same way */
-        is_barren |= !outcome->findings[i].is_unprovoked;
+    /* Its variations would mostly end in the same way. */
+    const bool is_barren = run->error.code || tc_findings_has_provoked(&s->findings, outcome);
     return tc_corpus_add(s->corpus, &outcome->coverage.reach, is_barren ? NULL : &faults,
                          index + (uint64_t)s->request->shards * s->window_size, err);
 }
@@ -307,9 +307,8 @@ static bool fill_survey(struct search *s, struct tc_job *job)
 
 static void take_job(struct search *s, const struct tc_job *job)
 {
-    if (job->kind == TC_JOB_SURVEY) { /* a setting with a finding of its own would hide those of the lies */
-        if (job->outcome.is_finished && job->outcome.finding_count <= s->findings.unprovoked_count)
-            read_sent(s, job->outcome.note);
+    if (job->kind == TC_JOB_SURVEY) {
+        s->surveys[job->setting - 1] = job->outcome;
         return;
     }
     if (job->kind != TC_JOB_RUN) {
@@ -351,6 +350,22 @@ static int do_jobs(struct search *s, bool (*fill)(struct search *, struct tc_job
     return status;
 }
 
+/* A setting that has a finding would hide those of the lies beside it. Its findings count as those of run 0, but not
+ * for --stop-after. */
+static int survey_recoveries(struct search *s, struct tc_error *err)
+{
+    const int status = do_jobs(s, fill_survey, s->request->jobs, err);
+    for (const struct tc_run_outcome *outcome = s->surveys; outcome < s->surveys + s->settings; outcome++) {
+        if (outcome->is_finished && !tc_findings_has_provoked(&s->findings, outcome))
+            read_sent(s, outcome->note);
+        else if (outcome->is_finished && s->next == s->request->shard)
+            tc_findings_add(&s->findings, 0, outcome, s->result->seconds);
+    }
+    for (uint32_t i = 0; s->next == s->request->shard && i < s->result->group_count; i++)
+        s->result->groups[i].provoked_in = TC_HUNT_NEVER;
+    return status;
+}
+
 int tc_hunt_search(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err)
 {
     static struct search s;
@@ -372,7 +387,7 @@ int tc_hunt_search(const struct tc_hunt_request *request, struct tc_hunt_result 
     if (status == 0)
         status = survey_cluster(&s, err);
     if (status == 0)
-        status = do_jobs(&s, fill_survey, request->jobs, err);
+        status = survey_recoveries(&s, err);
     if (status == 0)
         status = do_jobs(&s, fill_job, request->jobs, err);
     if (status == 0)

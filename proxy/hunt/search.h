@@ -51,7 +51,8 @@ void tc_corpus_free(struct tc_corpus *corpus);
  * `usable_from` on, which never decreases. A full corpus keeps no more. TC_EIO, TC_EMEMORY. */
 int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const struct tc_schedule *faults,
                   uint64_t usable_from, struct tc_error *err);
-/* An entry for run `index` to vary, chosen by `seed`; NULL: there is none. */
+/* An entry for run `index` to vary, chosen by `seed`; NULL: there is none, or the corpus began empty and is still
+ * small. */
 const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_t index, uint64_t seed);
 uint64_t tc_corpus_states(const struct tc_corpus *corpus);
 uint64_t tc_corpus_size(const struct tc_corpus *corpus);
@@ -176,6 +177,8 @@ struct tc_findings {
 /* Continues with the groups that the result has already. */
 void tc_findings_init(struct tc_findings *findings, const struct tc_hunt_request *request,
                       struct tc_hunt_result *result);
+/* Whether the run has a finding that needs a fault. */
+bool tc_findings_has_provoked(const struct tc_findings *findings, const struct tc_run_outcome *outcome);
 /* Counts the findings of run `index`, which ended `seconds` after the hunt began. */
 void tc_findings_add(struct tc_findings *findings, uint64_t index, const struct tc_run_outcome *outcome,
                      double seconds);
