@@ -76,7 +76,7 @@ static enum tc_truth extends(struct tc_justifier *j, const struct tc_ballot *b, 
         return TC_YES;
     if (b->key.view <= view)
         return TC_NO;
-    if (j->budget == 0)
+    if (j->budget == 0 || block->is_proof_unplaced)
         return TC_MAYBE;
     j->budget--;
     enum tc_truth best = block->has_proof || block->has_parent || j->has_proofs ? TC_NO : TC_MAYBE;
@@ -115,7 +115,7 @@ static enum tc_truth ends_chain(struct tc_justifier *j, const struct place *at, 
         j->budget--;
         if (block->has_proof && block->proof_view + 1 == view)
             best = truth_max(best, ends_chain(j, at, view - 1, &block->proof_value, length - 1));
-        else if (!j->has_proofs)
+        else if (!j->has_proofs || block->is_proof_unplaced)
             best = truth_max(best, TC_MAYBE);
     }
     return best;

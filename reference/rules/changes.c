@@ -231,7 +231,7 @@ static uint64_t find_followed(const struct tc_justifier *j, const struct change 
 {
     uint64_t followed = 0;
     if (j->rules->has_blocks)
-        return at->block->has_proof ? at->block->proof_view + 1 : 0;
+        return at->block->is_proof_unplaced ? UINT64_MAX : at->block->has_proof ? at->block->proof_view + 1 : 0;
     for (const struct change *change = changes; change; change = change->older)
         for (uint32_t i = 0; is_usable(change, at, leads) && i < change->claim_count; i++) {
             const struct claim *claim = &change->claims[i];

@@ -40,8 +40,9 @@ struct voices {
 struct block {
     uint16_t leader; /* of its view; TC_NODE_NONE: not known */
     bool has_parent;
-    bool has_proof;   /* it carries a certificate */
-    bool names_proof; /* it names the view of a quorum for its own value */
+    bool has_proof;         /* it carries a certificate */
+    bool is_proof_unplaced; /* which is for a block of unknown view */
+    bool names_proof;       /* it names the view of a quorum for its own value */
     enum tc_truth is_proved;
     uint32_t proof_step;
     uint64_t proof_view;

@@ -150,6 +150,7 @@ static void read_proof(struct tc_justifier *j, struct reading *r, uint32_t index
     struct voices voices = {.is_vague = named->slot == 0};
     block->has_proof = j->has_proofs = true;
     block->proof_step = tc_rules_step(j, named);
+    block->is_proof_unplaced = !named->has_view && named->value.state == TC_VALUE_BYTES;
     block->proof_view = named->view;
     block->proof_value = named->value;
     for (uint32_t i = proof; i < end; i++) {

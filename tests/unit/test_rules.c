@@ -14,6 +14,10 @@
 #define REPORT(w, v, s, x)  "{'t':'vc','v':" #w ",'prepared':[" STATEMENT("p", v, s, x) "}]}\n"
 #define ORDER(v, s, x)      "{'t':'nv','v':" #v ",'proposals':[" STATEMENT("p", v, s, x) "}]}\n"
 #define PROOF(v, s, x, pol) STATEMENT("p", v, s, x) ",'pol':" #pol "}\n"
+/* Certificates name no view. */
+#define BY_VALUE                                                                                                       \
+    "says = { p = propose(slot, { carries = { qc = 'qc' } }), prepare = vote('prepare', slot), qc = certificate("      \
+    "'prepare', { view = 'of value', sequence = 'of value', value = 'x', signers = 'by[]' }) }, " HOTSTUFF
 /* A block of view v that carries the votes of `by` for the block of view u. */
 #define BLOCK(v, x, u, y, by) STATEMENT("p", v, v, x) ",'qc':" STATEMENT("qc", u, u, y) ",'by':[" by "]}}\n"
 
@@ -135,6 +139,10 @@ static const struct history histories[] = {
     {"a proposal with a short certificate", HOTSTUFF, CHAIN "0>* " BLOCK(4, d, 3, c, "0,1"), "propose"},
     {"a vote that extends the lock", HOTSTUFF,
      CHAIN "1>0 " PREPARE(3, 3, c) "0>* " BLOCK(4, d, 1, a, "0,1,2") "1>2 " PREPARE(4, 4, d), NULL},
+    {"a leader's vote for its block with a certificate of an unknown view", BY_VALUE,
+     CHAIN "0>* " BLOCK(4, d, 3, c, "0,1,2") "1>2 " PREPARE(4, 4, d) "1>* " BLOCK(5, f, 4, e, "0,1,2") "1>2 " PREPARE(5, 5, f), "?"},
+    {"a vote for a block with a certificate of an old view", BY_VALUE,
+     CHAIN "0>* " BLOCK(4, d, 3, c, "0,1,2") "2>1 " PREPARE(4, 4, d) "1>* " BLOCK(5, f, 1, a, "0,1,2") "2>3 " PREPARE(5, 5, f), "lock"},
     {"a vote that leaves the lock", HOTSTUFF,
      CHAIN "0>* " BLOCK(4, d, 3, c, "0,1,2") "2>1 " PREPARE(4, 4, d) "1>* " BLOCK(5, e, 1, a, "0,1,2") "2>3 " PREPARE(5, 5, e), "lock"},
 
