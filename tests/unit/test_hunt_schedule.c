@@ -68,9 +68,9 @@ static void the_corpus_keeps_what_is_new_and_reads_it_again(void **state)
     assert_int_equal(tc_corpus_add(corpus, &reach, &second, 33, &err), 0);
     assert_int_equal(tc_corpus_size(corpus), 1);
     assert_null(tc_corpus_pick(corpus, 32, 1));
-    for (uint64_t state = 8; tc_corpus_size(corpus) < 256; state++) {
+    for (uint64_t next = 8; tc_corpus_size(corpus) < 256; next++) {
         static struct tc_reach further = {.state_count = 1};
-        further.states[0] = state;
+        further.states[0] = next;
         assert_int_equal(tc_corpus_add(corpus, &further, &first, 40, &err), 0);
     }
     assert_null(tc_corpus_pick(corpus, 39, 1));
