@@ -7,6 +7,7 @@ local fields = {}
 
 local TRIES_MAX = 24               -- changes that are drawn for one message
 local CHOICES_MAX = 50             -- messages for which that is done
+local REPEATS = 16                 -- of a lie to each receiver at most, which may dial again at once for each
 local TYPE_CHANCES = { 0.5, 0.75 } -- that a fault without a type takes the first one that it meets, and the second
 local BOUNDARIES = { 0, 0, 1, 255, 65536, (1 << 31) - 1, 1 << 31, 1 << 32, math.maxinteger, math.mininteger, -1, -1 }
 local CHANGES = {
@@ -96,7 +97,7 @@ end
 
 ---Many rows of a protocol never occur, so most faults get a type that is sent in every run, or none. One for a rare type waits for that.
 local function draw_messages(c, r, cast)
-  local f = { to = traitor.draw_receivers(c, r, cast, 0.4), count = r:chance(0.5) and c.n - 1 or nil }
+  local f = { to = traitor.draw_receivers(c, r, cast, 0.4), count = (c.n - 1) * r:pick { 1, REPEATS } }
   local row = r:chance(0.2) and r:pick(traitor.rows(c, RARE))
   if row then
     f.type, f.at = row.name, traitor.draw_event(r, row.kind)

@@ -10,6 +10,7 @@ local RECEIVERS = 3   -- of a type
 local TEXT_MAX = 7000 -- bytes of a survey's list; proxy/hunt/search.h has room for 8,192
 local AT_ONCE = 18    -- changes in a run
 local LASTING = 8     -- decisions
+local COUNT_MAX = 24  -- messages of one change: a receiver may dial again at once for each
 
 -- The faults that bring about the messages of recoveries. proxy/hunt/search.h has their number.
 local SETTINGS = {
@@ -180,7 +181,8 @@ function sweep.draw(d, number)
   d.faults[1] = run.setting and SETTINGS[run.setting](d.c) or nil
   for at = #run, 1, -1 do -- proposals last: a lie in them may cost the traitor its lead
     local lie = run[at]
-    local f = { "set", by = run.by, type = lie.entry.type, to = lie.to, field = lie.field, lasts = d.cast.time(d.r, { 3 }) }
+    local f = { "set", by = run.by, type = lie.entry.type, to = lie.to, field = lie.field, count = COUNT_MAX,
+                lasts = d.cast.time(d.r, { 3 }) }
     for key, value in pairs(lie.change) do f[key] = value end
     if run.setting then -- where leaders take turns, a single receiver may be another in this run
       f.at, f.ends, f.to = { type = f.type }, d.faults[1].ends + 3, lie.entry.to[2] and f.to
