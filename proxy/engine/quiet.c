@@ -55,8 +55,10 @@ void tc_engine_quiet_missing(struct tc_engine *e)
     const uint32_t n = e->config.env.cluster->n;
     *missing = e->missing;
     tc_nodeset_union(missing, &e->missing_before);
+    /* Each replica misses what one of a twin's two processes sends. */
+    const bool do_all_miss = e->asynchronous || !tc_nodeset_empty(&e->twinned);
     for (uint32_t node = 0; node < n; node++)
-        if (e->asynchronous || tc_nodeset_has(&e->exited, node) || !tc_links_excludes(&e->cut, node))
+        if (do_all_miss || tc_nodeset_has(&e->exited, node) || !tc_links_excludes(&e->cut, node))
             tc_nodeset_add(missing, node);
 }
 

@@ -42,6 +42,7 @@ static void move_nodes(struct tc_engine *e, uint16_t replica, const struct tc_no
     action->verb = TC_TWIN;
     action->nodes = nodes;
     e->twin_nodes[replica] = after;
+    e->faults_dirty = true;
     for (uint32_t i = 0; i < e->pair_count; i++) {
         const struct tc_pair *pair = e->pairs[i];
         if (pair && pair->open && is_among(&before, pair, replica) != is_among(&after, pair, replica))

@@ -20,6 +20,7 @@ static int begin(void **state)
 {
     fixture_init(f);
     f->answer = answer;
+    f->config.quiet_ns = UINT64_C(1000000000);
     attack_on_link(f, 0, 0, 1);
     cannot[TC_TWIN] = NULL;
     tc_engine_set_limits(f->e, cannot);
@@ -87,6 +88,17 @@ static void the_twin_ends_with_the_attack_and_the_replica_stays_byzantine(void *
     assert_true(tc_nodeset_has(&tc_engine_faults(f->e)->signed_for, 2));
 }
 
+/* Where nothing is sent again, they need not catch up. */
+static void both_sides_miss_messages_while_there_is_a_twin(void **state)
+{
+    const struct tc_nodeset *missing = &tc_engine_faults(f->e)->missing;
+    assert_true(tc_nodeset_empty(missing));
+    twin(2, 3);
+    assert_true(tc_nodeset_has(missing, 3) && tc_nodeset_has(missing, 1));
+    enter_phase(f, TC_RUN_AFTER);
+    assert_true(tc_nodeset_empty(missing));
+}
+
 /* A recording may hold anything. */
 static void a_twin_needs_a_traitor_and_a_world_with_twins(void **state)
 {
@@ -107,6 +119,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_nodes_that_move_lose_their_connections, begin, end),
         cmocka_unit_test_setup_teardown(clients_move_together, begin, end),
         cmocka_unit_test_setup_teardown(the_twin_ends_with_the_attack_and_the_replica_stays_byzantine, begin, end),
+        cmocka_unit_test_setup_teardown(both_sides_miss_messages_while_there_is_a_twin, begin, end),
         cmocka_unit_test_setup_teardown(a_twin_needs_a_traitor_and_a_world_with_twins, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
