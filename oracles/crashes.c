@@ -114,7 +114,7 @@ static void record_exit(struct tc_oracle *o, const struct tc_observation *observ
     char what[96];
     if (observation->text && strncmp(observation->text, "endless loop", strlen("endless loop")) == 0)
         snprintf(what, sizeof what, "stopped responding");
-    else if (is_sanitizer(observation->text))
+    else if (is_sanitizer(observation->text) && !strstr(observation->text, "panic: ")) /* Go's "runtime error:" */
         snprintf(what, sizeof what, "was ended by a sanitizer or a failed assertion");
     else if (observation->exit.status < 0)
         snprintf(what, sizeof what, "was ended by an unexpected signal %d", -observation->exit.status);

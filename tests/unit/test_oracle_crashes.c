@@ -38,6 +38,16 @@ static void unexpected_exits_are_breaches(void **state)
     bench_close(&b);
 }
 
+static void a_panic_of_go_is_not_called_a_sanitizers_report(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    end(&b, 0, 2, false, "panic: runtime error: index out of range");
+    assert_string_equal(bench_finish(&b, NAME)->findings[0].text,
+                        "replica 0 ended unexpectedly with exit code 2: panic: runtime error: index out of range");
+    bench_close(&b);
+}
+
 static void expected_exits_hold(void **state)
 {
     struct bench b;
@@ -212,6 +222,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unexpected_exits_are_breaches),
+        cmocka_unit_test(a_panic_of_go_is_not_called_a_sanitizers_report),
         cmocka_unit_test(expected_exits_hold),
         cmocka_unit_test(a_stop_after_an_injected_disk_error_holds),
         cmocka_unit_test(a_disk_error_excuses_nothing_else),
