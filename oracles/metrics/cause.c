@@ -46,7 +46,13 @@ static bool begins_data(const uint8_t *at, const uint8_t *end)
     return *at < ' ' && *at != '\t' && *at != '\033';
 }
 
-size_t tc_coverage_words(struct tc_slice line, char *buffer, size_t size)
+/* After "key=" or "key: ". A short digest in base64 often has no digit. */
+static bool is_value(const uint8_t *line, size_t at)
+{
+    return (at > 0 && line[at - 1] == '=') || (at > 1 && line[at - 1] == ' ' && line[at - 2] == ':');
+}
+
+size_t tc_coverage_words(struct tc_slice line, bool keeps_values, char *buffer, size_t size)
 {
     const size_t end = line.len < LINE_BYTES ? line.len : LINE_BYTES;
     size_t len = 0, words = 0;
@@ -59,7 +65,8 @@ size_t tc_coverage_words(struct tc_slice line, char *buffer, size_t size)
             at < line.len && (at == end || begins_data(line.data + at, line.data + end)) && line.data[at] != '\r';
         if (at == first) {
             at++;
-        } else if (!is_cut && is_constant(line.data + first, at - first) && len + 1 + at - first < size) {
+        } else if (!is_cut && (keeps_values || !is_value(line.data, first)) &&
+                   is_constant(line.data + first, at - first) && len + 1 + at - first < size) {
             if (words++ > 0)
                 buffer[len++] = ' ';
             memcpy(buffer + len, line.data + first, at - first);
@@ -81,7 +88,7 @@ static void add_rust_error(const char *message, char *buffer, size_t size)
 {
     const size_t len = strlen(buffer);
     const struct tc_slice name = {(const uint8_t *)message, strcspn(message, "{[\"")};
-    if (len + 1 < size && tc_coverage_words(name, buffer + len + 1, size - len - 1) > 0)
+    if (len + 1 < size && tc_coverage_words(name, true, buffer + len + 1, size - len - 1) > 0)
         buffer[len] = ' ';
 }
 
@@ -95,7 +102,7 @@ static void find_crash_cause(const struct tc_finding *f, char *buffer, size_t si
     if (place)
         snprintf(buffer, size, "%.*s", (int)strcspn(place, ","), place);
     else if (message)
-        tc_coverage_words((struct tc_slice){(const uint8_t *)message, strlen(message)}, buffer, size);
+        tc_coverage_words((struct tc_slice){(const uint8_t *)message, strlen(message)}, true, buffer, size);
     if (place && message && strstr(buffer, ".rs:") && !strstr(message, " panicked at "))
         add_rust_error(message, buffer, size);
     if (!buffer[0] && status)

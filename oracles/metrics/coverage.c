@@ -178,7 +178,7 @@ void tc_coverage_line(struct tc_coverage *c, uint16_t node, struct tc_slice line
 {
     char words[256];
     const size_t len =
-        node < c->n && c->line_count < TC_COVERAGE_LINES_MAX ? tc_coverage_words(line, words, sizeof words) : 0;
+        node < c->n && c->line_count < TC_COVERAGE_LINES_MAX ? tc_coverage_words(line, false, words, sizeof words) : 0;
     if (len > 0)
         c->line_count += add_state(c, SORT_LINE, tc_random_fold_bytes(1, (struct tc_slice){(uint8_t *)words, len}));
 }

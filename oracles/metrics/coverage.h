@@ -5,7 +5,8 @@
  *   whether it is down or has not decided since a restart, and whether it leads. Replicas have no names in it, only
  *   whether at most f, fewer than a quorum, or more share a position;
  * - a message type that was sent;
- * - a kind of line in a replica's output: its first words, without numbers, digests, times and addresses. */
+ * - a kind of line in a replica's output: its first words, without numbers, digests, times, addresses and the values of
+ * keys. */
 #ifndef TC_COVERAGE_H
 #define TC_COVERAGE_H
 
@@ -54,7 +55,7 @@ void tc_coverage_finish(struct tc_coverage *coverage, const struct tc_judge *jud
 const char *tc_finding_cause(const struct tc_finding *finding, char *buffer, size_t size);
 
 /* Writes the first words of a line that have no digits and are no digests, with spaces between them. Returns their
- * length, which is less than `size` ≥ 1. */
-size_t tc_coverage_words(struct tc_slice line, char *buffer, size_t size);
+ * length, which is less than `size` ≥ 1. `keeps_values`: also those after "=" or ": ". */
+size_t tc_coverage_words(struct tc_slice line, bool keeps_values, char *buffer, size_t size);
 
 #endif

@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         tc_trace_explain(&trace, false, &place, &message);
         check_text(place);
         check_text(message);
-        if (tc_coverage_words(line, words, sizeof words) != strlen(words) || strpbrk(words, "0123456789"))
+        if (tc_coverage_words(line, line.len % 2, words, sizeof words) != strlen(words) || strpbrk(words, "0123456789"))
             abort();
         at += line.len + 1;
     }

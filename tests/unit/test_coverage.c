@@ -106,6 +106,7 @@ static void lines_differ_by_their_words_alone(void **state)
     print_line(0, "2026-12-18T10:00:00.1Z INFO view.go:12 decided seq=7 digest=9a0f from 10.0.0.1:7000 in 3µs");
     print_line(1, "2027-01-02T23:59:59.9Z INFO view.go:12 decided seq=1234 digest=abcd from [::1]:80 in 1.5ms\r");
     print_line(2, "2027-01-02T23:59:59.9Z INFO view.go:12 decided seq=8 digest=q+Zx/7w== from node3 in \"\\x01ok\"");
+    print_line(3, "2027-01-02T23:59:59.9Z INFO view.go:12 decided seq=9 digest=ToCaR+ from: XVulEg in 2s");
     print_line(TC_CLIENT_FIRST, "a client's line");
     print_line(0, "12 34");
     assert_int_equal(coverage.reach.state_count, 1);
