@@ -2,6 +2,7 @@
 #include "coverage.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define LINE_BYTES 400 /* of a line's beginning that are read */
@@ -92,6 +93,25 @@ static void add_rust_error(const char *message, char *buffer, size_t size)
         buffer[len] = ' ';
 }
 
+/* A failed comparison names two numbers, and a value that is too low has another cause than one that is too high. True
+ * if the last whole number of the message is greater than the one before it. */
+static bool has_rising_numbers(const char *message)
+{
+    unsigned long long before = 0, last = 0, count = 0;
+    for (const char *at = message; *at; at++) {
+        if (!strchr(" [(=", at[0]) || at[1] < '0' || at[1] > '9')
+            continue;
+        char *end;
+        const unsigned long long number = strtoull(at + 1, &end, 10);
+        if (!strchr(" ]),;", *end) && strcmp(end, ".") != 0)
+            continue;
+        before = last;
+        last = number;
+        count++;
+    }
+    return count > 1 && last > before;
+}
+
 /* Reads the sentences of oracles/crashes.c. */
 static void find_crash_cause(const struct tc_finding *f, char *buffer, size_t size)
 {
@@ -105,6 +125,8 @@ static void find_crash_cause(const struct tc_finding *f, char *buffer, size_t si
         tc_coverage_words((struct tc_slice){(const uint8_t *)message, strlen(message)}, true, buffer, size);
     if (place && message && strstr(buffer, ".rs:") && !strstr(message, " panicked at "))
         add_rust_error(message, buffer, size);
+    if (place && message && has_rising_numbers(message))
+        snprintf(buffer + strlen(buffer), size - strlen(buffer), ", numbers rising");
     if (!buffer[0] && status)
         snprintf(buffer, size, "%.*s", (int)strcspn(status, ":"), status);
 }

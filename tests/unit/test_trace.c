@@ -142,6 +142,25 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
     bench_close(&b);
 }
 
+static void a_value_too_low_and_one_too_high_are_two_causes(void **state)
+{
+    static const char *const rows[][2] = {
+        {"panic: node 1 has 9 while 12 is decided", "a.go:7, numbers rising"},
+        {"panic: node 3: have=0, want (1).", "a.go:7, numbers rising"},
+        {"panic: node 1 has 12 while 9 is decided", "a.go:7"},
+        {"panic: index out of range [4] with length 4", "a.go:7"},
+        {"panic: node 1 at 0x30 from 10.0.0.1:80 after 5s, digest 77ab", "a.go:7"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct bench b;
+        char cause[96];
+        bench_open(&b, 4, 1, "crashes");
+        fail_node(&b, TC_OBS_NODE_EXIT, 0, 2, rows[i][0], "a.go:7", "");
+        assert_string_equal(tc_finding_cause(bench_finish(&b, "crashes")->findings, cause, sizeof cause), rows[i][1]);
+        bench_close(&b);
+    }
+}
+
 static void other_findings_have_their_rule(void **state)
 {
     static struct tc_finding f = {.oracle = "justification", .because = "rule commit (commit = quorum \"prepare\")"};
@@ -160,6 +179,7 @@ int main(void)
         cmocka_unit_test(other_output_may_come_between_the_frames),
         cmocka_unit_test(the_first_panic_counts_and_a_survived_exception_does_not),
         cmocka_unit_test(a_crash_has_the_best_cause_that_is_known),
+        cmocka_unit_test(a_value_too_low_and_one_too_high_are_two_causes),
         cmocka_unit_test(other_findings_have_their_rule),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
