@@ -92,6 +92,18 @@ function forms.race(d)
   d:add("delay", { kind = second, to = node, seconds = cast.time(r, { 0.02, 0.1 }), at = { kind = second }, lasts = cast.time(r, { 1 }) })
 end
 
+-- With f replicas down a quorum needs all others, so the protocol must repair each loss, also one that outlasts its timers.
+function forms.bare_quorum(d)
+  local r, cast, backups = d.r, d.cast, d.c:backups()
+  local down = { "leader" }
+  while #down < d.c.f do table.insert(down, table.remove(backups, r:int(1, #backups))) end
+  if d.c.f == 0 or not d:add("down", { node = down[2] and down or "leader", at = cast.decision }) then return forms.recovery(d) end
+  local kind = r:weighted { view_change = 4, new_view = 1, propose = 1, vote = 1 }
+  local f = { kind = cast.has[kind] and kind or nil, at = cast.decision, lasts = cast.time(r, { 2.5, 4.5, 5.5 }), ends = 2 }
+  f[r:weighted { to = 3, from = 1 }] = r:pick(backups)
+  d:add("drop", f)
+end
+
 function forms.benign(d)
   d:add_some(d.r:subset(benign), d.r:pick { 1, 2, 2, 3, 3, 4, 5 })
 end
@@ -119,7 +131,7 @@ return {
   draw  = function(d)
     local contact = d.r:chance(0.12) and d:add "contact"
     if contact then contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED end
-    forms[d.r:weighted { recovery = 5, race = 0.8, benign = 1.7, traitor = 1.5, fields = 1 }](d)
+    forms[d.r:weighted { recovery = 5, race = 0.6, bare_quorum = 0.7, benign = 1.7, traitor = 1.5, fields = 1 }](d)
     if #d.faults == 0 then forms.benign(d) end
   end,
   vary  = function(d)
