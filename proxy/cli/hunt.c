@@ -385,7 +385,7 @@ static int read_request(const struct tc_arguments *a, struct tc_hunt_request *re
     return 0;
 }
 
-/* Only swarm varies earlier runs. */
+/* Only swarm varies earlier runs, and only those of a corpus that the user has named. */
 static void choose_corpus(const struct tc_arguments *a, struct tc_hunt_request *request, struct tc_hunt_result *result)
 {
     const char *given = a->values[TC_OPTION_CORPUS];
@@ -396,6 +396,7 @@ static void choose_corpus(const struct tc_arguments *a, struct tc_hunt_request *
     else if (!result->corpus[0])
         snprintf(result->corpus, sizeof result->corpus, "%s/corpus", request->dir);
     request->corpus = result->corpus;
+    request->has_feedback = given != NULL;
 }
 
 int tc_command_hunt(const struct tc_arguments *a, struct tc_error *err)

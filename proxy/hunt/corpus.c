@@ -14,7 +14,6 @@
 #include <string.h>
 
 #define ENTRIES_MAX 16384
-#define FRESH_MIN   256                 /* entries of a corpus that began empty, before one is varied */
 #define STATES_SIZE (UINT32_C(1) << 21) /* places of the hash table; half of them are used at most */
 #define FILE_MAX    65536               /* bytes */
 #define STATES_HEAD "-- new states:"
@@ -26,7 +25,7 @@ struct entry {
 
 struct tc_corpus {
     const char *dir;
-    uint64_t state_count, entry_count, read_count;
+    uint64_t state_count, entry_count;
     uint64_t states[STATES_SIZE]; /* open addressing; 0: free */
     struct entry entries[ENTRIES_MAX];
 };
@@ -91,7 +90,6 @@ int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err
         free(files[i]);
     }
     free((void *)files);
-    corpus->read_count = corpus->entry_count;
     return 0;
 }
 
@@ -122,14 +120,13 @@ int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const 
     return status;
 }
 
-/* Early in a hunt, new draws find more than variations. Later entries have rarer states, and have been varied less: the
- * later of two draws counts. */
+/* Later entries have rarer states, and have been varied less: the later of two draws counts. */
 const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_t index, uint64_t seed)
 {
     uint64_t count = corpus->entry_count;
     while (count > 0 && corpus->entries[count - 1].usable_from > index)
         count--;
-    if (count == 0 || (corpus->read_count == 0 && count < FRESH_MIN))
+    if (count == 0)
         return NULL;
     const uint64_t one = tc_random_below(tc_random_mix(seed, 1), count),
                    other = tc_random_below(tc_random_mix(seed, 2), count);

@@ -48,7 +48,8 @@ struct tc_hunt_request {
     /* Of a hunt by schedules; `prepare` is NULL in others. It fills in a run in this world with the hunt's options and
      * this attack (NULL: the scenario's own); its errors are those of `turncoat run`. */
     int (*prepare)(const char *attack, const struct tc_world *world, struct tc_hunt_run *out, struct tc_error *err);
-    const char *corpus;      /* its directory; NULL: no feedback */
+    const char *corpus;      /* its directory; NULL: none is kept */
+    bool has_feedback;       /* its schedules are varied */
     uint32_t live_runs;      /* of each attack that is written */
     bool can_run_live_twice; /* two live clusters do not disturb each other */
 };

@@ -22,8 +22,8 @@
 
 const struct tc_adversary_class tc_hunt_swarm = {
     .name = "swarm",
-    .summary = "a few faults of a drawn subset of all kinds, aimed at events of the protocol; varies the runs that "
-               "reach new states",
+    .summary = "a few faults of a drawn subset of all kinds, aimed at events of the protocol; with --corpus, varies "
+               "the runs that reach new states",
     .source = "Groce et al., Swarm testing, ISSTA'12; Meng et al., Greybox fuzzing of distributed systems, CCS'23"};
 
 /* A run that has ended, and waits for those before it. */
@@ -172,7 +172,7 @@ static bool is_skipped(const struct search *s, uint64_t index)
 
 static bool has_feedback(const struct search *s, uint64_t index)
 {
-    return s->request->strategies[tc_hunt_strategy(s->request, index)] == &tc_hunt_swarm;
+    return s->request->has_feedback && s->request->strategies[tc_hunt_strategy(s->request, index)] == &tc_hunt_swarm;
 }
 
 static bool is_in_budget(const struct search *s)

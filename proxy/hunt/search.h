@@ -51,8 +51,7 @@ void tc_corpus_free(struct tc_corpus *corpus);
  * `usable_from` on, which never decreases. A full corpus keeps no more. TC_EIO, TC_EMEMORY. */
 int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const struct tc_schedule *faults,
                   uint64_t usable_from, struct tc_error *err);
-/* An entry for run `index` to vary, chosen by `seed`; NULL: there is none, or the corpus began empty and is still
- * small. */
+/* An entry for run `index` to vary, chosen by `seed`; NULL: there is none. */
 const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_t index, uint64_t seed);
 uint64_t tc_corpus_states(const struct tc_corpus *corpus);
 uint64_t tc_corpus_size(const struct tc_corpus *corpus);

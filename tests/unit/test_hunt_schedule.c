@@ -67,20 +67,14 @@ static void the_corpus_keeps_what_is_new_and_reads_it_again(void **state)
     assert_int_equal(tc_corpus_add(corpus, &reach, &first, 32, &err), 0);
     assert_int_equal(tc_corpus_add(corpus, &reach, &second, 33, &err), 0);
     assert_int_equal(tc_corpus_size(corpus), 1);
-    assert_null(tc_corpus_pick(corpus, 32, 1));
-    for (uint64_t next = 8; tc_corpus_size(corpus) < 256; next++) {
-        static struct tc_reach further = {.state_count = 1};
-        further.states[0] = next;
-        assert_int_equal(tc_corpus_add(corpus, &further, &first, 40, &err), 0);
-    }
-    assert_null(tc_corpus_pick(corpus, 39, 1));
-    assert_string_equal(tc_corpus_pick(corpus, 40, 1)->text, DROP);
+    assert_null(tc_corpus_pick(corpus, 31, 1));
+    assert_string_equal(tc_corpus_pick(corpus, 32, 1)->text, DROP);
     tc_corpus_free(corpus);
 
     assert_int_equal(tc_corpus_open(dir, &corpus, &err), 0);
     assert_int_equal(tc_corpus_add(corpus, &reach, &second, 32, &err), 0);
-    assert_int_equal(tc_corpus_states(corpus), 257);
-    assert_int_equal(tc_corpus_size(corpus), 256);
+    assert_int_equal(tc_corpus_states(corpus), 2);
+    assert_int_equal(tc_corpus_size(corpus), 1);
     assert_string_equal(tc_corpus_pick(corpus, 0, 1)->text, DROP);
     tc_corpus_free(corpus);
     tc_process_remove_directory(dir);
