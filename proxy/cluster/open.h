@@ -10,7 +10,7 @@ int tc_cluster_open(const char *lua_dir, const char *path, bool intercepts, stru
                     struct tc_error *err);
 
 /* tc_cluster_open, with its errors, in place of the scenario's own cluster. If that had another protocol, the scenario
- * gets the phases that the driver of the new one asks for (tc_driver.phase_ns). */
+ * gets the phases that the driver of the new one asks for (tc_driver.phase_ns), except those that its attack gives. */
 int tc_cluster_replace(const char *lua_dir, const char *path, bool intercepts, struct tc_scenario *scenario,
                        struct tc_error *err);
 
