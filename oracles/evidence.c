@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "oracles/facts/oracles.h"
+#include "proxy/base/random.h"
 
 #define ACCUSATIONS_MAX 1024
 #define EXECUTED_MAX    64 /* blocks executed last: a message may arrive after the execution of its block */
@@ -24,6 +25,7 @@
 struct accusation {
     struct tc_value block;
     uint64_t slot, view, sequence;
+    uint64_t pair;   /* hash of the two votes, in either order */
     uint64_t height; /* of the block; 0 until it is on the chain */
     uint16_t signer;
     int signatures; /* 0: both verify; else the error of the first that does not */
@@ -78,7 +80,7 @@ static bool is_accused_before(const struct tc_oracle *o, const struct accusation
     for (uint32_t i = 0; i < o->count; i++) {
         const struct accusation *other = &o->accusations[i];
         if (other != a && !other->unchecked && other->height > 0 && other->slot == a->slot &&
-            other->signer == a->signer && !is_same_block(&other->block, &a->block))
+            other->signer == a->signer && other->pair == a->pair && !is_same_block(&other->block, &a->block))
             return true;
     }
     return false;
@@ -124,6 +126,12 @@ static struct accusation *find_accusation(struct tc_oracle *o, const struct tc_v
     return NULL;
 }
 
+static uint64_t hash_vote(const struct tc_statement *vote)
+{
+    const struct tc_slice value = {vote->value.bytes, sizeof vote->value.bytes};
+    return tc_random_fold_bytes(tc_random_fold_bytes(1, value), vote->signature);
+}
+
 static void record_accusation(struct tc_oracle *o, const struct tc_observation *observation,
                               const struct tc_value *block, const struct tc_statement *first,
                               const struct tc_statement *second)
@@ -137,6 +145,7 @@ static void record_accusation(struct tc_oracle *o, const struct tc_observation *
                              .slot = first->slot,
                              .view = first->view,
                              .sequence = first->sequence,
+                             .pair = hash_vote(first) + hash_vote(second),
                              .signer = first->signer};
     a->signatures = tc_votes_check(o->env->votes, first);
     if (a->signatures == 0)

@@ -83,6 +83,18 @@ static void a_second_accusation_is_a_breach(void **state)
     bench_close(&b);
 }
 
+static void a_third_vote_is_new_evidence(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    bench_traitor(&b, 3);
+    send_accusation(&b, 'b', 3, 'x', 'y', false);
+    decide_block(&b, 8, 'b');
+    send_accusation(&b, 'c', 3, 'x', 'z', false);
+    decide_block(&b, 9, 'c');
+    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+}
+
 /* A false accusation that is only proposed, two equal votes, and votes of two signers accuse no replica. */
 static void invalid_accusations_are_not_judged(void **state)
 {
@@ -206,6 +218,7 @@ int main(void)
         cmocka_unit_test(a_block_may_arrive_after_its_decision),
         cmocka_unit_test(a_forged_accusation_is_a_breach),
         cmocka_unit_test(a_second_accusation_is_a_breach),
+        cmocka_unit_test(a_third_vote_is_new_evidence),
         cmocka_unit_test(invalid_accusations_are_not_judged),
         cmocka_unit_test(an_accusation_may_be_reported_by_rpc),
         cmocka_unit_test(unverifiable_accusations_are_not_judged),
