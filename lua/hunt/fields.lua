@@ -25,6 +25,8 @@ local LYING = { propose = true, vote = true, certificate = true, view_change = t
                 other = true }
 local RARE = { view_change = true, new_view = true, checkpoint = true, sync = true }
 
+---@param path string
+---@return string name of its last field
 local function get_name(path)
   return (path:gsub("%[%d+%]$", "[]"):match("[^.]*$"))
 end
@@ -237,4 +239,4 @@ local function hide(c, f, m)
   end, empty)
 end
 
-return { kinds = fields, hide = hide, group_parts = group_parts }
+return { kinds = fields, hide = hide, group_parts = group_parts, get_name = get_name }

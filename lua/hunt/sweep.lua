@@ -1,4 +1,4 @@
--- The sweep: each field of each type of message gets each of a few changes, the coarsest first. Random changes would try many twice
+-- The sweep: each field of each type of message gets each of a few changes. Random changes would try many twice
 -- before they have tried all. The hunt's surveys list the fields: one run without faults, and one with each of SETTINGS.
 
 local fields = schedule.use "fields"
@@ -20,9 +20,12 @@ local SETTINGS = {
 }
 
 -- A coarse change is refused or does harm at once. One that is nearly true passes the first checks, and may do harm only at the
--- right moment, so it lasts.
+-- right moment, so it lasts. The first rounds have the few fields that a receiver must often compare with another: lists, which may have a
+-- count beside them, and numbers whose name occurs twice in a message.
 local ROUNDS = {
-  { number = { value = 0 }, bytes = { value = "" }, list = { size = 0 }, message = { absent = true }, boolean = { value = true } },
+  { list = { size = 0 }, is_lasting = true },
+  { number = { add = 1 }, is_lasting = true, needs_namesake = true },
+  { number = { value = 0 }, bytes = { value = "" }, message = { absent = true }, boolean = { value = true } },
   { number = { add = 1 }, is_lasting = true },
   { number = { value = -1 }, bytes = { add = 1 }, list = { size = -1 }, message = { size = 0 }, boolean = { value = false } },
   { number = { add = -1 }, is_lasting = true },
@@ -131,6 +134,16 @@ local function place(runs, first, lie, is_lasting)
   end
 end
 
+local function select_paths(round, paths)
+  if not round.needs_namesake then return paths end
+  local counts, selected = {}, {}
+  for _, path in ipairs(paths) do counts[fields.get_name(path)] = (counts[fields.get_name(path)] or 0) + 1 end
+  for _, path in ipairs(paths) do
+    if counts[fields.get_name(path)] > 1 then table.insert(selected, path) end
+  end
+  return selected
+end
+
 ---The run with this number, from 1, among those for these types; nil if there are fewer.
 local function find_run(entries, number)
   local runs = {}
@@ -138,7 +151,7 @@ local function find_run(entries, number)
     local first, last = #runs + 1, {}
     for _, sort in ipairs(SORTS) do
       for _, entry in ipairs(round[sort] and entries or {}) do
-        for _, path in ipairs(entry[sort] or {}) do
+        for _, path in ipairs(select_paths(round, entry[sort] or {})) do
           last[entry] = place(runs, last[entry] or first, { entry = entry, field = path, change = round[sort] }, round.is_lasting)
         end
       end
@@ -171,6 +184,16 @@ function sweep.select_usual(sent)
   return select_types(sent, false)
 end
 
+---Where replicas pass messages on, a lie is ignored if the truth has come before it. So the others' copies are late.
+local function delay_copies(d, lie)
+  local others = {}
+  for _, id in ipairs(d.c.replicas) do
+    if id ~= lie.by and id ~= lie.to then table.insert(others, id) end
+  end
+  table.insert(d.faults, { "delay", type = lie.type, from = others, to = lie.to, seconds = d.cast.time(d.r, { 0.1 }), lasts = lie.lasts,
+                           ends = lie.ends })
+end
+
 ---Adds the faults of a run of the sweep. Runs for usual messages and for those of recoveries take turns.
 ---@param d Draft
 ---@param number integer of the run in the sweep, from 0
@@ -188,6 +211,7 @@ function sweep.draw(d, number)
       f.at, f.ends, f.to = { type = f.type }, d.faults[1].ends + 3, lie.entry.to[2] and f.to
     elseif run.is_lasting then
       f.ends = LASTING
+      if d.c.gossips and 2 * #run <= AT_ONCE then delay_copies(d, f) end
     else -- a receiver may close the connection for a lie, so it gets one in each decision
       f.at, f.ends, f.count, told[f.to] = told[f.to], math.min(d.c.n + 1, LASTING), 1, (told[f.to] or 0) + 1
     end
