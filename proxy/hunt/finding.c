@@ -170,7 +170,7 @@ static void fill_job(const struct tc_findings *findings, uint32_t at, const stru
     for (uint32_t i = 0; i < r->group_count; i++)
         if (i != at && findings->of[i].has_best && strcmp(r->groups[i].oracle, r->groups[at].oracle) == 0)
             memcpy(job->known[job->known_count++], r->groups[i].rule, sizeof *job->known);
-    job->before_ds = findings->before_ds;
+    job->start = findings->start;
     job->group = at;
     job->index = run->index;
     job->finding = run->finding;

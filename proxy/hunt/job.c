@@ -90,9 +90,12 @@ static bool attacks_first_slot(const struct tc_hunt_request *request, uint64_t i
 static int32_t get_before_ds(const struct tc_hunt_request *request, const struct tc_job *job,
                              const struct tc_schedule *faults)
 {
-    if (job->before_ds == 0 || (!faults->text[0] && job->kind != TC_JOB_RUN && job->kind != TC_JOB_SURVEY))
+    const bool is_unprovoked = !faults->text[0] && job->finding.is_unprovoked;
+    if (job->start.may_be_first && attacks_first_slot(request, job->index) && !is_unprovoked)
+        return 0;
+    if (job->start.before_ds == 0 || (!faults->text[0] && job->kind != TC_JOB_RUN && job->kind != TC_JOB_SURVEY))
         return -1;
-    return attacks_first_slot(request, job->index) ? 0 : (int32_t)job->before_ds;
+    return (int32_t)job->start.before_ds;
 }
 
 /* Runs these faults, with the further entries of a schedule; or the scenario's own attack. */

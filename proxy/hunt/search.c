@@ -157,7 +157,8 @@ static int survey_cluster(struct search *s, struct tc_error *err)
         s->limit = 0;
     if (!s->request->strategies[0]) /* the run had the scenario's attack */
         return 0;
-    s->findings.before_ds = choose_before_ds(job->outcome.interval_ns);
+    s->findings.start =
+        (struct tc_job_start){choose_before_ds(job->outcome.interval_ns), !job->outcome.is_slow_to_start};
     read_sent(s, job->outcome.note);
     take_unprovoked(s, job);
     return tc_corpus_add(s->corpus, &job->outcome.coverage.reach, NULL, 0, err);
@@ -194,7 +195,7 @@ static bool fill_run(struct search *s, struct tc_job *job)
         job->faults = *parent;
     memcpy(job->sent, s->sent, sizeof job->sent);
     job->kind = TC_JOB_RUN;
-    job->before_ds = s->findings.before_ds;
+    job->start = s->findings.start;
     job->index = s->next;
     s->next += step;
     return true;
@@ -296,11 +297,11 @@ static bool fill_survey(struct search *s, struct tc_job *job)
     bool is_needed = false;
     for (uint32_t i = 0; i < s->request->strategy_count; i++)
         is_needed |= s->request->strategies[i] == &tc_hunt_swarm;
-    if (!is_needed || s->settings == TC_JOB_SETTINGS || s->next >= s->limit)
+    if (!is_needed || s->settings == TC_JOB_SETTINGS || s->next >= s->limit || !is_in_budget(s))
         return false;
     memcpy(job->sent, s->sent, sizeof job->sent);
     job->kind = TC_JOB_SURVEY;
-    job->before_ds = s->findings.before_ds;
+    job->start = s->findings.start;
     job->setting = ++s->settings;
     return true;
 }

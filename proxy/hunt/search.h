@@ -86,6 +86,12 @@ enum tc_job_kind {
     TC_JOB_LIVE    /* runs attack.lua of `dir` live, with the seed of run `index` */
 };
 
+/* When attacks begin, as the run without faults suggests. */
+struct tc_job_start {
+    uint32_t before_ds; /* tenths of a second after the first decision; 0: not known yet */
+    bool may_be_first;  /* some begin before it */
+};
+
 /* In memory that the parent shares with one worker. */
 struct tc_job {
     enum tc_job_kind kind;
@@ -94,9 +100,9 @@ struct tc_job {
     struct tc_outcome_finding finding; /* what is looked for; SHRINK replaces it by that of the shrunk run */
     struct tc_schedule faults;         /* SHRINK replaces them */
     struct tc_schedule effective;      /* SHRINK: those of them that had an effect */
-    uint32_t before_ds;                /* tenths of a second before the attack */
-    uint32_t setting;                  /* SURVEY: of lua/hunt/sweep.lua; 0: no faults */
-    char sent[TC_JOB_SENT_SIZE];       /* SURVEY, RUN: what surveys have listed, as a list of Lua without its braces */
+    struct tc_job_start start;
+    uint32_t setting;            /* SURVEY: of lua/hunt/sweep.lua; 0: no faults */
+    char sent[TC_JOB_SENT_SIZE]; /* SURVEY, RUN: what surveys have listed, as a list of Lua without its braces */
     uint32_t known_count;
     char known[TC_HUNT_GROUPS_MAX]
               [96]; /* SHRINK: other rules of the oracle that have an attack: it ends if it comes to one */
@@ -169,7 +175,7 @@ struct tc_findings {
     struct tc_examination of[TC_HUNT_GROUPS_MAX];
     struct tc_outcome_finding unprovoked[TC_OUTCOME_FINDINGS_MAX]; /* of the run without faults */
     uint32_t unprovoked_count;
-    uint32_t before_ds;   /* as in struct tc_job */
+    struct tc_job_start start;
     uint32_t honest_runs; /* in which faults took effect, and no replica was a traitor */
 };
 

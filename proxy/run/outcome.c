@@ -226,6 +226,17 @@ static double find_slowdown(const struct tc_run_outcome *out)
            (double)(ns[TC_RUN_AFTER] - ns[TC_RUN_DURING]) / (double)(during ? during : 1);
 }
 
+/* Before the first decision the protocol's bound is tripled, but one that the user states is not. */
+static bool is_slow_to_start(const struct tc_run *run)
+{
+    const struct tc_protocol *protocol = run->session.protocol;
+    const uint64_t stated_ns = tc_scenario_recovery_bound_ns(run->scenario),
+                   first_ns = run->request->outcome->_first_ns;
+    if (stated_ns)
+        return first_ns > stated_ns / 4;
+    return protocol->recovery_bound_ns && first_ns > protocol->recovery_bound_ns(protocol, &run->session.cluster, 0);
+}
+
 static const char *find_doubt(const struct tc_verdict_summary *summary)
 {
     for (size_t i = 0; i < summary->claim_count && summary->status != TC_VIOLATED; i++) {
@@ -251,6 +262,7 @@ void tc_run_outcome_finish(struct tc_run *run, const struct tc_verdict_summary *
     out->effective = faults->effective;
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
         out->choices += tc_engine_stats(run->session.engine)->asked[verb];
+    out->is_slow_to_start = is_slow_to_start(run);
     out->slowdown = find_slowdown(out);
     if (summary->status == TC_VIOLATED)
         choose_findings(run->session.judge, out);

@@ -36,6 +36,7 @@ struct tc_run_outcome {
     struct tc_nodeset traitors; /* those that the attack named, and the Byzantine set */
     uint64_t effective, choices, decided;
     uint64_t interval_ns;           /* mean time between two decisions; 0: there were fewer */
+    bool is_slow_to_start;          /* an attack on the first slot could take its start for a halt */
     double slowdown;                /* decisions a second before the attack, divided by those during it; 0: not known */
     char note[TC_OUTCOME_NOTE_MAX]; /* the last note that begins with TC_OUTCOME_NOTE_HEAD, without that; "": none */
     struct tc_coverage coverage;
