@@ -73,6 +73,7 @@ int tc_cluster_replace(const char *lua_dir, const char *path, bool intercepts, s
     for (int phase = 0; driver && phase < TC_RUN_PHASE_COUNT; phase++)
         if (driver->phase_ns[phase] > 0)
             scenario->phase_ns[phase] = driver->phase_ns[phase];
-    tc_scenario_take_phases(lua_dir, scenario);
+    if (driver && driver->phase_ns[TC_RUN_DURING] > 0)
+        tc_scenario_take_phases(lua_dir, scenario);
     return 0;
 }
