@@ -103,15 +103,31 @@ static void put_on_chain(struct tc_oracle *o, struct accusation *a, uint64_t hei
 
 /* ---- what is seen ---- */
 
+static uint64_t hash_vote(const struct tc_statement *vote)
+{
+    const struct tc_slice value = {vote->value.bytes, sizeof vote->value.bytes};
+    return tc_random_fold_bytes(tc_random_fold_bytes(1, value), vote->signature);
+}
+
+/* 0: both signatures verify; else the error of the first that does not. */
+static int check_votes(const struct tc_oracle *o, const struct tc_statement *first, const struct tc_statement *second)
+{
+    const int status = tc_votes_check(o->env->votes, first);
+    return status != 0 ? status : tc_votes_check(o->env->votes, second);
+}
+
 /* The entry of this accusation, to be filled: a new one, or the one that only an RPC answer supported so far. NULL if
  * it is recorded already, or the table is full. */
 static struct accusation *find_accusation(struct tc_oracle *o, const struct tc_value *block,
-                                          const struct tc_statement *vote, bool unchecked)
+                                          const struct tc_statement *vote, const struct tc_statement *second,
+                                          bool unchecked)
 {
     for (uint32_t i = 0; i < o->count; i++) {
         struct accusation *a = &o->accusations[i];
         if (a->slot != vote->slot || a->signer != vote->signer || !is_same_block(&a->block, block))
             continue;
+        if (a->pair != hash_vote(vote) + hash_vote(second) && check_votes(o, vote, second) == 0)
+            continue; /* a further piece of evidence, and no damaged copy of this one */
         if (unchecked || !a->unchecked)
             return NULL;
         o->chained -= a->height > 0; /* only an RPC answer supported it; now it is seen in the block */
@@ -126,18 +142,12 @@ static struct accusation *find_accusation(struct tc_oracle *o, const struct tc_v
     return NULL;
 }
 
-static uint64_t hash_vote(const struct tc_statement *vote)
-{
-    const struct tc_slice value = {vote->value.bytes, sizeof vote->value.bytes};
-    return tc_random_fold_bytes(tc_random_fold_bytes(1, value), vote->signature);
-}
-
 static void record_accusation(struct tc_oracle *o, const struct tc_observation *observation,
                               const struct tc_value *block, const struct tc_statement *first,
                               const struct tc_statement *second)
 {
     const bool unchecked = observation->kind == TC_OBS_ACCUSED && observation->accused.unchecked;
-    struct accusation *a = find_accusation(o, block, first, unchecked);
+    struct accusation *a = find_accusation(o, block, first, second, unchecked);
     if (!a)
         return;
     *a = (struct accusation){.block = *block,
@@ -147,9 +157,7 @@ static void record_accusation(struct tc_oracle *o, const struct tc_observation *
                              .sequence = first->sequence,
                              .pair = hash_vote(first) + hash_vote(second),
                              .signer = first->signer};
-    a->signatures = tc_votes_check(o->env->votes, first);
-    if (a->signatures == 0)
-        a->signatures = tc_votes_check(o->env->votes, second);
+    a->signatures = check_votes(o, first, second);
     if (unchecked && a->signatures == TC_ESIGNATURE) {
         o->count--; /* it was added last */
         return;

@@ -73,8 +73,9 @@ static void a_second_accusation_is_a_breach(void **state)
     bench_open(&b, 4, 1, NAME);
     bench_traitor(&b, 3);
     send_accusation(&b, 'b', 3, 'x', 'y', false);
+    send_accusation(&b, 'b', 3, 'x', 'z', false);
     decide_block(&b, 8, 'b');
-    send_accusation(&b, 'c', 3, 'x', 'y', false);
+    send_accusation(&b, 'c', 3, 'z', 'x', false);
     decide_block(&b, 9, 'c');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
