@@ -3,7 +3,6 @@
 local Draft, sweep = schedule.use "draft", schedule.use "sweep"
 
 local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" } -- alone in the first runs, which then need no shrinking
-local SWEEP_EVERY = 4 -- runs
 local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
 
 local benign, lying = {}, {}
@@ -124,7 +123,7 @@ return {
   uses  = { "contact", table.unpack(lying) },
   plan  = function(d, run)
     local later = run - #FIRST_KINDS
-    if later >= 0 then return later % SWEEP_EVERY == 0 and sweep.draw(d, later // SWEEP_EVERY) end
+    if later >= 0 then return sweep.draw(d, later) end
     d.cast.traitor = d.cast.leader
     return d:add(FIRST_KINDS[run + 1]) ~= nil
   end,

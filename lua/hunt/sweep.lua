@@ -20,17 +20,23 @@ local SETTINGS = {
 }
 
 -- A coarse change is refused or does harm at once. One that is nearly true passes the first checks, and may do harm only at the
--- right moment, so it lasts. The first rounds have the few fields that a receiver must often compare with another: lists, which may have a
--- count beside them, and numbers whose name occurs twice in a message.
+-- right moment, so it lasts.
 local ROUNDS = {
-  { list = { size = 0 }, is_lasting = true },
-  { number = { add = 1 }, is_lasting = true, needs_namesake = true },
-  { number = { value = 0 }, bytes = { value = "" }, message = { absent = true }, boolean = { value = true } },
-  { number = { add = 1 }, is_lasting = true },
+  { number = { value = 0 }, bytes = { value = "" }, list = { size = 0 }, message = { absent = true }, boolean = { value = true } },
   { number = { value = -1 }, bytes = { add = 1 }, list = { size = -1 }, message = { size = 0 }, boolean = { value = false } },
+  { number = { add = 1 }, is_lasting = true },
   { number = { add = -1 }, is_lasting = true },
   { number = { value = (1 << 31) - 1 }, bytes = { size = -1 }, list = { times = 2 } },
 }
+-- The few fields that a receiver must often compare with another: lists, which may have a count beside them, and numbers whose name occurs
+-- twice in a message.
+local RELATED = {
+  { list = { size = 0 }, is_lasting = true },
+  { number = { add = 1 }, is_lasting = true, needs_namesake = true },
+}
+-- The parts of the sweep go on side by side, each with one run of PERIOD. None meets the attacks on the first slot (proxy/hunt/job.c).
+local PERIOD = 8
+local PARTS = { [0] = { rounds = ROUNDS }, [2] = { rounds = RELATED }, [4] = { rounds = ROUNDS, needs_setting = true } }
 local SORTS = { "list", "message", "number", "bytes", "boolean" }
 
 ---A type of message as a survey saw it. The sorts of part ("number", "list", …) are keys, too, with their paths.
@@ -145,9 +151,9 @@ local function select_paths(round, paths)
 end
 
 ---The run with this number, from 1, among those for these types; nil if there are fewer.
-local function find_run(entries, number)
+local function find_run(rounds, entries, number)
   local runs = {}
-  for _, round in ipairs(ROUNDS) do
+  for _, round in ipairs(rounds) do
     local first, last = #runs + 1, {}
     for _, sort in ipairs(SORTS) do
       for _, entry in ipairs(round[sort] and entries or {}) do
@@ -194,12 +200,13 @@ local function delay_copies(d, lie)
                            ends = lie.ends })
 end
 
----Adds the faults of a run of the sweep. Runs for usual messages and for those of recoveries take turns.
+---Adds the faults of a run of the sweep.
 ---@param d Draft
----@param number integer of the run in the sweep, from 0
----@return boolean has_added false if its part of the sweep is over
+---@param number integer of the run since the sweep began, from 0
+---@return boolean has_added false if the run belongs to no part of the sweep, or to one that is over
 function sweep.draw(d, number)
-  local run, told = d.able.set and find_run(select_types(d.surveyed, number % 2 == 1), number // 2 + 1), {}
+  local part, told = d.able.set and PARTS[number % PERIOD], {}
+  local run = part and find_run(part.rounds, select_types(d.surveyed, part.needs_setting), number // PERIOD + 1)
   if not run then return false end
   d.faults[1] = run.setting and SETTINGS[run.setting](d.c) or nil
   for at = #run, 1, -1 do -- proposals last: a lie in them may cost the traitor its lead
