@@ -31,13 +31,14 @@ struct tc_oracle {
 
 /* An exit after a halt has the halt's reason, unless both are one panic, whose place only the exit knows.
  * oracles/metrics/cause.c reads these sentences. */
-static void explain_crash(struct tc_oracle *o, const struct tc_observation *observation, struct tc_finding *f)
+static void explain_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *text,
+                          struct tc_finding *f)
 {
     const char *place = observation->kind == TC_OBS_COMPLAINT ? NULL : observation->exit.place;
     char *halt = o->halts[observation->node];
     struct tc_text t = tc_text_begin(f->because, sizeof f->because);
-    const bool is_placed = place && *place, has_text = observation->text && *observation->text;
-    if (observation->kind == TC_OBS_NODE_EXIT && halt[0] && !(is_placed && has_text && strstr(halt, observation->text)))
+    const bool is_placed = place && *place;
+    if (observation->kind == TC_OBS_NODE_EXIT && halt[0] && !(is_placed && *text && strstr(halt, text)))
         tc_text_add(&t, "%s", halt);
     else if (is_placed)
         tc_text_add(&t, "it failed at %s", place);
@@ -46,8 +47,8 @@ static void explain_crash(struct tc_oracle *o, const struct tc_observation *obse
     t = tc_text_begin(halt, TEXT_MAX);
     if (f->because[0])
         tc_text_add(&t, "%s", f->because);
-    else if (has_text)
-        tc_text_add(&t, "it had reported: %s", observation->text);
+    else if (*text)
+        tc_text_add(&t, "it had reported: %s", text);
 }
 
 static void report_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *what)
@@ -63,7 +64,7 @@ static void report_crash(struct tc_oracle *o, const struct tc_observation *obser
     tc_text_add(&t, " %s%s%.200s", what, *text ? ": " : "", text);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "incarnation %" PRIu32 "%s%s", observation->incarnation, *text ? ": " : "", text);
-    explain_crash(o, observation, &f);
+    explain_crash(o, observation, text, &f);
     o->env->report(o->env->judge, &f);
 }
 

@@ -132,7 +132,7 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
     fail_node(&b, TC_OBS_NODE_EXIT, 6, 101, "failure: Stale { by: Leader }", "src/a.rs:7", "");
     bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 6, .incarnation = 2});
     fail_node(&b, TC_OBS_HALTED, 6, 0, "panic: nil", "", "");
-    fail_node(&b, TC_OBS_NODE_EXIT, 6, 2, "panic: nil", "bits.go:9", "");
+    fail_node(&b, TC_OBS_NODE_EXIT, 6, 2, "", "bits.go:9", "panic: nil");
     const struct tc_judgement *j = bench_finish(&b, "crashes");
     assert_int_equal(j->finding_count, sizeof causes / sizeof *causes);
     for (size_t i = 0; i < j->finding_count; i++)
