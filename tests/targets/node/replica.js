@@ -16,7 +16,7 @@ const encode = (m) => JSON.stringify({ ...m, time: Date.now(), nonce: crypto.ran
 function parse(line) {
   try {
     const { kind, node, view, seq, value, lock } = JSON.parse(line);
-    const isValid = [node, view, seq, lock].every(Number.isInteger) && /^\w+ \w*$/.test(`${kind} ${value}`);
+    const isValid = [node, view, seq, lock].every(Number.isInteger) && typeof value === 'string' && /^\w+ \w*$/.test(`${kind} ${value}`);
     return isValid ? message(kind, node, view, seq, value, lock) : null;
   } catch {
     return null;
