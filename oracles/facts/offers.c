@@ -38,7 +38,7 @@ struct tc_offers {
     struct replica replicas[TC_REPLICAS_MAX];
     uint64_t unwatched;
     uint8_t ranks[TC_PHASE_COUNT]; /* tc_protocol_phase_rank */
-    uint8_t last_rank;             /* of the protocol's last vote */
+    uint8_t first_rank, last_rank; /* of the protocol's first and last vote */
     bool has_bad;
 };
 
@@ -50,10 +50,13 @@ struct tc_offers *tc_offers_new(const struct tc_oracle_env *env)
     offers->env = env;
     for (int phase = 0; phase < TC_PHASE_COUNT; phase++)
         offers->ranks[phase] = tc_protocol_phase_rank(env->protocol, (enum tc_phase)phase);
+    offers->first_rank = RANK_ALL;
     for (size_t i = 0; i < env->protocol->row_count; i++) {
         const struct tc_message_row *row = &env->protocol->rows[i];
         if (row->kind == TC_KIND_VOTE && offers->ranks[row->phase] > offers->last_rank)
             offers->last_rank = offers->ranks[row->phase];
+        if (row->kind == TC_KIND_VOTE && offers->ranks[row->phase] < offers->first_rank)
+            offers->first_rank = offers->ranks[row->phase];
     }
     offers->rows = tc_table_new(ROWS_MAX, sizeof(struct row));
     offers->frames = tc_frames_new(FRAMES_SIZE);
@@ -274,8 +277,9 @@ static struct row *find_basis(const struct tc_offers *offers, uint64_t key, cons
     const bool is_other_view = is_vote && act->has_view && row->has_view && act->view != row->view;
     if (row->has_bad && !is_other_view && row->rank < (is_vote ? offers->ranks[act->phase] : RANK_ALL))
         return row;
-    /* a later vote may follow from a certificate for the proposal itself */
-    const bool is_carried = is_vote && row->carried && !row->is_clean && !row->good && !row->unknown;
+    /* a vote of a later phase may follow from the votes of others, without the proposal */
+    const bool is_carried = is_vote && offers->ranks[act->phase] <= offers->first_rank && row->carried &&
+                            !row->is_clean && !row->good && !row->unknown;
     row = is_carried ? tc_table_find(offers->rows, row->carried) : NULL;
     return row && row->has_bad ? row : NULL;
 }
