@@ -132,8 +132,10 @@ static void account_time(struct tc_oracle *o, uint64_t now_ns)
     bool beyond = !is_judged(o);
     if (beyond && !o->beyond)
         o->beyond_ns = now_ns;
-    if (!beyond && o->beyond)
+    if (!beyond && o->beyond) { /* faults have ended, or the members have changed */
         o->within_ns = now_ns;
+        restart_clock(o, now_ns);
+    }
     o->beyond = beyond;
 }
 

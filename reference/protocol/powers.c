@@ -256,7 +256,7 @@ static enum tc_bound find_groups_bound(const struct tc_protocol_env *env, const 
     return TC_BOUND_WITHIN;
 }
 
-enum tc_bound tc_bound_of(const struct tc_protocol_env *env, const struct tc_nodeset *faulty, uint64_t sequence)
+static enum tc_bound find_bound(const struct tc_protocol_env *env, const struct tc_nodeset *faulty, uint64_t sequence)
 {
     if (env->cluster->group_count > 0)
         return find_groups_bound(env, faulty, sequence);
@@ -269,6 +269,14 @@ enum tc_bound tc_bound_of(const struct tc_protocol_env *env, const struct tc_nod
     if (!set)
         return TC_BOUND_UNKNOWN;
     return 3 * tc_powers_sum(set, faulty) < set->total ? TC_BOUND_WITHIN : TC_BOUND_BEYOND;
+}
+
+enum tc_bound tc_bound_of(const struct tc_protocol_env *env, const struct tc_nodeset *faulty, uint64_t sequence)
+{
+    const bool may_change = sequence == TC_SEQUENCE_LATEST && env->powers && env->powers->by_epoch;
+    if (may_change && find_bound(env, faulty, TC_SEQUENCE_COMING) == TC_BOUND_BEYOND)
+        return TC_BOUND_BEYOND;
+    return find_bound(env, faulty, sequence);
 }
 
 uint64_t tc_powers_needed(const struct tc_protocol *protocol, const struct tc_power_set *set, enum tc_kind kind,

@@ -20,7 +20,8 @@ struct tc_power_set {
     uint64_t of[TC_REPLICAS_MAX]; /* by replica; 0: it does not vote */
 };
 
-#define TC_SEQUENCE_LATEST UINT64_MAX /* selects the newest known set */
+#define TC_SEQUENCE_LATEST UINT64_MAX       /* selects the newest known set */
+#define TC_SEQUENCE_COMING (UINT64_MAX - 1) /* selects that of the highest epoch that a replica has named */
 
 /* Starts with cluster->powers, if there are any. If `keys` (borrowed; NULL: all are known) lacks a replica's public
  * key, an unknown member may be that replica, so sets with unknown members are ignored. NULL: out of memory. */
@@ -58,7 +59,8 @@ uint64_t tc_powers_outside(const struct tc_power_set *set);
 uint64_t tc_powers_unit(const struct tc_power_set *set, uint32_t n);
 
 /* Whether the cluster tolerates these faulty replicas. Within the bound: at most f of them, or less than a third of the
- * power in force at the sequence number; with groups, in each of them. */
+ * power in force at the sequence number; with groups, in each of them. While the epoch changes, TC_SEQUENCE_LATEST
+ * stands for the members of both. */
 enum tc_bound { TC_BOUND_WITHIN = 0, TC_BOUND_BEYOND, TC_BOUND_UNKNOWN /* the powers are not known */ };
 
 enum tc_bound tc_bound_of(const struct tc_protocol_env *env, const struct tc_nodeset *faulty, uint64_t sequence);

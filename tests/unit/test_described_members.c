@@ -211,6 +211,21 @@ static void test_members_by_the_epoch_of_a_message(void **state)
     assert_int_equal(finish("equivocation")->finding_total, 0);
 }
 
+static void test_both_memberships_bound_the_faults_while_the_epoch_changes(void **state)
+{
+    open_run(6, "members = { [0] = { 0, 1, 2, 3 }, [1] = { 0, 3, 4, 5 } }, epochs = 5,\n"
+                "says = { p = propose { epoch = 'e', view = 'v', value = 'x' },\n"
+                "  t = view_change { epoch = 'e', view = 'v' } }");
+    send_json(0, "{'t':'p','e':0,'v':7,'x':'a'}");
+    assert_int_equal(find_bound(0x30, TC_SEQUENCE_LATEST), TC_BOUND_WITHIN);
+    send_json(3, "{'t':'t','e':1,'v':2}");
+    assert_int_equal(find_bound(0x30, TC_SEQUENCE_LATEST), TC_BOUND_BEYOND);
+    assert_int_equal(find_bound(0x06, TC_SEQUENCE_LATEST), TC_BOUND_BEYOND);
+    assert_int_equal(find_bound(0x12, TC_SEQUENCE_LATEST), TC_BOUND_WITHIN);
+    send_json(3, "{'t':'p','e':1,'v':2,'x':'b'}");
+    assert_int_equal(find_bound(0x06, TC_SEQUENCE_LATEST), TC_BOUND_WITHIN);
+}
+
 static void test_decisions_place_epochs_without_sequence_numbers(void **state)
 {
     open_run(6, "members = { [0] = { 0, 1, 2, 3 }, [2] = { 0, 3, 4, 5 } },\n"
@@ -455,6 +470,7 @@ int main(void)
         cmocka_unit_test_teardown(test_small_quorums_get_a_warning, end_run),
         cmocka_unit_test_teardown(test_powers_count_in_quorums_and_the_bound, end_run),
         cmocka_unit_test_teardown(test_members_by_the_epoch_of_a_message, end_run),
+        cmocka_unit_test_teardown(test_both_memberships_bound_the_faults_while_the_epoch_changes, end_run),
         cmocka_unit_test_teardown(test_decisions_place_epochs_without_sequence_numbers, end_run),
         cmocka_unit_test_teardown(test_an_attack_does_not_choose_the_epoch_of_a_slot, end_run),
         cmocka_unit_test_teardown(test_views_may_restart_with_an_epoch, end_run),

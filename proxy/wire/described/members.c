@@ -26,6 +26,7 @@ struct tc_members {
     size_t beginning_count;
     struct beginning named[TC_REPLICAS_MAX]; /* by replica: its latest epoch, and its lowest sequence number in that */
     struct tc_nodeset naming;                /* the replicas with such an entry */
+    uint64_t highest[TC_REPLICAS_MAX];       /* by replica: the highest epoch in any of its messages */
 };
 
 struct tc_members *tc_members_new(void)
@@ -37,6 +38,7 @@ void tc_members_clear(struct tc_members *members)
 {
     members->beginning_count = 0;
     members->naming = (struct tc_nodeset){0};
+    memset(members->highest, 0, sizeof members->highest);
     for (size_t i = 0; i < SETS_KEPT; i++)
         members->sets[i].n = 0;
 }
@@ -182,6 +184,8 @@ void tc_members_note(struct tc_members *members, const struct tc_cluster *cluste
                      const struct tc_statement *s)
 {
     struct beginning *own = &members->named[replica];
+    if (s->epoch > members->highest[replica])
+        members->highest[replica] = s->epoch;
     if (!s->has_sequence || (s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_VOTE) ||
         (tc_nodeset_has(&members->naming, replica) && own->epoch == s->epoch && own->sequence <= s->sequence))
         return;
@@ -204,6 +208,13 @@ static bool find_epoch(struct tc_described *p, const struct tc_cluster *cluster,
 {
     const struct tc_members *known = p->known;
     size_t at = known->beginning_count;
+    if (sequence == TC_SEQUENCE_COMING) {
+        *epoch = 0;
+        for (uint32_t node = 0; node < cluster->n; node++)
+            if (tc_group_counts(cluster, node) && known->highest[node] > *epoch)
+                *epoch = known->highest[node];
+        return *epoch > 0;
+    }
     if (p->description->epoch_of > 0) {
         const struct tc_seen_proposal *latest = cluster->group_count ? tc_seen_of_group(p->seen, cluster, NULL)
                                                                      : tc_seen_other(p->seen, &(struct tc_value){0});
