@@ -13,6 +13,7 @@
 /* What one replica was offered for one value and sequence number. */
 struct row {
     uint64_t carried;       /* key of a bad certificate that a proposal of this value carried; 0: none */
+    uint64_t carried_view;  /* of that proposal; 0 if it has none */
     uint16_t good, unknown; /* bit sets of the ranks of its certificates */
     bool is_unanimous;      /* a good one names all replicas, which may decide by itself (a fast path) */
     bool is_clean;          /* it was proposed without a bad certificate */
@@ -38,7 +39,7 @@ struct tc_offers {
     struct replica replicas[TC_REPLICAS_MAX];
     uint64_t unwatched;
     uint8_t ranks[TC_PHASE_COUNT]; /* tc_protocol_phase_rank */
-    uint8_t first_rank, last_rank; /* of the protocol's first and last vote */
+    uint8_t last_rank;             /* of the protocol's last vote */
     bool has_bad;
 };
 
@@ -50,13 +51,10 @@ struct tc_offers *tc_offers_new(const struct tc_oracle_env *env)
     offers->env = env;
     for (int phase = 0; phase < TC_PHASE_COUNT; phase++)
         offers->ranks[phase] = tc_protocol_phase_rank(env->protocol, (enum tc_phase)phase);
-    offers->first_rank = RANK_ALL;
     for (size_t i = 0; i < env->protocol->row_count; i++) {
         const struct tc_message_row *row = &env->protocol->rows[i];
         if (row->kind == TC_KIND_VOTE && offers->ranks[row->phase] > offers->last_rank)
             offers->last_rank = offers->ranks[row->phase];
-        if (row->kind == TC_KIND_VOTE && offers->ranks[row->phase] < offers->first_rank)
-            offers->first_rank = offers->ranks[row->phase];
     }
     offers->rows = tc_table_new(ROWS_MAX, sizeof(struct row));
     offers->frames = tc_frames_new(FRAMES_SIZE);
@@ -134,8 +132,11 @@ static void record_certificate(struct tc_offers *offers, const struct tc_observa
         struct tc_certificate_flaw flaw;
         if (!tc_certificate_valid(offers->env, m, index, &flaw)) {
             record_bad(offers, observation, s, &flaw);
-            if (m->statements[0].kind == TC_KIND_PROPOSE)
-                put_row(offers, m->to, &m->statements[0])->carried = find_key(m->to, s);
+            if (m->statements[0].kind != TC_KIND_PROPOSE)
+                return;
+            struct row *proposed = put_row(offers, m->to, &m->statements[0]);
+            proposed->carried = find_key(m->to, s);
+            proposed->carried_view = m->statements[0].has_view ? m->statements[0].view : 0;
             return;
         }
         grounds = flaw.undecided || flaw.unsigned_count + flaw.untold_count > 0 ? TC_GROUNDS_UNKNOWN : TC_GROUNDS_GOOD;
@@ -196,15 +197,15 @@ static void add_offered(const struct tc_offers *offers, struct tc_slot *slot, ui
 }
 
 /* Whether the replica can have had a quorum of votes in the slot: its own, those that it was offered, and those in the
- * bad certificates. A proposal counts as its sender's prepare. */
+ * bad certificates. A proposal counts as its sender's prepare. `ignored`: a phase, or TC_PHASE_COUNT. */
 static bool has_quorum_in(const struct tc_offers *offers, const struct row *row, struct tc_slot *slot, uint8_t value,
-                          uint16_t replica)
+                          uint16_t replica, enum tc_phase ignored)
 {
     const struct tc_oracle_env *env = offers->env;
     const uint8_t propose = tc_votes_column(env->votes, &(struct tc_statement){.kind = TC_KIND_PROPOSE});
     for (uint8_t column = 0; column < tc_votes_column_count(env->votes); column++) {
         const enum tc_phase phase = tc_votes_column_phase(env->votes, column);
-        if (tc_votes_column_kind(env->votes, column) != TC_KIND_VOTE ||
+        if (tc_votes_column_kind(env->votes, column) != TC_KIND_VOTE || phase == ignored ||
             offers->ranks[phase] < (row->rank < offers->last_rank ? row->rank : offers->last_rank))
             continue;
         struct tc_nodeset voters = offers->ranks[phase] <= row->rank ? row->voters : (struct tc_nodeset){0};
@@ -229,7 +230,7 @@ static bool may_be_ahead(const struct tc_offers *offers, const struct row *row, 
     for (uint32_t i = 0; (slot = tc_votes_slot_at(offers->env->votes, i)) != NULL; i++)
         for (uint8_t value = 0; slot->has_sequence && slot->sequence > row->sequence && value < slot->value_count;
              value++)
-            if (has_quorum_in(offers, &later, slot, value, replica))
+            if (has_quorum_in(offers, &later, slot, value, replica, TC_PHASE_COUNT))
                 return true;
     return offers->replicas[replica].certified > row->sequence;
 }
@@ -256,7 +257,7 @@ static enum tc_grounds find_grounds(const struct tc_offers *offers, const struct
         const int value = is_elsewhere ? -1 : tc_votes_value(slot, &row->value);
         if (value < 0)
             continue;
-        if (has_quorum_in(offers, row, slot, (uint8_t)value, replica))
+        if (has_quorum_in(offers, row, slot, (uint8_t)value, replica, TC_PHASE_COUNT))
             return TC_GROUNDS_GOOD;
         since_ns = slot->first_ns < since_ns ? slot->first_ns : since_ns;
     }
@@ -267,21 +268,41 @@ static enum tc_grounds find_grounds(const struct tc_offers *offers, const struct
     return is_unknown ? TC_GROUNDS_UNKNOWN : TC_GROUNDS_BAD;
 }
 
-/* The row of the bad certificate that the act may rest on, or NULL. */
-static struct row *find_basis(const struct tc_offers *offers, uint64_t key, const struct tc_statement *act)
+/* Whether the vote can follow from something else than a proposal that was offered: from the replica's own proposal, or
+ * from a quorum of another phase. */
+static bool is_independent(const struct tc_offers *offers, uint16_t replica, const struct tc_statement *vote)
 {
-    struct row *row = tc_table_find(offers->rows, key);
+    struct tc_votes *votes = offers->env->votes;
+    const uint8_t propose = tc_votes_column(votes, &(struct tc_statement){.kind = TC_KIND_PROPOSE});
+    struct tc_slot *slot;
+    for (uint32_t i = 0; (slot = tc_votes_slot_at(votes, i)) != NULL; i++) {
+        const bool is_elsewhere = (vote->has_view && slot->has_view && slot->view != vote->view) ||
+                                  (vote->has_sequence && slot->has_sequence && slot->sequence != vote->sequence);
+        const int value = is_elsewhere ? -1 : tc_votes_value(slot, &vote->value);
+        if (value >= 0 &&
+            ((propose != TC_NO_COLUMN && tc_votes_spoken(votes, slot, propose, (uint8_t)value, replica)) ||
+             has_quorum_in(offers, &(struct row){0}, slot, (uint8_t)value, replica, vote->phase)))
+            return true;
+    }
+    return false;
+}
+
+/* The row of the bad certificate that the act may rest on, or NULL. `named`: the act, or its value alone. */
+static struct row *find_basis(const struct tc_offers *offers, uint16_t replica, const struct tc_statement *named,
+                              const struct tc_statement *act)
+{
+    struct row *row = tc_table_find(offers->rows, find_key(replica, named));
     if (!row)
         return NULL;
     const bool is_vote = act->kind == TC_KIND_VOTE;
     const bool is_other_view = is_vote && act->has_view && row->has_view && act->view != row->view;
     if (row->has_bad && !is_other_view && row->rank < (is_vote ? offers->ranks[act->phase] : RANK_ALL))
         return row;
-    /* a vote of a later phase may follow from the votes of others, without the proposal */
-    const bool is_carried = is_vote && offers->ranks[act->phase] <= offers->first_rank && row->carried &&
-                            !row->is_clean && !row->good && !row->unknown;
+    /* a later vote may follow from a certificate for the proposal itself */
+    const bool is_carried = is_vote && row->carried && !row->is_clean && !row->good && !row->unknown &&
+                            (!act->has_view || act->view == row->carried_view);
     row = is_carried ? tc_table_find(offers->rows, row->carried) : NULL;
-    return row && row->has_bad ? row : NULL;
+    return row && row->has_bad && !is_independent(offers, replica, act) ? row : NULL;
 }
 
 enum tc_grounds tc_offers_judge(struct tc_offers *offers, uint16_t replica, const struct tc_statement *act,
@@ -290,9 +311,9 @@ enum tc_grounds tc_offers_judge(struct tc_offers *offers, uint16_t replica, cons
     assert(replica < TC_REPLICAS_MAX);
     if (!offers->has_bad || act->value.state != TC_VALUE_BYTES)
         return TC_GROUNDS_GOOD;
-    struct row *row = find_basis(offers, find_key(replica, act), act);
+    struct row *row = find_basis(offers, replica, act, act);
     if (!row)
-        row = find_basis(offers, find_key(replica, &(struct tc_statement){.value = act->value}), act);
+        row = find_basis(offers, replica, &(struct tc_statement){.value = act->value}, act);
     if (!row)
         return TC_GROUNDS_GOOD;
     struct tc_kept_frame text = {0};

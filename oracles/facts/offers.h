@@ -2,8 +2,9 @@
  * without a justifier. Bounded: the oldest are dropped. Pure.
  *
  * A replica acts on a certificate if it executes its value, votes for that value in a later phase of the same view, or
- * votes in the first phase for a proposal that carries it. It may have had other grounds if it was offered a good
- * certificate or a quorum of votes for the value in that phase or a later one, or a state or block transfer. */
+ * votes for a proposal that carries it, in that view and without a quorum of another phase. It may have had other
+ * grounds if it was offered a good certificate or a quorum of votes for the value in that phase or a later one, or a
+ * state or block transfer. */
 #ifndef TC_OFFERS_H
 #define TC_OFFERS_H
 

@@ -264,18 +264,25 @@ static void a_vote_for_a_proposal_with_a_bad_certificate_is_a_breach(void **stat
     }
 }
 
-static void a_commit_need_not_rest_on_the_proposal(void **state)
+static void a_vote_need_not_rest_on_the_bad_proposal(void **state)
 {
-    struct bench b;
-    struct toy s[8] = {{.type = TOY_PROPOSE, .view = 1, .sequence = 6, .value = 'b'}};
-    open_described(&b, 4, NAME);
-    bench_traitor(&b, 0);
-    bench_message(&b, 0, 2, s, write_certificate(s, 1, "111"));
-    for (uint16_t signer = 0; signer < 4; signer += signer == 1 ? 2 : 1)
-        bench_broadcast(&b,
-                        (struct toy){.type = TOY_PREPARE, .view = 1, .sequence = 6, .value = 'b', .signer = signer});
-    bench_broadcast(&b, (struct toy){.type = TOY_COMMIT, .view = 1, .sequence = 6, .value = 'b', .signer = 2});
-    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+    enum { ALONE, PREPARED, NEXT_VIEW, OWN_PROPOSAL };
+    for (int how = ALONE; how <= OWN_PROPOSAL; how++) {
+        struct bench b;
+        struct toy s[8] = {{.type = TOY_PROPOSE, .view = 1, .sequence = 6, .value = 'b'}};
+        struct toy step = s[0];
+        open_described(&b, 4, NAME);
+        bench_traitor(&b, 0);
+        bench_message(&b, 0, 2, s, write_certificate(s, 1, "111"));
+        step.type = how == PREPARED ? TOY_PREPARE : TOY_PROPOSE;
+        for (step.signer = 0; step.signer < 4; step.signer++)
+            if (how == (step.signer == 2 ? OWN_PROPOSAL : PREPARED))
+                bench_broadcast(&b, step);
+        bench_broadcast(
+            &b,
+            (struct toy){.type = TOY_COMMIT, .view = 1 + (how == NEXT_VIEW), .sequence = 6, .value = 'b', .signer = 2});
+        assert_int_equal(bench_verdict(&b, NAME), how == ALONE ? TC_VIOLATED : TC_HOLDS);
+    }
 }
 
 /* Without keys; and with a description that gives no signatures. */
@@ -318,7 +325,7 @@ int main(void)
         cmocka_unit_test(other_acts_after_a_bad_certificate_hold),
         cmocka_unit_test(a_bad_certificate_at_the_highest_sequence_is_for_no_other),
         cmocka_unit_test(a_vote_for_a_proposal_with_a_bad_certificate_is_a_breach),
-        cmocka_unit_test(a_commit_need_not_rest_on_the_proposal),
+        cmocka_unit_test(a_vote_need_not_rest_on_the_bad_proposal),
         cmocka_unit_test(unverified_certificates_are_bad_only_by_their_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
