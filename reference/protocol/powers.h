@@ -21,7 +21,7 @@ struct tc_power_set {
 };
 
 #define TC_SEQUENCE_LATEST UINT64_MAX       /* selects the newest known set */
-#define TC_SEQUENCE_COMING (UINT64_MAX - 1) /* selects that of the highest epoch that a replica has named */
+#define TC_SEQUENCE_COMING (UINT64_MAX - 1) /* selects that of the highest epoch in which a replica has acted */
 
 /* Starts with cluster->powers, if there are any. If `keys` (borrowed; NULL: all are known) lacks a replica's public
  * key, an unknown member may be that replica, so sets with unknown members are ignored. NULL: out of memory. */

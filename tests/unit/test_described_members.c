@@ -215,8 +215,9 @@ static void test_both_memberships_bound_the_faults_while_the_epoch_changes(void 
 {
     open_run(6, "members = { [0] = { 0, 1, 2, 3 }, [1] = { 0, 3, 4, 5 } }, epochs = 5,\n"
                 "says = { p = propose { epoch = 'e', view = 'v', value = 'x' },\n"
-                "  t = view_change { epoch = 'e', view = 'v' } }");
+                "  t = view_change { epoch = 'e', view = 'v' }, s = sync { epoch = 'e' } }");
     send_json(0, "{'t':'p','e':0,'v':7,'x':'a'}");
+    send_json(3, "{'t':'s','e':1}");
     assert_int_equal(find_bound(0x30, TC_SEQUENCE_LATEST), TC_BOUND_WITHIN);
     send_json(3, "{'t':'t','e':1,'v':2}");
     assert_int_equal(find_bound(0x30, TC_SEQUENCE_LATEST), TC_BOUND_BEYOND);

@@ -26,7 +26,7 @@ struct tc_members {
     size_t beginning_count;
     struct beginning named[TC_REPLICAS_MAX]; /* by replica: its latest epoch, and its lowest sequence number in that */
     struct tc_nodeset naming;                /* the replicas with such an entry */
-    uint64_t highest[TC_REPLICAS_MAX];       /* by replica: the highest epoch in any of its messages */
+    uint64_t highest[TC_REPLICAS_MAX]; /* by replica: the highest epoch of its proposals, votes and view changes */
 };
 
 struct tc_members *tc_members_new(void)
@@ -184,7 +184,8 @@ void tc_members_note(struct tc_members *members, const struct tc_cluster *cluste
                      const struct tc_statement *s)
 {
     struct beginning *own = &members->named[replica];
-    if (s->epoch > members->highest[replica])
+    const bool is_step = s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE || s->kind == TC_KIND_VIEW_CHANGE;
+    if (is_step && s->epoch > members->highest[replica])
         members->highest[replica] = s->epoch;
     if (!s->has_sequence || (s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_VOTE) ||
         (tc_nodeset_has(&members->naming, replica) && own->epoch == s->epoch && own->sequence <= s->sequence))
