@@ -102,7 +102,7 @@ local function judge(o, words)
 
   local function check_inputs(attempt, f)
     local inputs = read_inputs(f.inputs)
-    if not inputs then return o:open("double-spend", "`inputs` of a fact `commit` must be a text, a whole number, or a list of these") end
+    if not inputs then return o:lack("double-spend", "`inputs` of a fact `commit` must be a text, a whole number, or a list of these") end
     for _, input in ipairs(inputs) do
       local first = spenders[input]
       if not (first and trust(first.fact)) then
@@ -125,7 +125,7 @@ local function judge(o, words)
         if f[side] == nil then return end
         local amount, is_negative = read_amount(f[side])
         if not amount then
-          return o:open("constant-sum", ("`%s` of transaction %s cannot be added exactly: give a decimal text, without tonumber")
+          return o:lack("constant-sum", ("`%s` of transaction %s cannot be added exactly: give a decimal text, without tonumber")
             :format(side, attempt.name))
         end
         local into = (side == "debit") ~= is_negative and "debit" or "credit"
@@ -228,7 +228,7 @@ local function judge(o, words)
         and ("`involved` as a number from 1 to %d"):format(#o.groups)
     if flaw then
       has_unread = true
-      for _, oracle in ipairs(ORACLES) do o:open(oracle, ("a fact `%s` needs %s"):format(f.fact, flaw)) end
+      for _, oracle in ipairs(ORACLES) do o:lack(oracle, ("a fact `%s` needs %s"):format(f.fact, flaw)) end
       return
     end
     if number then name, is_numbered[f.fact] = ("%s (attempt %s)"):format(name, number), true end

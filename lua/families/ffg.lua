@@ -527,7 +527,7 @@ local function judge(o, words)
       local block, parent, height = read_digest(f.block), read_digest(f.parent), read_number(f.height)
       tree.add(block, parent, height)
       if f.fact ~= "head" or not f.node or not o:is_correct(f.node) then return end
-      if not block then return o:open("finality", "a fact `head` lacks a `block` in hexadecimal digits") end
+      if not block then return o:lack("finality", "a fact `head` lacks a `block` in hexadecimal digits") end
       finality.move_head(f.node, block, parent, height)
     elseif (f.fact == "justified" or f.fact == "finalized") and f.node and o:is_correct(f.node) then
       see_checkpoint(f)

@@ -81,7 +81,7 @@ local function judge(o, words)
     if first.node ~= f.node then o:count("leader-agreement") end
     if first.leader == f.leader then return end
     if basis == "" then
-      return o:open("leader-agreement", ("replicas %d and %d elected different leaders for view %d, but the fact `leader` has no `basis`")
+      return o:lack("leader-agreement", ("replicas %d and %d elected different leaders for view %d, but the fact `leader` has no `basis`")
         :format(first.node, f.node, f.view))
     end
     report("leader-agreement", {
@@ -127,7 +127,7 @@ local function judge(o, words)
     if not (worst or can_tell) then return o:skip("leader-shares", ("%d rounds are too few to tell a bias from chance"):format(weighed)) end
     o:count("leader-shares", weighed)
     if not worst then return end
-    if not has_stakes then return o:open("leader-shares", "the leaders' shares are unequal, but no stakes are given: state `powers`") end
+    if not has_stakes then return o:lack("leader-shares", "the leaders' shares are unequal, but no stakes are given: state `powers`") end
     local share = shares[worst]
     report("leader-shares", {
       text = ("replica %d was elected in %d of %d rounds; by its stake %.0f are due, and chance explains %.0f more or fewer")

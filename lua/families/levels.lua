@@ -63,7 +63,7 @@ local function judge(o, words)
     f.slot, f.value = read_name(f.slot), read_name(f.value)
     if not (f.slot and f.value) then
       has_unread = true
-      for _, oracle in ipairs(ORACLES) do o:open(oracle, "a fact `upper` needs `slot` and `value`, each a text or a whole number") end
+      for _, oracle in ipairs(ORACLES) do o:lack(oracle, "a fact `upper` needs `slot` and `value`, each a text or a whole number") end
       return
     end
     local slot, group = slots[f.slot] or set_slot(f.slot, { first = f, groups = {} }), group_of[f.node]

@@ -197,7 +197,7 @@ local function judge(o, words)
     local began = completions.completed(done)
     if done.fast == nil then return end
     if type(done.fast) ~= "boolean" then
-      return o:open("completed-stays", "the `fast` of a fact `completed` must be true or false, not a " .. type(done.fast))
+      return o:lack("completed-stays", "the `fast` of a fact `completed` must be true or false, not a " .. type(done.fast))
     end
     add_share("fast_share", done.fast)
     if phase == "during" and (began or phase) == phase then add_share("fast_share_attacked", done.fast) end
@@ -221,12 +221,12 @@ local function judge(o, words)
       local fact = read(f)
       local missing = find_missing(f, fact)
       if missing then
-        for _, oracle in ipairs(READERS[f.fact]) do o:open(oracle, ("a fact `%s` lacks %s"):format(f.fact, missing)) end
+        for _, oracle in ipairs(READERS[f.fact]) do o:lack(oracle, ("a fact `%s` lacks %s"):format(f.fact, missing)) end
         if f.fact ~= "completed" and f.node then replicas[f.node] = nil end -- its executions are no longer known
         return
       end
       if f.fact ~= "completed" and is_given(f.state) and not is_hex(fact.state) then
-        o:open("rollback", ("the `state` of a fact `%s` is not in hexadecimal digits"):format(f.fact))
+        o:lack("rollback", ("the `state` of a fact `%s` is not in hexadecimal digits"):format(f.fact))
         fact.state = nil
       end
       seen[f.fact] = true

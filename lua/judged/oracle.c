@@ -234,7 +234,8 @@ static int read_result(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, call->run->state);
     lua_getfield(L, 2, "result");
     lua_pushstring(L, call->oracle->class->class.name);
-    lua_call(L, 1, 3);
+    lua_call(L, 1, 4);
+    result->has_failed = lua_toboolean(L, 6);
     result->compared = (uint64_t)lua_tointeger(L, 3);
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (lua_isstring(L, 4) || lua_isstring(L, 5)) {

@@ -73,7 +73,7 @@ end
 ---@param facts table<string, true>? the names that the file's families read; nil: any
 ---@return table state its handlers, `result` and `measured`
 local function start(family, words, o, facts)
-  local counts, open, skipped, measured = {}, {}, {}, {}
+  local counts, open, lacking, skipped, measured = {}, {}, {}, {}, {}
   for name in pairs(family.oracles or {}) do counts[name] = 0 end
   local function known(name)
     if not counts[name] then error("the family has no oracle '" .. tostring(name) .. "'", 3) end
@@ -81,6 +81,7 @@ local function start(family, words, o, facts)
   end
   function o.count(_, name, number) counts[name] = (counts[name] or counts[known(name)]) + (number or 1) end
   function o.open(_, name, why) open[known(name)] = open[name] or tostring(why) end
+  function o.lack(_, name, what) lacking[known(name)] = lacking[name] or tostring(what) end
   function o.skip(_, name, why) skipped[known(name)] = tostring(why) end
   function o.measure(_, name, value)
     if not (family.measures or {})[name] then error("the family has no measure '" .. tostring(name) .. "'", 2) end
@@ -112,7 +113,7 @@ local function start(family, words, o, facts)
       count = 0
       for _ in pairs(measured) do count = count + 1 end
     end
-    return count, open[name], skipped[name]
+    return count, lacking[name] or open[name], skipped[name], lacking[name] ~= nil
   end
   return state
 end

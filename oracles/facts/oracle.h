@@ -109,7 +109,7 @@ struct tc_oracle_result {
     char untested[384]; /* why a claim of this property is open, also if it HOLDS; "": `status` and `reason` tell */
     char shown[200];    /* what shows the claim, also if it is NOT_JUDGED; "": `compared` and `unit` */
     bool foreign;       /* not judged because the protocol has nothing that it judges: shown only with --verbose */
-    bool has_failed;    /* it could not judge because of a mistake in its own script, which `reason` names */
+    bool has_failed;    /* it could not judge because of a mistake in its script or description: see `reason` */
     const struct tc_measure *measures; /* valid as long as the oracle */
     size_t measure_count;
     const struct tc_justifier *justifier; /* by which it judged, valid as long as the oracle; NULL: none */

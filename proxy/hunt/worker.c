@@ -7,7 +7,6 @@
 #include "proxy/net/loop.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -222,8 +221,7 @@ static int execute_run(struct worker *w, uint64_t index, struct tc_error *err)
         return status;
     for (size_t i = 0; result.summary.status != TC_VIOLATED && i < tc_judge_count(result.judge); i++)
         if (tc_judge_get(result.judge, i)->result.has_failed) /* else the hunt would pass without this oracle */
-            return tc_error_set(err, TC_ESCRIPT, "run %" PRIu64 ", seed 0x%012" PRIx64 ": %s", index, run.seed,
-                                tc_judge_get(result.judge, i)->result.reason);
+            return tc_error_set(err, TC_ESCRIPT, "%s", tc_judge_get(result.judge, i)->result.reason);
     add_run(&w->record.sums[s], &result, busy_ns() - began_ns);
     if (result.summary.status == TC_VIOLATED)
         send_violation(w, index, &result);
