@@ -23,7 +23,7 @@ static bool reserve_room(struct tc_buf *t, size_t more)
     size_t need = t->len + more + 1;
     if (need <= t->_capacity)
         return true;
-    size_t capacity = t->_capacity ? t->_capacity * 2 : 256;
+    size_t capacity = t->_capacity ? t->_capacity * 2 : 32;
     while (capacity < need)
         capacity *= 2;
     char *data = realloc(t->data, capacity);
@@ -56,10 +56,15 @@ void tc_buf_format(struct tc_buf *t, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
+    tc_buf_vformat(t, format, args);
+    va_end(args);
+}
+
+void tc_buf_vformat(struct tc_buf *t, const char *format, va_list args)
+{
     va_list again;
     va_copy(again, args);
     int len = vsnprintf(NULL, 0, format, args);
-    va_end(args);
     if (len < 0)
         t->failed = true;
     else if (reserve_room(t, (size_t)len)) {

@@ -5,6 +5,8 @@
 
 #include "proxy/base/types.h"
 
+#include <stdarg.h>
+
 #define TC_BUF_MAX ((size_t)64 << 20) /* largest size of a text */
 
 /* Initialise with {0}. Errors are sticky: after one, additions do nothing and `failed` stays true. */
@@ -29,6 +31,7 @@ void tc_buf_free(struct tc_buf *t);
 void tc_buf_bytes(struct tc_buf *t, const char *bytes, size_t len);
 void tc_buf_add(struct tc_buf *t, const char *text);
 void tc_buf_format(struct tc_buf *t, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void tc_buf_vformat(struct tc_buf *t, const char *format, va_list args) __attribute__((format(printf, 2, 0)));
 
 /* Adds untrusted bytes escaped; invalid UTF-8 becomes U+FFFD. NULL counts as "". */
 void tc_buf_escape(struct tc_buf *t, enum tc_escape escape, const char *text);

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "html_links.h"
 
+#include "blocks.h"
 #include "reports/out.h"
 
 #include <ctype.h>
@@ -93,4 +94,57 @@ void tc_html_link_owners(struct tc_html *h)
         add_link(h, depth + 2, gate.data, "/report.html", "its gate");
     tc_buf_free(&gate);
     add_link(h, depth + 2, "", "index.html", "all runs");
+}
+
+/* Adds a link that leads `up` directories upwards, and then along `path`. */
+static void link_upwards(struct tc_doc *parent, uint32_t up, const char *path, const char *file, const char *text)
+{
+    struct tc_buf target = {0};
+    tc_buf_add(&target, up == 0 ? "./" : "");
+    for (uint32_t i = 0; i < up; i++)
+        tc_buf_add(&target, "../");
+    tc_buf_format(&target, "%s%s", path, file);
+    tc_doc_link(parent, tc_buf_get(&target), text);
+    tc_buf_free(&target);
+}
+
+bool tc_page_link(struct tc_doc *parent, const char *dir, const char *file, const char *text)
+{
+    char from[PATH_MAX + 1], to[PATH_MAX];
+    size_t shared = 0;
+    uint32_t up = 0;
+    if (!realpath(dir, from) || !realpath(file, to))
+        return false;
+    memcpy(from + strlen(from), "/", 2);
+    for (size_t i = 0; from[i] && from[i] == to[i]; i++)
+        shared = from[i] == '/' ? i + 1 : shared;
+    for (const char *at = from + shared; *at; at++)
+        up += *at == '/';
+    link_upwards(parent, up, to + shared, "", text);
+    return true;
+}
+
+void tc_page_link_owners(struct tc_doc *mast, const char *dir)
+{
+    static const char *const owners[][2] = {{"hunt-", "its hunt"}, {"probe-", "its probe"}};
+    char path[PATH_MAX];
+    char *name = dir && realpath(dir, path) ? strrchr(path, '/') : NULL;
+    uint32_t depth = 0;
+    for (; name && depth <= DEPTH_MAX && fnmatch(DATED, name + 1, 0) != 0; depth++) {
+        *name = '\0';
+        name = strrchr(path, '/');
+    }
+    if (!name || depth > DEPTH_MAX)
+        return;
+    const char *parent = memrchr(path, '/', (size_t)(name - path));
+    const char *owner = "its sweep";
+    for (size_t i = 0; parent && i < sizeof owners / sizeof *owners; i++)
+        owner = strncmp(parent + 1, owners[i][0], strlen(owners[i][0])) == 0 ? owners[i][1] : owner;
+    if (depth > 0)
+        link_upwards(mast, depth, "", "report.html", owner);
+    struct tc_buf gate = {0};
+    if (tc_html_read_gate(path, &gate))
+        link_upwards(mast, depth + 2, gate.data, "/report.html", "its gate");
+    tc_buf_free(&gate);
+    link_upwards(mast, depth + 2, "", "index.html", "all runs");
 }
