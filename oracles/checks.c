@@ -16,6 +16,7 @@ static void checks_observe(struct tc_oracle *o, const struct tc_observation *obs
     if (observation->check.outcome != TC_BROKEN)
         return;
     tc_finding_begin(&f, &tc_oracle_checks, observation->time_ns);
+    snprintf(f.cause, TC_NAME_MAX, "%s", observation->check.name); /* as long as the name of its claim */
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "%s%s%s", observation->check.name, *observation->text ? ": " : "", observation->text);
     t = tc_finding_fact(&f, observation->time_ns, TC_NODE_NONE);

@@ -11,9 +11,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "oracles/facts/cause.h"
 #include "oracles/facts/oracles.h"
+#include "proxy/base/random.h"
 
-#define TEXT_MAX 256
+#define DISK_FULL "had no space left on its disk"
+
+/* What a replica reported when its present incarnation halted. At most one of the texts is set. */
+struct halt {
+    char place[TC_CRASH_MESSAGE_MAX];
+    char message[TC_CRASH_MESSAGE_MAX];
+};
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
@@ -24,31 +32,57 @@ struct tc_oracle {
     const char *excuses[TC_REPLICAS_MAX];
     const char *excuse; /* the first of them, and its node in `excused`; NULL none */
     uint16_t excused, unread_node;
-    uint32_t unread;                       /* replicas without a readable log */
-    struct tc_nodeset stopped;             /* exited, halted or panicked after an injected disk error */
-    char halts[TC_REPLICAS_MAX][TEXT_MAX]; /* the reason of the present incarnation's halt, as `because`; "": none */
+    uint32_t unread;           /* replicas without a readable log */
+    struct tc_nodeset stopped; /* exited, halted or panicked after an injected disk error */
+    struct halt halts[TC_REPLICAS_MAX];
 };
 
-/* An exit after a halt has the halt's reason, unless both are one panic, whose place only the exit knows.
- * oracles/metrics/cause.c reads these sentences. */
+static void remember_halt(struct halt *halt, const struct tc_crash *crash)
+{
+    if (halt->place[0] || halt->message[0])
+        return;
+    if (crash->place[0])
+        snprintf(halt->place, sizeof halt->place, "%s", crash->place);
+    else
+        snprintf(halt->message, sizeof halt->message, "%s", crash->message);
+}
+
+/* Sets the finding's cause and reason. An exit after a halt has those of the halt, unless both are one panic, whose
+ * place only the exit knows. */
 static void explain_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *text,
                           struct tc_finding *f)
 {
-    const char *place = observation->kind == TC_OBS_COMPLAINT ? NULL : observation->exit.place;
-    char *halt = o->halts[observation->node];
+    struct halt *halt = &o->halts[observation->node];
+    struct tc_crash crash = {.place = "", .message = text};
     struct tc_text t = tc_text_begin(f->because, sizeof f->because);
-    const bool is_placed = place && *place;
-    if (observation->kind == TC_OBS_NODE_EXIT && halt[0] && !(is_placed && *text && strstr(halt, text)))
-        tc_text_add(&t, "%s", halt);
-    else if (is_placed)
-        tc_text_add(&t, "it failed at %s", place);
-    if (observation->kind != TC_OBS_HALTED || halt[0])
-        return;
-    t = tc_text_begin(halt, TEXT_MAX);
-    if (f->because[0])
-        tc_text_add(&t, "%s", f->because);
-    else if (*text)
-        tc_text_add(&t, "it had reported: %s", text);
+    if (observation->kind != TC_OBS_COMPLAINT && observation->exit.place)
+        crash.place = observation->exit.place;
+    if (observation->kind == TC_OBS_HALTED)
+        remember_halt(halt, &crash);
+    if (observation->kind == TC_OBS_NODE_EXIT) {
+        const bool is_same_panic = crash.place[0] && text[0] && strstr(halt->message, text);
+        crash.has_status = true;
+        crash.status = observation->exit.status;
+        if (halt->place[0]) {
+            crash.place = halt->place;
+        } else if (halt->message[0] && !is_same_panic) {
+            crash.place = "";
+            crash.message = halt->message;
+            tc_text_add(&t, "it had reported: %s", halt->message);
+        }
+    }
+    if (crash.place[0])
+        tc_text_add(&t, "it failed at %s", crash.place);
+    tc_crash_cause(&crash, f->cause);
+}
+
+/* A panic in a replica's log and the exit that follows it have the same incarnation and the same words. Never 0. */
+static uint64_t identify_incident(const struct tc_observation *observation, const char *text)
+{
+    struct tc_slice words = {(const uint8_t *)text, strlen(text)};
+    if (words.len > TC_CRASH_MESSAGE_MAX)
+        words.len = TC_CRASH_MESSAGE_MAX;
+    return tc_random_mix_bytes(tc_random_mix(0, observation->incarnation), words) | 1;
 }
 
 static void report_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *what)
@@ -65,6 +99,7 @@ static void report_crash(struct tc_oracle *o, const struct tc_observation *obser
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "incarnation %" PRIu32 "%s%s", observation->incarnation, *text ? ": " : "", text);
     explain_crash(o, observation, text, &f);
+    f.incident = identify_incident(observation, text);
     o->env->report(o->env->judge, &f);
 }
 
@@ -82,7 +117,7 @@ static bool is_sanitizer(const char *text)
 static const char *find_excuse(const char *text)
 {
     if (text && strstr(text, "o space left on device")) /* C prints "No", Go "no" */
-        return "had no space left on its disk";
+        return DISK_FULL;
     if (text && strstr(text, "UPGRADE \"") && strstr(text, "NEEDED at"))
         return "stopped for an upgrade that its chain had planned";
     return NULL;
@@ -93,7 +128,7 @@ static bool is_excused(struct tc_oracle *o, const struct tc_observation *observa
 {
     const char **excuse = &o->excuses[observation->node];
     if (!*excuse)
-        *excuse = find_excuse(observation->text);
+        *excuse = observation->exit.is_disk_full ? DISK_FULL : find_excuse(observation->text);
     if (is_sanitizer(observation->text))
         return false;
     if (*excuse && !o->excuse) {
@@ -113,7 +148,7 @@ static void record_exit(struct tc_oracle *o, const struct tc_observation *observ
     if (is_excused(o, observation))
         return;
     char what[96];
-    if (observation->text && strncmp(observation->text, "endless loop", strlen("endless loop")) == 0)
+    if (observation->exit.is_endless || (observation->text && strncmp(observation->text, "endless loop", 12) == 0))
         snprintf(what, sizeof what, "stopped responding");
     else if (is_sanitizer(observation->text) && !strstr(observation->text, "panic: ")) /* Go's "runtime error:" */
         snprintf(what, sizeof what, "was ended by a sanitizer or a failed assertion");
@@ -132,7 +167,8 @@ static void record_process_start(struct tc_oracle *o, const struct tc_observatio
         return;
     *life = observation->incarnation + 1;
     o->excuses[observation->node] = NULL;
-    o->halts[observation->node][0] = 0;
+    o->halts[observation->node].place[0] = 0;
+    o->halts[observation->node].message[0] = 0;
     o->up++;
 }
 

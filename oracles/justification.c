@@ -145,6 +145,21 @@ static const struct broken_rule *count_breach(struct tc_oracle *o, const char *n
     return ++rule->breaches <= (rule->is_unprovoked ? 1 : FINDINGS_PER_RULE) ? rule : NULL;
 }
 
+/* Writes the finding's sentences. A long text is shortened so that the remark on an unprovoked breach always fits. */
+static void describe_breach(struct tc_finding *f, const struct tc_breach *breach)
+{
+    static const char unprovoked[] =
+        "; this happened without any attack, so it is the program's mistake or the description's";
+    const char *remark = f->is_unprovoked ? unprovoked : "";
+    struct tc_text t = tc_text_begin(f->text, sizeof f->text);
+    tc_text_shortened(&t, breach->text, sizeof f->text - 1 - strlen(remark));
+    tc_text_add(&t, "%s", remark);
+    t = tc_text_begin(f->because, sizeof f->because);
+    tc_text_add(&t, "rule %s", f->rule);
+    if (breach->section && breach->section[0])
+        tc_text_add(&t, " (%s)", breach->section);
+}
+
 static void take_breach(void *self, const struct tc_breach *breach)
 {
     struct tc_oracle *o = self;
@@ -176,15 +191,10 @@ static void take_breach(void *self, const struct tc_breach *breach)
         f.view = o->now->executed.view;
         f.sequence = o->now->executed.sequence;
     }
-    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "%s", breach->text);
     f.is_unprovoked = rule && rule->is_unprovoked;
-    if (f.is_unprovoked)
-        tc_text_add(&t, "; this happened without any attack, so it is the program's mistake or the description's");
-    t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "rule %s", breach->rule ? breach->rule : "");
-    if (breach->section && breach->section[0])
-        tc_text_add(&t, " (%s)", breach->section);
+    snprintf(f.rule, sizeof f.rule, "%s", breach->rule ? breach->rule : "");
+    tc_finding_set_cause(&f, "unjustified");
+    describe_breach(&f, breach);
     add_offending(&f, o->env, breach, time_ns);
     for (size_t i = 0; i < breach->support_count && f.evidence_count < TC_EVIDENCE_MAX; i++)
         add_supporting_vote(&f, o->env, breach->support[i], time_ns, "offered to it");

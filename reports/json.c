@@ -267,3 +267,14 @@ json_t *tc_json_load(const char *dir, const char *name, size_t bytes_max, struct
     json_decref(value);
     return NULL;
 }
+
+enum tc_note_kind tc_json_note_kind(const json_t *result, size_t index)
+{
+    return tc_note_kind_parse(json_string_value(json_array_get(json_object_get(result, "note_kinds"), index)));
+}
+
+void tc_json_add_note(json_t *result, enum tc_note_kind kind, const char *text)
+{
+    if (json_array_append_new(json_object_get(result, "notes"), tc_json_text(text)) == 0)
+        json_array_append_new(json_object_get(result, "note_kinds"), json_string(tc_note_kind_name(kind)));
+}

@@ -5,6 +5,7 @@
 
 #include "buf.h"
 #include "proxy/base/error.h"
+#include "proxy/base/notes.h"
 #include "proxy/base/types.h"
 
 #include <jansson.h>
@@ -39,6 +40,11 @@ json_t *tc_json_parse(struct tc_slice text, json_error_t *why);
 /* The object in a file of at most bytes_max bytes, released by the caller. NULL with the reason in err: TC_ENOT_FOUND,
  * TC_EIO, TC_ELIMIT, TC_EMALFORMED, TC_EUSAGE (no UTF-8). */
 json_t *tc_json_load(const char *dir, const char *name, size_t bytes_max, struct tc_error *err);
+
+/* The kind of the note at this index of a run's "notes"; TC_NOTE_PLAIN if the result gives none. */
+enum tc_note_kind tc_json_note_kind(const json_t *result, size_t index);
+/* Appends to "notes" and "note_kinds" of a run's result, which has both lists. */
+void tc_json_add_note(json_t *result, enum tc_note_kind kind, const char *text);
 
 /* The member `basis` of metrics and thresholds, which only runs with modelled processors have; and why a
  * processor-bound value is not judged. */

@@ -95,6 +95,7 @@ static const struct {
     {"error", TEXT},
     {"links", TEXT},
     {"name", TEXT},
+    {"note_kinds", TEXT},
     {"oracle", TEXT},
     {"property", TEXT},
     {"protocol", TEXT},
@@ -138,6 +139,15 @@ static const char *expected_type(const char *name, const json_t *value)
     return fits ? NULL : type_names[type];
 }
 
+/* Whether the table gives the type of the member `key` of an object under the name `parent`. */
+static bool is_checked(const char *parent, const char *key)
+{
+    if (strcmp(key, "cause") == 0) /* a number in the violations of a hunt, and an identifier elsewhere */
+        return strcmp(parent, "violations") == 0;
+    /* The "values" and "measures" of a sweep have names that its user chose. */
+    return strcmp(key, "values") != 0 && strcmp(key, "measures") != 0;
+}
+
 /* The type error below `value`, the member `name`; its path is written into `where`, innermost name last. */
 static const char *find_type_fault(const json_t *value, const char *name, int depth, char where[256])
 {
@@ -150,9 +160,7 @@ static const char *find_type_fault(const json_t *value, const char *name, int de
     if (json_is_object(value)) {
         json_object_foreach((json_t *)value, key, item)
         {
-            /* The "values" and "measures" of a sweep have names that its user chose. */
-            if (strcmp(key, "values") != 0 && strcmp(key, "measures") != 0 &&
-                (fault = find_type_fault(item, key, depth + 1, below)))
+            if (is_checked(name, key) && (fault = find_type_fault(item, key, depth + 1, below)))
                 break;
         }
     } else if (json_is_array(value)) {
@@ -183,8 +191,10 @@ json_t *tc_result_read(const char *dir, struct tc_error *err)
     char path[640];
     json_t *result = tc_json_load(dir, "result.json", RESULT_MAX, err);
     snprintf(path, sizeof path, "%s/result.json", dir);
-    if (!result || tc_result_check(result, path, err) == 0)
-        return result;
-    json_decref(result);
-    return NULL;
+    if (!result || tc_result_check(result, path, err) < 0) {
+        json_decref(result);
+        return NULL;
+    }
+    tc_result_migrate(result);
+    return result;
 }

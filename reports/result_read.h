@@ -6,11 +6,15 @@
 #include "json.h"
 #include "proxy/base/error.h"
 
-/* DIR/result.json of a run or a hunt, released by the caller. NULL with the reason in err: those of tc_json_load, and
- * TC_EMALFORMED for a member of another type than turncoat writes. */
+/* DIR/result.json of a run or a hunt, after tc_result_migrate. The caller releases it. NULL with the reason in err:
+ * those of tc_json_load, and TC_EMALFORMED for a member of another type than turncoat writes. */
 json_t *tc_result_read(const char *dir, struct tc_error *err);
 
 /* The same check for a result in memory; `path` names it in the error. 0 or TC_EMALFORMED. */
 int tc_result_check(const json_t *result, const char *path, struct tc_error *err);
+
+/* Adds to the result of a run or a probe the members that older versions did not write. It changes no member that
+ * exists, and no other kind of result. A finding's cause that cannot be recovered is null. `result` may be NULL. */
+void tc_result_migrate(json_t *result);
 
 #endif

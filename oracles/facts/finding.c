@@ -1,4 +1,5 @@
 /* Helpers with which oracles write their findings. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +12,17 @@ void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle
     f->oracle = oracle->name;
     f->property = oracle->property;
     f->time_ns = time_ns;
+}
+
+void tc_finding_set_cause(struct tc_finding *f, const char *cause)
+{
+    assert(strlen(cause) < sizeof f->cause);
+    snprintf(f->cause, sizeof f->cause, "%s", cause);
+}
+
+const char *tc_finding_key(const struct tc_finding *finding)
+{
+    return strcmp(finding->oracle, "crashes") == 0 ? finding->cause : finding->rule;
 }
 
 static struct tc_text append_evidence(struct tc_finding *f, struct tc_evidence evidence)

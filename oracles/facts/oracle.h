@@ -13,6 +13,7 @@
 
 #define TC_EVIDENCE_MAX 16 /* messages attached to one finding */
 #define TC_FINDINGS_MAX 64 /* kept for each oracle; further ones are counted */
+#define TC_CAUSE_MAX    96 /* bytes of a finding's cause, NUL included */
 
 enum tc_status {
     TC_HOLDS = 0,
@@ -24,6 +25,7 @@ enum tc_status {
     TC_VIOLATED
 };
 
+struct tc_executions;
 struct tc_pace;
 struct tc_proofs;
 
@@ -42,9 +44,14 @@ enum tc_property { TC_SAFETY, TC_LIVENESS, TC_DETECTOR, TC_MEASURE };
 
 #define TC_PROPERTY_BIT(property) (UINT32_C(1) << (property))
 
-/* One finding of an oracle. */
+/* One finding of an oracle. Code reads its fields; `text`, `because` and the texts of the evidence are only shown. */
 struct tc_finding {
     const char *oracle;
+    char rule[TC_NAME_MAX]; /* the protocol's rule that was broken; "": the oracle has no rules */
+    /* The way in which the oracle was breached, as a stable identifier: "stale-read". The oracle `checks` gives the
+     * check's name, and `crashes` the result of tc_crash_cause. */
+    char cause[TC_CAUSE_MAX];
+    uint64_t incident; /* equal in findings that report one failure of a replica twice; 0: not known */
     enum tc_property property;
     uint64_t time_ns;
     char text[512];             /* what differs */
@@ -64,6 +71,11 @@ struct tc_finding {
     uint32_t group; /* whose log it is about, and whose faults weigh it; 0: the whole cluster's; set by the judge */
     uint64_t order; /* number of observations that the judge had received by then; set by the judge */
 };
+
+/* The key by which findings of one oracle count as the same bug, also across runs: the rule, or the cause of a crash,
+ * else "". Other causes are no part of it, because one bug often has several. It points into the finding or is static.
+ */
+const char *tc_finding_key(const struct tc_finding *finding);
 
 /* The environment of an oracle, valid as long as the oracle. */
 struct tc_oracle_env {
@@ -87,6 +99,8 @@ struct tc_oracle_env {
     bool tell_standstill;
     struct tc_votes *votes;   /* signed values by slot; the judge updates it before an oracle receives the message */
     struct tc_proofs *proofs; /* proofs for the oracle accountability (proofs.h) */
+    /* what replicas executed (executions.h); the judge updates it before an oracle receives the execution */
+    struct tc_executions *executions;
     /* Reports a finding; the judge copies it. Call from observe or finish. The judge drops findings of a safety
      * property against nodes in the Byzantine set. */
     void (*report)(void *judge, const struct tc_finding *finding);

@@ -62,6 +62,9 @@ static inline bool tc_oracle_is_unordered(const struct tc_oracle_env *env, const
 void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle, uint64_t time_ns)
     __attribute__((cold));
 
+/* Sets the finding's cause to a copy of this identifier, which is shorter than TC_CAUSE_MAX. */
+void tc_finding_set_cause(struct tc_finding *f, const char *cause);
+
 /* Add a message (bytes borrowed until report) or a log line without bytes to the evidence. Return the text to write its
  * description into, which is discarded if the evidence is full. */
 struct tc_text tc_finding_message(struct tc_finding *f, uint64_t time_ns, uint16_t from, uint16_t to, uint16_t signer,

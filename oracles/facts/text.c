@@ -28,6 +28,19 @@ void tc_text_add(struct tc_text *t, const char *format, ...)
     t->len += (size_t)wrote < room ? (size_t)wrote : room;
 }
 
+void tc_text_shortened(struct tc_text *t, const char *text, size_t len_max)
+{
+    assert(len_max >= strlen("…"));
+    if (strlen(text) <= len_max) {
+        tc_text_add(t, "%s", text);
+        return;
+    }
+    size_t len = len_max - strlen("…");
+    while (len > 0 && ((uint8_t)text[len] & 0xc0) == 0x80) /* within a character of UTF-8 */
+        len--;
+    tc_text_add(t, "%.*s…", (int)len, text);
+}
+
 void tc_text_number(struct tc_text *t, uint64_t number)
 {
     char digits[32]; /* 20 digits, 6 commas and the end */

@@ -19,6 +19,9 @@ struct tc_text tc_text_begin(char *buffer, size_t size);
 /* Appends, printf-like. Cold: texts are written for findings and results, never for each message. */
 void tc_text_add(struct tc_text *t, const char *format, ...) __attribute__((cold, format(printf, 2, 3)));
 
+/* Appends at most `len_max` ≥ 3 bytes: the text, or whole characters of its beginning and "…". */
+void tc_text_shortened(struct tc_text *t, const char *text, size_t len_max);
+
 /* Appends a number with a comma between thousands: 12,003. */
 void tc_text_number(struct tc_text *t, uint64_t number);
 

@@ -1,12 +1,11 @@
 /* The claims of a run: which it makes, how each ends, and whether more time can settle one. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "internal.h"
 #include "oracles/facts/oracles.h"
-
-#define RULE_WORD "rule " /* begins the reason of a finding that names a rule */
 
 /* ---- names that the user gives ---- */
 
@@ -56,6 +55,7 @@ static struct tc_claim *find_claim(struct tc_claim *list, size_t *count, size_t 
     claim->outcome = TC_SHOWN;
     claim->is_waived = false;
     claim->oracle = NULL;
+    claim->cause = NULL;
     claim->text[0] = '\0';
     snprintf(claim->name, sizeof claim->name, "%s", name);
     return claim;
@@ -70,6 +70,7 @@ static struct tc_text add_outcome(struct tc_judge *judge, const char *name, enum
         return tc_text_begin(judge->discarded, sizeof judge->discarded);
     claim->outcome = outcome;
     claim->oracle = oracle;
+    claim->cause = NULL;
     claim->is_waived = outcome == TC_OPEN && is_listed(judge->config.waive, name);
     return tc_text_begin(claim->text, sizeof claim->text);
 }
@@ -95,13 +96,9 @@ void tc_judge_record_check(struct tc_judge *judge, const struct tc_observation *
 static bool find_waiver(const struct tc_judge *judge, const struct tc_finding *f, char name[static TC_NAME_MAX])
 {
     const bool is_check = strcmp(f->oracle, tc_oracle_checks.name) == 0;
-    const char *rule = strncmp(f->because, RULE_WORD, strlen(RULE_WORD)) == 0 ? f->because + strlen(RULE_WORD) : "";
-    for (const char *list = judge->config.waive; take_name(&list, name);) {
-        const size_t len = strlen(name);
-        if (strcmp(name, f->oracle) == 0 || (len == strcspn(rule, " (,;:") && strncmp(rule, name, len) == 0) ||
-            (is_check && len == strcspn(f->text, ":") && strncmp(f->text, name, len) == 0))
+    for (const char *list = judge->config.waive; take_name(&list, name);)
+        if (strcmp(name, f->oracle) == 0 || strcmp(name, is_check ? f->cause : f->rule) == 0)
             return true;
-    }
     return false;
 }
 
@@ -180,16 +177,28 @@ static const struct subscriber *find_oracle(const struct tc_judge *judge, const 
     return NULL;
 }
 
+/* Opens the claim `run`, which is the first of the list. Returns the text to write its reason into. */
+static struct tc_text open_run(struct tc_judge *judge, const char *cause)
+{
+    assert(judge->claim_count == 0);
+    const struct tc_text t = add_outcome(judge, "run", TC_OPEN, NULL);
+    judge->claims[0].cause = cause;
+    return t;
+}
+
 /* Whether turncoat carried the run out as planned. Listed only if not. */
 static void add_run(struct tc_judge *judge)
 {
     if (judge->overflows > 0) {
-        struct tc_text t = add_outcome(judge, "run", TC_OPEN, NULL);
+        const enum tc_note_kind kind = judge->overflow_kind;
+        struct tc_text t = open_run(judge, kind == TC_NOTE_PLAIN ? "overflow" : tc_note_kind_name(kind));
         tc_text_add(&t, "a bound was reached (%s)", judge->overflow);
     } else if (judge->out_of_memory) {
-        add_text(judge, "run", TC_OPEN, "evidence was lost because memory ran out");
+        struct tc_text t = open_run(judge, "memory");
+        tc_text_add(&t, "evidence was lost because memory ran out");
     } else if (judge->unsure[0]) {
-        add_text(judge, "run", TC_OPEN, judge->unsure);
+        struct tc_text t = open_run(judge, "set-up");
+        tc_text_add(&t, "%s", judge->unsure);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "lies.h"
 #include "live.h"
 #include "oracles/facts/pace.h"
+#include "proxy/base/notes.h"
 
 #define SUBSCRIBERS_MAX (32 + TC_OWN_ORACLES_MAX)
 #define ASIDES_MAX      16 /* names by which findings are set aside */
@@ -52,6 +53,7 @@ struct tc_judge {
     uint64_t strangers;       /* spliced connections of unknown diallers */
     struct tc_nodeset spoken; /* replicas that sent a message on their own links */
     uint64_t overflows;
+    enum tc_note_kind overflow_kind; /* of the first */
     bool has_undecoded;  /* a correct replica sent a message that was too large: it may justify any later step */
     uint64_t violations; /* over all oracles, kept current because it is read after every observation */
     char overflow[128];  /* the first overflow, a sentence */

@@ -233,6 +233,7 @@ static void note_observation(struct tc_judge *judge, const struct tc_observation
                                 observation->node < judge->config.env.cluster->n &&
                                 !tc_nodeset_has(&judge->faults.signed_for, observation->node);
         if (judge->overflows++ == 0) {
+            judge->overflow_kind = observation->note.kind;
             struct tc_text t = tc_text_begin(judge->overflow, sizeof judge->overflow);
             tc_text_add(&t, "%s", observation->text ? observation->text : "");
         }

@@ -55,7 +55,8 @@ struct tc_claim {
     enum tc_outcome outcome;
     bool is_waived;     /* open: it may be; broken: the name's findings are set aside */
     const char *oracle; /* that `text` is from; NULL: none, or several */
-    char text[416];     /* with what it was shown, how it was broken, or what is missing */
+    const char *cause;  /* why the claim `run` is open, as a static identifier: "held-up"; else NULL */
+    char text[544];     /* with what it was shown, how it was broken, or what is missing */
 };
 
 struct tc_verdict_summary {
@@ -66,7 +67,9 @@ struct tc_verdict_summary {
     bool as_expected;
     const struct tc_finding *first; /* the finding that decides the verdict, or NULL */
     char blame[96];                 /* of `first`: "1 traitor of 1 allowed"; "" without one */
-    char sentence[512];             /* the verdict in one sentence */
+    char sentence[1024];            /* the verdict in one sentence */
+    char headline[1024];            /* the same without the status, the bound and the text of `first` */
+    char bound[128];                /* the bound on faulty replicas that an expected breach exceeded; else "" */
     char
         doubt[256]; /* why the run would be inconclusive without the breach or the missed threshold; "": it would not */
 };
@@ -133,6 +136,10 @@ const struct tc_judgement *tc_judge_get(const struct tc_judge *judge, size_t ind
 
 /* The verdict over all oracles. thresholds_missed comes from metrics. */
 void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out);
+
+/* Restricts a verdict that holds to what could be read of `source` ("capture"). `partial` says what is missing. Other
+ * verdicts stay as they are. */
+void tc_verdict_restrict(struct tc_verdict_summary *summary, const char *source, const char *partial);
 
 /* The number of findings so far that make the run violated (for the progress line and for stopping early). */
 uint64_t tc_judge_violations(const struct tc_judge *judge);

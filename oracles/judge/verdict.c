@@ -149,19 +149,23 @@ static void add_with_blame(struct tc_text *t, const struct tc_judge *judge, cons
     add_blame(t, judge, f);
 }
 
-static void describe_breach(struct tc_text *t, const struct tc_judge *judge, const struct tc_finding *f)
+static void add_traitors(struct tc_text *t, const struct tc_judge *judge, const struct tc_finding *f)
 {
-    if (!f) {
-        tc_text_add(t, "VIOLATED");
-        return;
-    }
-    tc_text_add(t, "VIOLATED %s, ", f->oracle);
     /* a traitor that is only silent signed nothing */
     if (f->property != TC_LIVENESS && tc_judge_replicas_in(judge, &f->faults.signed_for) == 0)
         add_signed_for_none(t, judge);
     else
         add_with_blame(t, judge, f);
-    tc_text_add(t, ": %s", f->text);
+}
+
+static void describe_violation(struct tc_text *t, const struct tc_judge *judge, const struct tc_finding *f)
+{
+    if (!f) {
+        tc_text_add(t, "VIOLATED");
+        return;
+    }
+    tc_text_add(t, "%s violated, ", f->oracle);
+    add_traitors(t, judge, f);
 }
 
 static void describe_expected_breach(struct tc_text *t, const struct tc_judge *judge, const struct tc_finding *f)
@@ -172,13 +176,21 @@ static void describe_expected_breach(struct tc_text *t, const struct tc_judge *j
     tc_text_add(t, "%s breached %s, ", f->oracle, foreseen ? "as expected" : "beyond f");
     add_with_blame(t, judge, f);
     tc_text_add(t, "%s", foreseen ? "" : ", which theory allows and this scenario did not expect");
+}
+
+static void describe_bound(struct tc_text *t, const struct tc_judge *judge)
+{
     if (judge->groups)
-        tc_text_add(t, ": a group tolerates less than a third of its members; %s", f->text);
+        tc_text_add(t, "a group tolerates less than a third of its members");
     else if (judge->env.protocol_env.powers)
-        tc_text_add(t, ": a chain tolerates less than a third of its voting power; %s", f->text);
+        tc_text_add(t, "a chain tolerates less than a third of its voting power");
     else
-        tc_text_add(t, ": %" PRIu32 " replicas tolerate %" PRIu32 " faulty, because n must be at least 3f+1; %s",
-                    judge->n, judge->f, f->text);
+        tc_text_add(t, "%" PRIu32 " replicas tolerate %" PRIu32 " faulty, because n must be at least 3f+1", judge->n,
+                    judge->f);
+}
+
+static void add_accountable(struct tc_text *t, const struct tc_judge *judge)
+{
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         const struct subscriber *subscriber = &judge->subscribers[i];
         if (subscriber->judgement.oracle != &tc_oracle_accountability || tc_nodeset_count(&subscriber->named) == 0)
@@ -205,7 +217,7 @@ static const struct tc_claim *find_open(const struct tc_judge *judge, bool of_ev
 }
 
 /* Describes why a run without a breach proves nothing. False if it does prove something. */
-static bool describe_inconclusive(struct tc_text *t, const struct tc_judge *judge)
+static bool describe_inconclusive(struct tc_text *t, const struct tc_judge *judge, const char *prefix)
 {
     const struct tc_claim *open = find_open(judge, false);
     /* What was not read may be why other claims are open. */
@@ -214,7 +226,7 @@ static bool describe_inconclusive(struct tc_text *t, const struct tc_judge *judg
             !judge->claims[i].is_waived && open && strcmp(open->name, "premise") == 0)
             open = &judge->claims[i];
     if (open)
-        tc_text_add(t, "inconclusive: %s%s%s", open->oracle ? open->oracle : "", open->oracle ? ": " : "", open->text);
+        tc_text_add(t, "%s%s%s%s", prefix, open->oracle ? open->oracle : "", open->oracle ? ": " : "", open->text);
     return open != NULL;
 }
 
@@ -230,7 +242,7 @@ static void describe_waived(struct tc_text *t, const struct tc_judge *judge)
 
 static void describe_holds(struct tc_text *t, const struct tc_judge *judge, const struct tally *tally)
 {
-    tc_text_add(t, "holds: %" PRIu32 " oracles hold, ", tally->of[TC_HOLDS]);
+    tc_text_add(t, "%" PRIu32 " oracles hold, ", tally->of[TC_HOLDS]);
     if (tc_judge_replicas_in(judge, &judge->faults.signed_for) ==
         0) { /* turncoat signs nothing for silent, slow or stopped replicas */
         add_signed_for_none(t, judge);
@@ -272,18 +284,51 @@ static bool is_known_weakness(const struct tc_judge *judge)
     return judge->faults.effective > 0 && judge->env.protocol_env.cluster->request_authentication == TC_AUTH_MAC;
 }
 
+/* Adds what the scenario expects and the run lacks. */
+static void add_unmet(struct tc_text *t, const struct tc_judge *judge, enum tc_status status)
+{
+    const struct tc_claim *uncaught = find_open(judge, true);
+    if (status == judge->config.expect && uncaught)
+        tc_text_add(t, "; but %s", uncaught->text);
+    else if (status == TC_HOLDS && judge->config.expect != TC_HOLDS)
+        tc_text_add(t, "; but the expected breach did not occur");
+}
+
+/* Writes the bound and the sentence, from the headline and the deciding finding. */
+static void write_sentence(const struct tc_judge *judge, struct tc_verdict_summary *out)
+{
+    struct tc_text t = tc_text_begin(out->sentence, sizeof out->sentence);
+    if (!out->first) {
+        if (out->status == TC_HOLDS || out->status == TC_INCONCLUSIVE)
+            tc_text_add(&t, "%s: ", tc_status_name(out->status));
+        tc_text_add(&t, "%s", out->headline);
+        return;
+    }
+    if (out->status == TC_VIOLATED) {
+        tc_text_add(&t, "VIOLATED %s, ", out->first->oracle);
+        add_traitors(&t, judge, out->first);
+        tc_text_add(&t, ": %s", out->first->text);
+    } else {
+        struct tc_text bound = tc_text_begin(out->bound, sizeof out->bound);
+        describe_bound(&bound, judge);
+        tc_text_add(&t, "%s: %s; %s", out->headline, out->bound, out->first->text);
+        add_accountable(&t, judge);
+    }
+    add_unmet(&t, judge, out->status);
+}
+
 void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out)
 {
     tc_judge_list_claims(judge);
     *out = (struct tc_verdict_summary){.claims = judge->claims, .claim_count = judge->claim_count};
     struct tally tally = make_tally(judge);
-    struct tc_text t = tc_text_begin(out->sentence, sizeof out->sentence);
+    struct tc_text t = tc_text_begin(out->headline, sizeof out->headline);
     const struct tc_claim *uncaught = find_open(judge, true);
     enum tc_status expect = judge->config.expect;
     if (tally.of[TC_VIOLATED] > 0) {
         out->status = TC_VIOLATED;
         out->first = find_first(judge, TC_VIOLATED);
-        describe_breach(&t, judge, out->first);
+        describe_violation(&t, judge, out->first);
     } else if (thresholds_missed > 0 && is_known_weakness(judge)) {
         out->status = TC_EXPECTED;
         tc_text_add(&t,
@@ -298,7 +343,7 @@ void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct
         out->status = TC_EXPECTED;
         out->first = find_first(judge, TC_EXPECTED);
         describe_expected_breach(&t, judge, out->first);
-    } else if (describe_inconclusive(&t, judge)) {
+    } else if (describe_inconclusive(&t, judge, "")) {
         out->status = TC_INCONCLUSIVE;
     } else {
         out->status = TC_HOLDS;
@@ -310,13 +355,22 @@ void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct
     }
     if (out->status == TC_VIOLATED || out->status == TC_THRESHOLD) {
         struct tc_text doubt = tc_text_begin(out->doubt, sizeof out->doubt);
-        if (!describe_inconclusive(&doubt, judge) && uncaught)
+        if (!describe_inconclusive(&doubt, judge, "inconclusive: ") && uncaught)
             tc_text_add(&doubt, "%s", uncaught->text);
     }
     out->as_expected = out->status == expect && !uncaught;
     out->exit_code = choose_exit_code(out->status, expect, out->as_expected);
-    if (out->status == expect && uncaught)
-        tc_text_add(&t, "; but %s", uncaught->text);
-    else if (out->status == TC_HOLDS && expect != TC_HOLDS)
-        tc_text_add(&t, "; but the expected breach did not occur");
+    if (!out->first)
+        add_unmet(&t, judge, out->status);
+    write_sentence(judge, out);
+}
+
+void tc_verdict_restrict(struct tc_verdict_summary *summary, const char *source, const char *partial)
+{
+    char headline[sizeof summary->headline];
+    if (summary->status != TC_HOLDS)
+        return;
+    snprintf(headline, sizeof headline, "as far as the %s can be read (%s): %s", source, partial, summary->headline);
+    snprintf(summary->headline, sizeof summary->headline, "%s", headline);
+    snprintf(summary->sentence, sizeof summary->sentence, "holds %s", headline);
 }

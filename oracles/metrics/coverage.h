@@ -10,6 +10,7 @@
 #ifndef TC_COVERAGE_H
 #define TC_COVERAGE_H
 
+#include "oracles/facts/cause.h"
 #include "oracles/facts/oracle.h"
 #include "reach.h"
 
@@ -49,13 +50,7 @@ void tc_coverage_line(struct tc_coverage *coverage, uint16_t node, struct tc_sli
 struct tc_judge;
 void tc_coverage_finish(struct tc_coverage *coverage, const struct tc_judge *judge);
 
-/* What is equal for the same bug in different runs: the finding's rule; for a crash its place ("view.go:12 < :40")
- * and whether the numbers in its message rise, else its message without numbers, else "signal N" or "exit code N"; else
- * "". It may contain spaces and slashes. Returns `buffer`, in which it is cut to `size` ≥ 1. */
+/* Copies tc_finding_key into `buffer`, cut to `size` ≥ 1, and returns that. */
 const char *tc_finding_cause(const struct tc_finding *finding, char *buffer, size_t size);
-
-/* Writes the first words of a line that have no digits and are no digests, with spaces between them. Returns their
- * length, which is less than `size` ≥ 1. `keeps_values`: also those after "=" or ": ". */
-size_t tc_coverage_words(struct tc_slice line, bool keeps_values, char *buffer, size_t size);
 
 #endif

@@ -239,7 +239,7 @@ enum tc_observation_kind {
     TC_OBS_OVERFLOW, /* a bound was reached; `text` names it */
     TC_OBS_PHASE,    /* the run entered a phase */
     TC_OBS_FAULTS,   /* the set of faulty nodes changed */
-    TC_OBS_NOTE,     /* a script's note */
+    TC_OBS_NOTE,     /* a note of a script or of turncoat */
     TC_OBS_HALTED,   /* a node reports that it cannot continue, though its process still runs; `text` is its message */
     TC_OBS_BROKEN, /* an encrypted connection ended because a peer violated the transport protocol, or its handshake did
                       not complete (status TC_EUNREACHABLE); `text` gives the reason */
@@ -338,8 +338,10 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             bool ok;                /* replied: false if it timed out */
         } client;
         struct {
-            int status; /* exit code, or minus the signal; broken: the TC_E code */
-            bool asked; /* turncoat killed or stopped it; panicked: it was ending for that */
+            int status;        /* exit code, or minus the signal; broken: the TC_E code */
+            bool asked;        /* turncoat killed or stopped it; panicked: it was ending for that */
+            bool is_endless;   /* the simulation ended it in an endless loop */
+            bool is_disk_full; /* also of halted and panicked: turncoat found its state directory full */
             /* also of halted and panicked: where it failed ("FILE:LINE, in FUNCTION") and its own words, if its output
              * tells; else NULL or "". They are not recorded. */
             const char *place, *message;
@@ -351,6 +353,11 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             const char *name;
             enum tc_outcome outcome;
         } check;
+        struct {
+            uint8_t kind;      /* enum tc_note_kind (notes.h) */
+            const char *name;  /* of the table that a script hands over; NULL: none */
+            const char *table; /* that table, as valid JSON on one line; NULL: none */
+        } note;                /* also of an overflow */
         struct tc_faults faults;
         struct tc_history_entry history;
     };

@@ -42,7 +42,11 @@ static void report_reload(struct tc_run *run)
     format_digest(run->session.attack_path, digest);
     snprintf(text, sizeof text, "reloaded %s (%s)", run->session.attack_path, digest);
     fprintf(stderr, "turncoat: %s\n", text);
-    const struct tc_observation o = {.kind = TC_OBS_NOTE, .node = TC_NODE_NONE, .peer = TC_NODE_NONE, .text = text};
+    const struct tc_observation o = {.kind = TC_OBS_NOTE,
+                                     .node = TC_NODE_NONE,
+                                     .peer = TC_NODE_NONE,
+                                     .text = text,
+                                     .note = {.kind = TC_NOTE_RELOAD}};
     tc_live_tell_fact(run->nodes.live, &o);
     if (used == 0)
         snprintf(run->attack.reloads, sizeof run->attack.reloads, "the attack was %s (%s)", run->session.attack_path,
@@ -221,19 +225,6 @@ int tc_run_attack_open(void *self, struct tc_session *session, struct tc_error *
     return result == 0 ? write_header(run, err) : result;
 }
 
-const char *tc_run_rule(const struct tc_finding *finding, char *buffer, size_t size)
-{
-    size_t len = 0;
-    if (size > 0 && strncmp(finding->because, "rule ", 5) == 0) {
-        len = strcspn(finding->because + 5, " (,;:");
-        len = len < size ? len : size - 1;
-        memcpy(buffer, finding->because + 5, len);
-    }
-    if (size > 0)
-        buffer[len] = 0;
-    return buffer;
-}
-
 void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *summary, int exit_code)
 {
     if (!run->request->header || !run->request->world->can_repeat)
@@ -249,7 +240,7 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
     snprintf(end->verdict, sizeof end->verdict, "%s", tc_status_name(summary->status));
     if (summary->first) {
         snprintf(end->oracle, sizeof end->oracle, "%s", summary->first->oracle);
-        tc_run_rule(summary->first, end->rule, sizeof end->rule);
+        snprintf(end->rule, sizeof end->rule, "%s", summary->first->rule);
     }
     if (run->attack.tape.full) /* tc_decisions_read compares the count and reports it */
         fprintf(stderr, "turncoat: too many faults: decisions.jsonl cannot be replayed\n");

@@ -33,7 +33,10 @@ struct tc_checking {
     struct tc_places places;
     struct tc_error refused; /* a mistake in the cluster file, which ends the run; code 0: none */
     char hidden[160];        /* reason why messages are missing in the capture; "": none are */
-    char notes[10][256];
+    struct {
+        enum tc_note_kind kind;
+        char text[256];
+    } notes[TC_NOTE_KINDS]; /* at most one of each kind */
     size_t note_count;
 };
 

@@ -1,6 +1,7 @@
 /* Notes about a capture for the terminal and the report: its source, and what is missing in it. */
 #include "capture_internal.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,13 +20,14 @@ void tc_run_check_show(const struct tc_run *run)
     fflush(stdout);
 }
 
-__attribute__((format(printf, 2, 3))) static void add_note(struct tc_checking *c, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void add_note(struct tc_checking *c, enum tc_note_kind kind,
+                                                           const char *format, ...)
 {
     va_list values;
-    if (c->note_count == sizeof c->notes / sizeof *c->notes)
-        return;
+    assert(c->note_count < sizeof c->notes / sizeof *c->notes);
+    c->notes[c->note_count].kind = kind;
     va_start(values, format);
-    vsnprintf(c->notes[c->note_count++], sizeof c->notes[0], format, values);
+    vsnprintf(c->notes[c->note_count++].text, sizeof c->notes[0].text, format, values);
     va_end(values);
 }
 
@@ -65,58 +67,60 @@ void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info)
     const struct tc_capture_counts *read = &c->counts;
     const struct tc_capture_world_counts *seen = tc_capture_world_counts(c->world);
     const struct tc_engine_stats *stats = tc_engine_stats(run->session.engine);
-    add_note(c,
+    add_note(c, TC_NOTE_CAPTURE_READ,
              "read %" PRIu64 " packets: %" PRIu64 " streams of the cluster (%s), %" PRIu64 " of others, %" PRIu64
              " packets without TCP",
              read->packets, seen->streams, seen->proxied ? "both legs of a proxy" : "no proxy in between",
              seen->foreign_streams, read->not_tcp);
     if (stats->undecodable || stats->spliced)
-        add_note(c,
+        add_note(c, TC_NOTE_CAPTURE_UNDECODED,
                  "of %" PRIu64 " messages %" PRIu64 " could not be decoded, and %" PRIu64
                  " streams could not be split into messages",
                  stats->messages, stats->undecodable, stats->spliced);
     if (stats->spliced && run->nodes.driver->identities)
         add_note(
-            c,
+            c, TC_NOTE_CAPTURE_ENCRYPTED,
             "the links of %s are encrypted and cannot be read without the keys of each connection: judge instead the "
             "trace.pcap that turncoat writes, which contains the frames in plaintext",
             run->session.protocol->name);
     if (read->ended_early)
-        add_note(c, "the capture ends in the middle: %s", read->damage);
+        add_note(c, TC_NOTE_CAPTURE_CUT, "the capture ends in the middle: %s", read->damage);
     if (read->cut || read->gaps || read->over || read->damaged)
-        add_note(c,
+        add_note(c, TC_NOTE_CAPTURE_GAPS,
                  "missing in the capture: %" PRIu64 " gaps in streams; %" PRIu64
                  " packets cut short (snap length), %" PRIu64 " damaged, %" PRIu64
                  " of more streams than can be followed",
                  read->gaps, read->cut, read->damaged, read->over);
     if (read->late)
-        add_note(c,
+        add_note(c, TC_NOTE_CAPTURE_REORDERED,
                  "%" PRIu64
                  " packets come after later ones or after their own acknowledgement, as in merged captures of several "
                  "machines: it is unknown what a replica had received when it sent a message",
                  read->late);
     if (c->dropped)
-        add_note(c, "the kernel dropped %" PRIu64 " packets: this machine is too slow to watch all of them",
-                 c->dropped);
+        add_note(c, TC_NOTE_CAPTURE_DROPPED,
+                 "the kernel dropped %" PRIu64 " packets: this machine is too slow to watch all of them", c->dropped);
     if (seen->middle_streams || seen->undecided_bytes)
-        add_note(c, "%" PRIu64 " streams began before the capture: their earlier messages are unknown",
+        add_note(c, TC_NOTE_CAPTURE_LATE,
+                 "%" PRIu64 " streams began before the capture: their earlier messages are unknown",
                  seen->middle_streams);
     if (c->sources[0].stream && !tc_record_stream_ended(c->sources[0].stream))
-        add_note(c, "%s ends before its run did: later faults and executions are unknown",
+        add_note(c, TC_NOTE_RECORD_CUT, "%s ends before its run did: later faults and executions are unknown",
                  c->run->request->check->observations);
     if (c->shift_ns)
-        add_note(c,
+        add_note(c, TC_NOTE_CLOCK_SHIFT,
                  "the capture's clock is %.1f ms ahead of the run's, as the nodes' lines and messages show: its times "
                  "were corrected",
                  (double)c->shift_ns / 1e6);
     if (c->sources[0].stream && tc_record_stream_unknown(c->sources[0].stream) > 0)
-        add_note(c, "%" PRIu64 " lines of %s have an unknown kind and were skipped",
+        add_note(c, TC_NOTE_RECORD_UNKNOWN, "%" PRIu64 " lines of %s have an unknown kind and were skipped",
                  tc_record_stream_unknown(c->sources[0].stream), c->run->request->check->observations);
     if (c->left_out)
-        add_note(c, "%" PRIu64 " lines of nodes after the cluster's last packet were skipped", c->left_out);
+        add_note(c, TC_NOTE_RECORD_LATE, "%" PRIu64 " lines of nodes after the cluster's last packet were skipped",
+                 c->left_out);
     if (seen->streams == 0)
-        add_note(c, "no stream goes to an address of %s: is it the cluster that was captured?",
+        add_note(c, TC_NOTE_CAPTURE_FOREIGN, "no stream goes to an address of %s: is it the cluster that was captured?",
                  run->scenario->cluster.path);
-    for (size_t i = 0; i < c->note_count && info->note_count < sizeof info->notes / sizeof *info->notes; i++)
-        info->notes[info->note_count++] = c->notes[i];
+    for (size_t i = 0; i < c->note_count; i++)
+        tc_run_note(info, c->notes[i].kind, c->notes[i].text);
 }

@@ -9,6 +9,7 @@
 #include "reports/screen.h"
 #include "signatures.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,22 +102,17 @@ static void fill_info(const struct tc_run *run, int ended, const struct tc_error
     memcpy(info->phase_ns, scenario->phase_ns, sizeof info->phase_ns);
 }
 
-/* If messages are missing, "holds" is only true for the rest: adds this to the sentence. */
-static void add_partial(const char *of, const char *partial, struct tc_verdict_summary *summary)
+void tc_run_note(struct tc_run_info *info, enum tc_note_kind kind, const char *text)
 {
-    static const char holds[] = "holds: ";
-    char rest[sizeof summary->sentence];
-    if (strncmp(summary->sentence, holds, strlen(holds)) != 0)
+    if (!text || !*text)
         return;
-    snprintf(rest, sizeof rest, "%s", summary->sentence + strlen(holds));
-    snprintf(summary->sentence, sizeof summary->sentence, "holds as far as the %s can be read (%s): %s", of, partial,
-             rest);
+    assert(info->note_count < TC_RUN_NOTES_MAX);
+    info->notes[info->note_count++] = (struct tc_run_note){kind, text};
 }
 
 void tc_run_add_note(struct tc_run_info *info, const char *text)
 {
-    if (text && *text && info->note_count < sizeof info->notes / sizeof *info->notes)
-        info->notes[info->note_count++] = text;
+    tc_run_note(info, TC_NOTE_PLAIN, text);
 }
 
 /* Describes which replicas stopped sending although the attack did not affect them; "" if none. */
@@ -136,29 +132,30 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
         description[TC_RUN_DESCRIPTION_MAX];
     const struct tc_run_request *request = run->request;
     for (size_t i = 0; i < sizeof request->notes / sizeof *request->notes; i++)
-        tc_run_add_note(info, request->notes[i]);
+        tc_run_note(info, TC_NOTE_COMMAND, request->notes[i]);
     for (size_t i = 0; i < sizeof request->repeats / sizeof *request->repeats && request->repeats[i]; i++)
         info->repeat[info->repeat_count++] = request->repeats[i];
     if (summary->status == TC_EXPECTED)
-        tc_run_add_note(info, run->scenario->summary);
+        tc_run_note(info, TC_NOTE_SCENARIO, run->scenario->summary);
     tc_run_signatures_report(run, info);
-    tc_run_add_note(info, tc_judge_unknown_waivers(run->session.judge, waivers));
-    tc_run_add_note(info, tc_run_length_note(run, added));
+    tc_run_note(info, TC_NOTE_UNKNOWN_WAIVERS, tc_judge_unknown_waivers(run->session.judge, waivers));
+    tc_run_note(info, TC_NOTE_LENGTHENED, tc_run_length_note(run, added));
     if (run->world->describe_trace)
-        tc_run_add_note(info, run->world->describe_trace(run));
-    tc_run_add_note(info, tc_run_left_out(&run->checks, left_out));
-    tc_run_add_note(info, describe_silences(run, info->duration_ns, silent));
-    tc_run_add_note(info, tc_run_unused_models(run, unused));
-    tc_run_add_note(info, tc_run_tls_note(&run->nodes));
-    tc_run_add_note(info, tc_run_description_failure(&run->checks));
-    tc_run_add_note(info, tc_run_signers_note(&run->checks));
+        tc_run_note(info, request->world->has_wire ? TC_NOTE_TRACE_GAP : TC_NOTE_NO_TRACE,
+                    run->world->describe_trace(run));
+    tc_run_note(info, TC_NOTE_LEFT_OUT, tc_run_left_out(&run->checks, left_out));
+    tc_run_note(info, TC_NOTE_SILENCE, describe_silences(run, info->duration_ns, silent));
+    tc_run_note(info, TC_NOTE_UNUSED_MODELS, tc_run_unused_models(run, unused));
+    tc_run_note(info, TC_NOTE_TLS, tc_run_tls_note(&run->nodes));
+    tc_run_note(info, TC_NOTE_DESCRIPTION_FAILURE, tc_run_description_failure(&run->checks));
+    tc_run_note(info, TC_NOTE_SIGNERS, tc_run_signers_note(&run->checks));
     if (!run->session.script)
-        tc_run_add_note(info, tc_run_description_fault(&run->checks, description));
+        tc_run_note(info, TC_NOTE_DESCRIPTION_FAULT, tc_run_description_fault(&run->checks, description));
     if (run->world->add_notes)
         run->world->add_notes(run, info);
     if (!run->attack.reloads[0])
         return;
-    tc_run_add_note(info, run->attack.reloads);
+    tc_run_note(info, TC_NOTE_RELOAD, run->attack.reloads);
     info->caveat = "the script was reloaded during the run: this line attacks with its last file from the beginning";
 }
 
@@ -206,7 +203,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     info.partial = run->world->describe_partial ? run->world->describe_partial(run, partial)
                                                 : tc_judge_partial(run->session.judge, partial);
     if (info.partial)
-        add_partial(run->world->source, info.partial, &summary);
+        tc_verdict_restrict(&summary, run->world->source, info.partial);
     info.exit_code = result->exit_code = choose_exit_code(ended, &summary);
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
         result->effective += tc_engine_stats(run->session.engine)->effective[verb];
@@ -214,7 +211,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     if (run->request->is_lean)
         return;
     add_notes(run, &summary, &info);
-    tc_run_add_note(&info, assumed);
+    tc_run_note(&info, TC_NOTE_ASSUMED, assumed);
     input.info = &info;
     input.drop_logs = run->request->drop_logs && info.exit_code == 0;
     input.is_unrendered = run->request->is_unrendered;

@@ -107,7 +107,8 @@ struct tc_sink tc_run_sink(struct tc_run *run);
 
 /* ---- end.c ---- */
 
-/* Adds a note to the report, if there is room. `text` is borrowed until the report is written; NULL or "": none. */
+/* Adds a note to the report. `text` is borrowed until the report is written; NULL or "": none. */
+void tc_run_note(struct tc_run_info *info, enum tc_note_kind kind, const char *text);
 void tc_run_add_note(struct tc_run_info *info, const char *text);
 
 /* Ends oracles and metrics, writes the run directory and prints the report. `ended`: 0, or the error that ended the

@@ -343,7 +343,8 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
     tc_metrics_now(run->session.metrics, info->duration_ns, &now);
     if (tc_run_has_commands(&run->nodes) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
         !info->error[0] && !run->session.protocol->decides_always)
-        tc_run_add_note(info, "no client sent a request: load = { start = \"…\" } in the cluster file starts one");
+        tc_run_note(info, TC_NOTE_NO_LOAD,
+                    "no client sent a request: load = { start = \"…\" } in the cluster file starts one");
 }
 
 static void close_live(struct tc_run *run)

@@ -95,9 +95,6 @@ bool tc_run_is_in_recorded_world(const struct tc_run_request *request);
 /* Hash of the scenario's file and its attack's file, as decisions files contain it. TC_EIO, TC_ENOT_FOUND. */
 int tc_run_content(const struct tc_scenario *scenario, const char *lua_dir, uint64_t *hash, struct tc_error *err);
 
-/* Copies the name of the rule that the finding's reason names ("" if none) into `buffer`, truncated to `size`. */
-const char *tc_run_rule(const struct tc_finding *finding, char *buffer, size_t size);
-
 /* tc_run for a scenario with a sweep: simulates each point and prints the messages and bytes of one decision. Exit code
  * 1 if a count differs from the protocol's formula. TC_EUSAGE: a world with processes; others as tc_cost_measure. */
 int tc_run_sweep(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err);

@@ -201,6 +201,7 @@ static const struct tc_observation *explain_full_disk(const struct tc_run *run, 
     snprintf(text, sizeof text, "no space left on device: %s", why);
     *full = *o;
     full->text = text;
+    full->exit.is_disk_full = true;
     return full;
 }
 

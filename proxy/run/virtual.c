@@ -70,7 +70,7 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
         "bytes follow from the seed: never use a key that was made in this run",
         (double)info->duration_ns / 1e9, (double)record->real_ns / 1e9, tc_virtual_format_date(record->date_s, date),
         record->processors, record->processors == 1 ? "" : "s", (unsigned)(record->turn_ns / 1000));
-    tc_run_add_note(info, model);
+    tc_run_note(info, TC_NOTE_VIRTUAL_TIME, model);
     tc_virtual_describe_events(record, &text);
     snprintf(caveat, sizeof caveat, "this run may not repeat: %s", tc_buf_get(&text));
     tc_buf_free(&text);

@@ -58,6 +58,9 @@ static json_t *make_finding(const struct tc_protocol *protocol, const struct tc_
 {
     json_t *o = json_object();
     json_object_set_new(o, "oracle", tc_json_text(f->oracle));
+    json_object_set_new(o, "rule", tc_json_text(f->rule));
+    json_object_set_new(o, "cause", tc_json_text(f->cause));
+    json_object_set_new(o, "unprovoked", json_boolean(f->is_unprovoked));
     json_object_set_new(o, "property", tc_json_text(tc_property_name(f->property)));
     json_object_set_new(o, "time_ns", tc_json_time(f->time_ns));
     json_object_set_new(o, "text", tc_json_text(f->text));

@@ -2,7 +2,11 @@
 
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/notes.h"
 #include "reference/protocol/protocol.h"
+
+#include <assert.h>
+#include <string.h>
 
 static void add_number_member(struct tc_buf *t, const char *name, uint64_t value)
 {
@@ -206,7 +210,7 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
     }
 }
 
-void tc_record_observation(struct tc_buf *t, const struct tc_observation *o)
+void tc_record_hashed_members(struct tc_buf *t, const struct tc_observation *o)
 {
     tc_buf_format(t, "{\"t\":%llu,\"e\":\"%s\"", (unsigned long long)o->time_ns, tc_observation_name(o->kind));
     add_number_member(t, "id", o->id);
@@ -220,6 +224,47 @@ void tc_record_observation(struct tc_buf *t, const struct tc_observation *o)
     add_details(t, o);
     add_string_member(t, "text", o->text);
     tc_buf_add(t, "}\n");
+}
+
+/* The member "kind" of the observation's line; NULL: it has none. */
+static const char *find_kind(const struct tc_observation *o)
+{
+    switch (o->kind) {
+    case TC_OBS_NOTE:
+    case TC_OBS_OVERFLOW:
+        return o->note.kind != TC_NOTE_PLAIN || o->note.table ? tc_note_kind_name(o->note.kind) : NULL;
+    case TC_OBS_NODE_EXIT:
+    case TC_OBS_HALTED:
+    case TC_OBS_PANICKED:
+        if (o->exit.is_endless)
+            return TC_RECORD_ENDLESS;
+        return o->exit.is_disk_full ? TC_RECORD_DISK_FULL : NULL;
+    default:
+        return NULL;
+    }
+}
+
+void tc_record_unhashed_members(struct tc_buf *t, const struct tc_observation *o)
+{
+    static const char end[] = "}\n";
+    const char *kind = find_kind(o);
+    if (!kind || t->failed)
+        return;
+    assert(t->len > strlen(end));
+    t->len -= strlen(end);
+    tc_buf_format(t, TC_RECORD_UNHASHED "\"%s\"", kind);
+    if (o->kind == TC_OBS_NOTE && o->note.table) {
+        add_string_member(t, "name", o->note.name);
+        tc_buf_add(t, ",\"table\":");
+        tc_buf_add(t, o->note.table);
+    }
+    tc_buf_add(t, end);
+}
+
+void tc_record_observation(struct tc_buf *t, const struct tc_observation *o)
+{
+    tc_record_hashed_members(t, o);
+    tc_record_unhashed_members(t, o);
 }
 
 void tc_record_decision(struct tc_buf *t, const struct tc_protocol *protocol, const struct tc_decision *d)

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "line.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/notes.h"
 #include "reference/protocol/protocol.h"
 
 /* The recorder writes numbers above 63 bits as hexadecimal texts; other programs may write any number as one. */
@@ -247,6 +249,32 @@ static bool parse_history(const json_t *line, struct tc_history_entry *h)
     return true;
 }
 
+static void parse_exit(const json_t *line, struct tc_observation *o)
+{
+    const char *kind = copy_string(line, "kind");
+    o->exit.status = (int)json_integer_value(json_object_get(line, "status"));
+    o->exit.asked = json_is_true(json_object_get(line, "asked"));
+    o->exit.is_endless = kind && strcmp(kind, TC_RECORD_ENDLESS) == 0;
+    o->exit.is_disk_full = kind && strcmp(kind, TC_RECORD_DISK_FULL) == 0;
+}
+
+/* False if the note's table is no object or list, or does not fit into the arena. */
+static bool parse_note(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
+{
+    const json_t *table = json_object_get(line, "table");
+    o->note.kind = (uint8_t)tc_note_kind_parse(copy_string(line, "kind"));
+    if (!table)
+        return true;
+    const size_t len = json_dumpb(table, NULL, 0, JSON_COMPACT);
+    char *text = len > 0 ? tc_arena_alloc(arena, len + 1) : NULL;
+    if (!text || json_dumpb(table, text, len, JSON_COMPACT) != len)
+        return false;
+    text[len] = '\0';
+    o->note.name = keep_string(line, "name", arena);
+    o->note.table = text;
+    return true;
+}
+
 static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
 {
     switch (o->kind) {
@@ -267,8 +295,8 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
         return true;
     case TC_OBS_NODE_EXIT:
     case TC_OBS_PANICKED:
-        o->exit.status = (int)json_integer_value(json_object_get(line, "status"));
-        o->exit.asked = json_is_true(json_object_get(line, "asked"));
+    case TC_OBS_HALTED:
+        parse_exit(line, o);
         return true;
     case TC_OBS_PHASE:
         return parse_phase(line, o);
@@ -288,7 +316,9 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
         return tc_outcome_parse(copy_string(line, "outcome"), &o->check.outcome);
     case TC_OBS_OVERFLOW:
         o->not_carried = json_is_true(json_object_get(line, "not_carried"));
-        return true;
+        return parse_note(line, arena, o);
+    case TC_OBS_NOTE:
+        return parse_note(line, arena, o);
     default:
         return true;
     }

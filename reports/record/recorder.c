@@ -166,14 +166,24 @@ static void begin_line(struct tc_recorder *r)
     r->line.failed = false;
 }
 
-static void finish_line(struct tc_recorder *r, struct tc_out *out)
+static void write_line(struct tc_recorder *r, struct tc_out *out)
 {
     if (r->line.failed)
         out->lost++;
     else
         tc_out_write(out, tc_buf_get(&r->line), r->line.len);
+}
+
+static void hash_line(struct tc_recorder *r)
+{
     if (r->hashed)
         r->hash = tc_random_mix_bytes(r->hash, (struct tc_slice){(const uint8_t *)tc_buf_get(&r->line), r->line.len});
+}
+
+static void finish_line(struct tc_recorder *r, struct tc_out *out)
+{
+    hash_line(r);
+    write_line(r, out);
 }
 
 static void hash_message(struct tc_recorder *r, const struct tc_observation *o)
@@ -226,8 +236,10 @@ void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
         r->signed_for = o->faults.signed_for;
     tc_members_seen_observe(&r->members, o);
     begin_line(r);
-    tc_record_observation(&r->line, o);
-    finish_line(r, &r->observations);
+    tc_record_hashed_members(&r->line, o);
+    hash_line(r);
+    tc_record_unhashed_members(&r->line, o);
+    write_line(r, &r->observations);
 }
 
 static void measure_delay(struct tc_recorder *r, const struct tc_decision *d)

@@ -11,9 +11,17 @@
 
 #include "oracles/judge/judge.h"
 #include "oracles/metrics/metrics.h"
+#include "proxy/base/notes.h"
 #include "proxy/base/virtual.h"
 #include "proxy/engine/engine.h"
 #include "reports/buf.h"
+
+#define TC_RUN_NOTES_MAX (TC_NOTE_KINDS + 4) /* one of each kind, and those of the command */
+
+struct tc_run_note {
+    enum tc_note_kind kind;
+    const char *text; /* a sentence, such as why a breach was expected */
+};
 
 struct tc_run_info {
     const char *name;                                             /* the scenario's name */
@@ -27,11 +35,12 @@ struct tc_run_info {
     const struct tc_cluster *cluster;
     const char *links; /* the conditions that turncoat gave to the links, such as latency; NULL or "": none */
     const struct tc_signature_totals *signatures; /* what their model charged; NULL: the run has none */
+    const char *signature_summary;                /* that model in a sentence, without figures of this run */
     struct tc_nodeset traitors;
     const char *command;     /* the command line as typed */
     const char *const *args; /* name=value of the attack */
     size_t arg_count;
-    const char *notes[8]; /* sentences, such as why a breach was expected; NULL after the last */
+    struct tc_run_note notes[TC_RUN_NOTES_MAX];
     size_t note_count;
     const char *error;   /* the error that ended the run; "" none */
     const char *partial; /* which messages were not read, as a sentence; NULL or "": all were read */

@@ -137,6 +137,12 @@ static void set_protocol_text(json_t *o, const char *name, const struct tc_proto
     tc_buf_free(&words);
 }
 
+static bool is_same_finding(const struct tc_finding *a, const struct tc_finding *b)
+{
+    return a->time_ns == b->time_ns && a->order == b->order && strcmp(a->oracle, b->oracle) == 0 &&
+           strcmp(a->rule, b->rule) == 0 && tc_nodeset_equal(&a->suspects, &b->suspects);
+}
+
 static json_t *make_oracle_json(struct tc_recorder *r, const struct tc_protocol *protocol, const struct tc_judgement *j,
                                 const struct tc_finding *decisive, uint32_t *number, json_t **first)
 {
@@ -154,9 +160,7 @@ static json_t *make_oracle_json(struct tc_recorder *r, const struct tc_protocol 
     tc_json_set(o, "findings_total", tc_json_count(j->finding_total));
     for (size_t i = 0; i < j->finding_count; i++) {
         const struct tc_finding *f = &j->findings[i];
-        const bool decides =
-            decisive && (f == decisive || (f->time_ns == decisive->time_ns && strcmp(f->text, decisive->text) == 0));
-        json_t *finding = tc_evidence_write(r, protocol, f, ++*number, decides);
+        json_t *finding = tc_evidence_write(r, protocol, f, ++*number, decisive && is_same_finding(f, decisive));
         if (tc_json_has(finding, "file")) /* missing if a full disk had no room for it */
             json_array_append(files, json_object_get(finding, "file"));
         if (&j->findings[i] == decisive && !*first)
@@ -385,12 +389,43 @@ static json_t *make_claims(const struct tc_verdict_summary *summary)
         tc_json_set(o, "waived", json_boolean(claim->is_waived));
         if (claim->oracle)
             tc_json_set(o, "oracle", tc_json_text(claim->oracle));
+        if (claim->cause)
+            tc_json_set(o, "cause", tc_json_text(claim->cause));
         tc_shell_option(waiver, sizeof waiver, "waive", claim->name);
         if (claim->outcome == TC_OPEN && !claim->is_waived)
             tc_json_set(o, "waiver", tc_json_text(waiver));
         json_array_append_new(list, o);
     }
     return list;
+}
+
+/* The parts of the verdict's sentence that pages show separately. A run that failed has its error for a headline. */
+static void set_sentence_parts(json_t *result, const struct tc_report_input *input, bool has_failed)
+{
+    const struct tc_verdict_summary *summary = input->summary;
+    if (has_failed) {
+        const bool is_plain_pass = summary->status == TC_HOLDS && !input->info->partial;
+        tc_json_set(result, "judged_brief", tc_json_text(is_plain_pass ? summary->headline : summary->sentence));
+        return;
+    }
+    tc_json_set(result, "headline", tc_json_text(summary->headline));
+    if (summary->bound[0])
+        tc_json_set(result, "bound", tc_json_text(summary->bound));
+}
+
+static void set_notes(json_t *result, const struct tc_run_info *info)
+{
+    tc_json_set(result, "notes", json_array());
+    tc_json_set(result, "note_kinds", json_array());
+    for (size_t i = 0; i < info->note_count; i++)
+        tc_json_add_note(result, info->notes[i].kind, info->notes[i].text);
+}
+
+static json_t *make_signatures(const struct tc_run_info *info)
+{
+    json_t *o = tc_signatures_json(info->signatures);
+    tc_json_set(o, "summary", tc_json_text(info->signature_summary));
+    return o;
 }
 
 static void set_verdict(json_t *result, const struct tc_report_input *input)
@@ -414,6 +449,8 @@ static void set_verdict(json_t *result, const struct tc_report_input *input)
                 tc_json_text(failed           ? info->error
                              : input->summary ? input->summary->sentence
                                               : ""));
+    if (input->summary)
+        set_sentence_parts(result, input, failed);
 }
 
 json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *input)
@@ -470,12 +507,12 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
     if (info->links && *info->links)
         tc_json_set(result, "links", tc_json_text(info->links));
     if (info->signatures)
-        tc_json_set(result, "signatures", tc_signatures_json(info->signatures));
+        tc_json_set(result, "signatures", make_signatures(info));
     json_t *validators = r ? tc_members_seen_json(r->members, protocol, info->cluster ? info->cluster->n : 0) : NULL;
     if (validators)
         tc_json_set(result, "validators", validators);
     tc_json_set(result, "environment", make_environment(r));
-    tc_json_set(result, "notes", make_texts(info->notes, info->note_count < 8 ? info->note_count : 8));
+    set_notes(result, info);
     if (info->partial && *info->partial)
         tc_json_set(result, "partial", tc_json_text(info->partial));
     tc_json_set(result, "error", tc_json_text(info->error));

@@ -10,34 +10,37 @@
 #define FINDINGS_MAX 40u
 #define GAPS_MAX     200u
 #define LABEL_MAX    44 /* characters that fit into a row on a narrow screen */
+#define CUT_WORD     "cut: "
+#define LINKS_MAX    (LABEL_MAX - strlen(CUT_WORD))
 
 /* What timeline.json calls `what`, for one replica. */
 struct process_word {
     const char *what, *words;
     enum tc_run_event_kind kind;
     unsigned ends; /* the kinds of the replica's states that end with it, as bits */
+    const char *brief;
 };
 
 #define BIT(kind) (1u << TC_EVENT_##kind)
 static const struct process_word process_words[] = {
-    {"kill", "is killed", TC_EVENT_DOWN, BIT(PAUSE)},
-    {"stop", "is stopped", TC_EVENT_DOWN, BIT(PAUSE)},
-    {"wipe", "is killed, its disk wiped", TC_EVENT_DOWN, BIT(PAUSE) | BIT(DOWN)},
-    {"restart", "is killed for a restart", TC_EVENT_DOWN, BIT(PAUSE)},
-    {"node_exit", "exits", TC_EVENT_DOWN, BIT(PAUSE)},
-    {"node_up", "restarts", TC_EVENT_END, BIT(PAUSE) | BIT(DOWN)},
-    {"pause", "is paused", TC_EVENT_PAUSE, 0},
-    {"resume", "resumes", TC_EVENT_END, BIT(PAUSE)},
-    {"halted", "halts", TC_EVENT_NOTE, 0},
-    {"panicked", "panics", TC_EVENT_NOTE, 0},
-    {"skew", "gets a skewed clock", TC_EVENT_MACHINE, 0},
-    {"step_clock", "has its clock set", TC_EVENT_MACHINE, 0},
-    {"slow_down", "gets a slow processor", TC_EVENT_MACHINE, 0},
-    {"slow_sync", "gets a slow fsync", TC_EVENT_MACHINE, 0},
-    {"fail_sync", "gets a failing fsync", TC_EVENT_MACHINE, 0},
-    {"fill_disk", "gets a full disk", TC_EVENT_MACHINE, 0},
-    {"twin", "gets a twin", TC_EVENT_MACHINE, 0},
-    {"repair", "has its machine repaired", TC_EVENT_END, BIT(MACHINE)},
+    {"kill", "is killed", TC_EVENT_DOWN, BIT(PAUSE), "down"},
+    {"stop", "is stopped", TC_EVENT_DOWN, BIT(PAUSE), "down"},
+    {"wipe", "is killed, its disk wiped", TC_EVENT_DOWN, BIT(PAUSE) | BIT(DOWN), "wiped"},
+    {"restart", "is killed for a restart", TC_EVENT_DOWN, BIT(PAUSE), "down"},
+    {"node_exit", "exits", TC_EVENT_DOWN, BIT(PAUSE), "down"},
+    {"node_up", "restarts", TC_EVENT_END, BIT(PAUSE) | BIT(DOWN), ""},
+    {"pause", "is paused", TC_EVENT_PAUSE, 0, "paused"},
+    {"resume", "resumes", TC_EVENT_END, BIT(PAUSE), ""},
+    {"halted", "halts", TC_EVENT_NOTE, 0, ""},
+    {"panicked", "panics", TC_EVENT_NOTE, 0, ""},
+    {"skew", "gets a skewed clock", TC_EVENT_MACHINE, 0, ""},
+    {"step_clock", "has its clock set", TC_EVENT_MACHINE, 0, ""},
+    {"slow_down", "gets a slow processor", TC_EVENT_MACHINE, 0, ""},
+    {"slow_sync", "gets a slow fsync", TC_EVENT_MACHINE, 0, ""},
+    {"fail_sync", "gets a failing fsync", TC_EVENT_MACHINE, 0, ""},
+    {"fill_disk", "gets a full disk", TC_EVENT_MACHINE, 0, ""},
+    {"twin", "gets a twin", TC_EVENT_MACHINE, 0, ""},
+    {"repair", "has its machine repaired", TC_EVENT_END, BIT(MACHINE), ""},
 };
 
 /* An entry of "events", for sorting: decisions are written when their effect is known, which may be much later. */
@@ -80,6 +83,16 @@ static struct tc_run_event *add_event(struct tc_run_events *events, enum tc_run_
                                    .sequence = TC_NEVER_NS};
     snprintf(event->text, sizeof event->text, "%s", text);
     snprintf(event->label, sizeof event->label, "%.*s%s", LABEL_MAX, text, strlen(text) > LABEL_MAX ? "…" : "");
+    return event;
+}
+
+/* Appends a cut of these links: "0, 1 | 2, 3". */
+static struct tc_run_event *add_cut(struct tc_run_events *events, uint64_t time_ns, const char *links)
+{
+    char text[400];
+    snprintf(text, sizeof text, CUT_WORD "%s", links);
+    struct tc_run_event *event = add_event(events, TC_EVENT_CUT, time_ns, text);
+    snprintf(event->brief, sizeof event->brief, "%.*s%s", (int)LINKS_MAX, links, strlen(links) > LINKS_MAX ? "…" : "");
     return event;
 }
 
@@ -132,7 +145,8 @@ static void add_partition(struct tc_run_events *events, const json_t *source, ui
     struct tc_text t = tc_text_begin(text, sizeof text);
     if (json_array_size(blocks) == 0) {
         tc_text_add(&t, "a partition cuts %lld links", (long long)tc_json_integer(source, "count"));
-        add_event(events, TC_EVENT_CUT, time_ns, text);
+        struct tc_run_event *event = add_event(events, TC_EVENT_CUT, time_ns, text);
+        memcpy(event->brief, event->label, sizeof event->brief);
         return;
     }
     for (uint32_t node = 0; node < events->replica_count; node++) {
@@ -141,7 +155,6 @@ static void add_partition(struct tc_run_events *events, const json_t *source, ui
             block++;
         sizes[groups[node] = block + 1]++;
     }
-    tc_text_add(&t, "cut: ");
     for (uint32_t group = 1; group <= BLOCKS_MAX + 1; group++) {
         tc_text_add(&t, "%s", sizes[group] > 0 && largest > 0 ? " | " : "");
         write_group(&t, groups, events->replica_count, group);
@@ -149,11 +162,13 @@ static void add_partition(struct tc_run_events *events, const json_t *source, ui
     }
     if (events->replica_count > 0 && sizes[largest] == events->replica_count)
         tc_text_add(&t, " | clients");
-    struct tc_run_event *event = add_event(events, TC_EVENT_CUT, time_ns, text);
+    struct tc_run_event *event = add_cut(events, time_ns, text);
     memcpy(event->groups, groups, sizeof groups);
-    if (strlen(text) > LABEL_MAX)
-        snprintf(event->label, sizeof event->label, "cut: %u replicas from the largest group",
-                 events->replica_count - sizes[largest]);
+    if (strlen(text) > LINKS_MAX) {
+        snprintf(text, sizeof text, "%u replicas from the largest group", events->replica_count - sizes[largest]);
+        snprintf(event->brief, sizeof event->brief, "%s", text);
+        snprintf(event->label, sizeof event->label, CUT_WORD "%s", text);
+    }
     for (uint32_t node = 0; node < events->replica_count; node++)
         if (groups[node] != largest)
             tc_nodeset_add(&event->nodes, node);
@@ -179,9 +194,9 @@ static void add_cut_link(struct tc_run_events *events, uint16_t from, uint16_t t
         events->count--;
     }
     tc_nodeset_add(&peers, to);
-    tc_text_add(&t, "cut: %s ↔ ", tc_node_name(from, name));
+    tc_text_add(&t, "%s ↔ ", tc_node_name(from, name));
     tc_text_nodes(&t, &peers);
-    struct tc_run_event *event = add_event(events, TC_EVENT_CUT, time_ns, text);
+    struct tc_run_event *event = add_cut(events, time_ns, text);
     event->hub = from;
     event->peers = peers;
     tc_nodeset_add(&event->nodes, from);
@@ -226,6 +241,11 @@ static void add_process_event(struct tc_run_events *events, const json_t *source
     if (*tc_json_string(source, "text"))
         tc_text_add(&t, ": %s", tc_json_string(source, "text"));
     struct tc_run_event *event = add_event(events, word->kind, time_ns, text);
+    snprintf(event->brief, sizeof event->brief, "%s", word->brief);
+    event->process.what = is_asked ? "stop" : word->what;
+    event->process.status = is_asked ? 0 : status;
+    event->process.amount_ns = amount_ns;
+    event->process.output = tc_json_string(source, "text");
     event->is_fault &= is_asked || !tc_json_has(source, "status");
     tc_nodeset_add(&event->nodes, (uint32_t)node);
 }
@@ -320,6 +340,7 @@ static void add_finding(struct tc_run_events *events, const json_t *finding, boo
     const bool is_detector = !is_deciding && strcmp(tc_json_string(finding, "property"), "detector") == 0;
     snprintf(event->label, sizeof event->label, "%.32s: %s here", tc_json_string(finding, "oracle"),
              is_detector ? "caught" : "found");
+    snprintf(event->brief, sizeof event->brief, "%.32s", tc_json_string(finding, "oracle"));
     event->sequence = tc_json_ns(finding, "sequence");
     event->is_deciding = is_deciding;
     for (uint32_t node = 0; node < events->replica_count; node++)

@@ -31,8 +31,16 @@ struct tc_run_event {
     struct tc_nodeset peers;         /* and those at the other ends; empty for all other events */
     bool is_fault;                   /* the attack caused it */
     bool is_deciding;                /* the finding that decided the verdict */
-    char label[64];                  /* for a row of the diagram; not escaped */
-    char text[400];                  /* a sentence without its time; not escaped */
+    /* What happens to the process or machine of one replica, so that equal events of several can be merged. */
+    struct {
+        const char *what;   /* its name in timeline.json, static; NULL for other events */
+        int64_t status;     /* of an exit that was not asked for: the code, or minus the signal */
+        int64_t amount_ns;  /* of a fault of the machine */
+        const char *output; /* the replica's last words, borrowed from `lanes`; "": none */
+    } process;
+    char brief[64]; /* for a lane of the timeline, whose colour shows the kind; "": none; not escaped */
+    char label[64]; /* for a row of the diagram; not escaped */
+    char text[400]; /* a sentence without its time; not escaped */
     struct {
         struct tc_nodeset cut, down, paused;
     } after; /* the replicas' states from this event until the next */

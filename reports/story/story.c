@@ -49,14 +49,19 @@ static void add_event(json_t *story, const struct tc_run_event *event, uint64_t 
     add_line(story, event->is_fault ? "fault" : "event", event->begin_ns, text);
 }
 
+static bool is_same_process_event(const struct tc_run_event *a, const struct tc_run_event *b)
+{
+    return strcmp(a->process.what, b->process.what) == 0 && a->process.status == b->process.status &&
+           a->process.amount_ns == b->process.amount_ns && strcmp(a->process.output, b->process.output) == 0;
+}
+
 /* Whether two events happen in the same way, at the same time, to different replicas. */
 static bool is_alike(const struct tc_run_event *a, const struct tc_run_event *b)
 {
-    static const char name[] = "replica 0123456789";
     return a->kind == b->kind && a->kind > TC_EVENT_CUT && a->kind < TC_EVENT_NOTE &&
            b->begin_ns - a->begin_ns < AT_ONCE_NS &&
            (a->end_ns > b->end_ns ? a->end_ns - b->end_ns : b->end_ns - a->end_ns) < AT_ONCE_NS &&
-           strcmp(a->text + strspn(a->text, name), b->text + strspn(b->text, name)) == 0;
+           is_same_process_event(a, b);
 }
 
 /* Keeps one of successive events that are alike; its `peers` are the replicas of the others. */

@@ -118,7 +118,6 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
                                          "FAILURE bad block", "exit code 1",   "src/a.rs:7 failure Stale",
                                          "panic nil",         "bits.go:9"};
     struct bench b;
-    char cause[96];
     bench_open(&b, 7, 2, "crashes");
     fail_node(&b, TC_OBS_NODE_EXIT, 0, 2, "panic: x", "view.go:12 < :40, in f", "panic: x");
     fail_node(&b, TC_OBS_NODE_EXIT, 1, 1, "", "", "KeyError: 'view 7'");
@@ -136,7 +135,7 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
     const struct tc_judgement *j = bench_finish(&b, "crashes");
     assert_int_equal(j->finding_count, sizeof causes / sizeof *causes);
     for (size_t i = 0; i < j->finding_count; i++)
-        assert_string_equal(tc_finding_cause(&j->findings[i], cause, sizeof cause), causes[i]);
+        assert_string_equal(tc_finding_key(&j->findings[i]), causes[i]);
     assert_string_equal(j->findings[0].because, "it failed at view.go:12 < :40, in f");
     assert_string_equal(j->findings[1].text, "replica 1 ended unexpectedly with exit code 1: KeyError: 'view 7'");
     bench_close(&b);
@@ -153,22 +152,19 @@ static void a_value_too_low_and_one_too_high_are_two_causes(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct bench b;
-        char cause[96];
         bench_open(&b, 4, 1, "crashes");
         fail_node(&b, TC_OBS_NODE_EXIT, 0, 2, rows[i][0], "a.go:7", "");
-        assert_string_equal(tc_finding_cause(bench_finish(&b, "crashes")->findings, cause, sizeof cause), rows[i][1]);
+        assert_string_equal(tc_finding_key(bench_finish(&b, "crashes")->findings), rows[i][1]);
         bench_close(&b);
     }
 }
 
 static void other_findings_have_their_rule(void **state)
 {
-    static struct tc_finding f = {.oracle = "justification", .because = "rule commit (commit = quorum \"prepare\")"};
-    char cause[96];
-    assert_string_equal(tc_finding_cause(&f, cause, sizeof cause), "commit");
-    assert_string_equal(tc_finding_cause(&f, cause, 4), "com");
-    f = (struct tc_finding){.oracle = "agreement", .text = "exit code 1", .because = "both have their quorums"};
-    assert_string_equal(tc_finding_cause(&f, cause, sizeof cause), "");
+    static struct tc_finding f = {.oracle = "justification", .rule = "commit", .cause = "quorum"};
+    assert_string_equal(tc_finding_key(&f), "commit");
+    f = (struct tc_finding){.oracle = "agreement", .cause = "fork", .text = "exit code 1", .because = "rule of thumb"};
+    assert_string_equal(tc_finding_key(&f), "");
 }
 
 int main(void)

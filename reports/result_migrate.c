@@ -1,0 +1,248 @@
+/* Gives results of older versions the members that they held only in their sentences. No other code reads a sentence
+ * that turncoat wrote. The phrases here are those of the released versions: they stay when a message is reworded. */
+#include "oracles/facts/cause.h"
+#include "result_read.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define OLD_TEXT_MAX 511 /* bytes at which the text of a finding was cut */
+
+/* What follows `phrase` at the beginning of `text`; NULL: it begins otherwise. */
+static const char *skip_phrase(const char *text, const char *phrase)
+{
+    return strncmp(text, phrase, strlen(phrase)) == 0 ? text + strlen(phrase) : NULL;
+}
+
+/* What follows the first `phrase` in `text`; NULL: it does not occur. */
+static const char *find_after(const char *text, const char *phrase)
+{
+    const char *at = strstr(text, phrase);
+    return at ? at + strlen(phrase) : NULL;
+}
+
+/* The text up to the first `phrase`, or all of it. */
+static json_t *copy_before(const char *text, const char *phrase)
+{
+    const char *end = strstr(text, phrase);
+    return end ? json_stringn(text, (size_t)(end - text)) : json_string(text);
+}
+
+/* Takes ownership of the value, which may be NULL for null. */
+static void set_if_missing(json_t *object, const char *name, json_t *value)
+{
+    if (json_object_get(object, name))
+        json_decref(value);
+    else
+        tc_json_set(object, name, value);
+}
+
+/* ---- findings ---- */
+
+static json_t *recover_rule(const json_t *finding)
+{
+    const char *rule = skip_phrase(tc_json_string(finding, "because"), "rule ");
+    return rule ? json_stringn(rule, strcspn(rule, " (,;:")) : json_string("");
+}
+
+static json_t *recover_crash_cause(const json_t *finding)
+{
+    const char *text = tc_json_string(finding, "text");
+    const char *because = tc_json_string(finding, "because");
+    const char *place = skip_phrase(because, "it failed at ");
+    const char *message = skip_phrase(because, "it had reported: ");
+    const char *signal = find_after(text, "unexpected signal ");
+    const char *code = find_after(text, "with exit code ");
+    char cause[TC_CAUSE_MAX];
+    if (!message)
+        message = find_after(tc_json_string(json_array_get(json_object_get(finding, "evidence"), 0), "text"), ": ");
+    struct tc_crash crash = {.place = place ? place : "", .message = message ? message : ""};
+    crash.has_status = signal || code;
+    if (signal)
+        crash.status = -(uint8_t)strtoul(signal, NULL, 10);
+    else if (code)
+        crash.status = (uint8_t)strtoul(code, NULL, 10);
+    tc_crash_cause(&crash, cause);
+    return tc_json_text(cause);
+}
+
+/* NULL for oracles whose causes older versions did not distinguish. */
+static json_t *recover_cause(const json_t *finding)
+{
+    const char *oracle = tc_json_string(finding, "oracle");
+    if (strcmp(oracle, "crashes") == 0)
+        return recover_crash_cause(finding);
+    if (strcmp(oracle, "checks") == 0)
+        return copy_before(tc_json_string(finding, "text"), ": ");
+    return NULL;
+}
+
+/* A text that was cut may end anywhere within the remark. */
+static bool has_unprovoked_remark(const char *text)
+{
+    static const char remark[] = "; this happened without any attack";
+    const char *last = strrchr(text, ';');
+    if (strstr(text, remark))
+        return true;
+    return strlen(text) >= OLD_TEXT_MAX && last && skip_phrase(last, "; t") && skip_phrase(remark, last);
+}
+
+static void migrate_finding(json_t *finding)
+{
+    if (!json_is_object(finding))
+        return;
+    set_if_missing(finding, "rule", recover_rule(finding));
+    set_if_missing(finding, "cause", recover_cause(finding));
+    set_if_missing(finding, "unprovoked", json_boolean(has_unprovoked_remark(tc_json_string(finding, "text"))));
+}
+
+static void migrate_findings(const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        migrate_finding(json_array_get(list, i));
+}
+
+/* ---- the verdict ---- */
+
+/* "VIOLATED agreement, with 1 traitor: …" has the headline "agreement violated, with 1 traitor". */
+static json_t *recover_headline(const json_t *result)
+{
+    const char *sentence = tc_json_string(result, "sentence");
+    const char *oracle = skip_phrase(sentence, "VIOLATED ");
+    const char *rest = skip_phrase(sentence, tc_json_string(result, "verdict"));
+    struct tc_buf text = {0};
+    if (oracle) {
+        const size_t len = strcspn(oracle, ",:");
+        tc_buf_bytes(&text, oracle, len);
+        tc_buf_add(&text, " violated");
+        tc_buf_add(&text, oracle + len);
+    } else if (rest && (*rest == ':' || *rest == ' ')) {
+        tc_buf_add(&text, rest + strspn(rest, ": "));
+    } else {
+        tc_buf_add(&text, sentence);
+    }
+    json_t *headline = copy_before(tc_buf_get(&text), tc_json_has(result, "first") ? ": " : "\n");
+    tc_buf_free(&text);
+    return headline;
+}
+
+static void migrate_verdict(json_t *result)
+{
+    const char *verdict = tc_json_string(result, "verdict");
+    const char *judged = tc_json_string(result, "judged");
+    const char *holding = skip_phrase(judged, "holds: ");
+    const char *bound = find_after(tc_json_string(result, "sentence"), ": ");
+    if (judged[0])
+        set_if_missing(result, "judged_brief", json_string(holding ? holding : judged));
+    if (strcmp(verdict, "error") != 0)
+        set_if_missing(result, "headline", recover_headline(result));
+    if (strcmp(verdict, "expected") == 0 && bound && strstr(bound, "; "))
+        set_if_missing(result, "bound", copy_before(bound, "; "));
+}
+
+static const char *recover_run_cause(const char *text)
+{
+    const char *overflow = skip_phrase(text, "a bound was reached (");
+    if (!overflow)
+        return skip_phrase(text, "evidence was lost because memory ran out") ? "memory" : "set-up";
+    if (skip_phrase(overflow, "turncoat itself was held up"))
+        return tc_note_kind_name(TC_NOTE_HELD_UP);
+    if (skip_phrase(overflow, "a message is too large to decode"))
+        return tc_note_kind_name(TC_NOTE_UNDECODED);
+    return "overflow";
+}
+
+static void migrate_claims(const json_t *claims)
+{
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        json_t *claim = json_array_get(claims, i);
+        if (strcmp(tc_json_string(claim, "name"), "run") == 0)
+            set_if_missing(claim, "cause", json_string(recover_run_cause(tc_json_string(claim, "text"))));
+    }
+}
+
+/* ---- notes ---- */
+
+static enum tc_note_kind recover_note_kind(const char *text)
+{
+    static const struct {
+        const char *phrase;
+        enum tc_note_kind kind;
+    } phrases[] = {
+        {"signatures are a model of cost", TC_NOTE_SIGNATURE_MODEL},
+        {" virtual seconds in ", TC_NOTE_VIRTUAL_TIME},
+        {"writes no trace.pcap", TC_NOTE_NO_TRACE},
+        {"trace.pcap lacks ", TC_NOTE_TRACE_GAP},
+        {"waivers without effect", TC_NOTE_UNKNOWN_WAIVERS},
+        {"to settle the claims, ", TC_NOTE_LENGTHENED},
+        {"no client sent a request", TC_NOTE_NO_LOAD},
+        {"the gate deleted the messages", TC_NOTE_PRUNED},
+    };
+    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++)
+        if (strstr(text, phrases[i].phrase))
+            return phrases[i].kind;
+    return skip_phrase(text, "signatures: ") ? TC_NOTE_SIGNATURE_GAPS : TC_NOTE_PLAIN;
+}
+
+static void migrate_notes(json_t *result)
+{
+    const json_t *notes = json_object_get(result, "notes");
+    json_t *kinds = json_array();
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const char *text = json_string_value(json_array_get(notes, i));
+        const enum tc_note_kind kind = text ? recover_note_kind(text) : TC_NOTE_PLAIN;
+        json_array_append_new(kinds, json_string(tc_note_kind_name(kind)));
+        if (kind == TC_NOTE_SIGNATURE_MODEL)
+            set_if_missing(json_object_get(result, "signatures"), "summary", copy_before(text, ". Largest"));
+    }
+    tc_json_set(result, "note_kinds", kinds);
+}
+
+/* ---- results ---- */
+
+static void migrate_run(json_t *result)
+{
+    const json_t *oracles = json_object_get(result, "oracles");
+    for (size_t i = 0; i < json_array_size(oracles); i++)
+        migrate_findings(json_object_get(json_array_get(oracles, i), "findings"));
+    migrate_finding(json_object_get(result, "first"));
+    migrate_verdict(result);
+    migrate_claims(json_object_get(result, "claims"));
+    migrate_notes(result);
+}
+
+/* For each line of a question's evidence, the number of bytes before the fields of its message. */
+static json_t *recover_evidence_heads(const json_t *evidence)
+{
+    json_t *heads = json_array();
+    for (size_t i = 0; i < json_array_size(evidence); i++) {
+        const json_t *line = json_array_get(evidence, i);
+        const char *text = json_is_string(line) ? json_string_value(line) : "";
+        const char *fields = strstr(text, ": {");
+        json_array_append_new(heads, tc_json_count(fields ? (size_t)(fields - text) : strlen(text)));
+    }
+    return heads;
+}
+
+/* The questions or the findings of a probe. */
+static void migrate_probe_items(const json_t *items)
+{
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        json_t *item = json_array_get(items, i);
+        if (tc_json_has(item, "oracle"))
+            set_if_missing(item, "rule", recover_rule(item));
+        if (tc_json_has(item, "evidence"))
+            set_if_missing(item, "evidence_heads", recover_evidence_heads(json_object_get(item, "evidence")));
+    }
+}
+
+void tc_result_migrate(json_t *result)
+{
+    if (tc_json_has(result, "questions")) {
+        migrate_probe_items(json_object_get(result, "questions"));
+        migrate_probe_items(json_object_get(result, "findings"));
+    }
+    /* The result of a run got "note_kinds" together with its other new members. */
+    if (tc_json_has(result, "oracles") && !tc_json_has(result, "note_kinds"))
+        migrate_run(result);
+}
