@@ -6,6 +6,7 @@
 #include "sweep.h"
 
 #include "reports/ci/ci.h"
+#include "reports/failure.h"
 #include "reports/junit.h"
 #include "reports/screen.h"
 
@@ -96,7 +97,7 @@ int main(int argc, char **argv)
     static struct tc_error err;
     tc_screen_open();
     if (sodium_init() < 0) {
-        fprintf(stderr, "turncoat: libsodium could not be initialised\n");
+        tc_failure_print("libsodium could not be initialised");
         return 70;
     }
     int result = tc_arguments_parse(argc, argv, &arguments, &err);
@@ -118,7 +119,7 @@ int main(int argc, char **argv)
         result = commands[arguments.command](&arguments, &err);
     if (result < 0) {
         fflush(stdout);
-        fprintf(stderr, "turncoat: %s\n", err.text[0] ? err.text : tc_error_text(result));
+        tc_failure_print(err.text[0] ? err.text : tc_error_text(result));
         if (!tc_arguments_has(&arguments, TC_OPTION_RUN_DIR)) /* else the gate that started this run shows it */
             tc_ci_error(err.text);
         result = tc_error_exit(result);
