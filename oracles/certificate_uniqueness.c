@@ -53,6 +53,7 @@ static void report_two_certificates(struct tc_oracle *o, const struct tc_vote *v
     struct tc_slot *slot = vote->slot;
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_uniqueness, now_ns);
+    tc_finding_set_cause(&f, "two-quorums");
     f.has_view = slot->has_view;
     f.view = slot->view;
     f.has_sequence = slot->has_sequence;

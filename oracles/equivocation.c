@@ -40,6 +40,7 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     struct tc_votes *votes = o->env->votes;
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_equivocation, observation->time_ns);
+    tc_finding_set_cause(&f, "two-values");
     tc_nodeset_add(&f.suspects, vote->signer);
     f.has_view = slot->has_view;
     f.view = slot->view;

@@ -55,11 +55,20 @@ static bool is_same_block(const struct tc_value *a, const struct tc_value *b)
     return a->state == TC_VALUE_BYTES && b->state == TC_VALUE_BYTES && memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
 
+/* What is wrong with an accusation. */
+struct flaw {
+    const char *cause, *text;
+};
+
+static const struct flaw unsigned_votes = {"unsigned-votes", "they do not both have its signature"};
+static const struct flaw repeated_accusation = {"repeated-accusation", "another block accused it of that before"};
+
 static void report_accusation(struct tc_oracle *o, const struct accusation *a, uint16_t node, uint64_t time_ns,
-                              const char *what)
+                              const struct flaw *flaw)
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_evidence, time_ns);
+    tc_finding_set_cause(&f, flaw->cause);
     tc_nodeset_add(&f.suspects, node);
     f.has_sequence = true;
     f.sequence = a->height;
@@ -71,7 +80,7 @@ static void report_accusation(struct tc_oracle *o, const struct accusation *a, u
     tc_text_who(&t, a->signer);
     tc_text_add(&t, " of two votes for view %" PRIu64 ", sequence ", a->view);
     tc_text_number(&t, a->sequence);
-    tc_text_add(&t, ": %s", what);
+    tc_text_add(&t, ": %s", flaw->text);
     o->env->report(o->env->judge, &f);
 }
 
@@ -95,9 +104,9 @@ static void put_on_chain(struct tc_oracle *o, struct accusation *a, uint64_t hei
     if (a->unchecked)
         o->unverified++;
     else if (a->signatures == TC_ESIGNATURE)
-        report_accusation(o, a, node, time_ns, "they do not both have its signature");
+        report_accusation(o, a, node, time_ns, &unsigned_votes);
     else if (is_accused_before(o, a))
-        report_accusation(o, a, node, time_ns, "another block accused it of that before");
+        report_accusation(o, a, node, time_ns, &repeated_accusation);
     o->unverified += !a->unchecked && a->signatures != 0 && a->signatures != TC_ESIGNATURE;
 }
 

@@ -42,6 +42,7 @@ static void report_second_execution(struct tc_oracle *o, const struct tc_observa
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_exactly_once, observation->time_ns);
+    tc_finding_set_cause(&f, "applied-twice");
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_sequence = true;
     f.sequence = observation->executed.sequence;
@@ -64,6 +65,7 @@ static void report_after_transfer(struct tc_oracle *o, const struct tc_observati
     struct tc_finding f;
     o->again[observation->node] = true;
     tc_finding_begin(&f, &tc_oracle_exactly_once, observation->time_ns);
+    tc_finding_set_cause(&f, "applied-after-transfer");
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_sequence = true;
     f.sequence = observation->executed.sequence;

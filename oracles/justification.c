@@ -14,6 +14,7 @@
 
 #define RULES_MAX         32 /* of a described protocol: its phases and a few more */
 #define FINDINGS_PER_RULE 2
+#define GROUP_BYTES       16 /* left free in a finding's text, because the judge may put its group before it */
 
 /* How often one rule of a described protocol was broken. */
 struct broken_rule {
@@ -152,7 +153,7 @@ static void describe_breach(struct tc_finding *f, const struct tc_breach *breach
         "; this happened without any attack, so it is the program's mistake or the description's";
     const char *remark = f->is_unprovoked ? unprovoked : "";
     struct tc_text t = tc_text_begin(f->text, sizeof f->text);
-    tc_text_shortened(&t, breach->text, sizeof f->text - 1 - strlen(remark));
+    tc_text_shortened(&t, breach->text, sizeof f->text - 1 - GROUP_BYTES - strlen(remark));
     tc_text_add(&t, "%s", remark);
     t = tc_text_begin(f->because, sizeof f->because);
     tc_text_add(&t, "rule %s", f->rule);

@@ -156,6 +156,7 @@ static void report_no_order(struct tc_oracle *o, const struct tc_linear_key *key
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_linearizability, now_ns);
+    tc_finding_set_cause(&f, "no-order");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "key %s: no order of the clients' operations explains the answer to ", key->name);
     tc_text_who(&t, op->client);
@@ -194,6 +195,7 @@ static void report_no_order_of_lines(struct tc_oracle *o, const struct tc_linear
         return;
     }
     tc_finding_begin(&f, &tc_oracle_linearizability, logged->time_ns);
+    tc_finding_set_cause(&f, "no-order");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "key %s: no order of the clients' operations explains the answer to client %s", key->name,
                 logged->entry.client_name);

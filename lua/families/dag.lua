@@ -111,7 +111,7 @@ local function make_graph(o, words, report)
         if not (g.has_linked or units[want.name]) then return o:open("unit-parents", NOT_FOUND) end
         local parent = want.name and shorten(want.name) or ("of replica %d in round %d"):format(want.creator, want.round)
         return report("unit-parents", unit.creator, ("%s: its parent %s was never offered to it"):format(describe(unit), parent),
-          { because = "if units also travel in other messages, these need `carries` in the protocol file" })
+          { cause = "parent-unseen", because = "if units also travel in other messages, these need `carries` in the protocol file" })
       end
     end
   end
@@ -119,10 +119,11 @@ local function make_graph(o, words, report)
   local function check_parents(unit)
     o:count("unit-parents")
     g.has_linked = g.has_linked or #unit.parents > 0
-    if unit.flaw then return report("unit-parents", unit.creator, describe(unit) .. ": " .. unit.flaw) end
+    if unit.flaw then return report("unit-parents", unit.creator, describe(unit) .. ": " .. unit.flaw, { cause = "flawed-unit" }) end
     for _, parent in ipairs(unit.parents) do
       if parent.flaw and not g.is_doubtful(parent) then
-        report("unit-parents", unit.creator, ("%s builds on %s: %s"):format(describe(unit), describe(parent), parent.flaw))
+        report("unit-parents", unit.creator, ("%s builds on %s: %s"):format(describe(unit), describe(parent), parent.flaw),
+          { cause = "flawed-parent" })
       end
     end
   end
@@ -352,7 +353,9 @@ local function make_outputs(o, words, report, g)
     unit.place, newest_round, outputs.has_unit = entry.place, math.max(newest_round or 0, unit.round), true
     if unit.child and unit.child.place < unit.place then report_early(unit.child, unit) end
     local flaw = not g.is_guessed and unit.flaw
-    if flaw then report("unit-parents", entry.node, ("replica %d output %s: %s"):format(entry.node, describe(unit), flaw)) end
+    if flaw then
+      report("unit-parents", entry.node, ("replica %d output %s: %s"):format(entry.node, describe(unit), flaw), { cause = "flawed-output" })
+    end
     if not (unit.parents and words.causal) then return end
     o:count("output-causality")
     for _, parent in ipairs(unit.parents) do
@@ -387,7 +390,7 @@ local function make_outputs(o, words, report, g)
       if first then compared = compared + 1 elseif from + i - 1 > floor then add(node, from + i - 1, name) end
       if first and first.name ~= name then
         report("output-prefix", node, ("the outputs diverge at place %d: replica %d has unit %s, replica %d has %s")
-          :format(first.place, first.node, shorten(first.name), node, shorten(name)), { suspects = { first.node, node } })
+          :format(first.place, first.node, shorten(first.name), node, shorten(name)), { cause = "fork", suspects = { first.node, node } })
       end
     end
     o:count("output-prefix", compared)

@@ -329,6 +329,7 @@ local function new_finality(o, words, validators, tree, comparisons)
     local faulty, total = validators.sum(function(key) return not validators.is_correct(key) end)
     if validators.gap then faulty = nil end
     o:report("finality", {
+      cause = "fork",
       text = ("replica %d finalized %s, and replica %d finalized %s: they are not on one chain"):format(
         other, name_checkpoint(rival), node, name_checkpoint(c)),
       because = faulty and ("traitors hold %.1f %% of the stake"):format(100 * faulty / total),
@@ -375,6 +376,7 @@ local function new_finality(o, words, validators, tree, comparisons)
       own.reports = own.reports + 1
       if own.reports > 1 or not o:is_correct(node) then return end
       o:report("finality", {
+        cause = "head-off-chain",
         text = ("replica %d finalized %s, and then took the head %s on another chain"):format(node, name_checkpoint(c), shorten(block)),
         suspects = { node }, is_beyond = false,
       })

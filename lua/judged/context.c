@@ -167,6 +167,21 @@ static bool get_number(lua_State *L, int table, const char *key, uint64_t *numbe
     return is_given;
 }
 
+/* Copies the finding's member `key`, if it has one. */
+static void get_name(lua_State *L, int table, const char *key, char name[static TC_NAME_MAX])
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-_";
+    size_t len = 0;
+    const int type = lua_getfield(L, table, key);
+    if (type == LUA_TNIL)
+        return;
+    const char *given = type == LUA_TSTRING ? lua_tolstring(L, -1, &len) : "";
+    if (len == 0 || len >= TC_NAME_MAX || strspn(given, allowed) != len)
+        luaL_error(L, "%s: expected a name of at most %d small letters, digits, '-' and '_', found %s", key,
+                   TC_NAME_MAX - 1, tc_lua_found(L, -1));
+    snprintf(name, TC_NAME_MAX, "%s", given);
+}
+
 /* o:report(oracle, finding) */
 static int context_report(lua_State *L)
 {
@@ -183,6 +198,9 @@ static int context_report(lua_State *L)
     t = tc_text_begin(f.because, sizeof f.because);
     if (lua_getfield(L, 3, "because") == LUA_TSTRING)
         tc_text_add(&t, "%s", lua_tostring(L, -1));
+    tc_finding_set_cause(&f, f.oracle);
+    get_name(L, 3, "cause", f.cause);
+    get_name(L, 3, "rule", f.rule);
     f.has_view = get_number(L, 3, "view", &f.view);
     f.has_sequence = get_number(L, 3, "sequence", &f.sequence);
     if (lua_getfield(L, 3, "is_beyond") != LUA_TNIL)

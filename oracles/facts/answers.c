@@ -61,6 +61,7 @@ static void report_unanswered(struct tc_answers *a, uint16_t client, const struc
 {
     struct tc_finding f;
     tc_finding_begin(&f, a->oracle, now_ns);
+    tc_finding_set_cause(&f, "executed-unanswered");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, client);
     tc_text_add(&t, " still waits for its %s %" PRIu64 " after ", request->is_read ? "read" : "request",
