@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "repetition.h"
 
+#include "reports/record/line.h"
 #include "reports/virtual.h"
 
 #include <inttypes.h>
@@ -8,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINE_BYTES  4096 /* longer lines are compared in parts */
+#define LINE_BYTES  4096 /* of a line that are kept to be shown */
 #define SHOWN_BYTES 150
 #define SHOWN_FILES 3
 
@@ -25,17 +26,38 @@ static FILE *open_observations(const char *dir)
     return fopen(path, "re");
 }
 
+/* Reads the next line, without the members that the recordings of older versions lack. "" at the end of the file.
+ * `line` and `size` are as for getline. */
+static const char *read_hashed_line(FILE *file, char **line, size_t *size)
+{
+    static const char end[] = "}\n";
+    if (getline(line, size, file) <= 0)
+        return "";
+    char *unhashed = strstr(*line, TC_RECORD_UNHASHED);
+    if (unhashed)
+        memcpy(unhashed, end, sizeof end);
+    return *line;
+}
+
 static void find_difference(const struct tc_repetition *r, struct difference *d)
 {
     FILE *then = open_observations(r->then_dir), *now = open_observations(r->now_dir);
+    char *then_buffer = NULL, *now_buffer = NULL;
+    size_t then_size = 0, now_size = 0;
     d->line = 0;
-    for (uint64_t line = 1; then && now && !d->line; line += strchr(d->then, '\n') != NULL) {
-        d->then[0] = d->now[0] = '\0';
-        const bool has_then = fgets(d->then, sizeof d->then, then), has_now = fgets(d->now, sizeof d->now, now);
-        if (!has_then && !has_now)
+    for (uint64_t line = 1; then && now && !d->line; line++) {
+        const char *then_line = read_hashed_line(then, &then_buffer, &then_size);
+        const char *now_line = read_hashed_line(now, &now_buffer, &now_size);
+        if (!then_line[0] && !now_line[0])
             break;
-        d->line = strcmp(d->then, d->now) != 0 ? line : 0;
+        if (strcmp(then_line, now_line) == 0)
+            continue;
+        d->line = line;
+        snprintf(d->then, sizeof d->then, "%s", then_line);
+        snprintf(d->now, sizeof d->now, "%s", now_line);
     }
+    free(then_buffer);
+    free(now_buffer);
     if (then)
         fclose(then);
     if (now)

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "proxy/base/nodeset.h"
+#include "proxy/base/notes.h"
 #include "reports/buf.h"
 #include "reports/record/line.h"
 #include "reports/record/parse.h"
@@ -261,6 +262,41 @@ static void faults_are_read(void **state)
     tc_arena_free(&arena);
 }
 
+static void kinds_and_tables_are_read(void **state)
+{
+    struct tc_observation sent = {.kind = TC_OBS_NOTE, .note = {TC_NOTE_TABLE, "a \"name\"", "{\"at\":[1,2]}"}}, read;
+    read_back(&sent, &read);
+    assert_int_equal(read.note.kind, TC_NOTE_TABLE);
+    assert_string_equal(read.note.name, sent.note.name);
+    assert_string_equal(read.note.table, sent.note.table);
+    for (int kind = 0; kind < TC_NOTE_KINDS; kind++) {
+        sent = (struct tc_observation){.kind = TC_OBS_OVERFLOW, .note = {.kind = (uint8_t)kind}};
+        read_back(&sent, &read);
+        assert_int_equal(read.note.kind, kind);
+        assert_null(read.note.table);
+    }
+    sent = (struct tc_observation){.kind = TC_OBS_NODE_EXIT, .exit = {.is_endless = true}};
+    read_back(&sent, &read);
+    assert_true(read.exit.is_endless && !read.exit.is_disk_full);
+    sent = (struct tc_observation){.kind = TC_OBS_HALTED, .exit = {.is_disk_full = true}};
+    read_back(&sent, &read);
+    assert_true(read.exit.is_disk_full && !read.exit.is_endless);
+    tc_arena_free(&arena);
+}
+
+/* Otherwise the recordings of released versions would no longer repeat. */
+static void the_hashed_line_has_no_kind(void **state)
+{
+    const struct tc_observation note = {
+        .kind = TC_OBS_NOTE, .node = TC_NODE_NONE, .text = "x", .note = {.kind = TC_NOTE_SCRIPT}};
+    struct tc_buf line = {0};
+    tc_record_hashed_members(&line, &note);
+    assert_string_equal(tc_buf_get(&line), "{\"t\":0,\"e\":\"note\",\"id\":0,\"text\":\"x\"}\n");
+    tc_record_unhashed_members(&line, &note);
+    assert_string_equal(tc_buf_get(&line), "{\"t\":0,\"e\":\"note\",\"id\":0,\"text\":\"x\",\"kind\":\"script\"}\n");
+    tc_buf_free(&line);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -270,6 +306,8 @@ int main(void)
         cmocka_unit_test(files_saved_by_editors_are_read),
         cmocka_unit_test(members_and_accusations_are_read),
         cmocka_unit_test(numbers_of_64_bits_are_read),
+        cmocka_unit_test(kinds_and_tables_are_read),
+        cmocka_unit_test(the_hashed_line_has_no_kind),
         cmocka_unit_test(faults_are_read),
         cmocka_unit_test(lost_connections_are_read),
     };
