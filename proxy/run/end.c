@@ -5,6 +5,8 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/diagnose/follow.h"
 #include "proxy/diagnose/signers.h"
+#include "proxy/session/feed.h"
+#include "reports/failure.h"
 #include "reports/index/index.h"
 #include "reports/screen.h"
 #include "signatures.h"
@@ -34,17 +36,6 @@ static int judge_thresholds(struct tc_run *run, struct tc_report_input *input, u
     }
     input->threshold_count = scenario->threshold_count;
     return 0;
-}
-
-static void finish_judging(struct tc_run *run, uint64_t now_ns)
-{
-    tc_metrics_finish(run->session.metrics, now_ns);
-    for (int phase = 0; phase < TC_RUN_ENDED; phase++)
-        if (tc_metrics_is_busy(run->session.metrics, phase))
-            tc_judge_ignore_speed(run->session.judge, TC_JSON_UNJUDGED);
-    tc_judge_finish(run->session.judge, now_ns);
-    for (size_t i = 0; i < tc_judge_count(run->session.judge); i++)
-        tc_metrics_add_measures(run->session.metrics, &tc_judge_get(run->session.judge, i)->result);
 }
 
 /* The exit code: the verdict's, or the error's if one ended the run. A violation that was found before the error takes
@@ -190,15 +181,14 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     memset(&summary, 0, sizeof summary);
     uint64_t now_ns = run->world->now_ns(run);
     const char *assumed = tc_run_unread_end(&run->checks, now_ns, unread);
-    finish_judging(run, now_ns);
+    tc_session_finish(&run->session, now_ns);
     int threshold_error = judge_thresholds(run, &input, &missed, &err);
     if (threshold_error < 0 && ended == 0) {
         ended = threshold_error;
         why = &err;
-        fprintf(stderr, "turncoat: %s\n", err.text);
+        tc_failure_print(err.text);
     }
-    tc_judge_effective(run->session.judge, tc_engine_faults(run->session.engine)->effective);
-    tc_judge_summary(run->session.judge, missed, &summary);
+    tc_session_verdict(&run->session, missed, &summary);
     fill_info(run, ended, why, now_ns, &info);
     info.partial = run->world->describe_partial ? run->world->describe_partial(run, partial)
                                                 : tc_judge_partial(run->session.judge, partial);
@@ -237,7 +227,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     complete &= tc_run_junit(run->request, run->dir, NULL);
     /* A script that reads the requested files must not take old or incomplete ones for a pass. */
     if (!complete && result->exit_code == 0) {
-        fprintf(stderr, "turncoat: the verdict is a pass, but exit code 70 reports the incomplete files\n");
+        tc_failure_print("the verdict is a pass, but exit code 70 reports the incomplete files");
         result->exit_code = 70;
     }
 }

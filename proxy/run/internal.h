@@ -95,6 +95,15 @@ const char *tc_run_length_note(const struct tc_run *run, char text[static 200]);
 /* Prints the first lines: cluster, attack, seed. `how` ends the line about the cluster. */
 void tc_run_show_head(const struct tc_run *run, const char *how);
 
+/* Prints a failure of a link that the observation shows, once for each link. */
+void tc_run_show_links(struct tc_run *run, const struct tc_observation *observation);
+
+/* Prints the results of a phase and enters the next one, or shows a note. */
+void tc_run_show_observation(struct tc_run *run, const struct tc_observation *observation);
+
+/* Updates the progress line. */
+void tc_run_show_progress(struct tc_run *run, uint64_t now_ns);
+
 /* Prints the last phase's results and the last note. */
 void tc_run_show_end(struct tc_run *run);
 
@@ -102,7 +111,12 @@ void tc_run_show_end(struct tc_run *run);
  * else NULL. */
 const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]);
 
-/* The sink that passes observations and decisions to oracles, metrics, recorder and terminal. */
+/* ---- sink.c ---- */
+
+/* The session's config.observed: passes an observation that has been judged to monitor, recorder and terminal. */
+void tc_run_record_observation(void *run, const struct tc_observation *observation);
+
+/* The sink that a world sends its observations, decisions and progress to. */
 struct tc_sink tc_run_sink(struct tc_run *run);
 
 /* ---- end.c ---- */

@@ -2,6 +2,7 @@
 #include "internal.h"
 #include "lua/api/script.h"
 #include "oracles/facts/text.h"
+#include "proxy/session/feed.h"
 
 #define NOTED_NS         UINT64_C(1000000000)
 #define PROLONGED_MAX_NS UINT64_C(3600000000000)
@@ -18,17 +19,16 @@ static bool is_prolonged(const struct tc_run *run, enum tc_run_phase phase, uint
            !run->scenario->is_during_given && run->added_ns[phase] < PROLONGED_MAX_NS;
 }
 
-static bool needs_more(const struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
+static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
 {
     const struct tc_run_request *request = run->request;
     if (request->replay)
         return request->added_ns && run->added_ns[phase] < request->added_ns[phase];
-    if (!request->has_claims || !run->session.judge || get_added_ns(run) >= run->scenario->max_wait_ns ||
+    if (!request->has_claims || get_added_ns(run) >= run->scenario->max_wait_ns ||
         (phase == TC_RUN_DURING && run->scenario->is_during_given))
         return false;
-    tc_judge_effective(run->session.judge, tc_engine_faults(run->session.engine)->effective);
-    return tc_judge_needs_time(run->session.judge, phase, now_ns,
-                               run->added_ns[phase] - (phase == TC_RUN_DURING ? run->prolonged_ns : 0));
+    return tc_session_needs_time(&run->session, phase, now_ns,
+                                 run->added_ns[phase] - (phase == TC_RUN_DURING ? run->prolonged_ns : 0));
 }
 
 static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
@@ -38,15 +38,8 @@ static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
     run->added_ns[phase] += is_longer ? TC_WORLD_STEP_NS : 0;
     if (is_asked)
         run->prolonged_ns = run->added_ns[phase];
-    /* Waits are judged now: the time that the nodes take to stop is no part of them. */
-    const struct tc_observation end = {.kind = TC_OBS_PHASE,
-                                       .node = TC_NODE_NONE,
-                                       .peer = TC_NODE_NONE,
-                                       .time_ns = now_ns,
-                                       .text = "",
-                                       .phase = {TC_RUN_ENDED}};
-    if (phase == TC_RUN_AFTER && !is_longer && run->session.judge && run->request->has_claims)
-        tc_judge_observe(run->session.judge, &end);
+    if (phase == TC_RUN_AFTER && !is_longer && run->request->has_claims)
+        tc_session_end_waits(&run->session, now_ns);
     return is_longer;
 }
 

@@ -9,6 +9,7 @@
 #include "proxy/diagnose/follow.h"
 #include "proxy/diagnose/links.h"
 #include "proxy/monitor/monitor.h"
+#include "reports/failure.h"
 
 #include "proxy/wire/described/described.h"
 
@@ -123,6 +124,7 @@ int tc_run_protocol(struct tc_run *run, struct tc_error *err)
                                              .has_claims = request->has_claims && request->world->can_attack,
                                              .unjudged = !request->judge,
                                              .hooks = &hooks,
+                                             .observed = tc_run_record_observation,
                                              .self = run};
     int result = tc_session_open(&run->session, &config, err);
     if (result < 0)
@@ -251,7 +253,7 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
         if (ended == TC_EINTERRUPTED && request->interrupt_ends)
             ended = 0;
         if (ended < 0)
-            fprintf(stderr, "turncoat: %s\n", err->text);
+            tc_failure_print(err->text);
         if (run.world->stop)
             ended = run.world->stop(&run, ended);
         snprintf(result->dir, sizeof result->dir, "%s", request->is_lean ? "" : run.dir);

@@ -1,9 +1,8 @@
-/* Output on the terminal during a run, and the sink that feeds oracles, metrics and recorder. */
+/* Output on the terminal during a run. */
 #include "internal.h"
 #include "proxy/attach/tls.h"
 #include "proxy/base/pattern.h"
 #include "proxy/diagnose/links.h"
-#include "proxy/monitor/monitor.h"
 #include "signatures.h"
 
 #include "oracles/facts/text.h"
@@ -187,35 +186,6 @@ static void show_links(struct tc_run *run, const struct tc_observation *observat
         printf("link      %s\n", text);
 }
 
-/* If a replica that turncoat started exits or halts while its state directory is full, adds this reason to the
- * observation. */
-static const struct tc_observation *explain_full_disk(const struct tc_run *run, const struct tc_observation *o,
-                                                      struct tc_observation *full)
-{
-    static char text[TC_LAUNCH_FULL_MAX + 64];
-    char why[TC_LAUNCH_FULL_MAX];
-    const bool fails =
-        o->kind == TC_OBS_HALTED || o->kind == TC_OBS_PANICKED || (o->kind == TC_OBS_NODE_EXIT && !o->exit.asked);
-    if (!fails || !run->nodes.launch || !tc_launch_is_full(run->nodes.launch, why))
-        return o;
-    snprintf(text, sizeof text, "no space left on device: %s", why);
-    *full = *o;
-    full->text = text;
-    full->exit.is_disk_full = true;
-    return full;
-}
-
-/* The attack resets the silences: only those after its last action count. */
-static void update_silence(struct tc_run *run, const struct tc_observation *observation)
-{
-    if (observation->kind == TC_OBS_FAULTS)
-        for (uint16_t node = 0; node < run->session.cluster.n; node++)
-            tc_run_silence_reset(&run->checks.silence, node, observation->time_ns);
-    else if (observation->kind == TC_OBS_MESSAGE && observation->message.sent)
-        tc_run_silence_sent(&run->checks.silence, observation->node, observation->time_ns,
-                            tc_run_silence_ns(&run->checks.silence, &run->session.cluster));
-}
-
 /* Indents further lines of a note, so that they do not look like turncoat's own output. */
 static void show_note(const char *text)
 {
@@ -226,89 +196,31 @@ static void show_note(const char *text)
     }
 }
 
-static void pass_window(struct tc_run *run, const struct tc_suspects_window *window)
+void tc_run_show_links(struct tc_run *run, const struct tc_observation *observation)
 {
-    char text[TC_SUSPICION_TEXT_MAX];
-    tc_labels_add(run->labels, window);
-    for (uint16_t i = 0; run->request->monitor && i < window->n; i++) {
-        const struct tc_suspicion *s = &window->suspicions[i];
-        tc_monitor_set_suspicion(run->request->monitor, i, tc_suspect_reason_name(s->reason),
-                                 tc_suspicion_text(s, text));
-    }
-}
-
-/* Judges, measures and records. */
-static void pass_on(struct tc_run *run, const struct tc_observation *observation)
-{
-    if (run->session.judge)
-        tc_judge_observe(run->session.judge, observation);
-    if (run->session.judge)
-        tc_recorder_mark(run->recorder, tc_judge_violations(run->session.judge));
-    tc_run_unread_observe(&run->checks, observation);
-    tc_metrics_observe(run->session.metrics, observation);
-    if (run->request->monitor)
-        tc_monitor_observe(run->request->monitor, observation);
-    const struct tc_suspects_window *window = run->suspects ? tc_suspects_observe(run->suspects, observation) : NULL;
-    if (window)
-        pass_window(run, window);
-    tc_recorder_observe(run->recorder, observation);
-    tc_run_outcome_observe(run, observation);
-}
-
-static void handle_observation(void *self, const struct tc_observation *original)
-{
-    struct tc_run *run = self;
-    struct tc_observation full;
-    const struct tc_observation *observation = explain_full_disk(run, original, &full);
-    if (run->request->world->has_wire)
-        tc_run_check(&run->checks, observation);
-    if (run->checks.mistake)
-        return;
     if (run->checks.links || observation->kind == TC_OBS_BYPASS)
         show_links(run, observation);
     else if (observation->kind == TC_OBS_BROKEN && tc_run_tls_broken(&run->nodes, run->checks.phase, observation) &&
              !tc_run_is_quiet(run))
         printf("link      %s\n", observation->text);
-    if (run->request->world->has_processes)
-        update_silence(run, observation);
-    tc_session_tell(&run->session, observation);
-    tc_run_past_observe(&run->checks, observation);
-    tc_run_dials_observe(&run->checks, observation);
-    tc_run_idling_observe(&run->checks, observation);
-    pass_on(run, observation);
-    if (observation->kind == TC_OBS_MESSAGE) {
-        struct tc_observation decided;
-        if (tc_described_reply(run->session.protocol, observation, &decided))
-            pass_on(run, &decided);
-        return;
-    }
+}
+
+void tc_run_show_observation(struct tc_run *run, const struct tc_observation *observation)
+{
     if (observation->kind == TC_OBS_PHASE) {
         enter_phase(run, observation->phase.phase, observation->time_ns);
         show_traitors(run);
     }
-    if (observation->kind == TC_OBS_NOTE && run->request->verbose)
+    if (observation->kind != TC_OBS_NOTE || (observation->note.table && !observation->text[0]))
+        return;
+    if (run->request->verbose)
         show_note(observation->text);
-    else if (observation->kind == TC_OBS_NOTE)
+    else
         snprintf(run->display.last_note, sizeof run->display.last_note, "%s", observation->text);
 }
 
-static void handle_decision(void *self, const struct tc_decision *decision)
+void tc_run_show_progress(struct tc_run *run, uint64_t now_ns)
 {
-    struct tc_run *run = self;
-    if (decision->effective && decision->asked_ns > run->checks.silence.delay_ns)
-        run->checks.silence.delay_ns = decision->asked_ns;
-    tc_recorder_decide(run->recorder, decision);
-    if (run->labels)
-        tc_labels_decide(run->labels, decision);
-}
-
-static void show_progress(void *self, uint64_t now_ns)
-{
-    struct tc_run *run = self;
-    tc_recorder_flush(run->recorder);
-    if (run->world->poll)
-        run->world->poll(run, now_ns);
-    tc_monitor_update(run->request->monitor, now_ns);
     if (!run->request->terminal || tc_run_is_quiet(run))
         return;
     struct tc_metrics_now now;
@@ -329,19 +241,6 @@ static void show_progress(void *self, uint64_t now_ns)
                        run->session.judge ? tc_judge_violations(run->session.judge) : 0, now_ns, line + used,
                        sizeof line - used);
     tc_screen_progress(line);
-}
-
-static uint64_t read_computing_ns(void *self)
-{
-    const struct tc_run *run = self;
-    return run->world->computing_ns(run);
-}
-
-struct tc_sink tc_run_sink(struct tc_run *run)
-{
-    if (run->request->world->has_machines)
-        tc_metrics_set_processor(run->session.metrics, read_computing_ns, run);
-    return (struct tc_sink){run, handle_observation, handle_decision, show_progress};
 }
 
 void tc_run_show_end(struct tc_run *run)

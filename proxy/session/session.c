@@ -6,6 +6,7 @@
 #include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
 
+#include <assert.h>
 #include <string.h>
 
 enum tc_status tc_session_expected(const struct tc_scenario *scenario)
@@ -294,19 +295,16 @@ int tc_session_begin(struct tc_session *s, struct tc_error *err)
         apply_settings, open_signatures, add_keys,    open_powers, open_ledger, choose_leaders,
         open_attack,    wrap_handler,    open_engine, open_judge,  open_metrics};
     int result = 0;
+    assert(s->stage == TC_SESSION_IDLE);
     tc_judge_free(s->judge);
     tc_metrics_free(s->metrics);
     s->judge = NULL;
     s->metrics = NULL;
     for (size_t i = 0; result == 0 && i < sizeof steps / sizeof *steps; i++)
         result = steps[i](s, err);
+    if (result == 0)
+        s->stage = TC_SESSION_RUNNING;
     return result;
-}
-
-void tc_session_tell(struct tc_session *s, const struct tc_observation *observation)
-{
-    if (observation->kind == TC_OBS_MEMBER && s->powers && tc_powers_tell(s->powers, observation) && s->engine)
-        tc_engine_powers_changed(s->engine);
 }
 
 void tc_session_end(struct tc_session *s)
@@ -315,6 +313,7 @@ void tc_session_end(struct tc_session *s)
     tc_script_free(s->script);
     if (s->adversary)
         s->config.strategy->destroy(s->adversary);
+    s->stage = TC_SESSION_IDLE;
     s->engine = NULL;
     s->script = NULL;
     s->adversary = NULL;

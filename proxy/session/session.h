@@ -1,5 +1,5 @@
 /* The part of a run that is common to all worlds: cluster and keys, attack, engine, oracles. A world (live, simulation,
- * capture) opens a session, sends events to its engine and passes the engine's observations to its judge and metrics.
+ * capture) opens a session, sends events to its engine and passes the engine's observations to feed.h.
  * Sessions with equal configurations and equal events give identical results. */
 #ifndef TC_SESSION_H
 #define TC_SESSION_H
@@ -45,10 +45,19 @@ struct tc_session_config {
     bool unjudged;     /* no oracles */
     bool is_simulated; /* the run is opened by tc_watch_open */
     const struct tc_session_hooks *hooks;
+    /* Receives each observation after the judge and the metrics, also those that the session derives. May be NULL. */
+    void (*observed)(void *self, const struct tc_observation *observation);
     void *self;
 };
 
+enum tc_session_stage {
+    TC_SESSION_IDLE = 0, /* before a run, and after tc_session_end */
+    TC_SESSION_RUNNING,  /* it takes observations */
+    TC_SESSION_FINISHED  /* it gives the verdict */
+};
+
 struct tc_session {
+    enum tc_session_stage stage;
     struct tc_session_config config;
     const struct tc_protocol *protocol;
     struct tc_cluster cluster; /* with defaults for missing values */
@@ -74,10 +83,6 @@ int tc_session_open(struct tc_session *session, const struct tc_session_config *
 /* Begins a run: keys, ledger, attack, engine, judge, metrics. session->config may be changed between runs. Errors of
  * the hooks and of tc_script_load; TC_EMEMORY. */
 int tc_session_begin(struct tc_session *session, struct tc_error *err);
-
-/* Learns from an observation what the engine and the oracles need to know of the cluster: its voting powers. Call it
- * before they see the observation. */
-void tc_session_tell(struct tc_session *session, const struct tc_observation *observation);
 
 /* Ends the run: frees attack and engine. Judge and metrics stay until the next run begins. */
 void tc_session_end(struct tc_session *session);

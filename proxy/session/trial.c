@@ -1,5 +1,6 @@
 #include "trial.h"
 
+#include "feed.h"
 #include "proxy/base/random.h"
 #include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
@@ -62,6 +63,8 @@ static int wrap_handler(void *self, struct tc_session *session, struct tc_error 
     return 0;
 }
 
+static void record_observation(void *self, const struct tc_observation *o);
+
 static const struct tc_session_hooks hooks = {.keys = tc_session_derive_keys, .handler = wrap_handler};
 
 static int open_trial(struct tc_trial *trial, struct tc_error *err)
@@ -80,6 +83,7 @@ static int open_trial(struct tc_trial *trial, struct tc_error *err)
                                              .has_claims = setup->has_claims,
                                              .is_simulated = true,
                                              .hooks = &hooks,
+                                             .observed = record_observation,
                                              .self = trial};
     const int status = tc_session_open(&trial->session, &config, err);
     if (status)
@@ -160,9 +164,14 @@ static void mix_observation(struct tc_trial *trial, const struct tc_observation 
 static void handle_observation(void *self, const struct tc_observation *o)
 {
     struct tc_trial *trial = self;
+    tc_session_observe(&trial->session, o);
+}
+
+/* The session's config.observed. */
+static void record_observation(void *self, const struct tc_observation *o)
+{
+    struct tc_trial *trial = self;
     const struct tc_sink *sink = &trial->request->sink;
-    tc_session_tell(&trial->session, o);
-    tc_judge_observe(trial->session.judge, o);
     mix_observation(trial, o);
     if (o->kind == TC_OBS_EXECUTED && o->executed.sequence > trial->decided)
         trial->decided = o->executed.sequence;
@@ -217,9 +226,8 @@ static void read_result(struct tc_trial *trial, const struct tc_sim *sim, struct
     out->effective = out->faults.effective;
     out->traitors = trial->session.ledger->traitors;
     out->decided = trial->decided;
-    tc_judge_finish(trial->session.judge, out->now_ns);
-    tc_judge_effective(trial->session.judge, out->effective);
-    tc_judge_summary(trial->session.judge, 0, &out->summary);
+    tc_session_finish(&trial->session, out->now_ns);
+    tc_session_verdict(&trial->session, 0, &out->summary);
     out->judge = trial->session.judge;
     mix_numbers(trial, out->now_ns, 0);
     out->hash = trial->hash;

@@ -1,12 +1,11 @@
 #include "watch.h"
 
+#include "feed.h"
 #include "guard.h"
 
 static void pass_meter(void *self, const struct tc_meter *meter)
 {
-    const struct tc_session *session = self;
-    if (session->judge)
-        tc_judge_meter(session->judge, meter);
+    tc_session_meter(self, meter);
 }
 
 static bool has_failed(void *self)
