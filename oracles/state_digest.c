@@ -2,60 +2,37 @@
  * execution lines and of stable checkpoints. */
 #include <stdio.h>
 
-#include "oracles/facts/agreement.h"
+#include "oracles/facts/executions.h"
 #include "oracles/facts/oracles.h"
-#include "oracles/facts/table.h"
-
-struct row {
-    struct tc_value state;
-    uint64_t time_ns;
-    uint16_t node;
-    bool breached;
-};
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
-    /* only digests of one kind are compared: the two kinds may cover different fields */
-    struct tc_table *executed, *stable;
     uint64_t compared;
 };
 
-static bool state_digest_init(struct tc_oracle *o)
-{
-    o->executed = tc_table_new(TC_SEQUENCES_COMPARED, sizeof(struct row));
-    o->stable = tc_table_new(1024, sizeof(struct row));
-    return o->executed && o->stable;
-}
-
-static void state_digest_release(struct tc_oracle *o)
-{
-    tc_table_free(o->executed);
-    tc_table_free(o->stable);
-}
-
-static void report_digests(struct tc_oracle *o, const struct tc_observation *observation, const struct row *row,
-                           uint64_t sequence, const struct tc_value *state)
+static void report_digests(struct tc_oracle *o, const struct tc_observation *observation,
+                           const struct tc_precedent *earlier, uint64_t sequence, const struct tc_value *state)
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_state_digest, observation->time_ns);
     tc_nodeset_add(&f.suspects, observation->node);
-    tc_nodeset_add(&f.suspects, row->node);
+    tc_nodeset_add(&f.suspects, earlier->witness.node);
     f.has_sequence = true;
     f.sequence = sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "after sequence ");
     tc_text_number(&t, sequence);
     tc_text_add(&t, " the state of ");
-    tc_text_who(&t, row->node);
+    tc_text_who(&t, earlier->witness.node);
     tc_text_add(&t, " is ");
-    tc_text_value(&t, &row->state);
+    tc_text_value(&t, &earlier->executed->state);
     tc_text_add(&t, ", that of ");
     tc_text_who(&t, observation->node);
     tc_text_add(&t, " ");
     tc_text_value(&t, state);
-    t = tc_finding_fact(&f, row->time_ns, row->node);
+    t = tc_finding_fact(&f, earlier->witness.time_ns, earlier->witness.node);
     tc_text_add(&t, "state ");
-    tc_text_value(&t, &row->state);
+    tc_text_value(&t, &earlier->executed->state);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "state ");
     tc_text_value(&t, state);
@@ -64,24 +41,16 @@ static void report_digests(struct tc_oracle *o, const struct tc_observation *obs
 
 static void state_digest_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    bool is_stable = observation->kind == TC_OBS_STABLE;
-    const struct tc_value *state = is_stable ? &observation->stable.state : &observation->executed.state;
-    uint64_t sequence = is_stable ? observation->stable.sequence : observation->executed.sequence;
-    if (!tc_oracle_judges(o->env, observation->node) || state->state != TC_VALUE_BYTES)
+    const struct tc_execution_report *report = tc_executions_current(o->env->executions);
+    if (!report || report->executed.state.state != TC_VALUE_BYTES)
         return;
-    if (!is_stable && observation->executed.origin == TC_EXEC_TENTATIVE)
+    const enum tc_aspect aspect = observation->kind == TC_OBS_STABLE ? TC_ASPECT_CHECKPOINT : TC_ASPECT_STATE;
+    struct tc_precedent earlier;
+    if (!tc_executions_find_precedent(o->env->executions, report->fact.sequence, aspect, &earlier))
         return;
-    bool fresh;
-    struct row *row = tc_table_put(is_stable ? o->stable : o->executed, sequence, &fresh);
-    if (fresh || tc_nodeset_has(&o->env->faults->signed_for, row->node)) {
-        *row = (struct row){.state = *state, .node = observation->node, .time_ns = observation->time_ns};
-        return;
-    }
     o->compared++;
-    if (!row->breached && !tc_values_equal(&row->state, state)) {
-        row->breached = true;
-        report_digests(o, observation, row, sequence, state);
-    }
+    if (!earlier.is_disputed && !tc_values_equal(&earlier.executed->state, &report->executed.state))
+        report_digests(o, observation, &earlier, report->fact.sequence, &report->executed.state);
 }
 
 static void state_digest_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
@@ -104,8 +73,6 @@ const struct tc_oracle_class tc_oracle_state_digest = {
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_STABLE),
     .size = sizeof(struct tc_oracle),
-    .init = state_digest_init,
     .observe = state_digest_observe,
     .finish = state_digest_finish,
-    .release = state_digest_release,
 };

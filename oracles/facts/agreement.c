@@ -8,36 +8,14 @@
 #include <string.h>
 
 #include "agreement.h"
+#include "executions.h"
 #include "overlap.h"
 #include "proofs.h"
-#include "table.h"
-
-/* The first execution at a sequence number. */
-struct row {
-    struct tc_execution_fact fact;
-    uint64_t nodes[TC_REPLICAS_MAX / 64]; /* the replicas that executed the sequence number */
-    bool is_shared;                       /* they are two or more */
-    bool breached;                        /* reported already */
-};
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
-    struct tc_table *rows;
-    uint64_t sequences;                    /* sequence numbers that two or more replicas executed */
-    uint64_t last, late;                   /* highest of them; executions too far behind it to be compared */
     struct tc_nodeset executed, valueless; /* replicas that reported an execution with a value; without one */
 };
-
-static bool agreement_init(struct tc_oracle *o)
-{
-    o->rows = tc_table_new(TC_SEQUENCES_COMPARED, sizeof(struct row));
-    return o->rows != NULL;
-}
-
-static void agreement_release(struct tc_oracle *o)
-{
-    tc_table_free(o->rows);
-}
 
 static void add_execution_fact(struct tc_finding *f, const struct tc_execution_fact *fact)
 {
@@ -81,57 +59,38 @@ static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, 
 
 static void agreement_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    const struct tc_value *value = &observation->executed.value;
-    if (!tc_oracle_judges(o->env, observation->node) || observation->executed.origin == TC_EXEC_TENTATIVE)
+    const struct tc_execution_report *report = tc_executions_current(o->env->executions);
+    if (!report)
         return;
-    if (value->state == TC_VALUE_ABSENT) {
-        if (observation->executed.origin == TC_EXEC_EXECUTED)
-            tc_nodeset_add(&o->valueless, observation->node);
+    const struct tc_execution_fact *fact = &report->fact;
+    if (fact->value.state == TC_VALUE_ABSENT) {
+        if (report->executed.source == TC_SOURCE_EXECUTION)
+            tc_nodeset_add(&o->valueless, fact->node);
         return;
     }
-    struct tc_execution_fact fact = {.time_ns = observation->time_ns,
-                                     .node = observation->node,
-                                     .view = observation->executed.view,
-                                     .sequence = observation->executed.sequence,
-                                     .value = *value};
-    bool fresh;
-    struct row *row = tc_table_put(o->rows, fact.sequence, &fresh);
-    tc_nodeset_add(&o->executed, fact.node);
-    o->late += fresh && fact.sequence + TC_SEQUENCES_COMPARED <= o->last;
-    if (fresh || tc_nodeset_has(&o->env->faults->signed_for, row->fact.node)) {
-        /* an execution by a replica that became Byzantine later is not compared */
-        *row = (struct row){.fact = fact};
-    }
-    row->nodes[fact.node / 64] |= UINT64_C(1) << fact.node % 64;
-    if (fact.node != row->fact.node) {
-        o->sequences += !row->is_shared;
-        o->last = fact.sequence > o->last ? fact.sequence : o->last;
-        row->is_shared = true;
-    }
-    if (!row->breached && !tc_values_equal(&row->fact.value, &fact.value)) {
-        row->breached = true;
-        report_fork(o, &row->fact, &fact);
-    }
+    tc_nodeset_add(&o->executed, fact->node);
+    struct tc_precedent earlier;
+    if (!tc_executions_find_precedent(o->env->executions, fact->sequence, TC_ASPECT_VALUE, &earlier))
+        return;
+    if (!earlier.is_disputed && !tc_values_equal(&earlier.executed->value, &fact->value))
+        report_fork(o, &earlier.witness, fact);
 }
 
 /* Writes why the comparisons do not connect the correct replicas. False if they do. */
 static bool describe_split(const struct tc_oracle *o, struct tc_text *t)
 {
     const struct tc_cluster *cluster = o->env->protocol_env.cluster;
-    size_t count = 0;
-    while (tc_table_row(o->rows, (uint32_t)count))
-        count++;
-    struct tc_decided_by *decisions = calloc(count + 1, sizeof *decisions);
+    const size_t kept = tc_executions_count(o->env->executions).kept;
+    struct tc_decided_by *decisions = calloc(kept + 1, sizeof *decisions);
     if (!decisions) {
         tc_text_add(t, "memory ran out while the replicas' decisions were compared");
         return true;
     }
-    for (size_t i = 0; i < count; i++) {
-        const struct row *row = tc_table_row(o->rows, (uint32_t)i);
-        decisions[i].sequence = row->fact.sequence;
-        for (size_t k = 0; k < TC_REPLICAS_MAX / 64; k++)
-            decisions[i].replicas.words[k] = row->nodes[k] & ~o->env->faults->signed_for.words[k];
-    }
+    size_t count = 0;
+    struct tc_decided_by decision = {0};
+    for (uint32_t i = 0; tc_executions_at(o->env->executions, i, &decision.sequence, &decision.replicas); i++)
+        if (!tc_nodeset_empty(&decision.replicas))
+            decisions[count++] = decision;
     struct tc_split split;
     const bool is_split =
         tc_overlap_find_split(decisions, count, tc_protocol_bearable(cluster), o->env->protocol->has_gaps, &split);
@@ -165,28 +124,29 @@ static bool describe_valueless(const struct tc_oracle *o, struct tc_text *t)
 
 static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
+    const struct tc_execution_counts counts = tc_executions_count(o->env->executions);
     result->status = TC_HOLDS;
-    result->compared = o->sequences;
+    result->compared = counts.shared;
     snprintf(result->unit, sizeof result->unit, "sequence numbers");
     if (!o->env->has_executions) {
         tc_oracle_not_judged(result, "no replica prints what it executes");
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    if (describe_valueless(o, &t) || (o->sequences > 0 && describe_split(o, &t))) {
+    if (describe_valueless(o, &t) || (counts.shared > 0 && describe_split(o, &t))) {
         result->status = TC_INCONCLUSIVE;
         return;
     }
-    if (o->sequences == 0) {
+    if (counts.shared == 0) {
         result->status = TC_INCONCLUSIVE;
         tc_text_add(&t, "no sequence number was executed by two correct replicas");
         return;
     }
     tc_text_add(&t, "%" PRIu32 " replicas, ", tc_nodeset_count(&o->executed));
-    tc_text_number(&t, o->sequences);
+    tc_text_number(&t, counts.shared);
     tc_text_add(&t, " sequence numbers compared");
-    if (o->late)
-        tc_text_add(&t, ", %" PRIu64 " executions not: they came more than %d sequence numbers late", o->late,
+    if (counts.late)
+        tc_text_add(&t, ", %" PRIu64 " executions not: they came more than %d sequence numbers late", counts.late,
                     TC_SEQUENCES_COMPARED);
 }
 
@@ -196,8 +156,6 @@ const struct tc_oracle_class tc_oracle_agreement = {
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_EXECUTED),
     .size = sizeof(struct tc_oracle),
-    .init = agreement_init,
     .observe = agreement_observe,
     .finish = agreement_finish,
-    .release = agreement_release,
 };

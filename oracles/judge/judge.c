@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "internal.h"
+#include "oracles/facts/executions.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/proofs.h"
 #include "proxy/base/nodeset.h"
@@ -114,7 +115,9 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
     if (judge->env.votes)
         tc_votes_set_faults(judge->env.votes, &judge->faults, &config->signed_for);
     judge->env.proofs = tc_proofs_new();
-    if (!judge->env.votes || !judge->env.proofs || tc_judge_open_groups(judge) != 0 || make_subscribers(judge) != 0) {
+    judge->env.executions = tc_executions_new(&judge->env);
+    if (!judge->env.votes || !judge->env.proofs || !judge->env.executions || tc_judge_open_groups(judge) != 0 ||
+        make_subscribers(judge) != 0) {
         tc_judge_free(judge);
         return NULL;
     }
@@ -137,6 +140,7 @@ void tc_judge_free(struct tc_judge *judge)
         free_findings(&judge->subscribers[i]);
     }
     tc_judge_free_groups(judge->groups);
+    tc_executions_free(judge->env.executions);
     tc_proofs_free(judge->env.proofs);
     tc_votes_free(judge->env.votes);
     free(judge);
@@ -259,10 +263,14 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
         feed_message(judge, observation);
         return;
     }
+    if (!judge->groups) /* each group has a log and a judge of its own */
+        tc_executions_begin(judge->env.executions, observation);
     for (uint64_t subscribed = judge->subscribed[observation->kind]; subscribed != 0; subscribed &= subscribed - 1) {
         const struct subscriber *subscriber = &judge->subscribers[__builtin_ctzll(subscribed)];
         subscriber->judgement.oracle->observe(subscriber->oracle, observation);
     }
+    if (tc_executions_commit(judge->env.executions) != 0)
+        judge->out_of_memory = true;
 }
 
 void tc_judge_meter(struct tc_judge *judge, const struct tc_meter *meter)
