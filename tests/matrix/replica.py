@@ -65,7 +65,8 @@ class Replica:
         self.output = switches["output"]
         self.decides_always = switches["load"] == "none"
         self.quorum = QUORUM - (self.defect == "short-quorum")
-        self.lies_from = LIES_FROM if switches["attack"] == "none" else LIES_FROM_UNDER_ATTACK
+        is_attacked = switches["attack"] != "none" or switches["turns"] != "with-attack"
+        self.lies_from = LIES_FROM_UNDER_ATTACK if is_attacked else LIES_FROM
         self.struck_at, self.has_confessed = float("inf"), False
 
         # What the journal restores.

@@ -14,7 +14,7 @@ import net
 import replica
 from bodies import ENCODINGS, VOTES
 from links import LINKS
-from space import Case
+from space import TURNS, Case
 
 HERE = Path(__file__).resolve().parent
 HANG_S = 600
@@ -154,12 +154,20 @@ def read_logs(logs: Path, traitors: list[int]) -> tuple[bool, bool]:
     return happened, len(dict(decisions)) < len(decisions)
 
 
+def name_attack(case: Case) -> list[str]:
+    """Arguments of `turncoat run`."""
+    if case["turns"] in TURNS:
+        place = TURNS.index(case["turns"]) + 1
+        return [str(HERE / "turn.lua"), "--arg", f"sequence={replica.LIES_FROM_UNDER_ATTACK}", "--arg", f"place={place}"]
+    return ATTACKS.get(case["attack"], [case["attack"]])
+
+
 def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequence[str] = ()) -> Outcome:
     """Makes `directory`, and leaves in it cluster/, run/ and what turncoat has printed, `said`."""
     write_files(case, directory / "cluster")
     began = time.monotonic()
     with open(directory / "said", "w") as said:
-        code = subprocess.run([str(turncoat), "run", *ATTACKS.get(case["attack"], [case["attack"]]), "--cluster", "cluster/cluster.lua",
+        code = subprocess.run([str(turncoat), "run", *name_attack(case), "--cluster", "cluster/cluster.lua",
                                "--seed", str(seed), "--run-dir", "run", "--verbose", *options],
                               cwd=directory, stdin=subprocess.DEVNULL, stdout=said, stderr=said, timeout=HANG_S).returncode
     file = directory / "run/result.json"

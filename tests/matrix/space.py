@@ -10,6 +10,8 @@ from links import LINKS
 
 Case = dict[str, str]  # a value for each switch
 
+TURNS = ("after-first", "after-second", "after-third")
+
 # The first value of a switch is its default.
 SWITCHES: dict[str, tuple[str, ...]] = {
     "defect": ("none", "fork", "halt", "no-view-change", "one-stuck", "one-mute", "double-vote", "short-quorum", "starved-client"),
@@ -26,6 +28,9 @@ SWITCHES: dict[str, tuple[str, ...]] = {
     "topology": ("mesh", "pairs", "star"),
     "attack": ("none", "silent-leader", "equivocate-half", "conflicting-votes", "partition-and-heal", "crash-restart", "perturb-node",
                "slow-replica"),
+    # When a replica becomes a traitor: as the attack has it, or after it was the first, second or third to decide the sequence number
+    # at which defects of safety begin, and before the replica with the defect decides it.
+    "turns": ("with-attack", *TURNS),
     # How a decision is printed: one plain line; with colours and CRLF; over three lines; twice, and again until the next.
     "output": ("log", "colours", "several-lines", "repeated"),
 }
@@ -58,6 +63,9 @@ def name_of(case: Case) -> str:
 
 def makes_sense(case: Case) -> bool:
     link, description, attack, defect, load = LINKS[case["link"]], case["description"], case["attack"], case["defect"], case["load"]
+    if case["turns"] in TURNS:  # turn.lua is the attack, and it bears on safety alone
+        others = set(SWITCHES) - {"turns", "defect", "output"}
+        return defect in ("none", "fork", "double-vote", "short-quorum") and all(case[switch] == DEFAULT[switch] for switch in others)
     return not (
         (case["topology"] == "pairs" and not link.is_duplex)
         # A variant is a matter of the protocol; of the wire, only the order and the loss of messages bear on it.
@@ -82,7 +90,8 @@ def makes_sense(case: Case) -> bool:
 
 def every_case() -> Iterator[Case]:
     for name, link in LINKS.items():
-        values = {**SWITCHES, "link": (name,), "encoding": link.encodings}.values()
+        turns = SWITCHES["turns"] if name == DEFAULT["link"] else (DEFAULT["turns"],)  # the others would all be filtered out
+        values = {**SWITCHES, "link": (name,), "encoding": link.encodings, "turns": turns}.values()
         yield from filter(makes_sense, (dict(zip(SWITCHES, chosen)) for chosen in itertools.product(*values)))
 
 
