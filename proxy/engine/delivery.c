@@ -37,7 +37,7 @@ static void deliver_item(struct tc_engine *e, const struct tc_scheduled *item)
             tc_engine_observe_message(e, m, false, true);
         }
     }
-    tc_engine_count_delivery(e, (uint32_t)item->token, true);
+    tc_engine_count_delivery(e, (uint32_t)item->token, tc_engine_measure_carried(e, conn, item->bytes) > 0);
     tc_engine_update_lane(e, conn);
 }
 

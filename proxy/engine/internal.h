@@ -423,6 +423,8 @@ void tc_engine_transport_drop(struct tc_engine *e, uint32_t conn, struct tc_slic
 void tc_engine_transport_drop_waiting(struct tc_engine *e, uint32_t conn, struct tc_pair *pair);
 /* Queues whole frames, to be encrypted for `conn` at the end of the step. */
 void tc_engine_transport_send(struct tc_engine *e, uint32_t conn, struct tc_pair *pair, struct tc_slice bytes);
+/* How many of a script's bytes the connection can carry: with a transport, the whole frames at their beginning. */
+size_t tc_engine_measure_carried(struct tc_engine *e, uint32_t conn, struct tc_slice bytes);
 void tc_engine_transport_dirty(struct tc_engine *e, uint32_t conn,
                                struct tc_pair *pair); /* encrypt at the end of the step */
 /* Encrypts and writes now: before the connection is closed, or at the end of the step. */

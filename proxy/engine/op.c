@@ -47,7 +47,7 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
     d.to = op->to;
     d.bytes = frame;
     d.count = 1;
-    d.effective = true;
+    d.effective = tc_engine_measure_carried(e, conn, frame) > 0;
     if (m)
         tc_engine_record_fault(e, m, TC_SEND, true);
     tc_engine_faults_update(e);

@@ -235,31 +235,61 @@ void tc_engine_transport_dirty(struct tc_engine *e, uint32_t conn, struct tc_pai
     e->sealing[e->sealing_count++] = conn & ~1u;
 }
 
+/* The length of the frame with which the bytes begin; 0 if they begin with no whole frame. */
+static size_t measure_frame(const struct tc_engine *e, struct tc_slice bytes)
+{
+    const int64_t len = bytes.len > 0 ? e->protocol->frame(e->protocol, bytes) : 0;
+    return len > 0 && (size_t)len <= bytes.len ? (size_t)len : 0;
+}
+
+size_t tc_engine_measure_carried(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
+{
+    const struct tc_pair *pair = tc_engine_pair(e, conn);
+    if (!pair || !pair->transport)
+        return bytes.len;
+    size_t carried = 0;
+    while (carried < bytes.len) {
+        const size_t len = measure_frame(e, (struct tc_slice){bytes.data + carried, bytes.len - carried});
+        if (len == 0)
+            break;
+        carried += len;
+    }
+    return carried;
+}
+
+/* `status` is that of the transport's `send`. The judge does not count such a message as a lie that arrived. */
+static void note_refusal(struct tc_engine *e, const struct tc_lane *lane, int status)
+{
+    struct tc_observation *note = tc_engine_observe(e, TC_OBS_NOTE, lane->from, lane->to);
+    note->not_carried = true;
+    if (status == TC_EMALFORMED)
+        note->text = "this link carries only whole messages, and the attack's bytes are none: they were not sent";
+    else if (status == TC_ENOT_FOUND)
+        note->text = "a message that is too long to decode can be forwarded once, and not be changed: nothing was sent";
+    else if (e->config.transport.class->refusal)
+        note->text = e->config.transport.class->refusal;
+    else
+        note->text = "a connection carries requests from its dialler, and one answer to each: nothing was sent";
+}
+
 void tc_engine_transport_send(struct tc_engine *e, uint32_t conn, struct tc_pair *pair, struct tc_slice bytes)
 {
+    const struct tc_lane *lane = &pair->lanes[~conn & 1];
     while (bytes.len > 0) {
-        const int64_t len = e->protocol->frame(e->protocol, bytes);
-        if (len <= 0 || (size_t)len > bytes.len)
-            return; /* a script's replacement that is no frame cannot be encrypted */
-        const struct tc_slice frame = {bytes.data, (size_t)len};
+        const struct tc_slice frame = {bytes.data, measure_frame(e, bytes)};
+        if (frame.len == 0) {
+            note_refusal(e, lane, TC_EMALFORMED);
+            break;
+        }
         const int status = e->config.transport.class->send(pair->transport, conn & 1, frame);
         e->out_of_memory |= status == TC_EMEMORY;
         if (status == TC_ELIMIT)
-            tc_engine_overflow(e, pair->lanes[~conn & 1].from, pair->lanes[~conn & 1].to,
+            tc_engine_overflow(e, lane->from, lane->to,
                                "no room to keep a message until a long one before it has ended: dropped");
-        if (status == TC_ENOT_FOUND || status == TC_EUNSUPPORTED) {
-            struct tc_observation *note =
-                tc_engine_observe(e, TC_OBS_NOTE, pair->lanes[~conn & 1].from, pair->lanes[~conn & 1].to);
-            note->not_carried = true;
-            note->text =
-                status == TC_ENOT_FOUND
-                    ? "a message that is too long to decode can be forwarded once, and not be changed: nothing was sent"
-                : e->config.transport.class->refusal
-                    ? e->config.transport.class->refusal
-                    : "a connection carries requests from its dialler, and one answer to each: nothing was sent";
-        }
+        if (status == TC_EMALFORMED || status == TC_ENOT_FOUND || status == TC_EUNSUPPORTED)
+            note_refusal(e, lane, status);
         show_plaintext(e, conn, frame, false);
-        bytes = (struct tc_slice){bytes.data + len, bytes.len - (size_t)len};
+        bytes = (struct tc_slice){bytes.data + frame.len, bytes.len - frame.len};
     }
     tc_engine_transport_dirty(e, conn, pair);
 }

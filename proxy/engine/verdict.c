@@ -144,11 +144,13 @@ static void observe_replacement(struct tc_engine *e, uint32_t conn, const struct
 static void replace_now(struct tc_engine *e, uint32_t conn, struct tc_message *m, const struct tc_verdict *v,
                         struct tc_decision *d)
 {
-    d->effective = true;
+    const size_t carried = tc_engine_measure_carried(e, conn, d->bytes);
+    d->effective = carried > 0;
     tc_engine_write(e, TC_CONN_PEER(conn), d->bytes);
     tc_engine_transport_drop(e, conn, m->frame);
     size_t at = 0;
-    for (uint32_t i = 0; i < v->frame_count; i++) {
+    /* The first part that is not carried is observed with the note of its refusal. Those after it were never tried. */
+    for (uint32_t i = 0; i < v->frame_count && at <= carried; i++) {
         observe_replacement(e, conn, m, (struct tc_slice){d->bytes.data + at, v->frames[i].len});
         at += v->frames[i].len;
     }

@@ -98,6 +98,7 @@ struct fixture {
     uint64_t now_ns;
     int (*answer)(struct fixture *f, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
     uint32_t calls[TC_CALL_COUNT];
+    uint32_t not_carried; /* observations with that mark */
     struct tc_call last;
     struct tc_nodeset traitors;
     char trace[1 << 16];
@@ -326,6 +327,7 @@ static inline void step(struct fixture *f, struct tc_event event)
                     acts.items[i].kind == TC_ACT_VERIFY;
         assert_true(fact || !facts); /* observations and decisions follow the writes that they describe */
         facts = fact;
+        f->not_carried += acts.items[i].kind == TC_ACT_OBSERVE && acts.items[i].observation->not_carried;
         if (acts.items[i].kind == TC_ACT_WRITE && f->keep_out)
             keep_out(f, &acts.items[i]);
         if (!f->quiet)

@@ -22,6 +22,14 @@ static int decode_nothing(const struct tc_protocol *self, struct tc_slice frame,
     return TC_EMALFORMED;
 }
 
+static const struct tc_slice no_frame = {(const uint8_t *)"??", 2};
+
+static void add_replacement(struct tc_plan *plan, struct tc_slice bytes)
+{
+    plan->verdict.verb = TC_REPLACE;
+    plan->verdict.frames[plan->verdict.frame_count++] = bytes;
+}
+
 /* The last byte of a message is the verdict on it. */
 static int answer(struct fixture *f, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
@@ -41,6 +49,17 @@ static int answer(struct fixture *f, const struct tc_call *call, struct tc_plan 
     case '2':
         plan->verdict.verb = TC_DUPLICATE;
         plan->verdict.duplicates = 1;
+        break;
+    case 'N':
+        plan->verdict.delay_ns = 10 * MS;
+        add_replacement(plan, no_frame);
+        break;
+    case 'n':
+        add_replacement(plan, no_frame);
+        break;
+    case '+':
+        add_replacement(plan, call->message->frame);
+        add_replacement(plan, no_frame);
         break;
     default:
         break;
@@ -229,6 +248,24 @@ static void test_connection(void **state)
     fixture_end(&f);
 }
 
+static void test_replacement_that_is_no_frame(void **state)
+{
+    static const struct {
+        const char *request, *delivered;
+        uint64_t effective;
+    } cases[] = {{REQUEST("n"), "", 0}, {REQUEST("N"), "", 0}, {REQUEST("+"), REQUEST("+"), 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct fixture f;
+        begin(&f);
+        send_bytes(&f, 0, cases[i].request);
+        timer_at(&f, 10 * MS);
+        expect_out(&f, 1, cases[i].delivered);
+        assert_int_equal(f.not_carried, 1);
+        assert_int_equal(tc_engine_stats(f.e)->effective[TC_REPLACE], cases[i].effective);
+        fixture_end(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +278,7 @@ int main(void)
         cmocka_unit_test(test_flows_until_the_attack_begins),
         cmocka_unit_test(test_repeated),
         cmocka_unit_test(test_connection),
+        cmocka_unit_test(test_replacement_that_is_no_frame),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
