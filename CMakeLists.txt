@@ -8,8 +8,7 @@ option(TC_SANITIZE "address and undefined-behaviour sanitizers" OFF)
 option(TC_THREAD_SANITIZE "thread sanitizer" OFF)
 option(TC_FUZZ "libFuzzer targets (clang)" OFF)
 option(TC_TESTS "a test build: with the tests, and warnings are errors" OFF)
-option(TC_ASSERT "a test build keeps its assertions; OFF for benchmarks" ON)
-option(TC_LTO "link-time optimisation of turncoat itself (optimised gcc builds)" ON)
+option(TC_LTO "link-time optimisation, for the package and the benchmarks (gcc)" OFF)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -18,14 +17,17 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo)
 endif()
+set(CMAKE_C_FLAGS_QUICK -O1) # the build type of reference/demo
 
 add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith
                     -Wundef -Wvla -Wno-unused-parameter -fno-common -ffp-contract=off -fno-strict-aliasing)
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-format-truncation) # texts that are cut at a stated bound are cut on purpose
 endif()
+add_compile_options(-pipe)
+add_compile_options(-UNDEBUG) # also in a release: a broken invariant must not end in a verdict
 if(TC_TESTS)
-  add_compile_options(-Werror $<$<BOOL:${TC_ASSERT}>:-UNDEBUG>)
+  add_compile_options(-Werror)
 endif()
 if(TC_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
@@ -59,13 +61,10 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_
 endif()
 
 # A message passes through four layers, whose small functions are called a few dozen times for it: across layers they are
-# inlined at link time. The objects keep their machine code too (fat), so that tests link as fast as ever and tests/tidy
-# sees what each layer calls. Of the compilers only gcc does that. -O3 makes hunts a few per cent faster than -O2.
-if(TC_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE MATCHES "Rel" AND NOT TC_SANITIZE
-   AND NOT TC_THREAD_SANITIZE AND NOT TC_FUZZ)
-  set(TC_LTO_USED ON)
-  add_compile_options(-flto=auto -ffat-lto-objects -O3)
-  add_link_options($<IF:$<IN_LIST:$<TARGET_PROPERTY:NAME>,turncoat$<SEMICOLON>bench_sim$<SEMICOLON>bench_described>,-flto=auto,-fno-lto>)
+# inlined at link time. tests/bench/README.md has the gain.
+if(TC_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE MATCHES "Rel")
+  add_compile_options(-flto=auto -O3)
+  add_link_options(-flto=auto)
 endif()
 
 find_package(PkgConfig REQUIRED)
