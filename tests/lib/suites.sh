@@ -11,7 +11,10 @@ long_suites() {
   basename -s .c tests/sim/test_*.c tests/unit/test_{*_random,adversary,compare_rates,cometbft_long,trial}.c
 }
 
-is_long() { long_suites | grep -xF "$1" >/dev/null; }
+# add_lanes TREE: completes lines "SUITE WHEN" to rows. The suites of the live world mostly wait for its timers.
+add_lanes() {
+  awk -v tree="$1" '{print $0, $1 ~ /^test_(live|follow|lab)/ ? "waits" : "computes", tree}'
+}
 
 # run_suite TREE NAME: each test that skips itself is reported with the line that it printed last.
 run_suite() {
