@@ -47,10 +47,18 @@ static void begin_order_finding(struct tc_finding *f, const struct tc_observatio
     tc_nodeset_add(&f->suspects, observation->node);
 }
 
+static const char *name_disorder(uint64_t sequence, uint64_t last)
+{
+    if (sequence == last)
+        return "repeated";
+    return sequence > last ? "gap" : "went-back";
+}
+
 static void report_gap(struct tc_oracle *o, const struct tc_observation *observation, uint64_t last)
 {
     struct tc_finding f;
     begin_order_finding(&f, observation);
+    tc_finding_set_cause(&f, name_disorder(observation->executed.sequence, last));
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, observation->node);
     tc_text_add(&t, " executed sequence ");
@@ -74,6 +82,7 @@ static void report_contents(struct tc_oracle *o, const struct tc_observation *ob
 {
     struct tc_finding f;
     begin_order_finding(&f, observation);
+    tc_finding_set_cause(&f, "operations-differ");
     tc_nodeset_add(&f.suspects, earlier->witness.node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "sequence ");
@@ -121,6 +130,7 @@ static void report_omission(struct tc_oracle *o, const struct omission *omission
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_total_order, omission->time_ns);
+    tc_finding_set_cause(&f, "omission");
     f.has_sequence = true;
     f.sequence = omission->sequence;
     tc_nodeset_add(&f.suspects, omission->node);

@@ -32,6 +32,7 @@ static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, 
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_agreement, b->time_ns);
+    tc_finding_set_cause(&f, "fork");
     f.has_view = true;
     f.view = b->view;
     f.has_sequence = true;
