@@ -82,14 +82,12 @@ local function judge(o, words)
   local could_decide = true                 -- every group, since the faults last changed
   local has_unread, has_waited, is_miscounted
 
-  local function name_of(f) return ("replica %d of group %d"):format(f.node, group_of[f.node]) end
-
-  ---A replica that became a traitor later is no witness.
-  local function trust(f) return f and o:is_correct(f.node) and f or nil end
+  local function name_of(node) return ("replica %d of group %d"):format(node, group_of[node]) end
 
   local function check_atomicity(attempt, f)
-    attempt[f.fact] = trust(attempt[f.fact]) or f
-    local commit, abort = trust(attempt.commit), trust(attempt.abort)
+    attempt[f.fact] = attempt[f.fact] or {}
+    shared.add_witness(attempt[f.fact], f.node, true)
+    local commit, abort = shared.find_witness(o, attempt.commit), shared.find_witness(o, attempt.abort)
     if not (commit and abort) or attempt.is_split then return end
     attempt.is_split = true
     if not attempt.is_numbered and (attempt.said[f.node] or f.fact) ~= f.fact then
@@ -97,21 +95,22 @@ local function judge(o, words)
         :format(f.node, attempt.name))
     end
     o:report("atomicity", { text = ("transaction %s: %s committed it, %s aborted it"):format(attempt.name, name_of(commit), name_of(abort)),
-                            suspects = { commit.node, abort.node } })
+                            suspects = { commit, abort } })
   end
 
   local function check_inputs(attempt, f)
     local inputs = read_inputs(f.inputs)
     if not inputs then return o:lack("double-spend", "`inputs` of a fact `commit` must be a text, a whole number, or a list of these") end
     for _, input in ipairs(inputs) do
-      local first = spenders[input]
-      if not (first and trust(first.fact)) then
-        set_spender(input, { name = attempt.name, fact = f })
+      local spent = spenders[input] or set_spender(input, {})
+      local witness, name = shared.find_witness(o, spent)
+      shared.add_witness(spent, f.node, attempt.name)
+      if not witness then
         o:count("double-spend")
-      elseif first.name ~= attempt.name and not first.is_reported then
-        first.is_reported = true
-        o:report("double-spend", { text = ("input %s is spent twice: %s committed %s, %s committed %s"):format(input, name_of(first.fact),
-                                     first.name, name_of(f), attempt.name), suspects = { first.fact.node, f.node } })
+      elseif name ~= attempt.name and not spent.is_reported then
+        spent.is_reported = true
+        o:report("double-spend", { text = ("input %s is spent twice: %s committed %s, %s committed %s"):format(input, name_of(witness),
+                                     name, name_of(f.node), attempt.name), suspects = { witness, f.node } })
       end
     end
   end
@@ -119,7 +118,8 @@ local function judge(o, words)
   local function check_sum(attempt)
     local sums, suspects = { debit = "0", credit = "0" }, {}
     for _, f in pairs(attempt.outcomes) do
-      if not trust(f) then return end
+      local witness = shared.find_witness(o, f.witnesses)
+      if not witness then return end
       for _, side in ipairs(f.fact == "commit" and { "debit", "credit" } or {}) do
         has_amounts = has_amounts and f[side] ~= nil
         if f[side] == nil then return end
@@ -131,7 +131,7 @@ local function judge(o, words)
         local into = (side == "debit") ~= is_negative and "debit" or "credit"
         sums[into] = add_decimals(sums[into], amount)
       end
-      table.insert(suspects, f.node)
+      table.insert(suspects, witness)
     end
     o:count("constant-sum")
     if sums.debit == sums.credit then return end
@@ -150,6 +150,11 @@ local function judge(o, words)
       check_inputs(attempt, f)
     else
       has_aborted[group] = true
+    end
+    local first = attempt.outcomes[group] or f
+    if f.fact == first.fact and f.debit == first.debit and f.credit == first.credit then
+      first.witnesses = first.witnesses or {}
+      shared.add_witness(first.witnesses, f.node, true)
     end
     if attempt.outcomes[group] then return end
     if attempt.locked[group] then o:count("lock-release") end

@@ -67,27 +67,25 @@ local function judge(o, words)
 
   local function compare(f, round)
     local basis = f.basis
-    local first = round.by_basis[basis]
     if basis == "" then
       if not f.epoch and (round.said[f.node] or f.leader) ~= f.leader then
         return doubt(("replica %d elected two leaders for view %d: the fact `leader` may lack `epoch` or `basis`"):format(f.node, f.view))
       end
       round.said[f.node] = f.leader
     end
-    if not (first and o:is_correct(first.node)) then
-      round.by_basis[basis] = { node = f.node, leader = f.leader }
-      return
-    end
-    if first.node ~= f.node then o:count("leader-agreement") end
-    if first.leader == f.leader then return end
+    round.by_basis[basis] = round.by_basis[basis] or {}
+    shared.add_witness(round.by_basis[basis], f.node, f.leader)
+    local witness, leader = shared.find_witness(o, round.by_basis[basis])
+    if witness ~= f.node then o:count("leader-agreement") end
+    if leader == f.leader then return end
     if basis == "" then
       return o:lack("leader-agreement", ("replicas %d and %d elected different leaders for view %d, but the fact `leader` has no `basis`")
-        :format(first.node, f.node, f.view))
+        :format(witness, f.node, f.view))
     end
     report("leader-agreement", {
       text = ("on the same basis replica %d elected replica %d for view %d, and replica %d elected replica %d")
-        :format(first.node, first.leader, f.view, f.node, f.leader),
-      view = f.view, suspects = { first.node, f.node },
+        :format(witness, leader, f.view, f.node, f.leader),
+      view = f.view, suspects = { witness, f.node },
     })
   end
 

@@ -24,7 +24,7 @@ local function judge(o, words)
   local has_unread, has_waited
   local is_captured, captured, is_halted, halted = {}, {}, {}, {}
 
-  local function is_witness(f) return o:is_correct(f.node) and not is_captured[group_of[f.node]] end
+  local function is_witness(_, node) return o:is_correct(node) and not is_captured[group_of[node]] end
 
   local function report_fork(first, f)
     o:report("upper-agreement", {
@@ -59,26 +59,27 @@ local function judge(o, words)
   local on = {}
 
   function on.fact(f)
-    if f.fact ~= "upper" or not group_of[f.node] or not is_witness(f) then return end
+    if f.fact ~= "upper" or not group_of[f.node] or not is_witness(o, f.node) then return end
     f.slot, f.value = read_name(f.slot), read_name(f.value)
     if not (f.slot and f.value) then
       has_unread = true
       for _, oracle in ipairs(ORACLES) do o:lack(oracle, "a fact `upper` needs `slot` and `value`, each a text or a whole number") end
       return
     end
-    local slot, group = slots[f.slot] or set_slot(f.slot, { first = f, groups = {} }), group_of[f.node]
+    local slot, group = slots[f.slot] or set_slot(f.slot, { witnesses = {}, groups = {} }), group_of[f.node]
     if not slot.groups[group] then
       slot.groups[group], decided_at[group] = true, o:now()
       o:count("upper-progress")
     end
-    if not is_witness(slot.first) then slot.first = f end
-    if group_of[slot.first.node] ~= group and not slot.is_compared then
+    shared.add_witness(slot.witnesses, f.node, f.value)
+    local witness, value = shared.find_witness(o, slot.witnesses, is_witness)
+    if group_of[witness] ~= group and not slot.is_compared then
       slot.is_compared = true
       o:count("upper-agreement")
     end
-    if slot.first.value ~= f.value and not slot.is_forked then
+    if value ~= f.value and not slot.is_forked then
       slot.is_forked = true
-      report_fork(slot.first, f)
+      report_fork({ node = witness, value = value }, f)
     end
   end
 

@@ -54,7 +54,7 @@ local function judge_completions(o, keep)
   local judge = {}
   local is_comparable, doubted = {}, {} -- by verb: a completed value was equal to such a one; the finding that waits for this
 
-  local function slot_at(sequence) return slots[sequence] or set_slot(sequence, { executions = {} }) end
+  local function slot_at(sequence) return slots[sequence] or set_slot(sequence, { executions = {}, decisions = {} }) end
 
   local function compare(slot, other, verb)
     local done = slot.completed
@@ -89,6 +89,15 @@ local function judge_completions(o, keep)
     if view and execution.view > view then compare(slot, execution, "executed") end
   end
 
+  -- Of the replicas that executed one value, the correct one with the latest view stands for all.
+  local function compare_executors(slot, executors)
+    local latest
+    for node, view in pairs(executors.views) do
+      if o:is_correct(node) and (not latest or view > latest.view) then latest = { node = node, view = view, value = executors.value } end
+    end
+    if latest then compare_execution(slot, latest) end
+  end
+
   function judge.tentative(execution)
     local slot = slot_at(execution.sequence)
     slot.phase = slot.phase or execution.phase
@@ -98,13 +107,15 @@ local function judge_completions(o, keep)
     for i, other in ipairs(slot.executions) do
       if other.value == execution.value then place = i end
     end
-    local before = slot.executions[place]
-    if place <= VALUES_MAX and (not before or before.view < execution.view) then slot.executions[place] = execution end
+    if place > VALUES_MAX then return end
+    slot.executions[place] = slot.executions[place] or { value = execution.value, views = {} }
+    local views = slot.executions[place].views
+    views[execution.node] = math.max(views[execution.node] or execution.view, execution.view)
   end
 
   function judge.decided(decision)
     local slot = slot_at(decision.sequence)
-    slot.decided = slot.decided or decision
+    shared.add_witness(slot.decisions, decision.node, decision.value)
     if slot.completed then compare(slot, decision, "decided") end
   end
 
@@ -120,8 +131,9 @@ local function judge_completions(o, keep)
       })
     elseif not first or done.view and (not first.view or done.view < first.view) then
       slot.completed = done
-      for _, execution in ipairs(slot.executions) do compare_execution(slot, execution) end
-      if slot.decided then compare(slot, slot.decided, "decided") end
+      for _, executors in ipairs(slot.executions) do compare_executors(slot, executors) end
+      local witness, value = shared.find_witness(o, slot.decisions)
+      if witness then compare(slot, { node = witness, value = value }, "decided") end
     end
     return slot.phase
   end

@@ -45,6 +45,42 @@ function M.bounded(size)
   end
 end
 
+---What replicas have said of one thing, oldest first: a value, then the replicas that said it as the bytes of a text, and so on.
+---It keeps every replica, because the first one may become a traitor later.
+---@alias Witnesses any[]
+
+---Only the first value of each replica is kept.
+---@param witnesses Witnesses
+---@param replica integer
+---@param value string|number|boolean
+function M.add_witness(witnesses, replica, value)
+  local mark, place = string.char(replica), #witnesses + 1
+  for i = 1, #witnesses, 2 do
+    if witnesses[i + 1]:find(mark, 1, true) then return end
+    if witnesses[i] == value then place = i end
+  end
+  witnesses[place] = value
+  witnesses[place + 1] = (witnesses[place + 1] or "") .. mark
+end
+
+---@param o table the context
+---@param witnesses Witnesses?
+---@param is_trusted? fun(o: table, replica: integer): boolean the default is o.is_correct
+---@return integer? replica the first that is still trusted
+---@return any value what it said
+function M.find_witness(o, witnesses, is_trusted)
+  if not witnesses then return nil end
+  is_trusted = is_trusted or o.is_correct
+  for i = 1, #witnesses, 2 do
+    local replicas = witnesses[i + 1]
+    for k = 1, #replicas do
+      local replica = replicas:byte(k)
+      if is_trusted(o, replica) then return replica, witnesses[i] end
+    end
+  end
+  return nil
+end
+
 ---The groups in which more members fail the test than the group tolerates.
 ---@param o table the context
 ---@param is_fine fun(o: table, replica: integer): boolean
