@@ -166,7 +166,7 @@ tc_folder(reports/page USES reports/record LIBS PkgConfig::SODIUM PkgConfig::ZLI
 tc_folder(reports/score USES reports/record)
 tc_folder(reports/hunt USES reports/page)
 tc_folder(reports/compare USES reports/page reports/statistics)
-tc_folder(reports/gate USES reports/document LIBS PkgConfig::JANSSON)
+tc_folder(reports/gate USES reports/page LIBS PkgConfig::JANSSON)
 tc_folder(reports/index USES reports/page reports/gate)
 tc_folder(reports/ci USES reports/index)
 tc_folder(reports/probe USES reports/ci)
