@@ -1,5 +1,5 @@
 /* Bounded recovery: while at most f nodes are faulty, a client's pending request leads to a new decision within
- * the time that the protocol's timers allow. oracles/facts/waiting.h and work.h define what is pending.
+ * the time that the protocol's timers allow. oracles/facts/work.h defines what is pending.
  *
  * The clock restarts with every decision, when a node becomes faulty or unreachable that was neither since the clock
  * started, when the number of faulty nodes falls back to f, and when a request reaches an idle cluster. The bound is
@@ -28,14 +28,12 @@ static bool bounded_recovery_init(struct tc_oracle *o)
 {
     const struct tc_oracle_env *env = o->env;
     o->attack_ns = o->first_after_attack_ns = o->after_ns = TC_NEVER_NS;
-    o->waiting = tc_waiting_new(env);
     o->work = tc_work_new(env);
-    return o->waiting && o->work;
+    return o->work != NULL;
 }
 
 static void bounded_recovery_release(struct tc_oracle *o)
 {
-    tc_waiting_free(o->waiting);
     tc_work_free(o->work);
 }
 
@@ -49,13 +47,12 @@ static void restart_clock(struct tc_oracle *o, uint64_t now_ns)
     o->reported = false;
 }
 
-/* Starts or ends a wait. `before`: the number of pending requests before this observation. */
-static void update_waiting(struct tc_oracle *o, uint64_t before, uint64_t now_ns, bool gave_up)
+/* Starts or ends a wait. `was_due`: a decision was due before this observation. */
+static void update_waiting(struct tc_oracle *o, bool was_due, uint64_t now_ns, bool gave_up)
 {
-    uint64_t after = tc_waiting_count(o->waiting);
-    if (before > 0 && after == 0) {
+    if (was_due && !is_due(o)) {
         o->given_up_ns = gave_up && now_ns > o->clock_ns ? now_ns - o->clock_ns : 0;
-    } else if (before == 0 && after > 0) {
+    } else if (!was_due && is_due(o)) {
         uint64_t had_ns = o->given_up_ns;
         bool reported = o->reported;
         restart_clock(o, now_ns);
@@ -71,14 +68,8 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "no decision for ");
     tc_text_duration(&t, now_ns - o->clock_ns);
-    const uint64_t waiting = tc_waiting_requests(o->waiting);
     tc_text_add(&t, " while ");
-    if (waiting > 0)
-        tc_text_add(&t, "%" PRIu64 " request%s", waiting, waiting == 1 ? " waits" : "s wait");
-    else if (o->env->protocol->is_described)
-        tc_work_describe(o->work, &t);
-    else
-        tc_text_add(&t, o->env->protocol_env.cluster->waits_for_work ? "there is work to decide" : "a block is due");
+    tc_work_describe(o->work, &t);
     if (standstill) {
         tc_text_add(&t, ": the cluster stands still");
     } else {
@@ -108,24 +99,22 @@ static void account_without_decision(struct tc_oracle *o, uint64_t now_ns)
     const uint64_t since_ns = o->gap_ns > o->within_ns ? o->gap_ns : o->within_ns;
     const uint64_t bound_ns = o->own_ns < TC_NEVER_NS / TC_PACE_GUARD ? o->own_ns * TC_PACE_GUARD : TC_NEVER_NS;
     const uint64_t waited_ns = now_ns > since_ns ? now_ns - since_ns : 0;
-    if (!o->beyond && tc_waiting_count(o->waiting) > 0 && bound_ns > 0 && waited_ns > bound_ns &&
-        waited_ns > o->restless_ns)
+    if (!o->beyond && is_due(o) && bound_ns > 0 && waited_ns > bound_ns && waited_ns > o->restless_ns)
         o->restless_ns = waited_ns;
 }
 
 /* Adds the time since the last observation, by the faults in force until now. */
 static void account_time(struct tc_oracle *o, uint64_t now_ns)
 {
-    if (tc_waiting_count(o->waiting) > 0 && now_ns > o->gap_ns && now_ns - o->gap_ns > o->longest_gap_ns)
+    if (is_due(o) && now_ns > o->gap_ns && now_ns - o->gap_ns > o->longest_gap_ns)
         o->longest_gap_ns = now_ns - o->gap_ns;
     account_without_decision(o, now_ns);
-    if (tc_waiting_count(o->waiting) == 0 && tc_waiting_excused(o->waiting) > 0 && !o->beyond &&
-        o->attack_ns != TC_NEVER_NS && now_ns > o->seen_ns)
+    if (!is_due(o) && tc_work_is_excused(o->work) && !o->beyond && o->attack_ns != TC_NEVER_NS && now_ns > o->seen_ns)
         o->cut_off_ns += now_ns - o->seen_ns;
     if (o->beyond && o->attack_ns != TC_NEVER_NS && now_ns > o->seen_ns) {
         o->unjudged_ns += now_ns - o->seen_ns;
         uint64_t since_ns = o->gap_ns > o->beyond_ns ? o->gap_ns : o->beyond_ns;
-        if (tc_waiting_count(o->waiting) > 0 && now_ns > since_ns && now_ns - since_ns > o->longest_unjudged_ns)
+        if (is_due(o) && now_ns > since_ns && now_ns - since_ns > o->longest_unjudged_ns)
             o->longest_unjudged_ns = now_ns - since_ns;
     }
     o->seen_ns = now_ns;
@@ -142,7 +131,7 @@ static void account_time(struct tc_oracle *o, uint64_t now_ns)
 /* Compares the present wait with its bound before an observation at `now_ns` is processed. */
 static void check_clock(struct tc_oracle *o, uint64_t now_ns)
 {
-    if (tc_waiting_count(o->waiting) == 0 || o->ended || now_ns < o->clock_ns || is_wire_hidden(o))
+    if (!is_due(o) || o->ended || now_ns < o->clock_ns || is_wire_hidden(o))
         return;
     uint64_t waited = now_ns - o->clock_ns;
     if (!is_judged(o)) {
@@ -160,31 +149,18 @@ static void check_clock(struct tc_oracle *o, uint64_t now_ns)
     }
 }
 
-static void observe_client_line(struct tc_oracle *o, const struct tc_observation *observation)
-{
-    uint64_t before = tc_waiting_count(o->waiting);
-    bool begins = observation->kind == TC_OBS_REQUESTED;
-    if (begins)
-        tc_waiting_begun(o->waiting, observation->node, observation->client.timestamp);
-    else
-        tc_waiting_answered(o->waiting, observation->node, observation->client.timestamp);
-    update_waiting(o, before, observation->time_ns, !begins && !observation->client.ok);
-}
-
 static void record_decision(struct tc_oracle *o, uint64_t sequence, uint64_t now_ns)
 {
     if (sequence <= o->decided_sequence)
         return;
     o->decided_sequence = sequence;
     o->env->pace->round = 0;
-    if (o->env->protocol_env.cluster->waits_for_work)
-        tc_waiting_due(o->waiting, false);
     if (o->attack_ns == TC_NEVER_NS && o->decisions > 0 && now_ns > o->gap_ns &&
         now_ns - o->gap_ns > o->env->pace->calm_ns)
         o->env->pace->calm_ns = now_ns - o->gap_ns;
     if (o->attack_ns != TC_NEVER_NS && o->after_ns == TC_NEVER_NS)
         o->survived_ns = tc_later_ns(o->survived_ns, tc_since_ns(now_ns, o->gap_ns));
-    tc_work_decided(o->work, now_ns);
+    tc_work_decided(o->work, sequence, now_ns);
     o->abandoned_ns = 0;
     o->env->pace->decisions = ++o->decisions;
     o->env->pace->calm_decisions += o->attack_ns == TC_NEVER_NS;
@@ -205,9 +181,6 @@ static void record_execution(struct tc_oracle *o, const struct tc_observation *o
     uint16_t node = observation->node;
     if (!tc_nodeset_has(&o->env->faults->liveness, node))
         record_decision(o, observation->executed.sequence, observation->time_ns);
-    uint64_t before = tc_waiting_count(o->waiting);
-    tc_waiting_executed(o->waiting, observation);
-    update_waiting(o, before, observation->time_ns, false);
 }
 
 /* Where some replicas do not report executions, a quorum of the last votes counts as a decision, too. */
@@ -230,13 +203,6 @@ static void observe_recovery_message(struct tc_oracle *o, const struct tc_observ
 {
     tc_pace_message(o->env->pace, o->env, observation, o->decided_sequence);
     record_quorums(o, observation->time_ns);
-    uint64_t before = tc_waiting_count(o->waiting);
-    if (o->env->protocol->is_described)
-        return;
-    tc_waiting_work(o->waiting, observation, o->decided_sequence, o->last_decision_ns);
-    if (!o->env->has_client_history)
-        tc_waiting_message(o->waiting, observation);
-    update_waiting(o, before, observation->time_ns, false);
 }
 
 /* True if a node became faulty that was correct since the clock started, or if the number of faulty nodes fell back to
@@ -267,9 +233,6 @@ static void update_faults(struct tc_oracle *o, const struct tc_observation *obse
         else if (o->env->has_claims && tc_nodeset_empty(&observation->faults.down))
             o->within_ns = observation->time_ns; /* links of more than f replicas failed in turn */
     }
-    uint64_t before = tc_waiting_count(o->waiting);
-    tc_waiting_weigh(o->waiting);
-    update_waiting(o, before, observation->time_ns, false);
 }
 
 /* A restart of a node that is faulty already does not restart the clock. */
@@ -282,8 +245,8 @@ static void record_start(struct tc_oracle *o, const struct tc_observation *obser
 static bool has_stopped(const struct tc_oracle *o, uint64_t now_ns)
 {
     const uint64_t waited_ns = now_ns > o->gap_ns ? now_ns - o->gap_ns : 0;
-    return o->env->protocol->decides_always && o->attack_ns != TC_NEVER_NS && o->env->pace->calm_decisions > 1 &&
-           is_standstill(o, waited_ns);
+    return tc_protocol_expects_decisions(o->env->protocol) && o->attack_ns != TC_NEVER_NS &&
+           o->env->pace->calm_decisions > 1 && is_standstill(o, waited_ns);
 }
 
 void tc_recovery_conclude(struct tc_oracle *o, uint64_t now_ns)
@@ -294,7 +257,7 @@ void tc_recovery_conclude(struct tc_oracle *o, uint64_t now_ns)
     check_clock(o, now_ns);
     o->ended = true;
     o->end_ns = now_ns;
-    if (tc_waiting_count(o->waiting) == 0 || now_ns <= o->clock_ns || is_wire_hidden(o))
+    if (!is_due(o) || now_ns <= o->clock_ns || is_wire_hidden(o))
         return;
     uint64_t waited = now_ns - o->clock_ns;
     o->away = !is_judged(o) && o->env->faults->away;
@@ -306,32 +269,18 @@ void tc_recovery_conclude(struct tc_oracle *o, uint64_t now_ns)
     o->cut_short = is_judged(o) && !o->reported && (is_long || is_most_of_attack(o, now_ns) || has_stopped(o, now_ns));
 }
 
-/* A built-in chain that decides without requests owes a decision from the first phase on. */
-static void begin_phase(struct tc_oracle *o, uint64_t now_ns)
-{
-    const uint64_t before = tc_waiting_count(o->waiting);
-    if (!o->env->protocol->decides_always || o->env->protocol->is_described ||
-        o->env->protocol_env.cluster->waits_for_work || before > 0)
-        return;
-    tc_waiting_due(o->waiting, true);
-    update_waiting(o, before, now_ns, false);
-}
-
-/* A described protocol owes a decision while it has work, from its first decision or phase on. */
 static void update_work(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    const uint64_t before = tc_waiting_count(o->waiting);
+    const bool was_due = is_due(o);
+    const bool gave_up = observation->kind == TC_OBS_REPLIED && !observation->client.ok;
     const bool was_waiting = observation->kind == TC_OBS_NODE_EXIT && !tc_work_has_load_ended(o->work) && has_work(o);
     const uint64_t waited_ns = tc_since_ns(observation->time_ns, o->gap_ns);
     tc_work_observe(o->work, observation);
     /* Also if more than f faulty explain the standstill: the recovery from it remains to be seen. */
     if (was_waiting && tc_work_has_load_ended(o->work) && is_standstill(o, waited_ns))
         o->abandoned_ns = waited_ns;
-    o->has_begun |= o->decisions > 0 || observation->kind == TC_OBS_PHASE;
-    if (!o->env->protocol->is_described || !o->env->protocol->decides_always)
-        return;
-    tc_waiting_due(o->waiting, tc_work_state(o->work) == TC_WORK_DUE && (o->has_begun || !o->env->declares_always));
-    update_waiting(o, before, observation->time_ns, false);
+    update_waiting(o, was_due, observation->time_ns, gave_up);
+    o->env->pace->is_done = tc_work_has_load_ended(o->work) && !has_work(o);
 }
 
 /* The attack ends. If the cluster has not decided for most of it, its recovery from now on shows nothing. */
@@ -369,10 +318,6 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
         if (observation->node < TC_REPLICAS_MAX && observation->view.timeout_ns)
             o->env->pace->timeout_ns[observation->node] = observation->view.timeout_ns;
         break;
-    case TC_OBS_REQUESTED:
-    case TC_OBS_REPLIED:
-        observe_client_line(o, observation);
-        break;
     case TC_OBS_NODE_UP:
         record_start(o, observation);
         break;
@@ -380,7 +325,6 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
         update_faults(o, observation);
         break;
     case TC_OBS_PHASE:
-        begin_phase(o, now_ns);
         if (observation->phase.phase == TC_RUN_DURING && o->attack_ns == TC_NEVER_NS) {
             o->attack_ns = now_ns;
             o->env->pace->attacked = true;
@@ -394,18 +338,16 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
     default:
         break;
     }
-    /* The clients' history says when work is pending, unless the protocol decides without requests. */
-    if ((o->env->has_client_history && !o->env->declares_always) || o->ended)
-        return;
-    update_work(o, observation);
-    o->env->pace->is_done = tc_work_has_load_ended(o->work) && !has_work(o);
+    if (!o->ended)
+        update_work(o, observation);
 }
 
 /* On a chain, rounds and pending work are read from most of its messages. */
 static uint32_t bounded_recovery_wants(const struct tc_oracle *o)
 {
     const uint32_t chain = TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_OTHER);
-    const uint32_t load = o->env->protocol->is_described ? TC_KIND_BIT(TC_KIND_OTHER) : 0; /* requests without a row */
+    const uint32_t load =
+        o->env->protocol->has_unknown_messages ? TC_KIND_BIT(TC_KIND_OTHER) : 0; /* requests without a row */
     return o->env->protocol->views_restart ? UINT32_MAX : ~chain | load;
 }
 

@@ -5,12 +5,10 @@
 
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/pace.h"
-#include "oracles/facts/waiting.h"
 #include "oracles/facts/work.h"
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
-    struct tc_waiting *waiting;
     struct tc_work *work;
     uint64_t clock_ns;    /* run time at which the present wait began */
     uint64_t given_up_ns; /* length of the last wait if its client gave up, else 0: the next wait begins with it */
@@ -44,11 +42,15 @@ struct tc_oracle {
     uint64_t abandoned_ns; /* length of a standstill at the end of the load, if nothing was decided since; else 0 */
     uint64_t survived_ns;  /* longest wait during the attack that ended with a decision */
     bool beyond;           /* more than f nodes are faulty or unreachable, as of the last observation */
-    bool has_begun;        /* there was a decision or a phase */
     bool reported, ended, standstill, cut_short;
     /* at the end, links that the attack had cut were still down, and no decision was possible without them */
     bool away;
 };
+
+static inline bool is_due(const struct tc_oracle *o)
+{
+    return tc_work_state(o->work) == TC_WORK_DUE;
+}
 
 /* True also where the bound is not known: the judge then reports that with the finding. */
 static inline bool is_within_bound(const struct tc_oracle *o, const struct tc_nodeset *set)
@@ -64,7 +66,8 @@ static inline bool is_judged(const struct tc_oracle *o)
 /* Decisions or pending requests are read from messages, and not all messages are seen. */
 static inline bool is_wire_hidden(const struct tc_oracle *o)
 {
-    return (!o->env->all_executions || (!o->env->has_client_history && !o->env->protocol->decides_always)) &&
+    return (!o->env->all_executions ||
+            (!o->env->has_client_history && !tc_protocol_expects_decisions(o->env->protocol))) &&
            (!o->env->has_messages || !o->env->links_complete);
 }
 
@@ -79,13 +82,14 @@ static inline bool is_most_of_attack(const struct tc_oracle *o, uint64_t now_ns)
 /* The reason why the oracle cannot judge, or NULL. */
 static inline const char *find_missing_source(const struct tc_oracle *o)
 {
-    if (o->env->protocol->is_described && !o->env->protocol->decides_always)
+    if (o->env->protocol->hides_decisions)
         return "decisions are not seen: add decided = log(…) to the protocol file";
-    if (!o->env->has_client_history && !o->env->has_messages && !o->env->protocol->decides_always)
+    if (!o->env->has_client_history && !o->env->has_messages && !tc_protocol_expects_decisions(o->env->protocol))
         return "the clients' pending requests are not known";
     if (!o->env->has_executions && !o->env->has_messages)
         return "decisions are not seen";
-    if (!o->env->has_client_history && !tc_waiting_any(o->waiting) && !o->env->protocol->decides_always)
+    if (!o->env->has_client_history && !tc_work_has_occurred(o->work) &&
+        !tc_protocol_expects_decisions(o->env->protocol))
         return "no client's history is known, and no request was seen on the wire";
     if (!is_wire_hidden(o))
         return NULL;
@@ -104,12 +108,12 @@ static inline bool is_work_unknown(const struct tc_oracle *o)
 {
     if (o->env->has_claims && find_missing_source(o))
         return o->decisions > 0 && !tc_work_has_load_ended(o->work);
-    return o->env->protocol->is_described && tc_work_state(o->work) == TC_WORK_UNKNOWN;
+    return tc_work_state(o->work) == TC_WORK_UNKNOWN;
 }
 
 static inline bool has_work(const struct tc_oracle *o)
 {
-    return tc_waiting_count(o->waiting) > 0 || is_work_unknown(o);
+    return is_due(o) || is_work_unknown(o);
 }
 
 /* Judges the wait that is open at the end of the run; later calls do nothing. */

@@ -91,18 +91,6 @@ static bool is_standstill_unexplained(const struct tc_oracle *o)
     return is_work_unknown(o) && is_standstill(o, tc_since_ns(o->end_ns, o->gap_ns));
 }
 
-static void describe_no_work(const struct tc_oracle *o, struct tc_text *t)
-{
-    if (o->env->protocol->is_described)
-        tc_work_describe(o->work, t);
-    else if (tc_work_has_load_ended(o->work))
-        tc_work_describe_load(o->work, t);
-    else if (o->env->protocol_env.cluster->waits_for_work)
-        tc_text_add(t, "there was nothing to decide (create_empty_blocks is off, and no transactions came)");
-    else
-        tc_text_add(t, "no client sent a request");
-}
-
 /* Describes why the waits that were seen prove nothing. False if they do. */
 static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
 {
@@ -110,7 +98,7 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
     const bool is_one_wait = o->cut_short && o->end_ns - o->clock_ns > o->restless_ns / 2;
     if (tc_work_has_load_failed(o->work)) {
         tc_work_describe_load(o->work, t);
-    } else if (o->abandoned_ns > 0 && tc_waiting_count(o->waiting) == 0) {
+    } else if (o->abandoned_ns > 0 && !is_due(o)) {
         tc_work_describe_load(o->work, t);
         tc_text_add(t, ", after ");
         tc_text_duration(t, o->abandoned_ns);
@@ -124,9 +112,9 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
         tc_text_add(t, "no decision for the last ");
         tc_text_duration(t, o->end_ns - o->gap_ns);
         tc_text_add(t, ", but ");
-        describe_no_work(o, t);
-    } else if (!tc_waiting_any(o->waiting) && (o->decisions == 0 || !o->env->protocol->is_described)) {
-        describe_no_work(o, t);
+        tc_work_describe(o->work, t);
+    } else if (!tc_work_has_occurred(o->work)) {
+        tc_work_describe(o->work, t);
     } else if (o->restless_ns > 0 && !is_one_wait) {
         tc_text_add(t, "no decision for ");
         tc_text_duration(t, o->restless_ns);
@@ -163,7 +151,7 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
         tc_text_add(t, "nothing was decided under the attack or after it");
         if (!has_work(o)) {
             tc_text_add(t, ": ");
-            describe_no_work(o, t);
+            tc_work_describe(o->work, t);
         }
     }
 }

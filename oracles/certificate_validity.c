@@ -57,7 +57,7 @@ struct tc_oracle {
     uint64_t unsigned_count; /* certificates for which the description gives no signers or signatures */
     uint64_t unexplained;    /* acts on unknown grounds after a bad certificate */
     uint64_t untold;         /* certificates at sequence numbers for which no validator set was reported */
-    uint64_t memberless;     /* certificates of a described protocol of which the members are not known */
+    uint64_t memberless;     /* certificates of which the members are not known */
     struct sent kept[KEPT];
     uint32_t kept_count;
 };
@@ -65,8 +65,7 @@ struct tc_oracle {
 /* Whether the members in force may become known only after the message. */
 static bool has_late_members(const struct tc_oracle *o)
 {
-    const struct tc_protocol *protocol = o->env->protocol;
-    return protocol->is_described ? protocol->logs_members : protocol->votes_weigh;
+    return o->env->protocol->logs_members;
 }
 
 static bool certificate_validity_init(struct tc_oracle *o)
@@ -75,7 +74,8 @@ static bool certificate_validity_init(struct tc_oracle *o)
     o->judged = tc_table_new(JUDGED, sizeof(struct judged));
     o->frames = tc_frames_new(2u << 20);
     const struct tc_protocol *protocol = o->env->protocol;
-    const bool is_justified = (protocol->justifier && !protocol->is_described) || has_late_members(o);
+    const bool is_justified =
+        (protocol->justifier && !protocol->justifier->misses_bad_certificates) || has_late_members(o);
     o->delivered = is_justified ? NULL : tc_offers_new(o->env);
     return o->offers && o->judged && o->frames && (o->delivered || is_justified);
 }
@@ -108,7 +108,7 @@ static const struct judged *judge_message(struct tc_oracle *o, const struct tc_m
     judged->valid = tc_certificates_valid(o->env, m, &judged->flaw);
     o->certificates += judged->flaw.checked - judged->flaw.unsigned_count;
     o->unsigned_count += judged->flaw.unsigned_count;
-    for (uint32_t i = !o->env->protocol->is_described; has_late_members(o) && i < m->statement_count; i++)
+    for (uint32_t i = 0; has_late_members(o) && i < m->statement_count; i++)
         if (m->statements[i].kind == TC_KIND_CERTIFICATE)
             o->untold += !is_power_known(o, m->statements[i].sequence);
     o->memberless += judged->flaw.untold_count;

@@ -190,7 +190,8 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
         return;
     }
     /* Where executions name their operations, these tell what is served. */
-    for (uint32_t i = 0; o->env->protocol->is_described && observation->message.sent && i < m->statement_count; i++)
+    for (uint32_t i = 0; o->env->protocol->may_hide_requests && observation->message.sent && i < m->statement_count;
+         i++)
         if (s[i].value.state == TC_VALUE_BYTES && (i == 0 || s[i].kind == TC_KIND_REQUEST) &&
             (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_REPLY))
             record_served(o, s[i].value.bytes, observation->time_ns);
@@ -282,7 +283,7 @@ static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct 
     struct tc_text shown = tc_text_begin(result->shown, sizeof result->shown);
     tc_text_number(&shown, o->served);
     tc_text_add(&shown, " requests were %s, and none was passed over for long",
-                o->env->protocol->is_described ? "proposed or served" : "served");
+                o->env->protocol->may_hide_requests ? "proposed or served" : "served");
     for (uint32_t i = 0; i < o->watch_count && !result->untested[0]; i++) {
         const struct watch *w = &o->watches[i];
         const enum standing standing = weigh_watch(o, w, now_ns);
@@ -303,7 +304,9 @@ static uint32_t client_progress_wants(const struct tc_oracle *o)
 {
     if (o->answers)
         return TC_KIND_BIT(TC_KIND_REQUEST) | TC_KIND_BIT(TC_KIND_REPLY);
-    return !o->requests ? 0 : o->env->protocol->is_described ? UINT32_MAX : TC_KIND_BIT(TC_KIND_REQUEST);
+    if (!o->requests)
+        return 0;
+    return o->env->protocol->may_hide_requests ? UINT32_MAX : TC_KIND_BIT(TC_KIND_REQUEST);
 }
 
 const struct tc_oracle_class tc_oracle_client_progress = {

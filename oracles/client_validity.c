@@ -112,7 +112,7 @@ static void check_operation(struct tc_oracle *o, const struct tc_observation *ob
     if (row && memcmp(row->digest, op->digest, TC_VALUE_SIZE) != 0)
         row = NULL;
     /* A description may lack requests, or give them other digests: one must have been found first. */
-    const bool is_unread = o->env->protocol->is_described && o->judged == 0;
+    const bool is_unread = o->env->protocol->may_hide_requests && o->judged == 0;
     if (row ? row->standing == UNVERIFIED : is_unread || tc_table_forgotten(o->rows) > 0) {
         o->unjudged++;
         return;

@@ -3,5 +3,5 @@
 
 bool tc_recovery_has_work(const struct tc_oracle *o)
 {
-    return !o->ended && tc_waiting_count(o->waiting) + tc_waiting_excused(o->waiting) > 0;
+    return !o->ended && (is_due(o) || tc_work_is_excused(o->work));
 }

@@ -122,7 +122,7 @@ static void record_logged(struct tc_oracle *o, const struct tc_observation *obse
         return;
     o->lines++;
     const bool anew = observation->executed.origin == TC_EXEC_EXECUTED && r->told_before && sequence <= r->end_before &&
-                      !o->env->protocol->is_described;
+                      !o->env->protocol->may_repeat_decisions;
     if (anew && !r->breached && tc_oracle_judges(o->env, observation->node))
         report_forgotten(o, observation);
     extend_log(r, sequence, observation->time_ns);

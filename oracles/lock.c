@@ -441,10 +441,10 @@ static void lock_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_r
     result->compared = o->locks;
     snprintf(result->unit, sizeof result->unit, "locks");
     if (o->rule == TC_LOCK_NONE || !o->env->has_messages) {
-        tc_oracle_not_judged(result, o->rule != TC_LOCK_NONE ? "messages are not seen"
-                                     : o->env->protocol->is_described
-                                         ? "locks of a described protocol are among its rules: see justification"
-                                         : "the protocol states no rule of locks");
+        const char *no_rule = o->env->protocol->has_stated_rules
+                                  ? "locks of a described protocol are among its rules: see justification"
+                                  : "the protocol states no rule of locks";
+        tc_oracle_not_judged(result, o->rule == TC_LOCK_NONE ? no_rule : "messages are not seen");
         result->foreign = o->rule == TC_LOCK_NONE;
         return;
     }

@@ -38,8 +38,8 @@ struct edge {
     uint64_t expected, sent, delivered;
     uint64_t moment_ns, moment_expected, moment_sent; /* start of the present moment, and the counters then */
     uint64_t worst[WORST];                            /* missing votes of the worst past moments, descending */
-    uint64_t heard; /* described protocols: 1 + the highest sequence number of a vote delivered on it */
-    uint64_t due;   /* described protocols: the recent votes that are due on it, by find_vote_bit */
+    uint64_t heard; /* with may_gossip: 1 + the highest sequence number of a vote delivered on it */
+    uint64_t due;   /* with may_gossip: the recent votes that are due on it, by find_vote_bit */
     bool up;        /* a connection is established */
 };
 
@@ -67,6 +67,11 @@ struct tc_oracle {
     uint64_t voted_view[TC_REPLICAS_MAX]; /* highest view voted in */
 };
 
+static bool has_formula(const struct tc_protocol *protocol, uint32_t n)
+{
+    return protocol->row_count <= ROWS_MAX && protocol->cost(protocol, n, NULL) > 0;
+}
+
 /* By the protocol's formula: votes are broadcast if one kind of vote alone costs more than one message for each
  * replica. */
 static bool is_vote_broadcast(const struct tc_protocol *protocol, uint32_t n)
@@ -93,7 +98,7 @@ static bool participation_init(struct tc_oracle *o)
     const struct tc_oracle_env *env = o->env;
     o->n = env->protocol_env.cluster->n;
     o->broadcast = is_vote_broadcast(env->protocol, o->n);
-    o->is_learning = env->protocol->is_described;
+    o->is_learning = !has_formula(env->protocol, o->n);
     o->is_gossip = env->protocol->gossips;
     o->first_phase = first_phase(env->protocol);
     for (int phase = 0; phase < TC_PHASE_COUNT; phase++)
@@ -172,7 +177,7 @@ static void expect_votes(struct tc_oracle *o, const struct tc_statement *s, uint
     for (uint32_t to = 0; to < o->n; to++) {
         struct edge *edge = find_edge(o, from, to);
         bool reachable = !tc_nodeset_has(&o->env->faults->down, to) && (edge->up || !o->links_told);
-        if (o->env->protocol->is_described) {
+        if (o->env->protocol->may_gossip) {
             reachable &= find_edge(o, to, from)->heard > find_position(s);
             edge->due = reachable ? edge->due | find_vote_bit(s) : edge->due & ~find_vote_bit(s);
         }
@@ -200,8 +205,8 @@ static void close_slot(struct tc_oracle *o, struct collected *c)
 
 static struct collected *open_slot(struct tc_oracle *o, const struct tc_statement *s, enum tc_phase phase)
 {
-    /* in a described protocol one view may have many sequence numbers, and views may restart */
-    const bool by_sequence = o->env->protocol->is_described;
+    /* one view may have many sequence numbers, and views may restart */
+    const bool by_sequence = o->env->protocol->may_restart_views;
     struct collected *c =
         &o->open[((by_sequence ? s->sequence : s->view) * (TC_PHASE_OWN + o->env->protocol->own_phase_count) + phase) %
                  OPEN_MAX];
@@ -286,17 +291,17 @@ static void observe_broadcast(struct tc_oracle *o, const struct tc_observation *
             expect_votes(o, s, observation->time_ns);
         begin_moment(edge, observation->time_ns);
     }
-    if (o->env->protocol->is_described && !(edge->due & find_vote_bit(s)))
+    if (o->env->protocol->may_gossip && !(edge->due & find_vote_bit(s)))
         return;
     edge->sent += observation->message.sent;
     edge->delivered += observation->message.delivered;
 }
 
-/* Whether a correct replica of a described protocol passes on the vote of another. */
+/* Whether a correct replica passes on the vote of another. */
 static bool is_relayed_vote(const struct tc_oracle *o, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
-    return o->env->protocol->is_described && observation->message.sent && !m->touched && m->statement_count > 0 &&
+    return o->env->protocol->may_gossip && observation->message.sent && !m->touched && m->statement_count > 0 &&
            m->statements[0].kind == TC_KIND_VOTE && m->statements[0].signer != m->from &&
            tc_oracle_judges(o->env, m->from);
 }

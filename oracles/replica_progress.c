@@ -145,7 +145,7 @@ static bool may_be_hidden(const struct tc_oracle *o, const struct replica *r, en
     if (!votes->has_stepped)
         return true;
     /* Where it was cut off, its request for a later view may never have been on the wire. */
-    return o->has_view_changes ? o->env->protocol->is_described && !o->env->protocol->views_restart && r->was_isolated
+    return o->has_view_changes ? o->env->protocol->hides_views && !o->env->protocol->views_restart && r->was_isolated
                                : r->unknown_ns > votes->own_ns;
 }
 
@@ -362,7 +362,7 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
         return;
     struct replica *r = &o->replicas[node];
     r->is_heard |= node == m->from;
-    if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->is_described)
+    if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->hides_views)
         r->asked_view = tc_later_ns(r->asked_view, s->view);
     if (!s || s->kind == TC_KIND_OTHER)
         r->unknown_ns = observation->time_ns;

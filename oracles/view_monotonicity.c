@@ -153,8 +153,8 @@ static enum step find_step(const struct tc_protocol *protocol, const struct floo
         return s->sequence < floor->sequence ? STEP_BACK : STEP_FORWARD;
     if (s->view >= floor->view)
         return STEP_FORWARD;
-    return protocol->is_described && (!has_sequences || s->sequence > floor->sequence) ? STEP_BACK_IF_VIEWS_LAST
-                                                                                       : STEP_BACK;
+    return protocol->may_restart_views && (!has_sequences || s->sequence > floor->sequence) ? STEP_BACK_IF_VIEWS_LAST
+                                                                                            : STEP_BACK;
 }
 
 static bool is_new_message(const struct tc_oracle *o, const struct tc_message *m)
@@ -162,7 +162,7 @@ static bool is_new_message(const struct tc_oracle *o, const struct tc_message *m
     const struct tc_statement *s = m->statements;
     const bool is_old = s->has_sequence && s->sequence <= o->executed[m->from];
     const struct floor *worked = &o->worked[m->from];
-    const bool is_ahead = o->env->protocol->is_described && s->kind == TC_KIND_VIEW_CHANGE &&
+    const bool is_ahead = o->env->protocol->may_restart_views && s->kind == TC_KIND_VIEW_CHANGE &&
                           (s->view > worked->view || s->sequence > worked->sequence || s->epoch > worked->epoch);
     return m->occurrence == 0 && !is_old && !is_ahead && tc_oracle_judges(o->env, m->from) && !is_sent_before(o, s);
 }
@@ -188,7 +188,7 @@ static void check_message_view(struct tc_oracle *o, const struct tc_observation 
     const enum step step =
         floor->is_set && floor->conn == m->conn ? find_step(o->env->protocol, floor, s) : STEP_FORWARD;
     o->compared++;
-    if (o->env->protocol->is_described && s->kind != TC_KIND_VIEW_CHANGE)
+    if (s->kind != TC_KIND_VIEW_CHANGE)
         o->worked[m->from] = (struct floor){.epoch = s->epoch, .view = s->view, .sequence = s->sequence};
     if (step == STEP_BACK) {
         if (!is_before_first(first, s) && is_new_message(o, m))

@@ -178,9 +178,9 @@ static bool recall_older(const struct tc_adversary_base *base, uint64_t epoch, u
     return steps == 0;
 }
 
-/* As tc_mutate_rebase. The certificate and the parent of a described protocol may stand at any depth. */
-static bool rebase_described(const struct tc_adversary_base *base, const struct tc_message *m, uint64_t hash,
-                             struct tc_arena *arena, struct tc_message *out)
+/* As tc_mutate_rebase. Here the certificate and the parent may stand at any depth. */
+static bool rebase_nested(const struct tc_adversary_base *base, const struct tc_message *m, uint64_t hash,
+                          struct tc_arena *arena, struct tc_message *out)
 {
     const struct tc_protocol *protocol = base->config.protocol;
     struct tc_edit e = {.protocol = protocol,
@@ -212,7 +212,7 @@ static bool fork_chain(struct tc_adversary *a, const struct tc_message *m, const
             tc_adversary_replace(plan, frame, "fork");
         return frame.data != NULL;
     }
-    if (a->base.config.protocol->is_described && rebase_described(&a->base, m, hash, plan->arena, &second))
+    if (a->base.config.protocol->has_nested_blocks && rebase_nested(&a->base, m, hash, plan->arena, &second))
         return send_second(a, m, s, &second, plan);
     const struct tc_slice certificate = choose_certificate(a, tc_random_mix(hash, 1), plan->arena);
     return tc_mutate_rebase(&a->base.mutator, m, certificate, hash, hash & 1, plan->arena, &second) == 0 &&
@@ -232,8 +232,8 @@ void tc_strategic_act_as_leader(struct tc_adversary *a, const struct tc_message 
                                 uint64_t era, struct tc_plan *plan)
 {
     const struct tc_adversary_base *base = &a->base;
-    if (base->config.protocol->is_described && follows_timeout(m) && tc_strategic_chance(a, DRAW_LEAD, ~era, 128) &&
-        fork_chain(a, m, s, era, plan))
+    if (base->config.protocol->has_nested_blocks && follows_timeout(m) &&
+        tc_strategic_chance(a, DRAW_LEAD, ~era, 128) && fork_chain(a, m, s, era, plan))
         return;
     if (!tc_strategic_chance(a, DRAW_LEAD, era, a->lead_share))
         return;

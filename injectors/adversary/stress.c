@@ -153,7 +153,7 @@ static void stress_message(struct tc_adversary *a, const struct tc_call *call, s
 {
     const struct tc_message *m = call->message;
     /* A message without a description may be the hello of its connection, which nothing may overtake or repeat. */
-    if (m->statement_count == 0 || (a->base.config.protocol->is_described && m->statements[0].type == 0))
+    if (m->statement_count == 0 || tc_protocol_is_unknown(a->base.config.protocol, m->statements))
         return;
     if (a->parts >> STRESS_FLOOD) /* the parts from this one on use earlier messages */
         tc_memory_add(a->base.delivered, m);

@@ -27,7 +27,7 @@ struct tc_decoded *tc_decoded_new(lua_State *L, size_t bytes)
             luaL_error(L, "out of memory");
         tc_arena_init(&(*place)->arena, ARENA_SMALL);
     }
-    size_t wanted = ARENA_SMALL + bytes * (script->protocol && script->protocol->is_described ? 1024 : 64);
+    size_t wanted = ARENA_SMALL + bytes * 1024;
     (*place)->arena.total_max = wanted < TC_DECODED_BYTES ? wanted : TC_DECODED_BYTES;
     (*place)->changed = (*place)->dirty = (*place)->fresh = false;
     (*place)->message = (struct tc_message){0};
@@ -226,7 +226,7 @@ int tc_decoded_flush(struct tc_script *script, struct tc_error *err)
     int rc = tc_sandbox_protect(&script->box, flush_changed, script, err);
     for (uint32_t i = 0; i < script->decoded_count; i++) {
         struct tc_arena *arena = &script->decoded[i]->arena;
-        if (arena->total_max > ARENA_KEEP && (!script->protocol->is_described || arena->_total > ARENA_KEEP))
+        if (arena->_total > ARENA_KEEP)
             tc_arena_free(arena);
         else
             tc_arena_reset(arena);

@@ -278,8 +278,9 @@ static int leave_open(lua_State *L)
 static int excuse_failure(struct tc_script *script, int rc, struct tc_error *err)
 {
     lua_State *L = script->box.L;
-    if (!err || !script->protocol->is_described || script->call->kind == TC_CALL_BEGIN ||
-        (!script->has_protocol_failed && !script->is_of_library) || atomic_load(&script->box.halted))
+    const bool is_excused =
+        script->has_protocol_failed || (script->is_of_library && script->protocol->has_partial_rows);
+    if (!err || !is_excused || script->call->kind == TC_CALL_BEGIN || atomic_load(&script->box.halted))
         return rc;
     struct tc_error failure = *err;
     *err = (struct tc_error){0};

@@ -125,7 +125,7 @@ static void push_of_node(lua_State *L, const struct tc_protocol_file *file, enum
 {
     if (!file->asked->nodes || file->scope->node >= TC_REPLICAS_MAX)
         return;
-    const struct tc_described_node *node = &file->asked->nodes[file->scope->node];
+    const struct tc_credentials *node = &file->asked->nodes[file->scope->node];
     push_bytes(L, member == ORGANISATION ? node->organisation
                   : member == PUBLIC_KEY ? node->public_key
                                          : node->certificate);

@@ -254,6 +254,7 @@ int tc_protocol_file_open(const char *lua_dir, const char *path, const char *bes
     struct tc_description *d = &file->description;
     d->name = file->name;
     d->summary = file->summary;
+    d->auditor = &tc_protocol_file_auditor;
     d->path = file->path;
     d->schemas = file->beside;
     d->functions = (struct tc_functions){file, tc_protocol_call, tc_protocol_function_name, tc_protocol_configure};

@@ -226,4 +226,7 @@ int tc_protocol_call(void *self, struct tc_described *protocol, int function, co
                      struct tc_arena *arena, struct tc_answer *out, struct tc_error *err);
 const char *tc_protocol_function_name(const void *self, int function);
 
+/* protocol_audit.c */
+extern const struct tc_auditor tc_protocol_file_auditor;
+
 #endif

@@ -354,11 +354,10 @@ static bool holds_reports(const struct tc_description *d, uint32_t row)
     const ProtobufCMessageDescriptor *type = d->rows[row].descriptor;
     bool holds = false;
     for (const struct tc_carried *carried = d->says[row - 1].carried; carried; carried = carried->next)
-        holds |= tc_described_is_vital(d->rows[carried->row].kind);
+        holds |= tc_kind_is_vital(d->rows[carried->row].kind);
     for (uint32_t inner = 1; type && inner <= d->says_count; inner++)
         for (unsigned i = 0; d->says[inner - 1].type && i < type->n_fields; i++)
-            holds |=
-                type->fields[i].descriptor == d->says[inner - 1].type && tc_described_is_vital(d->rows[inner].kind);
+            holds |= type->fields[i].descriptor == d->says[inner - 1].type && tc_kind_is_vital(d->rows[inner].kind);
     return holds;
 }
 

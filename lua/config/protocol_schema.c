@@ -169,7 +169,7 @@ void tc_protocol_check_types(struct tc_reader *r, const struct tc_description *d
     check_type(r, d, d->prefix_type);
     check_type(r, d, d->layers[0].type);
     for (uint32_t i = 0; i < d->says_count; i++)
-        if (tc_described_is_vital(d->rows[i + 1].kind))
+        if (tc_kind_is_vital(d->rows[i + 1].kind))
             check_type(r, d, d->says[i].type ? d->says[i].type : d->says[i].body);
 }
 
@@ -188,4 +188,13 @@ int tc_protocol_file_apart(const char *lua_dir, const char *path, const char *be
     file->protocol = tc_described_new(&file->description);
     *out = file->protocol ? &file->protocol->base : NULL;
     return *out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a protocol");
+}
+
+int tc_protocol_file_examine(const struct tc_protocol *protocol, struct tc_described **out, struct tc_error *err)
+{
+    *out = tc_described_of(protocol);
+    if (*out)
+        return 0;
+    return tc_error_set(err, TC_EUSAGE, "expected a protocol file, found the built-in protocol '%s'",
+                        protocol ? protocol->name : "");
 }

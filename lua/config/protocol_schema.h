@@ -15,4 +15,9 @@ void tc_protocol_check_types(struct tc_reader *r, const struct tc_description *d
 int tc_protocol_file_apart(const char *lua_dir, const char *path, const char *beside, const struct tc_protocol **out,
                            struct tc_error *err);
 
+/* Opens the description of a protocol for 'turncoat protocol', which prints it entry by entry. It lives as long as the
+ * protocol. TC_EUSAGE: the protocol has no file. */
+struct tc_described;
+int tc_protocol_file_examine(const struct tc_protocol *protocol, struct tc_described **out, struct tc_error *err);
+
 #endif

@@ -187,7 +187,7 @@ static void read_own_public_key(struct tc_reader *r, int table, const char *path
     snprintf(full, sizeof full, "%s.public_key", path);
     if (r->code)
         return;
-    if (known && (known->foreign_keys || known->is_described)) { /* its format is known when it is read */
+    if (known && (known->foreign_keys || tc_described_of(known))) { /* its format is known when it is read */
         tc_read_string(r, table, path, "public_key", node->public_key, sizeof node->public_key);
         return;
     }

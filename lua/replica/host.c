@@ -3,7 +3,7 @@
 #include "lua/api/internal.h"
 #include "lua/api/plain.h"
 #include "proxy/base/names.h"
-#include "proxy/wire/described/parts.h"
+#include "proxy/wire/described/value.h"
 #include "reference/protocol/wire.h"
 
 #include <assert.h>

@@ -20,7 +20,7 @@ struct count {
     const struct tc_oracle_env *env;
     struct tc_nodeset members;    /* distinct members with a valid signature */
     struct tc_nodeset unverified; /* members with a statement that is neither valid nor invalid */
-    uint32_t nameless;            /* statements of a described protocol without a known signer */
+    uint32_t nameless;            /* statements whose row does not read the signer */
     bool undecided;               /* a key or the budget was missing */
     bool has_strangers;           /* a signer is no replica of the cluster file */
 };
@@ -41,13 +41,12 @@ static int check_statement(struct count *count, const struct tc_statement *s)
 /* `is_complete`: the statement has all the parts that its certificate names. */
 static void count_member(struct count *count, const struct tc_statement *s, bool is_complete)
 {
-    const bool is_described = count->env->protocol->is_described;
     const bool is_stranger = s->signer >= count->env->protocol_env.cluster->n;
     count->has_strangers |= is_stranger;
-    count->nameless += is_described && s->signer == TC_NODE_NONE;
+    count->nameless += count->env->protocol->has_partial_rows && s->signer == TC_NODE_NONE;
     if (is_stranger || tc_nodeset_has(&count->members, s->signer))
         return;
-    if (is_described && (!count->env->protocol->rows[s->type].is_signed || !is_complete)) {
+    if (!count->env->protocol->rows[s->type].is_signed || !is_complete) {
         tc_nodeset_add(&count->unverified, s->signer);
         return;
     }
@@ -66,7 +65,7 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
     const struct tc_protocol_env *env = &count->env->protocol_env;
     const struct tc_power_set *powers = env->powers ? tc_powers_of(env->powers, s) : NULL;
     const uint32_t quorum = tc_protocol_quorum_of(protocol, env->cluster, s->kind, s->phase);
-    if (protocol->is_described && env->powers && !powers && !(protocol->logs_members && s->has_sequence)) {
+    if (env->powers && !powers && !(protocol->logs_members && s->has_sequence)) {
         flaw->untold_count++;
         return true;
     }
@@ -95,7 +94,7 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
     tc_text_add(&t, " has %" PRIu32 " distinct members%s (", tc_nodeset_count(&possible),
                 tc_nodeset_empty(&count->unverified) ? " with a valid signature" : "");
     tc_text_nodes(&t, &possible);
-    if (powers && protocol->is_described)
+    if (powers && protocol->quorum_power)
         tc_text_add(&t, ") and a voting power of %" PRIu64 " of %" PRIu64 "; %" PRIu64 " are needed",
                     tc_powers_sum(powers, &possible), powers->total,
                     tc_powers_needed(protocol, powers, s->kind, s->phase));
@@ -108,15 +107,15 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
 }
 
 /* Counts `s` as a member unless it is for something else than `what`. A part that only one of them has is no
- * difference in a described protocol: its file may lack it. */
+ * difference where a row may lack it. */
 static void count_if_same(struct count *count, const struct tc_statement *s, const struct tc_statement *what)
 {
-    const bool is_described = count->env->protocol->is_described;
+    const bool has_partial_rows = count->env->protocol->has_partial_rows;
     const bool by_view = s->kind == TC_KIND_VIEW_CHANGE;
-    const bool lacks_view = is_described && s->has_view != what->has_view;
-    const bool lacks_sequence = is_described && !by_view && s->has_sequence != what->has_sequence;
+    const bool lacks_view = has_partial_rows && s->has_view != what->has_view;
+    const bool lacks_sequence = has_partial_rows && !by_view && s->has_sequence != what->has_sequence;
     const bool lacks_value =
-        is_described && !by_view && (s->value.state == TC_VALUE_ABSENT) != (what->value.state == TC_VALUE_ABSENT);
+        has_partial_rows && !by_view && (s->value.state == TC_VALUE_ABSENT) != (what->value.state == TC_VALUE_ABSENT);
     if (!lacks_view && s->view != what->view)
         return;
     if (by_view || (s->epoch == what->epoch && (lacks_sequence || s->sequence == what->sequence) &&
@@ -178,7 +177,7 @@ static bool is_object_valid(const struct counted *c, uint32_t index, struct tc_c
         const struct tc_statement *s = &m->statements[i];
         if (s->parent != index)
             continue;
-        shows_votes |= !env->protocol->is_described || s->kind == TC_KIND_VOTE;
+        shows_votes |= s->kind == TC_KIND_VOTE;
         if (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE)
             count_if_same(&count, s, certificate);
     }

@@ -49,7 +49,9 @@ static void init_columns(struct tc_votes *votes, const struct tc_protocol *proto
 static uint8_t count_values(const struct tc_votes *votes)
 {
     const uint32_t many = 2 * votes->n + 2;
-    return !votes->protocol->is_described ? VALUES_USUAL : many < UINT8_MAX ? (uint8_t)many : UINT8_MAX;
+    if (!votes->protocol->may_share_slots)
+        return VALUES_USUAL;
+    return many < UINT8_MAX ? (uint8_t)many : UINT8_MAX;
 }
 
 /* The number of slots that fit in the store's share of memory, which is twice as large for slots with many values. */
@@ -345,10 +347,10 @@ void tc_votes_set_faults(struct tc_votes *votes, const struct tc_faults *faults,
 }
 
 /* Whether turncoat changed a message of a correct node, and no signature shows it: the message is unsigned, or its
- * protocol is described, where a signature may leave out fields that say the slot and the value. */
+ * signature may leave out fields that say the slot and the value. */
 static bool is_disowned(const struct tc_votes *votes, const struct tc_message *m, const struct tc_statement *s)
 {
-    const bool is_covered = votes->protocol->rows[s->type].is_signed && !votes->protocol->is_described;
+    const bool is_covered = votes->protocol->rows[s->type].is_signed && !votes->protocol->has_partial_signatures;
     return m->touched && !is_covered && votes->faults && !is_traitor(votes, s->signer);
 }
 
@@ -378,7 +380,7 @@ static uint32_t record_statement(struct tc_votes *votes, const struct tc_observa
                 keep_reference(votes, slot, column, (uint8_t)value, s->signer, copy_current_frame(votes, o),
                                o->message.delivered);
             flags |= TC_VOTE_SPOKEN;
-            if (s->kind == TC_KIND_PROPOSE && votes->protocol->is_described)
+            if (s->kind == TC_KIND_PROPOSE && votes->protocol->may_share_slots)
                 note_proposer(votes, slot, column, (uint8_t)value, s->signer);
         }
     }
@@ -394,7 +396,7 @@ static uint32_t record_statement(struct tc_votes *votes, const struct tc_observa
     return flags;
 }
 
-/* Learns what a description does not state. */
+/* Learns what a protocol may not state. */
 static void learn_protocol(struct tc_votes *votes, const struct tc_observation *o)
 {
     const struct tc_message *m = o->message.message;
@@ -430,8 +432,8 @@ uint32_t tc_votes_observe(struct tc_votes *votes, const struct tc_observation *o
             tc_votes_drop_stale(votes);
         }
     }
-    if (votes->protocol->is_described)
-        learn_protocol(votes, observation);
+
+    learn_protocol(votes, observation);
     return flags;
 }
 

@@ -103,7 +103,7 @@ bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view)
     const struct tc_protocol *protocol = votes->protocol;
     if (protocol->views_restart || protocol->has_epochs)
         return false;
-    return !protocol->is_described || tc_views_outlast(&votes->views, view);
+    return !protocol->may_restart_views || tc_views_outlast(&votes->views, view);
 }
 
 bool tc_votes_is_quorum(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column,
@@ -206,7 +206,7 @@ static int verify_statement(struct tc_votes *votes, const struct tc_statement *s
 
 bool tc_votes_reads_part(const struct tc_votes *votes, uint8_t type, enum tc_part part)
 {
-    return !votes->protocol->is_described || (votes->parts_seen[type] & part);
+    return !votes->protocol->has_partial_rows || (votes->parts_seen[type] & part);
 }
 
 int tc_votes_check(struct tc_votes *votes, const struct tc_statement *s)

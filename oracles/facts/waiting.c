@@ -9,8 +9,7 @@
 #include "table.h"
 
 #define REQUESTS_MAX 4096
-#define CAMPS        2                    /* results kept for one request: the correct one and an invented one */
-#define WORK_SEEN_NS UINT64_C(1000000000) /* a transaction may still be relayed this long after its block */
+#define CAMPS        2 /* results kept for one request: the correct one and an invented one */
 #define WORDS        (TC_REPLICAS_MAX / 64)
 
 /* Replicas that report the same result for a request. */
@@ -30,7 +29,6 @@ struct tc_waiting {
     struct tc_table *requests;
     uint64_t count, excused;
     bool any;
-    bool due; /* the protocol decides without requests, and a decision is due */
 };
 
 struct tc_waiting *tc_waiting_new(const struct tc_oracle_env *env)
@@ -55,41 +53,6 @@ void tc_waiting_free(struct tc_waiting *waiting)
     free(waiting);
 }
 
-void tc_waiting_due(struct tc_waiting *waiting, bool due)
-{
-    waiting->due = due;
-    waiting->any |= due;
-}
-
-/* After a cut of its links a replica relays transactions that were decided long ago. So only the first copy of a
- * transaction counts, and one that is relayed shortly after a block may be part of it. */
-static bool is_new_work(struct tc_waiting *w, const struct tc_observation *observation, uint64_t decided_ns)
-{
-    bool fresh;
-    tc_table_put(w->requests, tc_random_mix_bytes(1, observation->message.message->frame), &fresh);
-    return fresh && observation->time_ns > decided_ns + WORK_SEEN_NS;
-}
-
-/* A transaction is sent, or a replica proposes or votes after the last decision. */
-void tc_waiting_work(struct tc_waiting *waiting, const struct tc_observation *observation, uint64_t decided,
-                     uint64_t decided_ns)
-{
-    const struct tc_message *m = observation->message.message;
-    const struct tc_statement *s = m->statement_count > 0 ? &m->statements[0] : NULL;
-    if (!waiting->env->protocol->decides_always || !waiting->env->protocol_env.cluster->waits_for_work || !s ||
-        !observation->message.sent || m->touched)
-        return;
-    if (s->kind == TC_KIND_REQUEST ? is_new_work(waiting, observation, decided_ns)
-                                   : (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE) && s->has_sequence &&
-                                         decided > 0 && s->sequence > decided)
-        tc_waiting_due(waiting, true);
-}
-
-uint64_t tc_waiting_count(const struct tc_waiting *waiting)
-{
-    return waiting->count + waiting->due;
-}
-
 uint64_t tc_waiting_requests(const struct tc_waiting *waiting)
 {
     return waiting->count;
@@ -102,7 +65,7 @@ uint64_t tc_waiting_excused(const struct tc_waiting *waiting)
 
 bool tc_waiting_any(const struct tc_waiting *waiting)
 {
-    return waiting->any || waiting->due;
+    return waiting->any;
 }
 
 static uint32_t count_camp(const struct camp *camp)
@@ -213,9 +176,6 @@ static uint64_t mix_value(uint64_t h, const struct tc_value *value)
  * client receives no two equal results.) */
 void tc_waiting_executed(struct tc_waiting *waiting, const struct tc_observation *observation)
 {
-    const struct tc_protocol *protocol = waiting->env->protocol;
-    waiting->due |=
-        protocol->decides_always && !protocol->is_described && !waiting->env->protocol_env.cluster->waits_for_work;
     uint64_t what = mix_value(observation->executed.sequence, &observation->executed.value);
     if (observation->executed.state.state != TC_VALUE_ABSENT)
         what = mix_value(what, &observation->executed.state);

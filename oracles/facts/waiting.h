@@ -1,4 +1,5 @@
-/* Pending requests: begun, not answered, and not executed by enough replicas to guarantee an answer.
+/* The part of work.h that follows requests by client and timestamp. One is pending if it is begun, not answered, and
+ * not executed by enough replicas to guarantee an answer.
  *
  * The ground truth is the clients' own history or, without one, the requests and replies on the links. A request was
  * answered when its client accepted a result, or when equal replies of f+1 replicas were delivered to it (PBFT §4.1).
@@ -28,16 +29,7 @@ void tc_waiting_message(struct tc_waiting *waiting, const struct tc_observation 
 /* Counts all requests again, after the set of faulty nodes changed. */
 void tc_waiting_weigh(struct tc_waiting *waiting);
 
-/* For protocols that decide without requests: whether a decision is due. */
-void tc_waiting_due(struct tc_waiting *waiting, bool due);
-
-/* For such a protocol if it idles without transactions (tc_cluster.waits_for_work): makes a decision due if this
- * message shows pending work. `decided`, `decided_ns`: the last decision. */
-void tc_waiting_work(struct tc_waiting *waiting, const struct tc_observation *observation, uint64_t decided,
-                     uint64_t decided_ns);
-
-/* The number of pending requests, with and without 1 for a decision that is due; whether there ever was one. */
-uint64_t tc_waiting_count(const struct tc_waiting *waiting);
+/* The number of pending requests; whether there ever was one. */
 uint64_t tc_waiting_requests(const struct tc_waiting *waiting);
 bool tc_waiting_any(const struct tc_waiting *waiting);
 

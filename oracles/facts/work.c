@@ -1,7 +1,9 @@
 #include "work.h"
 
 #include "table.h"
+#include "waiting.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -15,12 +17,35 @@
 
 enum load { LOAD_NONE, LOAD_RUNS, LOAD_ENDED, LOAD_FAILED };
 
-enum reason { DECLARED, BY_ITSELF, REQUESTS, ENDED, ALL_DECIDED, LOST, CUT_OFF, LOAD, BOUND, IDLE, UNSTEADY, OUTSIDE };
+enum reason {
+    UNANSWERED,
+    BLOCK,
+    ACTIVE,
+    INACTIVE,
+    NO_REQUEST,
+    DECLARED,
+    BY_ITSELF,
+    REQUESTS,
+    ENDED,
+    ALL_DECIDED,
+    LOST,
+    CUT_OFF,
+    LOAD,
+    BOUND,
+    IDLE,
+    UNSTEADY,
+    OUTSIDE
+};
 
 static const struct {
     enum tc_work_state state;
     const char *text;
 } reasons[] = {
+    [UNANSWERED] = {TC_WORK_DUE, NULL},
+    [BLOCK] = {TC_WORK_DUE, "a block is due"},
+    [ACTIVE] = {TC_WORK_DUE, "there is work to decide"},
+    [INACTIVE] = {TC_WORK_NONE, "there was nothing to decide (create_empty_blocks is off, and no transactions came)"},
+    [NO_REQUEST] = {TC_WORK_NONE, "no client sent a request"},
     [DECLARED] = {TC_WORK_DUE, "the protocol decides by itself"},
     [BY_ITSELF] = {TC_WORK_DUE, "the replicas had been deciding steadily without any client"},
     [REQUESTS] = {TC_WORK_DUE, NULL},
@@ -46,22 +71,36 @@ struct request {
 
 struct tc_work {
     const struct tc_oracle_env *env;
-    struct tc_table *requests;
-    uint64_t seen, matched;    /* different requests; those of them that are the value of a decision or a reply */
-    uint64_t held;             /* the others, as far as they have holders */
-    uint64_t sent;             /* messages with requests that clients sent since the last decision */
-    uint64_t waiting;          /* different requests since the last decision */
-    uint64_t newest;           /* key of the last of these */
-    struct tc_nodeset holders; /* replicas that received one of these, and were not faulty since */
+    enum tc_work_state state;
+    struct tc_waiting *numbered; /* requests by client and timestamp */
+    struct tc_table *requests;   /* by value; NULL: `numbered` has them all */
+    uint64_t seen, matched;      /* different requests; those of them that are the value of a decision or a reply */
+    uint64_t held;               /* the others, as far as they have holders */
+    uint64_t sent;               /* messages with requests that clients sent since the last decision */
+    uint64_t waiting;            /* different requests since the last decision */
+    uint64_t newest;             /* key of the last of these */
+    struct tc_nodeset holders;   /* replicas that received one of these, and were not faulty since */
     uint64_t decisions, first_ns, last_ns;
+    uint64_t sequence; /* of the last decision */
     /* Decisions since the load was cut off from some replicas, or since the last view change, if that was later. */
     uint64_t cut_decisions, cut_first_ns;
     struct tc_nodeset contacts; /* replicas that received a message of the load since the last decision */
+    struct tc_nodeset faulty;   /* as of the last change */
     enum load load;
     int load_status; /* exit code, or minus the signal */
     uint64_t load_end_ns;
     bool is_by_itself;
+    bool has_begun; /* there was a phase or an execution, so the replicas are up */
+    bool is_active; /* a chain that idles has shown work since its last decision */
+    bool was_due;
 };
+
+/* Whether a chain makes blocks only for transactions, all of which pass the links. */
+static bool can_idle(const struct tc_oracle_env *env)
+{
+    return env->protocol->decides_always && env->protocol_env.cluster->waits_for_work &&
+           !env->protocol->may_hide_requests;
+}
 
 struct tc_work *tc_work_new(const struct tc_oracle_env *env)
 {
@@ -69,16 +108,22 @@ struct tc_work *tc_work_new(const struct tc_oracle_env *env)
     if (!work)
         return NULL;
     work->env = env;
-    if (!env->protocol->is_described || (work->requests = tc_table_new(REQUESTS_MAX, sizeof(struct request))))
+    work->numbered = tc_waiting_new(env);
+    const bool needs_values = can_idle(env) || (env->protocol->may_hide_requests && !env->has_client_history);
+    if (needs_values)
+        work->requests = tc_table_new(REQUESTS_MAX, sizeof(struct request));
+    if (work->numbered && (work->requests || !needs_values))
         return work;
-    free(work);
+    tc_work_free(work);
     return NULL;
 }
 
 void tc_work_free(struct tc_work *work)
 {
-    if (work)
-        tc_table_free(work->requests);
+    if (!work)
+        return;
+    tc_waiting_free(work->numbered);
+    tc_table_free(work->requests);
     free(work);
 }
 
@@ -114,6 +159,9 @@ static struct request *put_request(struct tc_work *w, uint64_t key, bool *is_fre
 static void record_faults(struct tc_work *w, const struct tc_nodeset *faulty)
 {
     struct request *request;
+    if (!tc_nodeset_equal(&w->faulty, faulty))
+        tc_waiting_weigh(w->numbered);
+    w->faulty = *faulty;
     for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
         w->holders.words[i] &= ~faulty->words[i];
     for (uint32_t row = 0; w->held > 0 && (request = tc_table_row(w->requests, row)) != NULL; row++) {
@@ -161,7 +209,7 @@ static void record_served(struct tc_work *w, const struct tc_value *value)
     request->is_decided = true;
 }
 
-static void record_message(struct tc_work *w, const struct tc_observation *observation)
+static void record_values(struct tc_work *w, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
     if (m->from == TC_CLIENT_FIRST && m->to < TC_CLIENT_FIRST && observation->message.delivered && !m->touched)
@@ -176,21 +224,57 @@ static void record_message(struct tc_work *w, const struct tc_observation *obser
         record_served(w, &m->statements[0].value);
 }
 
-void tc_work_observe(struct tc_work *work, const struct tc_observation *observation)
+/* A transaction is sent, or a replica proposes or votes after the last decision. After a cut of its links a replica
+ * relays transactions that were decided long ago. So only the first copy of a transaction counts, and one that is
+ * relayed shortly after a block may be part of it. */
+static void record_activity(struct tc_work *w, const struct tc_observation *observation)
 {
-    const bool is_load = observation->node == TC_CLIENT_FIRST && !work->env->has_client_history;
-    if (observation->kind == TC_OBS_NODE_UP && is_load) {
-        work->load = LOAD_RUNS;
-    } else if (observation->kind == TC_OBS_NODE_EXIT && is_load && !observation->exit.asked) {
-        work->load = observation->exit.status == 0 ? LOAD_ENDED : LOAD_FAILED;
-        work->load_status = observation->exit.status;
-        work->load_end_ns = observation->time_ns;
-    } else if (observation->kind == TC_OBS_FAULTS) {
-        record_faults(work, &observation->faults.liveness);
-    } else if (observation->kind == TC_OBS_MESSAGE && work->requests) {
-        record_message(work, observation);
-    } else if (observation->kind == TC_OBS_EXECUTED && work->requests) {
-        record_served(work, &observation->executed.value);
+    const struct tc_message *m = observation->message.message;
+    const struct tc_statement *s = m->statements;
+    if (m->statement_count == 0 || !observation->message.sent || m->touched)
+        return;
+    if (s->kind == TC_KIND_REQUEST) {
+        bool is_fresh;
+        put_request(w, tc_random_mix_bytes(2, m->frame), &is_fresh);
+        w->is_active |= is_fresh && observation->time_ns > w->last_ns + RELAYED_NS;
+    } else if (s->kind == TC_KIND_PROPOSE || s->kind == TC_KIND_VOTE) {
+        w->is_active |= s->has_sequence && w->decisions > 0 && s->sequence > w->sequence;
+    }
+}
+
+static void record_message(struct tc_work *w, const struct tc_observation *observation)
+{
+    if (can_idle(w->env))
+        record_activity(w, observation);
+    if (w->env->has_client_history)
+        return;
+    if (w->env->protocol->may_hide_requests)
+        record_values(w, observation);
+    else
+        tc_waiting_message(w->numbered, observation);
+}
+
+static void record_execution(struct tc_work *w, const struct tc_observation *observation)
+{
+    if (w->requests && !can_idle(w->env))
+        record_served(w, &observation->executed.value);
+    if (!tc_oracle_judges(w->env, observation->node) || observation->executed.origin != TC_EXEC_EXECUTED)
+        return;
+    w->has_begun = true;
+    tc_waiting_executed(w->numbered, observation);
+}
+
+/* A process starts or exits. */
+static void record_load(struct tc_work *w, const struct tc_observation *observation)
+{
+    if (observation->node != TC_CLIENT_FIRST || w->env->has_client_history)
+        return;
+    if (observation->kind == TC_OBS_NODE_UP) {
+        w->load = LOAD_RUNS;
+    } else if (!observation->exit.asked) {
+        w->load = observation->exit.status == 0 ? LOAD_ENDED : LOAD_FAILED;
+        w->load_status = observation->exit.status;
+        w->load_end_ns = observation->time_ns;
     }
 }
 
@@ -199,8 +283,11 @@ static bool is_steady(const struct tc_work *w)
     return w->decisions >= STEADY_DECISIONS && w->last_ns - w->first_ns >= STEADY_NS;
 }
 
-void tc_work_decided(struct tc_work *work, uint64_t now_ns)
+void tc_work_decided(struct tc_work *work, uint64_t sequence, uint64_t now_ns)
 {
+    assert(sequence > work->sequence);
+    work->sequence = sequence;
+    work->is_active = false;
     if (work->decisions++ == 0)
         work->first_ns = now_ns;
     work->last_ns = now_ns > work->last_ns ? now_ns : work->last_ns;
@@ -230,9 +317,10 @@ static bool has_enough_contacts(const struct tc_work *w)
            !tc_nodeset_empty(&w->contacts) && tc_nodeset_count(&w->env->faults->liveness) == 1;
 }
 
-static enum reason find_reason(const struct tc_work *w)
+/* For requests that may be hidden. */
+static enum reason infer_reason(const struct tc_work *w)
 {
-    if (w->env->declares_always)
+    if (w->env->protocol->decides_always)
         return DECLARED;
     if (w->is_by_itself)
         return BY_ITSELF;
@@ -256,9 +344,88 @@ static enum reason find_reason(const struct tc_work *w)
     return w->env->recovery_bound_ns && is_steady(w) ? BOUND : OUTSIDE;
 }
 
+static enum reason find_reason(const struct tc_work *w)
+{
+    if (tc_waiting_requests(w->numbered) > 0)
+        return UNANSWERED;
+    if (w->env->protocol->may_hide_requests)
+        return infer_reason(w);
+    if (w->is_active)
+        return ACTIVE;
+    if (w->env->protocol->decides_always && !can_idle(w->env) && w->has_begun)
+        return BLOCK;
+    if (w->load == LOAD_ENDED)
+        return ENDED;
+    return w->env->protocol_env.cluster->waits_for_work ? INACTIVE : NO_REQUEST;
+}
+
+/* Whether a reason for a decision binds the cluster now. */
+static bool is_binding(const struct tc_work *w, enum reason reason)
+{
+    if (reason == UNANSWERED)
+        return true;
+    if (w->env->protocol->hides_decisions)
+        return false;
+    if (reason == DECLARED)
+        return w->has_begun || w->decisions > 0;
+    /* The clients' history overrules what is inferred about their requests. */
+    return w->env->protocol->decides_always || !w->env->has_client_history;
+}
+
+static void update_state(struct tc_work *w)
+{
+    const enum reason reason = find_reason(w);
+    w->state = reasons[reason].state;
+    if (w->state == TC_WORK_DUE && !is_binding(w, reason))
+        w->state = TC_WORK_NONE;
+    w->was_due |= w->state == TC_WORK_DUE;
+}
+
+void tc_work_observe(struct tc_work *work, const struct tc_observation *observation)
+{
+    switch (observation->kind) {
+    case TC_OBS_MESSAGE:
+        record_message(work, observation);
+        break;
+    case TC_OBS_EXECUTED:
+        record_execution(work, observation);
+        break;
+    case TC_OBS_REQUESTED:
+        tc_waiting_begun(work->numbered, observation->node, observation->client.timestamp);
+        break;
+    case TC_OBS_REPLIED:
+        tc_waiting_answered(work->numbered, observation->node, observation->client.timestamp);
+        break;
+    case TC_OBS_NODE_UP:
+    case TC_OBS_NODE_EXIT:
+        record_load(work, observation);
+        break;
+    case TC_OBS_FAULTS:
+        record_faults(work, &observation->faults.liveness);
+        break;
+    case TC_OBS_PHASE:
+        work->has_begun = true;
+        break;
+    default:
+        break;
+    }
+    update_state(work);
+}
+
 enum tc_work_state tc_work_state(const struct tc_work *work)
 {
-    return reasons[find_reason(work)].state;
+    return work->state;
+}
+
+bool tc_work_is_excused(const struct tc_work *work)
+{
+    return tc_waiting_excused(work->numbered) > 0;
+}
+
+bool tc_work_has_occurred(const struct tc_work *work)
+{
+    return work->was_due || tc_waiting_any(work->numbered) ||
+           (work->env->protocol->may_hide_requests && work->decisions > 0);
 }
 
 bool tc_work_has_load_ended(const struct tc_work *work)
@@ -283,8 +450,9 @@ void tc_work_describe_load(const struct tc_work *work, struct tc_text *t)
 void tc_work_describe(const struct tc_work *work, struct tc_text *t)
 {
     const enum reason reason = find_reason(work);
-    if (reason == REQUESTS) {
-        tc_text_add(t, "%" PRIu64 " request%s", work->waiting, work->waiting == 1 ? " waits" : "s wait");
+    if (reason == UNANSWERED || reason == REQUESTS) {
+        const uint64_t count = reason == REQUESTS ? work->waiting : tc_waiting_requests(work->numbered);
+        tc_text_add(t, "%" PRIu64 " request%s", count, count == 1 ? " waits" : "s wait");
     } else if (reason != ENDED) {
         tc_text_add(t, "%s", reasons[reason].text);
     } else {

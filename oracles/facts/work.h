@@ -1,6 +1,13 @@
-/* Whether a cluster has work, where its clients' history is not known. The evidence, strongest first: the protocol
- * decides by itself; requests were seen and not decided; a load still runs on a cluster that was deciding steadily. Of
- * a built-in protocol only the load's fate is used: waiting.h follows its requests exactly. Pure. */
+/* Pending work: whether a cluster owes a decision now, and why. One list of reasons serves all protocols. The evidence,
+ * strongest first:
+ *
+ *   1. A request that is known by client and timestamp has no answer (waiting.h).
+ *   2. The protocol decides by itself. A chain that idles does so once a transaction, proposal or vote is seen.
+ *   3. Requests that are known only by their values were seen and not decided.
+ *   4. A load still runs on a cluster that was deciding steadily.
+ *
+ * Where all requests are known, there is no work without 1 or 2. Where the protocol may hide requests, 3 and 4 apply,
+ * and the answer may be unknown. Pure. */
 #ifndef TC_WORK_H
 #define TC_WORK_H
 
@@ -18,14 +25,20 @@ struct tc_work;
 struct tc_work *tc_work_new(const struct tc_oracle_env *env);
 void tc_work_free(struct tc_work *work); /* safe on NULL */
 
-/* Reads requests, executions, starts and exits of the load, and changes of the faulty nodes. */
+/* Reads messages, clients' lines, executions, phases, starts and exits of the load, and changes of the faulty nodes. */
 void tc_work_observe(struct tc_work *work, const struct tc_observation *observation);
 
-/* The cluster made a new decision. */
-void tc_work_decided(struct tc_work *work, uint64_t now_ns);
+/* The cluster made a new decision. Call it before tc_work_observe of the observation that shows it. */
+void tc_work_decided(struct tc_work *work, uint64_t sequence, uint64_t now_ns);
 
-/* The state for a described protocol. */
+/* The state after the latest observation. */
 enum tc_work_state tc_work_state(const struct tc_work *work);
+
+/* Whether a request is not pending only because its client is cut off. */
+bool tc_work_is_excused(const struct tc_work *work);
+
+/* Whether the cluster is known to have had work at some time. */
+bool tc_work_has_occurred(const struct tc_work *work);
 
 /* Appends a clause with the reason for that state; for TC_WORK_UNKNOWN also what would settle it. */
 void tc_work_describe(const struct tc_work *work, struct tc_text *t);

@@ -84,7 +84,7 @@ static const char *find_signature(struct tc_fields fields)
 /* The field with a signature that the protocol's description cannot make, or NULL. */
 static const char *find_stale_signature(const struct tc_protocol *protocol, const struct tc_message *m)
 {
-    if (!protocol->is_described || m->statement_count == 0 || protocol->rows[m->statements[0].type].is_signed)
+    if (!protocol->has_partial_signatures || m->statement_count == 0 || protocol->rows[m->statements[0].type].is_signed)
         return NULL;
     const char *name = find_signature(m->statements[0].fields);
     return name ? name : find_signature(m->envelope);

@@ -7,7 +7,6 @@
 #include "proxy/base/random.h"
 #include "proxy/live/live.h"
 #include "proxy/net/loop.h"
-#include "proxy/wire/described/described.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -37,7 +36,7 @@ struct kept {
 };
 
 struct tc_adapter_process {
-    struct tc_described *protocol;
+    const struct tc_protocol *protocol;
     pid_t pid;
     int in_fd, out_fd, log_fd; /* its standard input, output and error */
     size_t banner_left;        /* bytes of other lines that may still come before its first answer */
@@ -256,10 +255,9 @@ static int greet(struct tc_adapter_process *a, uint32_t replicas)
 int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protocol *protocol, const char *log,
                      struct tc_adapter_process **out, struct tc_error *err)
 {
-    struct tc_described *described = tc_described_of(protocol);
     char text[400];
     *out = NULL;
-    if (!described || !tc_described_needs_adapter(described->description))
+    if (!protocol || !protocol->set_adapter)
         return 0;
     if (!spec->adapter.start[0])
         return tc_error_set(err, TC_EUSAGE, "%s: the protocol %s needs an adapter: expected adapter = \"COMMAND\"",
@@ -268,7 +266,7 @@ int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protoco
     if (!a)
         return tc_error_set(err, TC_EMEMORY, "no memory for the adapter");
     *a = (struct tc_adapter_process){
-        .protocol = described, .deadline_ns = spec->adapter.deadline_ns, .lock = PTHREAD_MUTEX_INITIALIZER};
+        .protocol = protocol, .deadline_ns = spec->adapter.deadline_ns, .lock = PTHREAD_MUTEX_INITIALIZER};
     int rc = spawn(a, spec, log, err);
     if (rc == 0 && greet(a, spec->cluster.n) != 0)
         rc = tc_error_set(err, TC_EUSAGE, "%s: the adapter '%.200s' did not start: %s%s", spec->path,
@@ -277,7 +275,7 @@ int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protoco
         tc_adapter_stop(a);
         return rc;
     }
-    described->adapter = (struct tc_adapter){.self = a, .ask = ask};
+    protocol->set_adapter(protocol, (struct tc_adapter){.self = a, .ask = ask});
     *out = a;
     return 0;
 }
@@ -286,7 +284,7 @@ void tc_adapter_stop(struct tc_adapter_process *adapter)
 {
     if (!adapter)
         return;
-    adapter->protocol->adapter = (struct tc_adapter){0};
+    adapter->protocol->set_adapter(adapter->protocol, (struct tc_adapter){0});
     close(adapter->in_fd);
     close(adapter->out_fd);
     close(adapter->log_fd);

@@ -5,7 +5,6 @@
 #include "lab.h"
 #include "proxy/net/listen.h"
 #include "proxy/net/listen_link.h"
-#include "proxy/wire/described/described.h"
 #include "proxy/wire/keys/keys.h"
 #include "rpc.h"
 
@@ -213,19 +212,12 @@ const char *tc_run_node_address(void *self, uint16_t node)
                                                          : nodes->scenario->cluster.nodes[node].address;
 }
 
-/* Also a description without `sign` takes keys as its program keeps them. A model has the reference replicas' keys. */
-static bool has_foreign_keys(const struct tc_run_nodes *nodes)
-{
-    const struct tc_described *described = tc_described_of(nodes->session->protocol);
-    return described ? !described->description->is_model : nodes->session->protocol->foreign_keys;
-}
-
 /* The reader of the cluster file has checked that the text has hexadecimal digits, as many as a tc_signer_key may. */
 static int add_public_key(struct tc_run_nodes *nodes, uint16_t node, const char *text, struct tc_error *err)
 {
     struct tc_signer_key key = {0};
     const struct tc_identity_class *identities = tc_driver_of(nodes->session->protocol)->identities;
-    if (has_foreign_keys(nodes))
+    if (nodes->session->protocol->has_foreign_key_files)
         return tc_keyring_add_foreign_public(nodes->session->keys, node,
                                              (struct tc_slice){(const uint8_t *)text, strlen(text)}, err);
     for (; key.len < sizeof key.bytes && key.len < strlen(text) / 2; key.len++)
@@ -290,8 +282,8 @@ int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err)
         return tc_launch_keys(nodes->launch, nodes->session->keys, err);
     for (uint32_t i = 0; i < nodes->session->cluster.n; i++) {
         const struct tc_cluster_node *node = &nodes->scenario->cluster.nodes[i];
-        const int result =
-            has_foreign_keys(nodes) ? tc_run_foreign_key(nodes, node, err) : add_own_key(nodes, node, err);
+        const int result = nodes->session->protocol->has_foreign_key_files ? tc_run_foreign_key(nodes, node, err)
+                                                                           : add_own_key(nodes, node, err);
         if (result < 0)
             return result;
     }

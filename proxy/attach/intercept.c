@@ -241,7 +241,7 @@ int tc_run_intercept(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     /* Protocols that decide continuously leave the past behind at once. Others repeat messages about slots that began
      * before, and whose first messages turncoat did not see. */
-    if (nodes->session->judge && !nodes->session->protocol->decides_always)
+    if (nodes->session->judge && !tc_protocol_expects_decisions(nodes->session->protocol))
         tc_judge_links_hidden(nodes->session->judge, "the replicas were connected directly until the run began");
     const int status = tc_run_intercept_is_here(nodes) ? redirect_replicas(nodes, err) : 0;
     progress.led = 0;

@@ -182,6 +182,10 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
 int tc_run_peers_configure(void *self, struct tc_transport_config *config, struct tc_error *err)
 {
     const struct tc_run_nodes *nodes = self;
+    config->protocol = nodes->session->protocol;
+    config->http = config->protocol->http;
+    if (!config->protocol->transport->needs_identities)
+        return 0;
     memcpy(config->secret, nodes->transport_secret, sizeof config->secret);
     for (unsigned side = 0; side < 2; side++) {
         const uint16_t as = config->nodes[!side];

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "query.h"
 
-#include "proxy/wire/described/described.h"
 #include "reports/out.h"
 #include "tls.h"
 
@@ -12,7 +11,7 @@
 #define FILE_MAX ((size_t)1 << 20)
 
 struct tc_run_query {
-    struct tc_described_node nodes[TC_REPLICAS_MAX];
+    struct tc_credentials nodes[TC_REPLICAS_MAX];
     struct tc_buf public_keys[TC_REPLICAS_MAX];
 };
 
@@ -43,12 +42,12 @@ int tc_run_query_open(struct tc_run_nodes *nodes, struct tc_error *err)
         return tc_error_set(err, TC_EMEMORY, "no memory to ask nodes");
     for (uint32_t i = 0; i < nodes->session->cluster.n; i++) {
         const struct tc_cluster_node *spec = &nodes->scenario->cluster.nodes[i];
-        struct tc_described_node *node = &query->nodes[i];
+        struct tc_credentials *node = &query->nodes[i];
         node->organisation = (struct tc_slice){(const uint8_t *)spec->organisation, strlen(spec->organisation)};
         node->public_key = read_file(nodes, spec->public_key, &query->public_keys[i]);
         node->certificate = find_certificate(nodes, (uint16_t)i);
     }
-    tc_described_of(nodes->session->protocol)->nodes = query->nodes;
+    nodes->session->protocol->set_credentials(nodes->session->protocol, query->nodes);
     return 0;
 }
 
@@ -63,7 +62,7 @@ void tc_run_query_close(struct tc_run_nodes *nodes)
 {
     if (!nodes->query)
         return;
-    tc_described_of(nodes->session->protocol)->nodes = NULL;
+    nodes->session->protocol->set_credentials(nodes->session->protocol, NULL);
     for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
         tc_buf_free(&nodes->query->public_keys[i]);
     free(nodes->query);

@@ -217,7 +217,7 @@ static int begin_calls(struct tc_capture_world *world, struct stream *s, bool fr
     const struct tc_protocol *p = world->config.protocol;
     const bool is_first = !s->has_begun;
     s->has_begun = true;
-    if (!is_first || s->middle || !p || !p->is_described || !p->transport ||
+    if (!is_first || s->middle || !p || !p->transport || p->transport->needs_identities ||
         (from_dialler && p->frame(p, bytes) != TC_FRAME_MALFORMED))
         return 0;
     s->calls = tc_capture_calls_new(p->transport, NULL);

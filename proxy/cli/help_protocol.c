@@ -4,7 +4,7 @@
 #include "lua/config/protocol_file.h"
 #include "lua/config/scenario.h"
 #include "proxy/base/names.h"
-#include "proxy/wire/described/described.h"
+#include "reference/protocol/auditor.h"
 #include "reference/protocol/fields.h"
 
 #include <protobuf-c/protobuf-c.h>
@@ -83,26 +83,6 @@ static const ProtobufCMessageDescriptor *build_envelope(const struct tc_protocol
     return m.envelope.base ? m.envelope.descriptor : NULL;
 }
 
-/* What a described protocol costs for what its file does not say. */
-static void print_missing(const struct tc_description *d)
-{
-    const struct {
-        bool is_missing;
-        const char *text;
-    } rows[] = {
-        {d->frame.kind == TC_FRAME_RAW, "frame or link: nothing is decoded; attacks delay, hold and cut what passes"},
-        {d->decided < 0 && !d->decided_by_reply && !d->is_model,
-         "decided: agreement, total-order and durability are not judged; decisions are counted by votes"},
-        {d->second < 0, "second: attacks that need another proposal for one place are refused"},
-        {!d->rules, "rules: justification is not judged, and 'turncoat probe' has no questions"},
-        {d->history == 0 && !d->is_model, "history: linearizability is not judged"},
-    };
-    int shown = 0;
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
-        if (rows[i].is_missing)
-            printf("%s%s\n", shown++ ? "          " : "\nmissing   ", rows[i].text);
-}
-
 struct fit {
     const struct tc_protocol *protocol;
     bool fits; /* print those that do, or those that do not */
@@ -121,17 +101,17 @@ static void print_fit(void *self, const struct tc_script_info *info)
         fit->fits ? (size_t)printf(" %s", info->name) : (size_t)printf("  %-22s needs %s\n", info->name, lacks);
 }
 
-static void print_described(const char *lua_dir, const struct tc_protocol *protocol)
+static void print_uses(const char *lua_dir, const struct tc_protocol *protocol)
 {
-    const struct tc_described *described = tc_described_of(protocol);
-    if (!described)
-        return;
-    print_missing(described->description);
+    const char *missing;
+    for (size_t i = 0; protocol->auditor && (missing = protocol->auditor->missing(protocol, i)) != NULL; i++)
+        printf("%s%s\n", i > 0 ? "          " : "\nmissing   ", missing);
     printf("\nattacks  ");
     tc_script_each(lua_dir, "attacks", print_fit, &(struct fit){protocol, true, 9});
     printf("\nothers\n");
     tc_script_each(lua_dir, "attacks", print_fit, &(struct fit){protocol, false, 0});
-    printf("file      %s\n", described->description->path);
+    if (protocol->files.path)
+        printf("file      %s\n", protocol->files.path);
 }
 
 int tc_help_protocol(const char *lua_dir, const char *name, struct tc_error *err)
@@ -163,6 +143,6 @@ int tc_help_protocol(const char *lua_dir, const char *name, struct tc_error *err
         printf("\n  %s, nested in other types\n", nested.items[i]->short_name);
         print_fields(nested.items[i], NULL, &nested);
     }
-    print_described(lua_dir, protocol);
+    print_uses(lua_dir, protocol);
     return 0;
 }

@@ -257,10 +257,8 @@ static int open_protocol(const struct tc_arguments *a, const char *trace, struct
     if (a->operand_count > 0 && tc_protocol_file_load(lua_dir, a->operands[0], ".", &protocol, err) != 0 &&
         (!has_cluster || tc_protocol_file_apart(lua_dir, a->operands[0], ".", &protocol, err) != 0))
         return err->code;
-    t->protocol = tc_described_of(protocol);
-    if (!t->protocol)
-        return tc_error_set(err, TC_EUSAGE, "expected a protocol file, found the built-in protocol '%s'",
-                            protocol ? protocol->name : "");
+    if (tc_protocol_file_examine(protocol, &t->protocol, err) != 0)
+        return err->code;
     if (tc_arguments_has(a, TC_OPTION_ADAPTER) && !has_cluster)
         return tc_error_set(err, TC_EUSAGE, "--adapter: expected --cluster FILE, which names it");
     if (tc_arguments_has(a, TC_OPTION_ADAPTER) &&

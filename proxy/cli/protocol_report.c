@@ -376,7 +376,7 @@ bool tc_protocol_report_print(const struct tc_protocol_report *report)
         printf("\nno message: the trace has no bytes in connections that it shows from their beginning\n");
     if (p->error.code)
         printf("\nerror     %s\n", p->error.text);
-    const bool has_unread = tc_run_described_unread(p, unread) != NULL;
+    const bool has_unread = tc_audit_ask(&p->base, TC_AUDIT_UNREAD, unread) != NULL;
     if (has_unread)
         printf("\nnot read  %s\n", unread);
     return is_right && !has_unread && matched > 0 && p->error.code == 0;

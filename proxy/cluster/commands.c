@@ -375,11 +375,11 @@ int tc_commands_log(const struct tc_commands *c, uint16_t node, char out[static 
     return lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) ? create_empty(out, err) : 0;
 }
 
-/* Colours, which a program may choose for a terminal, are removed only from the lines of described protocols. */
+/* On a terminal a program writes each line at once. It may then use colours, which the driver has to remove. */
 static bool needs_terminal(const struct tc_commands *c, uint16_t node)
 {
     const struct tc_protocol *protocol = tc_protocol_find(c->spec->protocol);
-    return node < TC_REPLICAS_MAX && protocol && protocol->is_described;
+    return node < TC_REPLICAS_MAX && protocol && protocol->may_buffer_output;
 }
 
 /* A `process` other than `node` is its twin. */

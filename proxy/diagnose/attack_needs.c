@@ -11,15 +11,15 @@
 static bool needs_keys(const struct tc_run_checks *checks)
 {
     const struct tc_protocol *protocol = checks->session->protocol;
-    const bool is_unsigned = protocol->is_described && !protocol->foreign_keys;
-    return checks->session->script && tc_script_info(checks->session->script)->needs_keys && !is_unsigned;
+    return checks->session->script && tc_script_info(checks->session->script)->needs_keys &&
+           !protocol->signs_without_keys;
 }
 
 int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err)
 {
     const struct tc_script_info *info = tc_script_info(checks->session->script);
     const char *lacks =
-        checks->session->protocol->is_described ? tc_protocol_lacks(checks->session->protocol, info) : NULL;
+        checks->session->protocol->has_partial_rows ? tc_protocol_lacks(checks->session->protocol, info) : NULL;
     if (lacks)
         return tc_error_set(err, TC_EUSAGE,
                             "attack '%s' needs %s; 'turncoat list attacks --protocol %s' lists the attacks that work",

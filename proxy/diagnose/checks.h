@@ -85,7 +85,7 @@ void tc_run_past_observe(struct tc_run_checks *checks, const struct tc_observati
 
 /* ---- description.c ---- */
 
-#define TC_RUN_DESCRIPTION_MAX 512 /* bytes, with the NUL */
+#define TC_RUN_DESCRIPTION_MAX TC_AUDIT_TEXT_SIZE /* bytes, with the NUL */
 
 /* Begins to audit the messages of a described protocol. Call it before the first message. */
 void tc_run_description_open(const struct tc_run_checks *checks);

@@ -80,8 +80,9 @@ static void check_key(struct tc_run_checks *checks, const struct tc_message *m)
         reject_cluster(checks, TC_EUSAGE,
                        "replica %u: the signature of its %s does not verify: its key (or public_key) or %s is wrong",
                        m->from, m->type,
-                       checks->session->protocol->is_described ? "`sign` in the protocol file (over, into, as)"
-                                                               : "the cluster's id");
+                       checks->session->protocol->has_partial_signatures
+                           ? "`sign` in the protocol file (over, into, as)"
+                           : "the cluster's id");
 }
 
 static bool has_all_keys(const struct tc_run_checks *checks)

@@ -2,270 +2,26 @@
  * rules there, the description is the first suspect, and no attack is judged until that is settled. */
 #include "checks.h"
 
-#include "lua/config/protocol_file.h"
-#include "lua/sandbox/sandbox.h"
 #include "oracles/facts/text.h"
-#include "proxy/wire/described/described.h"
 
-#include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
-#include <strings.h>
 
-#define AUDITED         32  /* messages of each row */
-#define UNDESCRIBED_MIN 20  /* messages */
-#define UNKNOWN_SHARE   100 /* of a row's messages, one in so many may be unreadable: a traitor's, or damaged */
-#define NAMES_MAX       (TC_NAMES_SIZE / 2)
+#define AUDITED 32 /* messages of each row */
 
 void tc_run_description_open(const struct tc_run_checks *checks)
 {
-    struct tc_described *described = tc_described_of(checks->session->protocol);
-    char text[TC_QUORUM_WARNING_SIZE];
-    if (!described)
-        return;
-    if (!checks->silent && tc_described_quorum_warning(described, &checks->session->cluster, text))
-        fprintf(stderr, "turncoat: warning: %s: %s\n", described->description->path, text);
-    tc_described_reset(described, AUDITED);
-}
-
-/* ---- names ---- */
-
-struct hint {
-    bool is_near; /* a name is similar */
-    char text[100];
-};
-
-/* "did you mean 'seq'?", or else all of `names`, a list as in struct tc_reading. */
-static struct hint make_hint(const char *word, const char names[static TC_NAMES_SIZE])
-{
-    char copy[TC_NAMES_SIZE], *rest = NULL;
-    const char *words[NAMES_MAX];
-    size_t count = 0;
-    struct hint hint = {0};
-    memcpy(copy, names, sizeof copy);
-    for (char *at = strtok_r(copy, "\n", &rest); at && count < NAMES_MAX; at = strtok_r(NULL, "\n", &rest))
-        if (strcmp(at, word) != 0)
-            words[count++] = at;
-    const char *near = tc_lua_nearest(word, words, count);
-    for (size_t i = 0; !near && i < count; i++) {
-        const size_t len = strlen(words[i]) < strlen(word) ? strlen(words[i]) : strlen(word);
-        if (len >= 3 && strncasecmp(word, words[i], len) == 0)
-            near = words[i];
-    }
-    hint.is_near = near != NULL;
-    if (near)
-        snprintf(hint.text, sizeof hint.text, "did you mean '%s'?", near);
-    for (size_t i = 0, len = 0; !near && i < count; i++, len = strlen(hint.text))
-        snprintf(hint.text + len, sizeof hint.text - len, "%s%s", i > 0 ? ", " : "found ", words[i]);
-    if (!hint.text[0])
-        snprintf(hint.text, sizeof hint.text, "see 'turncoat protocol --trace'");
-    return hint;
-}
-
-static const char *get_missing_name(const struct tc_path *path, const struct tc_reading *reading)
-{
-    return reading->step < path->count ? path->steps[reading->step].name : "";
-}
-
-/* ---- what was not read ---- */
-
-/* Whether it is a mistake that no message of the row had the item. Beside votes and proposals there are messages with
- * optional fields; replica 0, view 0 and a signature for all rows may be left out of some rows. */
-static bool is_needed(const struct tc_described *p, uint32_t row, enum tc_item item, const struct tc_term *term,
-                      bool has_near_name)
-{
-    const struct tc_reading *reading = &p->audits[row].items[item];
-    const bool is_vital = tc_described_is_vital(p->description->rows[row].kind);
-    if (term->kind != TC_TERM_PATH)
-        return is_vital && item <= TC_ITEM_VALUE;
-    if (item == TC_ITEM_SIGNER || item == TC_ITEM_SENDER)
-        return !tc_described_has_read(p, row, item);
-    if (item >= TC_ITEM_OVER && p->description->says[row - 1].signing.is_common)
-        return is_vital && !tc_described_has_read(p, row, item);
-    if (term->path.steps[reading->step].field) /* the schema has it */
-        return is_vital;
-    if (item == TC_ITEM_VIEW)
-        return has_near_name || reading->has_rival;
-    return is_vital || has_near_name;
-}
-
-/* `is_early`: the run goes on, and a field may yet come; only an obvious misspelling is reported. */
-static const char *find_wrong_item(const struct tc_described *p, uint32_t row, enum tc_item item, bool is_early,
-                                   char text[static TC_UNREAD_SIZE])
-{
-    const struct tc_reading *reading = &p->audits[row].items[item];
-    const struct tc_term term = tc_described_term(&p->description->says[row - 1], item);
-    const char *name = p->description->rows[row].name, *field = get_missing_name(&term.path, reading);
-    const struct hint hint = make_hint(field, reading->names);
-    const bool is_absent = reading->read == 0 && reading->absent > 0 && is_needed(p, row, item, &term, hint.is_near);
-    if (is_early && !(is_absent && hint.is_near && reading->absent >= UNDESCRIBED_MIN))
-        return NULL;
-    const int len = snprintf(text, TC_UNREAD_SIZE, "says.%.60s.%s: ", name, tc_described_item_key(item));
-    char *rest = text + len;
-    const size_t size = TC_UNREAD_SIZE - (size_t)len;
-    const bool is_common = (tc_described_is_vital(p->description->rows[row].kind) || item == TC_ITEM_CARRIES) &&
-                           reading->unknown * UNKNOWN_SHARE > reading->read;
-    if (!is_absent && !is_common)
-        return NULL;
-    if (is_absent && term.kind == TC_TERM_PATH)
-        snprintf(rest, size, "no such message has a field '%s': %s", field, hint.text);
-    else if (is_absent)
-        snprintf(rest, size, "the function returned nothing for any message");
-    else if (item == TC_ITEM_CARRIES)
-        snprintf(rest, size, "its content does not decode: is it an envelope (true), or the message of a row?");
-    else if (item == TC_ITEM_PHASE && reading->sample[0])
-        snprintf(rest, size, "`phases` has no entry for %s: add one, or leave such messages out with `when`",
-                 reading->sample);
-    else if (item == TC_ITEM_SIGNERS && p->description->says[row - 1].bitmap.order != TC_BITS_NONE)
-        snprintf(rest, size, "this is no bitmap: a text needs as = \"hex\" or \"base64\", unless it is like \"1011\"");
-    else if (item == TC_ITEM_SIGNERS)
-        snprintf(rest, size, "these are not the names of replicas: list them as node = { … }");
-    else if (reading->sample[0])
-        snprintf(rest, size, "expected a whole number, found %s: give a function that returns one", reading->sample);
-    else if (term.kind == TC_TERM_FUNCTION)
-        snprintf(text, TC_UNREAD_SIZE, "%s", p->error.code ? p->error.text : p->last.text);
-    else if (item == TC_ITEM_VIEW)
-        snprintf(rest, size, "the first messages lacked '%s', and have another number that may be the view", field);
-    else
-        return NULL; /* sequence number 0, which was left out */
-    return text;
-}
-
-/* A row of votes or proposals without messages, while messages like its own have no row. */
-static const char *find_unmatched_row(const struct tc_described *p, uint32_t row, char text[static TC_UNREAD_SIZE])
-{
-    const struct tc_audit *audit = &p->audits[row];
-    const char *key = p->description->says[row - 1].key;
-    if (!tc_described_is_vital(p->description->rows[row].kind))
-        return NULL;
-    if (audit->messages >= UNDESCRIBED_MIN && audit->disowned == audit->messages) {
-        snprintf(text, TC_UNREAD_SIZE,
-                 "says.%.60s.signer: no message names the replica that sent it: say what replicas are called, as in "
-                 "node = function(i) return i + 1 end",
-                 key);
-        return text;
-    }
-    if (audit->messages > 0 || !audit->stray[0])
-        return NULL;
-    const struct hint hint = make_hint(key, p->strays);
-    if (p->description->says[row - 1].type)
-        snprintf(text, TC_UNREAD_SIZE, "message: no frame is a %.60s, but those of the kind %s have no type", key,
-                 audit->stray);
-    else if (hint.is_near)
-        snprintf(text, TC_UNREAD_SIZE, "says: no message is a '%.60s': %s", key, hint.text);
-    else
-        snprintf(text, TC_UNREAD_SIZE,
-                 "says: no message is a '%.60s', but '%s' has no row: rename the row, or add [\"%s\"] = other {}", key,
-                 audit->stray, audit->stray);
-    return text;
-}
-
-/* Messages decode, but none has a row. */
-static const char *find_no_match(const struct tc_described *p, char text[static TC_UNREAD_SIZE])
-{
-    const struct tc_description *d = p->description;
-    for (uint32_t i = 1; i <= d->says_count; i++)
-        if (p->audits[i].messages > 0)
-            return NULL;
-    if (d->says_count == 0 || p->audits[0].messages < UNDESCRIBED_MIN)
-        return NULL;
-    const char *field = get_missing_name(&d->type.path, &p->type);
-    if (p->type.read == 0 && d->type.kind == TC_TERM_FUNCTION)
-        snprintf(text, TC_UNREAD_SIZE, "type: the function returned nothing for any message");
-    else if (p->type.read == 0 && p->type.absent > 0)
-        snprintf(text, TC_UNREAD_SIZE, "type: no message has a field '%s': %s", field,
-                 make_hint(field, p->type.names).text);
-    else
-        snprintf(text, TC_UNREAD_SIZE, "none of %" PRIu64 " messages matches a row of `says`: %s",
-                 p->audits[0].messages, make_hint(d->says[0].key, p->strays).text);
-    return text;
-}
-
-/* Proposals were read, but no vote, while many messages have no row: the rows of votes name other types. */
-static const char *find_no_votes(const struct tc_described *p, char text[static TC_UNREAD_SIZE])
-{
-    const char *name = NULL;
-    uint64_t proposals = 0;
-    for (uint32_t row = 1; row <= p->description->says_count; row++) {
-        const struct tc_message_row *r = &p->description->rows[row];
-        if (r->kind == TC_KIND_VOTE && p->audits[row].messages > 0)
-            return NULL;
-        name = r->kind == TC_KIND_VOTE ? r->name : name;
-        proposals += r->kind == TC_KIND_PROPOSE ? p->audits[row].messages : 0;
-    }
-    if (!name || proposals < UNDESCRIBED_MIN || p->audits[0].messages < UNDESCRIBED_MIN)
-        return NULL;
-    snprintf(text, TC_UNREAD_SIZE, "says: no message is a '%.60s' or another vote, while many have no row: %s", name,
-             make_hint(name, p->strays).text);
-    return text;
-}
-
-static const char *find_unread(const struct tc_described *p, bool is_early, char text[static TC_UNREAD_SIZE])
-{
-    if (find_no_match(p, text))
-        return text;
-    for (uint32_t row = 1; row <= p->description->says_count; row++) {
-        if (!is_early && find_unmatched_row(p, row, text))
-            return text;
-        for (int item = 0; item < TC_ITEM_COUNT; item++)
-            if (find_wrong_item(p, row, (enum tc_item)item, is_early, text))
-                return text;
-    }
-    return is_early ? NULL : find_no_votes(p, text);
-}
-
-const char *tc_run_described_unread(const struct tc_described *protocol, char text[static TC_UNREAD_SIZE])
-{
-    if (protocol->failure.code == 0)
-        return find_unread(protocol, false, text);
-    snprintf(text, TC_UNREAD_SIZE, "%s", protocol->failure.text);
-    return text;
+    const struct tc_protocol *protocol = checks->session->protocol;
+    char text[TC_AUDIT_TEXT_SIZE];
+    if (!checks->silent && protocol->auditor &&
+        protocol->auditor->check_quorums(protocol, &checks->session->cluster, text))
+        fprintf(stderr, "turncoat: warning: %s: %s\n", protocol->files.path ? protocol->files.path : protocol->name,
+                text);
+    tc_protocol_reset(protocol, AUDITED);
 }
 
 const char *tc_run_description_failure(const struct tc_run_checks *checks)
 {
-    const struct tc_described *p = tc_described_of(checks->session->protocol);
-    return p && p->error.code ? p->error.text : NULL;
-}
-
-const char *tc_run_omitted_view(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
-{
-    const struct tc_described *p = tc_described_of(checks->session->protocol);
-    for (uint32_t row = 1; p && row <= p->description->says_count; row++) {
-        const struct tc_reading *reading = &p->audits[row].items[TC_ITEM_VIEW];
-        const struct tc_term *term = &p->description->says[row - 1].view;
-        if (term->kind != TC_TERM_PATH || reading->absent == 0 || term->path.steps[reading->step].field ||
-            tc_described_has_read(p, row, TC_ITEM_VIEW) || find_wrong_item(p, row, TC_ITEM_VIEW, false, text))
-            continue;
-        snprintf(text, TC_UNREAD_SIZE, "no message has the field '%s', or another number in its place: the view is 0",
-                 get_missing_name(&term->path, reading));
-        return text;
-    }
-    return NULL;
-}
-
-/* ---- before the attack ---- */
-
-/* The first row with messages that do not come out as the file says; NULL: all do. */
-static const char *find_wrong_row(const struct tc_described *p, char text[static TC_RUN_DESCRIPTION_MAX])
-{
-    for (uint32_t i = 1; i <= p->description->says_count; i++) {
-        const struct tc_audit *audit = &p->audits[i];
-        const char *name = p->description->rows[i].name;
-        if (audit->refused > 0)
-            snprintf(text, TC_RUN_DESCRIPTION_MAX,
-                     "the signatures of %" PRIu64 " of %" PRIu64
-                     " %s messages are wrong: see `sign` there, and the keys",
-                     audit->refused, audit->verified + audit->refused, name);
-        else if (audit->identical < audit->encoded)
-            snprintf(text, TC_RUN_DESCRIPTION_MAX,
-                     "%" PRIu64 " of %" PRIu64 " %s messages come out otherwise when they are encoded again",
-                     audit->encoded - audit->identical, audit->encoded, name);
-        else
-            continue;
-        return text;
-    }
-    return NULL;
+    return tc_audit_get_failures(checks->session->protocol).any;
 }
 
 /* Appends " --waive NAME" for each oracle with a finding. */
@@ -280,11 +36,12 @@ static void add_waivers(const struct tc_judge *judge, struct tc_text *t)
 
 const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX])
 {
-    const struct tc_described *p = tc_described_of(checks->session->protocol);
-    if (!p)
-        return NULL;
-    if ((checks->session->script && find_unread(p, true, text)) || find_wrong_row(p, text))
+    const struct tc_protocol *protocol = checks->session->protocol;
+    if ((checks->session->script && tc_audit_ask(protocol, TC_AUDIT_MISSPELT, text)) ||
+        tc_audit_ask(protocol, TC_AUDIT_WRONG_ROW, text))
         return text;
+    if (!protocol->has_stated_rules)
+        return NULL;
     /* A capture may be of an attack. */
     if (!checks->nodes->world->can_attack || !checks->session->judge || !tc_judge_must_stop(checks->session->judge))
         return NULL;

@@ -8,7 +8,7 @@
 void tc_run_past_observe(struct tc_run_checks *checks, const struct tc_observation *o)
 {
     if (checks->past_known || !checks->nodes->world->has_processes || !checks->session->judge ||
-        checks->scenario->cluster.start || checks->session->protocol->decides_always)
+        checks->scenario->cluster.start || tc_protocol_expects_decisions(checks->session->protocol))
         return;
     if (o->kind == TC_OBS_EXECUTED && ++checks->unseen == UNSEEN_MAX) {
         checks->past_known = true;

@@ -9,7 +9,6 @@
 #include "proxy/attach/rpc.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/cluster/follow.h"
-#include "proxy/wire/described/described.h"
 #include "signers.h"
 
 #include <inttypes.h>
@@ -57,7 +56,7 @@ static bool is_output_read(const struct tc_run_checks *checks, uint16_t node)
     const struct tc_cluster_spec *spec = &checks->scenario->cluster;
     if (spec->start && checks->nodes->world->has_models)
         return true;
-    return checks->nodes->driver->parse_line && tc_described_logs_decisions(checks->session->protocol) &&
+    return checks->nodes->driver->parse_line && tc_protocol_logs_decisions(checks->session->protocol) &&
            (spec->start || tc_run_has_commands(checks->nodes) || spec->nodes[node].log[0]);
 }
 

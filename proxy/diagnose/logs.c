@@ -4,7 +4,6 @@
 
 #include "proxy/base/nodeset.h"
 #include "proxy/live/log.h"
-#include "proxy/wire/described/described.h"
 
 #include <stdio.h>
 
@@ -50,8 +49,8 @@ void tc_run_logs_configure(struct tc_run_checks *checks, struct tc_live_config *
     config->say_self = checks;
     config->unread = report_unread;
     config->unread_self = checks;
-    config->plan.decides_always =
-        checks->session->protocol->decides_always && !checks->session->cluster.waits_for_work && !checks->pass_through;
+    config->plan.decides_always = tc_protocol_expects_decisions(checks->session->protocol) &&
+                                  !checks->session->cluster.waits_for_work && !checks->pass_through;
     config->plan.decision_wait_ns = checks->session->cluster.decision_wait_ns;
     set_first_wait(checks, &config->plan);
 }
@@ -79,36 +78,38 @@ void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observati
 /* Why no decision of the replica was read; NULL: none is expected. */
 static const char *find_cause(const struct tc_run_checks *checks, uint16_t node, char text[static TC_LIVE_CAUSE_SIZE])
 {
-    const struct tc_described *p = tc_described_of(checks->session->protocol);
-    const struct tc_description *d = p ? p->description : NULL;
+    const struct tc_protocol *p = checks->session->protocol;
+    const char *failure = tc_audit_get_failures(p).any;
     const struct tc_cluster_node *given = &checks->scenario->cluster.nodes[node];
     const bool has_others = tc_nodeset_count(&checks->reading.deciders) > 0;
     const char *cause = checks->nodes->live ? tc_live_log_cause(checks->nodes->live, node, text) : NULL;
-    if (d && d->decided_by_reply)
+    if (p->decided_by == TC_DECIDED_BY_REPLIES)
         return has_others ? "it sent no reply with a sequence number and a value" : NULL;
-    if (d ? d->decided < 0 : !given->log[0] && !given->rpc[0])
+    if (p->decided_by == TC_DECIDED_BY_NOTHING ||
+        (p->decided_by == TC_DECIDED_BY_DRIVER && !given->log[0] && !given->rpc[0]))
         return NULL;
     if (cause)
         return cause;
-    if (d && d->endpoint_type)
-        return p->error.code ? p->error.text : "the call for its decisions brought none";
+    if (p->decided_by == TC_DECIDED_BY_CALL)
+        return failure ? failure : "the call for its decisions brought none";
     if (given->rpc[0] && checks->nodes->driver->rpc)
         return "its `rpc` address lists no new one: check the address, and what it answers";
     if (!has_others)
         return NULL; /* the cluster is judged by its messages */
-    return d && d->endpoint ? "give its `rpc` address in the cluster file" : "give its `log` in the cluster file";
+    return p->decided_by == TC_DECIDED_BY_ENDPOINT ? "give its `rpc` address in the cluster file"
+                                                   : "give its `log` in the cluster file";
 }
 
 /* A program that buffers its decisions looks halted. True, with the reason, if its lines came in blocks or not at all,
  * unless the votes have stopped where the lines have. */
-static bool may_hold_back(const struct tc_run_checks *checks, const struct tc_description *description,
+static bool may_hold_back(const struct tc_run_checks *checks, const struct tc_protocol *p,
                           char why[static TC_UNREAD_SIZE])
 {
     const struct tc_run_unread *u = &checks->reading;
     const bool has_none = tc_nodeset_count(&u->deciders) == 0;
     const bool has_more_votes = has_none ? u->voted_count >= MISSED_MIN : u->voted > u->decided + 1;
-    const bool knows_votes = has_none ? description->says_count > 0 : u->voted_count > 0;
-    if (!checks->nodes->live || description->decided < 0 || description->endpoint || (knows_votes && !has_more_votes))
+    const bool knows_votes = has_none ? p->row_count > 1 : u->voted_count > 0;
+    if (!checks->nodes->live || p->decided_by != TC_DECIDED_BY_LINES || (knows_votes && !has_more_votes))
         return false;
     snprintf(why, TC_UNREAD_SIZE,
              "no decision was read from any replica, but some may be in a buffer: flush each line");
@@ -126,22 +127,23 @@ static bool may_hold_back(const struct tc_run_checks *checks, const struct tc_de
 const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
 {
     const struct tc_run_unread *u = &checks->reading;
-    const struct tc_described *p = tc_described_of(checks->session->protocol);
+    const struct tc_protocol *p = checks->session->protocol;
     const bool has_none = tc_nodeset_count(&u->deciders) == 0;
     char buffer[TC_LIVE_CAUSE_SIZE];
     if (!checks->nodes->world->has_processes || checks->scenario->cluster.start)
         return NULL;
-    const bool is_held = p && may_hold_back(checks, p->description, text);
+    const bool is_held = p->may_buffer_output && may_hold_back(checks, p, text);
     if (is_held && checks->session->judge)
         tc_judge_excuse(checks->session->judge, text);
     if (is_held && !has_none && u->voted > u->decided && u->voted - u->decided > u->voted_count / 2)
         return text; /* most of the run was not read */
-    if (p && p->decided_error.code) {
-        snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.480s", p->decided_error.text);
+    const char *failure = tc_audit_get_failures(p).decision;
+    if (failure) {
+        snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.480s", failure);
         return text;
     }
     for (uint32_t node = 0; node < checks->session->cluster.n && node < TC_REPLICAS_MAX; node++) {
-        if (p && tc_nodeset_has(&checks->unread, node) && tc_nodeset_has(&u->deciders, node) &&
+        if (p->may_buffer_output && tc_nodeset_has(&checks->unread, node) && tc_nodeset_has(&u->deciders, node) &&
             tc_nodeset_count(&checks->unread) == checks->session->cluster.n && !tc_run_can_query(checks)) {
             snprintf(text, TC_UNREAD_SIZE,
                      "replica %u told its first decisions long after it had voted for them: if it has a buffer, flush "

@@ -1,9 +1,8 @@
-/* Messages between the replicas of a described protocol that could not be read, and might be proposals or votes. */
+/* Messages between replicas that could not be read, and might be proposals or votes. */
 #include "checks.h"
 
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
-#include "proxy/wire/described/described.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,12 +13,12 @@
 #define STALLED_NS      UINT64_C(2000000000)
 #define SHOWN_BYTES     24
 
-/* The protocol, if its description has rows by which safety is judged; else NULL. */
-static const struct tc_described *find_judged(const struct tc_run_checks *checks)
+/* The protocol, if it has an auditor and rows by which safety is judged; else NULL. */
+static const struct tc_protocol *find_judged(const struct tc_run_checks *checks)
 {
-    const struct tc_described *p = tc_described_of(checks->session->protocol);
-    for (uint32_t i = 1; p && i <= p->description->says_count; i++)
-        if (tc_described_is_vital(p->description->rows[i].kind))
+    const struct tc_protocol *p = checks->session->protocol;
+    for (uint32_t i = 0; p->auditor && i < p->row_count; i++)
+        if (tc_kind_is_vital(p->rows[i].kind))
             return p;
     return NULL;
 }
@@ -43,7 +42,7 @@ static bool is_new_content(struct tc_run_unread *u, struct tc_slice payload)
     return payload.len >= PAYLOAD_MIN;
 }
 
-static void check_message(struct tc_run_checks *checks, const struct tc_described *p, const struct tc_message *m)
+static void check_message(struct tc_run_checks *checks, const struct tc_protocol *p, const struct tc_message *m)
 {
     static const char *const causes[] = {
         [TC_UNDECODED_PACKED] =
@@ -53,18 +52,17 @@ static void check_message(struct tc_run_checks *checks, const struct tc_describe
         [TC_UNDECODED_TUNNEL] = "status 101 and then bytes that are not read: let the replicas use HTTP without an "
                                 "upgrade, WebSocket without extensions other than permessage-deflate, or TCP"};
     struct tc_run_unread *u = &checks->reading;
-    const uint32_t before = p->description->frame.before;
-    const struct tc_slice front = {m->frame.data, before < m->frame.len ? before : 0};
+    const char *failure = p->auditor->message_failure(m);
+    const struct tc_slice front = p->auditor->front(p, m->frame);
     const size_t bucket = front.len > 0 ? tc_random_fold_bytes(1, front) % TC_UNREAD_BUCKETS : 0;
-    u->has_failed |= tc_described_failure(m) != NULL;
-    if (tc_described_failure(m) && !u->why[0])
-        snprintf(u->why, sizeof u->why, "a message of replica %u was forwarded unread: %s", m->from,
-                 tc_described_failure(m));
+    u->has_failed |= failure != NULL;
+    if (failure && !u->why[0])
+        snprintf(u->why, sizeof u->why, "a message of replica %u was forwarded unread: %s", m->from, failure);
     if (m->decoded) {
-        u->buckets[bucket].decoded += m->statement_count > 0 && m->statements[0].type > 0;
+        u->buckets[bucket].decoded += m->statement_count > 0 && !tc_protocol_is_unknown(p, m->statements);
         return;
     }
-    const struct tc_undecoded found = tc_described_undecoded(p, m->frame);
+    const struct tc_undecoded found = p->auditor->undecoded(p, m->frame);
     if (found.is_left_out || u->why[0])
         return;
     if (found.cause != TC_UNDECODED_OTHER)
@@ -72,7 +70,7 @@ static void check_message(struct tc_run_checks *checks, const struct tc_describe
     else if (found.row > 0 && found.payload.len > 0)
         snprintf(u->why, sizeof u->why,
                  "replica %u sent a %s message that does not decode: check `schema` with 'turncoat protocol --trace'",
-                 m->from, p->description->rows[found.row].name);
+                 m->from, p->rows[found.row].name);
     else
         u->buckets[bucket].undecoded += is_new_content(u, found.payload);
 }
@@ -84,7 +82,7 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
     if (observation->kind == TC_OBS_FAULTS)
         u->faults = observation->faults;
     tc_run_logs_observe(checks, observation);
-    const struct tc_described *p = m || observation->kind == TC_OBS_SPLICED ? find_judged(checks) : NULL;
+    const struct tc_protocol *p = m || observation->kind == TC_OBS_SPLICED ? find_judged(checks) : NULL;
     if (!p)
         return;
     if (m && m->touched && !m->decoded) {
@@ -92,9 +90,10 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
     } else if (m && !m->touched && observation->message.sent && is_genuine(checks, m->from, m->to)) {
         check_message(checks, p, m);
     } else if (!m && !observation->is_gap && !u->why[0] && is_genuine(checks, observation->node, observation->peer)) {
-        if (p->frame_error.code)
+        const char *failure = tc_audit_get_failures(p).framing;
+        if (failure)
             snprintf(u->why, sizeof u->why, "what replica %u sends to replica %u is forwarded unread: %s",
-                     observation->node, observation->peer, p->frame_error.text);
+                     observation->node, observation->peer, failure);
         else
             snprintf(
                 u->why, sizeof u->why,
@@ -105,18 +104,18 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
 }
 
 /* The name of a row of votes or proposals without any message; NULL: all have some. */
-static const char *find_empty_row(const struct tc_described *p)
+static const char *find_empty_row(const struct tc_protocol *p)
 {
-    for (uint32_t i = 1; i <= p->description->says_count; i++)
-        if (tc_described_is_vital(p->description->rows[i].kind) && p->audits[i].messages == 0)
-            return p->description->rows[i].name;
+    for (uint32_t i = 0; i < p->row_count; i++)
+        if (tc_kind_is_vital(p->rows[i].kind) && p->auditor->count(p, i) == 0)
+            return p->rows[i].name;
     return NULL;
 }
 
 const char *tc_run_unread_messages(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
 {
     const struct tc_run_unread *u = &checks->reading;
-    const struct tc_described *p = find_judged(checks);
+    const struct tc_protocol *p = find_judged(checks);
     const char *empty = p ? find_empty_row(p) : NULL;
     uint64_t decoded = 0, undecoded = 0;
     if (u->why[0]) {
@@ -138,12 +137,12 @@ const char *tc_run_unread_messages(const struct tc_run_checks *checks, char text
 }
 
 /* Whether a function of the frame holds bytes back, since it finds no end of their message. */
-static bool is_stalled(const struct tc_run_checks *checks, const struct tc_frame_shape *shape, uint64_t now_ns,
+static bool is_stalled(const struct tc_run_checks *checks, const struct tc_protocol *p, uint64_t now_ns,
                        char text[static TC_UNREAD_SIZE])
 {
     struct tc_partial_frame held;
     char shown[2 * SHOWN_BYTES + 1] = "";
-    if ((shape->kind != TC_FRAME_FUNCTION && shape->preamble <= 0) || !checks->session->engine ||
+    if (!p->auditor || !p->auditor->may_stall(p) || !checks->session->engine ||
         !tc_engine_oldest_partial(checks->session->engine, &held) || now_ns < held.since_ns + STALLED_NS)
         return false;
     for (size_t i = 0; i < held.bytes.len && i < SHOWN_BYTES; i++)
@@ -157,30 +156,30 @@ static bool is_stalled(const struct tc_run_checks *checks, const struct tc_frame
 }
 
 /* What a failing function or adapter has hidden or held back looks like a replica that does nothing. */
-static void excuse_failures(const struct tc_run_checks *checks, const struct tc_described *p, uint64_t now_ns)
+static void excuse_failures(const struct tc_run_checks *checks, const struct tc_protocol *p, uint64_t now_ns)
 {
     char text[TC_UNREAD_SIZE];
     struct tc_judge *judge = checks->session->judge;
-    if (is_stalled(checks, &p->description->frame, now_ns, text)) {
+    if (is_stalled(checks, p, now_ns, text)) {
         tc_judge_unread(judge, text);
         tc_judge_excuse(judge, text);
     }
     if (checks->reading.has_failed)
         tc_judge_excuse(judge, checks->reading.why);
-    if (p->failure.code || p->decided_error.code)
-        tc_judge_excuse(judge, p->failure.code ? p->failure.text : p->decided_error.text);
+    const struct tc_audit_failures failures = tc_audit_get_failures(p);
+    if (failures.vital || failures.decision)
+        tc_judge_excuse(judge, failures.vital ? failures.vital : failures.decision);
 }
 
 const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, char text[static TC_UNREAD_SIZE])
 {
-    const struct tc_described *p = tc_described_of(checks->session->protocol);
+    const struct tc_protocol *p = checks->session->protocol;
     if (checks->pass_through || !checks->session->judge)
         return NULL;
-    if (p)
-        excuse_failures(checks, p, now_ns);
-    if (tc_run_unread_messages(checks, text) || (p && tc_run_described_unread(p, text)))
+    excuse_failures(checks, p, now_ns);
+    if (tc_run_unread_messages(checks, text) || tc_audit_ask(p, TC_AUDIT_UNREAD, text))
         tc_judge_unread(checks->session->judge, text);
     if (tc_run_unread_decisions(checks, text))
         tc_judge_unread(checks->session->judge, text);
-    return tc_run_omitted_view(checks, text);
+    return tc_audit_ask(p, TC_AUDIT_OMITTED_VIEW, text);
 }

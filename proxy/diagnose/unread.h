@@ -4,12 +4,12 @@
 #define TC_DIAGNOSE_UNREAD_H
 
 #include "injectors/network.h"
+#include "reference/protocol/auditor.h"
 
-#define TC_UNREAD_SIZE    512 /* bytes of a reason, with the NUL */
+#define TC_UNREAD_SIZE    TC_AUDIT_TEXT_SIZE /* bytes of a reason, with the NUL */
 #define TC_UNREAD_RECENT  16
 #define TC_UNREAD_BUCKETS 64
 
-struct tc_described;
 struct tc_run_checks;
 
 /* Zeroed at the start of a run. */
@@ -42,13 +42,9 @@ const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, cha
 
 /* unread.c: messages that could not be framed or decoded. */
 const char *tc_run_unread_messages(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE]);
-/* description.c: rows that match no message, and fields that are absent or unreadable. */
-const char *tc_run_described_unread(const struct tc_described *protocol, char text[static TC_UNREAD_SIZE]);
 /* logs.c: a correct replica of which no decision was read. */
 const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE]);
 
-/* description.c: a note if a view that no message has was taken for 0. */
-const char *tc_run_omitted_view(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE]);
 /* logs.c: counts votes and decisions. */
 void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observation *observation);
 

@@ -79,7 +79,7 @@ struct tc_message *tc_engine_decode(struct tc_engine *e, const struct tc_lane *l
     struct tc_message *m = tc_arena_alloc(&e->arena, sizeof *m);
     if (!m)
         return NULL;
-    is_forged = is_forged && e->protocol->is_described;
+    is_forged = is_forged && e->protocol->remembers_messages;
     if (is_forged || !e->config.broadcasts || !decode_cached(e, lane, frame, m))
         decode_or_default(e, lane, &e->arena, frame, is_forged, m);
     m->to = lane->to;
@@ -219,12 +219,12 @@ uint32_t tc_engine_occurrence(struct tc_engine *e, const struct tc_message *m, u
 }
 
 /* The script's view changes when the view's own leader proposes or announces it: a single view change does not
- * suffice. The replicas of a described protocol do not log their views, so this message tells the script, too. */
+ * suffice. Where replicas do not log their views, this message tells the script, too. */
 static void update_view(struct tc_engine *e, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
     if (!e->config.env.cluster || !tc_leaders_observe(&e->leaders, e->protocol, &e->config.env, s) ||
-        !e->protocol->is_described || !tc_engine_wants(e, TC_CALL_VIEW))
+        !e->protocol->hides_views || !tc_engine_wants(e, TC_CALL_VIEW))
         return;
     struct tc_observation entered = {.kind = TC_OBS_VIEW, .node = s->signer, .time_ns = e->now_ns, .text = ""};
     entered.view.view = s->view;
@@ -255,8 +255,8 @@ static bool handle_first_frame(struct tc_engine *e, uint32_t conn, struct tc_lan
             node = tc_engine_guess_dialler(lane, m);
             lane->first_seen = node != TC_NODE_NONE;
         }
-        /* The laboratory names replicas, and a described message may; what else dials is a client. */
-        if (!hello && node == TC_NODE_NONE && !lane->gap_unreported && e->protocol->is_described) {
+        /* The laboratory names replicas, and a message may; what else dials is a client. */
+        if (!hello && node == TC_NODE_NONE && !lane->gap_unreported && e->protocol->has_unnamed_clients) {
             node = tc_engine_guess_dialler(lane, m);
             node = node == TC_NODE_NONE ? TC_CLIENT_FIRST : node;
         }
@@ -264,7 +264,7 @@ static bool handle_first_frame(struct tc_engine *e, uint32_t conn, struct tc_lan
             if (!tc_engine_name_pair(e, conn, node))
                 return true;
             m->from = node;
-            if (e->protocol->is_described)
+            if (e->protocol->trusts_links)
                 attribute_first_frame(m);
             tc_engine_report_gap(e, lane);
         } else if (!lane->gap_unreported) {

@@ -239,8 +239,8 @@ static enum tc_verb classify_fault(const struct tc_verdict *v)
 
 static bool replaces_unsigned(const struct tc_engine *e, const struct tc_message *m, const struct tc_verdict *v)
 {
-    return v->verb == TC_REPLACE && e->protocol->is_described && m->statement_count > 0 && m->statements[0].type > 0 &&
-           !e->protocol->rows[m->statements[0].type].is_signed;
+    return v->verb == TC_REPLACE && e->protocol->trusts_links && m->statement_count > 0 &&
+           !tc_protocol_is_unknown(e->protocol, m->statements) && !e->protocol->rows[m->statements[0].type].is_signed;
 }
 
 /* Where a protocol does not sign a message, its channel vouches for it. What a correct node sent can then not be

@@ -5,7 +5,6 @@
 
 #include "proxy/base/nodeset.h"
 #include "proxy/base/pattern.h"
-#include "proxy/wire/described/described.h"
 #include "source.h"
 
 #include <errno.h>
@@ -110,7 +109,8 @@ static const char *find_log_fault(const struct tc_live_source *source, char text
 
 bool tc_live_logs_decisions(const struct tc_live *live)
 {
-    return live->config.parse_line && tc_described_logs_decisions(live->config.line_protocol);
+    const struct tc_protocol *protocol = live->config.line_protocol;
+    return live->config.parse_line && (!protocol || tc_protocol_logs_decisions(protocol));
 }
 
 const char *tc_live_log_cause(const struct tc_live *live, uint16_t node, char text[static TC_LIVE_CAUSE_SIZE])
@@ -195,7 +195,7 @@ void tc_live_logs_check_silence(struct tc_live *live)
 {
     const struct tc_protocol *protocol = live->config.line_protocol;
     bool has_votes = false;
-    if (!protocol || protocol->is_described || !tc_nodeset_empty(&live->printers))
+    if (!protocol || protocol->may_buffer_output || !tc_nodeset_empty(&live->printers))
         return;
     for (const struct tc_live_source *source = live->sources; source; source = source->next) {
         if (source->log.executions > 0)

@@ -46,21 +46,21 @@ static struct tc_live_source *find_log(const struct tc_live_source *output)
     return log;
 }
 
-/* Programs print their state again and again, and to several streams; those of built-in protocols print each execution
+/* Some programs print their state again and again, and to several streams; others print each execution
  * once. Any file may be written anew with what it held. */
 static bool is_repeated(struct tc_live_stream *stream, const struct tc_observation *observation)
 {
     const struct tc_protocol *protocol = stream->source.live->config.line_protocol;
-    const bool is_described = protocol && protocol->is_described;
-    if (observation->node >= TC_REPLICAS_MAX || (!is_described && !stream->source.path))
+    const bool may_repeat = protocol && protocol->may_repeat_decisions;
+    if (observation->node >= TC_REPLICAS_MAX || (!may_repeat && !stream->source.path))
         return false;
     const enum tc_live_repeat repeat =
-        tc_live_repeats_find(observation, stream->bit, is_described && protocol->logs_once);
+        tc_live_repeats_find(observation, stream->bit, may_repeat && protocol->logs_once);
     if (repeat != TC_REPEAT_NONE && (stream->is_rereading || stream->is_dump)) {
         stream->is_dump |= stream->is_rewritten && repeat != TC_REPEAT_LATEST;
         return true;
     }
-    if (is_described && (repeat == TC_REPEAT_LATEST || repeat == TC_REPEAT_MIRROR))
+    if (may_repeat && (repeat == TC_REPEAT_LATEST || repeat == TC_REPEAT_MIRROR))
         return true;
     tc_live_repeats_add(observation, stream->bit);
     return false;

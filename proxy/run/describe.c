@@ -1,7 +1,6 @@
 /* Writes the run's cluster as a cluster file, with which its traffic can be judged again. */
 #include "internal.h"
 
-#include "proxy/wire/described/described.h"
 #include "proxy/wire/keys/keys.h"
 #include "reports/out.h"
 
@@ -118,11 +117,11 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
 {
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
     const struct tc_cluster *c = &run->session.cluster;
-    const struct tc_described *described = tc_described_of(run->session.protocol);
+    const struct tc_protocol_files *files = &run->session.protocol->files;
     tc_buf_add(t, "return cluster {\n  protocol = ");
-    tc_buf_lua(t, described ? described->description->path : run->session.protocol->name);
-    if (described)
-        add_field(t, "schemas", described->description->schemas);
+    tc_buf_lua(t, files->path ? files->path : run->session.protocol->name);
+    if (files->schema_folder)
+        add_field(t, "schemas", files->schema_folder);
     add_field(t, "id", c->id);
     tc_buf_format(t, ", listen = \"%s\",\n  f = %u",
                   spec->listen_mode == TC_LISTEN_PER_LINK ? "per-link" : "per-destination", c->f);
@@ -172,15 +171,15 @@ static int write_copy(const char *dir, const char *name, struct tc_slice bytes, 
 }
 
 /* Keeps the protocol file and its schemas, so that the directory can be judged on another machine. */
-static int copy_protocol(const char *dir, const struct tc_description *d, struct tc_error *err)
+static int copy_protocol(const char *dir, const struct tc_protocol_files *files, struct tc_error *err)
 {
     struct tc_buf text = {0};
-    int result = tc_out_read("", d->path + 1, TC_BUF_MAX, &text, err);
+    int result = tc_out_read("", files->path + 1, TC_BUF_MAX, &text, err);
     if (result == 0)
-        result = write_copy(dir, strrchr(d->path, '/') + 1, (struct tc_slice){(uint8_t *)text.data, text.len}, err);
+        result = write_copy(dir, strrchr(files->path, '/') + 1, (struct tc_slice){(uint8_t *)text.data, text.len}, err);
     tc_buf_free(&text);
-    for (uint32_t i = 0; result == 0 && i < d->schema_file_count; i++)
-        result = write_copy(dir, d->schema_files[i].name, d->schema_files[i].text, err);
+    for (uint32_t i = 0; result == 0 && i < files->schema_count; i++)
+        result = write_copy(dir, files->schemas[i].name, files->schemas[i].text, err);
     return result;
 }
 
@@ -207,6 +206,6 @@ int tc_run_describe_cluster(struct tc_run *run, struct tc_error *err)
     tc_buf_free(&text);
     if (result == 0)
         result = write_long_keys(run, err);
-    const struct tc_described *described = tc_described_of(run->session.protocol);
-    return result == 0 && described ? copy_protocol(run->dir, described->description, err) : result;
+    const struct tc_protocol_files *files = &run->session.protocol->files;
+    return result == 0 && files->path ? copy_protocol(run->dir, files, err) : result;
 }

@@ -120,7 +120,7 @@ static void add_gaps(const struct tc_run *run, const struct tc_signature_totals 
 static void add_unsigned_types(const struct tc_signature_totals *totals, struct tc_buf *out)
 {
     size_t count = 0;
-    for (size_t i = 0; totals->protocol->is_described && i < totals->protocol->row_count; i++) {
+    for (size_t i = 0; totals->protocol->has_partial_signatures && i < totals->protocol->row_count; i++) {
         const struct tc_message_row *row = &totals->protocol->rows[i];
         if (totals->types[i].messages == 0 || totals->types[i].largest_signatures > 0 || row->kind == TC_KIND_OTHER)
             continue;

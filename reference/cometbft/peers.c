@@ -217,6 +217,7 @@ static void peers_destroy(struct tc_transport *t)
 
 const struct tc_transport_class tc_cometbft_peers = {
     .name = "cometbft",
+    .needs_identities = true,
     .create = peers_create,
     .start = peers_start,
     .receive = peers_receive,

@@ -210,6 +210,7 @@ const struct tc_protocol tc_cometbft = {
     .gossips = true,
     .blocks_accuse = true,
     .votes_weigh = true,
+    .logs_members = true,
     .views_restart = true,
     .view_word = "round",
     .sequence_word = "height",

@@ -86,12 +86,12 @@ const char *tc_alter_find_forgery(const struct tc_protocol *protocol, const stru
     const struct tc_statement *first = before->statements;
     const bool is_unsigned = !is_signed(protocol, first);
     size_t compared = 0;
-    if (is_unsigned && protocol->is_described && (first->signer != before->from || first->kind == TC_KIND_REQUEST))
+    if (is_unsigned && protocol->trusts_links && (first->signer != before->from || first->kind == TC_KIND_REQUEST))
         return "the message is another node's, and is not signed";
     if (after->statement_count == 0)
         return NULL;
     if (find_sender(protocol, before) != find_sender(protocol, after) ||
-        (is_unsigned && protocol->is_described && after->statements[0].signer != first->signer))
+        (is_unsigned && protocol->trusts_links && after->statements[0].signer != first->signer))
         return "it would name another sender, and no signature protects that name";
     for (uint32_t i = has_signed_votes(protocol) ? after->statement_count : 0; i < after->statement_count; i++) {
         const struct tc_statement *s = &after->statements[i];

@@ -75,7 +75,7 @@ struct tc_powers *tc_powers_new(const struct tc_cluster *cluster, const struct t
 bool tc_powers_weigh(const struct tc_protocol *protocol, const struct tc_cluster *cluster)
 {
     bool has_powers = protocol->votes_weigh;
-    for (uint32_t i = 0; protocol->is_described && i < cluster->n; i++)
+    for (uint32_t i = 0; protocol->has_stated_powers && i < cluster->n; i++)
         has_powers |= cluster->powers[i] > 0;
     return has_powers;
 }
@@ -94,9 +94,10 @@ int tc_powers_open(const struct tc_protocol *protocol, const struct tc_cluster *
 {
     const bool has_weights = tc_powers_weigh(protocol, cluster), has_powers = has_weights || cluster->group > 0;
     struct tc_powers *powers = *out = has_powers ? tc_powers_new(cluster, keys) : NULL;
-    if (!powers || !protocol->is_described)
-        return has_powers && !powers ? TC_EMEMORY : 0;
-    powers->assumed = false;
+    if (!powers)
+        return has_powers ? TC_EMEMORY : 0;
+    if (protocol->has_stated_powers)
+        powers->assumed = false;
     powers->cluster = cluster;
     powers->by_epoch = protocol->has_epochs ? protocol : NULL;
     if (!has_weights)

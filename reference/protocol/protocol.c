@@ -129,3 +129,39 @@ void tc_cluster_defaults(struct tc_cluster *c)
     if (c->view_timeout_max_ns < c->view_timeout_ns)
         c->view_timeout_max_ns = c->view_timeout_ns;
 }
+
+void tc_protocol_reset(const struct tc_protocol *protocol, uint64_t audit_max)
+{
+    if (protocol->reset)
+        protocol->reset(protocol, audit_max);
+}
+
+int tc_protocol_apply_settings(const struct tc_protocol *protocol, const struct tc_cluster *cluster,
+                               struct tc_error *err)
+{
+    if (protocol->configure)
+        return protocol->configure(protocol, cluster, err);
+    return cluster->settings[0] ? tc_error_set(err, TC_EUSAGE, "settings: %s has none", protocol->name) : 0;
+}
+
+int tc_protocol_set_groups(const struct tc_protocol *protocol, struct tc_cluster *cluster, struct tc_error *err)
+{
+    return protocol->set_groups ? protocol->set_groups(protocol, cluster, err) : 0;
+}
+
+bool tc_protocol_read_reply(const struct tc_protocol *protocol, const struct tc_observation *message,
+                            struct tc_observation *out)
+{
+    const struct tc_message *m = message->kind == TC_OBS_MESSAGE ? message->message.message : NULL;
+    const struct tc_statement *s = m && m->statement_count > 0 ? &m->statements[0] : NULL;
+    if (protocol->decided_by != TC_DECIDED_BY_REPLIES || !s || s->kind != TC_KIND_REPLY || !message->message.sent ||
+        m->touched || m->from >= TC_REPLICAS_MAX || !s->has_sequence)
+        return false;
+    *out = (struct tc_observation){.kind = TC_OBS_EXECUTED, .node = m->from, .time_ns = message->time_ns, .text = ""};
+    out->incarnation = message->incarnation;
+    out->executed.view = s->view;
+    out->executed.sequence = s->sequence;
+    out->executed.value = s->value;
+    out->executed.origin = TC_EXEC_EXECUTED;
+    return true;
+}

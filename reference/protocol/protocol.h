@@ -2,12 +2,16 @@
  * need. Implementations are listed in reference/protocols.def.
  *
  * The first argument of all functions is the protocol itself: one that is described at run time keeps its data around
- * this struct. The functions are pure: no I/O, no clock, no randomness, no global state. */
+ * this struct. The functions use no clock and no randomness of their own, but they need not be pure, although `self` is
+ * const. A protocol may remember messages, members and failures until `reset`, so an answer may depend on earlier
+ * calls, and each thread needs its own `clone`. It does no I/O itself, but may wait for the adapter that it was given.
+ * Only a protocol without `reset` keeps no state. */
 #ifndef TC_PROTOCOL_H
 #define TC_PROTOCOL_H
 
 #include "cluster.h"
 #include "crypto.h"
+#include "outside.h"
 #include "powers.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/error.h"
@@ -107,6 +111,7 @@ struct tc_gathering {
 struct tc_breach {
     uint16_t replica;
     const char *rule;
+    const char *cause;   /* the kind of precondition that was not met; NULL: the rule says it all */
     const char *section; /* of the paper, e.g. "OSDI'99 §4.2" */
     char text[512];
     uint64_t time_ns;                 /* when it was sent or executed; 0: now */
@@ -153,6 +158,7 @@ struct tc_justifier_ops {
      * field): the rules are not listed. */
     bool (*use)(const struct tc_justifier *j, size_t index, const char **name, uint64_t *applied);
     const char *unjudged; /* why statements are not judged that are not late; NULL: messages were no longer stored */
+    bool misses_bad_certificates; /* it may let a step pass that rests on a bad certificate */
     void (*destroy)(struct tc_justifier *j);
 };
 
@@ -164,6 +170,18 @@ struct tc_exporter {
     uint32_t came, goes; /* `conn` of the two sessions */
 };
 
+/* Where the replicas tell their decisions. */
+enum tc_decision_source {
+    TC_DECIDED_BY_DRIVER =
+        0, /* in a format that the driver knows, wherever the cluster file gives a log or an RPC address */
+    TC_DECIDED_BY_NOTHING,
+    TC_DECIDED_BY_LINES,    /* in lines of output, which are expected of every replica */
+    TC_DECIDED_BY_ENDPOINT, /* in answers to an HTTP request */
+    TC_DECIDED_BY_CALL,     /* in answers to a gRPC call */
+    TC_DECIDED_BY_REPLIES   /* in their replies to clients */
+};
+
+struct tc_auditor;
 struct tc_editor;
 struct tc_own_oracles; /* oracles/facts/oracle.h */
 
@@ -174,26 +192,20 @@ struct tc_protocol {
     size_t row_count;
     enum tc_loss loss;
     const struct tc_transport_class *transport; /* for encrypted links; NULL: plain TCP */
-    bool hello_names_dialler;                   /* the first frame of a connection names its sender */
-    bool foreign_keys;                          /* keys and signatures are those of proxy/wire/keys */
-    bool decides_always;                        /* decides empty blocks without requests: a decision is always due */
-    bool gossips;                               /* replicas pass on what others sent: not every two need a link */
-    bool blocks_accuse;                         /* its blocks carry evidence of double signing */
-    bool votes_weigh;                           /* votes have weights, and members change; replicas report both */
-    bool views_restart;                         /* views start at 0 for every sequence number (rounds of a height) */
-    bool has_gaps;                              /* sequence numbers of executions rise, but not by one */
-    bool logs_once;           /* described: a line that repeats the latest decision is a second execution */
-    bool is_described;        /* made from a file: proxy/wire/described */
-    bool is_undecoded;        /* its messages are unknown: scripts get the bytes of each read */
-    bool is_whole_connection; /* a message ends with its connection: `frame` never finds one */
+    const struct tc_http_options *http;         /* for that transport; NULL: its defaults */
+    enum tc_decision_source decided_by;
+    struct tc_protocol_files files;
+
+#define CAPABILITY(name) bool name;
+#include "capabilities.def"
+#undef CAPABILITY
+    bool is_described;
+
     const char *view_word, *sequence_word;  /* the protocol's own terms ("round"); NULL: "view", "sequence" */
     const char *prepare_word, *commit_word; /* its names of these phases ("prevote"); NULL: "prepare", "commit" */
     const char *const *own_phases;          /* names of the phases from TC_PHASE_OWN on */
     uint8_t own_phase_count;
     const uint8_t *phase_order; /* its phases in the order of voting, ended by TC_PHASE_NONE; NULL: not stated */
-    bool has_epochs;            /* `members` differ from epoch to epoch */
-    bool logs_members;          /* a described protocol's replicas report changes of members, perhaps late */
-    bool logs_history;          /* clients' operations are read from lines of output (TC_OBS_HISTORY) */
 
     /* The frame at the start of `in`: its length with delimiter (> 0), TC_FRAME_PARTIAL if more bytes are needed,
      * TC_FRAME_MALFORMED if no frame can begin with these bytes or it would exceed tc_protocol_frame_max. Reads only
@@ -349,6 +361,21 @@ struct tc_protocol {
     int (*operation)(const struct tc_protocol *self, struct tc_slice bytes, struct tc_kv_operation *out);
     int (*result)(const struct tc_protocol *self, struct tc_slice bytes, struct tc_kv_result *out);
 
+    /* Forgets everything of an earlier run. The auditor then examines `audit_max` messages of each row. NULL: it keeps
+     * no state. */
+    void (*reset)(const struct tc_protocol *self, uint64_t audit_max);
+    const struct tc_auditor *auditor; /* auditor.h; NULL: it does not examine itself */
+
+    /* See tc_protocol_apply_settings and tc_protocol_set_groups. NULL: it has no settings; no groups. */
+    int (*configure)(const struct tc_protocol *self, const struct tc_cluster *cluster, struct tc_error *err);
+    int (*set_groups)(const struct tc_protocol *self, struct tc_cluster *cluster, struct tc_error *err);
+
+    /* Gives it the adapter to ask from now on; a zeroed one takes it away. NULL: it needs none. */
+    void (*set_adapter)(const struct tc_protocol *self, struct tc_adapter adapter);
+
+    /* Lends it the credentials of all replicas, until a call with NULL. Required with TC_DECIDED_BY_CALL. */
+    void (*set_credentials)(const struct tc_protocol *self, const struct tc_credentials *replicas);
+
     /* A copy for another thread, which `free_clone` frees; NULL (returned): out of memory. NULL (both): all threads may
      * use this one. */
     struct tc_protocol *(*clone)(const struct tc_protocol *self);
@@ -358,7 +385,31 @@ struct tc_protocol {
 /* Bytes of its longest frame. */
 static inline size_t tc_protocol_frame_max(const struct tc_protocol *protocol)
 {
-    return protocol->is_described ? TC_LARGE_FRAME_MAX : TC_FRAME_MAX;
+    return protocol->has_large_frames ? TC_LARGE_FRAME_MAX : TC_FRAME_MAX;
+}
+
+/* Whether no row says what the statement's message is. */
+static inline bool tc_protocol_is_unknown(const struct tc_protocol *protocol, const struct tc_statement *s)
+{
+    return protocol->has_unknown_messages && s->type == 0;
+}
+
+/* Whether decisions can be expected, and seen, although no request is known to wait. */
+static inline bool tc_protocol_expects_decisions(const struct tc_protocol *protocol)
+{
+    return (protocol->decides_always || protocol->may_hide_requests) && !protocol->hides_decisions;
+}
+
+/* Whether lines of its replicas' output can tell decisions. */
+static inline bool tc_protocol_logs_decisions(const struct tc_protocol *protocol)
+{
+    return protocol->decided_by == TC_DECIDED_BY_DRIVER || protocol->decided_by == TC_DECIDED_BY_LINES;
+}
+
+/* Whether safety is judged by messages of this kind. */
+static inline bool tc_kind_is_vital(enum tc_kind kind)
+{
+    return kind == TC_KIND_PROPOSE || kind == TC_KIND_VOTE || kind == TC_KIND_CERTIFICATE;
 }
 
 #define TC_PROTOCOLS_ADDED_MAX 64                            /* at run time: reference/registry.h */
@@ -373,6 +424,21 @@ const struct tc_protocol *tc_protocol_find(const char *name);
 /* protocol->decode, then protocol->attribute. Set m->from before. Errors as decode. */
 int tc_protocol_decode(const struct tc_protocol *protocol, const struct tc_protocol_env *env, struct tc_slice frame,
                        struct tc_arena *arena, struct tc_message *m);
+
+/* Calls protocol->reset, if there is one. */
+void tc_protocol_reset(const struct tc_protocol *protocol, uint64_t audit_max);
+
+/* Applies the cluster's settings; call it before each run. TC_EUSAGE: the protocol lacks one of them. */
+int tc_protocol_apply_settings(const struct tc_protocol *protocol, const struct tc_cluster *cluster,
+                               struct tc_error *err);
+
+/* Sets the groups of a cluster, if the protocol has any, and lowers its f to the largest of a group. TC_EUSAGE: a
+ * function of the user's fails, or a group has no replica. */
+int tc_protocol_set_groups(const struct tc_protocol *protocol, struct tc_cluster *cluster, struct tc_error *err);
+
+/* The execution that a replica's reply tells, with TC_DECIDED_BY_REPLIES. False: `message` is no such reply. */
+bool tc_protocol_read_reply(const struct tc_protocol *protocol, const struct tc_observation *message,
+                            struct tc_observation *out);
 
 /* For env->leader: the leader in cluster->leaders; for later views the rotation. */
 uint16_t tc_protocol_dictated_leader(const struct tc_cluster *cluster, uint64_t view);

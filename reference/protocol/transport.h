@@ -71,14 +71,15 @@ struct tc_transport_config {
     enum tc_handshake_fault fault;
     unsigned fault_side;
     const struct tc_http_options *http; /* proxy/wire/http/http.h; NULL: its defaults; must outlive the transport */
-    const struct tc_protocol *protocol; /* of the links, if a file describes it; else NULL */
+    const struct tc_protocol *protocol; /* of the links; NULL in a capture */
 };
 
 struct tc_transport; /* opaque, per class */
 
 struct tc_transport_class {
     const char *name;
-    const char *refusal; /* what TC_EUNSUPPORTED of `send` means, for the user; NULL: an answer without a call */
+    const char *refusal;   /* what TC_EUNSUPPORTED of `send` means, for the user; NULL: an answer without a call */
+    bool needs_identities; /* it encrypts with the nodes' own keys, so a capture of it cannot be read */
     /* Copies the configuration. NULL: out of memory. */
     struct tc_transport *(*create)(const struct tc_transport_config *config);
     /* Both sides are connected: the handshakes begin. Errors as `receive`. */

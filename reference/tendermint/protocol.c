@@ -98,6 +98,7 @@ const struct tc_protocol tc_tendermint = {
     .hello_names_dialler = true,
     .blocks_accuse = true,
     .votes_weigh = true,
+    .logs_members = true,
     .views_restart = true,
     .view_word = "round",
     .sequence_word = "height",

@@ -184,13 +184,14 @@ static void add_place(const struct tc_waiter *o, const struct need *need)
                   need->has_sequence ? &need->list->sequence : NULL);
 }
 
-/* A protocol file may leave the leader to a guess, so only built-in protocols name it. */
+/* A stated leader may be a guess, so it is not named. */
 static void add_leader(const struct tc_waiter *o, uint64_t view, uint64_t sequence)
 {
     const struct tc_protocol *protocol = o->s->protocol;
-    const uint16_t leader = protocol->is_described ? TC_NODE_NONE
-                            : protocol->proposer   ? protocol->proposer(protocol, &o->env, view, sequence)
-                                                   : tc_protocol_leader(protocol, &o->env, view);
+    if (protocol->has_stated_leaders)
+        return;
+    const uint16_t leader = protocol->proposer ? protocol->proposer(protocol, &o->env, view, sequence)
+                                               : tc_protocol_leader(protocol, &o->env, view);
     if (leader == o->node)
         tc_text_add(o->t, "; it is the leader itself");
     else if (leader != TC_NODE_NONE)

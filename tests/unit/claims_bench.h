@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "proxy/wire/described/described.h"
 
 #define STEP       UINT64_C(50000000)
 #define LONG_STEPS 40 /* more than any bound */
@@ -29,7 +30,7 @@ static inline void chain_init(struct chain *c)
 {
     memset(c, 0, sizeof *c);
     c->protocol = toy_protocol;
-    c->protocol.is_described = c->protocol.decides_always = true;
+    tc_described_set_capabilities(&c->protocol);
     c->protocol.loss = TC_LOSS_RETRANSMITTED;
     memcpy(c->rows, toy_protocol.rows, toy_protocol.row_count * sizeof *c->rows);
     c->rows[TOY_CHECKPOINT].kind = TC_KIND_OTHER;

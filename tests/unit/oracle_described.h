@@ -3,6 +3,7 @@
 #define TC_TEST_ORACLE_DESCRIBED_H
 
 #include "../lib/judge_bench.h"
+#include "proxy/wire/described/described.h"
 
 /* Opens the bench with one oracle. The test may change the protocol's functions and `has_gaps` through the result,
  * which is valid until the next call. */
@@ -10,7 +11,8 @@ static inline struct tc_protocol *open_described(struct bench *b, uint32_t n, co
 {
     static struct tc_protocol described;
     described = toy_protocol;
-    described.is_described = true;
+    tc_described_set_capabilities(&described);
+    described.hides_decisions = true;
     const struct tc_judge_config config = {
         .protocol = &described, .has_executions = true, .has_messages = true, .links_complete = true};
     bench_open_config(b, n, (n - 1) / 3, only, config);

@@ -235,7 +235,6 @@ static int decode_nothing(const struct tc_protocol *self, struct tc_slice frame,
 static void begin_http(struct capture_fixture *s)
 {
     begin(s);
-    s->f.protocol.is_described = true;
     s->f.protocol.transport = &tc_http1_transport;
     s->f.protocol.frame = measure_call;
     s->f.protocol.head = measure_head;

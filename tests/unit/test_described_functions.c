@@ -252,7 +252,7 @@ static void an_endless_function_is_given_up(void **state)
     for (uint32_t n = 4; n < 8; n++)
         assert_true(p->base.quorum(&p->base, &(struct tc_cluster){.n = n, .f = 1}) >= 3);
     assert_has(p->last.text, "no longer called");
-    assert_has(tc_run_described_unread(p, text), "quorum failed: ");
+    assert_has(tc_audit_ask(&p->base, TC_AUDIT_UNREAD, text), "quorum failed: ");
 }
 
 /* ---- what functions may use ---- */

@@ -435,7 +435,7 @@ static void test_histories_at_weaker_levels(void **state)
 static void test_histories(void **state)
 {
     open_run(4, history);
-    assert_false(tc_described_logs_decisions(protocol));
+    assert_false(tc_protocol_logs_decisions(protocol));
     for (size_t i = 0; i < sizeof histories / sizeof *histories; i++) {
         const struct tc_judgement *judgement = judge_history(histories[i].lines);
         if (judgement->status != histories[i].status)

@@ -59,7 +59,7 @@ static bool are_equal(struct tc_described *p, const char *a, const char *b)
 static void expect_unread(const struct tc_described *p, const char *expected)
 {
     char text[TC_UNREAD_SIZE];
-    const char *found = tc_run_described_unread(p, text);
+    const char *found = tc_audit_ask(&p->base, TC_AUDIT_UNREAD, text);
     if (expected ? !found || !strstr(found, expected) : found != NULL)
         fail_msg("expected \"%s\", found \"%s\"", expected ? expected : "", found ? found : "");
 }

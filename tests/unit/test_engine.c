@@ -185,7 +185,7 @@ static void test_a_proposal_tells_the_view(void **state)
     for (int described = 0; described < 2; described++) {
         struct fixture f;
         fixture_init(&f);
-        f.protocol.is_described = described;
+        f.protocol.hides_views = described;
         attack_on_link(&f, 0, 1, 2);
         receive(&f, 0, "P111");
         receive(&f, 0, "P112");
@@ -206,7 +206,7 @@ static void test_the_same_leader_goes_on(void **state)
 {
     struct fixture f;
     fixture_init(&f);
-    f.protocol.is_described = true;
+    f.protocol.hides_views = true;
     f.protocol.leader = always_lead;
     attack_on_link(&f, 0, 1, 2);
     receive(&f, 0, "P111");

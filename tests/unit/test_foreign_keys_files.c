@@ -12,7 +12,7 @@
 
 static char dir[] = "/tmp/turncoat-keys-XXXXXX";
 static struct tc_scenario scenario;
-static struct tc_protocol protocol = {.name = "foreign", .foreign_keys = true};
+static struct tc_protocol protocol = {.name = "foreign", .foreign_keys = true, .has_foreign_key_files = true};
 static struct tc_session session = {.protocol = &protocol};
 static struct tc_run_nodes nodes = {.scenario = &scenario, .session = &session};
 

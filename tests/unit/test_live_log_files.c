@@ -1,7 +1,7 @@
 /* The files of logs as programs write them: with patterns for names, written anew, without a last newline, and with
  * lines that repeat. */
 #include "live_harness.h"
-#include "proxy/wire/described/described.h"
+#include "reference/protocol/protocol.h"
 
 static char dir[64];
 
@@ -45,13 +45,13 @@ static void write_file(const char *name, int flags, const char *text)
 
 static struct run *start_with_log(const char *name)
 {
-    static const struct tc_description description = {.decided = 1};
-    static const struct tc_described described = {.base.is_described = true, .description = &description};
+    static const struct tc_protocol protocol = {
+        .decided_by = TC_DECIDED_BY_LINES, .may_buffer_output = true, .may_repeat_decisions = true};
     static char path[128];
     struct run *run = run_new(0);
     (void)snprintf(path, sizeof path, "%s/%s", dir, name);
     run->config.parse_line = parse_line;
-    run->config.line_protocol = &described.base;
+    run->config.line_protocol = &protocol;
     run->config.log_paths[2] = path;
     run_start(run);
     return run;

@@ -313,7 +313,7 @@ static void an_unsigned_lie_makes_its_sender_byzantine(void **state)
         rows[i].is_signed = false;
     }
     protocol.rows = rows;
-    protocol.is_described = true;
+    protocol.trusts_links = true;
     const struct tc_mutator mutator = {&protocol, &recorded.env, &recorded.ledger, recorded.memory};
     tc_arena_init(&arena, 1u << 20);
     for (int is_traitor = 0; is_traitor < 2; is_traitor++) {

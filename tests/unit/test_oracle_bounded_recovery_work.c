@@ -41,7 +41,7 @@ static void a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not(void *
         struct chain c;
         chain_init(&c);
         c.b.config.has_messages = i % 2;
-        c.b.config.declares_always = rows[i / 2].is_declared;
+        c.protocol.decides_always = rows[i / 2].is_declared;
         begin_with_load(&c, rows[i / 2].load);
         if (rows[i / 2].load >= ENDS)
             end_load(&c, rows[i / 2].load == FAILS ? 7 : 0);
@@ -164,7 +164,7 @@ static void decisions_show_progress_where_requests_bypass_the_proxy(void **state
     for (int stops = 0; stops < 2; stops++) {
         struct chain c;
         chain_init(&c);
-        c.protocol.is_described = c.protocol.decides_always = c.b.config.links_complete = false;
+        c.protocol.may_hide_requests = c.b.config.links_complete = false;
         chain_begin(&c);
         bench_wait(&c.b, stops ? LONG_STEPS * STEP : 0);
         chain_expect(&c, stops ? 3 : 0, "progress", stops ? TC_OPEN : TC_SHOWN,

@@ -91,7 +91,7 @@ static void a_complete_recovery_holds(void **state)
 static void described_output_may_repeat_decisions(void **state)
 {
     struct tc_protocol described = toy_protocol;
-    described.is_described = true;
+    described.may_repeat_decisions = true;
     struct bench b;
     bench_open_config(&b, 4, 1, NAME, (struct tc_judge_config){.protocol = &described, .has_executions = true});
     execute(&b, 2, 1, 1, TC_EXEC_EXECUTED);

@@ -58,7 +58,7 @@ static void naming_a_correct_replica_is_a_violation(void **state)
 static void changed_messages_convict_no_correct_replica(void **state)
 {
     struct tc_protocol described = toy_protocol;
-    described.is_described = true;
+    described.has_partial_signatures = true;
     for (int traitor = 0; traitor < 2; traitor++) {
         struct bench b;
         bench_open_config(&b, 4, 1, NAME, (struct tc_judge_config){.protocol = &described, .has_messages = true});
@@ -74,7 +74,7 @@ static void changed_messages_convict_no_correct_replica(void **state)
 static void signatures_of_a_recorded_run_are_known(void **state)
 {
     struct tc_protocol described = toy_protocol;
-    described.is_described = true;
+    described.has_partial_signatures = true;
     struct tc_judge_config config = {.protocol = &described, .has_messages = true};
     tc_nodeset_add(&config.signed_for, 0);
     struct bench b;

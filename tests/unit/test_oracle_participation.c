@@ -216,7 +216,8 @@ static void the_receivers_of_votes_are_learned(void **state)
         .protocol = &described, .has_messages = true, .links_complete = true, .expect = TC_HOLDS};
     struct bench b;
     described = toy_chain;
-    described.is_described = true;
+    described.may_gossip = true;
+    described.may_restart_views = true;
     described.cost = no_cost;
     for (enum manner manner = ALWAYS; manner <= NEVER; manner++) {
         bench_open_config(&b, 4, 1, NAME, config);

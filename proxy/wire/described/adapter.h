@@ -5,18 +5,8 @@
 #define TC_DESCRIBED_ADAPTER_H
 
 #include "proxy/base/arena.h"
+#include "reference/protocol/outside.h"
 #include "reference/protocol/transport.h"
-
-struct tc_adapter {
-    void *self;
-    /* Sends `request` and copies the answer into the arena, both without their newline. `is_pure`: an earlier answer
-     * to the same request will do. Any thread may call it. TC_EIO with the reason: the program has ended or missed its
-     * deadline, and is not asked again; TC_ELIMIT. */
-    int (*ask)(void *self, struct tc_slice request, bool is_pure, struct tc_arena *arena, struct tc_slice *answer,
-               struct tc_error *err);
-    /* Of tc_adapter_transport: it has reset a connection between replicas, or of a client. */
-    bool has_lost_replica, has_lost_client;
-};
 
 struct tc_described;
 struct tc_parts;

@@ -45,7 +45,7 @@ static void audit_signature(struct tc_described *p, const struct tc_protocol_env
     const int rc = env->keys ? tc_described_verify(&p->base, env, s) : TC_EKEY;
     if (rc == TC_ESCRIPT && p->error.code == 0)
         p->error = p->last;
-    if (rc == TC_ESCRIPT && s->signer < TC_REPLICAS_MAX && tc_described_is_vital(s->kind))
+    if (rc == TC_ESCRIPT && s->signer < TC_REPLICAS_MAX && tc_kind_is_vital(s->kind))
         tc_described_doubt(p);
     audit->verified += rc == 0;
     audit->refused += rc == TC_ESIGNATURE;

@@ -219,7 +219,7 @@ int tc_described_verify(const struct tc_protocol *self, const struct tc_protocol
     tc_arena_reset(&p->scratch);
     int rc = find_signed_bytes(p, env, says, s, &p->scratch, &bytes);
     if (rc == TC_ESCRIPT && s->parts && !((const struct tc_parts *)s->parts)->is_forged &&
-        s->signer < TC_REPLICAS_MAX && tc_described_is_vital(s->kind))
+        s->signer < TC_REPLICAS_MAX && tc_kind_is_vital(s->kind))
         tc_described_doubt(p); /* the oracles drop a finding that they cannot verify */
     if (rc == 0 && says->signing.in_text)
         rc = tc_text_decode(signature, says->signing.in_hex, &p->scratch, &signature);

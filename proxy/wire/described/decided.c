@@ -62,12 +62,6 @@ static void fill_execution(const struct tc_described *p, const struct tc_answer 
     tc_members_decide(p, &out->executed.value, answer->sequence);
 }
 
-bool tc_described_logs_decisions(const struct tc_protocol *protocol)
-{
-    const struct tc_described *p = tc_described_of(protocol);
-    return !p || p->description->is_model || (p->description->decided >= 0 && !p->description->endpoint);
-}
-
 enum { OF_DECIDED, OF_MEMBERS, OF_HISTORY, OF_FACTS, PENDING_COUNT }; /* places in tc_described.pending */
 
 /* A line on which the function fails is an observation with the reason as its text, and nothing else. */
@@ -124,7 +118,7 @@ int tc_described_line(struct tc_described *protocol, struct tc_slice line, struc
         .text = strip_line(line, arena), .bytes = line, .node = out->node, .incarnation = out->incarnation};
     protocol->more = NULL;
     memset(protocol->pending, 0, sizeof protocol->pending);
-    const int rc = tc_described_logs_decisions(&protocol->base)
+    const int rc = tc_protocol_logs_decisions(&protocol->base)
                        ? ask_decided(protocol, protocol->description->decided, &scope, arena, &answer, err)
                        : 0;
     if (rc != 0)
@@ -136,24 +130,6 @@ int tc_described_line(struct tc_described *protocol, struct tc_slice line, struc
     protocol->more = answer.next;
     fill_execution(protocol, &answer, out);
     return 1;
-}
-
-bool tc_described_reply(const struct tc_protocol *protocol, const struct tc_observation *message,
-                        struct tc_observation *out)
-{
-    const struct tc_described *p = tc_described_of(protocol);
-    const struct tc_message *m = message->kind == TC_OBS_MESSAGE ? message->message.message : NULL;
-    const struct tc_statement *s = m && m->statement_count > 0 ? &m->statements[0] : NULL;
-    if (!p || !p->description->decided_by_reply || !s || s->kind != TC_KIND_REPLY || !message->message.sent ||
-        m->touched || m->from >= TC_REPLICAS_MAX || !s->has_sequence)
-        return false;
-    *out = (struct tc_observation){.kind = TC_OBS_EXECUTED, .node = m->from, .time_ns = message->time_ns, .text = ""};
-    out->incarnation = message->incarnation;
-    out->executed.view = s->view;
-    out->executed.sequence = s->sequence;
-    out->executed.value = s->value;
-    out->executed.origin = TC_EXEC_EXECUTED;
-    return true;
 }
 
 /* ---- an HTTP endpoint, asked once a round ---- */

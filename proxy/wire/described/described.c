@@ -175,6 +175,73 @@ static bool is_anything_signed(const struct tc_description *d)
     return false;
 }
 
+static void reset_state(const struct tc_protocol *self, uint64_t audit_max)
+{
+    tc_described_reset(open_protocol(self), audit_max);
+}
+
+static int apply_settings(const struct tc_protocol *self, const struct tc_cluster *cluster, struct tc_error *err)
+{
+    return tc_described_configure(open_protocol(self), cluster, err);
+}
+
+static void set_adapter(const struct tc_protocol *self, struct tc_adapter adapter)
+{
+    open_protocol(self)->adapter = adapter;
+}
+
+static void set_credentials(const struct tc_protocol *self, const struct tc_credentials *replicas)
+{
+    open_protocol(self)->nodes = replicas;
+}
+
+static enum tc_decision_source find_decided_by(const struct tc_description *d)
+{
+    if (d->is_model)
+        return TC_DECIDED_BY_DRIVER;
+    if (d->decided_by_reply)
+        return TC_DECIDED_BY_REPLIES;
+    if (d->endpoint)
+        return d->endpoint_type ? TC_DECIDED_BY_CALL : TC_DECIDED_BY_ENDPOINT;
+    return d->decided >= 0 ? TC_DECIDED_BY_LINES : TC_DECIDED_BY_NOTHING;
+}
+
+void tc_described_set_capabilities(struct tc_protocol *protocol)
+{
+    protocol->may_restart_views = true;
+    protocol->may_share_slots = true;
+    protocol->may_gossip = true;
+    protocol->has_stated_powers = true;
+    protocol->has_stated_leaders = true;
+    protocol->has_stated_rules = true;
+    protocol->has_large_frames = true;
+    protocol->has_unknown_messages = true;
+    protocol->has_partial_rows = true;
+    protocol->has_nested_blocks = true;
+    protocol->may_hide_requests = true;
+    protocol->remembers_messages = true;
+    protocol->has_unnamed_clients = true;
+    protocol->trusts_links = true;
+    protocol->has_partial_signatures = true;
+    protocol->hides_views = true;
+    protocol->may_buffer_output = true;
+    protocol->may_repeat_decisions = true;
+}
+
+static void add_stated_capabilities(struct tc_protocol *base, const struct tc_description *d)
+{
+    base->decides_always = d->declares_always;
+    base->has_gaps = d->is_sparse;
+    base->views_restart = d->has_rounds;
+    base->is_undecoded = d->frame.kind == TC_FRAME_RAW;
+    base->is_whole_connection = d->frame.kind == TC_FRAME_CONNECTION;
+    base->foreign_keys = is_anything_signed(d);
+    base->has_foreign_key_files = !d->is_model;
+    base->signs_without_keys = !base->foreign_keys;
+    base->hides_decisions = base->decided_by == TC_DECIDED_BY_NOTHING && !has_votes(d);
+    base->logs_once = d->logs_once;
+}
+
 static void add_members(struct tc_protocol *base, const struct tc_description *d)
 {
     base->quorum_of = tc_described_quorum_of;
@@ -226,19 +293,13 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .row_count = description->says_count + 1,
         .loss = description->loss,
         .transport = description->transport,
-        .has_gaps = description->is_sparse,
-        .logs_once = description->logs_once,
+        .http = &description->http,
+        .decided_by = find_decided_by(description),
+        .files = {description->path, description->schemas, description->schema_files, description->schema_file_count},
         .is_described = true,
-        .views_restart = description->has_rounds,
         .own_phases = description->own_phases,
         .own_phase_count = description->own_phase_count,
         .phase_order = description->phase_order[0] ? description->phase_order : NULL,
-        .foreign_keys = is_anything_signed(description),
-        /* While it has work (oracles/facts/work.h); where decisions cannot be seen, none is awaited. */
-        .decides_always = description->decided >= 0 || description->is_model || description->decided_by_reply ||
-                          has_votes(description),
-        .is_undecoded = description->frame.kind == TC_FRAME_RAW,
-        .is_whole_connection = description->frame.kind == TC_FRAME_CONNECTION,
         .frame = tc_described_frame,
         .preamble = description->frame.preamble || description->frame.preamble_bytes ? tc_described_preamble : NULL,
         .rebind = has_rebind(description) ? tc_described_rebind : NULL,
@@ -269,9 +330,17 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .own_oracles = description->own_oracles,
         .words = description->words,
         .settings = description->settings,
+        .reset = reset_state,
+        .auditor = description->auditor,
+        .configure = apply_settings,
+        .set_groups = tc_described_groups,
+        .set_adapter = tc_described_needs_adapter(description) ? set_adapter : NULL,
+        .set_credentials = set_credentials,
         .clone = clone,
         .free_clone = free_clone,
     };
+    tc_described_set_capabilities(&p->base);
+    add_stated_capabilities(&p->base, description);
     add_members(&p->base, description);
     index_rows(p);
     if (p->seen && p->known)
@@ -319,5 +388,5 @@ int tc_described_phase(const struct tc_description *d, const char *name)
 
 struct tc_described *tc_described_of(const struct tc_protocol *protocol)
 {
-    return protocol && protocol->is_described ? open_protocol(protocol) : NULL;
+    return protocol && protocol->reset == reset_state ? open_protocol(protocol) : NULL;
 }

@@ -16,6 +16,7 @@
 #include "proxy/wire/http/http.h"
 #include "proxy/wire/keys/keys.h"
 #include "proxy/wire/schema/codec.h"
+#include "reference/protocol/auditor.h"
 #include "reference/protocol/driver.h"
 
 #define TC_PATH_STEPS_MAX 8
@@ -260,12 +261,9 @@ struct tc_functions {
 /* Everything that a file describes. Texts and types belong to its maker, the protocol file. */
 struct tc_description {
     const char *name, *summary;
-    const char *path;    /* of the file, from the root */
-    const char *schemas; /* another folder with its schemas; "": none */
-    struct tc_schema_file {
-        const char *name; /* as the protocol file or an import names it */
-        struct tc_slice text;
-    } schema_files[64]; /* the first that were read */
+    const char *path;                       /* of the file, from the root */
+    const char *schemas;                    /* another folder with its schemas; "": none */
+    struct tc_schema_file schema_files[64]; /* the first that were read */
     uint32_t schema_file_count;
     const struct tc_codec_class *codec;
     const struct tc_schema *schema;
@@ -330,6 +328,7 @@ struct tc_description {
     const struct tc_transport_class *transport;
     struct tc_http_options http;
     struct tc_functions functions;
+    const struct tc_auditor *auditor; /* says what the audits found in the words of the file */
     /* The same description for another thread, with functions of its own; the new protocol owns it. NULL: impossible.
      */
     struct tc_description *(*clone)(const struct tc_description *description);
@@ -380,12 +379,6 @@ struct tc_audit {
 #define TC_SHAPE_BUCKETS  64
 #define TC_ROWS_BY_NUMBER 64
 
-/* What the cluster file says of a replica, for the function `request`. Borrowed; empty: not given. */
-struct tc_described_node {
-    struct tc_slice organisation;
-    struct tc_slice public_key, certificate; /* the contents of the files */
-};
-
 struct tc_described {
     struct tc_protocol base; /* first: a struct tc_protocol * is a pointer to the whole */
     const struct tc_description *description;
@@ -397,7 +390,7 @@ struct tc_described {
     struct tc_arena kept;                              /* for them */
     struct tc_arena scratch;                           /* of functions outside of a decode */
     struct tc_adapter adapter;                         /* set by its owner; zeroed: none runs */
-    const struct tc_described_node *nodes;             /* one for each replica, borrowed; NULL: not known */
+    const struct tc_credentials *nodes;                /* one for each replica, borrowed; NULL: not known */
     /* Failures of functions and of the adapter; code 0: none. Those on bytes that an attack made are only in `last`. */
     struct tc_error last, error;             /* the latest one; the first one */
     struct tc_error failure;                 /* the first one that leaves safety open, whatever the message was */
@@ -415,6 +408,9 @@ struct tc_described {
 /* The description is borrowed for life. NULL: out of memory. */
 struct tc_described *tc_described_new(const struct tc_description *description);
 void tc_described_free(struct tc_described *protocol); /* safe on NULL */
+
+/* Sets the capabilities that no entry of a protocol file changes. They assume the least about the program. */
+void tc_described_set_capabilities(struct tc_protocol *protocol);
 
 /* Forgets everything of an earlier run. `audit_max`: how many messages of each row are examined (tc_described_audit).
  */
@@ -439,13 +435,7 @@ struct tc_term tc_described_term(const struct tc_saying *says, enum tc_item item
 /* Whether a message of this row had the item, or one of another row that names the same field for it. */
 bool tc_described_has_read(const struct tc_described *protocol, uint32_t row, enum tc_item item);
 
-/* What can be said of a frame that does not decode. */
-struct tc_undecoded {
-    enum { TC_UNDECODED_OTHER = 0, TC_UNDECODED_PACKED, TC_UNDECODED_LONG, TC_UNDECODED_TUNNEL } cause;
-    bool is_left_out;        /* by its path, or as an answer, it is no proposal, vote or certificate */
-    uint32_t row;            /* that its path names; 0: none, or not known */
-    struct tc_slice payload; /* borrowed from the frame */
-};
+/* Examines a frame that does not decode. */
 struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, struct tc_slice frame);
 
 /* The failure of a function or of the adapter by which something vital of a decoded or undecoded message was not read;
@@ -462,9 +452,6 @@ int tc_described_groups(const struct tc_protocol *protocol, struct tc_cluster *c
  * its replicas. Returns `text`; NULL: none is. */
 const char *tc_described_quorum_warning(struct tc_described *protocol, const struct tc_cluster *cluster,
                                         char text[static TC_QUORUM_WARNING_SIZE]);
-
-/* Whether lines of its replicas' output can tell decisions; true for a built-in protocol. */
-bool tc_described_logs_decisions(const struct tc_protocol *protocol);
 
 /* Whether messages can be made from nothing: protobuf in frames that hold no bytes of unknown meaning. */
 bool tc_described_can_build(const struct tc_description *d);
@@ -483,20 +470,12 @@ int tc_described_phase(const struct tc_description *d, const char *name);
 /* Whether a row of this kind has a view or a sequence number. */
 bool tc_described_has_slots(const struct tc_description *d, enum tc_kind kind);
 
-/* Whether safety is judged by messages of this kind. */
-static inline bool tc_described_is_vital(enum tc_kind kind)
-{
-    return kind == TC_KIND_PROPOSE || kind == TC_KIND_VOTE || kind == TC_KIND_CERTIFICATE;
-}
-
 /* Asks replicas over HTTP what they decided (tc_description.endpoint). */
 extern const struct tc_rpc_class tc_described_endpoint;
 /* The same by one gRPC call with an answer for each decision. */
 extern const struct tc_rpc_class tc_described_call;
 
-/* The decision that a replica's reply tells, where the file says so. False: it is none. */
-bool tc_described_reply(const struct tc_protocol *protocol, const struct tc_observation *message,
-                        struct tc_observation *out);
+#define tc_described_reply tc_protocol_read_reply
 
 /* Reads a decision from a line of the output of the replica out->node, in its out->incarnation. 1: `out` is an
  * execution, or what `members` or `history` read; 0: the line says nothing. */

@@ -160,7 +160,7 @@ static int read_term(const struct tc_item_source *from, const struct tc_term *te
         return tc_path_get(&term->path, from->parts, from->message, out);
     const struct tc_scope scope = tc_parts_scope(from->parts, from->message);
     const int rc = tc_described_ask(from->p, term->function, &scope, from->arena, &answer);
-    if (rc != 0 && tc_described_is_vital(from->p->description->rows[from->row].kind))
+    if (rc != 0 && tc_kind_is_vital(from->p->description->rows[from->row].kind))
         (void)tc_parts_fail(from->p, from->parts, from->arena);
     if (rc != 0 || answer.kind == TC_ANSWER_NONE || answer.kind == TC_ANSWER_DECISION)
         return rc != 0 ? rc : TC_ENOT_FOUND;

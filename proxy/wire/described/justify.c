@@ -207,5 +207,6 @@ const struct tc_justifier_ops tc_described_justifier = {
     .use = tc_rules_use,
     .unjudged = "they may rest on messages that were not understood or no longer stored, or on an unknown leader, "
                 "member or block",
+    .misses_bad_certificates = true,
     .destroy = tc_rules_destroy,
 };

@@ -290,7 +290,7 @@ static bool is_packed(struct tc_slice bytes)
 static bool has_vital_answers(const struct tc_description *d)
 {
     for (uint32_t i = 0; i < d->says_count; i++)
-        if (tc_described_is_vital(d->rows[i + 1].kind) && (d->says[i].is_answer || d->says[i].type))
+        if (tc_kind_is_vital(d->rows[i + 1].kind) && (d->says[i].is_answer || d->says[i].type))
             return true;
     return false;
 }
@@ -312,7 +312,7 @@ struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, 
                                              : TC_UNDECODED_OTHER;
     if (tc_described_chooser(d)->path.root == TC_PATH_CALL && !protocol->has_typed_rows) {
         out.row = tc_parts_row(protocol, &parts, (struct tc_fields){0});
-        out.is_left_out = !tc_described_is_vital(d->rows[out.row].kind);
+        out.is_left_out = !tc_kind_is_vital(d->rows[out.row].kind);
     }
     out.is_left_out |= parts.call.part == TC_CALL_ANSWER && !has_vital_answers(d);
     return out;

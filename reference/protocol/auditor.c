@@ -1,0 +1,12 @@
+#include "auditor.h"
+
+const char *tc_audit_ask(const struct tc_protocol *protocol, enum tc_audit_question question,
+                         char text[static TC_AUDIT_TEXT_SIZE])
+{
+    return protocol->auditor ? protocol->auditor->ask(protocol, question, text) : NULL;
+}
+
+struct tc_audit_failures tc_audit_get_failures(const struct tc_protocol *protocol)
+{
+    return protocol->auditor ? protocol->auditor->failures(protocol) : (struct tc_audit_failures){0};
+}
