@@ -70,6 +70,15 @@ struct tc_op {
     int64_t amount_ns, drift_ppm;
 };
 
+#define TC_PLAN_TABLES_MAX 8
+
+/* A table that a script hands to turncoat with one of its notes. */
+struct tc_plan_table {
+    uint32_t note; /* index in `notes`; a note has at most one table */
+    const char *name;
+    const char *json; /* an object, on one line */
+};
+
 /* A script's answer. Owned by the engine; before the call the verdict is forward and all counts are 0. Entries beyond a
  * count are stale: set all fields of a new entry. Memory that it points to must be allocated in `arena`. */
 struct tc_plan {
@@ -83,6 +92,8 @@ struct tc_plan {
     uint32_t timer_count;
     const char *notes[32];
     uint32_t note_count;
+    struct tc_plan_table tables[TC_PLAN_TABLES_MAX]; /* in the order of their notes */
+    uint32_t table_count;
     struct tc_script_check checks[TC_CHECKS_MAX];
     uint32_t check_count;
     bool finish;                /* the attack is to end now */

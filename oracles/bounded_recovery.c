@@ -65,6 +65,7 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_bounded_recovery, now_ns);
+    tc_finding_set_cause(&f, standstill ? "standstill" : "late-decision");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "no decision for ");
     tc_text_duration(&t, now_ns - o->clock_ns);

@@ -122,6 +122,7 @@ static void report_sent(struct tc_oracle *o, const struct tc_observation *observ
     const struct tc_message *m = observation->message.message;
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
+    tc_finding_set_cause(&f, "sent");
     tc_nodeset_add(&f.suspects, m->from);
     f.has_view = m->statements[0].has_view;
     f.view = m->statements[0].view;
@@ -157,6 +158,7 @@ static void report_kept(struct tc_oracle *o, const struct sent *sent)
     struct tc_finding f;
     struct tc_kept_frame kept = {.bytes = {NULL, 0}};
     tc_finding_begin(&f, &tc_oracle_certificate_validity, sent->time_ns);
+    tc_finding_set_cause(&f, "sent");
     tc_nodeset_add(&f.suspects, sent->from);
     f.has_view = sent->flaw.what.has_view;
     f.view = sent->flaw.what.view;
@@ -209,6 +211,7 @@ static void check_entered_view(struct tc_oracle *o, const struct tc_observation 
     offer->reported = true;
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
+    tc_finding_set_cause(&f, "entered-view");
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_view = true;
     f.view = view;
@@ -238,6 +241,7 @@ static void check_act(struct tc_oracle *o, const struct tc_observation *observat
     const struct tc_message *m = observation->kind == TC_OBS_MESSAGE ? observation->message.message : NULL;
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
+    tc_finding_set_cause(&f, m ? "voted" : "executed");
     tc_nodeset_add(&f.suspects, node);
     f.has_view = act->has_view;
     f.view = act->view;

@@ -141,6 +141,7 @@ static void report_vote(struct tc_oracle *o, uint16_t signer, bool spoken, const
     const struct tc_value locked = find_value(lock->at.digest);
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_lock, now_ns);
+    tc_finding_set_cause(&f, "vote");
     tc_nodeset_add(&f.suspects, signer);
     f.has_view = f.has_sequence = true;
     f.view = block->at.view;
@@ -225,6 +226,7 @@ static void report_prevote(struct tc_oracle *o, uint16_t signer, const struct tc
     const struct tc_value voted = find_value(at->digest), locked = find_value(lock->at.digest);
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_lock, now_ns);
+    tc_finding_set_cause(&f, "prevote");
     tc_nodeset_add(&f.suspects, signer);
     f.has_view = f.has_sequence = true;
     f.view = at->view;
@@ -350,6 +352,7 @@ static bool report_view_change(struct tc_oracle *o, const struct tc_observation 
     const struct tc_statement *s = &m->statements[index];
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_lock, observation->time_ns);
+    tc_finding_set_cause(&f, "view-change");
     tc_nodeset_add(&f.suspects, s->signer);
     f.has_view = f.has_sequence = true;
     f.view = s->view;

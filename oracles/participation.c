@@ -352,6 +352,7 @@ static void report_edge(struct tc_oracle *o, uint64_t now_ns, uint16_t from, uin
     const struct edge *edge = find_edge(o, from, to);
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_participation, now_ns);
+    tc_finding_set_cause(&f, "withheld-votes");
     tc_nodeset_add(&f.suspects, from);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, from);

@@ -214,6 +214,7 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     struct track *track = &r->tracks[duty];
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns);
+    tc_finding_set_cause(&f, duty == DECIDING ? "not-deciding" : "not-voting");
     tc_nodeset_add(&f.suspects, node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     describe_track(o, node, duty, &t);

@@ -226,6 +226,11 @@ static int run_step(lua_State *L)
     return 0;
 }
 
+static bool is_exhausted(const struct tc_replica *node)
+{
+    return node->box->exhausted && node->box->steps_left <= 0;
+}
+
 /* An error inside node.lua is placed at the line of the model that called it. */
 static void describe_failure(const struct step *step, const char *error)
 {
@@ -246,9 +251,7 @@ static void describe_failure(const struct step *step, const char *error)
     if (step->event->kind == TC_REPLICA_FRAME)
         snprintf(link, sizeof link, " (%s→%s)", tc_node_name(step->event->peer, from),
                  tc_node_name(node->config.id, to));
-    text = node->box->exhausted && node->box->steps_left <= 0 ? "endless loop"
-           : text                                             ? text + strspn(text, ": ")
-                                                              : error;
+    text = is_exhausted(node) ? "endless loop" : text ? text + strspn(text, ": ") : error;
     const size_t len = strcspn(text, "\n");
     snprintf(node->failure, sizeof node->failure, "%.*s, on %s%s", (int)(len < 140 ? len : 140), text,
              step->type[0] ? step->type : events[step->event->kind], link);
@@ -312,4 +315,5 @@ const struct tc_replica_class tc_model_class = {.create = create_node,
                                                 .deadline_ns = get_deadline_ns,
                                                 .destroy = destroy_node,
                                                 .failure = get_failure,
+                                                .is_exhausted = is_exhausted,
                                                 .count_steps = count_steps};

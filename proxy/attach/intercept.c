@@ -4,6 +4,7 @@
 #include "intercept.h"
 #include "lab.h"
 #include "processes.h"
+#include "proxy/base/notes.h"
 #include "proxy/lab/redirect.h"
 
 #include <stdio.h>
@@ -110,6 +111,7 @@ static uint16_t note_stranger(const struct tc_run_nodes *nodes)
 {
     const struct tc_observation o = {
         .kind = TC_OBS_NOTE,
+        .note.kind = TC_NOTE_CONNECTION,
         .node = TC_NODE_NONE,
         .peer = TC_NODE_NONE,
         .text = "connections were closed so soon that their replica is not known, so attacks do not act on them: "

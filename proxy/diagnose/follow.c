@@ -8,6 +8,7 @@
 #include "proxy/attach/query.h"
 #include "proxy/attach/rpc.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/notes.h"
 #include "proxy/cluster/follow.h"
 #include "signers.h"
 
@@ -122,6 +123,7 @@ static void handle_fact(void *self, const struct tc_observation *observation)
         tc_nodeset_add(&checks->lacking, o.node);
         if (has_enough_answers(checks))
             o.kind = TC_OBS_NOTE;
+        o.note.kind = TC_NOTE_NODE;
     }
     tc_live_tell_fact(checks->nodes->live, &o);
 }

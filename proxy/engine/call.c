@@ -1,5 +1,6 @@
 /* Calls the script and executes its plan. */
 #include "internal.h"
+#include "note.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -20,6 +21,7 @@ static void reset_plan(struct tc_engine *e)
     p->op_count = 0;
     p->timer_count = 0;
     p->note_count = 0;
+    p->table_count = 0;
     p->check_count = 0;
     p->finish = false;
     p->traitors = (struct tc_nodeset){0};
@@ -114,6 +116,22 @@ static void schedule_timers(struct tc_engine *e)
     }
 }
 
+static void observe_notes(struct tc_engine *e, const struct tc_plan *p)
+{
+    uint32_t table = 0;
+    assert(p->table_count <= TC_PLAN_TABLES_MAX);
+    for (uint32_t i = 0; i < p->note_count; i++) {
+        struct tc_observation *o = tc_engine_note(e, TC_NOTE_SCRIPT, TC_NODE_NONE, TC_NODE_NONE);
+        o->text = p->notes[i] ? p->notes[i] : "";
+        if (table == p->table_count || p->tables[table].note != i)
+            continue;
+        o->note.kind = TC_NOTE_TABLE;
+        o->note.name = p->tables[table].name;
+        o->note.table = p->tables[table].json;
+        table++;
+    }
+}
+
 /* Executes everything in the plan except the verdict. */
 static void execute_plan(struct tc_engine *e)
 {
@@ -121,8 +139,7 @@ static void execute_plan(struct tc_engine *e)
     assert(p->op_count <= TC_PLAN_OPS_MAX && p->verdict.frame_count <= TC_PLAN_FRAMES_MAX);
     if ((p->note_count | p->check_count | p->timer_count | p->op_count) == 0 && !p->finish)
         return;
-    for (uint32_t i = 0; i < p->note_count; i++)
-        tc_engine_observe(e, TC_OBS_NOTE, TC_NODE_NONE, TC_NODE_NONE)->text = p->notes[i] ? p->notes[i] : "";
+    observe_notes(e, p);
     for (uint32_t i = 0; i < p->check_count; i++) {
         struct tc_observation *o = tc_engine_observe(e, TC_OBS_CHECK, TC_NODE_NONE, TC_NODE_NONE);
         o->text = p->checks[i].why;

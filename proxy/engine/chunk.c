@@ -3,6 +3,7 @@
  * bytes may come later, but in order, or never, if the connection ends. A datagram is such a message, too; it can be
  * lost or overtaken, and its flow goes on. */
 #include "internal.h"
+#include "note.h"
 #include "proxy/base/names.h"
 
 #include <stdio.h>
@@ -89,7 +90,7 @@ static bool refuse_verdict(struct tc_engine *e, uint32_t conn, const struct tc_m
                  "%s had no effect",
                  tc_node_name(m->from, from), tc_node_name(m->to, to), tc_verb_name(d->verb));
         char *copy = tc_engine_copy(text, strlen(text) + 1);
-        tc_engine_observe(e, TC_OBS_NOTE, m->from, m->to)->text = copy ? copy : "a verdict had no effect";
+        tc_engine_note(e, TC_NOTE_NO_EFFECT, m->from, m->to)->text = copy ? copy : "a verdict had no effect";
         tc_engine_retire(e, copy);
     }
     return tc_engine_forward_bytes(e, conn, m->frame, TC_ITEM_RAW, 0);

@@ -149,7 +149,7 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
         tc_engine_node_up(e, event->node, event->incarnation);
         break;
     case TC_EV_NODE_EXIT:
-        tc_engine_node_exit(e, event->node, event->incarnation, event->status, event->text);
+        tc_engine_node_exit(e, event);
         break;
     case TC_EV_OBSERVED:
         tc_engine_observed(e, event->observation);

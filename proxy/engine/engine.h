@@ -82,6 +82,7 @@ struct tc_event {
     uint16_t from, to, node;
     uint32_t generation, incarnation;
     int status;
+    bool is_endless; /* NODE_EXIT: the world ended the node in an endless loop */
     bool reset, ok, ours;
     size_t queued_bytes;
     uint64_t token;

@@ -1,6 +1,7 @@
 /* Handshake faults: turncoat breaks the handshake of an encrypted link, in the place of one node and towards
  * another. */
 #include "internal.h"
+#include "note.h"
 
 static void reset_link(struct tc_engine *e, uint16_t a, uint16_t b)
 {
@@ -41,7 +42,7 @@ void tc_engine_handshake_op(struct tc_engine *e, const struct tc_op *op, struct 
         if (is_possible)
             tc_engine_overflow(e, op->from, op->to, "too many handshakes to be broken");
         else
-            tc_engine_observe(e, TC_OBS_NOTE, op->from, op->to)->text = "there is no such handshake to be broken";
+            tc_engine_note(e, TC_NOTE_NO_EFFECT, op->from, op->to)->text = "there is no such handshake to be broken";
         return;
     }
     *entry = (struct tc_faulty_handshake){op->from, op->to, (enum tc_handshake_fault)op->handshake, op->times};

@@ -574,7 +574,7 @@ bool tc_engine_machine_faults(struct tc_engine *e);
 
 /* The events of the same names. */
 void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation);
-void tc_engine_node_exit(struct tc_engine *e, uint16_t node, uint32_t incarnation, int status, const char *why);
+void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event);
 void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observation);
 void tc_engine_verified(struct tc_engine *e, uint64_t token, bool ok);
 

@@ -1,6 +1,6 @@
 /* Decodes frames and asks the script for a verdict. Everything here is on the hot path. */
 #include "internal.h"
-#include "proxy/base/overflow.h"
+#include "proxy/base/notes.h"
 #include "proxy/base/random.h"
 
 #include <stdlib.h>
@@ -24,7 +24,8 @@ static inline void decode_or_default(struct tc_engine *e, const struct tc_lane *
         m->sender = TC_NODE_NONE;
         m->type = "other";
         if (rc == TC_ELIMIT)
-            tc_engine_overflow(e, lane->from, lane->to, TC_OVERFLOW_UNDECODED);
+            tc_engine_overflow(e, lane->from, lane->to, "a message is too large to decode")->note.kind =
+                TC_NOTE_UNDECODED;
     }
     m->frame = frame;
     m->from = lane->from;

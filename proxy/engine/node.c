@@ -33,14 +33,16 @@ static const char *copy_observation_text(struct tc_engine *e, const char *text)
     return copy.data ? (const char *)copy.data : NO_TEXT;
 }
 
-void tc_engine_node_exit(struct tc_engine *e, uint16_t node, uint32_t incarnation, int status, const char *why)
+void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
 {
+    const uint16_t node = event->node;
     if (node >= TC_NODES_MAX)
         return;
-    e->incarnation[node] = incarnation;
+    e->incarnation[node] = event->incarnation;
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_NODE_EXIT, node, TC_NODE_NONE);
-    o->exit.status = status;
-    o->text = copy_observation_text(e, why);
+    o->exit.status = event->status;
+    o->exit.is_endless = event->is_endless;
+    o->text = copy_observation_text(e, event->text);
     /* Of processes that turncoat did not start, only the exits that it caused are reported. It may have found a process
      * again before its node accepted a connection, and counted as up. */
     o->exit.asked = e->ended || e->config.nodes_untold || tc_nodeset_has(&e->exit_asked, node);

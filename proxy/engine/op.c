@@ -1,5 +1,6 @@
 /* Executes the actions of a script other than verdicts: sends, cuts, and operations on processes. */
 #include "internal.h"
+#include "note.h"
 #include "twin.h"
 
 static struct tc_decision start_decision(struct tc_engine *e, const struct tc_op *op)
@@ -12,7 +13,7 @@ static struct tc_decision start_decision(struct tc_engine *e, const struct tc_op
 
 static void observe_note(struct tc_engine *e, uint16_t node, uint16_t peer, const char *text)
 {
-    tc_engine_observe(e, TC_OBS_NOTE, node, peer)->text = text;
+    tc_engine_note(e, TC_NOTE_NO_EFFECT, node, peer)->text = text;
 }
 
 /* The first of the frames in `bytes`; all of them if together they may be one message, or if they are no frames. */

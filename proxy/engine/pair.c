@@ -1,5 +1,6 @@
 /* Connections: accept, connect, close, identification of the connecting node, back-pressure. */
 #include "internal.h"
+#include "note.h"
 #include "proxy/base/names.h"
 
 #include <stdio.h>
@@ -153,7 +154,7 @@ static void start_datagrams(struct tc_engine *e, uint32_t conn, struct tc_pair *
         mark_link_up(e, conn, pair);
     } else if (pair->carriage == TC_CARRY_LINK_DATAGRAMS && !e->has_datagram_note) {
         e->has_datagram_note = true;
-        tc_engine_observe(e, TC_OBS_NOTE, pair->from, pair->to)->text =
+        tc_engine_note(e, TC_NOTE_CONNECTION, pair->from, pair->to)->text =
             "the replicas send UDP, which is attacked as bytes: it is decoded only with frame = connection { }";
     }
 }

@@ -2,6 +2,7 @@
  * config.quiet_ns restores the links without a fault since the sweep before, and those that their nodes should have
  * dialled again by now. */
 #include "internal.h"
+#include "note.h"
 
 #include <assert.h>
 
@@ -98,7 +99,7 @@ void tc_engine_quiet_sweep(struct tc_engine *e)
     if (e->away_any && e->now_ns >= e->redial_ns) {
         e->away.ends = (struct tc_nodeset){0};
         e->away_any = false;
-        tc_engine_observe(e, TC_OBS_NOTE, TC_NODE_NONE, TC_NODE_NONE)->text =
+        tc_engine_note(e, TC_NOTE_CONNECTION, TC_NODE_NONE, TC_NODE_NONE)->text =
             "links that the attack had cut were not dialled again in time: they no longer excuse a replica";
     }
     e->recent.ends = (struct tc_nodeset){0};

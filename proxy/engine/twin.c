@@ -1,6 +1,7 @@
 /* Twins: a second process of a traitor. Both are one node here, since each other node is connected to only one of them.
  * The world runs the process and routes the connections. */
 #include "twin.h"
+#include "note.h"
 
 #include <stdlib.h>
 
@@ -70,7 +71,7 @@ void tc_engine_twin_op(struct tc_engine *e, const struct tc_op *op)
     const char *refusal = admit_twin(e, op->node);
     d.node = op->node;
     if (refusal) {
-        tc_engine_observe(e, TC_OBS_NOTE, op->node, TC_NODE_NONE)->text = refusal;
+        tc_engine_note(e, TC_NOTE_NO_EFFECT, op->node, TC_NODE_NONE)->text = refusal;
     } else if (!tc_nodeset_has(&e->twinned, op->node) || !tc_nodeset_equal(&nodes, &e->twin_nodes[op->node])) {
         struct tc_nodeset *copy = tc_engine_copy(&nodes, sizeof nodes); /* the step may move nodes again */
         if (!e->twin_nodes)

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "note.h"
 #include "proxy/base/random.h"
 
 static uint64_t add_delay(uint64_t now_ns, uint64_t delay_ns)
@@ -259,7 +260,7 @@ void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m,
     }
     if (is_vouched_for(e, m, v) && has_effect(m, v)) {
         if (!e->vouched_noted)
-            tc_engine_observe(e, TC_OBS_NOTE, m->from, m->to)->text =
+            tc_engine_note(e, TC_NOTE_NO_EFFECT, m->from, m->to)->text =
                 "this protocol does not sign such messages: only those of traitors are changed, others pass as they "
                 "are";
         e->vouched_noted = true;

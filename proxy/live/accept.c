@@ -41,7 +41,7 @@ static void note_service(const struct tc_live_conn *near)
     if (live->has_service_note || route->from >= TC_CLIENT_FIRST || route->to >= TC_CLIENT_FIRST)
         return;
     live->has_service_note = true;
-    tc_live_note(live, TC_OBS_NOTE, route->from,
+    tc_live_note(live, TC_NOTE_CONNECTION, route->from,
                  "replica %u dials replica %u on port %u, not that of its address: cuts and latency apply to such "
                  "ports, but attacks and oracles do not see their bytes",
                  route->from, route->to, tc_endpoint_port(&route->address));

@@ -73,7 +73,7 @@ void tc_live_copy_output(struct tc_live *live, uint16_t node, struct tc_slice by
         close(*fd);
     *fd = -2;
     /* A note, not an overflow: the lines are still parsed, and no oracle reads the files. */
-    tc_live_note(live, TC_OBS_NOTE, node, "the output of this node is no longer kept: %s", reason);
+    tc_live_note(live, TC_NOTE_NODE, node, "the output of this node is no longer kept: %s", reason);
 }
 
 void tc_live_copies_close(struct tc_live *live)

@@ -58,7 +58,7 @@ static void note_contradiction(struct tc_live *live, const struct tc_observation
 {
     char before[65], now[65];
     const bool asked = (fact->sources & TC_LIVE_FROM_QUERY) != 0;
-    tc_live_note(live, TC_OBS_NOTE, o->node, "replica %u contradicts itself at sequence %llu: it %s %s and %s %s",
+    tc_live_note(live, TC_NOTE_NODE, o->node, "replica %u contradicts itself at sequence %llu: it %s %s and %s %s",
                  (unsigned)o->node, (unsigned long long)o->executed.sequence, asked ? "answered" : "printed",
                  tc_value_text(&fact->value, 8, before), asked ? "printed" : "answered",
                  tc_value_text(&o->executed.value, 8, now));

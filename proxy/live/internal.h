@@ -27,6 +27,7 @@
 #define TC_LIVE_PRIVATE_H
 
 #include "live.h"
+#include "proxy/base/notes.h"
 #include "proxy/capture/write.h"
 #include "proxy/net/listen.h"
 #include "proxy/net/loop.h"
@@ -56,6 +57,7 @@ enum { TC_LIVE_EVENT_QUEUE = 1, TC_LIVE_EVENT_DIAL_FAILED = 2, TC_LIVE_EVENT_RES
 #define TC_LIVE_NOTES_MAX 16
 struct tc_live_note {
     enum tc_observation_kind kind;
+    enum tc_note_kind note_kind;
     uint16_t node, peer;
     int status;
     bool not_carried; /* an overflow because of which a connection was refused or cut */
@@ -246,7 +248,8 @@ struct tc_live {
     struct tc_live_machine machines[TC_REPLICAS_MAX];
     uint16_t machine_count; /* none from here on was changed */
 
-    char panics[TC_REPLICAS_MAX][256];       /* of the present processes, in their own words; "": none */
+    struct tc_nodeset failed_beside;   /* replicas whose entry in `panics` names another command of their `start` */
+    char panics[TC_REPLICAS_MAX][256]; /* of the present processes, in their own words; "": none */
     struct tc_trace traces[TC_REPLICAS_MAX]; /* of the present processes */
     struct tc_live_source *sources;
     struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch;
@@ -272,13 +275,18 @@ uint64_t tc_live_time_ns(const struct tc_live *live); /* time of the current wak
 
 /* Runs one step, its actions, and the steps that these cause. Must not be called within another step. */
 void tc_live_step(struct tc_live *live, struct tc_event *event);
-/* Sends a note or an overflow through the engine, which numbers it: now, or after the current step. */
-void tc_live_note(struct tc_live *live, enum tc_observation_kind kind, uint16_t node, const char *format, ...)
+/* Sends a note through the engine, which numbers it: now, or after the current step. */
+void tc_live_note(struct tc_live *live, enum tc_note_kind kind, uint16_t node, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* The same for an overflow. */
+void tc_live_note_overflow(struct tc_live *live, uint16_t node, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* The same for an overflow because of which turncoat refused or cut a connection: messages may be missing, so oracles
  * must not call a node silent. */
 void tc_live_note_not_carried(struct tc_live *live, uint16_t node, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* The same where turncoat itself did not run for a while. */
+void tc_live_note_held_up(struct tc_live *live, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Sends TC_OBS_BROKEN with this status likewise. */
 void tc_live_note_broken(struct tc_live *live, uint16_t node, uint16_t peer, int status, const char *format, ...)
     __attribute__((format(printf, 5, 6)));

@@ -49,7 +49,7 @@ static void check_capture(struct tc_live *live)
     uint64_t packets;
     /* A note, not an overflow: no oracle of a live run reads the capture. */
     if (live->capture && tc_capture_lost(live->capture, &reason, &packets))
-        tc_live_note(live, TC_OBS_NOTE, TC_NODE_NONE, "trace.pcap lacks %llu packets: %.120s",
+        tc_live_note(live, TC_NOTE_TRACE_GAP, TC_NODE_NONE, "trace.pcap lacks %llu packets: %.120s",
                      (unsigned long long)packets, reason);
 }
 
@@ -65,10 +65,9 @@ static void check_held_up(struct tc_live *live, uint64_t late_ns)
     if (live->held_up_reported || (late_ns < HELD_UP_NS && live->stats.held_up_ns < borne_ns))
         return;
     live->held_up_reported = true;
-    tc_live_note_not_carried(
-        live, TC_NODE_NONE,
-        "turncoat itself was held up for %.1f s: a script that is slow, or a machine that stood still",
-        (double)live->stats.held_up_ns / 1e9);
+    tc_live_note_held_up(live,
+                         "turncoat itself was held up for %.1f s: a script that is slow, or a machine that stood still",
+                         (double)live->stats.held_up_ns / 1e9);
 }
 
 static void run_chores(struct tc_live *live)
@@ -118,7 +117,7 @@ static void reload_script(struct tc_live *live)
     if (!live->config.reload)
         return;
     if (live->config.reload(live->config.reload_self, &handler, &err) || !handler)
-        tc_live_note(live, TC_OBS_NOTE, TC_NODE_NONE, "reload refused, the script stays as it is: %.140s", err.text);
+        tc_live_note(live, TC_NOTE_RELOAD, TC_NODE_NONE, "reload refused, the script stays as it is: %.140s", err.text);
     else
         tc_live_step(live, &(struct tc_event){.kind = TC_EV_RELOAD, .handler = handler});
 }

@@ -168,6 +168,7 @@ static void report_log_fault(struct tc_live_source *source, const char *fault)
     if (config->unread)
         config->unread(config->unread_self, source->node, text);
     const struct tc_observation observation = {.kind = source->log.valueless > 0 ? TC_OBS_NOTE : TC_OBS_UNREAD,
+                                               .note.kind = source->log.valueless > 0 ? TC_NOTE_NODE : TC_NOTE_PLAIN,
                                                .node = source->node,
                                                .peer = TC_NODE_NONE,
                                                .time_ns = tc_live_time_ns(live),

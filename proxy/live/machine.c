@@ -11,7 +11,8 @@ void tc_live_machine_act(struct tc_live *live, const struct tc_action *action)
     assert(node < TC_REPLICAS_MAX);
     if (!machines) {
         if (action->token)
-            tc_live_note(live, TC_OBS_NOTE, node, "the machine of replica %u cannot be changed in this world", node);
+            tc_live_note(live, TC_NOTE_NO_EFFECT, node, "the machine of replica %u cannot be changed in this world",
+                         node);
         return;
     }
     struct tc_live_machine *m = &live->machines[node];

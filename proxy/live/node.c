@@ -62,7 +62,7 @@ static void read_adopted(void *self, uint32_t events)
         if (status)
             tc_live_step(live, &(struct tc_event){.kind = TC_EV_NODE_EXIT, .node = node, .status = status});
         else
-            tc_live_note(live, TC_OBS_NOTE, node, "the process of replica %u ended, and turncoat did not end it",
+            tc_live_note(live, TC_NOTE_NODE, node, "the process of replica %u ended, and turncoat did not end it",
                          (unsigned)node);
     }
 }
@@ -91,6 +91,6 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb)
     else
         result = tc_error_set(&err, TC_ENOT_FOUND, "its process is not ours");
     if (result)
-        tc_live_note(live, TC_OBS_NOTE, node, "%s of node %s: %.150s", tc_verb_name(verb), tc_node_name(node, name),
-                     err.text);
+        tc_live_note(live, TC_NOTE_NO_EFFECT, node, "%s of node %s: %.150s", tc_verb_name(verb),
+                     tc_node_name(node, name), err.text);
 }

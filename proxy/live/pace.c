@@ -48,7 +48,7 @@ void tc_live_pace_end(struct tc_live *live, enum tc_run_phase phase)
              (double)took_ns / 1e9, (double)asked_ns / 1e9,
              pace->top - pace->phase_top >= DECISIONS_WANTED ? "until two decisions were made in it"
                                                              : "two decisions were awaited in it, and did not come");
-    tc_live_note(live, TC_OBS_NOTE, TC_NODE_NONE, "%s", text);
+    tc_live_note(live, TC_NOTE_LENGTHENED, TC_NODE_NONE, "%s", text);
     if (live->config.say && asked_ns > TC_WORLD_STEP_NS) /* a single step only asks for the lengthening */
         live->config.say(live->config.say_self, text);
 }

@@ -5,6 +5,7 @@
  *   thread 'main' panicked at 'divided by 0', src/main.rs:7:9 Rust before 1.73 */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proxy/base/nodeset.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -19,8 +20,10 @@ static bool has_words(struct tc_slice line, const char *begins, const char *cont
 
 void tc_live_panic_begin(struct tc_live *live, uint16_t node)
 {
-    if (node < TC_REPLICAS_MAX)
-        live->panics[node][0] = '\0';
+    if (node >= TC_REPLICAS_MAX)
+        return;
+    live->panics[node][0] = '\0';
+    tc_nodeset_remove(&live->failed_beside, node);
 }
 
 void tc_live_panic_read(struct tc_live_source *source, struct tc_slice line)

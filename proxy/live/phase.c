@@ -142,8 +142,8 @@ static void handle_start_timeout(struct tc_live *live)
         tc_live_fail(live, TC_EUNREACHABLE, &err);
         return;
     }
-    tc_live_note(live, TC_OBS_NOTE, TC_NODE_NONE, "no decision within %g s: the phases begin all the same " WAIT_ENTRY,
-                 wait_s);
+    tc_live_note(live, TC_NOTE_NO_DECISION, TC_NODE_NONE,
+                 "no decision within %g s: the phases begin all the same " WAIT_ENTRY, wait_s);
     start_phases(live);
 }
 
@@ -307,7 +307,7 @@ void tc_live_drain(struct tc_live *live)
         if (live->lost_not_carried)
             tc_live_note_not_carried(live, TC_NODE_NONE, "%llu notes were lost", (unsigned long long)lost);
         else
-            tc_live_note(live, TC_OBS_OVERFLOW, TC_NODE_NONE, "%llu notes were lost", (unsigned long long)lost);
+            tc_live_note_overflow(live, TC_NODE_NONE, "%llu notes were lost", (unsigned long long)lost);
     }
     tc_live_step(live, &(struct tc_event){.kind = TC_EV_STOP});
     tc_live_transit_deliver(live, TC_NEVER_NS); /* so that no node gets a part of a message */

@@ -3,6 +3,7 @@
  * pipe would block the node. */
 #define _GNU_SOURCE
 #include "source.h"
+#include "proxy/base/nodeset.h"
 
 #include "proxy/base/names.h"
 #include "repeats.h"
@@ -89,6 +90,7 @@ static void read_failed_command(const struct tc_live_source *source, struct tc_s
     if (!found || source->node >= TC_REPLICAS_MAX)
         return;
     char *text = source->live->panics[source->node], panic[sizeof source->live->panics[0]];
+    tc_nodeset_add(&source->live->failed_beside, source->node);
     found += strlen("turncoat: ");
     memcpy(panic, text, sizeof panic);
     const int len = (int)((const char *)line.data + line.len - found);
@@ -195,8 +197,7 @@ static void skip_line(struct tc_live_source *source)
 {
     source->line_len = 0;
     if (!source->skipping)
-        tc_live_note(source->live, TC_OBS_OVERFLOW, source->node, "a line longer than %zu bytes was skipped",
-                     TC_LIVE_LINE_MAX);
+        tc_live_note_overflow(source->live, source->node, "a line longer than %zu bytes was skipped", TC_LIVE_LINE_MAX);
     source->skipping = true;
 }
 

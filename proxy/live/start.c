@@ -171,7 +171,7 @@ bool tc_live_start_exited(struct tc_live *live, uint16_t node, int status)
     const char *reason = tc_live_panic_text(live, node);
     if (!live->config.starting.ready || (has_begun(live) && !is_missing) || (is_client && status == 0))
         return false;
-    if (strncmp(reason, "the command ", strlen("the command ")) == 0)
+    if (tc_nodeset_has(&live->failed_beside, node))
         snprintf(what, sizeof what, "ended before the run began: %s", reason);
     else if (status == 0)
         snprintf(what, sizeof what, "ended at once, with exit code 0: 'start' must run it in the foreground");

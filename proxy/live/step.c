@@ -164,12 +164,15 @@ static void send_notes(struct tc_live *live)
         live->note_count--;
         for (size_t i = 0; i < live->note_count; i++)
             live->notes[i] = live->notes[i + 1];
-        const struct tc_observation observation = {.kind = note.kind,
-                                                   .node = note.node,
-                                                   .peer = note.peer,
-                                                   .not_carried = note.not_carried,
-                                                   .exit.status = note.status,
-                                                   .text = note.text};
+        struct tc_observation observation = {.kind = note.kind,
+                                             .node = note.node,
+                                             .peer = note.peer,
+                                             .not_carried = note.not_carried,
+                                             .text = note.text};
+        if (note.kind == TC_OBS_BROKEN)
+            observation.exit.status = note.status;
+        else
+            observation.note.kind = note.note_kind;
         step_engine(live, &(struct tc_event){.kind = TC_EV_OBSERVED, .observation = &observation});
     }
 }
@@ -230,11 +233,34 @@ static void queue_note(struct tc_live *live, const struct tc_live_note *head, co
     tc_live_send_events(live);
 }
 
-void tc_live_note(struct tc_live *live, enum tc_observation_kind kind, uint16_t node, const char *format, ...)
+void tc_live_note(struct tc_live *live, enum tc_note_kind kind, uint16_t node, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    queue_note(live, &(struct tc_live_note){.kind = kind, .node = node, .peer = TC_NODE_NONE}, format, arguments);
+    queue_note(live, &(struct tc_live_note){.kind = TC_OBS_NOTE, .note_kind = kind, .node = node, .peer = TC_NODE_NONE},
+               format, arguments);
+    va_end(arguments);
+}
+
+void tc_live_note_overflow(struct tc_live *live, uint16_t node, const char *format, ...)
+{
+    const struct tc_live_note head = {.kind = TC_OBS_OVERFLOW, .node = node, .peer = TC_NODE_NONE};
+    va_list arguments;
+    va_start(arguments, format);
+    queue_note(live, &head, format, arguments);
+    va_end(arguments);
+}
+
+void tc_live_note_held_up(struct tc_live *live, const char *format, ...)
+{
+    const struct tc_live_note head = {.kind = TC_OBS_OVERFLOW,
+                                      .note_kind = TC_NOTE_HELD_UP,
+                                      .node = TC_NODE_NONE,
+                                      .peer = TC_NODE_NONE,
+                                      .not_carried = true};
+    va_list arguments;
+    va_start(arguments, format);
+    queue_note(live, &head, format, arguments);
     va_end(arguments);
 }
 

@@ -153,7 +153,7 @@ static void check_certificate(const struct tc_live_conn *near, const struct tc_l
     if (live->tls_differs || !tc_tls_differs(near->tls))
         return;
     live->tls_differs = true;
-    tc_live_note(live, TC_OBS_NOTE, near->node,
+    tc_live_note(live, TC_NOTE_TLS, near->node,
                  "%s did not show the certificate of the cluster file, for which %s asks: turncoat shows it",
                  format_node(near->node, name), format_node(far->node, other));
 }

@@ -140,7 +140,7 @@ bool tc_live_twin_event(struct tc_live *live, const struct tc_process_event *eve
     }
     tc_live_survey_soon(live);
     if (!event->up && !twin->has_ended)
-        tc_live_note(live, TC_OBS_NOTE, twin->node,
+        tc_live_note(live, TC_NOTE_NODE, twin->node,
                      "the second process of replica %u ended by itself with %s %d, which is not judged: see "
                      "logs/node-%u-twin.log",
                      twin->node, event->status < 0 ? "signal" : "status", abs(event->status), twin->node);

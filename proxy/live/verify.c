@@ -127,8 +127,8 @@ static void report_result(struct tc_live_verify *verify, const struct answer *wh
         live->stats.unverified++;
         event.text = "not verified";
         if (!verify->sent)
-            tc_live_note(live, TC_OBS_OVERFLOW, TC_NODE_NONE,
-                         "signatures of some messages were not verified (no room, no key or undecodable)");
+            tc_live_note_overflow(live, TC_NODE_NONE,
+                                  "signatures of some messages were not verified (no room, no key or undecodable)");
         verify->sent = true;
     } else {
         live->stats.verified++;

@@ -155,18 +155,21 @@ void tc_run_signatures_show(const struct tc_run *run)
 
 void tc_run_signatures_report(const struct tc_run *run, struct tc_run_info *info)
 {
-    static struct tc_buf model, gaps;
+    static struct tc_buf summary, model, gaps;
     const struct tc_signature_totals *totals = get_totals(run);
     if (!totals)
         return;
     tc_buf_free(&model);
     tc_buf_free(&gaps);
+    tc_buf_free(&summary);
+    add_scheme(totals->scheme, &summary);
     add_scheme(totals->scheme, &model);
     add_largest(totals, &model);
     add_view_change(run, totals, &model);
     add_gaps(run, totals, &gaps);
     add_unsigned_types(totals, &gaps);
     info->signatures = totals;
-    tc_run_add_note(info, tc_buf_get(&model));
-    tc_run_add_note(info, tc_buf_get(&gaps));
+    info->signature_summary = tc_buf_get(&summary);
+    tc_run_note(info, TC_NOTE_SIGNATURE_MODEL, tc_buf_get(&model));
+    tc_run_note(info, TC_NOTE_SIGNATURE_GAPS, tc_buf_get(&gaps));
 }

@@ -118,8 +118,9 @@ void tc_sim_complain(struct tc_sim *sim, uint16_t node, uint16_t peer, const cha
     tc_sim_observe(sim, &(struct tc_observation){.kind = TC_OBS_COMPLAINT, .node = node, .peer = peer, .text = text});
 }
 
-void tc_sim_note(struct tc_sim *sim, const char *text)
+void tc_sim_note(struct tc_sim *sim, enum tc_note_kind kind, const char *text)
 {
     tc_sim_observe(
-        sim, &(struct tc_observation){.kind = TC_OBS_NOTE, .node = TC_NODE_NONE, .peer = TC_NODE_NONE, .text = text});
+        sim, &(struct tc_observation){
+                 .kind = TC_OBS_NOTE, .note.kind = kind, .node = TC_NODE_NONE, .peer = TC_NODE_NONE, .text = text});
 }

@@ -14,6 +14,7 @@
 
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/notes.h"
 #include "reference/registry.h"
 #include "reference/replica/client_operations.h"
 #include "sim.h"
@@ -106,6 +107,7 @@ struct tc_sim_node {
     struct tc_instance instance; /* not running: a client, or a replica that is down */
     char failure[208];           /* why it exited by itself; "": it did not */
     bool has_looped;
+    bool is_exhausted; /* a model's node ran out of instructions */
     uint64_t frames;   /* handled */
     uint64_t timer_ms; /* the virtual millisecond of its last timer, and its timers in that */
     uint32_t timers;
@@ -234,7 +236,7 @@ void tc_sim_observe(struct tc_sim *sim, const struct tc_observation *observation
 void tc_sim_complain(struct tc_sim *sim, uint16_t node, uint16_t peer, const char *format, ...)
     __attribute__((cold, format(printf, 4, 5)));
 /* Reports a note of the simulation itself. */
-void tc_sim_note(struct tc_sim *sim, const char *text);
+void tc_sim_note(struct tc_sim *sim, enum tc_note_kind kind, const char *text);
 
 /* ---- pair.c ---- */
 

@@ -99,6 +99,7 @@ static void fail_script(struct tc_sim *sim, uint16_t number)
     struct tc_sim_node *node = &sim->nodes[number];
     const char *place;
     snprintf(node->failure, sizeof node->failure, "%s", sim->replica_class->failure(node->instance.replica, &place));
+    node->is_exhausted = sim->replica_class->is_exhausted(node->instance.replica);
     if (number >= TC_CLIENT_FIRST)
         tc_sim_fail(sim, TC_ESCRIPT, "%s: client c%d failed: %s", place, number - TC_CLIENT_FIRST, node->failure);
     send_meter(sim, &(struct tc_meter){.kind = TC_METER_PLACE, .time_ns = sim->now_ns, .node = number, .place = place});
@@ -200,6 +201,7 @@ void tc_sim_exited(struct tc_sim *sim, const struct tc_sim_event *event)
     struct tc_sim_node *node = &sim->nodes[event->node];
     tc_sim_step(sim, &(struct tc_event){.kind = TC_EV_NODE_EXIT,
                                         .text = node->failure,
+                                        .is_endless = node->has_looped || node->is_exhausted,
                                         .node = event->node,
                                         .incarnation = event->use,
                                         .status = (int)(int64_t)event->token});
@@ -208,6 +210,7 @@ void tc_sim_exited(struct tc_sim *sim, const struct tc_sim_event *event)
         node->has_looped && !tc_nodeset_has(&tc_engine_faults(sim->config.engine)->signed_for, event->node);
     node->failure[0] = '\0';
     node->has_looped = false;
+    node->is_exhausted = false;
 }
 
 /* ---- pausing ---- */
@@ -263,7 +266,7 @@ void tc_sim_node_act(struct tc_sim *sim, uint16_t number, enum tc_verb verb)
         if (verb == TC_RESTART)
             tc_sim_boot_soon(sim, number, BOOT_NS);
     } else if (!replica || verb != TC_PAUSE) {
-        tc_sim_note(sim, "a process that is not simulated was to be paused, killed or restarted");
+        tc_sim_note(sim, TC_NOTE_NO_EFFECT, "a process that is not simulated was to be paused, killed or restarted");
     }
 }
 

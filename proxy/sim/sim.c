@@ -119,7 +119,8 @@ static void enter_phase(struct tc_sim *sim)
     const struct tc_world_plan *plan = &sim->config.plan;
     uint64_t length_ns = 0;
     if (!sim->phases_started) {
-        tc_sim_note(sim, "no decision within the time for starting: the phases begin all the same");
+        tc_sim_note(sim, TC_NOTE_NO_DECISION,
+                    "no decision within the time for starting: the phases begin all the same");
         sim->phases_started = true;
     }
     if (!sim->phase_begun)

@@ -74,6 +74,8 @@ struct tc_replica_class {
     /* Of replicas that are scripts; else NULL. After a step returned TC_ESCRIPT: what failed on which event, the same
      * in every run. *place is its file and line, which in a loop may differ. Both are valid until destroy. */
     const char *(*failure)(const struct tc_replica *r, const char **place);
+    /* Of the same replicas: whether that step used up its budget of instructions. */
+    bool (*is_exhausted)(const struct tc_replica *r);
     /* Likewise: begins to count the present step's instructions, which halves its speed. Safe in a signal handler. */
     void (*count_steps)(struct tc_replica *r);
     bool has_unordered_reads; /* it follows tc_cluster.reads */

@@ -82,11 +82,11 @@ static void test_only_lost_connections_explain_silence(void **state)
         run_open(run);
         run->live->stepping = true; /* notes wait until the step ends */
         for (size_t i = 0; i < TC_LIVE_NOTES_MAX; i++)
-            tc_live_note(run->live, TC_OBS_OVERFLOW, 0, "a line was skipped");
+            tc_live_note_overflow(run->live, 0, "a line was skipped");
         if (lost)
             tc_live_note_not_carried(run->live, 0, "no more connections");
         else
-            tc_live_note(run->live, TC_OBS_OVERFLOW, 0, "a line was skipped");
+            tc_live_note_overflow(run->live, 0, "a line was skipped");
         run->live->stepping = false;
         assert_int_equal(pthread_create(&run->thread, NULL, run_thread, run), 0);
         run_join(run);

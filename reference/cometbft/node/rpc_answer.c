@@ -1,5 +1,6 @@
 /* Converts the answers of a CometBFT node to observations, and counts what a node does not answer. */
 #define _GNU_SOURCE
+#include "proxy/base/notes.h"
 #include "rpc_internal.h"
 
 #include <assert.h>
@@ -330,6 +331,7 @@ static void report_losses(struct tc_rpc *rpc)
     for (size_t i = 0; i < TC_RPC_LOSSES; i++) {
         char text[192];
         struct tc_observation o = make_observation(rpc, rows[i].kind);
+        o.note.kind = TC_NOTE_NODE;
         if (rows[i].count == 0 || rows[i].count < 2 * rpc->reported_losses[i])
             continue;
         snprintf(text, sizeof text,
@@ -346,6 +348,7 @@ static void report_hidden_peers(const struct tc_rpc *rpc)
 {
     char text[128];
     struct tc_observation o = make_observation(rpc, TC_OBS_NOTE);
+    o.note.kind = TC_NOTE_NODE;
     if (rpc->asked != TC_RPC_ASK_PEERS || rpc->peers_tries < TC_RPC_PEERS_TRIES_MAX)
         return;
     snprintf(text, sizeof text, "rpc of replica %u does not answer /net_info: connections past turncoat cannot be seen",
