@@ -285,7 +285,10 @@ void tc_doc_column(struct tc_doc *table, const struct tc_column *column)
         count++;
     if (count == TC_DOC_COLUMNS_MAX)
         table->_document->_failed = true;
-    struct tc_doc *node = tc_doc_add(table->_title, TC_DOC_COLUMN, column->name);
+    struct tc_doc *node = tc_doc_add(table->_title, TC_DOC_COLUMN, NULL);
+    tc_doc_text(tc_doc_only(node, TC_PAGE | TC_MARKDOWN), column->name);
+    tc_doc_text(tc_doc_only(node, TC_TERMINAL), column->terminal_name ? column->terminal_name : column->name);
+    node->indent = column->gap;
     node->_is_number = column->is_number;
     node->width = column->width;
     node->formats = column->formats;

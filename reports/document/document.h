@@ -85,6 +85,7 @@ struct tc_doc {
     unsigned width;    /* terminal: columns to which a part of a line is padded */
     unsigned cut;      /* terminal: bytes after which the node's own text ends with "…"; 0: no limit */
     unsigned headless; /* of a table: the formats that leave out the names of its columns */
+    bool is_wide;      /* page: the only cell of a row covers all columns */
     bool is_open;      /* of a fold */
     bool has_contents; /* of the root: the page has a link to each section that has an id */
 
@@ -156,14 +157,16 @@ struct tc_doc *tc_doc_section(struct tc_doc *parent, const char *id, const char 
 struct tc_doc *tc_doc_pairs(struct tc_doc *parent, unsigned width);
 struct tc_doc *tc_doc_pair(struct tc_doc *pairs, const char *name, const char *value);
 
-#define TC_DOC_FIT (~0u) /* the width of a column's widest cell */
+#define TC_DOC_FIT (~0u) /* the width of a column's widest cell; an empty column takes no room */
 
 struct tc_column {
     const char *name;
-    const char *label; /* beside each cell on a narrow screen; NULL: the name */
-    bool is_number;    /* aligned to the right */
-    unsigned width;    /* terminal: columns, or TC_DOC_FIT; a space follows, and a longer cell moves the next ones */
-    unsigned formats;  /* that show the column; 0: all */
+    const char *terminal_name; /* NULL: the name */
+    const char *label;         /* beside each cell on a narrow screen; NULL: the name */
+    bool is_number;            /* aligned to the right */
+    unsigned width;            /* terminal: at least this many columns, or TC_DOC_FIT; a space follows */
+    unsigned gap;              /* terminal: further spaces before the column */
+    unsigned formats;          /* that show the column; 0: all */
 };
 
 /* A terminal indents a table by 2. Columns are copied, and can be added until the first row is. A row may have fewer

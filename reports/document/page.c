@@ -107,6 +107,16 @@ static void write_classes(const struct tc_doc *node, struct tc_buf *out)
     tc_buf_add(out, count > 0 ? "\"" : "");
 }
 
+/* The cell's column and those after it. */
+static unsigned count_columns(const struct tc_doc *cell)
+{
+    unsigned count = 0;
+    assert(cell->_kind == TC_DOC_CELL);
+    for (const struct tc_doc *column = cell->_column; column; column = tc_doc_next(column, TC_PAGE))
+        count++;
+    return count;
+}
+
 static void open_element(const struct tc_doc *node, struct tc_buf *out)
 {
     tc_buf_format(out, "<%s", elements[node->_kind].tag);
@@ -114,6 +124,8 @@ static void open_element(const struct tc_doc *node, struct tc_buf *out)
         write_target(tc_doc_field(node, "path"), tc_doc_field(node, "anchor"), out);
     if (node->_kind == TC_DOC_CELL)
         write_attribute("data-l", tc_doc_field(node->_column, "label"), out);
+    if (node->is_wide)
+        tc_buf_format(out, " colspan=\"%u\"", count_columns(node));
     write_classes(node, out);
     for (const struct tc_doc *detail = node->_details.first; detail; detail = detail->_next)
         if (detail->_kind == TC_DOC_ATTRIBUTE)

@@ -152,11 +152,17 @@ static size_t measure_cell(struct terminal *t, const struct tc_doc *cell)
     return width;
 }
 
+/* The cells of a table's head are the columns themselves. */
+static const struct tc_doc *find_column(const struct tc_doc *cell)
+{
+    return cell->_kind == TC_DOC_COLUMN ? cell : cell->_column;
+}
+
 static void widen_columns(struct terminal *t, const struct tc_doc *row, size_t *widths)
 {
     size_t i = 0;
     for (const struct tc_doc *cell = row->_children.first; cell; cell = cell->_next, i++) {
-        const struct tc_doc *column = cell->_column ? cell->_column : cell;
+        const struct tc_doc *column = find_column(cell);
         const size_t width = column->width == TC_DOC_FIT ? measure_cell(t, cell) : column->width;
         assert(i < TC_DOC_COLUMNS_MAX);
         if (width > widths[i])
@@ -168,8 +174,10 @@ static void write_row(struct terminal *t, const struct tc_doc *row, const size_t
 {
     size_t i = 0;
     for (const struct tc_doc *cell = row->_children.first; cell; cell = cell->_next, i++) {
-        if (!tc_doc_is_shown(cell, TC_TERMINAL))
+        const struct tc_doc *column = find_column(cell);
+        if (!tc_doc_is_shown(cell, TC_TERMINAL) || (column->width == TC_DOC_FIT && widths[i] == 0))
             continue;
+        t->tab = find_position(t) + column->indent;
         const size_t width = cell->_is_number ? measure_cell(t, cell) : widths[i];
         if (width < widths[i])
             t->tab = find_position(t) + widths[i] - width;
