@@ -1,14 +1,18 @@
-/* Context functions that act beside the current message: send, after, note, check, finish. Their effects are
+/* Context functions that act beside the current message: send, after, note, report, check, finish. Their effects are
  * collected in the plan. */
 #include "internal.h"
 
+#include "plain.h"
 #include "proxy/base/names.h"
 #include "proxy/base/random.h"
 
+#include <assert.h>
 #include <string.h>
 
-#define CHECK_WHY_MAX     400  /* bytes of a reason that are kept */
-#define CHECK_REASONS_MAX 1024 /* reports in a run that change only the reason of a check */
+#define CHECK_WHY_MAX     400                 /* bytes of a reason that are kept */
+#define CHECK_REASONS_MAX 1024                /* reports in a run that change only the reason of a check */
+#define TABLE_BYTES_MAX   ((size_t)256 << 10) /* of one table of c:report, as JSON */
+#define TABLES_BYTES_MAX  ((size_t)64 << 20)  /* of all such tables of a run, with their notes */
 
 static const char timers_key; /* registry key: token → function or name, -token → its budget */
 
@@ -35,20 +39,27 @@ struct tc_op *tc_plan_op(lua_State *L, enum tc_verb verb)
     return op;
 }
 
+static void append_note(lua_State *L, const char *text)
+{
+    struct tc_plan *plan = tc_script_running(L)->plan;
+    if (plan->note_count == sizeof plan->notes / sizeof plan->notes[0]) {
+        plan->notes[plan->note_count - 1] = "more than 32 notes in one call: the others are not kept";
+        return;
+    }
+    const char *copy = tc_plan_text(L, text);
+    plan->notes[plan->note_count++] = copy;
+}
+
 void tc_plan_note(lua_State *L, const char *text)
 {
     struct tc_script *script = tc_script_running(L);
-    struct tc_plan *plan = script->plan;
     const size_t before = script->note_bytes;
     if (script->call->kind != TC_CALL_END && (script->note_bytes += strlen(text)) > TC_NOTES_BYTES) {
         if (before > TC_NOTES_BYTES)
             return;
         text = "the notes of this run passed 16 MiB: from now on only those of on_end are kept";
     }
-    if (plan->note_count < sizeof plan->notes / sizeof plan->notes[0])
-        plan->notes[plan->note_count++] = tc_plan_text(L, text);
-    else
-        plan->notes[plan->note_count - 1] = "more than 32 notes in one call: the others are not kept";
+    append_note(L, text);
 }
 
 /* c:note(text) */
@@ -56,6 +67,33 @@ static int context_note(lua_State *L)
 {
     luaL_checkany(L, 2);
     tc_plan_note(L, tc_lua_text(L, 2));
+    return 0;
+}
+
+/* c:report(name, table [, text]). Unlike a text, a table is never left out: past a limit, the script fails. */
+static int context_report(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    struct tc_plan *plan = script->plan;
+    size_t len;
+    const char *name = luaL_checklstring(L, 2, &len);
+    const char *text = luaL_optstring(L, 4, name);
+    luaL_argcheck(L, len > 0 && len < TC_NAME_MAX && strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") == len, 2,
+                  "expected a name of 1 to 63 lower-case letters, digits, dashes, dots and underscores");
+    luaL_checktype(L, 3, LUA_TTABLE);
+    if (plan->table_count == TC_PLAN_TABLES_MAX)
+        return luaL_error(L, "report: more than %d tables in one call", TC_PLAN_TABLES_MAX);
+    const char *json = tc_lua_to_json(L, 3, TABLE_BYTES_MAX + 1);
+    script->table_bytes += strlen(json) + strlen(text);
+    if (script->table_bytes > TABLES_BYTES_MAX)
+        return luaL_error(L, "report: the tables of this run passed %d MiB", (int)(TABLES_BYTES_MAX >> 20));
+    struct tc_plan_table table = {.name = tc_plan_text(L, name), .json = tc_plan_text(L, json)};
+    append_note(L, text);
+    assert(plan->note_count > 0);
+    table.note = plan->note_count - 1;
+    if (plan->table_count > 0 && plan->tables[plan->table_count - 1].note == table.note)
+        return luaL_error(L, "report: more than 32 notes and tables in one call");
+    plan->tables[plan->table_count++] = table;
     return 0;
 }
 
@@ -232,8 +270,13 @@ int tc_timer_take(lua_State *L, uint64_t token)
 
 void tc_api_act_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"note", context_note}, {"check", context_check}, {"finish", context_finish},
-                                       {"send", context_send}, {"after", context_after}, {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"note", context_note},
+                                       {"report", context_report},
+                                       {"check", context_check},
+                                       {"finish", context_finish},
+                                       {"send", context_send},
+                                       {"after", context_after},
+                                       {NULL, NULL}};
     lua_newtable(L);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &timers_key);
     tc_lua_register(L, methods);

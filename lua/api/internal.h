@@ -119,7 +119,8 @@ struct tc_script {
     uint64_t prolonged_ns; /* c:prolong: the attack lasts at least until then */
     uint64_t token_next;
     uint32_t timer_count;
-    size_t note_bytes; /* bytes of notes so far */
+    size_t note_bytes;  /* bytes of notes so far */
+    size_t table_bytes; /* bytes of c:report so far */
 
     struct tc_heard *heard; /* ring; NULL if the script never uses `heard` */
     uint32_t heard_next, heard_count;
