@@ -33,7 +33,7 @@ struct tc_op *tc_plan_op(lua_State *L, enum tc_verb verb)
 {
     struct tc_plan *plan = tc_script_running(L)->plan;
     if (plan->op_count == TC_PLAN_OPS_MAX)
-        luaL_error(L, "more than %d actions in one call", TC_PLAN_OPS_MAX);
+        tc_lua_raise_mistake(L, "more than %d actions in one call", TC_PLAN_OPS_MAX);
     struct tc_op *op = &plan->ops[plan->op_count++];
     *op = (struct tc_op){.verb = verb, .from = TC_NODE_NONE, .to = TC_NODE_NONE, .node = TC_NODE_NONE};
     return op;
@@ -82,7 +82,7 @@ static int context_report(lua_State *L)
                   "expected a name of 1 to 63 lower-case letters, digits, dashes, dots and underscores");
     luaL_checktype(L, 3, LUA_TTABLE);
     if (plan->table_count == TC_PLAN_TABLES_MAX)
-        return luaL_error(L, "report: more than %d tables in one call", TC_PLAN_TABLES_MAX);
+        return tc_lua_raise_mistake(L, "report: more than %d tables in one call", TC_PLAN_TABLES_MAX);
     const char *json = tc_lua_to_json(L, 3, TABLE_BYTES_MAX + 1);
     script->table_bytes += strlen(json) + strlen(text);
     if (script->table_bytes > TABLES_BYTES_MAX)
@@ -92,7 +92,7 @@ static int context_report(lua_State *L)
     assert(plan->note_count > 0);
     table.note = plan->note_count - 1;
     if (plan->table_count > 0 && plan->tables[plan->table_count - 1].note == table.note)
-        return luaL_error(L, "report: more than 32 notes and tables in one call");
+        return tc_lua_raise_mistake(L, "report: more than 32 notes and tables in one call");
     plan->tables[plan->table_count++] = table;
     return 0;
 }
@@ -221,7 +221,7 @@ uint64_t tc_plan_timer(lua_State *L, uint64_t due_ns)
     struct tc_script *script = tc_script_running(L);
     struct tc_plan *plan = script->plan;
     if (plan->timer_count == sizeof plan->timers / sizeof plan->timers[0])
-        luaL_error(L, "too many timers (32 in one call, %d pending)", TC_TIMERS_MAX);
+        tc_lua_raise_mistake(L, "too many timers (32 in one call, %d pending)", TC_TIMERS_MAX);
     plan->timers[plan->timer_count].due_ns = due_ns;
     plan->timers[plan->timer_count++].token = ++script->token_next;
     return script->token_next;
@@ -238,7 +238,7 @@ static int context_after(lua_State *L)
     if (lua_type(L, 3) == LUA_TSTRING && !script->at_handler[TC_CALL_TIMER])
         return luaL_error(L, "after: the attack has no on_timer to take \"%s\"", lua_tostring(L, 3));
     if (plan->timer_count == sizeof plan->timers / sizeof plan->timers[0] || script->timer_count == TC_TIMERS_MAX)
-        return luaL_error(L, "after: too many timers (32 in one call, %d pending)", TC_TIMERS_MAX);
+        return tc_lua_raise_mistake(L, "after: too many timers (32 in one call, %d pending)", TC_TIMERS_MAX);
     uint64_t token = tc_plan_timer(L, script->call->now_ns + wait_ns);
     lua_rawgetp(L, LUA_REGISTRYINDEX, &timers_key);
     lua_pushvalue(L, 3);

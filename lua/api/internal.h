@@ -2,6 +2,7 @@
 #ifndef TC_SCRIPT_INTERNAL_H
 #define TC_SCRIPT_INTERNAL_H
 
+#include "lua/sandbox/mistake.h"
 #include "lua/sandbox/sandbox.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"

@@ -279,8 +279,8 @@ static int no_such_field(lua_State *L, const char *name)
         words[i] = fields[i].name;
     const char *near = tc_lua_nearest(name, words, sizeof words / sizeof words[0]);
     if (near)
-        return luaL_error(L, "a message has no '%s'; did you mean '%s'?", name, near);
-    return luaL_error(L, "a message has no '%s' (fields of this type only are in m.fields)", name);
+        return tc_lua_raise_mistake(L, "a message has no '%s'; did you mean '%s'?", name, near);
+    return tc_lua_raise_mistake(L, "a message has no '%s' (fields of this type only are in m.fields)", name);
 }
 
 /* Most handlers read m.kind first, so its string is prepared. Upvalue 2: the array of these strings. */

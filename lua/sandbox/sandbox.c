@@ -6,6 +6,8 @@
  * continue. */
 #include "sandbox.h"
 
+#include "mistake.h"
+
 #include <lualib.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -309,13 +311,13 @@ static int missing_global(lua_State *L)
     for (size_t i = 0; i < sizeof removed / sizeof removed[0]; i++)
         if (strcmp(name, removed[i].name) == 0)
             return luaL_error(L, "'%s' is not available: %s", name, removed[i].advice);
-    return luaL_error(L, "undeclared global '%s'", name);
+    return tc_lua_raise_mistake(L, "undeclared global '%s'", name);
 }
 
 static int new_global(lua_State *L)
 {
-    return luaL_error(L, "assignment to undeclared global '%s' (write 'local', or keep it in c.state)",
-                      lua_type(L, 2) == LUA_TSTRING ? lua_tostring(L, 2) : "?");
+    return tc_lua_raise_mistake(L, "assignment to undeclared global '%s' (write 'local', or keep it in c.state)",
+                                lua_type(L, 2) == LUA_TSTRING ? lua_tostring(L, 2) : "?");
 }
 
 void tc_lua_register(lua_State *L, const luaL_Reg *functions)

@@ -21,7 +21,7 @@ local waits, twins = {}, {} -- by series: seconds; how the subject recovered fro
 
 ---@alias Outcome "early"|"prompt"|"slow"|"never"|"unasked"|"skipped"
 
-local MISTAKES = { "attempt to ", "bad argument ", "a message has no '", "undeclared global", "in one call" }
+local LUA_MISTAKES = { "attempt to ", "bad argument " } -- Lua's own errors have no kind, only these words
 
 ---Calls a function that makes a message. A key that is not held, or a field that a function computes, is a reason here and no
 ---error; a mistake of the script stays one.
@@ -32,7 +32,8 @@ local MISTAKES = { "attempt to ", "bad argument ", "a message has no '", "undecl
 function trial.make(make, ...)
   local is_made, m, why = pcall(make, ...)
   if is_made then return m or nil, why end
-  for _, words in ipairs(MISTAKES) do
+  if probe.is_mistake(m) then error(m, 0) end
+  for _, words in ipairs(LUA_MISTAKES) do
     if m:find(words, 1, true) then error(m, 0) end
   end
   return nil, (m:gsub("^[^\n]-%.lua:%d+: ", ""):gsub("\n.*", ""))
