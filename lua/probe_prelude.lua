@@ -1,7 +1,7 @@
 -- The frame of probes: makes an attack of `probe "name" { … }`, which asks one question after the other.
 --
--- `turncoat probe` reads two kinds of notes from the run: "probe question NAME" before a question, and after it
--- "probe answer WORD", followed by lines "KEY VALUE" (proxy/probe/answers.c).
+-- `turncoat probe` reads two tables from the run (proxy/probe/answers.c): "probe.question" before a question, and
+-- "probe.answer" after it. The texts of their notes are only shown.
 
 local QUESTIONS_MAX, EVIDENCE_MAX, TEXT_MAX = 1000, 32, 1000
 local PAUSE = 0.001 -- seconds that end a call of the script: an error in the next one does not take its notes along
@@ -76,30 +76,68 @@ local function shorten(digits)
   return text:find("^[ !#-~]*$") and '"' .. text .. '"' or whole
 end
 
--- "prepare 1→2, signer 1, view 0, sequence 14, value 5a5a5a5a…: FIELDS". Without a link, that on which the message was seen.
+-- "prepare 1→2, signer 1, view 0, sequence 14, value 5a5a5a5a…". Without a link, that on which the message was seen.
 local function describe_message(m, link)
   link = link or m:has("from") and m:has("to") and m
   local parts = { m.type .. (link and (" %d→%d"):format(link.from, link.to) or "") }
   for _, key in ipairs { "signer", "epoch", "view", "sequence", "value" } do
     if m:has(key) and (key ~= "epoch" or m.epoch ~= 0) then parts[#parts + 1] = key .. " " .. shorten(tostring(m[key])) end
   end
-  return table.concat(parts, ", ") .. ": " .. m:text()
+  return table.concat(parts, ", ")
+end
+
+-- The value on one line of limited length.
+local function format_line(value)
+  local text = tostring(value):gsub("%c", " ")
+  return #text > TEXT_MAX and text:sub(1, TEXT_MAX) .. "…" or text
+end
+
+-- A reported table holds only UTF-8, but a probe may quote any bytes.
+local function repair_utf8(text)
+  if utf8.len(text) then return text end
+  return (text:gsub("[\128-\255][\128-\191]*", function(bytes)
+    local _, invalid = utf8.len(bytes)
+    return invalid and bytes:sub(1, invalid - 1) .. utf8.char(0xFFFD):rep(#bytes - invalid + 1)
+  end))
+end
+
+-- Returns the line for an item of evidence, and its head: the part before the fields of a message.
+local function describe_evidence(item)
+  local m, link = item, nil
+  if type(item) == "table" then
+    m, link = item[1], item
+  elseif type(item) ~= "userdata" then
+    local line = format_line(item)
+    return line, line:match("^(.-): {") or line -- a probe's own text may quote fields, too
+  end
+  local head = describe_message(m, link)
+  return format_line(head .. ": " .. m:text()), format_line(head)
+end
+
+-- Returns the table "probe.answer", whose keys but `alone` are those of a question in result.json, and its note.
+local function describe_answer(answer, details)
+  local report, lines = { answer = answer, alone = not not details.alone }, { "probe answer " .. answer }
+  for _, key in ipairs { "replica", "view", "sequence", "text", "alone" } do
+    if details[key] then lines[#lines + 1] = key .. " " .. format_line(details[key]) end
+  end
+  for _, key in ipairs { "replica", "view", "sequence" } do
+    local number = details[key] and tonumber(details[key])
+    if number then report[key] = math.tointeger(number) end
+  end
+  if details.text then report.detail = repair_utf8(format_line(details.text)) end
+  local evidence, heads = {}, {}
+  for i, item in ipairs(details.evidence or {}) do
+    if i > EVIDENCE_MAX then break end
+    local line, head = describe_evidence(item)
+    evidence[i], heads[i] = repair_utf8(line), #repair_utf8(head)
+    lines[#lines + 1] = "evidence " .. line
+  end
+  if #evidence > 0 then report.evidence, report.evidence_heads = evidence, heads end
+  return report, table.concat(lines, "\n")
 end
 
 local function report_answer(c, q, answer, details)
-  local lines = { "probe answer " .. answer }
-  local function add(key, value)
-    if value == nil then return end
-    local text = tostring(value):gsub("%c", " ")
-    lines[#lines + 1] = key .. " " .. (#text > TEXT_MAX and text:sub(1, TEXT_MAX) .. "…" or text)
-  end
-  for _, key in ipairs { "replica", "view", "sequence", "text", "alone" } do add(key, details[key] or nil) end
-  for i, item in ipairs(details.evidence or {}) do
-    if i > EVIDENCE_MAX then break end
-    local kind = type(item)
-    add("evidence", kind == "userdata" and describe_message(item) or kind == "table" and describe_message(item[1], item) or item)
-  end
-  c:note(table.concat(lines, "\n"))
+  c:report("probe.answer", describe_answer(answer, details))
   local sentence = ("%s: %s%s"):format(answer, q.text, details.text and "; " .. tostring(details.text) or "")
   if answer == "accepted" or answer == "stuck" then c:check("probe", false, sentence) end
   if answer == "inconclusive" then c:check("control", nil, sentence) end
@@ -108,7 +146,7 @@ end
 -- Returns whether the cluster is fit for a further question.
 local function ask_question(where, probe, c, q)
   local limit, is_open = q.given.limit or math.min(30 + 100 * c.pace, 3600), true
-  c:note("probe question " .. q.name)
+  c:report("probe.question", { name = q.name }, "probe question " .. q.name)
   c:await(PAUSE)
   c:after(limit, function(now)
     if not is_open then return end

@@ -9,6 +9,7 @@
 #include "proxy/run/run.h"
 #include "reference/registry.h"
 #include "reference/replica/replica.h"
+#include "reports/failure.h"
 #include "reports/out.h"
 #include "reports/record/recorder.h"
 #include "reports/screen.h"
@@ -76,10 +77,10 @@ static int choose_jobs(const struct tc_arguments *a, struct parts *p, struct tc_
 {
     cpu_set_t allowed;
     const int processors = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
-    uint64_t jobs = processors < TC_GATE_JOBS_MAX ? (uint64_t)processors : TC_GATE_JOBS_MAX;
+    uint64_t jobs = processors < TC_POOL_SLOTS_MAX ? (uint64_t)processors : TC_POOL_SLOTS_MAX;
     const int status = tc_arguments_u64(a, TC_OPTION_JOBS, jobs, &jobs, err);
-    if (status == 0 && (jobs < 1 || jobs > TC_GATE_JOBS_MAX))
-        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_GATE_JOBS_MAX);
+    if (status == 0 && (jobs < 1 || jobs > TC_POOL_SLOTS_MAX))
+        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_POOL_SLOTS_MAX);
     p->request.jobs = tc_command_can_run_twice(a, &p->scenario.cluster, p->world) ? (uint32_t)jobs : 1;
     return status;
 }
@@ -229,7 +230,7 @@ static int report_probes(const struct tc_arguments *a, const struct parts *p, js
         status = tc_probe_render(result, p->dir, a->values[TC_OPTION_JUNIT], err);
     tc_probe_terminal(result, p->dir, tc_command_has_color(a), &table);
     if (code > 3 && !has_answers)
-        (void)fprintf(stderr, "turncoat: %s\n", tc_json_string(result, "error"));
+        tc_failure_print(tc_json_string(result, "error"));
     else
         tc_screen_painted(tc_buf_get(&table));
     tc_buf_free(&table);
@@ -240,7 +241,7 @@ static int report_probes(const struct tc_arguments *a, const struct parts *p, js
         tc_probe_show_ci(result, p->dir);
     }
     if (status < 0 && code != 0)
-        (void)fprintf(stderr, "turncoat: %s\n", err->text);
+        tc_failure_print(err->text);
     return status < 0 && code == 0 ? status : code;
 }
 

@@ -1,25 +1,12 @@
 /* One run of a gate: a process `turncoat run …`, `turncoat probe …` or `turncoat hunt …`. */
-#define _GNU_SOURCE
 #include "gate.h"
 
-#include "proxy/net/loop.h"
-
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#define WORDS_MAX  (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 48)
-#define OUTPUT_MAX ((size_t)64 << 10) /* bytes of its end that are searched for the last line */
-#define PREFIX     "turncoat: "       /* of an error */
+#define WORDS_MAX (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 48)
 
 /* The command line of a run. Texts are borrowed, or in `texts`. */
 struct line {
@@ -126,49 +113,18 @@ static void write_command(const struct tc_gate_request *request, const struct tc
     add_option(line, "--seed", line->seed);
 }
 
-/* Becomes the run. Only async-signal-safe calls, though the gate has no threads. */
-static _Noreturn void execute(const char *program, char *const *words, int output, pid_t gate)
+int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_pool *pool,
+                  struct tc_gate_job *job, struct tc_error *err)
 {
-    sigset_t none;
-    const int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    sigemptyset(&none);
-    /* If the gate is killed, the run ends in an orderly way, and with it the cluster that it started. */
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 || getppid() != gate || setpgid(0, 0) < 0 || dup2(input, 0) < 0 ||
-        dup2(output, 1) < 0 || dup2(output, 2) < 0 || sigprocmask(SIG_SETMASK, &none, NULL) < 0)
-        _exit(70);
-    execv(program, words);
-    _exit(70);
-}
-
-int tc_gate_spawn(const char *program, const char *const *words, struct tc_gate_child *child, struct tc_error *err)
-{
-    const int output = memfd_create("turncoat-run", MFD_CLOEXEC);
-    const pid_t gate = getpid(), pid = output < 0 ? -1 : fork();
-    if (pid == 0)
-        execute(program, (char *const *)(uintptr_t)words, output, gate); /* exec leaves the words alone */
-    if (pid < 0) {
-        tc_error_set(err, TC_EIO, "cannot start a run: %s", strerror(errno));
-        if (output >= 0)
-            close(output);
-        return TC_EIO;
-    }
-    child->pid = pid;
-    child->output = output;
-    child->began_ns = tc_loop_clock_ns();
-    return 0;
-}
-
-int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_case *what, const char *dir,
-                  struct tc_gate_run *run, struct tc_gate_child *child, struct tc_error *err)
-{
-    static struct line line;
+    const struct tc_suite_case *what = &request->cases[run->at];
+    struct line line;
     char repeat[TC_SHELL_LINE_MAX] = "";
     write_command(request, what, run->seed, &line);
     add_option(&line, "--program", run->is_other ? request->against : NULL);
     for (size_t i = 0; i < line.count; i++)
         tc_shell_add(repeat, sizeof repeat, line.words[i]);
     tc_gate_set_text(&run->repeat, repeat);
-    add_option(&line, "--run-dir", dir);
+    add_option(&line, "--run-dir", job->dir);
     add_option(&line, "--color", "never");
     add_word(&line, "--quiet");
     snprintf(line.jobs, sizeof line.jobs, "%u", request->jobs);
@@ -177,52 +133,12 @@ int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_c
     else if (!request->keeps_files)
         add_word(&line, "--drop-logs"); /* at once, so that the disk need not hold those of all runs */
     line.words[line.count] = NULL;
-    return tc_gate_spawn(request->program, line.words, child, err);
+    return tc_pool_spawn(pool, job, request->program, line.words, err);
 }
 
-bool tc_gate_has_ended(const struct tc_gate_child *child, int *status)
+const char *tc_gate_last_line(const struct tc_pool_end *end)
 {
-    return waitpid(child->pid, status, WNOHANG) == child->pid;
-}
-
-/* The end of what the process printed, without the last line end; static. Closes the output. */
-static const char *take_output(struct tc_gate_child *child)
-{
-    static char end[OUTPUT_MAX + 1];
-    const off_t size = lseek(child->output, 0, SEEK_END);
-    const off_t from = size > (off_t)OUTPUT_MAX ? size - (off_t)OUTPUT_MAX : 0;
-    ssize_t len = size > 0 ? pread(child->output, end, OUTPUT_MAX, from) : 0;
-    while (len > 0 && (end[len - 1] == '\n' || end[len - 1] == ' '))
-        len--;
-    end[len > 0 ? len : 0] = '\0';
-    close(child->output);
-    child->output = -1;
-    child->pid = 0;
-    return end;
-}
-
-static bool describe_signal(int status, char text[static 1024])
-{
-    if (WIFSIGNALED(status))
-        snprintf(text, 1024, "the run was ended by signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status)));
-    return WIFSIGNALED(status);
-}
-
-void tc_gate_read_output(struct tc_gate_child *child, int status, char text[static 1024])
-{
-    const char *end = take_output(child), *line = strrchr(end, '\n');
-    line = line ? line + 1 : end;
-    if (!describe_signal(status, text))
-        snprintf(text, 1024, "%s", strncmp(line, PREFIX, strlen(PREFIX)) == 0 ? line + strlen(PREFIX) : line);
-}
-
-void tc_gate_read_error(struct tc_gate_child *child, int status, char text[static 1024])
-{
-    const char *end = take_output(child), *error = "";
-    for (const char *at = strstr(end, PREFIX); at; at = strstr(at + 1, PREFIX))
-        if (at == end || at[-1] == '\n')
-            error = at + strlen(PREFIX);
-    const char *blank = strstr(error, "\n\n");
-    if (!describe_signal(status, text))
-        snprintf(text, 1024, "%.*s", (int)(blank ? (size_t)(blank - error) : strlen(error)), error);
+    const char *line_end = strrchr(end->error, '\n');
+    const char *line = line_end ? line_end + 1 : end->error;
+    return *line ? line : end->last_line;
 }

@@ -11,28 +11,22 @@
 #include "reports/record/recorder.h"
 #include "reports/screen.h"
 
-#include <signal.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/wait.h>
-#include <time.h>
 
 #define SECOND_NS   UINT64_C(1000000000)
 #define PROGRESS_NS (SECOND_NS / 4)
 #define LOG_NS      (60 * SECOND_NS) /* between two lines of progress in a log */
-#define END_NS      (30 * SECOND_NS) /* for an interrupted run to write its report; then it is killed */
 #define SEED_STEP   1000             /* from a run to its repetition: more than a case has seeds */
 
 struct gate {
     const struct tc_gate_request *request;
     struct tc_gate_result *result;
-    struct tc_gate_child children[TC_GATE_JOBS_MAX];
-    uint32_t running;  /* children */
+    struct tc_pool *pool;
     bool is_exclusive; /* a run takes place with which nothing else may run */
     uint32_t next;     /* the first run that has not begun */
     uint64_t began_ns;
-    uint64_t logged_ns;  /* last line of progress */
-    uint64_t stopped_ns; /* when all children were interrupted; 0: they were not */
+    uint64_t logged_ns; /* last line of progress */
+    bool is_stopped;    /* all runs were interrupted */
 };
 
 /* ---- starting ---- */
@@ -42,32 +36,30 @@ static bool needs_machine(const struct gate *g, uint32_t run)
     return g->result->cases[g->result->runs[run].at].is_exclusive;
 }
 
-static bool can_start(const struct gate *g)
+/* The job for the next run; NULL: none can start now. */
+static struct tc_gate_job *take_job(const struct gate *g)
 {
-    if (g->next == g->result->run_count || g->stopped_ns || g->is_exclusive)
-        return false;
-    return g->running == 0 || (!needs_machine(g, g->next) && g->running < g->request->jobs);
+    if (g->next == g->result->run_count || g->is_exclusive)
+        return NULL;
+    return tc_pool_take(g->pool, needs_machine(g, g->next) ? 1 : g->request->jobs);
 }
 
-static int start_next(struct gate *g, struct tc_error *err)
+static int start_runs(struct gate *g, struct tc_error *err)
 {
-    char dir[512];
-    struct tc_gate_run *run = &g->result->runs[g->next];
-    const struct tc_suite_case *what = &g->request->cases[run->at];
-    struct tc_gate_child *child = g->children;
-    while (child->pid)
-        child++;
-    int status = tc_recorder_directory(g->request->out_dir, what->run_name, run->seed, dir, err);
-    if (status == 0)
-        status = tc_html_mark_gate(dir, g->result->dir, err);
-    if (status == 0)
-        status = tc_gate_start(g->request, what, dir, run, child, err);
-    if (status < 0)
-        return status;
-    tc_gate_set_text(&run->dir, dir);
-    g->is_exclusive = needs_machine(g, g->next);
-    child->run = g->next++;
-    g->running++;
+    for (struct tc_gate_job *job = take_job(g); job; job = take_job(g)) {
+        struct tc_gate_run *run = &g->result->runs[g->next];
+        const struct tc_suite_case *what = &g->request->cases[run->at];
+        int status = tc_recorder_directory(g->request->out_dir, what->run_name, run->seed, job->dir, err);
+        if (status == 0)
+            status = tc_html_mark_gate(job->dir, g->result->dir, err);
+        if (status == 0)
+            status = tc_gate_start(g->request, run, g->pool, job, err);
+        if (status < 0)
+            return status;
+        tc_gate_set_text(&run->dir, job->dir);
+        g->is_exclusive = needs_machine(g, g->next);
+        job->run = g->next++;
+    }
     return 0;
 }
 
@@ -78,7 +70,7 @@ static int repeat_run(struct gate *g, uint32_t at, struct tc_error *err)
 {
     const struct tc_gate_run old = g->result->runs[at];
     if (old.verdict != TC_GATE_INCONCLUSIVE || !old.can_repeat || old.attempt == g->request->suite->repeats ||
-        g->stopped_ns)
+        g->is_stopped)
         return 0;
     struct tc_gate_run *run = tc_gate_add_run(g->result);
     if (!run)
@@ -90,49 +82,27 @@ static int repeat_run(struct gate *g, uint32_t at, struct tc_error *err)
     return 0;
 }
 
-static int end_child(struct gate *g, struct tc_gate_child *child, int wait_status, struct tc_error *err)
+static int end_run(struct gate *g, const struct tc_pool_end *end, struct tc_error *err)
 {
-    char last_line[1024];
-    struct tc_gate_run *run = &g->result->runs[child->run];
-    run->seconds = (double)(tc_loop_clock_ns() - child->began_ns) / 1e9;
-    run->exit_code = WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 70;
-    tc_gate_read_output(child, wait_status, last_line);
-    g->running--;
+    const struct tc_gate_job *job = end->job;
+    struct tc_gate_run *run = &g->result->runs[job->run];
+    run->seconds = (double)end->took_ns / 1e9;
+    run->exit_code = end->exit_code;
     g->is_exclusive = false;
-    tc_gate_read_outcome(g->request, last_line, g->result, child->run);
+    tc_gate_read_outcome(g->request, tc_gate_last_line(end), g->result, job->run);
     /* An interrupt that came from this gate says nothing about the run. */
-    if (g->stopped_ns && run->verdict == TC_GATE_ERROR)
+    if (g->is_stopped && run->verdict == TC_GATE_ERROR)
         run->verdict = TC_GATE_NOT_RUN;
     if (run->is_other && run->dir) /* only its times count; it may lack any, which is said */
         run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
-    return repeat_run(g, child->run, err);
-}
-
-static int end_children(struct gate *g, struct tc_error *err)
-{
-    int wait_status, status = 0;
-    for (uint32_t i = 0; i < g->request->jobs; i++)
-        if (g->children[i].pid && tc_gate_has_ended(&g->children[i], &wait_status)) {
-            const int result = end_child(g, &g->children[i], wait_status, err);
-            status = status ? status : result;
-        }
-    return status;
-}
-
-static void signal_children(const struct gate *g, int number)
-{
-    for (uint32_t i = 0; i < g->request->jobs; i++)
-        if (g->children[i].pid)
-            kill(g->children[i].pid, number);
+    return repeat_run(g, job->run, err);
 }
 
 /* Interrupts all runs. They write their reports, and stop the clusters that they started. */
 static void stop_runs(struct gate *g)
 {
-    if (g->stopped_ns)
-        return;
-    signal_children(g, SIGINT);
-    g->stopped_ns = tc_loop_clock_ns();
+    tc_pool_stop(g->pool);
+    g->is_stopped = true;
 }
 
 /* ---- the loop ---- */
@@ -148,7 +118,7 @@ static void show_progress(struct gate *g)
     for (uint32_t i = 0; i < g->next; i++)
         failed += g->result->runs[i].exit_code >= 0 && !g->result->runs[i].is_repeated &&
                   tc_gate_fails(g->result->runs[i].verdict);
-    snprintf(line, sizeof line, "%u of %u runs have ended, %u failed · %.0f s", g->next - g->running,
+    snprintf(line, sizeof line, "%u of %u runs have ended, %u failed · %.0f s", g->next - tc_pool_busy(g->pool),
              g->result->run_count, failed, (double)(now_ns - g->began_ns) / 1e9);
     g->logged_ns = now_ns;
     if (g->request->terminal) {
@@ -159,54 +129,70 @@ static void show_progress(struct gate *g)
     }
 }
 
-/* How long to wait for a signal. */
-static struct timespec choose_wait(const struct gate *g)
+/* What is left of the budget; TC_NEVER_NS: there is none to watch. */
+static uint64_t find_budget_left_ns(const struct gate *g)
 {
-    const uint64_t now_ns = tc_loop_clock_ns(), end_ns = g->began_ns + g->request->budget_ns;
-    uint64_t wait_ns = g->request->terminal ? PROGRESS_NS : SECOND_NS;
-    if (g->request->budget_ns && !g->stopped_ns && now_ns + wait_ns > end_ns)
-        wait_ns = end_ns > now_ns ? end_ns - now_ns : 0;
-    return (struct timespec){.tv_sec = (time_t)(wait_ns / SECOND_NS), .tv_nsec = (long)(wait_ns % SECOND_NS)};
+    const uint64_t spent_ns = tc_loop_clock_ns() - g->began_ns;
+    if (g->request->budget_ns == 0 || g->is_stopped)
+        return TC_NEVER_NS;
+    return spent_ns < g->request->budget_ns ? g->request->budget_ns - spent_ns : 0;
 }
 
-/* Waits for the end of a run, an interrupt, or a while. */
-static void wait_for_event(struct gate *g, const sigset_t *signals)
+/* The time until the next line of progress; TC_NEVER_NS: none is shown. */
+static uint64_t find_progress_wait_ns(const struct gate *g)
 {
-    const struct timespec wait = choose_wait(g);
-    const int number = sigtimedwait(signals, NULL, &wait);
-    if (number == SIGINT || number == SIGTERM) {
-        if (g->result->interrupted) /* a second one */
-            signal_children(g, SIGKILL);
-        g->result->interrupted = true;
-        snprintf(g->result->missing, sizeof g->result->missing, "the gate was interrupted");
-        stop_runs(g);
-    }
-    const uint64_t now_ns = tc_loop_clock_ns();
-    if (g->request->budget_ns && !g->stopped_ns && now_ns - g->began_ns >= g->request->budget_ns) {
+    const uint64_t period_ns = g->request->terminal ? PROGRESS_NS : LOG_NS;
+    const uint64_t silent_ns = tc_loop_clock_ns() - g->logged_ns;
+    if (g->request->quiet)
+        return TC_NEVER_NS;
+    return silent_ns < period_ns ? period_ns - silent_ns : 0;
+}
+
+static void note_interrupt(struct gate *g)
+{
+    g->result->interrupted = true;
+    g->is_stopped = true;
+    snprintf(g->result->missing, sizeof g->result->missing, "the gate was interrupted");
+}
+
+/* Waits for the end of a run, an interrupt, the end of the budget, or the next line of progress. */
+static int await_run(struct gate *g, struct tc_error *err)
+{
+    struct tc_pool_end end;
+    const uint64_t budget_ns = find_budget_left_ns(g);
+    const uint64_t progress_ns = find_progress_wait_ns(g);
+    const bool has_ended = tc_pool_wait(g->pool, budget_ns < progress_ns ? budget_ns : progress_ns, &end);
+    if (tc_pool_is_interrupted(g->pool))
+        note_interrupt(g);
+    if (find_budget_left_ns(g) == 0) {
         snprintf(g->result->missing, sizeof g->result->missing, "the budget of %.0f s was over",
                  (double)g->request->budget_ns / 1e9);
         stop_runs(g);
     }
-    if (g->stopped_ns && now_ns > g->stopped_ns + END_NS)
-        signal_children(g, SIGKILL);
+    return has_ended ? end_run(g, &end, err) : 0;
 }
 
-static int make_runs(struct gate *g, const sigset_t *signals, struct tc_error *err)
+static int make_runs(struct gate *g, struct tc_error *err)
 {
-    int status = 0;
-    for (;;) {
-        while (status == 0 && can_start(g))
-            status = start_next(g, err);
-        if (status < 0)
-            stop_runs(g);
-        if (g->running == 0)
-            return status;
+    const struct tc_pool_options options = {.job_size = sizeof(struct tc_gate_job)};
+    int status = tc_pool_open(&options, &g->pool, err);
+    if (status < 0)
+        return status;
+    status = start_runs(g, err);
+    while (status == 0 && tc_pool_busy(g->pool) > 0) {
         show_progress(g);
-        wait_for_event(g, signals);
-        struct tc_error ignored;
-        const int ended = end_children(g, status ? &ignored : err);
-        status = status ? status : ended;
+        status = await_run(g, err);
+        if (status == 0)
+            status = start_runs(g, err);
     }
+    stop_runs(g); /* runs are left only after an error */
+    while (tc_pool_busy(g->pool) > 0) {
+        show_progress(g);
+        (void)await_run(g, NULL);
+    }
+    if (tc_pool_close(g->pool))
+        note_interrupt(g);
+    return status;
 }
 
 /* Says of each run that did not end why. */
@@ -227,20 +213,12 @@ static void report_uncompared(const struct tc_gate_request *request, struct tc_g
 
 int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err)
 {
-    static struct gate gate;
-    sigset_t signals, before;
-    gate = (struct gate){.request = request, .result = result, .began_ns = tc_loop_clock_ns()};
+    struct gate gate = {.request = request, .result = result, .began_ns = tc_loop_clock_ns()};
     gate.logged_ns = gate.began_ns;
     int status = tc_gate_plan(request, result, err);
     if (status < 0)
         return status;
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGCHLD);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    sigprocmask(SIG_BLOCK, &signals, &before);
-    status = make_runs(&gate, &signals, err);
-    sigprocmask(SIG_SETMASK, &before, NULL);
+    status = make_runs(&gate, err);
     tc_screen_progress("");
     if (status < 0)
         snprintf(result->missing, sizeof result->missing, "a run could not be started");

@@ -4,11 +4,8 @@
 
 #include "lua/config/suite.h"
 #include "proxy/base/shell.h"
+#include "proxy/jobs/pool.h"
 #include "reports/gate/gate.h"
-
-#include <sys/types.h>
-
-#define TC_GATE_JOBS_MAX 256
 
 struct tc_metrics;
 
@@ -69,27 +66,17 @@ int tc_gate_check_against(const struct tc_gate_request *request, const struct tc
 
 /* ---- child.c: one run ---- */
 
-struct tc_gate_child {
-    pid_t pid;  /* 0: none */
-    int output; /* what it prints */
-    uint32_t run;
-    uint64_t began_ns;
+/* A job of the gate's pool. */
+struct tc_gate_job {
+    uint32_t run;  /* index in the result */
+    char dir[512]; /* its run directory */
 };
 
-/* Starts the program with these words, which end with NULL, as a process in a group of its own, so that only turncoat
- * interrupts it. It gets SIGTERM if this process ends. TC_EIO. */
-int tc_gate_spawn(const char *program, const char *const *words, struct tc_gate_child *child, struct tc_error *err);
-/* Starts the run in that way. `dir` is its run directory.
- * Sets run->repeat to the command without the directory. TC_EIO. */
-int tc_gate_start(const struct tc_gate_request *request, const struct tc_suite_case *what, const char *dir,
-                  struct tc_gate_run *run, struct tc_gate_child *child, struct tc_error *err);
-/* Whether the process has ended; *status is then as waitpid gives it. */
-bool tc_gate_has_ended(const struct tc_gate_child *child, int *status);
-/* Reads the last line that the run printed, without "turncoat: ", and closes its output. If `status` says that a signal
- * ended the run, the line says that. */
-void tc_gate_read_output(struct tc_gate_child *child, int status, char line[static 1024]);
-/* The same for the last error that the run printed, with all its lines; "" if there is none. */
-void tc_gate_read_error(struct tc_gate_child *child, int status, char text[static 1024]);
+/* Starts the run as this job of the pool, and sets run->repeat to the command without the directory. TC_EIO. */
+int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_pool *pool,
+                  struct tc_gate_job *job, struct tc_error *err);
+/* The last line of the error with which a run ended, or else of its output. Borrowed from `end`. */
+const char *tc_gate_last_line(const struct tc_pool_end *end);
 
 /* ---- outcome.c ---- */
 

@@ -10,9 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Part of the note on a virtual run's speed and model. It differs in every run, and would bury the other remarks. */
-#define MODEL_NOTE " virtual seconds in "
-
 /* The findings of a run that count, and one that does not. */
 struct findings {
     const struct tc_gate_request *request;
@@ -193,7 +190,8 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
     }
     json_array_foreach(json_object_get(result, "notes"), i, item)
     {
-        if (json_is_string(item) && !strstr(json_string_value(item), MODEL_NOTE))
+        /* The note on a virtual run's speed differs in every run, and would bury the other remarks. */
+        if (json_is_string(item) && tc_json_note_kind(result, i) != TC_NOTE_VIRTUAL_TIME)
             tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_string_value(item));
     }
 }

@@ -39,13 +39,7 @@ static int prune_run(const char *dir, struct tc_error *err)
     json_t *result = tc_result_read(dir, err);
     if (!result)
         return err->code;
-    json_t *repeat = json_object_get(result, "repeat");
-    for (size_t i = json_array_size(repeat); i-- > 0;) {
-        const char *line = json_string_value(json_array_get(repeat, i));
-        if (line && strstr(line, "/decisions.jsonl"))
-            json_array_remove(repeat, i);
-    }
-    json_array_append_new(json_object_get(result, "notes"), json_string(NOTE));
+    tc_json_add_note(result, TC_NOTE_PRUNED, NOTE);
     tc_json_set(result, "pruned", json_true());
     const int status = tc_json_save(dir, "result.json", result, err);
     json_decref(result);

@@ -4,7 +4,6 @@
 #include "reports/probe/probe.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define REMARKS_MAX 24 /* findings and open questions that the gate shows; the probe's own page has all */
 
@@ -17,7 +16,7 @@ static void add_question(const json_t *question, struct tc_gate_run *run)
     if (answer >= TC_ANSWER_INCONCLUSIVE && json_array_size(run->remarks) < REMARKS_MAX)
         tc_gate_remark(&run->remarks, tc_answer_is_finding(answer) ? TC_GATE_BROKEN : TC_GATE_OPEN,
                        tc_json_string(question, "name"), "%s: %s", tc_answer_name(answer), tc_buf_get(&text));
-    else if (answer == TC_ANSWER_SKIPPED && strcmp(tc_json_string(question, "detail"), "waived") == 0)
+    else if (tc_json_true(question, "waived"))
         tc_gate_remark(&run->remarks, TC_GATE_WAIVED, tc_json_string(question, "name"), "question %s",
                        tc_json_string(question, "name"));
     tc_buf_free(&text);

@@ -1,4 +1,4 @@
-/* Reads what a run found: the notes of the frame (lua/probe_prelude.lua) and the ends of replicas in
+/* Reads what a run found: the tables of the frame (lua/probe_prelude.lua) and the ends of replicas in
  * observations.jsonl, and the oracles' findings in result.json. */
 #define _GNU_SOURCE
 #include "probe.h"
@@ -11,10 +11,9 @@
 #include <string.h>
 
 #define FRAME_FILE "probe_prelude.lua:"
-#define OWN_CHECK  "probe: "            /* how the finding begins that the frame reports for an answer */
-#define UNPROVOKED "without any attack" /* in the finding of a rule that the cluster breaks by itself */
+#define OWN_CHECK  "probe" /* the check that the frame breaks for an accepted or stuck question */
 
-/* A question, from its note to the next one's. */
+/* A question, from its table to the next one's. */
 struct span {
     uint64_t begin_ns;
     json_t *answer;          /* NULL: the frame gave none */
@@ -36,43 +35,26 @@ static const char *skip_prefix(const char *text, const char *prefix)
 
 /* ---- observations.jsonl ---- */
 
-/* Takes one line "KEY VALUE" of an answer's note. */
-static void read_detail(json_t *answer, char *line)
+/* Takes only the members that the frame sets, since a probe can report any table. */
+static json_t *read_answer(const json_t *table)
 {
-    static const char *const numbers[] = {"replica", "view", "sequence"};
-    char *value = strchr(line, ' '), *end;
-    if (!value)
-        return;
-    *value++ = '\0';
-    if (strcmp(line, "answer") == 0 || strcmp(line, "text") == 0)
-        tc_json_set(answer, *line == 'a' ? "answer" : "detail", tc_json_text(value));
-    if (strcmp(line, "alone") == 0)
-        tc_json_set(answer, "alone", json_true());
-    if (strcmp(line, "evidence") == 0 && !tc_json_has(answer, "evidence"))
-        tc_json_set(answer, "evidence", json_array());
-    if (strcmp(line, "evidence") == 0)
-        json_array_append_new(json_object_get(answer, "evidence"), tc_json_text(value));
-    const long long number = strtoll(value, &end, 10);
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
-        if (strcmp(line, numbers[i]) == 0 && end != value && !*end)
-            tc_json_set(answer, numbers[i], json_integer(number));
+    static const char *const keys[] = {"answer", "replica", "view",     "sequence",
+                                       "detail", "alone",   "evidence", "evidence_heads"};
+    json_t *answer = json_object();
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        if (tc_json_has(table, keys[i]))
+            json_object_set(answer, keys[i], json_object_get(table, keys[i]));
+    return answer;
 }
 
 static void read_note(struct reading *r, const json_t *note)
 {
-    const char *text = skip_prefix(tc_json_string(note, "text"), "probe ");
+    const char *name = tc_json_string(note, "name");
     struct span *last = r->count > 0 ? &r->spans[r->count - 1] : NULL;
-    if (!text || tc_json_has(note, "node"))
-        return;
-    if (skip_prefix(text, "question ") && r->count < TC_PROBE_LANE_MAX)
+    if (strcmp(name, "probe.question") == 0 && r->count < TC_PROBE_LANE_MAX)
         r->spans[r->count++] = (struct span){.begin_ns = tc_json_ns(note, "t")};
-    if (!skip_prefix(text, "answer ") || !last || last->answer)
-        return;
-    char *lines = strdup(text), *rest = lines;
-    last->answer = lines ? json_object() : NULL;
-    while (rest)
-        read_detail(last->answer, strsep(&rest, "\n"));
-    free(lines);
+    else if (strcmp(name, "probe.answer") == 0 && last && !last->answer)
+        last->answer = read_answer(json_object_get(note, "table"));
 }
 
 static bool is_correct_replica(const struct reading *r, int64_t node)
@@ -139,17 +121,17 @@ static void set_violation(json_t *to, const json_t *finding)
     struct tc_buf text = {0};
     tc_buf_format(&text, "%s: %s", tc_json_string(finding, "oracle"), tc_json_string(finding, "text"));
     tc_json_set(to, "oracle", tc_json_text(tc_json_string(finding, "oracle")));
+    tc_json_set(to, "rule", tc_json_text(tc_json_string(finding, "rule")));
     tc_json_set(to, "violation", tc_json_text(tc_buf_get(&text)));
     if (*tc_json_string(finding, "because"))
         tc_json_set(to, "because", tc_json_text(tc_json_string(finding, "because")));
     tc_buf_free(&text);
 }
 
-/* The reason of a finding if it names a rule; other reasons have numbers of their run. */
-static const char *get_rule(const json_t *finding)
+static bool is_own_check(const json_t *finding)
 {
-    const char *because = tc_json_string(finding, "because");
-    return skip_prefix(because, "rule ") ? because : "";
+    return strcmp(tc_json_string(finding, "oracle"), "checks") == 0 &&
+           strcmp(tc_json_string(finding, "cause"), OWN_CHECK) == 0;
 }
 
 /* A detector that accuses a correct replica lists the traitors that it caught, too. */
@@ -172,7 +154,7 @@ bool tc_probe_has_violation(const json_t *list, const json_t *finding)
     json_array_foreach(list, i, old)
     {
         if (strcmp(tc_json_string(old, "oracle"), tc_json_string(finding, "oracle")) == 0 &&
-            strcmp(get_rule(old), get_rule(finding)) == 0 &&
+            strcmp(tc_json_string(old, "rule"), tc_json_string(finding, "rule")) == 0 &&
             (tc_json_true(old, "unprovoked") || !tc_json_true(finding, "unprovoked")))
             return true;
     }
@@ -183,14 +165,12 @@ bool tc_probe_has_violation(const json_t *list, const json_t *finding)
 static void place_finding(struct reading *r, const json_t *finding, json_t *others)
 {
     const uint64_t time_ns = tc_json_ns(finding, "time_ns");
-    const char *text = tc_json_string(finding, "text");
     uint32_t begun = 0;
-    if ((strcmp(tc_json_string(finding, "oracle"), "checks") == 0 && skip_prefix(text, OWN_CHECK)) ||
-        blames_only_traitors(r, finding))
+    if (is_own_check(finding) || blames_only_traitors(r, finding))
         return;
     while (begun < r->count && r->spans[begun].begin_ns <= time_ns)
         begun++;
-    struct span *span = begun > 0 && !strstr(text, UNPROVOKED) ? &r->spans[begun - 1] : NULL;
+    struct span *span = begun > 0 && !tc_json_true(finding, "unprovoked") ? &r->spans[begun - 1] : NULL;
     if (span && tc_answer_is_finding(tc_answer_of(span->answer))) {
         if (!span->violation || time_ns < tc_json_ns(span->violation, "time_ns"))
             span->violation = finding;
@@ -256,13 +236,15 @@ static void settle_span(struct span *span, const char *error)
     }
 }
 
-/* The result has only the first line of an error, but what a run prints may be a mere warning. */
+/* The result has only the first line of an error, so the one that the run handed over comes first. */
 static const char *choose_error(const json_t *result, const char *printed, const char *unread)
 {
     const char *recorded = tc_json_string(result, "error");
-    if (*printed && skip_prefix(printed, recorded))
+    if (*printed)
         return printed;
-    return *recorded ? recorded : result ? tc_json_string(result, "sentence") : unread;
+    if (*recorded)
+        return recorded;
+    return result ? tc_json_string(result, "sentence") : unread;
 }
 
 void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MAX])

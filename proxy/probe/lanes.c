@@ -2,29 +2,29 @@
 #define _GNU_SOURCE
 #include "probe.h"
 
-#include "proxy/gate/gate.h"
-#include "proxy/net/loop.h"
+#include "proxy/base/shell.h"
 #include "reports/screen.h"
 
 #include <assert.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 
 #define INTERRUPTED 130
-#define END_NS      UINT64_C(30000000000) /* for an interrupted run to stop its cluster; then it is killed */
-#define PROGRESS_NS 250000000
 #define NOT_RENEWED "turncoat does not start this cluster, and so cannot "
 
 struct lane {
     uint32_t first, end; /* its items */
-    struct tc_gate_child child;
+    bool is_running;
     char run[24];                      /* directory of the present run, below that of the request */
     uint32_t asked[TC_PROBE_LANE_MAX]; /* the items of that run */
     uint32_t asked_count;
     json_t *findings, *notes; /* of all its runs; NULL: none */
+};
+
+/* A job of the pool: the present run of a lane. */
+struct lane_job {
+    struct lane *lane;
 };
 
 struct asking {
@@ -32,9 +32,9 @@ struct asking {
     struct tc_probe_plan *plan;
     json_t *result;
     struct lane *lanes;
-    uint32_t lane_count, running, runs;
-    int ended;           /* exit code of what ends the command early; 0: nothing */
-    uint64_t stopped_ns; /* when that happened */
+    struct tc_pool *pool; /* NULL before and after the runs */
+    uint32_t lane_count, runs;
+    int ended; /* exit code of what ends the command early; 0: nothing */
 };
 
 /* ---- lanes ---- */
@@ -66,13 +66,20 @@ static void leave_items(struct asking *a, uint32_t first, uint32_t end, const ch
     }
 }
 
+static json_t *make_waived_answer(void)
+{
+    json_t *answer = tc_probe_answer(TC_ANSWER_SKIPPED, "waived");
+    tc_json_set(answer, "waived", json_true());
+    return answer;
+}
+
 /* Answers the questions that are waived, or that this cluster cannot be asked. */
 static void leave_out(struct asking *a)
 {
     for (uint32_t at = 0; at < a->plan->item_count; at++) {
         struct tc_probe_item *item = &a->plan->items[at];
         if (tc_probe_is_named(a->plan, item, a->request->waived))
-            item->answer = tc_probe_answer(TC_ANSWER_SKIPPED, "waived");
+            item->answer = make_waived_answer();
         else if (!a->request->can_renew && item->question.restarts)
             item->answer = tc_probe_answer(TC_ANSWER_NOT_ASKED, NOT_RENEWED "restart a replica");
         else if (!a->request->can_renew && item->question.is_alone && a->plan->item_count > 1)
@@ -116,25 +123,18 @@ static bool choose_questions(struct asking *a, struct lane *lane)
 
 /* ---- starting and stopping ---- */
 
-static void signal_runs(const struct asking *a, int number)
-{
-    for (uint32_t i = 0; i < a->lane_count; i++)
-        if (a->lanes[i].child.pid)
-            kill(a->lanes[i].child.pid, number);
-}
-
 /* Interrupts all runs, which stop their clusters. The first reason counts, but an interrupt outweighs it. */
 static void end_early(struct asking *a, int exit_code, const char *why)
 {
     if (a->ended && exit_code != INTERRUPTED)
         return;
-    signal_runs(a, a->ended == INTERRUPTED ? SIGKILL : SIGINT);
+    if (a->pool)
+        tc_pool_stop(a->pool);
     a->ended = exit_code;
-    a->stopped_ns = tc_loop_clock_ns();
     tc_json_set(a->result, "error", tc_json_text(why));
 }
 
-static void start_run(struct asking *a, struct lane *lane)
+static void start_run(struct asking *a, struct lane *lane, struct lane_job *job)
 {
     const struct tc_probe_request *request = a->request;
     const struct tc_probe_item *first = &a->plan->items[lane->asked[0]];
@@ -151,19 +151,24 @@ static void start_run(struct asking *a, struct lane *lane)
     const char *words[TC_PROBE_WORDS_MAX + sizeof own / sizeof *own];
     memcpy(words, request->run_words, request->run_word_count * sizeof *words);
     memcpy(words + request->run_word_count, own, sizeof own);
-    if (tc_gate_spawn(request->program, words, &lane->child, &err) < 0) {
+    if (tc_pool_spawn(a->pool, job, request->program, words, &err) < 0) {
         end_early(a, tc_error_exit(err.code), err.text);
         return;
     }
-    a->running++;
+    job->lane = lane;
+    lane->is_running = true;
     a->runs++;
 }
 
 static void start_runs(struct asking *a)
 {
-    for (uint32_t i = 0; i < a->lane_count && !a->ended && a->running < a->request->jobs; i++)
-        if (!a->lanes[i].child.pid && choose_questions(a, &a->lanes[i]))
-            start_run(a, &a->lanes[i]);
+    for (struct lane *lane = a->lanes; lane < a->lanes + a->lane_count; lane++) {
+        struct lane_job *job = tc_pool_take(a->pool, a->request->jobs);
+        if (!job)
+            return;
+        if (!lane->is_running && choose_questions(a, lane))
+            start_run(a, lane, job);
+    }
 }
 
 /* ---- answers ---- */
@@ -252,15 +257,17 @@ static void take_outcome(struct asking *a, struct lane *lane, const struct tc_pr
         tc_probe_remove_run(a->request->dir, lane->run);
 }
 
-static void end_run(struct asking *a, struct lane *lane, int wait_status)
+static void end_run(struct asking *a, const struct tc_pool_end *end)
 {
+    const struct lane_job *job = end->job;
+    struct lane *lane = job->lane;
     struct tc_probe_outcome outcome;
-    char dir[640], printed[TC_ERROR_TEXT_MAX];
-    const int exit_code = WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 70;
-    tc_gate_read_error(&lane->child, wait_status, printed);
-    a->running--;
+    char dir[640];
+    const int exit_code = end->exit_code;
+    assert(lane->is_running);
+    lane->is_running = false;
     snprintf(dir, sizeof dir, "%s/%s", a->request->dir, lane->run);
-    tc_probe_read_outcome(dir, exit_code, printed, &outcome);
+    tc_probe_read_outcome(dir, exit_code, end->error, &outcome);
     take_outcome(a, lane, &outcome);
     if (outcome.error[0] && !a->ended) {
         tc_json_set(a->result, "run", tc_json_text(lane->run));
@@ -285,33 +292,28 @@ static void show_progress(const struct asking *a)
     tc_screen_progress(line);
 }
 
-static void await_runs(struct asking *a, const sigset_t *signals)
-{
-    const int number = sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = PROGRESS_NS});
-    int wait_status;
-    if (number == SIGINT || number == SIGTERM)
-        end_early(a, INTERRUPTED, "interrupted");
-    if (a->ended && tc_loop_clock_ns() > a->stopped_ns + END_NS)
-        signal_runs(a, SIGKILL);
-    for (uint32_t i = 0; i < a->lane_count; i++)
-        if (a->lanes[i].child.pid && tc_gate_has_ended(&a->lanes[i].child, &wait_status))
-            end_run(a, &a->lanes[i], wait_status);
-}
-
 static void make_runs(struct asking *a)
 {
-    sigset_t signals, before;
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGCHLD);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    sigprocmask(SIG_BLOCK, &signals, &before);
-    for (start_runs(a); a->running > 0; start_runs(a)) {
+    const struct tc_pool_options options = {.job_size = sizeof(struct lane_job)};
+    struct tc_error err = {0};
+    if (tc_pool_open(&options, &a->pool, &err) < 0) {
+        end_early(a, tc_error_exit(err.code), err.text);
+        return;
+    }
+    for (start_runs(a); tc_pool_busy(a->pool) > 0; start_runs(a)) {
+        struct tc_pool_end end;
         if (a->request->shows_progress)
             show_progress(a);
-        await_runs(a, &signals);
+        const bool has_ended = tc_pool_wait(a->pool, TC_NEVER_NS, &end);
+        if (tc_pool_is_interrupted(a->pool))
+            end_early(a, INTERRUPTED, "interrupted");
+        if (has_ended)
+            end_run(a, &end);
     }
-    sigprocmask(SIG_SETMASK, &before, NULL);
+    const bool is_interrupted = tc_pool_close(a->pool);
+    a->pool = NULL;
+    if (is_interrupted)
+        end_early(a, INTERRUPTED, "interrupted");
     tc_screen_progress("");
 }
 

@@ -8,6 +8,7 @@
 #include "lua/api/probe.h"
 #include "lua/config/scenario.h"
 #include "proxy/base/worlds.h"
+#include "proxy/jobs/pool.h"
 #include "reports/probe/probe.h"
 
 #define TC_PROBE_FILES_MAX 256
@@ -60,20 +61,20 @@ json_t *tc_probe_answer(enum tc_answer answer, const char *detail);
 struct tc_probe_outcome {
     /* The answers, in the order in which the questions were asked. All but the last are "refused" or "skipped". */
     json_t *answers;
-    /* The violations that no accepted or stuck question has, each rule once: `oracle`, `violation`, `because`; `begun`,
-     * the number of questions until then; `unprovoked`, true if no question caused it. */
+    /* The violations that no accepted or stuck question has, each rule once: `oracle`, `rule`, `violation`, `because`;
+     * `begun`, the number of questions until then; `unprovoked`, true if no question caused it. */
     json_t *findings;
     json_t *notes;                 /* what casts doubt on the run; NULL: nothing */
     char error[TC_ERROR_TEXT_MAX]; /* why there is no answer at all; else "" */
 };
 
-/* Reads the directory of a run that has ended with this exit code. `printed`: the error that it printed, or "". A
+/* Reads the directory of a run that has ended with this exit code. `printed`: the `error` of its tc_pool_end. A
  * correct replica's crash makes the question of that time stuck. A question that an
  * error ended is an error. Free the outcome. */
 void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out);
-void tc_probe_outcome_free(
-    struct tc_probe_outcome *outcome); /* Whether the list of questions or findings has a violation that says as much as
-                                        * this one: of the same oracle and rule, and unprovoked if this one is. */
+void tc_probe_outcome_free(struct tc_probe_outcome *outcome);
+/* Whether the list of questions or findings has a violation that says as much as this one: of the same oracle and rule,
+ * and unprovoked if this one is. */
 bool tc_probe_has_violation(const json_t *list, const json_t *finding);
 /* Copies the first line of a script's error, without the frame's own place if that of a probe follows it. */
 void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MAX]);
@@ -88,7 +89,7 @@ struct tc_probe_request {
     size_t run_word_count;
     const char *repeat_with; /* the options of the line that repeats a question, quoted for a shell */
     const char *waived;      /* questions that are not to be asked, as for tc_probe_is_named */
-    uint32_t jobs;           /* 1 to TC_GATE_JOBS_MAX */
+    uint32_t jobs;           /* 1 to TC_POOL_SLOTS_MAX */
     bool can_renew;          /* turncoat starts the cluster, so each run has a fresh one */
     bool keeps_runs;         /* also those without a finding */
     bool shows_progress;     /* as one line that changes */

@@ -3,31 +3,28 @@
 #include "sweep.h"
 
 #include "injectors/process/process.h"
-#include "proxy/gate/gate.h"
-#include "proxy/net/loop.h"
+#include "proxy/base/shell.h"
 #include "reports/index/entry.h"
 #include "reports/page/report.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
+#include "reports/sweep/notes.h"
 #include "reports/sweep/sweep.h"
 
 #include <assert.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 
-#define KEPT_MAX     16                    /* directories of runs that fail the sweep; as many of other marked runs */
-#define GRACE_NS     UINT64_C(20000000000) /* for runs to end after an interrupt */
-#define MEASURES_MAX ((size_t)1 << 20)     /* bytes */
+#define KEPT_MAX     16                /* directories of runs that fail the sweep; as many of other marked runs */
+#define MEASURES_MAX ((size_t)1 << 20) /* bytes */
 #define EXIT_USAGE   64
 #define EXIT_ERROR   70
 #define INTERRUPTED  130
 
+/* A job of the pool. A bisection starts it again for each run. */
 struct task {
-    struct tc_gate_child child;
+    bool is_running;
     uint32_t index;  /* point * seeds + number of the seed */
     uint32_t number; /* of the run under way, which names its directory */
     char repeat[TC_SHELL_LINE_MAX];
@@ -41,26 +38,17 @@ struct sweep {
     const struct tc_sweep_request *request;
     const struct tc_sweep_plan *plan;
     json_t *result;
-    struct task *tasks; /* request->jobs of them */
+    struct tc_pool *pool;
     uint32_t begun, done, runs, kept[2];
-    int status;       /* the first error: no run starts after it */
-    uint64_t kill_ns; /* when the runs that are left are killed */
+    int status; /* the first error: no run starts after it */
     struct tc_error *err;
 };
-
-static void signal_children(const struct sweep *s, int number)
-{
-    for (uint32_t i = 0; i < s->request->jobs; i++)
-        if (s->tasks[i].child.pid > 0)
-            kill(s->tasks[i].child.pid, number);
-}
 
 /* Ends the runs under way. s->err has the reason. */
 static void stop_sweep(struct sweep *s, int status)
 {
     s->status = status;
-    s->kill_ns = tc_loop_clock_ns() + GRACE_NS;
-    signal_children(s, SIGINT);
+    tc_pool_stop(s->pool);
 }
 
 static void start_run(struct sweep *s, struct task *task)
@@ -89,7 +77,8 @@ static void start_run(struct sweep *s, struct task *task)
     snprintf(dir, sizeof dir, "%s/runs/%u", s->request->dir, task->number);
     const char *const more[] = {"--run-dir", dir, "--color", "never", "--quiet", "--no-report", "--drop-logs", NULL};
     memcpy(words + count, more, sizeof more);
-    if (tc_gate_spawn(s->request->program, words, &task->child, s->err) < 0)
+    task->is_running = tc_pool_spawn(s->pool, task, s->request->program, words, s->err) == 0;
+    if (!task->is_running)
         stop_sweep(s, TC_EIO);
 }
 
@@ -120,15 +109,16 @@ static json_t *explain_error(const json_t *result, const char *output)
 }
 
 /* The entry of a run that has ended. `conditions` gets what it found of the bisection's; the caller releases both. */
-static json_t *read_run(struct sweep *s, struct task *task, int status, json_t **conditions)
+static json_t *read_run(struct sweep *s, const struct tc_pool_end *end, json_t **conditions)
 {
+    struct task *task = end->job;
     const struct tc_sweep_plan *plan = s->plan;
     struct tc_error ignored = {0};
-    char dir[600], error[1024];
-    const int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_ERROR;
+    char dir[600];
+    const char *error = end->error;
+    const int code = end->exit_code;
     const bool is_judged = code <= 3, is_sought = plan->bisection.name[0] && plan->condition_count == 0;
     snprintf(dir, sizeof dir, "%s/runs/%u", s->request->dir, task->number);
-    tc_gate_read_error(&task->child, status, error);
     json_t *result = tc_result_read(dir, &ignored), *entry = result ? tc_index_entry(result) : NULL;
     json_t *file = is_judged ? tc_json_load(dir, TC_MEASURES_FILE, MEASURES_MAX, &ignored) : NULL;
     json_t *measures = json_object();
@@ -141,7 +131,7 @@ static json_t *read_run(struct sweep *s, struct task *task, int status, json_t *
                   code != 0 && !(is_judged && (plan->is_allowed[code] || is_sought)), "text",
                   is_judged || !*error ? tc_json_text(tc_json_string(entry, "text")) : explain_error(result, error),
                   "repeat", tc_json_text(task->repeat), "measures", measures);
-    tc_json_set(run, "notes", tc_sweep_read_notes(result));
+    tc_sweep_keep_notes(result, run);
     task->has_begun = tc_json_integer(result, "duration_ns") > 0;
     *conditions = json_incref(json_object_get(file, "holds"));
     if (code == INTERRUPTED || (s->status < 0 && !is_judged))
@@ -210,10 +200,12 @@ static void continue_bisection(struct sweep *s, struct task *task, json_t *run, 
         task->worst = json_incref(run);
     }
     if (holds) {
+        task->low = task->step;
         json_decref(task->best);
         task->best = json_incref(run);
+    } else {
+        task->high = task->step;
     }
-    *(holds ? &task->low : &task->high) = task->step;
     if (code > 3 || (!task->best && !has_data))
         finish_bisection(s, task, run, "unknown", is_bound);
     else if (!task->best || task->low == b->steps)
@@ -228,9 +220,22 @@ static void continue_bisection(struct sweep *s, struct task *task, json_t *run, 
     }
 }
 
-static void collect_run(struct sweep *s, struct task *task, int status)
+/* Frees what the task owns, unless it goes on with another run. */
+static void release_task(struct task *task)
 {
-    json_t *conditions, *run = read_run(s, task, status, &conditions);
+    if (task->is_running)
+        return;
+    json_decref(task->best);
+    json_decref(task->worst);
+    json_decref(task->trials);
+}
+
+static void collect_run(struct sweep *s, const struct tc_pool_end *end)
+{
+    struct task *task = end->job;
+    assert(task->is_running);
+    task->is_running = false;
+    json_t *conditions, *run = read_run(s, end, &conditions);
     const int64_t code = run ? tc_json_integer(run, "exit") : EXIT_ERROR;
     if (s->status == 0 && !run)
         stop_sweep(s, tc_error_set(s->err, TC_EMEMORY, "no memory for the result of a run"));
@@ -244,68 +249,51 @@ static void collect_run(struct sweep *s, struct task *task, int status)
         finish_task(s, task, json_incref(run));
     json_decref(conditions);
     json_decref(run);
+    release_task(task);
 }
 
 /* ---- all runs ---- */
 
-static void clear_task(struct task *task)
+static void start_tasks(struct sweep *s)
 {
-    assert(task->child.pid == 0);
-    json_decref(task->best);
-    json_decref(task->worst);
-    json_decref(task->trials);
-    *task = (struct task){0};
+    while (s->begun < s->plan->point_count * s->plan->seeds) {
+        struct task *task = tc_pool_take(s->pool, s->request->jobs);
+        if (!task)
+            return;
+        task->index = s->begun++;
+        task->trials = json_array();
+        start_run(s, task);
+        release_task(task);
+    }
 }
 
-/* Collects the runs that have ended and starts others. False if none is under way then. */
-static bool tend_tasks(struct sweep *s)
+static void show_progress(const struct sweep *s)
 {
-    const uint32_t total = s->plan->point_count * s->plan->seeds;
-    bool is_busy = false;
     char line[96];
-    for (struct task *task = s->tasks; task < s->tasks + s->request->jobs; task++) {
-        int status;
-        if (task->child.pid > 0 && tc_gate_has_ended(&task->child, &status))
-            collect_run(s, task, status);
-        if (task->child.pid == 0 && s->status == 0 && s->begun < total) {
-            clear_task(task);
-            task->index = s->begun++;
-            task->trials = json_array();
-            start_run(s, task);
-        }
-        is_busy |= task->child.pid > 0;
-    }
-    snprintf(line, sizeof line, "%u of %u %s", s->done, total, s->plan->bisection.name[0] ? "bisections" : "runs");
-    if (s->request->shows_progress)
-        tc_screen_progress(is_busy ? line : "");
-    return is_busy;
+    snprintf(line, sizeof line, "%u of %u %s", s->done, s->plan->point_count * s->plan->seeds,
+             s->plan->bisection.name[0] ? "bisections" : "runs");
+    tc_screen_progress(line);
 }
 
 int tc_sweep_run(const struct tc_sweep_request *request, json_t *result, struct tc_error *err)
 {
-    struct sweep s = {.request = request, .plan = request->plan, .result = result, .kill_ns = TC_NEVER_NS, .err = err};
-    sigset_t signals, before;
-    s.tasks = calloc(request->jobs, sizeof *s.tasks);
-    if (!s.tasks)
-        return tc_error_set(err, TC_EMEMORY, "no memory for the runs of a sweep");
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGCHLD);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    sigprocmask(SIG_BLOCK, &signals, &before);
-    while (tend_tasks(&s)) {
-        const int number = sigtimedwait(&signals, NULL, &(struct timespec){.tv_sec = 1});
-        const bool is_interrupt = number == SIGINT || number == SIGTERM;
-        if (is_interrupt && s.status == 0)
+    const struct tc_pool_options options = {.job_size = sizeof(struct task)};
+    struct sweep s = {.request = request, .plan = request->plan, .result = result, .err = err};
+    s.status = tc_pool_open(&options, &s.pool, err);
+    if (s.status < 0)
+        return s.status;
+    for (start_tasks(&s); tc_pool_busy(s.pool) > 0; start_tasks(&s)) {
+        struct tc_pool_end end;
+        if (request->shows_progress)
+            show_progress(&s);
+        const bool has_ended = tc_pool_wait(s.pool, TC_NEVER_NS, &end);
+        if (s.status == 0 && tc_pool_is_interrupted(s.pool))
             stop_sweep(&s, tc_error_set(err, TC_EINTERRUPTED, "interrupted"));
-        else if (is_interrupt || tc_loop_clock_ns() > s.kill_ns)
-            signal_children(&s, SIGKILL);
+        if (has_ended)
+            collect_run(&s, &end);
     }
-    while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0) /* a late interrupt must not cost the result */
-        continue;
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    for (uint32_t i = 0; i < request->jobs; i++)
-        clear_task(&s.tasks[i]);
-    free(s.tasks);
+    (void)tc_pool_close(s.pool); /* a late interrupt must not cost the result */
+    if (request->shows_progress)
+        tc_screen_progress("");
     return s.status;
 }

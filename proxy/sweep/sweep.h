@@ -4,6 +4,7 @@
 #define TC_SWEEP_H
 
 #include "lua/config/overrides.h"
+#include "proxy/jobs/pool.h"
 #include "proxy/run/measure.h"
 #include "reports/json.h"
 
@@ -12,8 +13,7 @@
 #define TC_SWEEP_MEASURES_MAX  16
 #define TC_SWEEP_POINTS_MAX    1024
 #define TC_SWEEP_SEEDS_MAX     100
-#define TC_SWEEP_RUNS_MAX      10000 /* points times seeds; a bisection counts as one */
-#define TC_SWEEP_JOBS_MAX      256
+#define TC_SWEEP_RUNS_MAX      10000                                 /* points times seeds; a bisection counts as one */
 #define TC_SWEEP_SET_SIZE      (TC_NAME_MAX + TC_OVERRIDE_VALUE_MAX) /* "NAME=VALUE" */
 #define TC_SWEEP_WORDS_MAX     320                                   /* of the command line that all runs share */
 

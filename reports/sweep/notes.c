@@ -1,68 +1,110 @@
 /* The notes of a sweep's runs. Most run directories are removed, so the sweep must say what they assumed or waived. */
+#include "notes.h"
+
 #include "sweep.h"
 
-#include <ctype.h>
 #include <string.h>
 
-#define NOTES_MAX       24 /* of a run, and different ones of a sweep */
-#define SIGNATURES_NOTE "signatures are a model of cost"
+#define NOTES_MAX 24 /* different ones that a sweep shows */
 
-static void append_note(json_t *notes, struct tc_buf *text)
+static void append_note(json_t *run, enum tc_note_kind kind, const char *key, const char *text)
 {
-    if (text->len > 0 && json_array_size(notes) < NOTES_MAX)
-        json_array_append_new(notes, tc_json_text(tc_buf_get(text)));
-    tc_buf_free(text);
+    tc_json_add_note(run, kind, text);
+    json_array_append_new(json_object_get(run, "note_keys"), tc_json_text(key));
 }
 
-json_t *tc_sweep_read_notes(const json_t *run_result)
+static void keep_waiver(const json_t *claim, json_t *run)
 {
-    const json_t *item, *scheme = json_object_get(json_object_get(run_result, "signatures"), "scheme");
-    json_t *notes = json_array();
-    struct tc_buf text = {0};
+    struct tc_buf key = {0}, text = {0};
+    tc_buf_format(&key, "waived/%s", tc_json_string(claim, "name"));
+    tc_buf_format(&text, "%s is broken, but waived", tc_json_string(claim, "name"));
+    append_note(run, TC_NOTE_PLAIN, tc_buf_get(&key), tc_buf_get(&text));
+    tc_buf_free(&key);
+    tc_buf_free(&text);
+}
+
+/* Models that differ only in their figures have one key, since a sweep may vary those. */
+static void keep_signature_model(const json_t *signatures, json_t *run)
+{
+    json_t *scheme = json_object_get(signatures, "scheme");
+    struct tc_buf key = {0}, text = {0};
+    const json_t *value;
+    const char *name;
+    tc_buf_add(&key, tc_note_kind_name(TC_NOTE_SIGNATURE_MODEL));
+    json_object_foreach(scheme, name, value)
+    {
+        if (json_is_string(value))
+            tc_buf_format(&key, "/%s", json_string_value(value));
+        else if (json_is_true(value))
+            tc_buf_format(&key, "/%s", name);
+    }
+    tc_buf_format(&text, "%s. Source: %s", tc_json_string(signatures, "summary"), tc_json_string(scheme, "source"));
+    append_note(run, TC_NOTE_SIGNATURE_MODEL, tc_buf_get(&key), tc_buf_get(&text));
+    tc_buf_free(&key);
+    tc_buf_free(&text);
+}
+
+/* The text at this index of a run's list; "" if there is none. */
+static const char *get_text(const json_t *run, const char *list, size_t index)
+{
+    const json_t *text = json_array_get(json_object_get(run, list), index);
+    return json_is_string(text) ? json_string_value(text) : "";
+}
+
+static void keep_note(const json_t *run_result, size_t index, json_t *run)
+{
+    const enum tc_note_kind kind = tc_json_note_kind(run_result, index);
+    const char *text = get_text(run_result, "notes", index);
+    switch (kind) {
+    case TC_NOTE_VIRTUAL_TIME:
+    case TC_NOTE_NO_TRACE: /* Every run of their world has these. */
+        break;
+    case TC_NOTE_SIGNATURE_MODEL:
+        keep_signature_model(json_object_get(run_result, "signatures"), run);
+        break;
+    case TC_NOTE_PLAIN:
+    case TC_NOTE_COMMAND:
+    case TC_NOTE_SIGNATURE_GAPS:
+    case TC_NOTE_UNKNOWN_WAIVERS:
+    case TC_NOTE_UNUSED_MODELS: /* These may state other facts at each point. */
+        append_note(run, kind, "", text);
+        break;
+    default: /* The others state one fact, with the figures of their run. */
+        append_note(run, kind, tc_note_kind_name(kind), text);
+    }
+}
+
+void tc_sweep_keep_notes(const json_t *run_result, json_t *run)
+{
+    const json_t *claim;
     size_t i;
-    json_array_foreach(json_object_get(run_result, "claims"), i, item)
+    tc_json_set(run, "notes", json_array());
+    tc_json_set(run, "note_kinds", json_array());
+    tc_json_set(run, "note_keys", json_array());
+    json_array_foreach(json_object_get(run_result, "claims"), i, claim)
     {
-        if (tc_json_true(item, "waived") && strcmp(tc_json_string(item, "outcome"), "broken") == 0)
-            tc_buf_format(&text, "%s is broken, but waived", tc_json_string(item, "name"));
-        append_note(notes, &text);
+        if (tc_json_true(claim, "waived") && strcmp(tc_json_string(claim, "outcome"), "broken") == 0)
+            keep_waiver(claim, run);
     }
-    json_array_foreach(json_object_get(run_result, "notes"), i, item)
-    {
-        const char *note = json_is_string(item) ? json_string_value(item) : "", *end = strstr(note, ". Largest");
-        if (strncmp(note, SIGNATURES_NOTE, strlen(SIGNATURES_NOTE)) == 0)
-            tc_buf_format(&text, "%.*s. Source: %s", (int)(end ? (size_t)(end - note) : strlen(note)), note,
-                          tc_json_string(scheme, "source"));
-        else if (!strstr(note, " virtual seconds in ") && !strstr(note, "writes no trace.pcap")) /* of every run */
-            tc_buf_add(&text, note);
-        append_note(notes, &text);
-    }
-    return notes;
-}
-
-/* Adds the text without the words that begin with a digit: notes that differ only in figures count as one. */
-static void add_key(const char *text, struct tc_buf *key)
-{
-    while (*text) {
-        const size_t len = strcspn(text, " ");
-        if (!isdigit((unsigned char)*text))
-            tc_buf_bytes(key, text, len);
-        text += len + (text[len] != '\0');
-    }
+    for (i = 0; i < json_array_size(json_object_get(run_result, "notes")); i++)
+        keep_note(run_result, i, run);
 }
 
 /* `notes` has an entry for each key, in the order of their first occurrence. False if there is no room for this one. */
-static bool count_note(json_t *notes, const json_t *note, size_t point)
+static bool count_note(json_t *notes, const json_t *run, size_t index, size_t point)
 {
-    struct tc_buf key = {0};
-    add_key(json_is_string(note) ? json_string_value(note) : "", &key);
-    json_t *entry = json_object_get(notes, tc_buf_get(&key));
+    const char *text = get_text(run, "notes", index);
+    const char *key = get_text(run, "note_keys", index);
+    if (!*key)
+        key = text;
+    json_t *entry = json_object_get(notes, key);
     const bool has_room = entry || json_object_size(notes) < NOTES_MAX;
     if (entry)
         tc_json_set(entry, "runs", json_integer(tc_json_integer(entry, "runs") + 1));
     else if (has_room)
-        json_object_set_new(notes, tc_buf_get(&key),
-                            json_pack("{s:O, s:i, s:I}", "text", note, "runs", 1, "point", (json_int_t)point));
-    tc_buf_free(&key);
+        json_object_set_new(notes, key,
+                            json_pack("{s:s, s:i, s:i, s:I}", "text", text, "kind", (int)tc_json_note_kind(run, index),
+                                      "runs", 1, "point", (json_int_t)point));
     return has_room;
 }
 
@@ -80,7 +122,7 @@ void tc_sweep_add_notes(const json_t *result, struct tc_buf *out)
             runs++;
             json_array_foreach(json_object_get(run, "notes"), m, note)
             {
-                has_more |= !count_note(notes, note, i);
+                has_more |= !count_note(notes, run, m, i);
             }
         }
     }
@@ -88,7 +130,7 @@ void tc_sweep_add_notes(const json_t *result, struct tc_buf *out)
     {
         struct tc_buf line = {0};
         tc_buf_add(&line, tc_json_string(note, "text"));
-        if ((size_t)tc_json_integer(note, "runs") < runs && !strstr(tc_buf_get(&line), SIGNATURES_NOTE)) {
+        if ((size_t)tc_json_integer(note, "runs") < runs && tc_json_integer(note, "kind") != TC_NOTE_SIGNATURE_MODEL) {
             tc_buf_format(&line, " (%d of %zu runs, first with ", (int)tc_json_integer(note, "runs"), runs);
             tc_sweep_add_point(result, json_array_get(points, (size_t)tc_json_integer(note, "point")), &line);
             tc_buf_add(&line, ")");

@@ -1,6 +1,7 @@
 /* What a gate makes of a run's result.json: quarantine holds no more than its finding, and a run without a result is no
  * pass. */
 #include "proxy/gate/gate.h"
+#include "reports/json.h"
 #include "reports/out.h"
 
 #include <setjmp.h>
@@ -260,9 +261,17 @@ static void a_skipped_run_is_no_pass_and_hides_no_failure(void **state)
     assert_int_equal(result.runs[3].verdict, TC_GATE_ERROR);
 }
 
+static void test_the_note_on_virtual_time_is_known_by_its_kind(void **state)
+{
+    read_run(0, "{\"notes\": [\"a\", \"3 virtual seconds in 1\"], \"note_kinds\": [\"virtual-time\", \"scenario\"]}");
+    assert_int_equal(json_array_size(result.runs[0].remarks), 1);
+    assert_string_equal(tc_json_string(json_array_get(result.runs[0].remarks, 0), "text"), "3 virtual seconds in 1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_note_on_virtual_time_is_known_by_its_kind),
         cmocka_unit_test_setup(a_verdict_follows_the_exit_code, set_up),
         cmocka_unit_test_setup(a_run_without_a_result_is_no_pass, set_up),
         cmocka_unit_test_setup(an_interrupt_does_not_hide_a_violation, set_up),

@@ -13,12 +13,16 @@
 
 #include <cmocka.h>
 
-#define NOTE(t, text)   "{\"t\":" #t ",\"e\":\"note\",\"text\":\"probe " text "\"}\n"
-#define ASKED(t, word)  NOTE(t, "question q") NOTE(t, "answer " word)
-#define PANIC(t, rest)  "{\"t\":" #t ",\"e\":\"panicked\"," rest ",\"text\":\"nil map\\nstack\"}\n"
-#define FOUND(t, text)  "{\"oracle\":\"justification\",\"time_ns\":" #t ",\"text\":\"" text "\"}"
-#define VIOLATED(found) "{\"traitors\":[1],\"oracles\":[{\"status\":\"violated\",\"findings\":[" found "]}]}"
-#define CLEAN           "{\"traitors\":[1]}"
+#define TABLE(t, name, members)  "{\"t\":" #t ",\"e\":\"note\",\"name\":\"probe." name "\",\"table\":{" members "}}\n"
+#define QUESTION(t)              TABLE(t, "question", "")
+#define ANSWERED(t, word, more)  TABLE(t, "answer", "\"answer\":\"" word "\"" more)
+#define ASKED(t, word)           QUESTION(t) ANSWERED(t, word, "")
+#define FINDING(oracle, members) "{\"oracle\":\"" oracle "\",\"time_ns\":15,\"text\":\"x\"," members "}"
+#define PANIC(t, rest)           "{\"t\":" #t ",\"e\":\"panicked\"," rest ",\"text\":\"nil map\\nstack\"}\n"
+#define FOUND(t, text)           "{\"oracle\":\"justification\",\"time_ns\":" #t ",\"text\":\"" text "\"}"
+#define VIOLATED(found)                                                                                                \
+    "{\"traitors\":[1],\"note_kinds\":[],\"oracles\":[{\"status\":\"violated\",\"findings\":[" found "]}]}"
+#define CLEAN "{\"traitors\":[1]}"
 
 static char dir[] = "/tmp/tc-probe-XXXXXX";
 
@@ -51,7 +55,8 @@ static void test_answers_are_overruled_by_what_else_happened(void **state)
         int exit_code;
         const char *answers, *details, *findings;
     } rows[] = {
-        {ASKED(10, "refused") ASKED(20, "skipped\\ntext no lock"), CLEAN, 0, "refused skipped", " no lock", ""},
+        {ASKED(10, "refused") QUESTION(20) ANSWERED(20, "skipped", ",\"detail\":\"no lock\""), CLEAN, 0,
+         "refused skipped", " no lock", ""},
         {ASKED(10, "refused") PANIC(15, "\"node\":2") ASKED(20, "refused"), CLEAN, 1, "stuck", "it panicked: nil map",
          ""},
         {ASKED(10, "refused") PANIC(15, "\"node\":1"), CLEAN, 0, "refused", "", ""},
@@ -64,18 +69,18 @@ static void test_answers_are_overruled_by_what_else_happened(void **state)
         {ASKED(10, "accepted"), VIOLATED(FOUND(15, "x")), 1, "accepted", "", ""},
         {ASKED(10, "refused"), VIOLATED(FOUND(15, "x") "," FOUND(16, "y")), 1, "refused", "", "justification: x"},
         {ASKED(10, "refused"), VIOLATED(FOUND(5, "early")), 1, "refused", "", "justification: early"},
-        {ASKED(10, "accepted"), VIOLATED(FOUND(15, "without any attack")), 1, "accepted", "",
-         "justification: without any attack"},
-        {ASKED(10, "refused") NOTE(20, "question q"), "{\"error\":\"x\"}", 70, "refused error", " x", ""},
+        {QUESTION(10) "{\"t\":10,\"e\":\"note\",\"text\":\"probe answer accepted\"}\n" ANSWERED(10, "refused", ""),
+         CLEAN, 0, "refused", "", ""},
+        {ASKED(10, "refused") QUESTION(20), "{\"error\":\"x\"}", 70, "refused error", " x", ""},
         {ASKED(10, "refused"), NULL, 0, "error", "it failed", ""},
-        {NOTE(10, "question q"), CLEAN, 0, "inconclusive", "the run ended before the answer", ""},
+        {QUESTION(10), CLEAN, 0, "inconclusive", "the run ended before the answer", ""},
         {ASKED(10, "perhaps"), CLEAN, 0, "perhaps", "", ""},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct tc_probe_outcome outcome;
         write_file("observations.jsonl", rows[i].observations);
         write_file("result.json", rows[i].result);
-        tc_probe_read_outcome(dir, rows[i].exit_code, "it failed\ntraceback", &outcome);
+        tc_probe_read_outcome(dir, rows[i].exit_code, rows[i].result ? "" : "it failed\ntraceback", &outcome);
         assert_string_equal(join(outcome.answers, "answer"), rows[i].answers);
         assert_string_equal(join(outcome.answers, "detail"), rows[i].details);
         assert_string_equal(join(outcome.findings, "violation"), rows[i].findings);
@@ -84,10 +89,52 @@ static void test_answers_are_overruled_by_what_else_happened(void **state)
     }
 }
 
+static struct tc_probe_outcome read_run(const char *observations, const char *result)
+{
+    struct tc_probe_outcome outcome;
+    write_file("observations.jsonl", observations);
+    write_file("result.json", result);
+    tc_probe_read_outcome(dir, 1, "", &outcome);
+    return outcome;
+}
+
+/* A long text may be cut before it says so, and another may quote those words. */
+static void test_a_finding_is_unprovoked_by_its_field(void **state)
+{
+    struct tc_probe_outcome outcome =
+        read_run(ASKED(10, "accepted"), VIOLATED(FINDING("justification", "\"unprovoked\":true")));
+    assert_true(tc_json_true(json_array_get(outcome.findings, 0), "unprovoked"));
+    assert_string_equal(join(outcome.answers, "oracle"), "");
+    tc_probe_outcome_free(&outcome);
+
+    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FOUND(15, "x; this happened without any attack")));
+    assert_int_equal(json_array_size(outcome.findings), 0);
+    assert_string_equal(join(outcome.answers, "oracle"), "justification");
+    tc_probe_outcome_free(&outcome);
+}
+
+#define BREACH(rule, because) FINDING("justification", "\"rule\":\"" rule "\",\"because\":\"" because "\"")
+
+static void test_findings_are_told_apart_by_rule_and_cause(void **state)
+{
+    struct tc_probe_outcome outcome =
+        read_run(ASKED(10, "refused"), VIOLATED(BREACH("a", "x") "," BREACH("b", "x") "," BREACH("a", "y")));
+    assert_string_equal(join(outcome.findings, "rule"), "a b");
+    tc_probe_outcome_free(&outcome);
+
+    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FINDING("checks", "\"cause\":\"probe\"")));
+    assert_string_equal(join(outcome.answers, "oracle"), "");
+    tc_probe_outcome_free(&outcome);
+
+    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FINDING("checks", "\"cause\":\"mine\"")));
+    assert_string_equal(join(outcome.answers, "oracle"), "checks");
+    tc_probe_outcome_free(&outcome);
+}
+
 static void test_a_run_without_a_question_is_an_error(void **state)
 {
     struct tc_probe_outcome outcome;
-    write_file("observations.jsonl", NOTE(10, "answer refused"));
+    write_file("observations.jsonl", ANSWERED(10, "refused", ""));
     write_file("result.json", CLEAN);
     tc_probe_read_outcome(dir, 69, "node 2 does not start", &outcome);
     assert_int_equal(json_array_size(outcome.answers), 0);
@@ -99,14 +146,13 @@ static void test_a_run_without_a_question_is_an_error(void **state)
 
 /* Gets the answers as $0, a letter for each question: r, a, s and i as their words; S and I: stuck and inconclusive
  * only after another question. The options of the run follow. */
-static const char fake_run[] =
-    "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
-    "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
-    "  case $(echo \"$0\" | cut -c$q)$later in a*) w=accepted;; s*|S+) w=stuck;;\n"
-    "    i*|I+) w=inconclusive;; *) w=refused;; esac\n"
-    "  printf '{\"t\":1,\"e\":\"note\",\"text\":\"probe %s\"}\\n' 'question q' \"answer $w\"\n"
-    "  [ $w = refused ] || break; later=+\n"
-    "done >observations.jsonl\n";
+static const char fake_run[] = "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
+                               "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
+                               "  case $(echo \"$0\" | cut -c$q)$later in a*) w=accepted;; s*|S+) w=stuck;;\n"
+                               "    i*|I+) w=inconclusive;; *) w=refused;; esac\n"
+                               "  printf '" ASKED(1, "%s") "' $w\n"
+                                                           "  [ $w = refused ] || break; later=+\n"
+                                                           "done >observations.jsonl\n";
 
 static struct tc_probe_plan plan;
 
@@ -173,7 +219,7 @@ static void test_a_question_waits_for_the_one_that_it_depends_on(void **state)
         json_t *result = ask(letters, jobs, true);
         assert_string_equal(get_member(result, 13, "detail"), "a was accepted");
         assert_string_equal(get_member(result, 24, "detail"), "a was accepted");
-        assert_string_equal(get_member(result, 25, "detail"), "waived");
+        assert_true(tc_json_true(json_array_get(json_object_get(result, "questions"), 25), "waived"));
         assert_int_equal(tc_probe_count(result, TC_ANSWER_REFUSED), 22);
         assert_int_equal(tc_json_integer(result, "runs"), 3);
         json_decref(result);
@@ -264,6 +310,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_answers_are_overruled_by_what_else_happened),
+        cmocka_unit_test(test_a_finding_is_unprovoked_by_its_field),
+        cmocka_unit_test(test_findings_are_told_apart_by_rule_and_cause),
         cmocka_unit_test(test_a_run_without_a_question_is_an_error),
         cmocka_unit_test(test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster),
         cmocka_unit_test(test_a_question_waits_for_the_one_that_it_depends_on),
