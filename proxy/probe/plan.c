@@ -191,7 +191,7 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
                             "the library's questions follow from a protocol's rules, and %s has none: add `rules = "
                             "pbft {}` (or ibft, hotstuff, tendermint) to %s; 'turncoat help rules' explains them",
                             p.protocol->name,
-                            p.protocol->is_described ? tc_protocol_file_path(p.protocol) : "a protocol file");
+                            p.protocol->files.path ? p.protocol->files.path : "a protocol file");
     return p.status < 0 ? p.status : check_wanted(&p);
 }
 
