@@ -72,8 +72,8 @@ static int read_gate_options(const struct tc_arguments *a, struct parts *p, stru
         status = tc_arguments_time_ns(a, TC_OPTION_BUDGET, p->suite.budget_ns, &request->budget_ns, err);
     if (status < 0)
         return status;
-    if (jobs < 1 || jobs > TC_POOL_SLOTS_MAX)
-        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_POOL_SLOTS_MAX);
+    if (jobs < 1 || jobs > TC_JOBS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_JOBS_MAX);
     if (tc_arguments_has(a, TC_OPTION_BUDGET) && request->budget_ns == 0)
         return tc_error_set(err, TC_EUSAGE, "--budget expects a time greater than 0");
     if (bug && !tc_bug_find(bug))

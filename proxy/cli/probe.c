@@ -77,10 +77,10 @@ static int choose_jobs(const struct tc_arguments *a, struct parts *p, struct tc_
 {
     cpu_set_t allowed;
     const int processors = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
-    uint64_t jobs = processors < TC_POOL_SLOTS_MAX ? (uint64_t)processors : TC_POOL_SLOTS_MAX;
+    uint64_t jobs = processors < TC_JOBS_MAX ? (uint64_t)processors : TC_JOBS_MAX;
     const int status = tc_arguments_u64(a, TC_OPTION_JOBS, jobs, &jobs, err);
-    if (status == 0 && (jobs < 1 || jobs > TC_POOL_SLOTS_MAX))
-        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_POOL_SLOTS_MAX);
+    if (status == 0 && (jobs < 1 || jobs > TC_JOBS_MAX))
+        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_JOBS_MAX);
     p->request.jobs = tc_command_can_run_twice(a, &p->scenario.cluster, p->world) ? (uint32_t)jobs : 1;
     return status;
 }

@@ -237,13 +237,13 @@ static int choose_jobs(const struct tc_arguments *a, const struct tc_run_request
     const long processors = sysconf(_SC_NPROCESSORS_ONLN);
     uint64_t asked;
     if (tc_arguments_u64(a, TC_OPTION_JOBS,
-                         processors < 1                   ? 1
-                         : processors > TC_POOL_SLOTS_MAX ? TC_POOL_SLOTS_MAX
-                                                          : (uint64_t)processors,
+                         processors < 1             ? 1
+                         : processors > TC_JOBS_MAX ? TC_JOBS_MAX
+                                                    : (uint64_t)processors,
                          &asked, err) < 0)
         return TC_EUSAGE;
-    if (asked < 1 || asked > TC_POOL_SLOTS_MAX)
-        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_POOL_SLOTS_MAX);
+    if (asked < 1 || asked > TC_JOBS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_JOBS_MAX);
     *jobs = run->world->has_virtual_time && tc_command_can_run_twice(a, &run->scenario->cluster, run->world) &&
                     !tc_arguments_has(a, TC_OPTION_METRICS) /* the runs share its port */
                 ? (uint32_t)asked

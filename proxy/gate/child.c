@@ -113,7 +113,7 @@ static void write_command(const struct tc_gate_request *request, const struct tc
     add_option(line, "--seed", line->seed);
 }
 
-int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_pool *pool,
+int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_jobs *pool,
                   struct tc_gate_job *job, struct tc_error *err)
 {
     const struct tc_suite_case *what = &request->cases[run->at];
@@ -133,10 +133,10 @@ int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run
     else if (!request->keeps_files)
         add_word(&line, "--drop-logs"); /* at once, so that the disk need not hold those of all runs */
     line.words[line.count] = NULL;
-    return tc_pool_spawn(pool, job, request->program, line.words, err);
+    return tc_jobs_spawn(pool, job, request->program, line.words, err);
 }
 
-const char *tc_gate_last_line(const struct tc_pool_end *end)
+const char *tc_gate_last_line(const struct tc_jobs_end *end)
 {
     const char *line_end = strrchr(end->error, '\n');
     const char *line = line_end ? line_end + 1 : end->error;

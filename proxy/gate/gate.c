@@ -21,7 +21,7 @@
 struct gate {
     const struct tc_gate_request *request;
     struct tc_gate_result *result;
-    struct tc_pool *pool;
+    struct tc_jobs *pool;
     bool is_exclusive; /* a run takes place with which nothing else may run */
     uint32_t next;     /* the first run that has not begun */
     uint64_t began_ns;
@@ -41,7 +41,7 @@ static struct tc_gate_job *take_job(const struct gate *g)
 {
     if (g->next == g->result->run_count || g->is_exclusive)
         return NULL;
-    return tc_pool_take(g->pool, needs_machine(g, g->next) ? 1 : g->request->jobs);
+    return tc_jobs_take(g->pool, needs_machine(g, g->next) ? 1 : g->request->jobs);
 }
 
 static int start_runs(struct gate *g, struct tc_error *err)
@@ -82,7 +82,7 @@ static int repeat_run(struct gate *g, uint32_t at, struct tc_error *err)
     return 0;
 }
 
-static int end_run(struct gate *g, const struct tc_pool_end *end, struct tc_error *err)
+static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_error *err)
 {
     const struct tc_gate_job *job = end->job;
     struct tc_gate_run *run = &g->result->runs[job->run];
@@ -101,7 +101,7 @@ static int end_run(struct gate *g, const struct tc_pool_end *end, struct tc_erro
 /* Interrupts all runs. They write their reports, and stop the clusters that they started. */
 static void stop_runs(struct gate *g)
 {
-    tc_pool_stop(g->pool);
+    tc_jobs_stop(g->pool);
     g->is_stopped = true;
 }
 
@@ -118,7 +118,7 @@ static void show_progress(struct gate *g)
     for (uint32_t i = 0; i < g->next; i++)
         failed += g->result->runs[i].exit_code >= 0 && !g->result->runs[i].is_repeated &&
                   tc_gate_fails(g->result->runs[i].verdict);
-    snprintf(line, sizeof line, "%u of %u runs have ended, %u failed · %.0f s", g->next - tc_pool_busy(g->pool),
+    snprintf(line, sizeof line, "%u of %u runs have ended, %u failed · %.0f s", g->next - tc_jobs_busy(g->pool),
              g->result->run_count, failed, (double)(now_ns - g->began_ns) / 1e9);
     g->logged_ns = now_ns;
     if (g->request->terminal) {
@@ -158,11 +158,11 @@ static void note_interrupt(struct gate *g)
 /* Waits for the end of a run, an interrupt, the end of the budget, or the next line of progress. */
 static int await_run(struct gate *g, struct tc_error *err)
 {
-    struct tc_pool_end end;
+    struct tc_jobs_end end;
     const uint64_t budget_ns = find_budget_left_ns(g);
     const uint64_t progress_ns = find_progress_wait_ns(g);
-    const bool has_ended = tc_pool_wait(g->pool, budget_ns < progress_ns ? budget_ns : progress_ns, &end);
-    if (tc_pool_is_interrupted(g->pool))
+    const bool has_ended = tc_jobs_wait(g->pool, budget_ns < progress_ns ? budget_ns : progress_ns, &end);
+    if (tc_jobs_is_interrupted(g->pool))
         note_interrupt(g);
     if (find_budget_left_ns(g) == 0) {
         snprintf(g->result->missing, sizeof g->result->missing, "the budget of %.0f s was over",
@@ -174,23 +174,23 @@ static int await_run(struct gate *g, struct tc_error *err)
 
 static int make_runs(struct gate *g, struct tc_error *err)
 {
-    const struct tc_pool_options options = {.job_size = sizeof(struct tc_gate_job)};
-    int status = tc_pool_open(&options, &g->pool, err);
+    const struct tc_jobs_options options = {.job_size = sizeof(struct tc_gate_job)};
+    int status = tc_jobs_open(&options, &g->pool, err);
     if (status < 0)
         return status;
     status = start_runs(g, err);
-    while (status == 0 && tc_pool_busy(g->pool) > 0) {
+    while (status == 0 && tc_jobs_busy(g->pool) > 0) {
         show_progress(g);
         status = await_run(g, err);
         if (status == 0)
             status = start_runs(g, err);
     }
     stop_runs(g); /* runs are left only after an error */
-    while (tc_pool_busy(g->pool) > 0) {
+    while (tc_jobs_busy(g->pool) > 0) {
         show_progress(g);
         (void)await_run(g, NULL);
     }
-    if (tc_pool_close(g->pool))
+    if (tc_jobs_close(g->pool))
         note_interrupt(g);
     return status;
 }

@@ -73,10 +73,10 @@ struct tc_gate_job {
 };
 
 /* Starts the run as this job of the pool, and sets run->repeat to the command without the directory. TC_EIO. */
-int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_pool *pool,
+int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_jobs *pool,
                   struct tc_gate_job *job, struct tc_error *err);
 /* The last line of the error with which a run ended, or else of its output. Borrowed from `end`. */
-const char *tc_gate_last_line(const struct tc_pool_end *end);
+const char *tc_gate_last_line(const struct tc_jobs_end *end);
 
 /* ---- outcome.c ---- */
 

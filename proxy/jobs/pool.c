@@ -45,9 +45,9 @@ struct job_head {
     alignas(CACHE_LINE) _Atomic uint64_t beat_ns;
 };
 
-struct tc_pool {
-    struct tc_pool_options options;
-    struct slot slots[TC_POOL_SLOTS_MAX];
+struct tc_jobs {
+    struct tc_jobs_options options;
+    struct slot slots[TC_JOBS_MAX];
     uint32_t slot_count; /* later slots have never had a job, and are not initialised */
     uint32_t busy;       /* slots that are not IDLE */
     struct job_head *memory;
@@ -68,10 +68,10 @@ static bool is_under_way(const struct slot *slot)
     return slot->state != IDLE && slot->state != ENDED;
 }
 
-static void assert_invariants(const struct tc_pool *pool)
+static void assert_invariants(const struct tc_jobs *pool)
 {
     uint32_t busy = 0;
-    assert(pool->slot_count <= TC_POOL_SLOTS_MAX);
+    assert(pool->slot_count <= TC_JOBS_MAX);
     assert(pool->interrupts == 0 || pool->is_stopped);
     for (const struct slot *slot = pool->slots; slot < pool->slots + pool->slot_count; slot++) {
         busy += slot->state != IDLE;
@@ -83,17 +83,17 @@ static void assert_invariants(const struct tc_pool *pool)
     assert(busy == pool->busy);
 }
 
-static struct job_head *get_head(const struct tc_pool *pool, const struct slot *slot)
+static struct job_head *get_head(const struct tc_jobs *pool, const struct slot *slot)
 {
     return pool->memory + (size_t)(slot - pool->slots) * pool->stride;
 }
 
-static void *get_job(const struct tc_pool *pool, const struct slot *slot)
+static void *get_job(const struct tc_jobs *pool, const struct slot *slot)
 {
     return get_head(pool, slot) + 1;
 }
 
-static struct slot *get_idle_slot(struct tc_pool *pool, const void *job)
+static struct slot *get_idle_slot(struct tc_jobs *pool, const void *job)
 {
     const size_t at = (size_t)((const struct job_head *)job - pool->memory) / pool->stride;
     assert(at < pool->slot_count);
@@ -116,7 +116,7 @@ static uint64_t add_time(uint64_t time_ns, uint64_t span_ns)
 
 /* ---- stopping ---- */
 
-static void stop_job(const struct tc_pool *pool, struct slot *slot)
+static void stop_job(const struct tc_jobs *pool, struct slot *slot)
 {
     assert(slot->state == RUNNING && slot->pid > 0);
     kill(slot->pid, pool->options.work ? SIGTERM : SIGINT);
@@ -131,7 +131,7 @@ static void kill_job(struct slot *slot)
     slot->state = KILLED;
 }
 
-void tc_pool_stop(struct tc_pool *pool)
+void tc_jobs_stop(struct tc_jobs *pool)
 {
     pool->is_stopped = true;
     for (uint32_t i = 0; i < pool->slot_count; i++)
@@ -139,7 +139,7 @@ void tc_pool_stop(struct tc_pool *pool)
             stop_job(pool, &pool->slots[i]);
 }
 
-static uint64_t find_deadline(const struct tc_pool *pool, const struct slot *slot)
+static uint64_t find_deadline(const struct tc_jobs *pool, const struct slot *slot)
 {
     if (slot->state == STOPPING)
         return pool->interrupts > 1 ? 0 : slot->kill_ns;
@@ -148,7 +148,7 @@ static uint64_t find_deadline(const struct tc_pool *pool, const struct slot *slo
     return TC_NEVER_NS;
 }
 
-static void enforce_deadlines(struct tc_pool *pool)
+static void enforce_deadlines(struct tc_jobs *pool)
 {
     const uint64_t now_ns = tc_loop_clock_ns();
     for (struct slot *slot = pool->slots; slot < pool->slots + pool->slot_count; slot++) {
@@ -181,7 +181,7 @@ static bool receive_answer(const struct slot *slot)
 }
 
 /* Collects the slot's process if it has ended, and ends its job. `flags` are those of waitpid. */
-static void reap_child(const struct tc_pool *pool, struct slot *slot, int flags)
+static void reap_child(const struct tc_jobs *pool, struct slot *slot, int flags)
 {
     int status = W_EXITCODE(tc_error_exit(TC_EINTERNAL), 0); /* stays if other code has collected the child */
     assert(slot->pid > 0);
@@ -200,7 +200,7 @@ static void reap_child(const struct tc_pool *pool, struct slot *slot, int flags)
 }
 
 /* For a worker that is between jobs, or is exiting already. */
-static void remove_worker(const struct tc_pool *pool, struct slot *slot)
+static void remove_worker(const struct tc_jobs *pool, struct slot *slot)
 {
     assert(pool->options.work && slot->pid > 0);
     kill(slot->pid, SIGKILL);
@@ -208,7 +208,7 @@ static void remove_worker(const struct tc_pool *pool, struct slot *slot)
 }
 
 /* The worker has answered, or closed its socket. One that was asked to stop remembers that, and so is replaced. */
-static void read_worker(const struct tc_pool *pool, struct slot *slot)
+static void read_worker(const struct tc_jobs *pool, struct slot *slot)
 {
     if (slot->state == RUNNING && receive_answer(slot))
         end_job(slot, true, 0);
@@ -217,14 +217,14 @@ static void read_worker(const struct tc_pool *pool, struct slot *slot)
 }
 
 /* A worker's socket alone would not show its death, since its own children may hold the socket open. */
-static void read_signals(struct tc_pool *pool)
+static void read_signals(struct tc_jobs *pool)
 {
     struct signalfd_siginfo signals[3]; /* each of the three is pending at most once */
     const ssize_t count = read(pool->signals, signals, sizeof signals) / (ssize_t)sizeof *signals;
     for (ssize_t k = 0; k < count; k++) {
         if (signals[k].ssi_signo != SIGCHLD) {
             pool->interrupts++;
-            tc_pool_stop(pool);
+            tc_jobs_stop(pool);
             continue;
         }
         for (uint32_t i = 0; i < pool->slot_count; i++)
@@ -234,9 +234,9 @@ static void read_signals(struct tc_pool *pool)
 }
 
 /* Answers are read before deadlines are enforced: a job that is done is not overdue, however late the caller waits. */
-static void await_events(struct tc_pool *pool, uint64_t until_ns)
+static void await_events(struct tc_jobs *pool, uint64_t until_ns)
 {
-    struct pollfd fds[TC_POOL_SLOTS_MAX + 1];
+    struct pollfd fds[TC_JOBS_MAX + 1];
     const uint32_t count = pool->slot_count;
     for (uint32_t i = 0; i < count; i++) {
         const struct slot *slot = &pool->slots[i];
@@ -261,7 +261,7 @@ static void await_events(struct tc_pool *pool, uint64_t until_ns)
 }
 
 /* The job that ended first, so that quick jobs in low slots do not starve the others. NULL: none has ended. */
-static struct slot *find_ended(struct tc_pool *pool)
+static struct slot *find_ended(struct tc_jobs *pool)
 {
     struct slot *first = NULL;
     for (struct slot *slot = pool->slots; slot < pool->slots + pool->slot_count; slot++)
@@ -270,7 +270,7 @@ static struct slot *find_ended(struct tc_pool *pool)
     return first;
 }
 
-static void read_output(struct slot *slot, struct tc_pool_end *end)
+static void read_output(struct slot *slot, struct tc_jobs_end *end)
 {
     tc_failure_read(slot->fd, end->error);
     tc_failure_read_last_line(slot->fd, end->last_line);
@@ -280,11 +280,11 @@ static void read_output(struct slot *slot, struct tc_pool_end *end)
     close_descriptor(slot);
 }
 
-static void report_end(struct tc_pool *pool, struct slot *slot, struct tc_pool_end *end)
+static void report_end(struct tc_jobs *pool, struct slot *slot, struct tc_jobs_end *end)
 {
     const int status = slot->wait_status;
     assert(slot->state == ENDED && pool->busy > 0);
-    *end = (struct tc_pool_end){
+    *end = (struct tc_jobs_end){
         .job = get_job(pool, slot),
         .slot = (uint32_t)(slot - pool->slots),
         .is_complete = slot->is_complete,
@@ -299,7 +299,7 @@ static void report_end(struct tc_pool *pool, struct slot *slot, struct tc_pool_e
     pool->busy--;
 }
 
-bool tc_pool_wait(struct tc_pool *pool, uint64_t wait_ns, struct tc_pool_end *end)
+bool tc_jobs_wait(struct tc_jobs *pool, uint64_t wait_ns, struct tc_jobs_end *end)
 {
     const uint64_t until_ns = add_time(tc_loop_clock_ns(), wait_ns);
     const uint32_t interrupts = pool->interrupts;
@@ -319,7 +319,7 @@ bool tc_pool_wait(struct tc_pool *pool, uint64_t wait_ns, struct tc_pool_end *en
 /* ---- in a child ---- */
 
 /* Detaches the child from the terminal and from the pool. `output` becomes its standard output and error; -1: none. */
-static void enter_child(const struct tc_pool *pool, int output)
+static void enter_child(const struct tc_jobs *pool, int output)
 {
     sigset_t none;
     const int null = open("/dev/null", O_RDWR);
@@ -340,7 +340,7 @@ static void enter_child(const struct tc_pool *pool, int output)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-static _Noreturn void serve_jobs(const struct tc_pool *pool, const struct slot *slot, int fd)
+static _Noreturn void serve_jobs(const struct tc_jobs *pool, const struct slot *slot, int fd)
 {
     char byte;
     enter_child(pool, -1);
@@ -354,9 +354,9 @@ static _Noreturn void serve_jobs(const struct tc_pool *pool, const struct slot *
 
 /* ---- starting ---- */
 
-void *tc_pool_take(struct tc_pool *pool, uint32_t limit)
+void *tc_jobs_take(struct tc_jobs *pool, uint32_t limit)
 {
-    if (pool->is_stopped || pool->busy >= limit || pool->busy == TC_POOL_SLOTS_MAX)
+    if (pool->is_stopped || pool->busy >= limit || pool->busy == TC_JOBS_MAX)
         return NULL;
     if (pool->busy == pool->slot_count)
         pool->slots[pool->slot_count++] = (struct slot){.fd = -1};
@@ -367,10 +367,10 @@ void *tc_pool_take(struct tc_pool *pool, uint32_t limit)
     return memset(get_job(pool, slot), 0, pool->options.job_size);
 }
 
-static void begin_job(struct tc_pool *pool, struct slot *slot)
+static void begin_job(struct tc_jobs *pool, struct slot *slot)
 {
     *slot = (struct slot){.state = RUNNING, .pid = slot->pid, .fd = slot->fd, .began_ns = tc_loop_clock_ns()};
-    tc_pool_beat(get_job(pool, slot));
+    tc_jobs_beat(get_job(pool, slot));
     pool->busy++;
     if (pool->is_stopped)
         stop_job(pool, slot);
@@ -386,7 +386,7 @@ static int fail_start(int fd, struct tc_error *err)
     return TC_EIO;
 }
 
-static int fork_worker(const struct tc_pool *pool, struct slot *slot, struct tc_error *err)
+static int fork_worker(const struct tc_jobs *pool, struct slot *slot, struct tc_error *err)
 {
     int fds[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0)
@@ -405,7 +405,7 @@ static int fork_worker(const struct tc_pool *pool, struct slot *slot, struct tc_
     return 0;
 }
 
-int tc_pool_start(struct tc_pool *pool, void *job, struct tc_error *err)
+int tc_jobs_start(struct tc_jobs *pool, void *job, struct tc_error *err)
 {
     struct slot *slot = get_idle_slot(pool, job);
     assert(pool->options.work);
@@ -413,12 +413,12 @@ int tc_pool_start(struct tc_pool *pool, void *job, struct tc_error *err)
         reap_child(pool, slot, WNOHANG); /* a worker that died between jobs must not cost this one */
     if (slot->pid == 0 && fork_worker(pool, slot, err) < 0)
         return TC_EIO;
-    (void)send(slot->fd, "", 1, MSG_NOSIGNAL); /* tc_pool_wait notices a worker that has died */
+    (void)send(slot->fd, "", 1, MSG_NOSIGNAL); /* tc_jobs_wait notices a worker that has died */
     begin_job(pool, slot);
     return 0;
 }
 
-int tc_pool_spawn(struct tc_pool *pool, void *job, const char *program, const char *const *words, struct tc_error *err)
+int tc_jobs_spawn(struct tc_jobs *pool, void *job, const char *program, const char *const *words, struct tc_error *err)
 {
     struct slot *slot = get_idle_slot(pool, job);
     assert(!pool->options.work && slot->fd < 0);
@@ -443,34 +443,34 @@ int tc_pool_spawn(struct tc_pool *pool, void *job, const char *program, const ch
 
 /* ---- the pool ---- */
 
-void tc_pool_set_limit(struct tc_pool *pool, uint64_t limit_ns)
+void tc_jobs_set_limit(struct tc_jobs *pool, uint64_t limit_ns)
 {
     pool->limit_ns = limit_ns;
 }
 
-void tc_pool_beat(void *job)
+void tc_jobs_beat(void *job)
 {
     struct job_head *head = (struct job_head *)job - 1;
     atomic_store(&head->beat_ns, tc_loop_clock_ns());
 }
 
-uint32_t tc_pool_busy(const struct tc_pool *pool)
+uint32_t tc_jobs_busy(const struct tc_jobs *pool)
 {
     return pool->busy;
 }
 
-bool tc_pool_is_interrupted(struct tc_pool *pool)
+bool tc_jobs_is_interrupted(struct tc_jobs *pool)
 {
     read_signals(pool);
     return pool->interrupts > 0;
 }
 
-static size_t get_memory_size(const struct tc_pool *pool)
+static size_t get_memory_size(const struct tc_jobs *pool)
 {
-    return TC_POOL_SLOTS_MAX * pool->stride * sizeof *pool->memory;
+    return TC_JOBS_MAX * pool->stride * sizeof *pool->memory;
 }
 
-static int take_signals(struct tc_pool *pool, struct tc_error *err)
+static int take_signals(struct tc_jobs *pool, struct tc_error *err)
 {
     sigset_t signals;
     sigemptyset(&signals);
@@ -486,17 +486,17 @@ static int take_signals(struct tc_pool *pool, struct tc_error *err)
     return 0;
 }
 
-int tc_pool_open(const struct tc_pool_options *options, struct tc_pool **out, struct tc_error *err)
+int tc_jobs_open(const struct tc_jobs_options *options, struct tc_jobs **out, struct tc_error *err)
 {
     int status;
-    struct tc_pool *pool = calloc(1, sizeof *pool);
+    struct tc_jobs *pool = calloc(1, sizeof *pool);
     assert(options->job_size > 0);
     *out = NULL;
     if (!pool)
         return tc_error_set(err, TC_EMEMORY, "no memory for the jobs");
     pool->options = *options;
     if (options->grace_ns == 0)
-        pool->options.grace_ns = TC_POOL_GRACE_NS;
+        pool->options.grace_ns = TC_JOBS_GRACE_NS;
     pool->owner = getpid();
     pool->stride = 1 + (options->job_size + sizeof *pool->memory - 1) / sizeof *pool->memory;
     pool->memory =
@@ -517,21 +517,21 @@ out_free_pool:
     return status;
 }
 
-bool tc_pool_close(struct tc_pool *pool)
+bool tc_jobs_close(struct tc_jobs *pool)
 {
-    struct tc_pool_end end;
+    struct tc_jobs_end end;
     if (!pool)
         return false;
     assert(pool->owner == getpid());
-    tc_pool_stop(pool);
+    tc_jobs_stop(pool);
     while (pool->busy > 0)
-        (void)tc_pool_wait(pool, TC_NEVER_NS, &end);
+        (void)tc_jobs_wait(pool, TC_NEVER_NS, &end);
     for (struct slot *slot = pool->slots; slot < pool->slots + pool->slot_count; slot++) {
         if (slot->pid > 0)
             remove_worker(pool, slot);
         assert(slot->state == IDLE && slot->pid == 0 && slot->fd < 0);
     }
-    const bool is_interrupted = tc_pool_is_interrupted(pool); /* a pending one would end the process below */
+    const bool is_interrupted = tc_jobs_is_interrupted(pool); /* a pending one would end the process below */
     close(pool->signals);
     sigaction(SIGCHLD, &pool->old_child_action, NULL);
     sigprocmask(SIG_SETMASK, &pool->old_mask, NULL);

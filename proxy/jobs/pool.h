@@ -12,23 +12,23 @@
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 
-#define TC_POOL_SLOTS_MAX 256
-#define TC_POOL_GRACE_NS  UINT64_C(30000000000) /* enough for a run to stop its cluster and write its report */
+#define TC_JOBS_MAX      256
+#define TC_JOBS_GRACE_NS UINT64_C(30000000000) /* enough for a run to stop its cluster and write its report */
 
-struct tc_pool;
+struct tc_jobs;
 
-struct tc_pool_options {
+struct tc_jobs_options {
     size_t job_size; /* bytes */
     /* Does a job in a worker; NULL if all jobs are programs. A worker has the signal handlers of its parent, and
      * /dev/null as its standard streams. SIGTERM asks it to return early; it then gets no further job. */
     void (*work)(void *self, uint32_t slot, void *job);
     void *self;
-    uint64_t grace_ns; /* from asking a job to stop until it is killed; 0: TC_POOL_GRACE_NS */
+    uint64_t grace_ns; /* from asking a job to stop until it is killed; 0: TC_JOBS_GRACE_NS */
 };
 
 /* How a job ended. */
-struct tc_pool_end {
-    void *job; /* unchanged until the next tc_pool_take; it may also be started again */
+struct tc_jobs_end {
+    void *job; /* unchanged until the next tc_jobs_take; it may also be started again */
     uint32_t slot;
     bool is_complete; /* `work` returned, or the program exited. If not, the job's memory may be half written */
     bool is_overdue;  /* it was stopped because it passed the time limit */
@@ -41,41 +41,41 @@ struct tc_pool_end {
 };
 
 /* Starts no process yet. TC_EMEMORY, TC_EIO; *out is then NULL. */
-int tc_pool_open(const struct tc_pool_options *options, struct tc_pool **out, struct tc_error *err);
+int tc_jobs_open(const struct tc_jobs_options *options, struct tc_jobs **out, struct tc_error *err);
 
 /* Stops the jobs that are left, waits for all children, and restores the signals. Returns whether an interrupt came
  * while the pool was open. `pool` may be NULL. */
-bool tc_pool_close(struct tc_pool *pool);
+bool tc_jobs_close(struct tc_jobs *pool);
 
 /* The zeroed job of the lowest idle slot, which stays idle until the job is started. NULL: `limit` jobs are busy, all
  * slots are, or the pool is stopped. */
-void *tc_pool_take(struct tc_pool *pool, uint32_t limit);
+void *tc_jobs_take(struct tc_jobs *pool, uint32_t limit);
 
 /* Has the worker of an idle job's slot do it, and forks that worker if there is none. In a pool that was stopped
  * meanwhile, the job is asked to stop at once. TC_EIO: the job stays idle. */
-int tc_pool_start(struct tc_pool *pool, void *job, struct tc_error *err);
+int tc_jobs_start(struct tc_jobs *pool, void *job, struct tc_error *err);
 
 /* The same for a pool without `work`: runs the program with these words, which end with NULL. SIGINT asks it to stop.
  */
-int tc_pool_spawn(struct tc_pool *pool, void *job, const char *program, const char *const *words, struct tc_error *err);
+int tc_jobs_spawn(struct tc_jobs *pool, void *job, const char *program, const char *const *words, struct tc_error *err);
 
 /* Waits for the end of a job, and fills `end`; each started job ends exactly once. False: `wait_ns` have passed
  * (TC_NEVER_NS: no limit), an interrupt came, or no job is busy. */
-bool tc_pool_wait(struct tc_pool *pool, uint64_t wait_ns, struct tc_pool_end *end);
+bool tc_jobs_wait(struct tc_jobs *pool, uint64_t wait_ns, struct tc_jobs_end *end);
 
-/* Asks all busy jobs to stop, and kills them after the grace. tc_pool_wait still reports their ends. */
-void tc_pool_stop(struct tc_pool *pool);
+/* Asks all busy jobs to stop, and kills them after the grace. tc_jobs_wait still reports their ends. */
+void tc_jobs_stop(struct tc_jobs *pool);
 
 /* Limits the real time of all jobs, busy ones too, from their start or last heartbeat. 0, as at first: no limit. */
-void tc_pool_set_limit(struct tc_pool *pool, uint64_t limit_ns);
+void tc_jobs_set_limit(struct tc_jobs *pool, uint64_t limit_ns);
 
 /* A heartbeat, for `work` to call with its job: the time limit counts from now. */
-void tc_pool_beat(void *job);
+void tc_jobs_beat(void *job);
 
 /* The number of jobs that were started, and whose end was not reported yet. */
-uint32_t tc_pool_busy(const struct tc_pool *pool);
+uint32_t tc_jobs_busy(const struct tc_jobs *pool);
 
 /* Whether SIGINT or SIGTERM has come, also since the last wait. The pool is then stopped. */
-bool tc_pool_is_interrupted(struct tc_pool *pool);
+bool tc_jobs_is_interrupted(struct tc_jobs *pool);
 
 #endif

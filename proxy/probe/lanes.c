@@ -32,7 +32,7 @@ struct asking {
     struct tc_probe_plan *plan;
     json_t *result;
     struct lane *lanes;
-    struct tc_pool *pool; /* NULL before and after the runs */
+    struct tc_jobs *pool; /* NULL before and after the runs */
     uint32_t lane_count, runs;
     int ended; /* exit code of what ends the command early; 0: nothing */
 };
@@ -129,7 +129,7 @@ static void end_early(struct asking *a, int exit_code, const char *why)
     if (a->ended && exit_code != INTERRUPTED)
         return;
     if (a->pool)
-        tc_pool_stop(a->pool);
+        tc_jobs_stop(a->pool);
     a->ended = exit_code;
     tc_json_set(a->result, "error", tc_json_text(why));
 }
@@ -151,7 +151,7 @@ static void start_run(struct asking *a, struct lane *lane, struct lane_job *job)
     const char *words[TC_PROBE_WORDS_MAX + sizeof own / sizeof *own];
     memcpy(words, request->run_words, request->run_word_count * sizeof *words);
     memcpy(words + request->run_word_count, own, sizeof own);
-    if (tc_pool_spawn(a->pool, job, request->program, words, &err) < 0) {
+    if (tc_jobs_spawn(a->pool, job, request->program, words, &err) < 0) {
         end_early(a, tc_error_exit(err.code), err.text);
         return;
     }
@@ -163,7 +163,7 @@ static void start_run(struct asking *a, struct lane *lane, struct lane_job *job)
 static void start_runs(struct asking *a)
 {
     for (struct lane *lane = a->lanes; lane < a->lanes + a->lane_count; lane++) {
-        struct lane_job *job = tc_pool_take(a->pool, a->request->jobs);
+        struct lane_job *job = tc_jobs_take(a->pool, a->request->jobs);
         if (!job)
             return;
         if (!lane->is_running && choose_questions(a, lane))
@@ -257,7 +257,7 @@ static void take_outcome(struct asking *a, struct lane *lane, const struct tc_pr
         tc_probe_remove_run(a->request->dir, lane->run);
 }
 
-static void end_run(struct asking *a, const struct tc_pool_end *end)
+static void end_run(struct asking *a, const struct tc_jobs_end *end)
 {
     const struct lane_job *job = end->job;
     struct lane *lane = job->lane;
@@ -294,23 +294,23 @@ static void show_progress(const struct asking *a)
 
 static void make_runs(struct asking *a)
 {
-    const struct tc_pool_options options = {.job_size = sizeof(struct lane_job)};
+    const struct tc_jobs_options options = {.job_size = sizeof(struct lane_job)};
     struct tc_error err = {0};
-    if (tc_pool_open(&options, &a->pool, &err) < 0) {
+    if (tc_jobs_open(&options, &a->pool, &err) < 0) {
         end_early(a, tc_error_exit(err.code), err.text);
         return;
     }
-    for (start_runs(a); tc_pool_busy(a->pool) > 0; start_runs(a)) {
-        struct tc_pool_end end;
+    for (start_runs(a); tc_jobs_busy(a->pool) > 0; start_runs(a)) {
+        struct tc_jobs_end end;
         if (a->request->shows_progress)
             show_progress(a);
-        const bool has_ended = tc_pool_wait(a->pool, TC_NEVER_NS, &end);
-        if (tc_pool_is_interrupted(a->pool))
+        const bool has_ended = tc_jobs_wait(a->pool, TC_NEVER_NS, &end);
+        if (tc_jobs_is_interrupted(a->pool))
             end_early(a, INTERRUPTED, "interrupted");
         if (has_ended)
             end_run(a, &end);
     }
-    const bool is_interrupted = tc_pool_close(a->pool);
+    const bool is_interrupted = tc_jobs_close(a->pool);
     a->pool = NULL;
     if (is_interrupted)
         end_early(a, INTERRUPTED, "interrupted");

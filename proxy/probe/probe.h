@@ -68,7 +68,7 @@ struct tc_probe_outcome {
     char error[TC_ERROR_TEXT_MAX]; /* why there is no answer at all; else "" */
 };
 
-/* Reads the directory of a run that has ended with this exit code. `printed`: the `error` of its tc_pool_end. A
+/* Reads the directory of a run that has ended with this exit code. `printed`: the `error` of its tc_jobs_end. A
  * correct replica's crash makes the question of that time stuck. A question that an
  * error ended is an error. Free the outcome. */
 void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out);
@@ -89,7 +89,7 @@ struct tc_probe_request {
     size_t run_word_count;
     const char *repeat_with; /* the options of the line that repeats a question, quoted for a shell */
     const char *waived;      /* questions that are not to be asked, as for tc_probe_is_named */
-    uint32_t jobs;           /* 1 to TC_POOL_SLOTS_MAX */
+    uint32_t jobs;           /* 1 to TC_JOBS_MAX */
     bool can_renew;          /* turncoat starts the cluster, so each run has a fresh one */
     bool keeps_runs;         /* also those without a finding */
     bool shows_progress;     /* as one line that changes */

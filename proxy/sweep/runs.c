@@ -38,7 +38,7 @@ struct sweep {
     const struct tc_sweep_request *request;
     const struct tc_sweep_plan *plan;
     json_t *result;
-    struct tc_pool *pool;
+    struct tc_jobs *pool;
     uint32_t begun, done, runs, kept[2];
     int status; /* the first error: no run starts after it */
     struct tc_error *err;
@@ -48,7 +48,7 @@ struct sweep {
 static void stop_sweep(struct sweep *s, int status)
 {
     s->status = status;
-    tc_pool_stop(s->pool);
+    tc_jobs_stop(s->pool);
 }
 
 static void start_run(struct sweep *s, struct task *task)
@@ -77,7 +77,7 @@ static void start_run(struct sweep *s, struct task *task)
     snprintf(dir, sizeof dir, "%s/runs/%u", s->request->dir, task->number);
     const char *const more[] = {"--run-dir", dir, "--color", "never", "--quiet", "--no-report", "--drop-logs", NULL};
     memcpy(words + count, more, sizeof more);
-    task->is_running = tc_pool_spawn(s->pool, task, s->request->program, words, s->err) == 0;
+    task->is_running = tc_jobs_spawn(s->pool, task, s->request->program, words, s->err) == 0;
     if (!task->is_running)
         stop_sweep(s, TC_EIO);
 }
@@ -109,7 +109,7 @@ static json_t *explain_error(const json_t *result, const char *output)
 }
 
 /* The entry of a run that has ended. `conditions` gets what it found of the bisection's; the caller releases both. */
-static json_t *read_run(struct sweep *s, const struct tc_pool_end *end, json_t **conditions)
+static json_t *read_run(struct sweep *s, const struct tc_jobs_end *end, json_t **conditions)
 {
     struct task *task = end->job;
     const struct tc_sweep_plan *plan = s->plan;
@@ -230,7 +230,7 @@ static void release_task(struct task *task)
     json_decref(task->trials);
 }
 
-static void collect_run(struct sweep *s, const struct tc_pool_end *end)
+static void collect_run(struct sweep *s, const struct tc_jobs_end *end)
 {
     struct task *task = end->job;
     assert(task->is_running);
@@ -257,7 +257,7 @@ static void collect_run(struct sweep *s, const struct tc_pool_end *end)
 static void start_tasks(struct sweep *s)
 {
     while (s->begun < s->plan->point_count * s->plan->seeds) {
-        struct task *task = tc_pool_take(s->pool, s->request->jobs);
+        struct task *task = tc_jobs_take(s->pool, s->request->jobs);
         if (!task)
             return;
         task->index = s->begun++;
@@ -277,22 +277,22 @@ static void show_progress(const struct sweep *s)
 
 int tc_sweep_run(const struct tc_sweep_request *request, json_t *result, struct tc_error *err)
 {
-    const struct tc_pool_options options = {.job_size = sizeof(struct task)};
+    const struct tc_jobs_options options = {.job_size = sizeof(struct task)};
     struct sweep s = {.request = request, .plan = request->plan, .result = result, .err = err};
-    s.status = tc_pool_open(&options, &s.pool, err);
+    s.status = tc_jobs_open(&options, &s.pool, err);
     if (s.status < 0)
         return s.status;
-    for (start_tasks(&s); tc_pool_busy(s.pool) > 0; start_tasks(&s)) {
-        struct tc_pool_end end;
+    for (start_tasks(&s); tc_jobs_busy(s.pool) > 0; start_tasks(&s)) {
+        struct tc_jobs_end end;
         if (request->shows_progress)
             show_progress(&s);
-        const bool has_ended = tc_pool_wait(s.pool, TC_NEVER_NS, &end);
-        if (s.status == 0 && tc_pool_is_interrupted(s.pool))
+        const bool has_ended = tc_jobs_wait(s.pool, TC_NEVER_NS, &end);
+        if (s.status == 0 && tc_jobs_is_interrupted(s.pool))
             stop_sweep(&s, tc_error_set(err, TC_EINTERRUPTED, "interrupted"));
         if (has_ended)
             collect_run(&s, &end);
     }
-    (void)tc_pool_close(s.pool); /* a late interrupt must not cost the result */
+    (void)tc_jobs_close(s.pool); /* a late interrupt must not cost the result */
     if (request->shows_progress)
         tc_screen_progress("");
     return s.status;

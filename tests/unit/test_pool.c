@@ -26,7 +26,7 @@ struct job {
 };
 
 struct bench {
-    struct tc_pool *pool;
+    struct tc_jobs *pool;
     int ready[2]; /* a pipe from jobs to the test */
     int go[2];    /* a pipe from the test to jobs */
 };
@@ -72,7 +72,7 @@ static void do_job(void *self, uint32_t slot, void *memory)
         return;
     case BEAT:
         await_byte(b->go[0]);
-        tc_pool_beat(job);
+        tc_jobs_beat(job);
         break;
     default:
         break;
@@ -82,35 +82,35 @@ static void do_job(void *self, uint32_t slot, void *memory)
 
 static void open_workers(struct bench *b, uint64_t grace_ns)
 {
-    const struct tc_pool_options options = {
+    const struct tc_jobs_options options = {
         .job_size = sizeof(struct job), .work = do_job, .self = b, .grace_ns = grace_ns};
-    assert_int_equal(tc_pool_open(&options, &b->pool, NULL), 0);
+    assert_int_equal(tc_jobs_open(&options, &b->pool, NULL), 0);
 }
 
 static bool close_pool(struct bench *b)
 {
-    const bool is_interrupted = tc_pool_close(b->pool);
+    const bool is_interrupted = tc_jobs_close(b->pool);
     b->pool = NULL;
     return is_interrupted;
 }
 
 static struct job *start_job(struct bench *b, enum task task)
 {
-    struct job *job = tc_pool_take(b->pool, UINT32_MAX);
+    struct job *job = tc_jobs_take(b->pool, UINT32_MAX);
     assert_non_null(job);
     assert_int_equal(job->pid, 0);
     job->task = task;
-    assert_int_equal(tc_pool_start(b->pool, job, NULL), 0);
+    assert_int_equal(tc_jobs_start(b->pool, job, NULL), 0);
     if (task == OBEY_STOP || task == IGNORE_STOP)
         await_byte(b->ready[0]);
     return job;
 }
 
-static struct tc_pool_end await_end(struct bench *b)
+static struct tc_jobs_end await_end(struct bench *b)
 {
-    struct tc_pool_end end;
-    while (!tc_pool_wait(b->pool, TC_NEVER_NS, &end))
-        assert_true(tc_pool_busy(b->pool) > 0);
+    struct tc_jobs_end end;
+    while (!tc_jobs_wait(b->pool, TC_NEVER_NS, &end))
+        assert_true(tc_jobs_busy(b->pool) > 0);
     return end;
 }
 
@@ -118,7 +118,7 @@ static struct tc_pool_end await_end(struct bench *b)
 static pid_t complete_job(struct bench *b)
 {
     const struct job *job = start_job(b, RETURN);
-    const struct tc_pool_end end = await_end(b);
+    const struct tc_jobs_end end = await_end(b);
     assert_ptr_equal(end.job, job);
     assert_true(end.is_complete && !end.is_overdue && end.exit_code == 0);
     return job->pid;
@@ -129,12 +129,12 @@ static pid_t complete_job(struct bench *b)
 static void test_each_job_ends_once_and_workers_stay(void **state)
 {
     struct bench *b = *state;
-    struct tc_pool_end end;
+    struct tc_jobs_end end;
     pid_t workers[3] = {0};
     open_workers(b, 0);
     for (int i = 0; i < 3; i++)
         start_job(b, RETURN);
-    assert_null(tc_pool_take(b->pool, 3));
+    assert_null(tc_jobs_take(b->pool, 3));
     for (int ended = 0; ended < 50; ended++) {
         end = await_end(b);
         const struct job *job = end.job;
@@ -145,7 +145,7 @@ static void test_each_job_ends_once_and_workers_stay(void **state)
         if (ended + 3 < 50)
             start_job(b, RETURN);
     }
-    assert_false(tc_pool_wait(b->pool, TC_NEVER_NS, &end));
+    assert_false(tc_jobs_wait(b->pool, TC_NEVER_NS, &end));
     assert_false(close_pool(b));
 }
 
@@ -153,9 +153,9 @@ static void test_a_full_pool_has_no_job(void **state)
 {
     struct bench *b = *state;
     open_workers(b, 0);
-    for (int i = 0; i < TC_POOL_SLOTS_MAX; i++)
+    for (int i = 0; i < TC_JOBS_MAX; i++)
         start_job(b, EXIT);
-    assert_null(tc_pool_take(b->pool, UINT32_MAX));
+    assert_null(tc_jobs_take(b->pool, UINT32_MAX));
 }
 
 static void test_dead_workers_are_reported_and_replaced(void **state)
@@ -166,7 +166,7 @@ static void test_dead_workers_are_reported_and_replaced(void **state)
     start_job(b, EXIT);
     assert_false(await_end(b).is_complete);
     start_job(b, DIE_BEFORE_CHILD);
-    const struct tc_pool_end end = await_end(b);
+    const struct tc_jobs_end end = await_end(b);
     send_byte(b->go[1]);
     assert_true(!end.is_complete && end.signal == SIGKILL && end.exit_code == 70);
     const pid_t idle = complete_job(b);
@@ -178,18 +178,18 @@ static void test_dead_workers_are_reported_and_replaced(void **state)
 static void test_the_limit_counts_from_the_last_heartbeat(void **state)
 {
     struct bench *b = *state;
-    struct tc_pool_end end;
+    struct tc_jobs_end end;
     open_workers(b, TC_NEVER_NS);
     const struct job *job = start_job(b, BEAT);
-    assert_false(tc_pool_wait(b->pool, 50 * MS_NS, &end));
+    assert_false(tc_jobs_wait(b->pool, 50 * MS_NS, &end));
     send_byte(b->go[1]);
     await_byte(b->ready[0]);
-    tc_pool_set_limit(b->pool, 50 * MS_NS);
+    tc_jobs_set_limit(b->pool, 50 * MS_NS);
     end = await_end(b);
     assert_true(end.is_overdue && end.is_complete && end.signal == 0);
     assert_true(end.took_ns >= 100 * MS_NS);
     const pid_t stopped = job->pid;
-    tc_pool_set_limit(b->pool, 0);
+    tc_jobs_set_limit(b->pool, 0);
     assert_int_not_equal(complete_job(b), stopped);
 }
 
@@ -198,8 +198,8 @@ static void test_a_job_is_killed_after_the_grace(void **state)
     struct bench *b = *state;
     open_workers(b, 20 * MS_NS);
     start_job(b, IGNORE_STOP);
-    tc_pool_set_limit(b->pool, 1);
-    const struct tc_pool_end end = await_end(b);
+    tc_jobs_set_limit(b->pool, 1);
+    const struct tc_jobs_end end = await_end(b);
     assert_true(end.is_overdue && !end.is_complete && end.signal == SIGKILL && end.took_ns >= 20 * MS_NS);
     start_job(b, IGNORE_STOP);
     assert_false(close_pool(b));
@@ -211,12 +211,12 @@ static void test_the_first_interrupt_stops_and_the_second_kills(void **state)
     open_workers(b, TC_NEVER_NS);
     start_job(b, IGNORE_STOP);
     start_job(b, OBEY_STOP);
-    assert_false(tc_pool_is_interrupted(b->pool));
+    assert_false(tc_jobs_is_interrupted(b->pool));
     assert_int_equal(raise(SIGINT), 0);
-    struct tc_pool_end end = await_end(b);
+    struct tc_jobs_end end = await_end(b);
     assert_true(end.slot == 1 && end.is_complete && !end.is_overdue);
-    assert_null(tc_pool_take(b->pool, 2));
-    assert_false(tc_pool_wait(b->pool, 0, &end));
+    assert_null(tc_jobs_take(b->pool, 2));
+    assert_false(tc_jobs_wait(b->pool, 0, &end));
     assert_int_equal(raise(SIGTERM), 0);
     assert_int_equal(await_end(b).signal, SIGKILL);
     assert_true(close_pool(b));
@@ -254,10 +254,10 @@ static void test_a_job_that_cannot_start_stays_idle(void **state)
     open_workers(b, 0);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
-    const int status = tc_pool_start(b->pool, tc_pool_take(b->pool, 1), NULL);
+    const int status = tc_jobs_start(b->pool, tc_jobs_take(b->pool, 1), NULL);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_int_equal(status, TC_EIO);
-    assert_int_equal(tc_pool_busy(b->pool), 0);
+    assert_int_equal(tc_jobs_busy(b->pool), 0);
     complete_job(b);
 }
 
@@ -266,16 +266,16 @@ static void test_a_job_that_cannot_start_stays_idle(void **state)
 static void spawn_shell(struct bench *b, const char *shell, const char *script)
 {
     const char *const words[] = {"sh", "-c", script, NULL};
-    assert_int_equal(tc_pool_spawn(b->pool, tc_pool_take(b->pool, 1), shell, words, NULL), 0);
+    assert_int_equal(tc_jobs_spawn(b->pool, tc_jobs_take(b->pool, 1), shell, words, NULL), 0);
 }
 
 static void test_programs_report_how_they_ended(void **state)
 {
     struct bench *b = *state;
     (void)signal(SIGCHLD, SIG_IGN);
-    assert_int_equal(tc_pool_open(&(struct tc_pool_options){.job_size = 1}, &b->pool, NULL), 0);
+    assert_int_equal(tc_jobs_open(&(struct tc_jobs_options){.job_size = 1}, &b->pool, NULL), 0);
     spawn_shell(b, "/bin/sh", "seq 2000; echo 'turncoat: a warning' >&2; exit 3");
-    struct tc_pool_end end = await_end(b);
+    struct tc_jobs_end end = await_end(b);
     assert_true(end.is_complete && end.exit_code == 3);
     assert_string_equal(end.error, "");
     assert_string_equal(end.last_line, "turncoat: a warning");
@@ -283,9 +283,9 @@ static void test_programs_report_how_they_ended(void **state)
     end = await_end(b);
     assert_int_equal(end.exit_code, 70);
     assert_non_null(strstr(end.error, "/absent"));
-    assert_int_equal(tc_pool_spawn(b->pool, end.job, "/bin/sleep", (const char *const[]){"sleep", "600", NULL}, NULL),
+    assert_int_equal(tc_jobs_spawn(b->pool, end.job, "/bin/sleep", (const char *const[]){"sleep", "600", NULL}, NULL),
                      0);
-    tc_pool_stop(b->pool);
+    tc_jobs_stop(b->pool);
     end = await_end(b);
     assert_true(!end.is_complete && end.signal == SIGINT && end.error[0] && !end.last_line[0]);
     assert_false(close_pool(b));
