@@ -1,13 +1,12 @@
 /* OUT/index.html: a table of all runs below an output directory, the newest first, and how latency and throughput of
- * each scenario changed. One file that needs no network; its links lead to the pages of the runs. Also the page of a
- * gate, which lists its runs. */
+ * each scenario changed. One file that needs no network; its links lead to the pages of the runs. */
 #ifndef TC_INDEX_H
 #define TC_INDEX_H
 
 #include "proxy/base/error.h"
-#include "reports/buf.h"
-#include "reports/gate/gate.h"
-#include "reports/page/html.h"
+#include "reports/document/idioms.h"
+#include "reports/gate/document.h"
+#include "reports/page/blocks.h"
 #include "runs.h"
 
 #define TC_INDEX_TRENDS_MAX 100u /* scenarios with a trend; further ones are counted */
@@ -18,22 +17,17 @@
  * others as tc_index_runs_read. The next call repairs what is missing. */
 int tc_index_update(const char *out_dir, struct tc_error *err);
 
-/* The page's text. */
-void tc_index_page(const struct tc_index_runs *runs, struct tc_buf *out);
-
-/* Writes DIR/report.html of a gate. TC_EIO, TC_EMEMORY. */
-int tc_index_gate(const struct tc_gate_result *gate, struct tc_error *err);
+#define tc_index_gate tc_gate_page
 
 /* Adds what distinguishes runs of one scenario: "hunt", arguments of the attack, a seeded bug; nothing if there is
  * none. */
-void tc_index_add_setting(struct tc_html *h, const json_t *entry);
+void tc_index_add_setting(struct tc_doc *cell, const json_t *entry);
 
-/* trends.c: the section with the trends; nothing if no scenario ran twice. */
-void tc_index_trends(const struct tc_index_runs *runs, struct tc_buf *out);
+/* trends.c: the section with the trends; nothing, and false, if no scenario ran twice. */
+bool tc_index_trends(struct tc_doc *root, const struct tc_index_runs *runs);
 
 /* style.c: additions to the style sheet of run pages, and the page's script: the filters. Without scripts, the page
  * shows everything. */
 extern const char tc_index_style[], tc_index_script[];
-extern const char tc_index_script_hash[]; /* SHA-256 in base64; a unit test compares it with the script */
 
 #endif

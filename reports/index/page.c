@@ -2,8 +2,6 @@
 
 #include "proxy/base/worlds.h"
 #include "reports/out.h"
-#include "reports/page/html_cells.h"
-#include "reports/page/html_links.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -68,131 +66,114 @@ static void sort_choices(struct choices *c)
 }
 
 /* A verdict that the scenario expects needs no attention. */
-static const char *choose_tone(const json_t *entry)
+static enum tc_tone choose_tone(const json_t *entry)
 {
     const char *verdict = tc_json_string(entry, "verdict");
-    return tc_json_integer(entry, "exit") == 0 && strcmp(verdict, "violated") == 0 ? "info" : tc_html_class(verdict);
+    return tc_json_integer(entry, "exit") == 0 && strcmp(verdict, "violated") == 0 ? TC_TONE_INFO
+                                                                                   : tc_page_tone(verdict);
 }
 
-static void add_filter(struct tc_html *h, const struct tc_index_runs *runs, const char *label, const char *member)
+static void add_head(struct tc_doc *root, const struct tc_index_runs *runs)
 {
-    static struct choices choices;
-    count_choices(runs, member, &choices);
-    sort_choices(&choices);
-    tc_buf_format(h->out, "<label>%s <select name=\"%s\"><option value=\"\">all</option>", label, member);
-    for (size_t i = 0; i < choices.count; i++) {
-        tc_buf_add(h->out, "<option value=\"");
-        tc_html_text(h, choices.values[i]);
-        tc_buf_add(h->out, "\">");
-        tc_html_text(h, choices.values[i]);
-        tc_buf_format(h->out, " (%u)</option>", choices.counts[i]);
-    }
-    tc_buf_add(h->out, "</select></label>\n");
-}
-
-static void add_head(struct tc_html *h, const struct tc_index_runs *runs, bool has_trends)
-{
-    static struct choices verdicts;
+    struct choices verdicts;
     const size_t count = json_array_size(runs->list);
+    struct tc_doc *title = tc_doc_title(tc_doc_headline(root, &(struct tc_headline){0}));
+    if (runs->left_out > 0) {
+        tc_doc_text(title, "The newest ");
+        tc_buf_count(tc_doc_buf(title), count);
+        tc_doc_text(title, " of ");
+    }
+    tc_buf_count(tc_doc_buf(title), count + runs->left_out);
+    tc_doc_text(title, count == 1 ? " run" : " runs");
     count_choices(runs, "verdict", &verdicts);
     sort_choices(&verdicts);
-    tc_buf_add(h->out, "<header><div class=\"mast\"><span class=\"brand\">turncoat</span><span>all runs</span>");
-    tc_buf_add(h->out, has_trends ? "<a href=\"#trends\">trends</a></div>\n<h1>" : "</div>\n<h1>");
-    tc_buf_add(h->out, runs->left_out > 0 ? "The newest " : "");
-    tc_buf_count(h->out, count);
-    if (runs->left_out > 0) {
-        tc_buf_add(h->out, " of ");
-        tc_buf_count(h->out, count + runs->left_out);
-    }
-    tc_buf_format(h->out, " run%s</h1>\n<div class=\"figures\">", count == 1 ? "" : "s");
+    struct tc_doc *figures = tc_doc_styled(root, TC_DOC_GROUP, "figures", NULL);
     for (size_t i = 0; i < verdicts.count; i++) {
-        tc_buf_format(h->out, "<span class=\"%s\"><b>", tc_html_class(verdicts.values[i]));
-        tc_buf_count(h->out, verdicts.counts[i]);
-        tc_buf_add(h->out, "</b><span class=\"pill\">");
-        tc_html_text(h, verdicts.values[i]);
-        tc_buf_add(h->out, "</span></span>\n");
+        struct tc_doc *figure = tc_doc_add(figures, TC_DOC_GROUP, NULL);
+        tc_buf_count(tc_doc_buf(tc_doc_add(figure, TC_DOC_STRONG, NULL)), verdicts.counts[i]);
+        tc_doc_status(figure, tc_page_tone(verdicts.values[i]), verdicts.values[i]);
     }
-    tc_buf_add(h->out, "</div></header>\n<main>\n");
 }
 
-static void add_time_cell(struct tc_html *h, const char *time)
+/* A document has no controls, so those of the page's script are a drawing. */
+static void draw_filter(struct tc_buf *out, const struct tc_index_runs *runs, const char *label, const char *member)
 {
-    tc_cell_begin(h, "started", "plain when");
-    if (strlen(time) == 16)
-        tc_buf_format(h->out, "<span>%.4s-%.2s-%.2s</span> %.2s:%.2s", time, time + 4, time + 6, time + 9, time + 11);
-    else
-        tc_buf_add(h->out, "–");
-    tc_buf_add(h->out, "</td>");
+    struct choices choices;
+    count_choices(runs, member, &choices);
+    sort_choices(&choices);
+    tc_buf_format(out, "<label>%s <select name=\"%s\"><option value=\"\">all</option>", label, member);
+    for (size_t i = 0; i < choices.count; i++) {
+        tc_buf_add(out, "<option value=\"");
+        tc_buf_escape(out, TC_ESCAPE_MARKUP, choices.values[i]);
+        tc_buf_add(out, "\">");
+        tc_buf_escape(out, TC_ESCAPE_MARKUP, choices.values[i]);
+        tc_buf_format(out, " (%u)</option>", choices.counts[i]);
+    }
+    tc_buf_add(out, "</select></label>\n");
 }
 
-void tc_index_add_setting(struct tc_html *h, const json_t *entry)
+static void draw_filters(struct tc_buf *out, const struct tc_index_runs *runs)
+{
+    tc_buf_add(out, "<form>\n");
+    draw_filter(out, runs, "Verdict", "verdict");
+    draw_filter(out, runs, "Scenario", "name");
+    draw_filter(out, runs, "Protocol", "protocol");
+    tc_buf_add(out, "<output></output></form>\n");
+}
+
+static void add_time_cell(struct tc_doc *row, const char *time)
+{
+    struct tc_doc *cell = tc_doc_styled(row, TC_DOC_CELL, "plain when", NULL);
+    if (strlen(time) != 16) {
+        tc_doc_text(cell, "–");
+        return;
+    }
+    tc_doc_addf(cell, TC_DOC_SPAN, "%.4s-%.2s-%.2s", time, time + 4, time + 6);
+    tc_doc_format(cell, " %.2s:%.2s", time + 9, time + 11);
+}
+
+void tc_index_add_setting(struct tc_doc *cell, const json_t *entry)
 {
     const char *kind = tc_json_string(entry, "kind"), *bug = tc_json_string(entry, "bug"),
                *args = tc_json_string(entry, "args");
-    const bool is_run = strcmp(kind, "run") == 0;
-    tc_html_text(h, is_run ? "" : kind);
-    tc_buf_add(h->out, !is_run && *args ? ", " : "");
-    tc_html_text(h, args);
-    tc_buf_add(h->out, (!is_run || *args) && *bug ? ", " : "");
-    tc_buf_add(h->out, *bug ? "seeded bug " : "");
-    tc_html_text(h, bug);
+    tc_doc_text(cell, " ");
+    struct tc_buf *text = tc_doc_buf(tc_doc_styled(cell, TC_DOC_SPAN, "fine", NULL));
+    if (strcmp(kind, "run") != 0)
+        tc_buf_add(text, kind);
+    if (*args)
+        tc_buf_format(text, "%s%s", text->len > 0 ? ", " : "", args);
+    if (*bug)
+        tc_buf_format(text, "%sseeded bug %s", text->len > 0 ? ", " : "", bug);
 }
 
-static void add_name_cell(struct tc_html *h, const json_t *entry)
+static void add_name_cell(struct tc_doc *row, const json_t *entry)
 {
-    const char *text = tc_json_string(entry, "text");
-    tc_cell_begin(h, "run", "name");
-    tc_buf_add(h->out, "<a href=\"./");
-    tc_html_add_path(h->out, tc_json_string(entry, "path"));
-    tc_buf_add(h->out, "/");
-    tc_html_add_path(h->out, tc_json_string(entry, "page"));
-    tc_buf_add(h->out, "\">");
-    tc_html_text(h, tc_json_string(entry, "name"));
-    tc_buf_add(h->out, "</a>");
-    tc_buf_add(h->out, " <span class=\"fine\">");
-    tc_index_add_setting(h, entry);
-    tc_buf_add(h->out, "</span>");
-    if (*text) {
-        tc_buf_add(h->out, "<small>");
-        tc_html_text(h, text);
-        tc_buf_add(h->out, "</small>");
-    }
-    tc_buf_add(h->out, "</td>");
+    struct tc_buf path = {0};
+    struct tc_doc *cell = tc_doc_styled(row, TC_DOC_CELL, "name", NULL);
+    tc_buf_format(&path, "./%s/%s", tc_json_string(entry, "path"), tc_json_string(entry, "page"));
+    tc_doc_link(cell, tc_buf_get(&path), tc_json_string(entry, "name"));
+    tc_buf_free(&path);
+    tc_index_add_setting(cell, entry);
+    tc_doc_add(cell, TC_DOC_SMALL, tc_json_string(entry, "text"));
 }
 
-static void add_attribute(struct tc_html *h, const json_t *entry, const char *member)
+static void add_run(struct tc_doc *table, const json_t *entry)
 {
-    tc_buf_format(h->out, " data-%s=\"", member);
-    tc_html_text(h, tc_json_string(entry, member));
-    tc_buf_add(h->out, "\"");
-}
-
-static void add_run(struct tc_html *h, const json_t *entry)
-{
-    const char *verdict = tc_json_string(entry, "verdict"), *world = tc_json_string(entry, "world");
-    tc_buf_add(h->out, "<tr");
-    add_attribute(h, entry, "verdict");
-    add_attribute(h, entry, "name");
-    add_attribute(h, entry, "protocol");
-    tc_buf_add(h->out, ">");
-    tc_cell_begin(h, "verdict", "");
-    tc_buf_format(h->out, "<span class=\"pill %s\">", choose_tone(entry));
-    tc_html_text(h, verdict);
-    tc_buf_add(h->out, "</span></td>");
-    add_name_cell(h, entry);
-    tc_cell_begin(h, "protocol", "plain");
-    tc_html_text(h, tc_json_string(entry, "protocol"));
-    tc_buf_add(h->out, *world ? "<small>" : "");
-    tc_html_text(h, tc_world_label(world));
-    tc_buf_add(h->out, *world ? "</small></td>" : "</td>");
-    add_time_cell(h, tc_json_string(entry, "time"));
-    tc_cell_duration(h, "latency", entry, "latency_ns");
-    tc_cell_rate(h, "decisions/s", entry, "rate");
-    tc_buf_add(h->out, "</tr>\n");
+    struct tc_doc *row = tc_doc_row(table);
+    tc_doc_attribute(row, "data-verdict", tc_json_string(entry, "verdict"));
+    tc_doc_attribute(row, "data-name", tc_json_string(entry, "name"));
+    tc_doc_attribute(row, "data-protocol", tc_json_string(entry, "protocol"));
+    tc_doc_status(tc_doc_cell(row, NULL), choose_tone(entry), tc_json_string(entry, "verdict"));
+    add_name_cell(row, entry);
+    struct tc_doc *protocol = tc_doc_styled(row, TC_DOC_CELL, "plain", tc_json_string(entry, "protocol"));
+    tc_doc_add(protocol, TC_DOC_SMALL, tc_world_label(tc_json_string(entry, "world")));
+    add_time_cell(row, tc_json_string(entry, "time"));
+    tc_doc_cell_duration(row, tc_json_ns(entry, "latency_ns"));
+    tc_page_cell_rate(row, entry, "rate");
 }
 
 /* A gate begins before its runs, but its row stands above theirs. */
-static void add_rows(struct tc_html *h, const json_t *list)
+static void add_rows(struct tc_doc *table, const json_t *list)
 {
     json_t *gates = json_object(), *entry;
     size_t i;
@@ -206,50 +187,52 @@ static void add_rows(struct tc_html *h, const json_t *list)
         const bool is_gate = strcmp(tc_json_string(entry, "kind"), "gate") == 0;
         const char *gate = tc_json_string(entry, is_gate ? "path" : "gate");
         if (json_object_get(gates, gate))
-            add_run(h, json_object_get(gates, gate));
+            add_run(table, json_object_get(gates, gate));
         json_object_del(gates, gate);
         if (!is_gate)
-            add_run(h, entry);
+            add_run(table, entry);
     }
     json_decref(gates);
 }
 
-static void add_table(struct tc_html *h, const struct tc_index_runs *runs)
+static void add_table(struct tc_doc *root, const struct tc_index_runs *runs)
 {
-    static const char *const names[] = {"verdict", "run", "protocol", "started (UTC)", "latency", "decisions/s"};
-    tc_buf_add(h->out, "<section id=\"runs\"><form>\n");
-    add_filter(h, runs, "Verdict", "verdict");
-    add_filter(h, runs, "Scenario", "name");
-    add_filter(h, runs, "Protocol", "protocol");
-    tc_buf_add(h->out, "<output></output></form>\n");
-    tc_cell_header(h, names, sizeof names / sizeof *names, 4);
-    add_rows(h, runs->list);
-    tc_buf_add(h->out, "</tbody></table>\n<p class=\"more\"><button type=\"button\">Show all</button></p>\n");
+    static const struct tc_column columns[] = {
+        {.name = "verdict"},
+        {.name = "run"},
+        {.name = "protocol"},
+        {.name = "started (UTC)"},
+        {.name = "latency", .is_number = true},
+        {.name = "decisions/s", .is_number = true},
+    };
+    struct tc_doc *section = tc_doc_section(root, "runs", NULL);
+    draw_filters(tc_doc_drawing(section), runs);
+    add_rows(tc_doc_table(section, columns, sizeof columns / sizeof *columns), runs->list);
+    struct tc_doc *more = tc_doc_styled(section, TC_DOC_PARAGRAPH, "more", NULL);
+    tc_buf_add(tc_doc_drawing(more), "<button type=\"button\">Show all</button>");
     if (runs->left_out > 0) {
-        tc_buf_add(h->out, "<p class=\"note\">");
-        tc_buf_count(h->out, runs->left_out);
-        tc_buf_format(h->out, " older run%s left out: this page has the newest %u.</p>\n",
+        struct tc_doc *note = tc_doc_styled(section, TC_DOC_PARAGRAPH, "note", NULL);
+        tc_buf_count(tc_doc_buf(note), runs->left_out);
+        tc_doc_format(note, " older run%s left out: this page has the newest %u.",
                       runs->left_out == 1 ? " is" : "s are", TC_INDEX_RUNS_MAX);
     }
-    tc_buf_add(h->out, "</section>\n");
 }
 
-void tc_index_page(const struct tc_index_runs *runs, struct tc_buf *out)
+static void write_page(const struct tc_index_runs *runs, struct tc_buf *out)
 {
-    struct tc_html h = {.out = out};
-    struct tc_buf title = {0}, trends = {0};
-    tc_index_trends(runs, &trends);
-    tc_buf_add(&title, TITLE);
-    tc_html_begin_with(out, &title, tc_index_style, tc_index_script_hash);
-    add_head(&h, runs, trends.len > 0);
-    add_table(&h, runs);
-    tc_buf_bytes(out, tc_buf_get(&trends), trends.len);
-    tc_buf_format(out,
-                  "</main>\n<footer>Made by turncoat " TC_VERSION
-                  ". Every run brings this page up to date.</footer>\n<script>%s</script>\n</body></html>\n",
-                  tc_index_script);
-    out->failed |= trends.failed;
-    tc_buf_free(&trends);
+    struct tc_document document;
+    struct tc_doc *root = tc_doc_begin(&document, TITLE);
+    struct tc_doc *mast = tc_doc_mast(root);
+    tc_doc_style(root, tc_index_style);
+    tc_doc_script(root, tc_index_script);
+    tc_doc_add(mast, TC_DOC_SPAN, "all runs");
+    add_head(root, runs);
+    add_table(root, runs);
+    if (tc_index_trends(root, runs))
+        tc_doc_anchor(mast, "trends", "trends");
+    tc_doc_add(root, TC_DOC_FOOTER, "Made by turncoat " TC_VERSION ". Every run brings this page up to date.");
+    tc_doc_page(&document, out);
+    tc_doc_free(&document);
 }
 
 /* TC_EUSAGE if OUT/index.html is a page that turncoat did not make: --out may name the directory of a web site. */
@@ -276,7 +259,7 @@ int tc_index_update(const char *out_dir, struct tc_error *err)
         return status;
     status = tc_index_runs_read(out_dir, &runs, err);
     if (status == 0) {
-        tc_index_page(&runs, &page);
+        write_page(&runs, &page);
         status = tc_out_replace(out_dir, "index.html", &page, err);
     }
     tc_buf_free(&page);

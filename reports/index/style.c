@@ -14,7 +14,7 @@ const char tc_index_style[] =
     "max-width:220px;min-width:90px;height:44px;flex:1}.curve path{fill:none;stroke:var(--wire);"
     "stroke-width:1.6;stroke-linejoin:round}.curve path.axis{stroke:var(--rule);stroke-width:1}.curve circle{"
     "fill:var(--wire)}.curve circle.bad{fill:var(--bad)}.curve span{white-space:nowrap;min-width:6.5em}"
-    ".seeds .pill{margin-right:12px}@media(max-width:860px){td.when{white-space:normal}}"
+    "@media(max-width:860px){td.when{white-space:normal}}"
     "@media(max-width:640px){header .figures{gap:6px 24px}header .figures b{font-size:21px}form{gap:8px}label{"
     "display:flex;align-items:center;justify-content:space-between;width:100%}select{width:70%}output{"
     "margin:0}#runs tr{display:grid;grid-template-columns:1fr auto auto;gap:3px 14px;padding:13px 0}#runs td{"
@@ -28,7 +28,7 @@ const char tc_index_style[] =
     "flex:1}}";
 
 const char tc_index_script[] =
-    "document.documentElement.className='js';(function(){"
+    "(function(){"
     "var all=function(q){return [].slice.call(document.querySelectorAll(q))},selects=all('select'),"
     "runs=all('#runs tbody tr'),trends=all('#trends tbody tr'),said=document.querySelector('output'),"
     "more=document.querySelector('.more'),limit=100;"
@@ -45,4 +45,3 @@ const char tc_index_script[] =
     "selects.forEach(function(s){s.value=p.get(s.name)||'';if(s.selectedIndex<0)s.value='';"
     "s.addEventListener('change',keep)});"
     "more.firstChild.addEventListener('click',function(){limit=Infinity;show()});show()})();";
-const char tc_index_script_hash[] = "+Cj99eQZu6SGE1lcUVziUIUvzckzyBj0bY9Ks0it0Lw=";

@@ -3,7 +3,6 @@
 #include "index.h"
 
 #include "proxy/base/worlds.h"
-#include "reports/page/html_cells.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -137,68 +136,65 @@ static void add_curve(struct tc_buf *out, const struct point *points, size_t cou
     tc_buf_free(&dots);
 }
 
-static void add_curve_cell(struct tc_html *h, const char *label, const struct point *points, size_t count,
-                           const char *unit)
+static void add_curve_cell(struct tc_doc *row, const struct point *points, size_t count, const char *unit)
 {
-    tc_cell_begin(h, label, "curve");
-    tc_buf_add(h->out, "<div>");
-    add_curve(h->out, points, count);
-    tc_buf_add(h->out, "<span><b>");
-    add_value(h->out, points[0].value, unit);
-    tc_buf_add(h->out, "</b><small>before ");
-    add_value(h->out, find_median(points + 1, count - 1), unit);
-    tc_buf_add(h->out, "</small></span></div></td>");
+    struct tc_doc *cell = tc_doc_styled(row, TC_DOC_CELL, "curve", NULL);
+    add_curve(tc_doc_drawing(cell), points, count);
+    struct tc_doc *values = tc_doc_add(cell, TC_DOC_SPAN, NULL);
+    add_value(tc_doc_buf(tc_doc_add(values, TC_DOC_STRONG, NULL)), points[0].value, unit);
+    add_value(tc_doc_buf(tc_doc_add(values, TC_DOC_SMALL, "before ")), find_median(points + 1, count - 1), unit);
 }
 
-static void add_trend(struct tc_html *h, const struct trend *t)
+static void add_trend(struct tc_doc *row, const struct trend *t)
 {
-    const char *world = tc_json_string(t->newest, "world");
-    tc_buf_add(h->out, "<tr data-name=\"");
-    tc_html_text(h, tc_json_string(t->newest, "name"));
-    tc_buf_add(h->out, "\" data-protocol=\"");
-    tc_html_text(h, tc_json_string(t->newest, "protocol"));
-    tc_buf_add(h->out, "\">");
-    tc_cell_begin(h, "scenario", "name");
-    tc_html_text(h, tc_json_string(t->newest, "name"));
-    tc_buf_add(h->out, " <span class=\"fine\">");
-    tc_index_add_setting(h, t->newest);
-    tc_buf_add(h->out, "</span><small>");
-    tc_html_text(h, tc_json_string(t->newest, "protocol"));
-    tc_buf_add(h->out, ", ");
-    tc_html_text(h, tc_world_label(world));
-    tc_buf_add(h->out, "</small></td>");
-    tc_cell_number(h, "runs", t->runs);
-    add_curve_cell(h, "latency", t->latency, t->count, "ns");
-    add_curve_cell(h, "decisions/s", t->rate, t->count, "");
-    tc_buf_add(h->out, "</tr>\n");
+    const char *name = tc_json_string(t->newest, "name"), *protocol = tc_json_string(t->newest, "protocol");
+    tc_doc_attribute(row, "data-name", name);
+    tc_doc_attribute(row, "data-protocol", protocol);
+    struct tc_doc *cell = tc_doc_styled(row, TC_DOC_CELL, "name", name);
+    tc_index_add_setting(cell, t->newest);
+    tc_doc_addf(cell, TC_DOC_SMALL, "%s, %s", protocol, tc_world_label(tc_json_string(t->newest, "world")));
+    tc_doc_cell_count(row, t->runs);
+    add_curve_cell(row, t->latency, t->count, "ns");
+    add_curve_cell(row, t->rate, t->count, "");
 }
 
-void tc_index_trends(const struct tc_index_runs *runs, struct tc_buf *out)
+/* Adds the section, and returns its table. `lost` runs are in no trend. */
+static struct tc_doc *begin_trends(struct tc_doc *root, unsigned lost)
 {
-    static const char *const names[] = {"scenario", "runs", "latency", "decisions/s"};
-    struct tc_html h = {.out = out};
+    static const struct tc_column columns[] = {
+        {.name = "scenario"}, {.name = "runs", .is_number = true}, {.name = "latency"}, {.name = "decisions/s"}};
+    struct tc_doc *section = tc_doc_section(root, "trends", "Trends");
+    struct tc_doc *lead = tc_doc_page_lead(section, NULL);
+    tc_doc_format(lead,
+                  "The newest %u runs of each scenario, the oldest on the left: median time to a decision, and "
+                  "decisions per second, while the attack runs. The number is the newest run's; ",
+                  TC_INDEX_POINTS_MAX);
+    tc_doc_add(lead, TC_DOC_EMPHASIS, "before");
+    tc_doc_text(lead, " is the median of the others. A red dot is a run that failed.");
+    struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
+    if (lost > 0)
+        tc_doc_addf(section, TC_DOC_PARAGRAPH, "%u runs of further scenarios have no curve here.", lost)->class =
+            "note";
+    return table;
+}
+
+bool tc_index_trends(struct tc_doc *root, const struct tc_index_runs *runs)
+{
+    struct tc_doc *table = NULL;
+    unsigned lost = 0;
     struct trend *trends = calloc(TC_INDEX_TRENDS_MAX, sizeof *trends);
-    unsigned lost = 0, shown = 0;
-    const size_t count = trends ? collect_trends(runs, trends, &lost) : 0;
-    out->failed |= !trends;
+    if (!trends) {
+        tc_doc_fail(root);
+        return false;
+    }
+    const size_t count = collect_trends(runs, trends, &lost);
     for (size_t i = 0; i < count; i++) {
         if (trends[i].count < 2)
             continue;
-        if (shown++ == 0) {
-            tc_buf_format(
-                out,
-                "<section id=\"trends\"><h2>Trends</h2>\n<p class=\"lead\">The newest %u runs of each "
-                "scenario, the oldest on the left: median time to a decision, and decisions per second, while "
-                "the attack runs. The number is the newest run's; <i>before</i> is the median of the "
-                "others. A red dot is a run that failed.</p>\n",
-                TC_INDEX_POINTS_MAX);
-            tc_cell_header(&h, names, sizeof names / sizeof *names, sizeof names / sizeof *names);
-        }
-        add_trend(&h, &trends[i]);
+        if (!table)
+            table = begin_trends(root, lost);
+        add_trend(tc_doc_row(table), &trends[i]);
     }
-    tc_buf_add(out, shown > 0 ? "</tbody></table>\n" : "");
-    if (shown > 0 && lost > 0)
-        tc_buf_format(out, "<p class=\"note\">%u runs of further scenarios have no curve here.</p>\n", lost);
-    tc_buf_add(out, shown > 0 ? "</section>\n" : "");
     free(trends);
+    return table != NULL;
 }

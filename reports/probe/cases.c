@@ -2,6 +2,7 @@
 #include "probe.h"
 
 #include "reports/ci/ci.h"
+#include "reports/gate/document.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,7 +51,7 @@ static void set_evidence(const json_t *item, struct tc_gate_run *run)
 static bool add_case(struct cases *c, const json_t *result, const char *dir, const json_t *item)
 {
     const bool is_question = tc_json_has(item, "answer");
-    const bool has_rule = strncmp(tc_json_string(item, "because"), "rule ", strlen("rule ")) == 0;
+    const bool has_rule = *tc_json_string(item, "rule");
     const uint32_t at = c->gate.case_count;
     struct tc_gate_run *run = tc_gate_add_run(&c->gate);
     struct tc_buf text = {0};
@@ -117,19 +118,19 @@ static bool make_cases(const json_t *result, const char *dir, struct cases *c)
     return is_whole;
 }
 
-void tc_probe_junit(const json_t *result, const char *dir, struct tc_buf *out)
+bool tc_probe_add_tests(struct tc_doc *root, const json_t *result, const char *dir)
 {
-    static struct cases c;
-    if (make_cases(result, dir, &c))
-        tc_gate_junit(&c.gate, out);
-    else
-        out->failed = true;
+    struct cases c;
+    const bool is_whole = make_cases(result, dir, &c);
+    if (is_whole)
+        tc_gate_add_tests(root, &c.gate);
     free_cases(&c);
+    return is_whole;
 }
 
 void tc_probe_show_ci(const json_t *result, const char *dir)
 {
-    static struct cases c;
+    struct cases c;
     if (make_cases(result, dir, &c))
         tc_ci_show_questions(&c.gate);
     free_cases(&c);

@@ -1,8 +1,5 @@
-/* The verdict of `turncoat probe`, and its files. */
+/* The verdict of `turncoat probe`. */
 #include "probe.h"
-
-#include "reports/gate/gate.h"
-#include "reports/out.h"
 
 #include <string.h>
 
@@ -111,25 +108,4 @@ void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
     tc_probe_add_place(question, &place);
     tc_buf_format(out, place.len > 0 ? "%s (%s)" : "%s%s", tc_json_string(question, "text"), tc_buf_get(&place));
     tc_buf_free(&place);
-}
-
-size_t tc_probe_measure_head(const char *evidence)
-{
-    const char *fields = strstr(evidence, ": {");
-    return fields ? (size_t)(fields - evidence) : strlen(evidence);
-}
-
-int tc_probe_render(const json_t *result, const char *dir, const char *junit, struct tc_error *err)
-{
-    struct tc_buf tests = {0}, page = {0};
-    tc_probe_junit(result, dir, &tests);
-    tc_probe_page(result, &page);
-    int status = tc_out_file(dir, "junit.xml", &tests, err);
-    if (status == 0)
-        status = tc_out_file(dir, "report.html", &page, err);
-    if (status == 0 && junit)
-        status = tc_gate_write_named(junit, &tests, err);
-    tc_buf_free(&tests);
-    tc_buf_free(&page);
-    return status;
 }

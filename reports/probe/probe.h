@@ -3,6 +3,7 @@
 #ifndef TC_PROBE_RESULT_H
 #define TC_PROBE_RESULT_H
 
+#include "reports/document/document.h"
 #include "reports/json.h"
 
 /* By weight. From TC_ANSWER_VIOLATED on an answer is a finding. */
@@ -42,14 +43,14 @@ void tc_probe_add_place(const json_t *question, struct tc_buf *out);
 /* Adds the question's text, and behind it what tc_probe_add_place adds. Not escaped. */
 void tc_probe_add_sentence(const json_t *question, struct tc_buf *out);
 
-/* The length of a line of evidence without the fields of its message, which follow after ": ". */
-size_t tc_probe_measure_head(const char *evidence);
+/* Adds a suite with a test for each question and each further finding. False: out of memory. */
+bool tc_probe_add_tests(struct tc_doc *root, const json_t *result, const char *dir);
 
 /* Adds the table for the terminal. `dir` is the result's directory. */
 void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct tc_buf *out);
 /* Adds report.html. */
 void tc_probe_page(const json_t *result, struct tc_buf *out);
-/* Adds junit.xml: a test for each question and each further finding. */
+/* Adds junit.xml. */
 void tc_probe_junit(const json_t *result, const char *dir, struct tc_buf *out);
 /* Shows the result in GitHub or GitLab, as tc_ci_write does. */
 void tc_probe_show_ci(const json_t *result, const char *dir);

@@ -248,7 +248,11 @@ static void script_has_its_hash(void **state)
     struct tc_buf text = {0};
     crypto_hash_sha256(digest, (const unsigned char *)tc_index_script, strlen(tc_index_script));
     tc_buf_base64(&text, (struct tc_slice){digest, sizeof digest});
-    assert_string_equal(tc_index_script_hash, tc_buf_get(&text));
+    add_run("one/20260101T000000Z-00000001", "one", "holds", 0, "");
+    char *page = update();
+    assert_int_equal(count(page, tc_index_script), 1);
+    assert_int_equal(count(page, tc_buf_get(&text)), 1);
+    free(page);
     tc_buf_free(&text);
 }
 
@@ -266,7 +270,7 @@ int main(void)
         IN_DIR(unreadable_results_are_shown),
         IN_DIR(simultaneous_updates_lose_nothing),
         IN_DIR(older_runs_are_counted),
-        cmocka_unit_test(script_has_its_hash),
+        IN_DIR(script_has_its_hash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,348 @@
+/* The document of a gate: the cases that did not pass in full, the worst first; the remarks; then all cases. */
+#include "document.h"
+
+#include "proxy/base/worlds.h"
+#include "reports/page/blocks.h"
+#include "reports/story/story.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SEEDS_SHOWN   5u
+#define FAILED_SHOWN  50u  /* cases that the page has in full; its table has the others, too */
+#define LINE_COLUMNS  110u /* of a list of names on a terminal */
+#define VERDICT_WIDTH 12u
+#define LABEL_WIDTH   10u
+
+static const char style[] = "header h1{font-size:30px;margin:0 0 14px}.seeds .pill{margin-right:12px}";
+
+static enum tc_tone choose_tone(enum tc_gate_verdict verdict)
+{
+    if (verdict == TC_GATE_PASSED)
+        return TC_TONE_GOOD;
+    if (verdict == TC_GATE_QUARANTINED)
+        return TC_TONE_INFO;
+    return verdict >= TC_GATE_ERROR ? TC_TONE_BAD : TC_TONE_WARN;
+}
+
+static void add_status(struct tc_doc *parent, enum tc_gate_verdict verdict)
+{
+    tc_doc_status(parent, choose_tone(verdict), tc_gate_verdict_name(verdict));
+}
+
+/* Begins a terminal's line with a verdict, and returns the place behind it. */
+static struct tc_doc *begin_line(struct tc_doc *parent, enum tc_gate_verdict verdict)
+{
+    struct tc_doc *pair = tc_doc_pair_as(tc_doc_pairs(parent, VERDICT_WIDTH), "", NULL, NULL);
+    add_status(tc_doc_title(pair), verdict);
+    return pair;
+}
+
+/* Returns a link to OUT/NAME/TIME-SEED as seen from OUT/gate-NAME/TIME-SEED, or `parent` if the run has no page. */
+static struct tc_doc *link_run(struct tc_doc *parent, const struct tc_gate_run *run)
+{
+    struct tc_buf path = {0};
+    const char *start = run->dir ? strrchr(run->dir, '/') : NULL;
+    if (!start)
+        return parent;
+    while (start > run->dir && start[-1] != '/')
+        start--;
+    tc_buf_format(&path, "../../%s/report.html", start);
+    struct tc_doc *link = tc_doc_link(parent, tc_buf_get(&path), NULL);
+    tc_buf_free(&path);
+    return link;
+}
+
+static void add_title(struct tc_doc *title, const struct tc_gate_result *r)
+{
+    const uint32_t good = tc_gate_count(r, TC_GATE_PASSED) + tc_gate_count(r, TC_GATE_QUARANTINED);
+    if (tc_gate_why(r))
+        tc_doc_text(title, "Nothing passed");
+    else if (good == 1 && r->case_count == 1)
+        tc_doc_text(title, "The case passed");
+    else if (good == r->case_count)
+        tc_doc_format(title, "All %u cases passed", r->case_count);
+    else
+        tc_doc_format(title, "%u of %u cases did not pass", r->case_count - good, r->case_count);
+}
+
+static void add_head(struct tc_doc *root, const struct tc_gate_result *r)
+{
+    const enum tc_gate_verdict total = tc_gate_total(r);
+    const uint32_t unjudged = tc_gate_count_remarks(r, TC_GATE_UNJUDGED);
+    struct tc_doc *mast = tc_doc_mast(root);
+    tc_doc_addf(mast, TC_DOC_SPAN, "gate %s", r->name);
+    tc_doc_link(mast, "../../index.html", "all runs");
+    tc_doc_add(mast, TC_DOC_TIME, r->started);
+
+    struct tc_buf detail = {0};
+    tc_buf_format(&detail, "exit %d, after ", tc_gate_exit_code(r));
+    tc_buf_duration(&detail, (uint64_t)(r->seconds * 1e9));
+    const struct tc_headline verdict = {.tone = choose_tone(total),
+                                        .status = r->interrupted ? "interrupted" : tc_gate_verdict_name(total),
+                                        .detail = tc_buf_get(&detail)};
+    struct tc_doc *headline = tc_doc_page_headline(root, &verdict);
+    tc_buf_free(&detail);
+    add_title(tc_doc_title(headline), r);
+    if (unjudged > 0) {
+        struct tc_doc *note = tc_doc_styled(headline, TC_DOC_PARAGRAPH, "note", NULL);
+        tc_doc_addf(note, TC_DOC_STRONG, "%u threshold%s not judged", unjudged, unjudged == 1 ? " was" : "s were");
+        tc_doc_text(note, ": see the remarks below.");
+    }
+    for (uint32_t i = 0; i < r->note_count; i++)
+        tc_doc_styled(headline, TC_DOC_PARAGRAPH, "note", r->notes[i]);
+    tc_doc_add(headline, TC_DOC_COMMAND, r->command);
+}
+
+/* On a page, the story of the run says the same. */
+static void add_finding(struct tc_doc *pairs, const struct tc_gate_run *run, bool has_story)
+{
+    const unsigned formats = has_story ? TC_TERMINAL : TC_TERMINAL | TC_PAGE;
+    const char *what = run->verdict == TC_GATE_SKIPPED ? "Why" : "What differs";
+    tc_doc_pair_as(pairs, run->finding ? run->finding : "", what, run->text)->formats = formats;
+    tc_doc_pair_as(pairs, "because", "Because", run->because)->formats = formats;
+    tc_doc_pair_as(pairs, "first bad", "First bad fault", run->first_bad)->formats = formats;
+    tc_doc_pair_as(pairs, NULL, "Found by", run->finding);
+}
+
+static void add_claims(struct tc_doc *pairs, const struct tc_gate_case *c)
+{
+    for (size_t i = 0; i < json_array_size(c->remarks); i++) {
+        const json_t *remark = json_array_get(c->remarks, i);
+        const char *kind = tc_json_string(remark, "kind");
+        const char *name = strcmp(kind, TC_GATE_OPEN) == 0 ? "Open claim" : "Broken claim";
+        if (tc_gate_is_reason(remark))
+            tc_doc_pair_as(pairs, kind, name, tc_json_string(remark, "text"));
+    }
+}
+
+static void add_files(struct tc_doc *pairs, const struct tc_gate_run *run)
+{
+    struct tc_doc *evidence = tc_doc_pair_as(pairs, "evidence", NULL, NULL);
+    if (run->dir && run->evidence)
+        tc_doc_format(evidence, "%s/", run->dir);
+    tc_doc_text(evidence, run->evidence);
+    if (!run->dir)
+        return;
+    struct tc_doc *report = tc_doc_pair_as(pairs, "report", "Run", NULL);
+    tc_doc_text(link_run(report, run), run->dir);
+    tc_doc_text(tc_doc_only(report, TC_TERMINAL), "/report.html");
+}
+
+/* The further runs that have the verdict of their case. */
+static void add_other_seeds(struct tc_doc *pairs, const struct tc_gate_result *r, const struct tc_gate_run *shown)
+{
+    struct tc_doc *seeds = tc_doc_pair_as(pairs, "also", NULL, NULL);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < r->run_count; i++) {
+        const struct tc_gate_run *run = &r->runs[i];
+        if (run == shown || run->at != shown->at || run->is_repeated || run->verdict != r->cases[run->at].verdict)
+            continue;
+        if (++count <= SEEDS_SHOWN)
+            tc_doc_format(seeds, "%s0x%08" PRIx64, count > 1 ? ", " : "seed ", run->seed);
+    }
+    if (count > SEEDS_SHOWN)
+        tc_doc_format(seeds, " and %u more", count - SEEDS_SHOWN);
+}
+
+/* A case with the run that gave it its verdict. */
+static void add_case(struct tc_doc *root, const struct tc_gate_result *r, uint32_t at, unsigned formats)
+{
+    const struct tc_gate_case *c = &r->cases[at];
+    const struct tc_gate_run *run = tc_gate_decisive(r, at);
+    struct tc_doc *section = tc_doc_section(root, NULL, c->name);
+    section->formats = formats;
+    tc_doc_text(tc_doc_title(section), " ");
+    add_status(tc_doc_title(section), c->verdict);
+    tc_doc_text(begin_line(section, c->verdict), c->name);
+    if (!run)
+        return;
+    json_t *story = NULL;
+    if ((formats & TC_PAGE) && run->dir && run->finding && tc_gate_fails(run->verdict))
+        story = tc_story_load(run->dir, run->finding);
+    tc_page_story(tc_doc_only(section, TC_PAGE), story, false);
+    struct tc_doc *pairs = tc_doc_pairs(section, LABEL_WIDTH);
+    pairs->indent = 4;
+    add_finding(pairs, run, story != NULL);
+    json_decref(story);
+    add_claims(pairs, c);
+    add_files(pairs, run);
+    tc_doc_repeat(section, pairs, "repeat", run->repeat);
+    add_other_seeds(pairs, r, run);
+}
+
+/* The names of all cases with this verdict, as many on a terminal's line as fit. `why` may be NULL. */
+static void add_names(struct tc_doc *root, const struct tc_gate_result *r, enum tc_gate_verdict verdict,
+                      const char *why)
+{
+    if (tc_gate_count(r, verdict) == 0)
+        return;
+    struct tc_doc *names = begin_line(root, verdict);
+    struct tc_doc *line = tc_doc_line(names, 0);
+    size_t column = 0;
+    for (uint32_t i = 0; i < r->case_count; i++) {
+        const size_t len = strlen(r->cases[i].name) + strlen(", ");
+        if (r->cases[i].verdict != verdict)
+            continue;
+        if (column > 0 && column + len > LINE_COLUMNS) {
+            tc_doc_text(line, ",");
+            line = tc_doc_line(names, 0);
+            column = 0;
+        }
+        tc_doc_format(line, "%s%s", column > 0 ? ", " : "", r->cases[i].name);
+        column += len;
+    }
+    tc_doc_add(names, TC_DOC_PARAGRAPH, why);
+}
+
+/* A terminal only names the cases that passed or did not run. */
+static void add_cases(struct tc_doc *root, const struct tc_gate_result *r)
+{
+    uint32_t shown = 0;
+    for (enum tc_gate_verdict verdict = TC_GATE_VERDICTS - 1; verdict > TC_GATE_PASSED; verdict--) {
+        if (verdict == TC_GATE_NOT_RUN)
+            add_names(root, r, verdict, r->missing);
+        for (uint32_t i = 0; i < r->case_count; i++) {
+            if (r->cases[i].verdict != verdict)
+                continue;
+            unsigned formats = verdict == TC_GATE_NOT_RUN ? 0 : TC_TERMINAL;
+            if (shown++ < FAILED_SHOWN)
+                formats |= TC_PAGE;
+            if (formats != 0)
+                add_case(root, r, i, formats);
+        }
+    }
+    add_names(root, r, TC_GATE_PASSED, NULL);
+}
+
+static void add_remarks(struct tc_doc *root, const json_t *groups)
+{
+    static const struct tc_column columns[] = {
+        {.name = "remark", .width = VERDICT_WIDTH}, {.name = "what"}, {.formats = TC_TERMINAL}, {.name = "cases"}};
+    if (json_array_size(groups) == 0)
+        return;
+    struct tc_doc *section = tc_doc_section(root, NULL, "What ran, and what was left out");
+    struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
+    table->headless = TC_TERMINAL;
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        const json_t *group = json_array_get(groups, i);
+        struct tc_doc *row = tc_doc_row(table);
+        tc_doc_cell(row, tc_json_string(group, "kind"));
+        tc_doc_cell(row, tc_json_string(group, "text"));
+        tc_doc_cell(row, "·");
+        tc_doc_cell(row, tc_json_string(group, "cases"));
+    }
+}
+
+static void add_seed(struct tc_doc *cell, const struct tc_gate_run *run)
+{
+    struct tc_doc *link = link_run(tc_doc_status(cell, choose_tone(run->verdict), NULL), run);
+    if (!run->repeat && run->finding) /* a comparison of the runs */
+        tc_doc_format(link, "%.30s", run->finding);
+    else
+        tc_doc_format(link, "%" PRIu64 "%s", run->seed, run->is_repeated ? ", repeated" : "");
+    tc_doc_text(cell, " ");
+}
+
+static void add_overview(struct tc_doc *root, const struct tc_gate_result *r)
+{
+    static const struct tc_column columns[] = {
+        {.name = "verdict"}, {.name = "case"}, {.name = "protocol"}, {.name = "world"}, {.name = "runs, by seed"}};
+    struct tc_doc *section = tc_doc_section(root, NULL, "Cases");
+    struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
+    section->formats = TC_PAGE;
+    for (uint32_t nth = 0; nth < r->case_count; nth++) {
+        const uint32_t at = tc_gate_nth(r, nth);
+        const struct tc_gate_case *c = &r->cases[at];
+        struct tc_doc *row = tc_doc_row(table);
+        add_status(tc_doc_cell(row, NULL), c->verdict);
+        tc_doc_cell(row, c->name);
+        tc_doc_cell(row, c->protocol);
+        tc_doc_cell(row, c->world ? tc_world_label(c->world) : NULL);
+        struct tc_doc *seeds = tc_doc_styled(row, TC_DOC_CELL, "seeds", NULL);
+        for (uint32_t i = 0; i < r->run_count; i++)
+            if (r->runs[i].at == at)
+                add_seed(seeds, &r->runs[i]);
+    }
+}
+
+/* "14 cases: 1 violated, 13 passed" */
+static void add_sums(struct tc_doc *line, const struct tc_gate_result *r)
+{
+    const char *before = ": ";
+    tc_doc_format(line, "%u case%s", r->case_count, r->case_count == 1 ? "" : "s");
+    for (int verdict = TC_GATE_VERDICTS - 1; verdict >= 0; verdict--) {
+        const uint32_t count = tc_gate_count(r, (enum tc_gate_verdict)verdict);
+        if (count == 0)
+            continue;
+        tc_doc_format(line, "%s%u %s", before, count, tc_gate_verdict_name((enum tc_gate_verdict)verdict));
+        before = ", ";
+    }
+    const uint32_t unjudged = tc_gate_count_remarks(r, TC_GATE_UNJUDGED);
+    if (unjudged > 0)
+        tc_doc_format(line, "; %u threshold%s not judged", unjudged, unjudged == 1 ? "" : "s");
+}
+
+static void add_closing(struct tc_doc *root, const struct tc_gate_result *r)
+{
+    const int code = tc_gate_exit_code(r);
+    struct tc_doc *line, *notes = tc_doc_pairs(tc_doc_only(root, TC_TERMINAL), VERDICT_WIDTH);
+    for (uint32_t i = 0; i < r->note_count; i++)
+        tc_doc_pair(notes, "note", r->notes[i]);
+    tc_doc_pair(notes, "note", tc_gate_why(r));
+    tc_doc_add(root, TC_DOC_GAP, NULL);
+    if (tc_gate_total(r) == TC_GATE_SKIPPED && !r->interrupted)
+        line = tc_doc_verdict_line(root, TC_TONE_WARN, "SKIPPED");
+    else if (code == 0)
+        line = tc_doc_verdict_line(root, TC_TONE_GOOD, "PASS");
+    else
+        line = tc_doc_verdict_line(root, TC_TONE_BAD, "FAIL");
+    tc_doc_format(line, "  %.0f s   ", r->seconds);
+    if (code != 0)
+        tc_doc_format(line, "exit %d   ", code);
+    add_sums(line, r);
+    tc_doc_format(line, "   %s/junit.xml", r->dir);
+}
+
+static void describe_gate(struct tc_document *document, const struct tc_gate_result *r)
+{
+    struct tc_doc *root = tc_doc_begin(document, "gate ");
+    json_t *remarks = tc_gate_group_remarks(r);
+    tc_doc_text(tc_doc_title(root), r->name);
+    tc_doc_style(root, style);
+    add_head(root, r);
+    tc_doc_add(root, TC_DOC_GAP, NULL);
+    add_cases(root, r);
+    add_remarks(root, remarks);
+    add_overview(root, r);
+    add_closing(root, r);
+    tc_gate_add_tests(root, r);
+    tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});
+    json_decref(remarks);
+}
+
+void tc_gate_terminal(const struct tc_gate_result *result, bool color, struct tc_buf *out)
+{
+    struct tc_document document;
+    describe_gate(&document, result);
+    tc_doc_terminal(&document, color, out);
+    tc_doc_free(&document);
+}
+
+void tc_gate_junit(const struct tc_gate_result *result, struct tc_buf *out)
+{
+    struct tc_document document;
+    describe_gate(&document, result);
+    tc_doc_junit(&document, out);
+    tc_doc_free(&document);
+}
+
+int tc_gate_page(const struct tc_gate_result *result, struct tc_error *err)
+{
+    struct tc_document document;
+    describe_gate(&document, result);
+    const int status = tc_doc_save(&document, TC_PAGE, result->dir, err);
+    tc_doc_free(&document);
+    return status;
+}
