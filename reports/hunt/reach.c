@@ -1,5 +1,7 @@
 /* States and findings over time, as inline SVG, and the message types and rules that a hunt reached. */
-#include "page_reach.h"
+#include "document.h"
+
+#include <math.h>
 
 #define WIDTH  440.0
 #define HEIGHT 230.0
@@ -10,7 +12,7 @@
 #define TICKS  5    /* steps of an axis, at most */
 #define LIMIT  1e15 /* of both axes, for edited results */
 
-const char tc_hunt_page_style[] =
+static const char style[] =
     ".pair{display:grid;grid-template-columns:1fr 1fr;gap:30px 28px;margin-top:18px}.pair>div{min-width:0}"
     ".pair svg{display:block;width:100%;height:auto;background:var(--card);border:1px solid var(--rule);"
     "border-radius:8px;font-size:12px;fill:var(--muted)}"
@@ -58,19 +60,22 @@ static void add_time_axis(const struct plot *p)
                                    : "h");
 }
 
-/* Adds the caption and the axes. The caller adds the curve and </svg></figure>. */
-static struct plot begin_plot(struct tc_buf *out, const struct tc_hunt_result *r, double most, const char *tone,
+/* Adds the caption and the axes. The caller adds the curve and </svg>. */
+static struct plot begin_plot(struct tc_doc *parent, const struct tc_hunt_result *r, double most, enum tc_tone tone,
                               const char *title, const char *caption)
 {
     const double last = r->points[r->point_count - 1].seconds, end = last > r->seconds ? last : r->seconds;
     const double step = choose_step(most < LIMIT ? most : LIMIT, 1);
-    struct plot p = {out, end < 0.01 ? 0.01 : end < LIMIT ? end : LIMIT, step};
+    struct tc_doc *figure = tc_doc_add(parent, TC_DOC_FIGURE, NULL);
+    figure->tone = tone;
+    tc_doc_add(tc_doc_title(figure), TC_DOC_STRONG, title);
+    tc_doc_text(tc_doc_title(figure), caption);
+    struct tc_buf *out = tc_doc_drawing(figure);
+    struct plot p = {out, fmax(0.01, fmin(end, LIMIT)), step};
     for (int i = 1; i < TICKS && p.most < most; i++)
         p.most += step;
-    tc_buf_format(out,
-                  "<figure class=\"%s\"><figcaption><b>%s</b>%s</figcaption><svg viewBox=\"0 0 %.0f %.0f\" "
-                  "role=\"img\" aria-label=\"%s over time\">",
-                  tone, title, caption, WIDTH, HEIGHT, title);
+    tc_buf_format(out, "<svg viewBox=\"0 0 %.0f %.0f\" role=\"img\" aria-label=\"%s over time\">", WIDTH, HEIGHT,
+                  title);
     for (int i = 0; i * step <= p.most; i++) {
         const double y = place_y(&p, i * step);
         tc_buf_format(out,
@@ -83,15 +88,15 @@ static struct plot begin_plot(struct tc_buf *out, const struct tc_hunt_result *r
     return p;
 }
 
-static void add_states(struct tc_buf *out, const struct tc_hunt_result *r)
+static void add_states(struct tc_doc *parent, const struct tc_hunt_result *r)
 {
-    const struct plot p = begin_plot(out, r, (double)r->states, "info", "States",
+    const struct plot p = begin_plot(parent, r, (double)r->states, TC_TONE_INFO, "States",
                                      "Different positions of the replicas, message types and kinds of log line. While "
                                      "the curve rises, more time reaches more.");
-    tc_buf_format(out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
+    tc_buf_format(p.out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
     for (uint32_t i = 0; i < r->point_count; i++)
-        tc_buf_format(out, "L%.1f %.1f", place_x(&p, r->points[i].seconds), place_y(&p, (double)r->points[i].states));
-    tc_buf_add(out, "\"/></svg></figure>\n");
+        tc_buf_format(p.out, "L%.1f %.1f", place_x(&p, r->points[i].seconds), place_y(&p, (double)r->points[i].states));
+    tc_buf_add(p.out, "\"/></svg>");
 }
 
 /* How many groups were found before this one, which it follows in the plot. */
@@ -104,69 +109,78 @@ static uint32_t count_earlier(const struct tc_hunt_result *r, uint32_t at)
     return count;
 }
 
-static void add_findings(struct tc_html *h, const struct tc_hunt_result *r)
+static void add_findings(struct tc_doc *parent, const struct tc_hunt_result *r)
 {
     uint32_t order[TC_HUNT_GROUPS_MAX] = {0};
-    const struct plot p = begin_plot(h->out, r, r->group_count, r->group_count ? "bad" : "good", "Findings",
+    const struct plot p = begin_plot(parent, r, r->group_count, r->group_count ? TC_TONE_BAD : TC_TONE_GOOD, "Findings",
                                      "Different violations. Each dot is the first run with one, and leads to it.");
     for (uint32_t i = 0; i < r->group_count; i++)
         order[count_earlier(r, i)] = i;
-    tc_buf_format(h->out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
+    tc_buf_format(p.out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
     for (uint32_t i = 0; i < r->group_count; i++)
-        tc_buf_format(h->out, "H%.1fV%.1f", place_x(&p, r->groups[order[i]].all.seconds), place_y(&p, i + 1));
-    tc_buf_format(h->out, "H%.0f\"/>", RIGHT);
+        tc_buf_format(p.out, "H%.1fV%.1f", place_x(&p, r->groups[order[i]].all.seconds), place_y(&p, i + 1));
+    tc_buf_format(p.out, "H%.0f\"/>", RIGHT);
     for (uint32_t i = 0; i < r->group_count; i++) {
         const struct tc_hunt_group *g = &r->groups[order[i]];
-        tc_buf_format(h->out, "<a href=\"#finding-%u\"><circle cx=\"%.1f\" cy=\"%.1f\" r=\"5\"><title>", order[i] + 1,
+        tc_buf_format(p.out, "<a href=\"#finding-%u\"><circle cx=\"%.1f\" cy=\"%.1f\" r=\"5\"><title>", order[i] + 1,
                       place_x(&p, g->all.seconds), place_y(&p, i + 1));
-        tc_html_text(h, g->oracle);
-        tc_buf_add(h->out, g->rule[0] ? ": " : "");
-        tc_html_text(h, g->rule);
-        tc_buf_add(h->out, "</title></circle></a>");
+        tc_buf_escape(p.out, TC_ESCAPE_MARKUP, g->oracle);
+        tc_buf_add(p.out, g->rule[0] ? ": " : "");
+        tc_buf_escape(p.out, TC_ESCAPE_MARKUP, g->rule);
+        tc_buf_add(p.out, "</title></circle></a>");
     }
-    tc_buf_add(h->out, "</svg></figure>\n");
+    tc_buf_add(p.out, "</svg>");
 }
 
-static void add_item(struct tc_html *h, const struct tc_reach_item *item, const char *never)
+static void add_item(struct tc_doc *list, const struct tc_reach_item *reached, const char *never)
 {
-    tc_buf_add(h->out, "<li><code>");
-    tc_html_text(h, item->name);
-    if (item->runs == 0) {
-        tc_buf_format(h->out, "</code><span class=\"pill warn\">%s</span></li>\n", never);
+    struct tc_doc *item = tc_doc_add(list, TC_DOC_ITEM, NULL);
+    tc_doc_add(item, TC_DOC_CODE, reached->name);
+    if (reached->runs == 0) {
+        tc_doc_status(item, TC_TONE_WARN, never);
         return;
     }
-    tc_buf_add(h->out, "</code><small>in ");
-    tc_buf_count(h->out, item->runs);
-    tc_buf_format(h->out, " run%s</small></li>\n", item->runs == 1 ? "" : "s");
+    struct tc_doc *runs = tc_doc_add(item, TC_DOC_SMALL, "in ");
+    tc_buf_count(tc_doc_buf(runs), reached->runs);
+    tc_doc_text(runs, reached->runs == 1 ? " run" : " runs");
 }
 
 /* Those that were never reached come first. */
-static void add_items(struct tc_html *h, const struct tc_reach_list *list, const char *title, const char *never)
+static void add_items(struct tc_doc *parent, const struct tc_reach_list *list, const char *title, const char *never)
 {
     if (list->count == 0)
         return;
-    tc_buf_format(h->out, "<div><h3>%s</h3><ul class=\"names\">", title);
+    struct tc_doc *group = tc_doc_add(parent, TC_DOC_GROUP, NULL);
+    tc_doc_add(group, TC_DOC_HEADING, title);
+    struct tc_doc *names = tc_doc_styled(group, TC_DOC_LIST, "names", NULL);
     for (int is_reached = 0; is_reached < 2; is_reached++)
         for (uint32_t i = 0; i < list->count; i++)
             if ((list->items[i].runs > 0) == is_reached)
-                add_item(h, &list->items[i], never);
-    tc_buf_add(h->out, "</ul></div>\n");
+                add_item(names, &list->items[i], never);
 }
 
-void tc_hunt_page_reach(struct tc_html *h, const struct tc_hunt_result *r)
+/* Adds a section to the page, and returns the place for its two columns. */
+static struct tc_doc *add_columns(struct tc_doc *root, const char *title, const char *lead)
 {
+    struct tc_doc *section = tc_doc_section(root, NULL, title);
+    section->formats = TC_PAGE;
+    tc_doc_page_lead(section, lead);
+    return tc_doc_styled(section, TC_DOC_GROUP, "pair", NULL);
+}
+
+void tc_hunt_describe_reach(struct tc_doc *root, const struct tc_hunt_result *r)
+{
+    tc_doc_style(root, style);
     if (r->point_count > 0 && r->states > 0) {
-        tc_buf_add(h->out, "<section><h2>Over time</h2><div class=\"pair\">");
-        add_states(h->out, r);
-        add_findings(h, r);
-        tc_buf_add(h->out, "</div></section>\n");
+        struct tc_doc *plots = add_columns(root, "Over time", NULL);
+        add_states(plots, r);
+        add_findings(plots, r);
     }
     if (r->types.count == 0 && r->rules.count == 0)
         return;
-    tc_buf_add(h->out, "<section><h2>What was reached</h2><p class=\"lead\">The hunt says nothing about the code "
-                       "behind a message that no node sent, or behind a rule that never applied.</p>"
-                       "<div class=\"pair\">");
-    add_items(h, &r->types, "Message types", "never sent");
-    add_items(h, &r->rules, "Rules", "never applied");
-    tc_buf_add(h->out, "</div></section>\n");
+    struct tc_doc *lists = add_columns(root, "What was reached",
+                                       "The hunt says nothing about the code behind a message that no node sent, or "
+                                       "behind a rule that never applied.");
+    add_items(lists, &r->types, "Message types", "never sent");
+    add_items(lists, &r->rules, "Rules", "never applied");
 }
