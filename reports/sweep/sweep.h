@@ -36,17 +36,18 @@ json_t *tc_sweep_read_notes(const json_t *run_result);
 /* Adds a line for each different note of the runs, without control characters. */
 void tc_sweep_add_notes(const json_t *result, struct tc_buf *out);
 
-/* ---- text.c ---- */
+/* ---- document.c ---- */
 
 /* Adds the table and the verdict for a terminal, escaped. */
 void tc_sweep_terminal(const json_t *result, const char *dir, bool has_table, bool color, struct tc_buf *out);
 /* Writes sweep.tsv, junit.xml (also to `junit` unless it is NULL), the plots and report.html. TC_EIO, TC_EMEMORY. */
 int tc_sweep_render(const json_t *result, const char *dir, const char *junit, struct tc_error *err);
 
-/* ---- plot.c, page.c ---- */
+/* ---- plot.c, table.c ---- */
 
 /* Draws into DIR/plots, and adds each picture to `made` as tc_plots_make does. */
 void tc_sweep_plot(const json_t *result, const char *dir, json_t *made);
-void tc_sweep_page(const json_t *result, const char *dir, const json_t *plots, struct tc_buf *out);
+/* Adds the text of sweep.tsv. */
+void tc_sweep_add_table(const json_t *result, struct tc_buf *out);
 
 #endif
