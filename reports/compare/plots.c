@@ -1,6 +1,7 @@
 /* The plots of a comparison. The runs' tables are copied beside the scripts, so that no path of the user stands in a
  * script. */
 #include "page.h"
+#include "proxy/base/names.h"
 #include "reports/out.h"
 #include "reports/page/render.h"
 
@@ -47,12 +48,19 @@ static void describe(json_t *made, const char *title, const char *about, const c
     json_array_append_new(made, one);
 }
 
-/* The part of a table that is about the attack's phase, without the empty lines after it. */
+/* The block of a table that is about the attack's phase. Two empty lines separate the blocks, and the heading of each
+ * begins with a quotation mark and the identifier of its phase. */
 static struct tc_slice find_attack_part(const struct tc_buf *table)
 {
-    const char *begin = strstr(tc_buf_get(table), "\"during (");
-    const char *end = begin ? strstr(begin, "\n\n\n") : NULL;
-    return (struct tc_slice){(const uint8_t *)begin, !begin ? 0 : end ? (size_t)(end - begin) : strlen(begin)};
+    const char *phase = tc_run_phase_name(TC_RUN_DURING);
+    for (const char *block = tc_buf_get(table); *block; block += strspn(block, "\n")) {
+        const char *end = strstr(block, "\n\n\n");
+        const size_t len = end ? (size_t)(end - block) : strlen(block);
+        if (strncmp(block + 1, phase, strlen(phase)) == 0)
+            return (struct tc_slice){(const uint8_t *)block, len};
+        block += len;
+    }
+    return (struct tc_slice){0};
 }
 
 /* Collects the latencies of all runs of one build in a table with a part for each. */
