@@ -1,8 +1,7 @@
 /* turncoat check FILE.json…: judges signing histories in the format of EIP-3076. */
 #include "command.h"
 #include "proxy/interchange/interchange.h"
-#include "reports/out.h"
-#include "reports/screen.h"
+#include "reports/document/write.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,46 +41,29 @@ static int refuse_options(const struct tc_arguments *a, struct tc_error *err)
     return 0;
 }
 
-static int write_junit(const char *path, const struct tc_interchange *history,
-                       const struct tc_interchange_result *result, struct tc_error *err)
+static int report_result(const struct tc_arguments *a, const struct tc_interchange *history,
+                         const struct tc_interchange_result *result, struct tc_error *err)
 {
-    struct tc_buf text = {0};
-    struct tc_out out;
-    tc_interchange_add_junit(history, result, &text);
-    int rc = text.failed ? tc_error_set(err, TC_EMEMORY, "out of memory") : tc_out_open(&out, path, err);
-    if (rc == 0) {
-        tc_out_write(&out, text.data, text.len);
-        rc = tc_out_close(&out, err);
-    }
-    tc_buf_free(&text);
+    const char *junit = a->values[TC_OPTION_JUNIT];
+    struct tc_document document;
+    tc_interchange_describe(&document, history, result, tc_arguments_has(a, TC_OPTION_QUIET));
+    tc_doc_print(&document, tc_command_has_color(a));
+    const int rc = junit ? tc_doc_junit_file(&document, junit, false, err) : 0;
+    tc_doc_free(&document);
     return rc;
-}
-
-static void print_result(const struct tc_arguments *a, const struct tc_interchange *history,
-                         const struct tc_interchange_result *result)
-{
-    struct tc_buf text = {0};
-    if (!tc_arguments_has(a, TC_OPTION_QUIET))
-        tc_interchange_add_findings(history, result, tc_command_has_color(a), &text);
-    tc_interchange_add_verdict(result, tc_command_has_color(a), &text);
-    tc_screen_painted(tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 int tc_command_check_interchange(const struct tc_arguments *arguments, struct tc_error *err)
 {
     static struct tc_interchange_result result;
     struct tc_interchange history = {0};
-    const char *junit = arguments->values[TC_OPTION_JUNIT];
     int rc = refuse_options(arguments, err);
     for (size_t i = 0; rc == 0 && i < arguments->operand_count; i++)
         rc = tc_interchange_read(&history, arguments->operands[i], err);
     if (rc == 0)
         rc = tc_interchange_judge(&history, &result, err);
     if (rc == 0)
-        print_result(arguments, &history, &result);
-    if (rc == 0 && junit)
-        rc = write_junit(junit, &history, &result, err);
+        rc = report_result(arguments, &history, &result, err);
     tc_interchange_free(&history);
     return rc != 0 ? rc : result.exit_code;
 }

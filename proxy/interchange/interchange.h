@@ -4,7 +4,7 @@
 #define TC_INTERCHANGE_H
 
 #include "proxy/base/error.h"
-#include "reports/buf.h"
+#include "reports/document/document.h"
 
 #define TC_INTERCHANGE_FILE_MAX    ((size_t)1 << 30)  /* bytes */
 #define TC_INTERCHANGE_ENTRY_MAX   ((size_t)64 << 20) /* bytes of one element of "data" */
@@ -69,12 +69,10 @@ int tc_interchange_read(struct tc_interchange *history, const char *path, struct
 /* Takes O(n log n) steps, and reorders the records. TC_EMEMORY. */
 int tc_interchange_judge(struct tc_interchange *history, struct tc_interchange_result *result, struct tc_error *err);
 
-/* Add the findings and then the verdict, for a terminal; and the text of a JUnit file. */
-void tc_interchange_add_findings(const struct tc_interchange *history, const struct tc_interchange_result *result,
-                                 bool has_color, struct tc_buf *out);
-void tc_interchange_add_verdict(const struct tc_interchange_result *result, bool has_color, struct tc_buf *out);
-void tc_interchange_add_junit(const struct tc_interchange *history, const struct tc_interchange_result *result,
-                              struct tc_buf *out);
+/* Begins a document with the findings, a test for each kind of them, and the verdict; the caller frees it. With
+ * `is_quiet`, a terminal shows only the verdict. */
+void tc_interchange_describe(struct tc_document *document, const struct tc_interchange *history,
+                             const struct tc_interchange_result *result, bool is_quiet);
 
 void tc_interchange_free(struct tc_interchange *history);
 

@@ -3,6 +3,7 @@
 
 #include "proxy/base/nodeset.h"
 #include "reports/csv.h"
+#include "reports/document/write.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -136,19 +137,20 @@ static struct group score_group(const struct tc_score_run *runs, size_t count)
 }
 
 struct writer {
-    struct tc_buf *terminal, *csv;
+    struct tc_doc *root;
+    struct tc_buf *csv;
     int detectors; /* the first so many are shown */
 };
 
 /* A share that is neither none nor all is not rounded to look so. */
-static void add_cell(struct tc_buf *out, double value, enum figure figure)
+static void add_cell(struct tc_doc *row, double value, enum figure figure)
 {
     char text[48] = "-";
     if (*figures[figure].unit && figure != DELAY && value > 0 && value < 100)
         value = tc_smaller(99.9, tc_larger(0.1, value));
     if (!isnan(value))
         snprintf(text, sizeof text, "%.*f%s", figure == PER_HOUR && value >= 10 ? 0 : 1, value, figures[figure].unit);
-    tc_buf_format(out, "%13s", text);
+    tc_doc_cell(row, text);
 }
 
 static void add_csv_rows(struct writer *w, const struct group *g, const char *name)
@@ -165,45 +167,53 @@ static void add_csv_rows(struct writer *w, const struct group *g, const char *na
     }
 }
 
+static void add_column(struct tc_doc *table, const char *name)
+{
+    tc_doc_column(table, &(struct tc_column){.name = name, .is_number = true, .width = 12});
+}
+
 static void add_totals(struct writer *w, const struct group *g)
 {
     const bool has_traitors = g->runs->has_traitors;
     const int first = has_traitors ? PRECISION : FALSE_ALARMS;
-    tc_buf_format(w->terminal, "%s: %zu, with %.0f windows",
-                  has_traitors ? "Runs with traitors" : "Controls, or runs without a traitor", g->count,
-                  g->of[0][WINDOWS]);
+    struct tc_doc *heading = tc_doc_add(w->root, TC_DOC_HEADING,
+                                        has_traitors ? "Runs with traitors" : "Controls, or runs without a traitor");
+    tc_doc_format(heading, ": %zu, with %.0f windows", g->count, g->of[0][WINDOWS]);
     if (has_traitors)
-        tc_buf_format(w->terminal, " and %.0f traitor%s", g->of[0][TRAITORS], g->of[0][TRAITORS] > 1 ? "s" : "");
-    tc_buf_format(w->terminal, "\n  %-11s", "detector");
+        tc_doc_format(heading, " and %.0f traitor%s", g->of[0][TRAITORS], g->of[0][TRAITORS] > 1 ? "s" : "");
+    struct tc_doc *table = tc_doc_table(w->root, &(struct tc_column){.name = "detector", .width = 11}, 1);
     for (int f = first; f < FIGURE_COUNT; f++)
-        tc_buf_format(w->terminal, "%13s", figures[f].heading);
+        add_column(table, figures[f].heading);
     for (int d = 0; d < w->detectors; d++) {
-        tc_buf_format(w->terminal, "\n  %-11s", detector_names[d]);
+        struct tc_doc *row = tc_doc_row(table);
+        tc_doc_cell(row, detector_names[d]);
         for (int f = first; f < FIGURE_COUNT; f++)
-            add_cell(w->terminal, g->of[d][f], (enum figure)f);
+            add_cell(row, g->of[d][f], (enum figure)f);
     }
-    tc_buf_add(w->terminal, "\n\n");
+    tc_doc_add(w->root, TC_DOC_GAP, NULL);
     add_csv_rows(w, g, "");
 }
 
 static void add_cases(struct writer *w, const struct group *all)
 {
     const enum figure shown = all->runs->has_traitors ? RECALL : FALSE_ALARMS;
+    struct tc_doc *table = tc_doc_table(w->root, NULL, 0);
+    table->indent = 1;
     for (int d = 0; d < w->detectors; d++)
-        tc_buf_format(w->terminal, "%13s", detector_names[d]);
-    tc_buf_format(w->terminal, "   %s by case\n", figures[shown].heading);
+        add_column(table, detector_names[d]);
+    tc_doc_column(table,
+                  &(struct tc_column){.name = shown == RECALL ? "recall by case" : "false alarms by case", .gap = 2});
     for (size_t first = 0, end = 0; first < all->count; first = end) {
         while (end < all->count && strcmp(all->runs[end].name, all->runs[first].name) == 0)
             end++;
         const struct group g = score_group(&all->runs[first], end - first);
+        struct tc_doc *row = tc_doc_row(table);
         for (int d = 0; d < w->detectors; d++)
-            add_cell(w->terminal, g.of[d][shown], shown);
-        tc_buf_add(w->terminal, "   ");
-        tc_buf_escape(w->terminal, TC_ESCAPE_TERMINAL, g.runs->name);
-        tc_buf_add(w->terminal, "\n");
+            add_cell(row, g.of[d][shown], shown);
+        tc_doc_cell(row, g.runs->name);
         add_csv_rows(w, &g, g.runs->name);
     }
-    tc_buf_add(w->terminal, "\n");
+    tc_doc_add(w->root, TC_DOC_GAP, NULL);
 }
 
 static int compare_runs(const void *one, const void *other)
@@ -212,21 +222,27 @@ static int compare_runs(const void *one, const void *other)
     return a->has_traitors != b->has_traitors ? b->has_traitors - a->has_traitors : strcmp(a->name, b->name);
 }
 
-static void add_notes(const struct tc_scores *s, struct tc_buf *out)
+static void add_notes(const struct tc_scores *s, struct tc_doc *root)
 {
+    struct tc_doc *notes = tc_doc_pairs(root, 8);
+    notes->indent = 0;
     size_t untrained = 0;
     for (size_t r = 0; r < s->run_count; r++)
         untrained += !s->runs[r].is_judged[TC_SCORE_LOGISTIC];
     if (untrained > 0)
-        tc_buf_add(out, "note     logistic is trained on other attacks with other seeds: give it runs of two attacks, "
-                        "each with the same two seeds or more\n");
+        tc_doc_pair(notes, "note",
+                    "logistic is trained on other attacks with other seeds: give it runs of two attacks, "
+                    "each with the same two seeds or more");
     if (s->unlabelled > 0)
-        tc_buf_format(out, "note     runs that are left out, because their labels are empty: %zu\n", s->unlabelled);
+        tc_doc_format(tc_doc_pair(notes, "note", NULL), "runs that are left out, because their labels are empty: %zu",
+                      s->unlabelled);
 }
 
 int tc_scores_write(struct tc_scores *s, struct tc_buf *terminal, struct tc_buf *csv, struct tc_error *err)
 {
-    struct writer w = {terminal, csv, s->has_command ? TC_SCORE_DETECTOR_COUNT : TC_SCORE_COMMAND};
+    struct tc_document document;
+    struct writer w = {tc_doc_begin(&document, "scores"), csv,
+                       s->has_command ? TC_SCORE_DETECTOR_COUNT : TC_SCORE_COMMAND};
     if (s->run_count > 0)
         qsort(s->runs, s->run_count, sizeof *s->runs, compare_runs);
     tc_buf_add(csv, "group,case,detector");
@@ -240,6 +256,8 @@ int tc_scores_write(struct tc_scores *s, struct tc_buf *terminal, struct tc_buf 
         add_totals(&w, &all);
         add_cases(&w, &all);
     }
-    add_notes(s, terminal);
+    add_notes(s, w.root);
+    tc_doc_terminal(&document, false, terminal);
+    tc_doc_free(&document);
     return terminal->failed || csv->failed ? tc_error_set(err, TC_EMEMORY, "no memory for the scores") : 0;
 }
