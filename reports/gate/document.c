@@ -15,7 +15,8 @@
 #define VERDICT_WIDTH 12u
 #define LABEL_WIDTH   10u
 
-static const char style[] = "header h1{font-size:30px;margin:0 0 14px}.seeds .pill{margin-right:12px}";
+static const char style[] = "header h1{font-size:30px;margin:0 0 14px}.seeds .pill{margin-right:12px}"
+                            "td:first-child{white-space:nowrap}";
 
 static enum tc_tone choose_tone(enum tc_gate_verdict verdict)
 {
