@@ -8,6 +8,7 @@
 #include "proxy/cluster/places.h"
 #include "proxy/net/listen_link.h"
 #include "proxy/session/session.h"
+#include "reports/document/write.h"
 #include "reports/record/read.h"
 
 #include <inttypes.h>
@@ -245,24 +246,40 @@ static int open_test(struct test *t, const struct tc_arguments *a, struct tc_err
     return result == 0 ? tc_session_begin(&t->session, err) : result;
 }
 
-/* Prints which streams were ignored and which functions of the script could not be called. */
-static void print_omissions(const struct test *t)
+/* Says which streams were ignored and which functions of the script could not be called. */
+static void add_omissions(struct tc_doc *root, const struct test *t)
 {
     const uint32_t needs_events =
         1u << TC_CALL_DECIDE | 1u << TC_CALL_VIEW | 1u << TC_CALL_TRANSFER | 1u << TC_CALL_PHASE;
     const uint64_t foreign = tc_capture_world_counts(t->world)->foreign_streams;
     if (foreign)
-        printf("%" PRIu64
-               " streams were ignored because they do not lead to turncoat's listeners, such as its own connections to "
-               "the replicas%s\n",
-               foreign, t->scenario.cluster.path[0] ? "" : "; --cluster FILE adds the listeners of a cluster file");
+        tc_doc_addf(
+            root, TC_DOC_PARAGRAPH,
+            "%" PRIu64
+            " streams were ignored because they do not lead to turncoat's listeners, such as its own connections to "
+            "the replicas%s",
+            foreign, t->scenario.cluster.path[0] ? "" : "; --cluster FILE adds the listeners of a cluster file");
     if (t->events.present || !(t->handler.calls & needs_events))
         return;
-    printf("not called, because there is no observations.jsonl beside the trace:%s%s%s%s\n",
-           t->handler.calls & (1u << TC_CALL_DECIDE) ? " on_decide" : "",
-           t->handler.calls & (1u << TC_CALL_VIEW) ? " on_view" : "",
-           t->handler.calls & (1u << TC_CALL_TRANSFER) ? " on_transfer" : "",
-           t->handler.calls & (1u << TC_CALL_PHASE) ? " on_phase" : "");
+    tc_doc_addf(root, TC_DOC_PARAGRAPH, "not called, because there is no observations.jsonl beside the trace:%s%s%s%s",
+                t->handler.calls & (1u << TC_CALL_DECIDE) ? " on_decide" : "",
+                t->handler.calls & (1u << TC_CALL_VIEW) ? " on_view" : "",
+                t->handler.calls & (1u << TC_CALL_TRANSFER) ? " on_transfer" : "",
+                t->handler.calls & (1u << TC_CALL_PHASE) ? " on_phase" : "");
+}
+
+static void print_summary(const struct test *t)
+{
+    const struct tc_engine_stats *stats = tc_engine_stats(t->session.engine);
+    struct tc_document document;
+    struct tc_doc *root = tc_doc_begin(&document, NULL);
+    tc_doc_addf(root, TC_DOC_PARAGRAPH,
+                "%" PRIu64 " messages read (%" PRIu64 " undecodable), %" PRIu64 " actions other than forward, %" PRIu64
+                " notes",
+                stats->messages, stats->undecodable, t->verdicts, t->notes);
+    add_omissions(root, t);
+    tc_doc_print(&document, false);
+    tc_doc_free(&document);
 }
 
 static int replay_trace(struct test *t, const char *trace, struct tc_error *err)
@@ -293,13 +310,8 @@ int tc_command_test(const struct tc_arguments *a, struct tc_error *err)
     int result = open_test(&test, a, err);
     if (result == 0)
         result = replay_trace(&test, a->values[TC_OPTION_TRACE], err);
-    if (result == 0) {
-        const struct tc_engine_stats *stats = tc_engine_stats(test.session.engine);
-        printf("%" PRIu64 " messages read (%" PRIu64 " undecodable), %" PRIu64 " actions other than forward, %" PRIu64
-               " notes\n",
-               stats->messages, stats->undecodable, test.verdicts, test.notes);
-        print_omissions(&test);
-    }
+    if (result == 0)
+        print_summary(&test);
     tc_record_events_free(&test.events);
     tc_capture_world_free(test.world);
     tc_places_free(&test.places);

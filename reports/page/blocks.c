@@ -24,6 +24,14 @@ enum tc_tone tc_page_tone(const char *status)
     return strcmp(status, "not judged") == 0 ? TC_TONE_MUTE : TC_TONE_WARN;
 }
 
+struct tc_doc *tc_page_table(struct tc_doc *parent, const char *const *names, size_t count, size_t first_number)
+{
+    struct tc_doc *table = tc_doc_table(parent, NULL, 0);
+    for (size_t i = 0; i < count; i++)
+        tc_doc_column(table, &(struct tc_column){.name = names[i], .is_number = i >= first_number});
+    return table;
+}
+
 void tc_page_cell_count(struct tc_doc *row, const json_t *object, const char *name)
 {
     const double count = tc_json_has(object, name) ? tc_json_number(object, name) : -1;

@@ -11,6 +11,8 @@ const char *tc_page_verdict(const json_t *result);
 /* The tone of such a word, or of an oracle's status. */
 enum tc_tone tc_page_tone(const char *status);
 
+/* A table whose columns from `first_number` on have numbers. */
+struct tc_doc *tc_page_table(struct tc_doc *parent, const char *const *names, size_t count, size_t first_number);
 /* Cells with a member of `object`, empty if it is missing. A rate has a decimal below 10. */
 void tc_page_cell_count(struct tc_doc *row, const json_t *object, const char *name);
 void tc_page_cell_rate(struct tc_doc *row, const json_t *object, const char *name);

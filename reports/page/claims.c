@@ -1,5 +1,5 @@
 /* The claims of result.json, as terminal, page and JUnit name them. */
-#include "html.h"
+#include "run_parts.h"
 
 #include <string.h>
 
@@ -7,12 +7,6 @@ const char *tc_claim_word(const json_t *claim)
 {
     const char *outcome = tc_json_string(claim, "outcome");
     return !tc_json_true(claim, "waived") ? outcome : strcmp(outcome, "broken") == 0 ? "set aside" : "waived";
-}
-
-const char *tc_claim_status(const json_t *claim)
-{
-    const char *word = tc_claim_word(claim);
-    return strcmp(word, "shown") == 0 ? "holds" : strcmp(word, "broken") == 0 ? "violated" : "inconclusive";
 }
 
 bool tc_claims_name_open(const json_t *result, struct tc_buf *out)
@@ -27,54 +21,66 @@ bool tc_claims_name_open(const json_t *result, struct tc_buf *out)
     return count > 0;
 }
 
-void tc_html_claims(struct tc_html *h)
+static void add_word(struct tc_doc *parent, const char *word)
 {
-    const json_t *claims = json_object_get(h->result, "claims"), *claim;
-    size_t i;
-    if (json_array_size(claims) == 0 || strcmp(tc_json_string(h->result, "verdict"), "error") == 0)
-        return;
-    tc_buf_add(h->out, "<table class=\"claims\" aria-label=\"Claims\">\n");
-    json_array_foreach(claims, i, claim)
-    {
-        tc_buf_format(h->out, "<tr><td><span class=\"pill %s\">", tc_html_class(tc_claim_status(claim)));
-        tc_html_text(h, tc_claim_word(claim));
-        tc_buf_add(h->out, "</span></td><td><b>");
-        tc_html_text(h, tc_json_string(claim, "name"));
-        tc_buf_add(h->out, "</b></td><td>");
-        tc_html_text(h, tc_json_string(claim, "text"));
-        if (tc_json_has(claim, "waiver") && tc_json_integer(h->result, "exit") == 3) {
-            tc_buf_add(h->out, "<small>To pass without it: <code>");
-            tc_html_text(h, tc_json_string(claim, "waiver"));
-            tc_buf_add(h->out, "</code></small>");
-        }
-        tc_buf_add(h->out, "</td></tr>\n");
-    }
-    tc_buf_add(h->out, "</table>\n");
+    enum tc_tone tone = TC_TONE_WARN;
+    if (strcmp(word, "shown") == 0)
+        tone = TC_TONE_GOOD;
+    else if (strcmp(word, "broken") == 0)
+        tone = TC_TONE_BAD;
+    tc_doc_status(parent, tone, word);
 }
 
-void tc_html_claims_folded(struct tc_html *h)
+static void add_waiver(struct tc_doc *cell, const char *waiver)
 {
-    const json_t *claims = json_object_get(h->result, "claims"), *claim;
-    const char *verdict = tc_json_string(h->result, "verdict"), *word = "";
+    tc_doc_add(tc_doc_add(tc_doc_only(cell, TC_PAGE), TC_DOC_SMALL, "To pass without it: "), TC_DOC_CODE, waiver);
+    tc_doc_addf(cell, TC_DOC_PARAGRAPH, "to pass without it: %s", waiver)->formats = TC_TERMINAL;
+}
+
+/* Of a run that ended by an error, only what was found counts. A waiver helps only a run without a breach. */
+void tc_page_claims(struct tc_doc *parent, const json_t *result, bool verbose)
+{
+    static const struct tc_column columns[] = {{.width = TC_PAGE_STATUS_WIDTH}, {.width = TC_PAGE_NAME_WIDTH}, {0}};
+    const json_t *claims = json_object_get(result, "claims"), *claim;
     size_t i;
-    if (json_array_size(claims) == 0 || strcmp(verdict, "error") == 0)
+    if (json_array_size(claims) == 0 || strcmp(tc_json_string(result, "verdict"), "error") == 0)
         return;
-    tc_buf_format(h->out, "<details class=\"folded\"%s><summary>Claims",
-                  strcmp(verdict, "inconclusive") == 0 ? " open" : "");
+    struct tc_doc *table = tc_doc_table(parent, columns, sizeof columns / sizeof *columns);
+    table->class = "claims";
+    table->headless = TC_PAGE | TC_TERMINAL;
+    tc_doc_attribute(table, "aria-label", "Claims");
     json_array_foreach(claims, i, claim)
     {
-        if (i > 0 && strcmp(word, tc_claim_word(claim)) == 0) {
-            tc_buf_add(h->out, ", ");
+        struct tc_doc *row = tc_doc_row(table);
+        add_word(tc_doc_cell(row, NULL), tc_claim_word(claim));
+        tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(claim, "name"));
+        struct tc_doc *text = tc_doc_cell(row, tc_json_string(claim, "text"));
+        if (!verbose && strcmp(tc_claim_word(claim), "broken") == 0)
+            text->cut = TC_PAGE_FINDING_BYTES;
+        if (*tc_json_string(claim, "waiver") && tc_json_integer(result, "exit") == 3)
+            add_waiver(text, tc_json_string(claim, "waiver"));
+    }
+    tc_doc_add(parent, TC_DOC_GAP, NULL);
+}
+
+void tc_page_claims_folded(struct tc_doc *parent, const json_t *result)
+{
+    struct tc_doc *fold = tc_doc_styled(parent, TC_DOC_FOLD, "folded", "Claims"), *names = NULL;
+    const char *word = "";
+    const json_t *claim;
+    size_t i;
+    fold->is_open = strcmp(tc_json_string(result, "verdict"), "inconclusive") == 0;
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        if (names && strcmp(word, tc_claim_word(claim)) == 0) {
+            tc_doc_text(names, ",");
         } else {
             word = tc_claim_word(claim);
-            tc_buf_format(h->out, "%s <span><span class=\"pill %s\">", i > 0 ? "</span>" : "",
-                          tc_html_class(tc_claim_status(claim)));
-            tc_html_text(h, word);
-            tc_buf_add(h->out, "</span> ");
+            tc_doc_text(tc_doc_title(fold), " ");
+            names = tc_doc_add(tc_doc_title(fold), TC_DOC_SPAN, NULL);
+            add_word(names, word);
         }
-        tc_html_text(h, tc_json_string(claim, "name"));
+        tc_doc_format(names, " %s", tc_json_string(claim, "name"));
     }
-    tc_buf_add(h->out, "</span></summary>\n");
-    tc_html_claims(h);
-    tc_buf_add(h->out, "</details>\n");
+    tc_page_claims(fold, result, true);
 }

@@ -3,6 +3,7 @@
 #include "proxy/base/worlds.h"
 #include "reference/protocol/protocol.h"
 #include "render.h"
+#include "reports/document/write.h"
 #include "reports/json.h"
 #include "reports/out.h"
 
@@ -56,31 +57,45 @@ static bool is_first_row(const struct tc_cost_table *table, size_t i)
 
 /* ---- terminal ---- */
 
-static void add_right_aligned(struct tc_buf *out, uint64_t count, int width)
+/* Each row is printed when it has been measured, so the columns have fixed widths. */
+static struct tc_doc *begin_table(struct tc_document *document)
 {
-    struct tc_buf digits = {0};
-    tc_buf_count(&digits, count);
-    tc_buf_format(out, "%*s", width, tc_buf_get(&digits));
-    tc_buf_free(&digits);
+    static const struct tc_column columns[] = {
+        {.name = "protocol", .width = 18},
+        {.name = "n", .width = 5, .is_number = true},
+        {.name = "formula", .width = 12, .is_number = true},
+        {.name = "messages", .width = 12, .is_number = true},
+        {.width = 11, .gap = 1},
+        {.name = "bytes", .width = 14, .is_number = true},
+        {.gap = 2},
+    };
+    return tc_doc_table(tc_doc_begin(document, NULL), columns, sizeof columns / sizeof *columns);
 }
 
 void tc_cost_head_text(struct tc_buf *out)
 {
-    tc_buf_format(out, "  %-18s %5s %12s %12s  %-11s %14s\n", "protocol", "n", "formula", "messages", "", "bytes");
+    struct tc_document document;
+    begin_table(&document);
+    tc_doc_terminal(&document, false, out);
+    tc_doc_free(&document);
 }
 
 void tc_cost_row_text(const struct tc_cost_row *row, struct tc_buf *out)
 {
-    tc_buf_format(out, "  %-18s %5u ", row->protocol, row->n);
-    add_right_aligned(out, row->formula, 12);
-    tc_buf_add(out, " ");
-    add_right_aligned(out, (uint64_t)(row->messages + 0.5), 12);
-    tc_buf_format(out, "  %-11s ", tc_cost_exact(row) ? "exact" : "NOT EXACT");
-    add_right_aligned(out, (uint64_t)(row->bytes + 0.5), 14);
+    struct tc_document document;
+    struct tc_doc *table = begin_table(&document), *line = tc_doc_row(table);
+    table->headless = TC_TERMINAL;
+    tc_doc_cell(line, row->protocol);
+    tc_doc_cell_count(line, row->n);
+    tc_doc_cell_count(line, row->formula);
+    tc_doc_cell_count(line, (uint64_t)(row->messages + 0.5));
+    tc_doc_cell(line, tc_cost_exact(row) ? "exact" : "NOT EXACT");
+    tc_doc_cell_count(line, (uint64_t)(row->bytes + 0.5));
     if (!tc_cost_exact(row))
-        tc_buf_format(out, "   %llu to %llu messages", (unsigned long long)row->messages_min,
-                      (unsigned long long)row->messages_max);
-    tc_buf_add(out, "\n");
+        tc_doc_addf(line, TC_DOC_CELL, "%llu to %llu messages", (unsigned long long)row->messages_min,
+                    (unsigned long long)row->messages_max);
+    tc_doc_terminal(&document, false, out);
+    tc_doc_free(&document);
 }
 
 static void add_times(struct tc_buf *out, const struct tc_cost_row *more, const struct tc_cost_row *less)

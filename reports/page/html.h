@@ -45,25 +45,4 @@ const char *tc_html_heading(const json_t *result);
 /* CSS class of a status: "good", "bad", "warn", "info" or "mute". */
 const char *tc_html_class(const char *status);
 
-/* The sections of the page, each from h->result into h->out. Values that were not measured are left out or marked. */
-void tc_html_faults(struct tc_html *h);
-void tc_html_oracles(struct tc_html *h);
-void tc_html_phases(struct tc_html *h);
-void tc_html_cost(struct tc_html *h);
-void tc_html_metrics(struct tc_html *h);
-void tc_html_thresholds(struct tc_html *h);
-void tc_html_unjudged(struct tc_html *h); /* a note for each threshold that is not judged */
-void tc_html_members(struct tc_html *h);
-void tc_html_setup(struct tc_html *h);
-
-/* The table of claims, inside the verdict. Nothing for a run that has none, or that ended by an error. */
-void tc_html_claims(struct tc_html *h);
-/* The same below one line with their names and outcomes; folded, unless the verdict is about a claim that is open. */
-void tc_html_claims_folded(struct tc_html *h);
-
-/* The finding that decided the verdict, with its evidence; without one, the replicas that detectors caught. */
-void tc_html_because(struct tc_html *h);
-/* Why theory expects the breach; nothing for other verdicts. */
-void tc_html_bound(struct tc_html *h);
-
 #endif

@@ -1,92 +1,81 @@
 /* The finding that decided the verdict with its evidence, or the replicas that detectors caught. */
-#include "html.h"
+#include "run_parts.h"
 
 #include "proxy/base/names.h"
 
 #include <string.h>
 
-static void add_evidence_item(struct tc_html *h, const json_t *item)
+void tc_page_evidence_link(struct tc_doc *parent, const json_t *finding, const char *text)
 {
-    tc_buf_add(h->out, "<li>");
-    tc_html_text(h, tc_json_string(item, "text"));
-    tc_buf_add(h->out, " <small>");
-    uint64_t time_ns = tc_json_ns(item, "time_ns");
+    static const char folder[] = "evidence/";
+    const char *file = tc_json_string(finding, "file");
+    const char *name = strncmp(file, folder, strlen(folder)) == 0 ? file + strlen(folder) : "";
+    /* result.json may be edited, so only names of the run's own evidence files become links. */
+    if (strcmp(name + strspn(name, "0123456789"), ".json") == 0)
+        tc_doc_link(parent, file, text);
+    else
+        tc_doc_text(parent, text);
+}
+
+static void add_evidence_item(struct tc_doc *steps, const json_t *item)
+{
+    struct tc_doc *step = tc_doc_addf(steps, TC_DOC_ITEM, "%s ", tc_json_string(item, "text"));
+    struct tc_doc *aside = tc_doc_add(step, TC_DOC_SMALL, NULL);
+    const uint64_t time_ns = tc_json_ns(item, "time_ns");
     if (time_ns != TC_NEVER_NS)
-        tc_buf_format(h->out, "at %.4f s", (double)time_ns / 1e9);
+        tc_doc_format(aside, "at %.4f s", (double)time_ns / 1e9);
     if (tc_json_has(item, "from") && tc_json_has(item, "to")) {
         char from[8], to[8];
         tc_node_name((uint32_t)tc_json_integer(item, "from"), from);
         tc_node_name((uint32_t)tc_json_integer(item, "to"), to);
-        tc_buf_format(h->out, " · %s → %s", from, to);
+        tc_doc_format(aside, " · %s → %s", from, to);
     }
-    if (tc_json_integer(item, "frame_bytes") > 0) {
-        tc_buf_format(h->out, " · %lld bytes", (long long)tc_json_integer(item, "frame_bytes"));
-        tc_buf_add(h->out, tc_json_has(item, "signed")             ? " · this type is not signed"
-                           : tc_json_true(item, "signature_valid") ? " · signature valid"
-                                                                   : " · signature not valid or not there");
-    }
-    tc_buf_add(h->out, "</small></li>\n");
+    if (tc_json_integer(item, "frame_bytes") <= 0)
+        return;
+    tc_doc_format(aside, " · %lld bytes · ", (long long)tc_json_integer(item, "frame_bytes"));
+    if (tc_json_has(item, "signed"))
+        tc_doc_text(aside, "this type is not signed");
+    else
+        tc_doc_text(aside,
+                    tc_json_true(item, "signature_valid") ? "signature valid" : "signature not valid or not there");
 }
 
 /* The name of the evidence file; none if a full disk had no room for it. */
-static void add_evidence_name(struct tc_html *h, const json_t *finding)
+static void add_evidence_name(struct tc_doc *parent, const json_t *finding)
 {
     const char *file = tc_json_string(finding, "file");
-    tc_buf_add(h->out, *file ? ", in " : "");
-    tc_html_evidence_link(h, finding, file);
+    tc_doc_text(parent, *file ? ", in " : "");
+    tc_page_evidence_link(parent, finding, file);
 }
 
 /* Names the replicas that detectors caught in a run that holds. */
-static void add_caught(struct tc_html *h)
+static void add_caught(struct tc_doc *pairs, const json_t *result)
 {
     const json_t *oracle;
     size_t i, shown = 0;
-    json_array_foreach(json_object_get(h->result, "oracles"), i, oracle)
+    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
         if (strcmp(tc_json_string(oracle, "status"), "caught") != 0 || !finding)
             continue;
-        tc_buf_add(h->out, shown++ == 0 ? "<dl class=\"why\"><dt>Caught</dt><dd>" : "<dt></dt><dd>");
-        tc_html_text(h, tc_json_string(finding, "text"));
-        tc_buf_add(h->out, " <small>by ");
-        tc_html_text(h, tc_json_string(oracle, "name"));
-        add_evidence_name(h, finding);
-        tc_buf_add(h->out, "</small></dd>");
+        struct tc_doc *pair = tc_doc_pair(pairs, shown++ == 0 ? "Caught" : "", tc_json_string(finding, "text"));
+        add_evidence_name(tc_doc_addf(pair, TC_DOC_SMALL, " by %s", tc_json_string(oracle, "name")), finding);
     }
-    tc_buf_add(h->out, shown > 0 ? "</dl>\n" : "");
 }
 
-void tc_html_bound(struct tc_html *h)
+void tc_page_because(struct tc_doc *parent, const json_t *result)
 {
-    const char *sentence = tc_json_string(h->result, "sentence");
-    const char *colon = strstr(sentence, ": "), *end = colon ? strstr(colon, "; ") : NULL;
-    if (!end || strcmp(tc_json_string(h->result, "verdict"), "expected") != 0)
-        return;
-    tc_buf_add(h->out, "<dl class=\"why\"><dt>Bound</dt><dd>");
-    tc_buf_escape_bytes(h->out, TC_ESCAPE_MARKUP, colon + 2, (size_t)(end - colon - 2));
-    tc_buf_add(h->out, "</dd></dl>\n");
-}
-
-void tc_html_because(struct tc_html *h)
-{
-    const json_t *first = json_object_get(h->result, "first"), *item;
+    const json_t *first = json_object_get(result, "first"), *item;
+    struct tc_doc *pairs = tc_doc_pairs(parent, 0);
     size_t i;
     if (!json_is_object(first)) {
-        add_caught(h);
+        add_caught(pairs, result);
         return;
     }
-    tc_buf_add(h->out, "<dl class=\"why\">");
-    tc_html_pair(h, "What differs", tc_json_string(first, "text"));
-    tc_html_pair(h, "Because", tc_json_string(first, "because"));
-    tc_html_pair(h, "First bad fault", tc_json_string(json_object_get(h->result, "first_bad_decision"), "text"));
-    tc_buf_add(h->out, "<dt>Found by</dt><dd>");
-    tc_html_text(h, tc_json_string(first, "oracle"));
-    add_evidence_name(h, first);
-    tc_buf_add(h->out, "</dd>");
-    if (json_array_size(json_object_get(first, "evidence")) > 0) {
-        tc_buf_add(h->out, "<dt>Evidence</dt><dd><ol class=\"evidence\">\n");
-        json_array_foreach(json_object_get(first, "evidence"), i, item) add_evidence_item(h, item);
-        tc_buf_add(h->out, "</ol></dd>");
-    }
-    tc_buf_add(h->out, "</dl>\n");
+    tc_doc_pair(pairs, "What differs", tc_json_string(first, "text"));
+    tc_doc_pair(pairs, "Because", tc_json_string(first, "because"));
+    tc_doc_pair(pairs, "First bad fault", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));
+    add_evidence_name(tc_doc_pair(pairs, "Found by", tc_json_string(first, "oracle")), first);
+    struct tc_doc *steps = tc_doc_styled(tc_doc_pair(pairs, "Evidence", NULL), TC_DOC_STEPS, "evidence", NULL);
+    json_array_foreach(json_object_get(first, "evidence"), i, item) add_evidence_item(steps, item);
 }

@@ -1,30 +1,32 @@
-/* The measurements: phases, thresholds, cost compared with the formula, and all metrics. */
-#include "html_cells.h"
+/* The measurements: phases, cost compared with the formula, and all metrics. */
 #include "proxy/base/worlds.h"
 #include "reports/words.h"
+#include "run_parts.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void add_recoveries(struct tc_html *h)
+static void add_recoveries(struct tc_doc *section, const json_t *result)
 {
-    const json_t *list = json_object_get(h->result, "recoveries_ns"), *one;
+    const json_t *list = json_object_get(result, "recoveries_ns"), *one;
     size_t i;
-    if (tc_json_ns(h->result, "recovered_ns") == TC_NEVER_NS)
+    if (tc_json_ns(result, "recovered_ns") == TC_NEVER_NS)
         return;
-    tc_html_words(h, "<p>Decisions paused for longer than the view timer and than is usual here; ");
-    tc_buf_format(h->out, "the first one after the pause came %.3f s into the run",
-                  (double)tc_json_ns(h->result, "recovered_ns") / 1e9);
+    struct tc_buf *text = tc_doc_buf(tc_doc_add(section, TC_DOC_PARAGRAPH, NULL));
+    tc_words_add(text, tc_words_protocol(result),
+                 "Decisions paused for longer than the view timer and than is usual here; ");
+    tc_buf_format(text, "the first one after the pause came %.3f s into the run",
+                  (double)tc_json_ns(result, "recovered_ns") / 1e9);
     json_array_foreach(list, i, one)
     {
         if (i > 0)
-            tc_buf_format(h->out, "%s%.1f s",
+            tc_buf_format(text, "%s%.1f s",
                           i == 1                           ? ", after later pauses at "
                           : i + 1 == json_array_size(list) ? " and "
                                                            : ", ",
                           (double)json_integer_value(one) / 1e9);
     }
-    tc_buf_add(h->out, ".</p>\n");
+    tc_buf_add(text, ".");
 }
 
 /* Whether operations are known: a chain's blocks may contain transactions of other clients. */
@@ -70,133 +72,80 @@ static uint64_t count_view_changes(const json_t *result, const char *phase)
     return 0;
 }
 
-/* The rates and latencies of a phase: the cell's label, the phase's member, and the metric with the same value. */
+/* The rates and latencies of a phase: the column's name and label, the phase's member, and the metric with the same
+ * value. */
 static const struct speed {
-    const char *label, *member, *metric, *statistic;
-} speeds[] = {{"per second", "decisions_per_s", "decisions", "rate"},
-              {"latency p50", "latency_p50_ns", "decision_latency", "p50"},
-              {"latency p95", "latency_p95_ns", "decision_latency", "p95"},
-              {"latency p99", "latency_p99_ns", "decision_latency", "p99"}},
-  operation_speed = {"operations/s", "operations_per_s", "throughput", "rate"};
+    const char *name, *label, *member, *metric, *statistic;
+} speeds[] = {{"Per second", "per second", "decisions_per_s", "decisions", "rate"},
+              {"Latency p50", "latency p50", "latency_p50_ns", "decision_latency", "p50"},
+              {"p95", "latency p95", "latency_p95_ns", "decision_latency", "p95"},
+              {"p99", "latency p99", "latency_p99_ns", "decision_latency", "p99"}},
+  operation_speed = {"Operations/s", "operations/s", "operations_per_s", "throughput", "rate"};
 
 /* Returns whether the value is left out, because it is processor-bound. */
-static bool add_speed(struct tc_html *h, const json_t *phase, const struct speed *speed)
+static bool add_speed(struct tc_doc *row, const json_t *result, const json_t *phase, const struct speed *speed)
 {
     char tags[64];
     snprintf(tags, sizeof tags, "phase:%s", tc_json_string(phase, "name"));
-    const bool is_bound = tc_json_is_processor_bound(tc_json_metric(h->result, speed->metric, tags, speed->statistic));
-    if (is_bound) {
-        tc_cell_begin(h, speed->label, "num");
-        tc_buf_add(h->out, "<span class=\"fine\">not judged</span></td>");
-    } else if (strcmp(speed->statistic, "rate") == 0) {
-        tc_cell_rate(h, speed->label, phase, speed->member);
-    } else {
-        tc_cell_duration(h, speed->label, phase, speed->member);
-    }
+    const bool is_bound = tc_json_is_processor_bound(tc_json_metric(result, speed->metric, tags, speed->statistic));
+    if (is_bound)
+        tc_doc_styled(tc_doc_cell(row, NULL), TC_DOC_SPAN, "fine", "not judged");
+    else if (strcmp(speed->statistic, "rate") == 0)
+        tc_page_cell_rate(row, phase, speed->member);
+    else
+        tc_doc_cell_duration(row, tc_json_ns(phase, speed->member));
     return is_bound;
 }
 
-void tc_html_phases(struct tc_html *h)
+static void add_number_column(struct tc_doc *table, const char *name, const char *label)
 {
-    const char *names[9] = {"Phase", "Lasted", "Decisions", "Per second", "Latency p50", "p95", "p99"};
-    const json_t *phases = json_object_get(h->result, "phases"), *phase;
-    const bool operations = has_operations(phases), changes = count_view_changes(h->result, "") > 0;
-    struct tc_buf changes_name = {0}, changes_label = {0};
-    size_t i, columns = 7;
+    tc_doc_column(table, &(struct tc_column){.name = name, .label = label, .is_number = true});
+}
+
+void tc_page_phases(struct tc_doc *section, const json_t *result)
+{
+    static const char *const names[] = {"Phase", "Lasted", "Decisions"};
+    const json_t *phases = json_object_get(result, "phases"), *phase;
+    const bool operations = has_operations(phases), changes = count_view_changes(result, "") > 0;
+    struct tc_doc *table = tc_page_table(section, names, sizeof names / sizeof *names, 1);
     bool has_bound = false;
-    tc_words_add(&changes_name, tc_words_protocol(h->result), "View changes");
-    tc_words_add(&changes_label, tc_words_protocol(h->result), "view changes");
-    if (changes)
-        names[columns++] = tc_buf_get(&changes_name);
+    size_t i;
+    for (size_t k = 0; k < sizeof speeds / sizeof *speeds; k++)
+        add_number_column(table, speeds[k].name, speeds[k].label);
+    if (changes) {
+        struct tc_buf name = {0};
+        tc_words_add(&name, tc_words_protocol(result), "View changes");
+        add_number_column(table, tc_buf_get(&name), NULL);
+        tc_buf_free(&name);
+    }
     if (operations)
-        names[columns++] = "Operations/s";
-    tc_cell_header(h, names, columns, 1);
+        add_number_column(table, operation_speed.name, operation_speed.label);
     json_array_foreach(phases, i, phase)
     {
         uint64_t begin = tc_json_ns(phase, "begin_ns"), end = tc_json_ns(phase, "end_ns");
         if (begin == TC_NEVER_NS || end == TC_NEVER_NS)
             continue;
-        tc_buf_add(h->out, "<tr>");
-        tc_cell_text(h, "phase", name_phase(h->result, phase));
-        tc_cell_begin(h, "lasted", "num");
-        tc_buf_duration(h->out, end > begin ? end - begin : 0);
-        tc_buf_add(h->out, "</td>");
-        tc_cell_count(h, "decisions", phase, "decisions");
+        struct tc_doc *row = tc_doc_row(table);
+        tc_doc_cell(row, name_phase(result, phase));
+        tc_doc_cell_duration(row, end > begin ? end - begin : 0);
+        tc_page_cell_count(row, phase, "decisions");
         for (size_t k = 0; k < sizeof speeds / sizeof *speeds; k++)
-            has_bound |= add_speed(h, phase, &speeds[k]);
-        if (changes) {
-            tc_cell_begin(h, tc_buf_get(&changes_label), "num");
-            tc_buf_count(h->out, count_view_changes(h->result, tc_json_string(phase, "name")));
-            tc_buf_add(h->out, "</td>");
-        }
+            has_bound |= add_speed(row, result, phase, &speeds[k]);
+        if (changes)
+            tc_doc_cell_count(row, count_view_changes(result, tc_json_string(phase, "name")));
         if (operations)
-            has_bound |= add_speed(h, phase, &operation_speed);
-        tc_buf_add(h->out, "</tr>\n");
+            has_bound |= add_speed(row, result, phase, &operation_speed);
     }
-    tc_buf_add(h->out, "</tbody></table>\n");
     if (has_bound)
-        tc_buf_add(h->out,
-                   "<p class=\"note\">What is not judged depends on the processor, which is only modelled here. "
-                   "The plots of these values show the model's speed, not the program's: a live run measures "
-                   "that.</p>\n");
-    tc_buf_free(&changes_name);
-    tc_buf_free(&changes_label);
-    add_recoveries(h);
+        tc_doc_styled(section, TC_DOC_PARAGRAPH, "note",
+                      "What is not judged depends on the processor, which is only modelled here. The plots of these "
+                      "values show the model's speed, not the program's: a live run measures that.");
+    add_recoveries(section, result);
 }
 
-static const char *name_values(const struct tc_html *h)
+const char *tc_page_name_values(const json_t *result)
 {
-    return tc_world_of(tc_json_string(h->result, "world"))->has_machines ? "Modelled" : "Measured";
-}
-
-void tc_html_unjudged(struct tc_html *h)
-{
-    const json_t *threshold;
-    size_t i;
-    json_array_foreach(json_object_get(h->result, "thresholds"), i, threshold)
-    {
-        if (!tc_json_is_processor_bound(threshold))
-            continue;
-        tc_buf_add(h->out, "<p class=\"note\"><b>Not judged:</b> the threshold <code>");
-        tc_html_text(h, tc_json_string(threshold, "metric"));
-        tc_buf_add(h->out, " ");
-        tc_html_text(h, tc_json_string(threshold, "condition"));
-        tc_buf_add(h->out, "</code> ");
-        tc_html_text(h, tc_json_string(threshold, "reason"));
-        tc_buf_add(h->out, "</p>\n");
-    }
-}
-
-void tc_html_thresholds(struct tc_html *h)
-{
-    const char *const names[] = {"Threshold", "Condition", "Met", name_values(h)};
-    const json_t *list = json_object_get(h->result, "thresholds"), *threshold;
-    size_t i;
-    if (json_array_size(list) == 0)
-        return;
-    tc_html_section(h, "thresholds", "Thresholds of the scenario", "");
-    tc_cell_header(h, names, 4, 3);
-    json_array_foreach(list, i, threshold)
-    {
-        bool met = tc_json_true(threshold, "met");
-        const bool is_judged = !tc_json_is_processor_bound(threshold);
-        tc_buf_add(h->out, "<tr>");
-        tc_cell_text(h, "threshold", tc_json_string(threshold, "metric"));
-        tc_cell_text(h, "condition", tc_json_string(threshold, "condition"));
-        tc_cell_begin(h, "met", "");
-        tc_buf_format(h->out, "<span class=\"pill %s\">%s</span></td>",
-                      met         ? "good"
-                      : is_judged ? "bad"
-                                  : "mute",
-                      met         ? "met"
-                      : is_judged ? "missed"
-                                  : "not judged");
-        struct tc_buf value = {0};
-        if (is_judged)
-            tc_json_threshold_value(threshold, &value);
-        tc_cell_last(h, tc_json_threshold_verb(threshold), &value);
-    }
-    tc_buf_add(h->out, "</tbody></table></section>\n");
+    return tc_world_of(tc_json_string(result, "world"))->has_machines ? "Modelled" : "Measured";
 }
 
 static const char *const cost_kinds[][2] = {
@@ -242,94 +191,86 @@ static bool has_cost(const json_t *result, const char *phase)
     return false;
 }
 
-static void add_cost_cell(struct tc_html *h, const char *label, double value)
+static void add_cost_cell(struct tc_doc *row, double value)
 {
-    tc_cell_begin(h, label, value >= 0 ? "num" : "num none");
+    struct tc_doc *cell = tc_doc_cell(row, NULL);
     if (value >= 0)
-        tc_buf_value(h->out, value, "");
-    else
-        tc_buf_add(h->out, "–");
-    tc_buf_add(h->out, "</td>");
+        tc_buf_value(tc_doc_buf(cell), value, "");
 }
 
-static void add_cost_row(struct tc_html *h, const char *kind, double expected, const double measured[3],
+static void add_cost_row(struct tc_doc *row, const char *kind, double expected, const double measured[3],
                          const bool has[3])
 {
-    static const char *const labels[] = {"before", "during", "after"};
-    tc_cell_text(h, "kind", kind);
-    add_cost_cell(h, "formula", expected);
+    tc_doc_cell(row, kind);
+    add_cost_cell(row, expected);
     for (size_t i = 0; i < 3; i++)
         if (has[i])
-            add_cost_cell(h, labels[i], measured[i]);
-    tc_buf_add(h->out, "</tr>\n");
+            add_cost_cell(row, measured[i]);
 }
 
 /* One row for each kind of message; `together` receives the sum of the kinds in the formula. */
-static void add_cost_rows(struct tc_html *h, const bool has[3], double together[3])
+static void add_cost_rows(struct tc_doc *table, const json_t *result, const bool has[3], double together[3])
 {
     static const char *const phases[] = {"before", "during", "after"};
     for (size_t k = 0; k < COST_KINDS; k++) {
-        double expected = find_expected_cost(h->result, cost_kinds[k][0]), measured[3], most = -1;
+        double expected = find_expected_cost(result, cost_kinds[k][0]), measured[3], most = -1;
         for (size_t i = 0; i < 3; i++) {
-            measured[i] = find_measured_cost(h->result, phases[i], cost_kinds[k][0]);
+            measured[i] = find_measured_cost(result, phases[i], cost_kinds[k][0]);
             most = measured[i] > most ? measured[i] : most;
             if (expected > 0 && measured[i] >= 0)
                 together[i] = measured[i] + (together[i] < 0 ? 0 : together[i]);
         }
         if (expected <= 0 && most < 0)
             continue;
-        tc_buf_add(h->out, "<tr>");
-        add_cost_row(h, cost_kinds[k][1], expected > 0 ? expected : -1, measured, has);
+        struct tc_doc *row = tc_doc_row(table);
+        add_cost_row(row, cost_kinds[k][1], expected > 0 ? expected : -1, measured, has);
     }
 }
 
-void tc_html_cost(struct tc_html *h)
+void tc_page_cost(struct tc_doc *root, const json_t *result)
 {
     static const char *const phases[] = {"before", "during", "after"}, *const titles[] = {"Before", "During", "After"};
     const char *names[5] = {"Messages per decision", "Formula"};
     double together[3] = {-1, -1, -1};
     size_t columns = 2;
     bool has[3];
-    if (!json_is_object(json_object_get(h->result, "cost")))
+    if (!json_is_object(json_object_get(result, "cost")))
         return;
     for (size_t i = 0; i < 3; i++) {
-        has[i] = has_cost(h->result, phases[i]);
+        has[i] = has_cost(result, phases[i]);
         if (has[i])
             names[columns++] = titles[i];
     }
-    tc_html_section(
-        h, "cost", "Cost compared with the formula",
+    struct tc_doc *section = tc_page_section(
+        root, result, "cost", "Cost compared with the formula",
         "Messages between replicas for one decision, measured in each phase of the run. The formula is that of a "
         "decision without failures. It does not include checkpoints, view changes and relayed messages.");
-    tc_cell_header(h, names, columns, 1);
-    add_cost_rows(h, has, together);
-    tc_buf_add(h->out, "<tr class=\"sum\">");
-    add_cost_row(h, "all kinds in the formula",
-                 tc_json_number(json_object_get(h->result, "cost"), "messages_per_decision"), together, has);
-    tc_buf_add(h->out, "</tbody></table></section>\n");
+    struct tc_doc *table = tc_page_table(section, names, columns, 1);
+    add_cost_rows(table, result, has, together);
+    struct tc_doc *row = tc_doc_styled(table, TC_DOC_ROW, "sum", NULL);
+    add_cost_row(row, "all kinds in the formula",
+                 tc_json_number(json_object_get(result, "cost"), "messages_per_decision"), together, has);
 }
 
-void tc_html_metrics(struct tc_html *h)
+void tc_page_metrics(struct tc_doc *root, const json_t *result)
 {
-    const char *const names[] = {"Metric", "Of", "Statistic", name_values(h)};
-    const json_t *list = json_object_get(h->result, "metrics"), *metric;
+    const char *const names[] = {"Metric", "Of", "Statistic", tc_page_name_values(result)};
+    const json_t *list = json_object_get(result, "metrics"), *metric;
     size_t i;
     if (json_array_size(list) == 0)
         return;
-    tc_html_section(h, "metrics", "All that was measured", "");
-    tc_buf_format(h->out, "<details><summary>%zu values</summary>\n", json_array_size(list));
-    tc_cell_header(h, names, 4, 3);
+    struct tc_doc *section = tc_doc_section(root, "metrics", "All that was measured");
+    struct tc_doc *fold = tc_doc_addf(section, TC_DOC_FOLD, "%zu values", json_array_size(list));
+    struct tc_doc *table = tc_page_table(fold, names, 4, 3);
     json_array_foreach(list, i, metric)
     {
-        tc_buf_add(h->out, "<tr>");
-        tc_cell_text(h, "metric", tc_json_string(metric, "name"));
-        tc_cell_text(h, "of", tc_json_string(metric, "tags"));
-        tc_cell_text(h, "statistic", tc_json_string(metric, "statistic"));
-        struct tc_buf value = {0};
+        struct tc_doc *row = tc_doc_row(table);
+        tc_doc_cell(row, tc_json_string(metric, "name"));
+        tc_doc_cell(row, tc_json_string(metric, "tags"));
+        tc_doc_cell(row, tc_json_string(metric, "statistic"));
+        struct tc_buf *value = tc_doc_buf(tc_doc_cell(row, NULL));
         if (tc_json_has(metric, "value"))
-            tc_buf_value(&value, tc_json_number(metric, "value"), tc_json_string(metric, "unit"));
-        tc_buf_add(&value, tc_json_is_processor_bound(metric) ? " (" TC_JSON_PROCESSOR_BOUND ")" : "");
-        tc_cell_last(h, "measured", &value);
+            tc_buf_value(value, tc_json_number(metric, "value"), tc_json_string(metric, "unit"));
+        tc_buf_add(value, tc_json_is_processor_bound(metric) ? " (" TC_JSON_PROCESSOR_BOUND ")" : "");
     }
-    tc_buf_add(h->out, "</tbody></table></details></section>\n");
 }

@@ -1,46 +1,43 @@
-#include "html_signatures.h"
+/* The modelled cost of signatures, if the run asked for one. */
+#include "run_parts.h"
 
-#include "html_cells.h"
-
-static void add_scheme(struct tc_html *h, const json_t *scheme)
+static void add_scheme(struct tc_doc *section, const json_t *scheme)
 {
-    tc_buf_add(h->out, "<p><b>");
-    tc_html_text(h, tc_json_string(scheme, "name"));
-    tc_buf_add(h->out, "</b>: ");
-    tc_buf_count(h->out, (uint64_t)tc_json_integer(scheme, "bytes"));
-    tc_buf_add(h->out, " bytes, ");
-    tc_buf_duration(h->out, tc_json_ns(scheme, "sign_ns"));
-    tc_buf_add(h->out, " to sign, ");
-    tc_buf_duration(h->out, tc_json_ns(scheme, "verify_ns"));
-    tc_buf_add(h->out, " to verify. Source of the figures: ");
-    tc_html_text(h, tc_json_string(scheme, "source"));
-    tc_buf_add(h->out, ".</p>\n");
+    struct tc_doc *line = tc_doc_add(section, TC_DOC_PARAGRAPH, NULL);
+    tc_doc_add(line, TC_DOC_STRONG, tc_json_string(scheme, "name"));
+    struct tc_buf *text = tc_doc_buf(line);
+    tc_buf_add(text, ": ");
+    tc_buf_count(text, (uint64_t)tc_json_integer(scheme, "bytes"));
+    tc_buf_add(text, " bytes, ");
+    tc_buf_duration(text, tc_json_ns(scheme, "sign_ns"));
+    tc_buf_add(text, " to sign, ");
+    tc_buf_duration(text, tc_json_ns(scheme, "verify_ns"));
+    tc_buf_format(text, " to verify. Source of the figures: %s.", tc_json_string(scheme, "source"));
 }
 
-void tc_html_signatures(struct tc_html *h)
+void tc_page_signatures(struct tc_doc *root, const json_t *result)
 {
     static const char *const names[] = {"Message",        "Delivered",       "Signatures",
                                         "Bytes, as sent", "Bytes, modelled", "Longest delay"};
-    const json_t *signatures = json_object_get(h->result, "signatures"), *type;
+    const json_t *signatures = json_object_get(result, "signatures"), *type;
     size_t i;
     if (!json_is_object(signatures))
         return;
-    tc_html_section(h, "signatures", "Cost of signatures",
-                    "A model of cost: each message was delayed by the bytes and times of this scheme, and none was "
-                    "changed. Signatures and bytes are those of the largest message of each type. The delay lasts "
-                    "from the sender's write until the receiver has verified the message.");
-    add_scheme(h, json_object_get(signatures, "scheme"));
-    tc_cell_header(h, names, sizeof names / sizeof *names, 1);
+    struct tc_doc *section =
+        tc_page_section(root, result, "signatures", "Cost of signatures",
+                        "A model of cost: each message was delayed by the bytes and times of this scheme, and none was "
+                        "changed. Signatures and bytes are those of the largest message of each type. The delay lasts "
+                        "from the sender's write until the receiver has verified the message.");
+    add_scheme(section, json_object_get(signatures, "scheme"));
+    struct tc_doc *table = tc_page_table(section, names, sizeof names / sizeof *names, 1);
     json_array_foreach(json_object_get(signatures, "types"), i, type)
     {
-        tc_buf_add(h->out, "<tr>");
-        tc_cell_text(h, "message", tc_json_string(type, "name"));
-        tc_cell_count(h, "delivered", type, "messages");
-        tc_cell_count(h, "signatures", type, "signatures");
-        tc_cell_count(h, "bytes, as sent", type, "actual_bytes");
-        tc_cell_count(h, "bytes, modelled", type, "bytes");
-        tc_cell_duration(h, "longest delay", type, "longest_ns");
-        tc_buf_add(h->out, "</tr>\n");
+        struct tc_doc *row = tc_doc_row(table);
+        tc_doc_cell(row, tc_json_string(type, "name"));
+        tc_page_cell_count(row, type, "messages");
+        tc_page_cell_count(row, type, "signatures");
+        tc_page_cell_count(row, type, "actual_bytes");
+        tc_page_cell_count(row, type, "bytes");
+        tc_doc_cell_duration(row, tc_json_ns(type, "longest_ns"));
     }
-    tc_buf_add(h->out, "</tbody></table>\n</section>\n");
 }

@@ -1,78 +1,56 @@
 /* junit.xml: a suite for each scenario, a case for each claim and each oracle. Names are stable and contain no seeds.
  * The text of a failure contains the message, the seed and the commands that repeat it, because readers show different
  * parts of a case. */
-#include "reports/junit.h"
-#include "render.h"
+#include "run_parts.h"
+
+#include "report.h"
+#include "reports/document/write.h"
+#include "reports/result_read.h"
 
 #include <string.h>
 
 struct junit {
-    struct tc_buf cases;
-    struct tc_junit_sums sums;
     const json_t *result;
-    const char *dir; /* of the report; "": none */
+    struct tc_doc *suite, *test; /* test: the latest case */
+    struct tc_buf report;        /* the path of the page; empty: none */
 };
 
 static void open_case(struct junit *j, const char *name, double seconds)
 {
-    j->sums.tests++;
-    tc_buf_add(&j->cases, "    <testcase");
-    tc_junit_attribute(&j->cases, "classname", tc_json_string(j->result, "name"));
-    tc_junit_attribute(&j->cases, "name", name);
-    const char *file = tc_json_string(j->result, "scenario_path");
-    if (*file)
-        tc_junit_attribute(&j->cases, "file", file);
-    tc_buf_format(&j->cases, " time=\"%.3f\"", seconds);
-}
-
-static void add_repeat_commands(struct junit *j)
-{
-    const json_t *repeat;
-    size_t i;
-    tc_junit_line(&j->cases, "seed: ", tc_json_string(j->result, "seed"));
-    json_array_foreach(json_object_get(j->result, "repeat"), i, repeat)
-    {
-        const char *text = json_string_value(repeat);
-        tc_junit_line(&j->cases, "repeat: ", text ? text : "");
-    }
+    const struct tc_case test = {.name = name, .file = tc_json_string(j->result, "scenario_path"), .seconds = seconds};
+    j->test = tc_doc_case(j->suite, &test);
 }
 
 /* Jenkins reads attachments of suites and of tests, GitLab only those of failed tests, by a path from the project's
  * directory. */
-static void add_attachment(struct tc_buf *out, const char *indent, const char *dir)
+static void add_attachment(const struct junit *j, struct tc_doc *node)
 {
-    if (!*dir)
-        return;
-    tc_buf_format(out, "%s<system-out>[[ATTACHMENT|", indent);
-    tc_buf_escape(out, TC_ESCAPE_MARKUP, dir);
-    tc_buf_add(out, "/report.html]]</system-out>\n");
+    if (j->report.len > 0)
+        tc_doc_attach(node, tc_buf_get(&j->report));
 }
 
-static void add_failure(struct junit *j, const char *tag, const char *type, const char *message, const json_t *finding)
+static void add_failure(struct junit *j, enum tc_case_outcome outcome, const char *type, const char *message,
+                        const json_t *finding)
 {
-    tc_buf_format(&j->cases, ">\n      <%s", tag);
-    tc_junit_attribute(&j->cases, "type", type);
-    tc_junit_attribute(&j->cases, "message", message);
-    tc_buf_add(&j->cases, ">");
-    tc_junit_line(&j->cases, "", message);
-    tc_junit_line(&j->cases, "because ", tc_json_string(finding, "because"));
-    tc_junit_line(&j->cases, "evidence: ", tc_json_string(finding, "file"));
-    tc_junit_line(&j->cases, "first bad fault ",
-                  finding ? tc_json_string(json_object_get(j->result, "first_bad_decision"), "text") : "");
-    add_repeat_commands(j);
-    tc_buf_format(&j->cases, "</%s>\n", tag);
-    add_attachment(&j->cases, "      ", j->dir);
-    tc_buf_add(&j->cases, "    </testcase>\n");
+    const json_t *repeat = json_object_get(j->result, "repeat");
+    tc_doc_outcome(j->test, outcome, type, message);
+    tc_doc_add(j->test, TC_DOC_LISTING, message);
+    struct tc_doc *pairs = tc_doc_pairs(j->test, 0);
+    pairs->indent = 0;
+    tc_doc_pair(pairs, "because", tc_json_string(finding, "because"));
+    tc_doc_pair(pairs, "evidence:", tc_json_string(finding, "file"));
+    if (finding)
+        tc_doc_pair(pairs, "first bad fault", tc_json_string(json_object_get(j->result, "first_bad_decision"), "text"));
+    tc_doc_pair(pairs, "seed:", tc_json_string(j->result, "seed"));
+    for (size_t i = 0; i < json_array_size(repeat); i++)
+        tc_doc_pair(pairs, "repeat:", json_string_value(json_array_get(repeat, i)));
+    add_attachment(j, j->test);
 }
 
 static void add_skipped(struct junit *j, const char *reason)
 {
-    j->sums.skipped++;
-    tc_buf_add(&j->cases, ">\n      <skipped");
-    tc_junit_attribute(&j->cases, "message", reason);
-    tc_buf_add(&j->cases, ">");
-    tc_buf_escape(&j->cases, TC_ESCAPE_MARKUP, reason);
-    tc_buf_add(&j->cases, "</skipped>\n    </testcase>\n");
+    tc_doc_outcome(j->test, TC_CASE_SKIPPED, NULL, reason);
+    tc_doc_text(j->test, reason);
 }
 
 static void add_oracle_case(struct junit *j, const json_t *oracle)
@@ -82,15 +60,12 @@ static void add_oracle_case(struct junit *j, const json_t *oracle)
     if (strcmp(status, "violated") == 0 && !tc_json_true(j->result, "as_expected")) {
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
         const char *text = tc_json_string(finding, "text");
-        j->sums.failures++;
-        add_failure(j, "failure", "violated", *text ? text : *reason ? reason : "violated", finding);
+        add_failure(j, TC_CASE_FAILED, "violated", *text ? text : *reason ? reason : "violated", finding);
     } else if (strcmp(status, "not judged") == 0 || strcmp(status, "inconclusive") == 0) {
         struct tc_buf why = {0};
         tc_buf_format(&why, "%s%s%s", status, *reason ? ": " : "", reason);
         add_skipped(j, tc_buf_get(&why));
         tc_buf_free(&why);
-    } else {
-        tc_buf_add(&j->cases, "/>\n");
     }
 }
 
@@ -106,12 +81,9 @@ static void add_claim_case(struct junit *j, const json_t *claim)
         tc_buf_format(&message, " (to pass without it: %s)", tc_json_string(claim, "waiver"));
     open_case(j, tc_buf_get(&name), 0);
     if (strcmp(word, "broken") == 0 && exit_code == 1) {
-        j->sums.failures++;
-        add_failure(j, "failure", word, tc_buf_get(&message), NULL);
+        add_failure(j, TC_CASE_FAILED, word, tc_buf_get(&message), NULL);
     } else if (strcmp(word, "shown") != 0 && strcmp(word, "broken") != 0) {
         add_skipped(j, tc_buf_get(&message));
-    } else {
-        tc_buf_add(&j->cases, "/>\n");
     }
     tc_buf_free(&name);
     tc_buf_free(&message);
@@ -123,18 +95,13 @@ static void add_threshold_case(struct junit *j, const json_t *threshold)
     tc_buf_format(&name, "threshold %s %s", tc_json_string(threshold, "metric"),
                   tc_json_string(threshold, "condition"));
     open_case(j, tc_buf_get(&name), 0);
-    if (tc_json_true(threshold, "met")) {
-        tc_buf_add(&j->cases, "/>\n");
-    } else if (tc_json_is_processor_bound(threshold)) {
+    if (tc_json_is_processor_bound(threshold) && !tc_json_true(threshold, "met")) {
         tc_buf_format(&message, "not judged: %s", tc_json_string(threshold, "reason"));
         add_skipped(j, tc_buf_get(&message));
-    } else {
+    } else if (tc_json_is_missed(threshold)) {
         tc_buf_format(&message, "%s: ", tc_buf_get(&name));
-        if (tc_json_has(threshold, "value"))
-            tc_buf_format(&message, "%s ", tc_json_threshold_verb(threshold));
-        tc_json_threshold_value(threshold, &message);
-        j->sums.failures++;
-        add_failure(j, "failure", "threshold", tc_buf_get(&message), NULL);
+        tc_page_add_measured(threshold, &message);
+        add_failure(j, TC_CASE_FAILED, "threshold", tc_buf_get(&message), NULL);
     }
     tc_buf_free(&name);
     tc_buf_free(&message);
@@ -149,8 +116,7 @@ static void add_outcome_case(struct junit *j, double seconds)
     int64_t exit_code = tc_json_integer(r, "exit");
     open_case(j, "outcome", seconds);
     if (strcmp(verdict, "error") == 0) {
-        j->sums.errors++;
-        add_failure(j, "error", "error", *sentence ? sentence : "the run ended by an error", NULL);
+        add_failure(j, TC_CASE_ERROR, "error", *sentence ? sentence : "the run ended by an error", NULL);
     } else if (exit_code == 3) {
         add_skipped(j, *sentence ? sentence : "inconclusive");
     } else if (exit_code != 0) {
@@ -160,53 +126,73 @@ static void add_outcome_case(struct junit *j, double seconds)
         if (strcmp(verdict, "violated") == 0 && json_is_object(first))
             tc_buf_format(&message, " (the run as a whole: the same violation is listed as the case %s)",
                           tc_json_string(first, "oracle"));
-        j->sums.failures++;
-        add_failure(j, "failure", tc_json_beyond(r) ? "beyond f" : verdict, tc_buf_get(&message), first);
+        add_failure(j, TC_CASE_FAILED, tc_json_beyond(r) ? "beyond f" : verdict, tc_buf_get(&message), first);
         tc_buf_free(&message);
-    } else {
-        tc_buf_add(&j->cases, "/>\n");
     }
 }
 
-static void add_properties(const json_t *r, struct tc_buf *out)
+/* Begins the document, which the caller frees. */
+static void describe_suite(struct tc_document *document, const json_t *result, const char *dir)
 {
-    static const char *const names[] = {"version", "protocol", "world", "attack", "bug", "seed", "verdict"};
-    tc_buf_add(out, "    <properties>\n");
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        const char *value = tc_json_string(r, names[i]);
-        if (!*value)
-            continue;
-        tc_buf_format(out, "      <property name=\"%s\"", names[i]);
-        tc_junit_attribute(out, "value", value);
-        tc_buf_add(out, "/>\n");
-    }
-    tc_buf_add(out, "    </properties>\n");
+    static const char *const properties[] = {"version", "protocol", "world", "attack", "bug", "seed", "verdict"};
+    const char *started = tc_json_string(json_object_get(result, "environment"), "started");
+    const uint64_t duration_ns = tc_json_ns(result, "duration_ns");
+    const double seconds = duration_ns == TC_NEVER_NS ? 0 : (double)duration_ns / 1e9;
+    struct junit j = {.result = result};
+    const json_t *item;
+    size_t i;
+    if (*dir)
+        tc_buf_format(&j.report, "%s/report.html", dir);
+    j.suite = tc_doc_suite(tc_doc_begin(document, NULL), tc_json_string(result, "name"), seconds, started);
+    for (i = 0; i < sizeof properties / sizeof *properties; i++)
+        tc_doc_property(j.suite, properties[i], tc_json_string(result, properties[i]));
+    add_outcome_case(&j, seconds);
+    json_array_foreach(json_object_get(result, "claims"), i, item) add_claim_case(&j, item);
+    json_array_foreach(json_object_get(result, "oracles"), i, item) add_oracle_case(&j, item);
+    json_array_foreach(json_object_get(result, "thresholds"), i, item) add_threshold_case(&j, item);
+    add_attachment(&j, j.suite);
+    tc_buf_free(&j.report);
 }
 
 void tc_junit_write(const json_t *result, const char *dir, struct tc_buf *out)
 {
-    struct junit j = {.result = result, .dir = dir};
-    const json_t *item;
-    size_t i;
-    uint64_t duration = tc_json_ns(result, "duration_ns");
-    j.sums.seconds = duration == TC_NEVER_NS ? 0 : (double)duration / 1e9;
-    add_outcome_case(&j, j.sums.seconds);
-    json_array_foreach(json_object_get(result, "claims"), i, item) add_claim_case(&j, item);
-    json_array_foreach(json_object_get(result, "oracles"), i, item) add_oracle_case(&j, item);
-    json_array_foreach(json_object_get(result, "thresholds"), i, item) add_threshold_case(&j, item);
-    tc_buf_add(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"turncoat\"");
-    tc_junit_add_sums(out, &j.sums);
-    tc_buf_add(out, ">\n  <testsuite");
-    tc_junit_attribute(out, "name", tc_json_string(result, "name"));
-    tc_junit_add_sums(out, &j.sums);
-    const char *started = tc_json_string(json_object_get(result, "environment"), "started");
-    if (*started)
-        tc_junit_attribute(out, "timestamp", started);
-    tc_buf_add(out, ">\n");
-    add_properties(result, out);
-    tc_buf_add(out, tc_buf_get(&j.cases));
-    add_attachment(out, "    ", dir);
-    tc_buf_add(out, "  </testsuite>\n</testsuites>\n");
-    out->failed |= j.cases.failed;
-    tc_buf_free(&j.cases);
+    struct tc_document document;
+    describe_suite(&document, result, dir);
+    tc_doc_junit(&document, out);
+    tc_doc_free(&document);
+}
+
+/* Adds a run to the file of --junit. Readers merge test cases with equal names, so those of later runs have a number.
+ */
+static int add_suite(json_t *result, const char *dir, const char *path, uint64_t earlier, struct tc_error *err)
+{
+    struct tc_document document;
+    if (earlier > 0)
+        tc_json_set(result, "name",
+                    json_sprintf("%s run %llu", tc_json_string(result, "name"), (unsigned long long)earlier + 1));
+    describe_suite(&document, result, dir);
+    const int status = tc_doc_junit_file(&document, path, earlier > 0, err);
+    tc_doc_free(&document);
+    return status;
+}
+
+int tc_report_junit(const char *dir, const char *path, uint64_t earlier, struct tc_error *err)
+{
+    json_t *result = tc_result_read(dir, err);
+    if (!result)
+        return tc_error_wrap(err, "cannot write %s", path);
+    const int status = add_suite(result, dir, path, earlier, err);
+    json_decref(result);
+    return status;
+}
+
+int tc_report_junit_error(const char *name, const char *why, const char *path, uint64_t earlier, struct tc_error *err)
+{
+    json_t *result = json_object();
+    tc_json_set(result, "name", tc_json_text(name));
+    tc_json_set(result, "verdict", tc_json_text("error"));
+    tc_json_set(result, "sentence", tc_json_text(why));
+    const int status = add_suite(result, "", path, earlier, err);
+    json_decref(result);
+    return status;
 }

@@ -242,7 +242,7 @@ static void set_plot_text(json_t *made, const char *name, const struct tc_protoc
     tc_buf_free(&words);
 }
 
-static json_t *make_plot(const char *dir, const struct plot *plot, const json_t *result, bool usable)
+static json_t *make_plot(const char *dir, const struct plot *plot, const json_t *result, bool *usable)
 {
     struct tc_buf table = {0};
     struct tc_error err = {0};
@@ -261,10 +261,13 @@ static json_t *make_plot(const char *dir, const struct plot *plot, const json_t 
     set_plot_text(made, "about", protocol, rounds ? latency_of_rounds : plot->about);
     if (rc == 0)
         rc = write_script(dir, plot, result, tc_buf_get(&table), &err);
-    if (rc == 0 && !usable)
+    if (rc == 0 && !*usable)
         rc = tc_error_set(&err, TC_ENOT_FOUND, "gnuplot is not usable");
-    if (rc == 0)
+    if (rc == 0) {
         rc = run_gnuplot(dir, plot->name, &err);
+        /* A missing or hanging gnuplot would fail for every plot, so one timeout of 20 s is enough. */
+        *usable = rc != TC_ENOT_FOUND && rc != TC_ELIMIT;
+    }
     snprintf(path, sizeof path, "plots/%s.svg", plot->name);
     json_object_set_new(made, rc == 0 ? "svg" : "error", rc == 0 ? json_string(path) : tc_json_text(err.text));
     tc_buf_free(&table);
@@ -278,11 +281,7 @@ void tc_plots_make(const char *dir, const json_t *result, json_t *made)
     snprintf(log, sizeof log, "%s/plots/gnuplot.log", dir);
     unlink(log);
     for (size_t i = 0; i < sizeof plots / sizeof *plots; i++) {
-        json_t *one = make_plot(dir, &plots[i], result, usable);
-        /* A missing or hanging gnuplot would fail for every plot, so one timeout of 20 s is enough. */
-        const char *error = tc_json_string(one, "error");
-        if (strstr(error, "not installed") || strstr(error, "did not end"))
-            usable = false;
+        json_t *one = make_plot(dir, &plots[i], result, &usable);
         if (one)
             json_array_append_new(made, one);
     }

@@ -93,9 +93,10 @@ static struct tc_sequence *read_sequence(const char *dir, const json_t *result, 
     return s;
 }
 
-/* The timeline for the page. Its diagram is also written as a file among the plots. The result of an older version gets
- * its story from the same files. */
-static void draw_timeline(const char *dir, json_t *result, struct tc_buf *section, struct tc_error *first)
+/* The page with its timeline, whose diagram is also written as a file among the plots. The result of an older version
+ * gets its story from the same files. `html` stays empty if there is no memory for the timeline. */
+static void draw_timeline(const char *dir, json_t *result, const json_t *plots, struct tc_buf *html,
+                          struct tc_error *first)
 {
     struct tc_buf svg = {0};
     json_t *lanes;
@@ -105,12 +106,12 @@ static void draw_timeline(const char *dir, json_t *result, struct tc_buf *sectio
         tc_json_set(result, "story", story);
     if (s) {
         tc_sequence_svg(s, &svg);
-        tc_timeline_write(dir, s, section);
+        tc_html_write(dir, result, plots, s, html);
     }
     if (svg.len > 0)
         write_rendered(dir, "plots/sequence.svg", &svg, first);
-    if (!s || section->failed) {
-        tc_buf_free(section);
+    if (!s || html->failed) {
+        tc_buf_free(html);
         if (first->code == 0)
             tc_error_set(first, TC_EMEMORY, "%s/report.html: no memory for its timeline", dir);
     }
@@ -132,19 +133,18 @@ void tc_report_sequence(const char *dir, struct tc_buf *text)
 
 int tc_render(const char *dir, json_t *result, struct tc_error *err)
 {
-    struct tc_buf timeline = {0}, junit = {0}, html = {0};
-    char hash[TC_TIMELINE_HASH_SIZE];
+    struct tc_buf junit = {0}, html = {0};
     struct tc_error first = {0};
     json_t *plots = json_array();
     tc_junit_write(result, dir, &junit);
     write_rendered(dir, "junit.xml", &junit, &first);
     if (!tc_json_true(result, "pruned")) { /* a gate keeps little of the runs that pass */
         tc_plots_make(dir, result, plots);
-        draw_timeline(dir, result, &timeline, &first);
+        draw_timeline(dir, result, plots, &html, &first);
     }
-    tc_html_write(dir, result, plots, tc_buf_get(&timeline), tc_timeline_script_hash(hash), &html);
+    if (html.len == 0)
+        tc_html_write(dir, result, plots, NULL, &html);
     write_rendered(dir, "report.html", &html, &first);
-    tc_buf_free(&timeline);
     json_decref(plots);
     if (err && first.code != 0)
         *err = first;

@@ -22,17 +22,13 @@ int tc_plot_script(const char *dir, const char *name, int width, int height, con
  * of the evidence file and the command that repeats the run. `dir` is the directory of the report; "" none. */
 void tc_junit_write(const json_t *result, const char *dir, struct tc_buf *out);
 
-/* The page. `timeline` is the section of that name, or ""; `script_hash` that of its script (timeline.h). */
-void tc_html_write(const char *dir, const json_t *result, const json_t *plots, const char *timeline,
-                   const char *script_hash, struct tc_buf *out);
+struct tc_sequence;
+
+/* The page. `sequence` is what its timeline shows; NULL: it has none. */
+void tc_html_write(const char *dir, const json_t *result, const json_t *plots, const struct tc_sequence *sequence,
+                   struct tc_buf *out);
 
 /* The terminal block, see tc_report_terminal. */
 void tc_terminal_write(const json_t *result, const char *report_path, bool color, bool verbose, struct tc_buf *out);
-
-/* Of an entry of "claims": "shown", "open", "broken", "waived" or "set aside"; the status with its colour. */
-const char *tc_claim_word(const json_t *claim);
-const char *tc_claim_status(const json_t *claim);
-/* Appends "Not shown: " and the names of the claims that are open. False: there is none. */
-bool tc_claims_name_open(const json_t *result, struct tc_buf *out);
 
 #endif

@@ -1,6 +1,5 @@
-#include "suspects.h"
-
-#include "html_cells.h"
+/* The suspects of a run. Nothing for a run of a version without them. */
+#include "run_parts.h"
 
 #define LINES_SHOWN 8
 #define WINDOWS_MIN 4 /* two to learn from, and two in a row that deviate */
@@ -22,75 +21,60 @@ static void add_none(const json_t *suspects, struct tc_buf *out)
                       WINDOWS_MIN, windows);
 }
 
-void tc_suspects_terminal(const json_t *result, bool color, bool verbose, struct tc_buf *out)
+static void add_row(struct tc_doc *table, const json_t *suspects, const json_t *suspect)
 {
+    struct tc_doc *row = tc_doc_row(table);
+    tc_doc_status(tc_doc_cell(row, NULL), TC_TONE_WARN, "suspect");
+    struct tc_doc *replica = tc_doc_cell(row, NULL);
+    tc_doc_text(tc_doc_only(replica, TC_TERMINAL), "replica ");
+    tc_doc_format(replica, "%lld", (long long)tc_json_integer(suspect, "replica"));
+    struct tc_doc *why = tc_doc_cell(row, tc_json_string(suspect, "text"));
+    tc_doc_text(tc_doc_only(why, TC_TERMINAL), ";");
+    add_span(suspects, suspect, tc_doc_buf(tc_doc_cell(row, NULL)));
+    if (tc_json_has(suspect, "is_traitor"))
+        tc_doc_cell(row, tc_json_true(suspect, "is_traitor") ? "yes" : "no");
+    else
+        tc_doc_cell(row, "not known");
+}
+
+void tc_page_suspects(struct tc_doc *root, const json_t *result, bool verbose)
+{
+    static const struct tc_column columns[] = {
+        {.width = TC_PAGE_STATUS_WIDTH, .formats = TC_TERMINAL},
+        {.name = "Replica", .width = TC_PAGE_NAME_WIDTH},
+        {.name = "Why"},
+        {.name = "Named in"},
+        {.name = "A traitor of the attack", .formats = TC_PAGE},
+    };
     const json_t *suspects = json_object_get(result, "suspects"), *named = json_object_get(suspects, "named");
     const size_t count = json_array_size(named), shown = verbose || count < LINES_SHOWN ? count : LINES_SHOWN;
-    for (size_t i = 0; i < shown; i++) {
-        const json_t *suspect = json_array_get(named, i);
-        tc_buf_format(out, "  %ssuspect%s      replica %-14lld ", color ? "\033[33m" : "", color ? "\033[0m" : "",
-                      (long long)tc_json_integer(suspect, "replica"));
-        tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_json_string(suspect, "text"));
-        tc_buf_add(out, "; ");
-        add_span(suspects, suspect, out);
-        tc_buf_add(out, "\n");
-    }
-    if (count > shown)
-        tc_buf_format(out, "  …            %zu more suspect%s\n", count - shown, count == shown + 1 ? "" : "s");
-    if (count == 0 && suspects && verbose) {
-        tc_buf_add(out, "  suspects     ");
-        add_none(suspects, out);
-        tc_buf_add(out, "\n");
-    }
-    if (tc_json_has(suspects, "incomplete")) {
-        tc_buf_add(out, "  incomplete   ");
-        tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_json_string(suspects, "incomplete"));
-        tc_buf_add(out, "\n");
-    }
-}
-
-static void add_row(struct tc_html *h, const json_t *suspects, const json_t *suspect)
-{
-    tc_buf_add(h->out, "<tr>");
-    tc_cell_begin(h, "Replica", "");
-    tc_buf_format(h->out, "%lld</td>", (long long)tc_json_integer(suspect, "replica"));
-    tc_cell_text(h, "Why", tc_json_string(suspect, "text"));
-    tc_cell_begin(h, "Named in", "");
-    add_span(suspects, suspect, h->out);
-    tc_buf_add(h->out, "</td>");
-    tc_cell_text(h, "A traitor of the attack",
-                 !tc_json_has(suspect, "is_traitor")   ? "not known"
-                 : tc_json_true(suspect, "is_traitor") ? "yes"
-                                                       : "no");
-    tc_buf_add(h->out, "</tr>\n");
-}
-
-void tc_html_suspects(struct tc_html *h)
-{
-    static const char *const names[] = {"Replica", "Why", "Named in", "A traitor of the attack"};
-    const json_t *suspects = json_object_get(h->result, "suspects"), *named = json_object_get(suspects, "named");
-    const json_t *suspect;
-    size_t i;
     if (!json_is_object(suspects))
         return;
-    tc_html_section(h, "suspects", "Suspects",
-                    "Replicas whose votes were late, missing or sent unequally. This is statistics, not evidence: a "
-                    "failing machine looks the same, and the verdict does not depend on it.");
-    if (json_array_size(named) > 0) {
-        tc_cell_header(h, names, 4, 4);
-        json_array_foreach(named, i, suspect) add_row(h, suspects, suspect);
-        tc_buf_add(h->out, "</tbody></table>\n");
-    } else {
-        tc_buf_add(h->out, "<p>Suspects: ");
-        add_none(suspects, h->out);
-        tc_buf_add(h->out, ".</p>\n");
+    struct tc_doc *section = tc_page_section(
+        root, result, "suspects", "Suspects",
+        "Replicas whose votes were late, missing or sent unequally. This is statistics, not evidence: a "
+        "failing machine looks the same, and the verdict does not depend on it.");
+    if (count > 0) {
+        struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
+        table->headless = TC_TERMINAL;
+        for (size_t i = 0; i < shown; i++)
+            add_row(table, suspects, json_array_get(named, i));
     }
+    struct tc_doc *lines = tc_doc_pairs(tc_doc_only(section, TC_TERMINAL), TC_PAGE_STATUS_WIDTH);
+    struct tc_doc *page = tc_doc_only(section, TC_PAGE);
+    if (count > shown)
+        tc_doc_format(tc_doc_pair(lines, "…", NULL), "%zu more suspect%s", count - shown,
+                      count == shown + 1 ? "" : "s");
+    if (count == 0 && verbose) {
+        struct tc_buf *none = tc_doc_buf(tc_doc_pair(lines, "suspects", NULL));
+        add_none(suspects, none);
+        tc_doc_addf(page, TC_DOC_PARAGRAPH, "Suspects: %s.", tc_buf_get(none));
+    }
+    tc_doc_pair(lines, "incomplete", tc_json_string(suspects, "incomplete"));
     if (tc_json_integer(suspects, "windows") > 0) {
-        tc_buf_add(h->out, "<p class=\"fine\">The figures of each window are in windows.csv, unless a gate has pruned "
-                           "it, for <code>turncoat "
-                           "score</code>. ");
-        tc_html_text(h, tc_json_string(suspects, "incomplete"));
-        tc_buf_add(h->out, "</p>\n");
+        struct tc_doc *fine = tc_doc_styled(page, TC_DOC_PARAGRAPH, "fine", NULL);
+        tc_doc_text(fine, "The figures of each window are in windows.csv, unless a gate has pruned it, for ");
+        tc_doc_add(fine, TC_DOC_CODE, "turncoat score");
+        tc_doc_format(fine, ". %s", tc_json_string(suspects, "incomplete"));
     }
-    tc_buf_add(h->out, "</section>\n");
 }

@@ -8,7 +8,6 @@
 #include "timeline_css.h"
 #include "timeline_js.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,13 +26,6 @@ struct store {
     z_stream stream;
     struct tc_buf text, packed; /* text: not compressed yet */
 };
-
-const char *tc_timeline_script_hash(char hash[static TC_TIMELINE_HASH_SIZE])
-{
-    unsigned char digest[crypto_hash_sha256_BYTES];
-    crypto_hash_sha256(digest, timeline_js, sizeof timeline_js - 1);
-    return sodium_bin2base64(hash, TC_TIMELINE_HASH_SIZE, digest, sizeof digest, sodium_base64_VARIANT_ORIGINAL);
-}
 
 /* Compresses the text if there is a batch of it, or with Z_FINISH. */
 static void pack_text(struct store *store, int flush)
@@ -117,26 +109,32 @@ static void add_controls(const struct tc_sequence *s, struct tc_buf *out)
                     "<button name=\"reset\">Reset</button></span></div>\n");
 }
 
-static void add_event_list(const struct tc_sequence *s, struct tc_buf *out)
+static void set_time(struct tc_doc *node, const char *attribute, uint64_t time_ns)
 {
+    char digits[24];
+    snprintf(digits, sizeof digits, "%llu", (unsigned long long)time_ns);
+    tc_doc_attribute(node, attribute, digits);
+}
+
+static void add_event_list(struct tc_doc *section, const struct tc_sequence *s)
+{
+    struct tc_doc *fold = tc_doc_styled(section, TC_DOC_FOLD, "events", "All events as a list");
+    struct tc_doc *list = tc_doc_add(fold, TC_DOC_STEPS, NULL);
     uint32_t count = 0;
-    tc_buf_add(out, "<details class=\"events\"><summary>All events as a list</summary><ol>\n");
     for (const struct tc_run_event *event = s->events.items; event < s->events.items + s->events.count; event++) {
-        struct tc_buf line = {0};
         if (event->kind == TC_EVENT_GAP || (count++ >= LISTED_MAX && event->kind != TC_EVENT_FINDING))
             continue;
-        tc_buf_format(out, "<li><a href=\"#timeline\" data-moment=\"%llu\">%.4f s</a> ",
-                      (unsigned long long)event->begin_ns, (double)event->begin_ns / 1e9);
-        tc_buf_escape(&line, TC_ESCAPE_TERMINAL, event->text);
-        tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_buf_get(&line));
-        tc_buf_free(&line);
+        struct tc_doc *item = tc_doc_add(list, TC_DOC_ITEM, NULL), *link = tc_doc_anchor(item, "timeline", NULL);
+        set_time(link, "data-moment", event->begin_ns);
+        tc_doc_format(link, "%.4f s", (double)event->begin_ns / 1e9);
+        tc_doc_format(item, " %s", event->text);
         if (event->end_ns > event->begin_ns)
-            tc_buf_format(out, ", until %.4f s", (double)event->end_ns / 1e9);
-        tc_buf_add(out, "</li>\n");
+            tc_doc_format(item, ", until %.4f s", (double)event->end_ns / 1e9);
     }
     if (count > LISTED_MAX)
-        tc_buf_format(out, "<li>Of %u events the first %u and the findings are listed.</li>\n", count, LISTED_MAX);
-    tc_buf_add(out, count == 0 ? "<li>There was none.</li></ol></details>\n" : "</ol></details>\n");
+        tc_doc_addf(list, TC_DOC_ITEM, "Of %u events the first %u and the findings are listed.", count, LISTED_MAX);
+    if (count == 0)
+        tc_doc_add(list, TC_DOC_ITEM, "There was none.");
 }
 
 static void add_diagram(const struct tc_sequence *s, struct tc_buf *out)
@@ -222,16 +220,19 @@ static bool add_logs(const char *dir, const struct tc_sequence *s, const struct 
     return has_logs;
 }
 
-void tc_timeline_write(const char *dir, const struct tc_sequence *s, struct tc_buf *out)
+void tc_timeline_add(struct tc_doc *root, const char *dir, const struct tc_sequence *s)
 {
     struct tc_timeline_log logs[TC_REPLICAS_MAX];
     const bool is_brief = s->row_count <= BRIEF_ROWS_MAX && tc_json_integer(s->result, "exit") == 0 &&
                           json_array_size(json_object_get(s->lanes, "gaps")) > 0;
     tc_timeline_read_logs(dir, s, is_brief ? LOG_BYTES_BRIEF : LOG_BYTES, logs);
-    tc_buf_format(out, "<section id=\"timeline\" data-end=\"%llu\" data-focus=\"%llu\"><style>%s</style>",
-                  (unsigned long long)s->events.end_ns, (unsigned long long)s->focus_ns, (const char *)timeline_css);
+    struct tc_doc *section = tc_doc_section(root, "timeline", "Timeline");
+    set_time(section, "data-end", s->events.end_ns);
+    set_time(section, "data-focus", s->focus_ns);
+    tc_doc_style(section, (const char *)timeline_css);
+    tc_doc_script(section, (const char *)timeline_js);
+    struct tc_buf *out = tc_doc_drawing(section);
     tc_sequence_add_style(out);
-    tc_buf_add(out, "<h2>Timeline</h2>\n");
     tc_timeline_add_lanes(s, out);
     add_controls(s, out);
     tc_buf_add(out, "<div class=\"moment\">\n");
@@ -239,12 +240,12 @@ void tc_timeline_write(const char *dir, const struct tc_sequence *s, struct tc_b
     const bool has_logs = add_logs(dir, s, logs, out);
     tc_buf_add(out, "</div>\n");
     if (!has_logs)
-        tc_buf_add(out, tc_world_of(tc_json_string(s->result, "world"))->has_processes
-                            ? "<p class=\"legend\">The run directory has no logs of replicas.</p>\n"
-                            : "<p class=\"legend\">In this world there are no logs of replicas.</p>\n");
-    add_event_list(s, out);
-    add_store(s, logs, out);
-    tc_buf_format(out, "<script>%s</script></section>\n", (const char *)timeline_js);
+        tc_doc_styled(section, TC_DOC_PARAGRAPH, "legend",
+                      tc_world_of(tc_json_string(s->result, "world"))->has_processes
+                          ? "The run directory has no logs of replicas."
+                          : "In this world there are no logs of replicas.");
+    add_event_list(section, s);
+    add_store(s, logs, tc_doc_drawing(section));
     for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++)
         tc_buf_free(&logs[node].lines);
 }

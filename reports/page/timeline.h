@@ -4,16 +4,11 @@
 #ifndef TC_TIMELINE_H
 #define TC_TIMELINE_H
 
+#include "reports/document/document.h"
 #include "sequence.h"
 
-#define TC_TIMELINE_HASH_SIZE 48
-
-/* Writes the section with its styles and its script. `dir` is the run directory, for the logs. Out of memory sets
- * out->failed. */
-void tc_timeline_write(const char *dir, const struct tc_sequence *s, struct tc_buf *out);
-
-/* The SHA-256 of that script in base64, for the page's content security policy. Returns `hash`. */
-const char *tc_timeline_script_hash(char hash[static TC_TIMELINE_HASH_SIZE]);
+/* Adds the section with its styles and its script. `dir` is the run directory, for the logs. */
+void tc_timeline_add(struct tc_doc *root, const char *dir, const struct tc_sequence *s);
 
 /* ---- between the files ---- */
 

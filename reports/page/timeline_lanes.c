@@ -160,9 +160,7 @@ static void add_views(struct lanes *l, uint32_t node)
 /* A state, or a moment, on the lanes of the replicas that it concerns. */
 static void add_state(struct lanes *l, const struct tc_run_event *event)
 {
-    const char *label = event->kind == TC_EVENT_DOWN    ? (strstr(event->text, "wiped") ? "wiped" : "down")
-                        : event->kind == TC_EVENT_PAUSE ? "paused"
-                                                        : "";
+    const char *label = event->kind == TC_EVENT_CUT ? "" : event->brief; /* cuts have a lane of their own */
     for (uint32_t first = 0, end; first < l->count; first = end + 1) {
         for (end = first; end < l->count && tc_nodeset_has(&event->nodes, end);)
             end++;
@@ -182,7 +180,7 @@ static void add_finding(struct lanes *l, const struct tc_run_event *event, int b
     if (event->is_deciding) {
         tc_buf_format(l->out, "<text x=\"%.2f%%\" y=\"12\" dx=\"%d\" text-anchor=\"%s\">", x, x > 60 ? -5 : 5,
                       x > 60 ? "end" : "start");
-        tc_buf_escape_bytes(l->out, TC_ESCAPE_MARKUP, event->label, strcspn(event->label, ":"));
+        tc_buf_escape(l->out, TC_ESCAPE_MARKUP, event->brief);
         tc_buf_add(l->out, "</text>");
     }
     tc_buf_add(l->out, "</g>");
@@ -199,8 +197,7 @@ static void add_events(struct lanes *l, int bottom)
         else if (event->kind != TC_EVENT_FINDING)
             add_state(l, event);
         if (event->kind == TC_EVENT_CUT)
-            add_labelled(l, "links", from_ns, to_ns, l->top - HEAD, HEAD - 3,
-                         event->label + (strncmp(event->label, "cut: ", 5) == 0 ? 5 : 0), event->text);
+            add_labelled(l, "links", from_ns, to_ns, l->top - HEAD, HEAD - 3, event->brief, event->text);
     }
     for (const struct tc_run_event *event = events->items; event < events->items + events->count; event++)
         if (event->kind == TC_EVENT_FINDING)

@@ -1,9 +1,10 @@
 /* The files from which story and timeline of a report are made, separated by form feeds: result.json, timeline.json,
  * messages.tsv, logs/times.tsv, logs/node-0.log and, for a directory without timeline.json, observations.jsonl and
- * decisions.jsonl. Whatever they hold, the timeline has one script, and the story none. */
+ * decisions.jsonl. Whatever they hold, the page has only its own script and that of the timeline. */
 #define _GNU_SOURCE
+#include "reports/document/write.h"
 #include "reports/out.h"
-#include "reports/page/html_story.h"
+#include "reports/page/blocks.h"
 #include "reports/page/timeline.h"
 #include "reports/record/lanes.h"
 #include "reports/story/story.h"
@@ -20,11 +21,21 @@ enum { RESULT, LANES, MESSAGES, FIRST_FILE, PARTS = FIRST_FILE + 4 };
 static const char *const files[] = {
     "logs/times.tsv", "logs/node-0.log", "observations.jsonl", "decisions.jsonl", "logs", ""};
 
+static unsigned count_scripts(const char *html)
+{
+    unsigned count = 0;
+    for (const char *at = strstr(html, "<script"); at; at = strstr(at + 1, "<script"))
+        count++;
+    return count;
+}
+
 static void draw(const char *dir, const struct tc_buf *parts)
 {
     json_t *result = json_loads(tc_buf_get(&parts[RESULT]), 0, NULL);
     json_t *lanes = json_loads(tc_buf_get(&parts[LANES]), 0, NULL);
     struct tc_buf html = {0}, other = {0};
+    struct tc_document document;
+    struct tc_doc *root = tc_doc_begin(&document, NULL);
     if (!json_is_object(lanes)) {
         json_decref(lanes);
         lanes = tc_lanes_rebuild(dir);
@@ -33,20 +44,19 @@ static void draw(const char *dir, const struct tc_buf *parts)
     if (s) {
         tc_sequence_svg(s, &other);
         tc_sequence_text(s, &other);
-        tc_timeline_write(dir, s, &html);
-        const char *script = strstr(tc_buf_get(&html), "<script");
-        if (!html.failed && (!script || strstr(script + 1, "<script") || strchr(tc_buf_get(&html), '\033')))
-            abort();
+        tc_timeline_add(root, dir, s);
     }
     json_t *story = json_is_object(result) && !tc_json_has(result, "story") ? tc_story_make(dir, result, lanes) : NULL;
     if (story)
         tc_json_set(result, "story", story);
     tc_buf_free(&other);
-    tc_html_story(&(struct tc_html){.dir = dir, .result = result, .out = &other}, result);
-    if (strstr(tc_buf_get(&other), "<script"))
+    tc_page_story(root, result, true);
+    tc_doc_page(&document, &html);
+    tc_doc_terminal(&document, false, &other);
+    tc_doc_free(&document);
+    if (!html.failed && count_scripts(tc_buf_get(&html)) != (s ? 2u : 1u))
         abort();
-    tc_story_add_text(result, &other);
-    if (strchr(tc_buf_get(&other), '\033'))
+    if (strchr(tc_buf_get(&html), '\033') || strchr(tc_buf_get(&other), '\033'))
         abort();
     tc_sequence_free(s);
     tc_buf_free(&html);

@@ -12,7 +12,7 @@ CAUSES = {
     "bug-view-change-said-once": ["cut: 1 ↔ 3", "view-change for view 1, once", "replica 3 sent one only to others"],
     "stuck": ["cut: 3 ↔ 0, 1, 2", "the /preprepare for sequence", "and sent it none", "no message for catching up (/"],
 }
-TEXT_ABOVE = """return [...document.querySelectorAll('.story li, .halt dd')]
+TEXT_ABOVE = """return [...document.querySelectorAll('.story li, .halt p:not(.replica)')]
     .filter(e => e.offsetHeight > 0 && e.getBoundingClientRect().bottom <= arguments[0]).map(e => e.textContent).join('|')"""
 
 

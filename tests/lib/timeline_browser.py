@@ -150,7 +150,7 @@ def check_logs(page: Page, run: Path) -> None:
     page.row("execute").find_element("css selector", "summary").click()
     page.wait(lambda: "Committed value: 3 " in page.text(".logs"))
     early = page.text(".logs")
-    assert MARKUP in early and not page.find_all("img") and len(page.find_all("script")) == 1
+    assert MARKUP in early and not page.find_all("img") and not page.find_all("script")
     page.find(".pan").send_keys(Keys.END)
     assert page.text(".logs") != early and "Committed value: 1 " not in page.text(".logs")
     links = [str(link.get_dom_attribute("href")) for link in page.find_all(".logs a")]

@@ -3,7 +3,8 @@
 #define TC_TEST_REPORT_FIXTURE_H
 
 #include "reports/out.h"
-#include "reports/page/html.h"
+#include "reports/page/render.h"
+#include "reports/result_read.h"
 
 #include <jansson.h>
 #include <setjmp.h>
@@ -51,7 +52,8 @@ static inline char *page_of(json_t *result)
 {
     struct tc_buf html = {0};
     json_t *plots = json_array();
-    tc_html_write(dir, result, plots, "", "", &html);
+    tc_result_migrate(result);
+    tc_html_write(dir, result, plots, NULL, &html);
     assert_false(html.failed);
     json_decref(plots);
     json_decref(result);

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <sodium.h>
 #include <sys/resource.h>
 
 static char *read_text(const char *from, const char *name)
@@ -173,16 +172,6 @@ static void a_missed_threshold_has_its_unit(void **state)
     assert_null(strstr(tc_buf_get(&t), "report"));
     tc_buf_free(&t);
     json_decref(result);
-}
-
-static void script_hash_is_right(void **state)
-{
-    uint8_t digest[crypto_hash_sha256_BYTES];
-    struct tc_buf t = {0};
-    crypto_hash_sha256(digest, (const uint8_t *)tc_html_script, strlen(tc_html_script));
-    tc_buf_base64(&t, (struct tc_slice){digest, sizeof digest});
-    assert_string_equal(tc_html_script_hash, tc_buf_get(&t));
-    tc_buf_free(&t);
 }
 
 /* Puts a hostile text into every string of the model. */
@@ -475,7 +464,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_incomplete_file_is_removed, make_dir, remove_dir),
         cmocka_unit_test(repairs_and_signers_are_listed_separately),
         cmocka_unit_test(a_missed_threshold_has_its_unit),
-        cmocka_unit_test(script_hash_is_right),
         cmocka_unit_test_setup_teardown(hostile_strings_are_escaped, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(malformed_models_are_harmless, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(a_missing_or_malformed_result_is_an_error, make_dir, remove_dir),

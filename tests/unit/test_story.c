@@ -2,8 +2,9 @@
  */
 #define _GNU_SOURCE
 #include "reference/pbft/protocol.h"
+#include "reports/document/write.h"
 #include "reports/out.h"
-#include "reports/page/html_story.h"
+#include "reports/page/blocks.h"
 #include "reports/story/standing.h"
 #include "reports/story/story.h"
 
@@ -205,8 +206,11 @@ static struct tc_buf tell(struct tc_buf *faults, struct tc_buf *html)
     assert_non_null(mkdtemp(dir));
     assert_int_equal(tc_out_file(dir, "decisions.jsonl", faults, &err), 0);
     tc_json_set(result, "story", tc_story_make(dir, result, NULL));
-    tc_story_add_text(result, &text);
-    tc_html_story(&(struct tc_html){.out = html}, result);
+    struct tc_document document;
+    tc_page_story(tc_doc_begin(&document, NULL), result, false);
+    tc_doc_terminal(&document, false, &text);
+    tc_doc_page(&document, html);
+    tc_doc_free(&document);
     snprintf(path, sizeof path, "%s/decisions.jsonl", dir);
     unlink(path);
     rmdir(dir);
