@@ -7,7 +7,7 @@
 #include "proxy/run/run.h"
 #include "reference/replica/bugs.h"
 #include "reports/ci/ci.h"
-#include "reports/index/index.h"
+#include "reports/gate/document.h"
 #include "reports/out.h"
 #include "reports/screen.h"
 
@@ -156,7 +156,7 @@ static int report_gate(const struct tc_arguments *a, const struct tc_gate_result
     struct tc_buf text = {0};
     struct tc_error unwritten = {0};
     int status = tc_gate_write(r, a->values[TC_OPTION_JUNIT], err);
-    const int page = tc_index_gate(r, status < 0 ? &unwritten : err);
+    const int page = tc_gate_page(r, status < 0 ? &unwritten : err);
     status = status < 0 ? status : page;
     tc_gate_terminal(r, tc_command_has_color(a), &text);
     tc_screen_painted(tc_buf_get(&text));

@@ -173,7 +173,7 @@ const struct tc_gate_run *tc_gate_decisive(const struct tc_gate_result *r, uint3
 
 /* ---- files ---- */
 
-int tc_gate_write_named(const char *path, const struct tc_buf *text, struct tc_error *err)
+static int write_named(const char *path, const struct tc_buf *text, struct tc_error *err)
 {
     FILE *file = fopen(path, "we");
     bool ok = file && fputs(tc_buf_get(text), file) >= 0;
@@ -192,7 +192,7 @@ int tc_gate_write(const struct tc_gate_result *r, const char *junit, struct tc_e
     if (status == 0)
         status = tc_out_file(r->dir, "junit.xml", &text, err);
     if (status == 0 && junit)
-        status = tc_gate_write_named(junit, &text, err);
+        status = write_named(junit, &text, err);
     tc_buf_free(&text);
     return status;
 }

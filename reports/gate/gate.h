@@ -144,7 +144,5 @@ void tc_gate_junit(const struct tc_gate_result *result, struct tc_buf *out);
 void tc_gate_terminal(const struct tc_gate_result *result, bool color, struct tc_buf *out);
 /* Writes DIR/result.json and DIR/junit.xml, and junit.xml also to `junit` unless it is NULL. TC_EIO, TC_EMEMORY. */
 int tc_gate_write(const struct tc_gate_result *result, const char *junit, struct tc_error *err);
-/* Writes a file that the user named. TC_EIO. */
-int tc_gate_write_named(const char *path, const struct tc_buf *text, struct tc_error *err);
 
 #endif

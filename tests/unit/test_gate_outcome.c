@@ -196,7 +196,7 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
         assert_non_null(strstr(tc_buf_get(&terminal), parts[i]));
         assert_non_null(strstr(dumped, parts[i]));
     }
-    assert_non_null(strstr(tc_buf_get(&junit), "name=\"a: lock set aside\"><skipped"));
+    assert_non_null(strstr(tc_buf_get(&junit), "name=\"a: lock set aside\" time=\"0.000\">\n      <skipped"));
     free(dumped);
     json_decref(json);
     tc_buf_free(&junit);
@@ -236,7 +236,7 @@ static void a_threshold_that_is_not_judged_is_named_and_fails_nothing(void **sta
 {
     assert_int_equal(read_run(0, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED)), TC_GATE_PASSED);
     expect_reports(0, "not judged   threshold throughput rate>9: run it live",
-                   "name=\"a: threshold throughput rate&gt;9 not judged\"><skipped");
+                   "name=\"a: threshold throughput rate&gt;9 not judged\" time=\"0.000\">\n      <skipped");
     expect_reports(0, "1 passed; 1 threshold not judged", "skipped=\"1\"");
     read_run(0, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED));
     read_next_run(0, CLAIMED("", ORACLE("agreement", "holds"), ""));
