@@ -1,8 +1,8 @@
 -- The frame of schedules: makes an attack of `schedule "name" { FAULT, … }`. README.md describes the format.
 --
--- `turncoat hunt` reads the note that begins with "faults of the schedule:" (proxy/hunt/schedule.c).
+-- A schedule with `draw` is a run of `turncoat hunt`. At its end it hands the hunt a table (proxy/hunt/schedule_search.c).
 
-local new_random, write = schedule.use "random", schedule.use "text"
+local new_random = schedule.use "random"
 
 local FAULTS_MAX = 24
 local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last two are lengthened as needed
@@ -211,7 +211,7 @@ local function handle_message(c, run, m)
 end
 
 local function start_run(c, where, declared)
-  local run = { faults = {}, n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0, remarks = {},
+  local run = { faults = {}, n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0,
                 is_dag = c.judged.dag ~= nil, batch_ends = 0 }
   for i, f in ipairs(declared) do
     local mistake = find_mistake(f, c.n)
@@ -219,7 +219,7 @@ local function start_run(c, where, declared)
     if not mistake then table.insert(run.faults, f) end
   end
   if declared.draw then
-    run.faults, run.remarks, run.survey = schedule.use "strategies"(c, declared.draw, run.faults)
+    run.faults, run.limits, run.survey = schedule.use "strategies"(c, declared.draw, run.faults)
   end
   for i, f in ipairs(run.faults) do
     f._number, f._kind, f._state, f._random = i, find_kind(f[1]), "waiting", new_random(f.seed or 0)
@@ -229,16 +229,33 @@ local function start_run(c, where, declared)
   return run
 end
 
-local function report_faults(c, run)
-  local lines = { "faults of the schedule:", table.unpack(run.remarks) }
-  for _, entry in ipairs(run.survey and schedule.use "sweep".list(c, run.survey) or {}) do
-    table.insert(lines, "-- sent: " .. write(entry) .. ",")
+---@return { faults: table[], effective: table[], limits: table<string, Limit>, sent: SentType[]?, unlisted: integer? } data encoded
+local function collect_data(c, run)
+  local data = { faults = run.faults, effective = {} }
+  for _, f in ipairs(run.faults) do
+    if f._acted then table.insert(data.effective, f) end
   end
+  if run.survey then data.sent, data.unlisted = schedule.use "sweep".list(c, run.survey) end
+  data = schedule.use "data"(data)
+  data.limits = run.limits
+  return data
+end
+
+local function note_faults(c, run)
+  local lines, write = { "faults of the schedule:" }, schedule.use "text"
+  for _, f in ipairs(run.faults) do table.insert(lines, write(f) .. (f._acted and "," or ", -- no effect")) end
+  c:note(table.concat(lines, "\n"))
+end
+
+local function report_faults(c, run, is_drawn)
   for _, f in ipairs(run.faults) do
     if f._random.state == f.seed then f.seed = nil end -- nothing was drawn from it
-    table.insert(lines, write(f) .. (f._acted and "," or ", -- no effect"))
   end
-  c:note(table.concat(lines, "\n"))
+  if is_drawn then
+    c:report("schedule", collect_data(c, run), "the faults of the schedule were drawn")
+  else
+    note_faults(c, run)
+  end
 end
 
 ---@param name string
@@ -255,7 +272,7 @@ return function(name, declared, where)
     processes  = function() return actions end,
     on_start   = function(c) run = start_run(c, where, declared) end,
     on_message = function(c, m) return handle_message(c, run, m) end,
-    on_end     = function(c) report_faults(c, run) end,
+    on_end     = function(c) report_faults(c, run, declared.draw ~= nil) end,
     on_decide  = function(c, e)
       if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
       run.sequence = e.sequence

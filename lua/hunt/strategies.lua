@@ -96,8 +96,13 @@ strategies.stress = {
   end,
 }
 
----"-- strategy NAME cannot: why", or "-- strategy NAME lacks: kinds (why); …" if it can do a part.
-local function describe_limits(name, strategy, able, reasons)
+---The kinds of fault that a strategy misses, each with the reason.
+---@class Limit
+---@field cannot string? if it can do nothing
+---@field lacks string? if it can do a part
+
+---@return Limit? limit nil if it misses none
+local function describe_limits(strategy, able, reasons)
   local can, missing, parts = false, {}, {}
   for _, kind in ipairs(strategy.needs) do can = can or able[kind] end
   for _, list in ipairs { strategy.needs, can and strategy.uses or {} } do
@@ -107,26 +112,27 @@ local function describe_limits(name, strategy, able, reasons)
     end
   end
   for why, names in pairs(missing) do table.insert(parts, ("%s (%s)"):format(names, why:gsub("%c", " "))) end
-  return #parts > 0 and ("-- strategy %s %s: %s"):format(name, can and "lacks" or "cannot", table.concat(parts, "; ")) or nil
+  if #parts == 0 then return nil end
+  return { [can and "lacks" or "cannot"] = table.concat(parts, "; ") }
 end
 
 ---@param c table the context
 ---@param draw { strategy: string?, seed: integer, run: integer, sent: SentType[]?, setting: integer? } without a strategy: a survey
 ---@param parent table[] faults to vary; empty: new ones are drawn
 ---@return table[] faults
----@return string[] remarks lines for the hunt: what each strategy lacks
+---@return table<string, Limit> limits by strategy; only a survey has some
 ---@return table? survey of sweep.begin_survey
 return function(c, draw, parent)
-  local able, reasons, remarks = {}, {}, {}
+  local able, reasons, limits = {}, {}, {}
   for name, kind in pairs(Draft.kinds) do
     able[name], reasons[name] = (kind.can or function() return true end)(c)
     if kind.lies and c.f == 0 then able[name], reasons[name] = nil, "the cluster tolerates no traitor" end
   end
   for name, strategy in pairs(draw.strategy and {} or strategies) do
-    remarks[#remarks + 1] = describe_limits(name, strategy, able, reasons)
+    limits[name] = describe_limits(strategy, able, reasons)
   end
   local survey = not draw.strategy and sweep.begin_survey(c, draw, able)
-  if survey then return survey.faults, remarks, survey end
+  if survey then return survey.faults, limits, survey end
   local strategy, d = assert(strategies[draw.strategy], "unknown strategy"), Draft.new(c, new_random(draw.seed), able)
   d.surveyed = draw.sent or {}
   d.cast.sent = sweep.select_usual(d.surveyed)
@@ -137,5 +143,5 @@ return function(c, draw, parent)
     strategy.draw(d, draw.run)
   end
   for _, f in ipairs(d.faults) do f.at = f.at ~= 0 and f.at or nil end
-  return d.faults, remarks
+  return d.faults, limits
 end

@@ -7,12 +7,12 @@ local sweep = {}
 
 local LOOKS = 6       -- messages of a type whose fields are listed
 local RECEIVERS = 3   -- of a type
-local TEXT_MAX = 7000 -- bytes of a survey's list; proxy/hunt/search.h has room for 8,192
+local TEXT_MAX = 7000 -- bytes of a survey's list, which each later run has to read
 local AT_ONCE = 18    -- changes in a run
 local LASTING = 8     -- decisions
 local COUNT_MAX = 24  -- messages of one change: a receiver may dial again at once for each
 
--- The faults that bring about the messages of recoveries. proxy/hunt/search.h has their number.
+-- The faults that bring about the messages of recoveries. proxy/hunt/schedule_search.h has their number.
 local SETTINGS = {
   function(c) return { "drop", from = "leader", lasts = 2.5 * c.view_timeout, ends = 2 } end,
   function(c) return { "drop", to = c.n - 1, lasts = 1.5 * c.view_timeout, ends = LASTING } end,
@@ -34,7 +34,8 @@ local RELATED = {
   { list = { size = 0 }, is_lasting = true },
   { number = { add = 1 }, is_lasting = true, needs_namesake = true },
 }
--- The parts of the sweep go on side by side, each with one run of PERIOD. None meets the attacks on the first slot (proxy/hunt/job.c).
+-- The parts of the sweep go on side by side, each with one run of PERIOD. None meets the attacks on the first slot
+-- (proxy/hunt/schedule_job.c).
 local PERIOD = 8
 local PARTS = { [0] = { rounds = ROUNDS }, [2] = { rounds = RELATED }, [4] = { rounds = ROUNDS, needs_setting = true } }
 local SORTS = { "list", "message", "number", "bytes", "boolean" }
@@ -90,8 +91,9 @@ end
 ---@param c table
 ---@param survey table
 ---@return SentType[] sent with as many paths as there is room for
+---@return integer unlisted the number of types and paths that are left out
 function sweep.list(c, survey)
-  local sent, senders, room = {}, {}, TEXT_MAX
+  local sent, senders, room, unlisted = {}, {}, TEXT_MAX, #survey.rows
   local function fits(text, more)
     room = room - #text - more
     return room >= 0 and not text:find('[%c"\\\128-\255]')
@@ -101,7 +103,10 @@ function sweep.list(c, survey)
     for _, id in ipairs(entry.by and c.replicas or {}) do
       if row.links[entry.by][id] and #entry.to < RECEIVERS then table.insert(entry.to, id) end
     end
-    if fits(row.type, 140) then table.insert(sent, entry) end
+    if fits(row.type, 140) then
+      table.insert(sent, entry)
+      unlisted = unlisted - 1 + (entry.by and #row.paths or 0)
+    end
   end
   for _, is_leading in ipairs { true, false } do -- few replicas lead
     for _, row in ipairs(survey.rows) do
@@ -114,10 +119,11 @@ function sweep.list(c, survey)
       if part and fits(part.path, 4) then
         entry[part.type] = entry[part.type] or {}
         table.insert(entry[part.type], part.path)
+        unlisted = unlisted - 1
       end
     end
   end
-  return sent
+  return sent, unlisted
 end
 
 -- ---- the runs ----

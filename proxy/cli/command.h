@@ -38,6 +38,10 @@ struct tc_world;
 int tc_command_apply(const struct tc_arguments *arguments, const char *lua_dir, struct tc_scenario *scenario,
                      struct tc_error *err);
 
+/* The same with this attack in place of that of --attack; NULL: the scenario's own. */
+int tc_command_apply_with(const struct tc_arguments *arguments, const char *lua_dir, const char *attack,
+                          struct tc_scenario *scenario, struct tc_error *err);
+
 /* Applies the options for phases and --max-wait; tc_command_apply does so, too. TC_EUSAGE. */
 int tc_command_apply_times(const struct tc_arguments *a, struct tc_scenario *scenario, struct tc_error *err);
 
@@ -61,6 +65,18 @@ int tc_command_apply_virtual(const struct tc_arguments *arguments, struct tc_run
 /* Fills in the header of a decisions file: the scenario as it was named, and every option that changes the run. */
 void tc_command_header(const struct tc_arguments *arguments, const char *named, struct tc_decisions_header *out);
 
+/* The options of the attack that are recorded for repeating a run. */
+struct tc_recorded {
+    bool has_attack, has_args; /* --attack, --arg */
+};
+
+/* These write what tc_command_header and the `repeat_with` of tc_command_request have, but of the attack's options only
+ * the recorded ones. */
+void tc_command_record_header(const struct tc_arguments *arguments, struct tc_recorded recorded, const char *named,
+                              struct tc_decisions_header *out);
+void tc_command_record_options(const struct tc_arguments *arguments, struct tc_recorded recorded,
+                               const struct tc_run_request *request, char *out, size_t size);
+
 /* Whether turncoat starts the cluster, so that each run has a fresh one. */
 bool tc_command_can_renew(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster);
 
@@ -77,6 +93,10 @@ int tc_command_choose_world(const struct tc_arguments *arguments, const struct t
  * the cluster, or --live is wrong. */
 int tc_command_hunt_schedules(const struct tc_arguments *arguments, struct tc_hunt_request *request,
                               struct tc_error *err);
+
+/* Makes request->prepared, which the caller frees in every case. TC_EMEMORY, and the errors of tc_command_apply. */
+int tc_command_hunt_prepare(const struct tc_arguments *arguments, struct tc_hunt_request *request,
+                            struct tc_error *err);
 
 /* The worse of two exit codes: 130 (interrupted) is the worst, then 1 (violated), then the greater one. */
 int tc_command_worse_exit(int one, int other);

@@ -4,7 +4,6 @@
 #include "command.h"
 #include "proxy/base/random.h"
 
-#include "proxy/wire/described/described.h"
 #include "reference/registry.h"
 #include "reference/replica/replica.h"
 #include "reports/ci/ci.h"
@@ -272,7 +271,7 @@ static int resume_hunt(const struct tc_arguments *a, struct place *place, struct
             "--resume: %s was started with other options, by another version, or before the scenario or "
             "attack was changed; its command was: %s",
             place->link, result->command);
-    if (!request->prepare)
+    if (request->search == &tc_hunt_by_trials)
         request->jobs = result->jobs; /* each job continues with its own next run */
     char name[128];
     const ssize_t len = place->is_given ? -1 : readlink(place->link, name, sizeof name - 1);
@@ -290,9 +289,9 @@ static void print_run_length(const struct tc_hunt_request *request)
 {
     const uint64_t *phase_ns = request->scenario->phase_ns;
     const uint64_t whole_ns = phase_ns[TC_RUN_BEFORE] + phase_ns[TC_RUN_DURING] + phase_ns[TC_RUN_AFTER];
-    if (request->prepare && request->strategies[0])
+    if (request->search == &tc_hunt_by_schedules && request->strategies[0])
         return;
-    if (request->header.decisions_max > 0 && !request->prepare) {
+    if (request->header.decisions_max > 0 && request->search == &tc_hunt_by_trials) {
         printf("each run  %" PRIu64 " decisions under attack, at most %.3g s simulated\n",
                request->header.decisions_max, (double)whole_ns / 1e9);
         return;
@@ -309,7 +308,9 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
     struct tc_error ignored = {0}; /* the runs report it */
     if (request->run->quiet)
         return;
-    (void)tc_described_groups(tc_protocol_find(request->scenario->cluster.protocol), &cluster, &ignored);
+    const struct tc_protocol *protocol = tc_protocol_find(result->protocol);
+    if (protocol)
+        (void)tc_protocol_set_groups(protocol, &cluster, &ignored);
     printf("hunt      %s: %s, %u replicas (f=%u), ", result->name, result->protocol, cluster.n, cluster.f);
     if (request->scenario->cluster.start)
         printf("%u client%s", request->scenario->load.clients, request->scenario->load.clients == 1 ? "" : "s");
@@ -324,8 +325,8 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
         printf(" · shard %u of %u", result->shard, result->shards);
     printf("\n");
     print_run_length(request);
-    const struct tc_protocol *protocol = tc_protocol_find(result->protocol);
-    if (request->prepare && protocol && protocol->is_described && protocol->loss == TC_LOSS_FINAL)
+    if (request->search == &tc_hunt_by_schedules && protocol && protocol->is_described &&
+        protocol->loss == TC_LOSS_FINAL)
         printf("note      a replica that lost messages or was restarted need not catch up; if yours do, say loss = "
                "\"retransmitted\" in the protocol file\n");
     printf("seed      0x%08" PRIx64 "\n", result->seed);
@@ -398,6 +399,7 @@ static int read_request(const struct tc_arguments *a, struct tc_hunt_request *re
         return tc_command_hunt_schedules(a, request, err);
     if (tc_arguments_has(a, TC_OPTION_CORPUS) || tc_arguments_has(a, TC_OPTION_LIVE))
         return tc_error_set(err, TC_EUSAGE, "--corpus and --live expect a hunt on processes, or --strategy swarm");
+    request->search = &tc_hunt_by_trials;
     return 0;
 }
 
@@ -439,14 +441,18 @@ int tc_command_hunt(const struct tc_arguments *a, struct tc_error *err)
         status = make_hunt_dir(&place, request.seed, err);
         tc_hunt_init_result(&request, &result);
     }
-    if (status < 0 || (!request.prepare && (status = tc_hunt_find_unprovoked(&request, &request.unprovoked, err)) < 0))
+    if (status < 0)
         return status;
     write_hunt_command(a, &run, &request);
     snprintf(result.command, sizeof result.command, "%s", request.repeat);
     request.dir = place.dir;
     choose_corpus(a, &request, &result);
     print_hunt_head(&request, &result);
-    status = tc_hunt(&request, &result, err);
+    if (request.search == &tc_hunt_by_schedules)
+        status = tc_command_hunt_prepare(a, &request, err);
+    if (status == 0)
+        status = tc_hunt(&request, &result, err);
+    free(request.prepared);
     if (status == 0)
         status = report_hunt(a, &request, &result, err);
     return status < 0 ? status : tc_hunt_exit_code(&result);

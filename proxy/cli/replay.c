@@ -2,7 +2,7 @@
 #define _GNU_SOURCE
 #include "command.h"
 #include "proxy/gate/prune.h"
-#include "proxy/hunt/search.h"
+#include "proxy/hunt/shrink.h"
 #include "proxy/run/repetition.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"
@@ -300,10 +300,9 @@ static int shrink_virtual_run(struct tc_decisions *decisions, struct tc_run_requ
                               struct tc_hunt_shrunk *out, struct tc_error *err)
 {
     struct tc_outcome_finding finding = {0};
-    uint32_t runs = 0;
     snprintf(decisions->header.strategy, sizeof decisions->header.strategy, TC_HUNT_RECORDED);
     request->replay = &decisions->tape;
-    return tc_hunt_shrink_recording(request, &finding, &runs, out, err);
+    return tc_hunt_shrink_recording(request, &finding, NULL, out, err);
 }
 
 /* The path of shrunk.jsonl in the folder of `path`. */

@@ -177,11 +177,11 @@ int tc_command_apply_attack(const struct tc_arguments *a, const char *attack, st
     return result;
 }
 
-int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct tc_scenario *scenario,
-                     struct tc_error *err)
+int tc_command_apply_with(const struct tc_arguments *a, const char *lua_dir, const char *attack,
+                          struct tc_scenario *scenario, struct tc_error *err)
 {
     int result = apply_cluster(a, lua_dir, scenario, err);
-    const char *attack = tc_overrides_take("attack", a->values[TC_OPTION_ATTACK]);
+    attack = tc_overrides_take("attack", attack);
     if (result == 0)
         result = tc_command_apply_attack(a, attack && strcmp(attack, "none") == 0 ? "" : attack, scenario, err);
     if (result == 0 && attack)
@@ -193,6 +193,12 @@ int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct t
     if (result == 0)
         result = tc_overrides_finish(scenario, err);
     return result < 0 ? result : tc_command_apply_claims(a, scenario, err);
+}
+
+int tc_command_apply(const struct tc_arguments *a, const char *lua_dir, struct tc_scenario *scenario,
+                     struct tc_error *err)
+{
+    return tc_command_apply_with(a, lua_dir, a->values[TC_OPTION_ATTACK], scenario, err);
 }
 
 /* The options that the command for repeating a run contains, apart from the seed. */
@@ -215,21 +221,32 @@ static const char *get_named_library(const struct tc_arguments *a)
     return environment && *environment ? environment : NULL;
 }
 
-static void write_repeat_options(const struct tc_arguments *a, char *out, size_t size)
+static const struct tc_recorded all_recorded = {.has_attack = true, .has_args = true};
+
+static bool is_recorded(const struct tc_arguments *a, struct tc_recorded recorded, enum tc_option_id option)
 {
+    return tc_arguments_has(a, option) && (option != TC_OPTION_ATTACK || recorded.has_attack);
+}
+
+void tc_command_record_options(const struct tc_arguments *a, struct tc_recorded recorded,
+                               const struct tc_run_request *request, char *out, size_t size)
+{
+    char date[TC_VIRTUAL_DATE_SIZE];
     out[0] = 0;
     for (size_t i = 0; i < sizeof repeated_options / sizeof *repeated_options; i++)
-        if (tc_arguments_has(a, repeated_options[i]))
+        if (is_recorded(a, recorded, repeated_options[i]))
             tc_shell_option(out, size, tc_options[repeated_options[i]].name,
                             tc_options[repeated_options[i]].argument ? a->values[repeated_options[i]] : NULL);
     if (get_named_library(a))
         tc_shell_option(out, size, tc_options[TC_OPTION_LUA_DIR].name, get_named_library(a));
-    for (size_t i = 0; i < a->arg_count; i++)
+    for (size_t i = 0; recorded.has_args && i < a->arg_count; i++)
         tc_shell_option(out, size, tc_options[TC_OPTION_ARG].name, a->args[i]);
     for (size_t i = 0; i < a->threshold_count; i++)
         tc_shell_option(out, size, tc_options[TC_OPTION_THRESHOLD].name, a->thresholds[i]);
     for (size_t i = 0; i < a->set_count; i++)
         tc_shell_option(out, size, tc_options[TC_OPTION_SET].name, a->sets[i]);
+    if (request->world->has_machines)
+        tc_shell_option(out, size, "date", tc_virtual_format_date(request->date_s, date));
 }
 
 /* The absolute path of a file, so that the run can be repeated from any folder; `value` itself if it is no file, or if
@@ -240,13 +257,14 @@ static const char *resolve_path(const char *value, bool is_file, char path[stati
     return is_file && realpath(value, path) && strlen(path) < room ? path : value;
 }
 
-void tc_command_header(const struct tc_arguments *a, const char *named, struct tc_decisions_header *out)
+void tc_command_record_header(const struct tc_arguments *a, struct tc_recorded recorded, const char *named,
+                              struct tc_decisions_header *out)
 {
     char path[PATH_MAX];
     memset(out, 0, sizeof *out);
     snprintf(out->scenario, sizeof out->scenario, "%s", named);
     for (size_t i = 0; i < sizeof repeated_options / sizeof *repeated_options; i++)
-        if (tc_arguments_has(a, repeated_options[i]) && tc_options[repeated_options[i]].argument &&
+        if (is_recorded(a, recorded, repeated_options[i]) && tc_options[repeated_options[i]].argument &&
             repeated_options[i] != TC_OPTION_WORLD && repeated_options[i] != TC_OPTION_SIGNATURES)
             snprintf(out->options[out->option_count++], sizeof out->options[0], "%s=%s",
                      tc_options[repeated_options[i]].name,
@@ -257,12 +275,17 @@ void tc_command_header(const struct tc_arguments *a, const char *named, struct t
     if (get_named_library(a))
         snprintf(out->options[out->option_count++], sizeof out->options[0], "%s=%s", tc_options[TC_OPTION_LUA_DIR].name,
                  resolve_path(get_named_library(a), true, path));
-    for (size_t i = 0; i < a->arg_count && out->option_count < TC_DECISIONS_OPTIONS_MAX; i++)
+    for (size_t i = 0; recorded.has_args && i < a->arg_count && out->option_count < TC_DECISIONS_OPTIONS_MAX; i++)
         snprintf(out->options[out->option_count++], sizeof out->options[0], "arg=%s", a->args[i]);
     for (size_t i = 0; i < a->threshold_count && out->option_count < TC_DECISIONS_OPTIONS_MAX; i++)
         snprintf(out->options[out->option_count++], sizeof out->options[0], "threshold=%s", a->thresholds[i]);
     for (size_t i = 0; i < a->set_count && out->option_count < TC_DECISIONS_OPTIONS_MAX; i++)
         snprintf(out->options[out->option_count++], sizeof out->options[0], "set=%s", a->sets[i]);
+}
+
+void tc_command_header(const struct tc_arguments *a, const char *named, struct tc_decisions_header *out)
+{
+    tc_command_record_header(a, all_recorded, named, out);
 }
 
 int tc_command_apply_virtual(const struct tc_arguments *a, struct tc_run_request *request, struct tc_error *err)
@@ -304,7 +327,6 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
                        struct tc_error *err)
 {
     static char program[512], repeat_with[TC_SHELL_LINE_MAX];
-    write_repeat_options(a, repeat_with, sizeof repeat_with);
     *request = (struct tc_run_request){
         .scenario = scenario,
         .lua_dir = tc_command_lua_dir(a),
@@ -332,10 +354,9 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .has_claims = a->command != TC_COMMAND_HUNT,
         .notes = {scenario->cluster.note},
     };
-    char date[TC_VIRTUAL_DATE_SIZE];
     int result = apply_world(a, request, err);
-    if (result == 0 && request->world->has_machines)
-        tc_shell_option(repeat_with, sizeof repeat_with, "date", tc_virtual_format_date(request->date_s, date));
+    if (result == 0)
+        tc_command_record_options(a, all_recorded, request, repeat_with, sizeof repeat_with);
     if (result == 0)
         result = tc_command_program(program, err);
     return result == 0 ? tc_command_seed(a, &request->seed, err) : result;

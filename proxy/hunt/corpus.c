@@ -1,11 +1,12 @@
 /* The corpus: one file for each schedule that reached a new state, named by the hash of its content. Its first line
  * lists these states, so the directories of several hunts can be copied together. */
 #define _GNU_SOURCE
-#include "search.h"
+#include "corpus.h"
 
 #include "proxy/base/random.h"
 #include "reports/out.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -15,11 +16,11 @@
 
 #define ENTRIES_MAX 16384
 #define STATES_SIZE (UINT32_C(1) << 21) /* places of the hash table; half of them are used at most */
-#define FILE_MAX    65536               /* bytes */
+#define FILE_MAX    131072              /* bytes */
 #define STATES_HEAD "-- new states:"
 
 struct entry {
-    struct tc_schedule faults;
+    json_t *faults;
     uint64_t usable_from;
 };
 
@@ -43,20 +44,46 @@ static bool add_state(struct tc_corpus *corpus, uint64_t state)
     return true;
 }
 
-static void read_entry(struct tc_corpus *corpus, const char *name)
+static void add_entry(struct tc_corpus *corpus, json_t *faults, uint64_t usable_from)
 {
-    struct tc_buf text = {0};
-    struct tc_error ignored = {0};
-    struct entry *entry = &corpus->entries[corpus->entry_count];
-    const char *at =
-        tc_out_read(corpus->dir, name, FILE_MAX, &text, &ignored) == 0 ? strstr(tc_buf_get(&text), STATES_HEAD) : NULL;
-    tc_schedule_read(tc_buf_get(&text), false, &entry->faults);
-    corpus->entry_count += entry->faults.text[0] != 0;
+    assert(corpus->entry_count < ENTRIES_MAX);
+    corpus->entries[corpus->entry_count++] = (struct entry){json_incref(faults), usable_from};
+    if (corpus->entry_count == ENTRIES_MAX)
+        fprintf(stderr, "turncoat: the corpus is full with %d schedules; no more are read or kept\n", ENTRIES_MAX);
+}
+
+static void read_states(struct tc_corpus *corpus, const char *text)
+{
+    const char *at = strstr(text, STATES_HEAD);
     for (at = at ? at + strlen(STATES_HEAD) : ""; *at == ' ';) {
         char *end;
         add_state(corpus, strtoull(at, &end, 16));
         at = end > at ? end : "";
     }
+}
+
+static void print_refusal(const char *name, const char *reason)
+{
+    struct tc_buf line = {0};
+    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, name);
+    tc_buf_add(&line, " of the corpus is left out: ");
+    tc_buf_escape_bytes(&line, TC_ESCAPE_TERMINAL, reason, strcspn(reason, "\n"));
+    fprintf(stderr, "turncoat: %s\n", tc_buf_get(&line));
+    tc_buf_free(&line);
+}
+
+static void read_entry(struct tc_corpus *corpus, struct tc_schedule_reader *reader, const char *name)
+{
+    struct tc_buf text = {0};
+    struct tc_error err = {0};
+    json_t *faults = NULL;
+    if (tc_out_read(corpus->dir, name, FILE_MAX, &text, &err) < 0 || tc_schedule_read(reader, &text, &faults, &err) < 0)
+        print_refusal(name, err.text);
+    else
+        read_states(corpus, tc_buf_get(&text));
+    if (tc_schedule_count(faults) > 0)
+        add_entry(corpus, faults, 0);
+    json_decref(faults);
     tc_buf_free(&text);
 }
 
@@ -72,7 +99,7 @@ static int compare_names(const struct dirent **a, const struct dirent **b)
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err)
+int tc_corpus_open(const char *dir, struct tc_schedule_reader *reader, struct tc_corpus **out, struct tc_error *err)
 {
     struct dirent **files = NULL;
     struct tc_corpus *corpus = *out = calloc(1, sizeof *corpus); /* its pages are touched as it fills */
@@ -86,7 +113,7 @@ int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err
         return tc_error_set(err, TC_EUSAGE, "cannot read the corpus %s: %s", dir, strerror(errno));
     for (int i = 0; i < count; i++) {
         if (corpus->entry_count < ENTRIES_MAX)
-            read_entry(corpus, files[i]->d_name);
+            read_entry(corpus, reader, files[i]->d_name);
         free(files[i]);
     }
     free((void *)files);
@@ -95,11 +122,13 @@ int tc_corpus_open(const char *dir, struct tc_corpus **out, struct tc_error *err
 
 void tc_corpus_free(struct tc_corpus *corpus)
 {
+    for (uint64_t i = 0; corpus && i < corpus->entry_count; i++)
+        json_decref(corpus->entries[i].faults);
     free(corpus);
 }
 
-int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const struct tc_schedule *faults,
-                  uint64_t usable_from, struct tc_error *err)
+int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, json_t *faults, uint64_t usable_from,
+                  struct tc_error *err)
 {
     const uint64_t known = corpus->state_count;
     struct tc_buf text = {0};
@@ -109,10 +138,13 @@ int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const 
     for (uint32_t i = 0; i < reach->state_count; i++)
         if (add_state(corpus, reach->states[i]))
             tc_buf_format(&text, " %" PRIx64, reach->states[i]);
-    if (corpus->dir && corpus->state_count > known && faults && faults->text[0] && corpus->entry_count < ENTRIES_MAX) {
-        corpus->entries[corpus->entry_count++] = (struct entry){*faults, usable_from};
+    if (corpus->dir && corpus->state_count > known && tc_schedule_count(faults) > 0 &&
+        corpus->entry_count < ENTRIES_MAX) {
+        const struct tc_schedule_file file = {
+            .name = "corpus", .summary = "It reached new states in a hunt.", .faults = faults};
+        add_entry(corpus, faults, usable_from);
         tc_buf_add(&text, "\n");
-        tc_schedule_write(faults, "corpus", "It reached new states in a hunt.", "", &text);
+        tc_schedule_write(&file, &text);
         snprintf(name, sizeof name, "%016" PRIx64 ".lua", tc_random_mix_text(0, tc_buf_get(&text)));
         status = tc_out_replace(corpus->dir, name, &text, err);
     }
@@ -121,7 +153,7 @@ int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, const 
 }
 
 /* Later entries have rarer states, and have been varied less: the later of two draws counts. */
-const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_t index, uint64_t seed)
+const json_t *tc_corpus_pick(const struct tc_corpus *corpus, uint64_t index, uint64_t seed)
 {
     uint64_t count = corpus->entry_count;
     while (count > 0 && corpus->entries[count - 1].usable_from > index)
@@ -130,7 +162,7 @@ const struct tc_schedule *tc_corpus_pick(const struct tc_corpus *corpus, uint64_
         return NULL;
     const uint64_t one = tc_random_below(tc_random_mix(seed, 1), count),
                    other = tc_random_below(tc_random_mix(seed, 2), count);
-    return &corpus->entries[one > other ? one : other].faults;
+    return corpus->entries[one > other ? one : other].faults;
 }
 
 uint64_t tc_corpus_states(const struct tc_corpus *corpus)

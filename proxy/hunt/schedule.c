@@ -1,116 +1,136 @@
-/* The text of schedules, as lua/hunt/text.lua writes it: a fault is one line, and its strings contain no quotes. */
-#include "search.h"
+/* Schedules as data: the steps of shrinking, and the limits. */
+#include "schedule.h"
 
+#include "reports/hunt/hunt.h"
+
+#include <assert.h>
 #include <string.h>
 
-#define NO_EFFECT " -- no effect"
+#define FAULTS_MAX 24 /* as in lua/hunt/schedule.lua */
+/* Shrinking lengthens a fault only where it replaces "by" with "from". */
+#define GROWTH_MAX (FAULTS_MAX * (sizeof "from" - sizeof "by"))
 
-static bool ends_with(const char *line, size_t len, const char *end)
+/* NULL if the value is no fault. A fault without keys is a plain list. */
+static const char *get_kind(const json_t *fault)
 {
-    return len >= strlen(end) && memcmp(line + len - strlen(end), end, strlen(end)) == 0;
+    const json_t *items = json_is_array(fault) ? fault : json_object_get(fault, "_items");
+    return json_string_value(json_array_get(items, 0));
 }
 
-void tc_schedule_read(const char *text, bool is_effective, struct tc_schedule *out)
+uint32_t tc_schedule_count(const json_t *faults)
 {
-    size_t used = 0;
-    for (const char *line = text; *line; line += strcspn(line, "\r\n")) {
-        line += strspn(line, " \t\r\n");
-        size_t len = strcspn(line, "\r\n");
-        const bool is_idle = ends_with(line, len, NO_EFFECT);
-        len -= is_idle ? strlen(NO_EFFECT) : 0;
-        if (strncmp(line, "{ \"", 3) != 0 || !ends_with(line, len, "},") || (is_idle && is_effective) ||
-            used + len + 1 >= sizeof out->text)
-            continue;
-        memcpy(out->text + used, line, len);
-        used += len;
-        out->text[used++] = '\n';
+    return (uint32_t)json_array_size(faults);
+}
+
+/* The copy shares the faults with the original. */
+static json_t *copy_list(const json_t *faults)
+{
+    json_t *copy = json_array();
+    for (size_t i = 0; i < json_array_size(faults); i++) {
+        if (json_array_append(copy, json_array_get(faults, i)) < 0) {
+            json_decref(copy);
+            return NULL;
+        }
     }
-    out->text[used] = 0;
+    return copy;
 }
 
-uint32_t tc_schedule_count(const struct tc_schedule *schedule)
+json_t *tc_schedule_without(const json_t *faults, uint32_t first, uint32_t end)
 {
-    uint32_t count = 0;
-    for (const char *at = schedule->text; (at = strchr(at, '\n')) != NULL; at++)
-        count++;
-    return count;
+    assert(first <= end && end <= tc_schedule_count(faults));
+    json_t *fewer = copy_list(faults);
+    for (uint32_t i = first; i < end; i++)
+        json_array_remove(fewer, first);
+    return fewer;
 }
 
-/* The end of the text if there are not so many. */
-static char *find_line(struct tc_schedule *schedule, uint32_t number)
+json_t *tc_schedule_without_traitors(const json_t *faults)
 {
-    char *line = schedule->text;
-    for (; number > 0 && *line; number--)
-        line = strchr(line, '\n') + 1;
-    return line;
+    json_t *fewer = copy_list(faults);
+    for (size_t i = json_array_size(fewer); i > 0; i--)
+        if (json_object_get(json_array_get(fewer, i - 1), "by"))
+            json_array_remove(fewer, i - 1);
+    if (json_array_size(fewer) < json_array_size(faults))
+        return fewer;
+    json_decref(fewer);
+    return NULL;
 }
 
-static void remove_text(char *from, const char *to)
+json_t *tc_schedule_without_key(const json_t *faults, uint32_t number, const char *key)
 {
-    memmove(from, to, strlen(to) + 1);
+    if (!json_object_get(json_array_get(faults, number), key))
+        return NULL;
+    json_t *simpler = json_deep_copy(faults);
+    json_object_del(json_array_get(simpler, number), key);
+    return simpler;
 }
 
-void tc_schedule_remove(struct tc_schedule *schedule, uint32_t number)
+static bool can_link_cause(const char *kind)
 {
-    remove_text(find_line(schedule, number), find_line(schedule, number + 1));
+    return kind && (strcmp(kind, "drop") == 0 || strcmp(kind, "delay") == 0 || strcmp(kind, "duplicate") == 0);
 }
 
-/* The comma or the space before the brace that ends the entry which begins at `at`; or the end of the line. */
-static char *skip_entry(char *at)
+json_t *tc_schedule_blame_link(const json_t *faults, uint32_t number)
 {
-    bool is_quoted = false;
-    for (int depth = 0; *at && *at != '\n'; at++) {
-        is_quoted ^= *at == '"';
-        if (!is_quoted && depth == 0 && (*at == ',' || strncmp(at, " }", 2) == 0))
-            break;
-        depth += is_quoted ? 0 : (*at == '{') - (*at == '}');
+    const json_t *fault = json_array_get(faults, number);
+    if (!can_link_cause(get_kind(fault)))
+        return NULL;
+    json_t *simpler = tc_schedule_without_key(faults, number, "by");
+    if (!simpler || json_object_get(fault, "from"))
+        return simpler;
+    if (json_object_set(json_array_get(simpler, number), "from", json_object_get(fault, "by")) == 0)
+        return simpler;
+    json_decref(simpler);
+    return NULL;
+}
+
+int tc_packed_set(struct tc_packed *out, const json_t *array, struct tc_error *err)
+{
+    out->json[0] = 0;
+    if (json_array_size(array) == 0)
+        return 0;
+    const size_t len = json_dumpb(array, out->json, sizeof out->json, JSON_COMPACT);
+    if (len >= sizeof out->json) {
+        out->json[0] = 0;
+        return tc_error_set(err, TC_ELIMIT, "expected less than %d bytes of data for a job, found %zu", TC_PACKED_SIZE,
+                            len);
     }
-    return at;
+    out->json[len] = 0;
+    return len > 0 ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a job");
 }
 
-bool tc_schedule_remove_key(struct tc_schedule *schedule, uint32_t number, const char *key)
+json_t *tc_packed_get(const struct tc_packed *packed)
 {
-    char *line = find_line(schedule, number);
-    for (char *at = *line ? skip_entry(line + 1) : line; strncmp(at, ", ", 2) == 0; at = skip_entry(at + 2)) {
-        if (strncmp(at + 2, key, strlen(key)) != 0 || strncmp(at + 2 + strlen(key), " = ", 3) != 0)
-            continue;
-        remove_text(at, skip_entry(at + 2));
-        return true;
-    }
-    return false;
+    return packed->json[0] ? json_loads(packed->json, 0, NULL) : json_array();
 }
 
-bool tc_schedule_blame_link(struct tc_schedule *schedule, uint32_t number)
+static int check_size(size_t len, size_t size, const char *format, struct tc_error *err)
 {
-    static const char *const heads[] = {"{ \"drop\", by = ", "{ \"delay\", by = ", "{ \"duplicate\", by = "};
-    char *line = find_line(schedule, number);
-    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
-        if (strncmp(line, heads[i], strlen(heads[i])) != 0 || strlen(schedule->text) + 2 >= sizeof schedule->text)
-            continue;
-        char *key = line + strlen(heads[i]) - strlen("by = ");
-        memmove(key + 2, key, strlen(key) + 1);
-        memcpy(key, (const char[]){'f', 'r', 'o', 'm'}, 4);
-        return true;
-    }
-    return false;
+    if (len + GROWTH_MAX < size)
+        return 0;
+    return tc_error_set(err, TC_ELIMIT, "expected a schedule of less than %zu bytes as %s, found %zu",
+                        size - GROWTH_MAX, format, len);
 }
 
-bool tc_schedule_remove_traitors(struct tc_schedule *schedule)
+int tc_schedule_check(const json_t *faults, struct tc_error *err)
 {
-    const uint32_t count = tc_schedule_count(schedule);
-    for (uint32_t number = count; number-- > 0;)
-        if (tc_schedule_remove_key(schedule, number, "by"))
-            tc_schedule_remove(schedule, number);
-    return tc_schedule_count(schedule) < count;
-}
-
-void tc_schedule_write(const struct tc_schedule *schedule, const char *name, const char *summary, const char *entries,
-                       struct tc_buf *out)
-{
-    tc_buf_format(out, "return schedule \"%s\" {\n  summary = ", name);
-    tc_buf_lua(out, summary);
-    tc_buf_format(out, ",\n%s", entries);
-    for (const char *line = schedule->text; *line; line = strchr(line, '\n') + 1)
-        tc_buf_format(out, "  %.*s\n", (int)strcspn(line, "\n"), line);
-    tc_buf_add(out, "}\n");
+    struct tc_buf lines = {0};
+    const uint32_t count = tc_schedule_count(faults);
+    if (!faults || (json_is_object(faults) && json_object_size(faults) == 0))
+        return 0;
+    if (!json_is_array(faults))
+        return tc_error_set(err, TC_EMALFORMED, "expected a list of faults");
+    if (count > FAULTS_MAX)
+        return tc_error_set(err, TC_ELIMIT, "expected at most %d faults, found %u", FAULTS_MAX, count);
+    for (uint32_t i = 0; i < count; i++)
+        if (!get_kind(json_array_get(faults, i)))
+            return tc_error_set(err, TC_EMALFORMED, "fault %u: expected { KIND, … }", i + 1);
+    tc_schedule_write_lines(faults, "", &lines);
+    int status = check_size(lines.len, TC_HUNT_FAULTS_SIZE, "Lua", err);
+    if (lines.failed)
+        status = tc_error_set(err, TC_EMEMORY, "no memory for a schedule");
+    tc_buf_free(&lines);
+    if (status == 0)
+        status = check_size(json_dumpb(faults, NULL, 0, JSON_COMPACT), TC_PACKED_SIZE, "JSON", err);
+    return status;
 }

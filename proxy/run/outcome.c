@@ -74,8 +74,10 @@ void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *o)
     } else if (o->kind == TC_OBS_PHASE) {
         out->_phase_decisions[o->phase.phase] = out->decided;
         out->_phase_ns[o->phase.phase] = o->time_ns;
-    } else if (o->kind == TC_OBS_NOTE && strncmp(o->text, TC_OUTCOME_NOTE_HEAD, strlen(TC_OUTCOME_NOTE_HEAD)) == 0) {
-        snprintf(out->note, sizeof out->note, "%s", o->text + strlen(TC_OUTCOME_NOTE_HEAD));
+    } else if (o->kind == TC_OBS_NOTE && o->note.table && strcmp(o->note.name, "schedule") == 0) {
+        out->schedule_len = strlen(o->note.table);
+        if (out->schedule_len <= sizeof out->schedule)
+            memcpy(out->schedule, o->note.table, out->schedule_len);
     }
 }
 
@@ -117,29 +119,26 @@ static void describe_circumstances(const struct tc_run_outcome *out, const struc
             used += (size_t)snprintf(text + used, size - used, "%s%s", used ? "-" : "", parts[i]);
 }
 
-bool tc_outcome_is_circumstance(const char *rule)
+void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome_finding *out)
 {
-    for (size_t i = 0; i < sizeof halts / sizeof *halts; i++)
-        if (strncmp(rule, halts[i], strlen(halts[i])) == 0)
-            return true;
-    return strcmp(rule, "after-restart") == 0;
+    snprintf(out->oracle, sizeof out->oracle, "%s", finding->oracle);
+    snprintf(out->cause, sizeof out->cause, "%s", tc_finding_key(finding));
+    snprintf(out->rule, sizeof out->rule, "%s", tc_finding_key(finding));
+    snprintf(out->text, sizeof out->text, "%s", finding->text);
+    snprintf(out->because, sizeof out->because, "%s", finding->because);
+    out->has_rule = finding->rule[0] != 0;
+    out->is_unprovoked = finding->is_unprovoked;
 }
 
-static void add_finding(struct tc_run_outcome *out, const struct tc_finding *f, const char *cause)
+static void add_finding(struct tc_run_outcome *out, const struct tc_finding *f)
 {
-    for (uint32_t i = 0; i < out->finding_count; i++)
-        if (is_of(f, out->findings[i].oracle) && strcmp(out->findings[i].cause, cause) == 0)
-            return;
-    if (out->finding_count == TC_OUTCOME_FINDINGS_MAX)
+    if (out->finding_count == TC_OUTCOME_FINDINGS_MAX) {
+        out->findings_lost++;
         return;
+    }
     struct tc_outcome_finding *to = &out->findings[out->finding_count++];
-    snprintf(to->oracle, sizeof to->oracle, "%s", f->oracle);
-    snprintf(to->cause, sizeof to->cause, "%s", cause);
-    snprintf(to->rule, sizeof to->rule, "%s", cause);
-    snprintf(to->text, sizeof to->text, "%s", f->text);
-    snprintf(to->because, sizeof to->because, "%s", f->because);
-    to->is_unprovoked = f->is_unprovoked;
-    if (!*cause)
+    tc_outcome_copy_finding(f, to);
+    if (!to->cause[0])
         describe_circumstances(out, f, to->rule, sizeof to->rule);
 }
 
@@ -157,8 +156,7 @@ static bool is_reported_again(const struct tc_judgement *j, size_t k)
     const struct tc_finding *f = &j->findings[k];
     for (const struct tc_finding *later = f + 1;
          is_of(f, "crashes") && !f->because[0] && later < j->findings + j->finding_count; later++)
-        if (tc_nodeset_equal(&f->suspects, &later->suspects) && later->because[0] &&
-            strcmp(f->evidence[0].text, later->evidence[0].text) == 0)
+        if (tc_nodeset_equal(&f->suspects, &later->suspects) && later->because[0] && f->incident == later->incident)
             return true;
     return false;
 }
@@ -169,7 +167,6 @@ static size_t list_violations(const struct tc_session *session, struct tc_run_ou
 {
     const struct tc_judge *judge = session->judge;
     const struct tc_protocol *protocol = session->protocol;
-    char cause[96], other[96];
     size_t count = 0;
     for (size_t i = 0; i < tc_judge_count(judge); i++) {
         const struct tc_judgement *j = tc_judge_get(judge, i);
@@ -178,10 +175,8 @@ static size_t list_violations(const struct tc_session *session, struct tc_run_ou
         for (size_t k = 0; j->status == TC_VIOLATED && k < j->finding_count && count < CANDIDATES_MAX; k++) {
             const struct tc_finding *f = &j->findings[k];
             bool is_new = accuses_correct_replica(out, f) && !is_reported_again(j, k);
-            tc_finding_cause(f, cause, sizeof cause);
             for (size_t at = 0; is_new && at < count; at++)
-                is_new =
-                    !is_of(list[at], f->oracle) || strcmp(tc_finding_cause(list[at], other, sizeof other), cause) != 0;
+                is_new = !is_of(list[at], f->oracle) || strcmp(tc_finding_key(list[at]), tc_finding_key(f)) != 0;
             size_t at = count;
             for (; is_new && at > 0 && list[at - 1]->order > f->order; at--)
                 list[at] = list[at - 1];
@@ -200,15 +195,14 @@ static void choose_findings(const struct tc_session *session, struct tc_run_outc
     const struct tc_finding *list[CANDIDATES_MAX];
     const size_t count = list_violations(session, out, list);
     bool has_fork = false, has_plain = false, has_crash = false;
-    char cause[96];
     for (size_t i = 0; i < count; i++)
         has_fork |= is_of(list[i], "agreement");
     for (size_t i = 0; i < count; i++) {
         const struct tc_finding *f = list[i];
-        const bool is_fork = is_of(f, "agreement"), is_plain = !*tc_finding_cause(f, cause, sizeof cause);
+        const bool is_fork = is_of(f, "agreement"), is_plain = !*tc_finding_key(f);
         if (!is_fork && ((is_plain && (has_fork || has_plain)) || (has_crash && f->property == TC_LIVENESS)))
             continue;
-        add_finding(out, f, cause);
+        add_finding(out, f);
         if (is_fork)
             return;
         has_plain |= is_plain;

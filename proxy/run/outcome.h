@@ -6,14 +6,14 @@
 #include "oracles/metrics/coverage.h"
 
 #define TC_OUTCOME_FINDINGS_MAX 8
-#define TC_OUTCOME_NOTE_MAX     16384 /* bytes */
-#define TC_OUTCOME_NOTE_HEAD    "faults of the schedule:\n"
+#define TC_OUTCOME_SCHEDULE_MAX 131072 /* bytes */
 
 struct tc_outcome_finding {
     char oracle[TC_NAME_MAX];
-    char cause[96]; /* tc_finding_cause; "": the oracle names none */
-    char rule[96];  /* the cause, or else the circumstances: "in-view-change-replica-down" */
+    char cause[TC_CAUSE_MAX]; /* tc_finding_key; "": the oracle names none */
+    char rule[TC_CAUSE_MAX];  /* the cause, or else the circumstances: "in-view-change-replica-down" */
     char text[512], because[768];
+    bool has_rule;      /* the cause is a rule of the protocol */
     bool is_unprovoked; /* as in struct tc_finding */
 };
 
@@ -32,13 +32,17 @@ struct tc_run_outcome {
      * and those that say the same in other words. */
     uint32_t finding_count;
     struct tc_outcome_finding findings[TC_OUTCOME_FINDINGS_MAX];
+    uint32_t findings_lost;     /* further ones, for which there was no room */
     uint64_t violated;          /* bit set of the violated oracles, by tc_oracle_at */
     struct tc_nodeset traitors; /* those that the attack named, and the Byzantine set */
     uint64_t effective, choices, decided;
-    uint64_t interval_ns;           /* mean time between two decisions; 0: there were fewer */
-    bool is_slow_to_start;          /* an attack on the first slot could take its start for a halt */
-    double slowdown;                /* decisions a second before the attack, divided by those during it; 0: not known */
-    char note[TC_OUTCOME_NOTE_MAX]; /* the last note that begins with TC_OUTCOME_NOTE_HEAD, without that; "": none */
+    uint64_t interval_ns;  /* mean time between two decisions; 0: there were fewer */
+    bool is_slow_to_start; /* an attack on the first slot could take its start for a halt */
+    double slowdown;       /* decisions a second before the attack, divided by those during it; 0: not known */
+    /* The table "schedule" that the attack handed over, as JSON without a NUL. Its length is 0 if there was none. If it
+     * is greater than the array, nothing of the table is kept. */
+    size_t schedule_len;
+    char schedule[TC_OUTCOME_SCHEDULE_MAX];
     struct tc_coverage coverage;
 
     /* while the run goes on */
@@ -49,7 +53,7 @@ struct tc_run_outcome {
     uint64_t _restarted_ns[TC_REPLICAS_MAX];                                      /* first restart; 0: none */
 };
 
-/* Whether the `rule` of a finding names its circumstances, and no cause. */
-bool tc_outcome_is_circumstance(const char *rule);
+/* Fills in `out` without circumstances. */
+void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome_finding *out);
 
 #endif

@@ -27,6 +27,11 @@ void tc_hunt_shrunk_of(const struct tc_hunt_group *g, const char *before, const 
                  after);
 }
 
+bool tc_hunt_names_circumstances(const struct tc_hunt_group *g)
+{
+    return !g->has_rule && (strcmp(g->oracle, "crashes") != 0 || strcmp(g->rule, "after-restart") == 0);
+}
+
 void tc_hunt_add_sum(struct tc_hunt_sum *to, const struct tc_hunt_sum *from)
 {
     to->runs += from->runs;

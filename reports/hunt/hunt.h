@@ -15,6 +15,7 @@
 #define TC_HUNT_ORACLES_MAX    48
 #define TC_HUNT_JOBS_MAX       256
 #define TC_HUNT_POINTS_MAX     256
+#define TC_HUNT_FAULTS_SIZE    32768      /* bytes; a hunt refuses a longer schedule */
 #define TC_HUNT_NEVER          UINT64_MAX /* as an index: no run */
 
 /* Sums over runs. */
@@ -53,6 +54,7 @@ struct tc_hunt_group {
     char text[512], because[768];
     struct tc_hunt_first all, by[TC_HUNT_STRATEGIES_MAX];
     uint64_t seed;        /* of run all.index */
+    bool has_rule;        /* `rule` is a rule of the protocol, and not the cause of a crash or circumstances */
     bool is_unprovoked;   /* the rule is broken without any attack, so the hunt went on past it */
     uint64_t provoked_in; /* the first run in which it counts towards the end of the hunt; TC_HUNT_NEVER: none */
     /* set once the run was examined: */
@@ -70,7 +72,7 @@ struct tc_hunt_group {
     /* On processes a run is a schedule of faults. `choices` and `kept` then count faults, `neighbours_of` is 0, and
      * `honest` and `honest_of` count the runs of the whole hunt without a traitor. */
     bool has_attack;                        /* `dir` holds attack.lua */
-    char faults[4096];                      /* its faults, one on a line */
+    char faults[TC_HUNT_FAULTS_SIZE];       /* its faults, one on a line */
     char attack_command[TC_SHELL_LINE_MAX]; /* the line that runs it */
     uint32_t live, live_of;                 /* live runs of the attack that have the violation; all of them */
     char live_why[160];                     /* why none was made; "": some were, or the hunt was live */
@@ -143,6 +145,9 @@ int tc_hunt_exit_code(const struct tc_hunt_result *result);
 void tc_hunt_shrunk_of(const struct tc_hunt_group *group, const char *before, const char *after,
                        char text[static TC_HUNT_OF_MAX]);
 
+/* Whether the `rule` of the group is neither a rule nor the cause of a crash, but "" or like "after-restart". */
+bool tc_hunt_names_circumstances(const struct tc_hunt_group *group);
+
 /* Why the hunt proves nothing (exit 3), as a sentence; NULL if it does. */
 const char *tc_hunt_why(const struct tc_hunt_result *result);
 
@@ -209,9 +214,6 @@ void tc_hunt_notes(const struct tc_hunt_result *result, tc_hunt_note_fn *note, v
 /* Writes DIR/junit.xml and DIR/report.html. TC_EIO, TC_EMEMORY. */
 int tc_hunt_report(const char *dir, const struct tc_hunt_result *result, struct tc_error *err);
 
-/* Writes DIR/junit.xml alone. */
-int tc_hunt_junit(const char *dir, const struct tc_hunt_result *result, struct tc_error *err);
-
 /* The summary for the terminal. The returned text is malloc'ed. NULL if out of memory. */
 char *tc_hunt_terminal(const struct tc_hunt_result *result, const char *dir, bool color);
 
@@ -228,9 +230,5 @@ json_t *tc_hunt_load_story(const struct tc_hunt_result *r, const struct tc_hunt_
  * such file. */
 bool tc_hunt_repeat(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
                     char line[static TC_SHELL_LINE_MAX]);
-
-/* Adds the description of a group to `out`: what differs, why, the first needed decision, and how to repeat it. */
-void tc_hunt_group_text(const struct tc_hunt_result *result, const struct tc_hunt_group *group, const char *dir,
-                        bool color, struct tc_buf *out);
 
 #endif

@@ -50,6 +50,7 @@ static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_g
     struct tc_buf attribution = {0};
     tc_json_set(o, "oracle", tc_json_text(g->oracle));
     tc_json_set(o, "rule", tc_json_text(g->rule));
+    tc_json_set(o, "has_rule", json_boolean(g->has_rule));
     tc_json_set(o, "strategy", tc_json_text(g->strategy));
     tc_json_set(o, "text", tc_json_text(g->text));
     tc_json_set(o, "because", tc_json_text(g->because));
@@ -244,6 +245,15 @@ static void read_pair(const json_t *o, const char *name, uint32_t *k, uint32_t *
     *n = (uint32_t)json_integer_value(json_array_get(pair, 1));
 }
 
+/* Older versions did not store it. All else that they called a rule came from a crash, a halt or a restart. */
+static bool read_has_rule(const json_t *o, const struct tc_hunt_group *g)
+{
+    if (json_object_get(o, "has_rule"))
+        return tc_json_true(o, "has_rule");
+    return g->rule[0] && strcmp(g->oracle, "crashes") != 0 && strcmp(g->oracle, "bounded-recovery") != 0 &&
+           strcmp(g->rule, "after-restart") != 0;
+}
+
 static void read_group(const json_t *o, struct tc_hunt_result *r, struct tc_hunt_group *g)
 {
     const json_t *by = json_object_get(o, "strategies"), *node;
@@ -256,6 +266,7 @@ static void read_group(const json_t *o, struct tc_hunt_result *r, struct tc_hunt
     copy_member(o, "because", g->because, sizeof g->because);
     copy_member(o, "first_bad", g->first_bad, sizeof g->first_bad);
     copy_member(o, "dir", g->dir, sizeof g->dir);
+    g->has_rule = read_has_rule(o, g);
     g->seed = read_hex_member(o, "seed");
     g->is_unprovoked = tc_json_true(o, "without_attack");
     g->provoked_in = g->is_unprovoked ? TC_HUNT_NEVER : g->all.index;
@@ -392,6 +403,14 @@ bool tc_hunt_is(const char *dir)
     return is;
 }
 
+static bool has_long_faults(const json_t *groups)
+{
+    for (size_t i = 0; i < json_array_size(groups); i++)
+        if (strlen(tc_json_string(json_array_get(groups, i), "faults")) >= TC_HUNT_FAULTS_SIZE)
+            return true;
+    return false;
+}
+
 int tc_hunt_read(const char *dir, struct tc_hunt_result *out, struct tc_error *err)
 {
     json_t *json = tc_result_read(dir, err);
@@ -401,6 +420,9 @@ int tc_hunt_read(const char *dir, struct tc_hunt_result *out, struct tc_error *e
     read_hunt(json, out);
     if (!tc_json_has(json, "hunt"))
         status = tc_error_set(err, TC_EMALFORMED, "%s/result.json: expected the result of a hunt (\"hunt\")", dir);
+    else if (has_long_faults(json_object_get(json, "violations")))
+        status = tc_error_set(err, TC_EMALFORMED, "%s/result.json: expected \"faults\" of less than %d bytes", dir,
+                              TC_HUNT_FAULTS_SIZE);
     else if (out->jobs < 1 || out->jobs > TC_HUNT_JOBS_MAX || out->shards < 1 || out->shard >= out->shards ||
              out->strategy_count < 1)
         status = tc_error_set(err, TC_EMALFORMED,

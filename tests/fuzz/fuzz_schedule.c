@@ -1,27 +1,52 @@
 /* Arbitrary bytes as a file of a corpus, and every step of shrinking on what is read from it. */
-#include "proxy/hunt/search.h"
+#include "proxy/hunt/schedule.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+/* The step must leave this number of faults, and must fit into a job. */
+static void check_step(json_t *simpler, uint32_t count)
+{
+    struct tc_packed packed;
+    if (simpler && (tc_schedule_count(simpler) != count || tc_packed_set(&packed, simpler, NULL) < 0))
+        abort();
+    json_decref(simpler);
+}
+
+static void check_round_trip(struct tc_schedule_reader *reader, const json_t *faults)
+{
+    const struct tc_schedule_file file = {.name = "fuzzed", .summary = "", .faults = faults};
+    struct tc_buf text = {0};
+    struct tc_error err = {0};
+    json_t *again;
+    tc_schedule_write(&file, &text);
+    if (tc_schedule_read(reader, &text, &again, &err) < 0 || !json_equal(again, faults))
+        abort();
+    json_decref(again);
+    tc_buf_free(&text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct tc_schedule schedule;
+    struct tc_schedule_reader *reader;
     struct tc_buf text = {0};
-    tc_buf_bytes(&text, (const char *)data, size);
-    tc_schedule_read(tc_buf_get(&text), size % 2, &schedule);
-    const uint32_t count = tc_schedule_count(&schedule);
-    for (uint32_t at = 0; at <= count; at++) {
-        (void)tc_schedule_blame_link(&schedule, at);
-        (void)tc_schedule_remove_key(&schedule, at, "at");
-    }
-    if (tc_schedule_count(&schedule) != count)
+    struct tc_error err = {0};
+    json_t *faults;
+    if (tc_schedule_reader_open(TC_SOURCE_LUA_DIR, &reader, &err) < 0)
         abort();
-    (void)tc_schedule_remove_traitors(&schedule);
-    tc_schedule_remove(&schedule, 0);
-    tc_schedule_write(&schedule, "fuzzed", "", "", &text);
+    tc_buf_bytes(&text, (const char *)data, size);
+    if (tc_schedule_read(reader, &text, &faults, &err) == 0)
+        check_round_trip(reader, faults);
+    const uint32_t count = tc_schedule_count(faults);
+    for (uint32_t at = 0; at < count; at++) {
+        check_step(tc_schedule_blame_link(faults, at), count);
+        check_step(tc_schedule_without_key(faults, at, "at"), count);
+        check_step(tc_schedule_without(faults, at, at + 1), count - 1);
+    }
+    json_decref(tc_schedule_without_traitors(faults));
+    json_decref(faults);
     tc_buf_free(&text);
+    tc_schedule_reader_free(reader);
     return 0;
 }

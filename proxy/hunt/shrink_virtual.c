@@ -1,9 +1,10 @@
 /* Shrinks the recorded decisions of a run on processes, whatever attack made them. Each step is a whole run, so there
  * are far fewer than in the simulation. */
 #define _GNU_SOURCE
-#include "search.h"
+#include "shrink.h"
 
 #include "proxy/base/nodeset.h"
+#include "proxy/jobs/pool.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +17,7 @@ struct shrinking {
     struct tc_run_request run;
     struct tc_outcome_finding *finding;
     struct tc_nodeset traitors; /* of the last run with the finding */
-    uint32_t *runs;
+    void *job;
     struct tc_error *err;
 };
 
@@ -51,7 +52,8 @@ static int test_decisions(void *self, bool *left_out, uint32_t count)
     memset(s->run.outcome, 0, sizeof *s->run.outcome);
     s->run.left_out = left_out;
     const int status = tc_run(&s->run, &result, s->err);
-    __atomic_fetch_add(s->runs, 1, __ATOMIC_RELAXED);
+    if (s->job)
+        tc_jobs_beat(s->job);
     if (status < 0 || result.exit_code == 130)
         return status < 0 ? status : tc_error_set(s->err, TC_EINTERRUPTED, "interrupted while shrinking");
     const struct tc_outcome_finding *found = tc_hunt_find_again(s->run.outcome, s->finding);
@@ -62,12 +64,12 @@ static int test_decisions(void *self, bool *left_out, uint32_t count)
     return 1;
 }
 
-int tc_hunt_shrink_recording(const struct tc_run_request *run, struct tc_outcome_finding *finding, uint32_t *runs,
+int tc_hunt_shrink_recording(const struct tc_run_request *run, struct tc_outcome_finding *finding, void *job,
                              struct tc_hunt_shrunk *out, struct tc_error *err)
 {
     const struct tc_shrink_search how = {.tried_max = TRIED_MAX};
     const uint32_t count = run->replay->choice_count;
-    struct shrinking s = {.run = *run, .finding = finding, .runs = runs, .err = err};
+    struct shrinking s = {.run = *run, .finding = finding, .job = job, .err = err};
     *out = (struct tc_hunt_shrunk){.left_out = calloc(count + (size_t)1, sizeof *out->left_out)};
     s.run.outcome = mmap(NULL, sizeof *s.run.outcome, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     s.run.is_lean = s.run.silent = true;

@@ -1,6 +1,6 @@
 /* Examines a violation that a hunt found: repeats its run, then confirms, shrinks, attributes and stores it. */
 #define _GNU_SOURCE
-#include "hunt.h"
+#include "trial_search.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -118,22 +118,6 @@ static int count_neighbours(struct examination *e)
 }
 
 /* ---- storing ---- */
-
-int tc_hunt_copy(const char *from, const char *to, struct tc_error *err)
-{
-    static char bytes[65536];
-    FILE *in = fopen(from, "re");
-    FILE *out = in ? fopen(to, "we") : NULL;
-    bool failed = !out;
-    for (size_t n; out && (n = fread(bytes, 1, sizeof bytes, in)) > 0;)
-        failed |= fwrite(bytes, 1, n, out) != n;
-    failed |= in && ferror(in);
-    if (out)
-        failed |= fclose(out) != 0;
-    if (in)
-        fclose(in);
-    return failed ? tc_error_set(err, TC_EIO, "cannot copy %s to %s", from, to) : 0;
-}
 
 static void make_safe_name(const char *name, char *out, size_t size)
 {

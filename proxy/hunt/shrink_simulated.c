@@ -1,7 +1,6 @@
 /* Shrinks a violated run to the decisions that it needs, and determines which kind of fault they are. */
 #define _GNU_SOURCE
-#include "hunt.h"
-#include "oracles/metrics/coverage.h"
+#include "shrink.h"
 
 #include "injectors/replay/sent.h"
 #include "proxy/base/names.h"
@@ -37,14 +36,13 @@ struct shrinking {
 
 bool tc_hunt_is_violated(const struct tc_trial_result *result, const char *oracle, const char *rule)
 {
-    char found[96];
     for (size_t i = 0; i < tc_judge_count(result->judge); i++) {
         const struct tc_judgement *j = tc_judge_get(result->judge, i);
         if (j->status != TC_VIOLATED || strcmp(j->oracle->name, oracle) != 0)
             continue;
         bool same = *rule == 0;
         for (size_t k = 0; k < j->finding_count && !same; k++)
-            same = strcmp(tc_finding_cause(&j->findings[k], found, sizeof found), rule) == 0;
+            same = strcmp(tc_finding_key(&j->findings[k]), rule) == 0;
         return same;
     }
     return false;
@@ -215,7 +213,7 @@ int tc_hunt_shrink(struct tc_trial *trial, uint64_t seed, uint64_t index, const 
     s.events = s.result.stats.events * (row && row->is_model ? MODEL_COST : 1);
     if (is_violated == 0 && !*oracle && s.result.summary.status == TC_VIOLATED && s.result.summary.first) {
         snprintf(out->oracle, sizeof out->oracle, "%s", s.result.summary.first->oracle);
-        tc_finding_cause(s.result.summary.first, out->rule, sizeof out->rule);
+        snprintf(out->rule, sizeof out->rule, "%s", tc_finding_key(s.result.summary.first));
         is_violated = 1;
     } else {
         snprintf(out->oracle, sizeof out->oracle, "%s", oracle);

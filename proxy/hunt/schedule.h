@@ -1,0 +1,75 @@
+/* A schedule as data: a JSON array with one element for each fault. NULL and {} count as schedules without faults. A
+ * schedule is never changed, so it can be shared; a function that returns one returns a new reference.
+ *
+ * lua/hunt/data.lua encodes the Lua values that JSON does not have:
+ *
+ *   { "drop", by = 1 }          {"_items": ["drop"], "by": 1}
+ *   "\0\xff"                    {"_bytes": [0, 255]}
+ *   NIL, 0/0, 1/0, -1/0         {"_constant": "nil"}, and "nan", "infinity", "-infinity" */
+#ifndef TC_HUNT_SCHEDULE_H
+#define TC_HUNT_SCHEDULE_H
+
+#include "proxy/base/error.h"
+#include "reports/buf.h"
+
+#include <jansson.h>
+
+/* ---- schedule.c: the steps of shrinking. Faults are numbered from 0. Each step returns NULL if it does not apply, or
+ * if there is no memory. ---- */
+
+uint32_t tc_schedule_count(const json_t *faults);
+/* Leaves out the faults from `first` to before `end`. */
+json_t *tc_schedule_without(const json_t *faults, uint32_t first, uint32_t end);
+/* Leaves out the faults that name a traitor. */
+json_t *tc_schedule_without_traitors(const json_t *faults);
+/* Leaves out one key of one fault. */
+json_t *tc_schedule_without_key(const json_t *faults, uint32_t number, const char *key);
+/* Makes a traitor's loss, delay or copy of a message a fault of its links: `from` takes the place of `by`. */
+json_t *tc_schedule_blame_link(const json_t *faults, uint32_t number);
+
+/* ---- schedule.c: limits, and the way to another process ---- */
+
+#define TC_PACKED_SIZE 65536 /* bytes */
+
+/* A JSON array in shared memory. Zeroed, it is empty. */
+struct tc_packed {
+    char json[TC_PACKED_SIZE];
+};
+
+/* TC_ELIMIT: the array does not fit; TC_EMEMORY. `out` is then empty. */
+int tc_packed_set(struct tc_packed *out, const json_t *array, struct tc_error *err);
+/* Returns a new reference; NULL if there is no memory. */
+json_t *tc_packed_get(const struct tc_packed *packed);
+
+/* Checks a schedule that comes from a script or a file. One that passes fits whole into a job and into a hunt's result,
+ * and so does everything that shrinking makes of it. TC_EMALFORMED: it is no list of faults; TC_ELIMIT; TC_EMEMORY. */
+int tc_schedule_check(const json_t *faults, struct tc_error *err);
+
+/* ---- schedule_file.c: schedules as Lua ---- */
+
+struct tc_schedule_file {
+    const char *name, *summary;
+    const json_t *faults;
+    bool has_before;
+    uint32_t before_ds; /* tenths of a second before the attack */
+    uint64_t decisions; /* that the attack lasts for at least; 0: not stated */
+    const json_t *draw; /* the argument of lua/hunt/strategies.lua; NULL: nothing is drawn */
+};
+
+/* These add Lua to `out`: one value; a line for each fault; a whole file. */
+void tc_schedule_write_value(const json_t *value, struct tc_buf *out);
+void tc_schedule_write_lines(const json_t *faults, const char *indent, struct tc_buf *out);
+void tc_schedule_write(const struct tc_schedule_file *file, struct tc_buf *out);
+
+struct tc_schedule_reader;
+
+/* `lua_dir` is borrowed. Free the reader in every case. Errors of tc_sandbox_open and tc_sandbox_run_library. */
+int tc_schedule_reader_open(const char *lua_dir, struct tc_schedule_reader **out, struct tc_error *err);
+void tc_schedule_reader_free(struct tc_schedule_reader *reader);
+
+/* These read the faults of a file, and of the lines of tc_schedule_write_lines. The text runs in a sandbox that offers
+ * only the names of values. *out is NULL after an error. Errors of tc_sandbox_call and tc_schedule_check. */
+int tc_schedule_read(struct tc_schedule_reader *reader, const struct tc_buf *text, json_t **out, struct tc_error *err);
+int tc_schedule_read_lines(struct tc_schedule_reader *reader, const char *lines, json_t **out, struct tc_error *err);
+
+#endif

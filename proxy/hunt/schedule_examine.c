@@ -1,0 +1,364 @@
+/* Chooses which runs of each finding are shrunk, stored and tried live, and keeps the best attack. */
+#include "schedule_search.h"
+
+#include "proxy/base/nodeset.h"
+#include "reports/screen.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define READABLE 3 /* faults; with more, further runs are shrunk */
+
+static void release_run(struct tc_finding_run *run)
+{
+    json_decref(run->faults);
+    json_decref(run->effective);
+}
+
+static void replace_run(struct tc_finding_run *place, const struct tc_finding_run *run)
+{
+    json_incref(run->faults);
+    json_incref(run->effective);
+    release_run(place);
+    *place = *run;
+}
+
+static int resume_examination(struct tc_examination *e, const struct tc_hunt_group *g,
+                              struct tc_schedule_reader *reader, struct tc_error *err)
+{
+    struct tc_finding_run *run = g->stored ? &e->best : &e->runs[0];
+    if (tc_schedule_read_lines(reader, g->faults, &run->faults, err) < 0)
+        return tc_error_wrap(err, "--resume: the faults of a violation of %s", g->oracle);
+    e->run_count = g->stored ? 0 : 1;
+    e->has_best = g->stored;
+    e->live_started = g->live_of;
+    run->effective = json_incref(run->faults);
+    run->index = g->stored ? g->shrunk_in : g->all.index;
+    snprintf(run->finding.oracle, sizeof run->finding.oracle, "%s", g->oracle);
+    snprintf(run->finding.rule, sizeof run->finding.rule, "%s", g->rule);
+    snprintf(run->finding.cause, sizeof run->finding.cause, "%s", tc_hunt_names_circumstances(g) ? "" : g->rule);
+    snprintf(run->finding.text, sizeof run->finding.text, "%s", g->text);
+    return 0;
+}
+
+int tc_examiner_init(struct tc_examiner *examiner, struct tc_hunt *hunt, struct tc_schedule_reader *reader,
+                     struct tc_error *err)
+{
+    const struct tc_hunt_result *r = hunt->result;
+    int status = 0;
+    memset(examiner, 0, sizeof *examiner);
+    examiner->hunt = hunt;
+    examiner->honest_runs = r->group_count > 0 ? r->groups[0].honest_of : 0;
+    for (uint32_t i = 0; status == 0 && i < r->group_count; i++)
+        status = resume_examination(&examiner->of[i], &r->groups[i], reader, err);
+    return status;
+}
+
+void tc_examiner_free(struct tc_examiner *examiner)
+{
+    for (struct tc_examination *e = examiner->of; e < examiner->of + TC_HUNT_GROUPS_MAX; e++) {
+        for (uint32_t i = 0; i < e->run_count; i++)
+            release_run(&e->runs[i]);
+        release_run(&e->best);
+    }
+}
+
+/* ---- runs with findings ---- */
+
+static void describe_group(struct tc_hunt_group *g, const struct tc_finding_run *run)
+{
+    struct tc_buf lines = {0};
+    tc_schedule_write_lines(run->faults, "", &lines);
+    assert(lines.len < sizeof g->faults);
+    snprintf(g->text, sizeof g->text, "%s", run->finding.text);
+    snprintf(g->because, sizeof g->because, "%s", run->finding.because);
+    snprintf(g->faults, sizeof g->faults, "%s", tc_buf_get(&lines));
+    tc_buf_free(&lines);
+}
+
+static void print_found(const struct tc_examiner *examiner, const struct tc_hunt_group *g)
+{
+    struct tc_buf line = {0};
+    if (examiner->hunt->request->run->quiet)
+        return;
+    tc_buf_format(&line, "found     %s%s", g->oracle, g->rule[0] ? " (" : "");
+    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, g->rule);
+    tc_screen_progress("");
+    printf("%s%s in run %" PRIu64 ", after %.1f s\n", tc_buf_get(&line), g->rule[0] ? ")" : "", g->all.index,
+           g->all.seconds);
+    (void)fflush(stdout);
+    tc_buf_free(&line);
+}
+
+/* Counts the run in the group of its finding, which may be new. NULL: there is no room for another group. */
+static struct tc_hunt_group *count_run(struct tc_examiner *examiner, const struct tc_finding_run *run, double seconds)
+{
+    const uint32_t known = examiner->hunt->result->group_count;
+    struct tc_hunt_group *g = tc_findings_count(examiner->hunt, run->index, &run->finding, seconds);
+    if (g && examiner->hunt->result->group_count > known) {
+        describe_group(g, run);
+        print_found(examiner, g);
+    }
+    return g;
+}
+
+static void keep_run(struct tc_examination *e, const struct tc_finding_run *run)
+{
+    bool has_honest = false;
+    for (uint32_t i = 0; i < e->run_count; i++)
+        has_honest |= !e->runs[i].has_traitor;
+    if (e->run_count < TC_FINDING_RUNS - 1 || (e->run_count < TC_FINDING_RUNS && !has_honest && !run->has_traitor))
+        replace_run(&e->runs[e->run_count++], run);
+}
+
+void tc_examiner_add(struct tc_examiner *examiner, uint64_t index, const struct tc_run_outcome *outcome,
+                     const json_t *handed)
+{
+    struct tc_hunt_result *r = examiner->hunt->result;
+    struct tc_finding_run run = {.index = index, .has_traitor = !tc_nodeset_empty(&outcome->traitors)};
+    run.faults = json_object_get(handed, "faults");
+    run.effective = json_object_get(handed, "effective");
+    tc_findings_count_oracles(examiner->hunt, index, outcome->violated);
+    r->groups_lost += outcome->findings_lost;
+    for (uint32_t i = 0; i < outcome->finding_count; i++) {
+        run.finding = outcome->findings[i];
+        run.finding.is_unprovoked = tc_findings_is_unprovoked(examiner->hunt, &run.finding);
+        struct tc_hunt_group *g = count_run(examiner, &run, r->seconds);
+        if (!g)
+            continue;
+        g->honest += !run.has_traitor;
+        keep_run(&examiner->of[g - r->groups], &run);
+    }
+    examiner->honest_runs += !run.has_traitor && outcome->effective > 0;
+    for (uint32_t i = 0; i < r->group_count; i++)
+        r->groups[i].honest_of =
+            examiner->honest_runs > r->groups[i].honest ? examiner->honest_runs : r->groups[i].honest;
+}
+
+/* ---- jobs ---- */
+
+/* The directory keeps its name when a better run replaces the stored one. */
+static void name_directory(const struct tc_examiner *examiner, struct tc_hunt_group *g)
+{
+    char name[48];
+    uint32_t number = 1;
+    size_t len = 0;
+    for (uint32_t i = 0; i < examiner->hunt->result->group_count; i++)
+        number += examiner->hunt->result->groups[i].dir[0] != 0;
+    const char *const parts[] = {g->oracle, "-", g->rule};
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        for (const char *at = parts[i]; *at && len + 1 < sizeof name; at++) {
+            const char c = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
+            if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
+                name[len++] = c;
+            else if (len > 0 && name[len - 1] != '-')
+                name[len++] = '-';
+        }
+    name[len > 0 && name[len - 1] == '-' ? len - 1 : len] = 0;
+    if (!g->dir[0])
+        snprintf(g->dir, sizeof g->dir, "found/%u-%s", number, name);
+}
+
+static void fill_job(const struct tc_examiner *examiner, uint32_t at, const struct tc_finding_run *run,
+                     struct tc_schedule_job *job)
+{
+    const struct tc_hunt_result *r = examiner->hunt->result;
+    for (uint32_t i = 0; i < r->group_count; i++)
+        if (i != at && examiner->of[i].has_best && strcmp(r->groups[i].oracle, r->groups[at].oracle) == 0)
+            memcpy(job->known[job->known_count++], r->groups[i].rule, sizeof *job->known);
+    job->start = examiner->start;
+    job->group = at;
+    job->index = run->index;
+    job->finding = run->finding;
+    (void)tc_packed_set(&job->faults, run->faults, &job->error); /* a job with an error is not done */
+    (void)tc_packed_set(&job->effective, run->effective, &job->error);
+    snprintf(job->dir, sizeof job->dir, "%s/%s", examiner->hunt->request->dir, examiner->hunt->result->groups[at].dir);
+}
+
+/* Whether shrinking this run may give a better attack than the group has. */
+static bool is_promising(const struct tc_hunt_group *g, const struct tc_finding_run *run)
+{
+    return g->kept > READABLE || 2 * g->others < g->others_of || (g->cause == TC_HUNT_TRAITOR && !run->has_traitor);
+}
+
+/* `may_improve`: also for a group that has a shrunk run. */
+static bool fill_examination(struct tc_examiner *examiner, uint32_t at, bool may_improve, struct tc_schedule_job *job)
+{
+    struct tc_examination *e = &examiner->of[at];
+    struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
+    if (e->is_busy)
+        return false;
+    while (e->has_best && e->shrunk_count < e->run_count && !is_promising(g, &e->runs[e->shrunk_count]))
+        e->shrunk_count++;
+    if (!e->must_store && (e->shrunk_count == e->run_count || (e->has_best && !may_improve)))
+        return false;
+    if (e->must_store)
+        name_directory(examiner, g);
+    job->kind = e->must_store ? TC_JOB_STORE : TC_JOB_SHRINK;
+    fill_job(examiner, at, e->must_store ? &e->best : &e->runs[e->shrunk_count++], job);
+    e->must_store = false;
+    e->is_busy = true;
+    return true;
+}
+
+bool tc_examiner_next(struct tc_examiner *examiner, bool may_improve, struct tc_schedule_job *job)
+{
+    const uint32_t count = examiner->hunt->result->group_count;
+    for (uint32_t at = 0; at < count; at++)
+        if (fill_examination(examiner, at, false, job))
+            return true;
+    /* Attacks that are no schedules are shrunk only when they are stored. */
+    for (uint32_t at = 0; at < count && may_improve && examiner->hunt->request->strategies[0]; at++)
+        if (fill_examination(examiner, at, true, job))
+            return true;
+    return false;
+}
+
+bool tc_examiner_next_live(struct tc_examiner *examiner, struct tc_schedule_job *job)
+{
+    for (uint32_t at = 0; at < examiner->hunt->result->group_count; at++) {
+        struct tc_examination *e = &examiner->of[at];
+        const struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
+        if (!g->stored || g->live_why[0] || e->live_started >= examiner->hunt->request->live_runs)
+            continue;
+        job->kind = TC_JOB_LIVE;
+        fill_job(examiner, at, &e->best, job);
+        job->index += e->live_started++;
+        return true;
+    }
+    return false;
+}
+
+/* Higher is better: a weaker adversary, then an attack that works with more seeds, then a shorter one. */
+static uint32_t rank_attack(bool has_traitor, uint32_t others, uint32_t kept)
+{
+    return (has_traitor ? 0 : 1u << 16) + (others << 8) + (kept < 255 ? 255 - kept : 0);
+}
+
+/* `faults` are those that are left; NULL: the finding did not come again. */
+static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_job *job, json_t *faults)
+{
+    struct tc_hunt_group *source = &examiner->hunt->result->groups[job->group], *g = source;
+    struct tc_examination *e = &examiner->of[job->group];
+    assert(e->shrunk_count > 0);
+    const uint32_t choices = tc_schedule_count(e->runs[e->shrunk_count - 1].faults), kept = tc_schedule_count(faults);
+    const struct tc_finding_run run = {.index = job->index,
+                                       .has_traitor = !tc_nodeset_empty(&job->traitors),
+                                       .finding = job->finding,
+                                       .faults = faults};
+    if (!faults) {
+        source->confirmed_of += e->has_best ? 0 : job->runs;
+        return;
+    }
+    if (strcmp(source->rule, job->finding.rule) != 0) { /* the circumstances of the whole run were not needed */
+        g = count_run(examiner, &run,
+                      source->all.index == job->index ? source->all.seconds : examiner->hunt->result->seconds);
+        e->moved_to = g ? 1 + (uint32_t)(g - examiner->hunt->result->groups) : 0;
+        e = g ? &examiner->of[e->moved_to - 1] : NULL;
+        if (e && e->has_best) /* it was not shrunk to the end */
+            return;
+    }
+    if (!g || (e->has_best && rank_attack(run.has_traitor, job->others, kept) <=
+                                  rank_attack(g->cause == TC_HUNT_TRAITOR, g->others, g->kept)))
+        return;
+    replace_run(&e->best, &run);
+    e->has_best = e->must_store = true;
+    describe_group(g, &run);
+    g->cause = run.has_traitor ? TC_HUNT_TRAITOR : TC_HUNT_NETWORK;
+    g->traitors = job->traitors;
+    g->choices = choices;
+    g->kept = kept;
+    g->tried = job->runs;
+    g->minimal = job->is_minimal;
+    g->others = job->others;
+    g->others_of = job->others_of;
+    g->shrunk_in = job->index;
+    g->confirmed = g->confirmed_of = 1;
+    g->live = g->live_of = e->live_started = 0;
+}
+
+static void take_files(const struct tc_examiner *examiner, struct tc_hunt_group *g, const struct tc_schedule_job *job)
+{
+    g->has_attack = examiner->hunt->request->strategies[0] && job->command[0];
+    snprintf(g->attack_command, sizeof g->attack_command, "%s", job->command);
+    if (job->error.code && job->hits == 0 && !examiner->hunt->result->error[0])
+        snprintf(examiner->hunt->result->error, sizeof examiner->hunt->result->error, "%.100s: %.400s", g->dir,
+                 job->error.text);
+}
+
+/* The scenario's own attack has decisions in place of faults. Unless they were shrunk, its cause is not known. */
+static void take_recording(const struct tc_examiner *examiner, struct tc_hunt_group *g,
+                           const struct tc_schedule_job *job)
+{
+    if (examiner->hunt->request->strategies[0])
+        return;
+    g->cause = job->shrunk.cause;
+    g->traitors = job->shrunk.signed_for;
+    g->choices = job->choices;
+    g->kept = job->shrunk.result.kept;
+    g->tried = job->shrunk.result.tried;
+    g->minimal = job->shrunk.result.minimal;
+}
+
+void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job *job)
+{
+    struct tc_hunt_group *g = &examiner->hunt->result->groups[job->group];
+    examiner->of[job->group].is_busy = false;
+    if (job->kind == TC_JOB_SHRINK) {
+        json_t *faults = job->is_repeated ? tc_packed_get(&job->faults) : NULL;
+        take_shrunk(examiner, job, faults);
+        json_decref(faults);
+    } else if (job->kind == TC_JOB_STORE) {
+        g->stored = job->outcome.is_finished;
+        g->confirmed += job->hits;
+        g->confirmed_of += job->stored;
+        take_recording(examiner, g, job);
+        take_files(examiner, g, job);
+    } else if (job->error.code && job->hits == 0) {
+        snprintf(g->live_why, sizeof g->live_why, "%.*s", (int)strcspn(job->error.text, "\n"), job->error.text);
+    } else {
+        g->live += job->hits;
+        g->live_of++;
+    }
+}
+
+/* ---- the end ---- */
+
+/* The runs of `from` that were shrunk have been counted in `into`; so the others are added. */
+static void merge_group(struct tc_hunt_group *into, const struct tc_hunt_group *from, uint32_t counted)
+{
+    into->all.runs += from->all.runs > counted ? from->all.runs - counted : 0;
+    into->honest += from->honest;
+}
+
+void tc_examiner_finish(struct tc_examiner *examiner)
+{
+    static struct tc_schedule_job job;
+    struct tc_hunt_result *r = examiner->hunt->result;
+    bool is_merged[TC_HUNT_GROUPS_MAX] = {0};
+    for (uint32_t at = 0; at < r->group_count; at++) {
+        const struct tc_examination *e = &examiner->of[at];
+        struct tc_hunt_group *g = &r->groups[at];
+        is_merged[at] = !e->has_best && e->moved_to > 0 && !g->dir[0];
+        if (is_merged[at])
+            merge_group(&r->groups[e->moved_to - 1], g, e->shrunk_count);
+        if (is_merged[at] || (g->stored && !e->must_store && !e->is_busy) || examiner->hunt->request->find_only)
+            continue;
+        if (!e->has_best && e->run_count == 0) /* its faults are not known */
+            continue;
+        memset(&job, 0, sizeof job);
+        name_directory(examiner, g);
+        fill_job(examiner, at, e->has_best ? &e->best : &e->runs[0], &job);
+        g->stored &= !e->must_store;
+        tc_schedule_job_write_attack(examiner->hunt, &job);
+        take_files(examiner, g, &job);
+    }
+    uint32_t count = 0;
+    for (uint32_t at = 0; at < r->group_count; at++)
+        if (!is_merged[at])
+            memmove(&r->groups[count++], &r->groups[at], sizeof *r->groups);
+    r->group_count = count;
+    tc_hunt_sort(r);
+}
