@@ -1,15 +1,11 @@
 # Shared by the live steps. Source it.
 set -uo pipefail
 . tests/lib/step.sh
+. tests/lib/expect.sh
 turncoat=$(readlink -m "${TURNCOAT:-${TC_BUILD_ROOT:-build-tests}/gcc/turncoat}")
 logs=${TC_ROW_DIR:-}
 out=$logs/out
-problems=0 checks=0 virtual_runs=0
-
-fail() {
-  echo "FAILED: $*"
-  problems=$((problems + 1))
-}
+virtual_runs=0
 
 # choose_world USUAL: sets `world` by the end of the row's name, -live or -virtual, which is taken off; else to USUAL.
 choose_world() {
@@ -54,7 +50,7 @@ statuses() {
 agrees() {
   local run=$out/$1/latest differing is_early=0
   [ -f "$run/trace.pcap" ] || return 0
-  ! has '"because": "rule decide ' "$run/result.json" || is_early=1
+  ! has '"rule": "decide"' "$run/result.json" || is_early=1
   checks=$((checks + 1))
   "$turncoat" check "$run/trace.pcap" --cluster "$run/cluster.lua" --observations "$run/observations.jsonl" --quiet \
     --out "$out/checked/$1" --color never >"$logs/check-$1.log" 2>&1
@@ -75,9 +71,4 @@ await() {
     [ $SECONDS -lt $until ] || return 1
     sleep 0.02
   done
-}
-
-finish() {
-  echo "$checks runs, $problems problems"
-  [ $problems -eq 0 ]
 }
