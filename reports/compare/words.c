@@ -5,20 +5,20 @@
 #include <math.h>
 #include <stdio.h>
 
-void tc_compare_change(const struct tc_difference *one, const char *unit, char text[static 32])
+void tc_compare_change(const struct tc_difference *difference, const char *unit, char text[static 32])
 {
-    if (one->share == 0)
+    if (difference->share == 0)
         snprintf(text, 32, "0");
-    else if (isfinite(one->share))
-        snprintf(text, 32, "%+.1f %%", 100 * one->share);
+    else if (isfinite(difference->share))
+        snprintf(text, 32, "%+.1f %%", 100 * difference->share);
     else
-        snprintf(text, 32, "%+.3g%s%s", one->shift, *unit ? " " : "", unit);
+        snprintf(text, 32, "%+.3g%s%s", difference->shift, *unit ? " " : "", unit);
 }
 
-const char *tc_compare_word(const struct tc_difference *one)
+const char *tc_compare_word(const struct tc_difference *difference)
 {
-    const bool matters = one->share != 0 && fabs(one->share) >= one->relevant;
-    return one->is_worse ? "worse" : one->is_better ? "better" : matters ? "unclear" : "";
+    const bool matters = difference->share != 0 && fabs(difference->share) >= difference->relevant;
+    return difference->is_worse ? "worse" : difference->is_better ? "better" : matters ? "unclear" : "";
 }
 
 void tc_compare_sum_up(const struct tc_comparison *c, struct tc_buf *out)

@@ -31,8 +31,6 @@ const json_t *tc_sweep_worst_run(const json_t *point);
 
 /* ---- notes.c ---- */
 
-/* What a sweep keeps of the notes and waivers in a run's result.json, as a list of texts. The caller releases it. */
-json_t *tc_sweep_read_notes(const json_t *run_result);
 /* Adds a line for each different note of the runs, without control characters. */
 void tc_sweep_add_notes(const json_t *result, struct tc_buf *out);
 

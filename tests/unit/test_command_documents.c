@@ -1,0 +1,79 @@
+/* The documents of probes and sweeps follow the fields of a result, whatever its sentences say. */
+#include "reports/probe/probe.h"
+#include "reports/sweep/sweep.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static void expect_text(const struct tc_buf *out, const char *text)
+{
+    assert_false(out->failed);
+    if (!strstr(tc_buf_get(out), text))
+        fail_msg("expected '%s' in:\n%s", text, tc_buf_get(out));
+}
+
+static void expect_evidence(json_int_t head, const char *on_terminal, const char *on_page)
+{
+    struct tc_buf terminal = {0}, page = {0};
+    json_t *result = json_pack("{s[{ss s[s] s[I]}]}", "questions", "answer", "accepted", "evidence", "a: {b}: c",
+                               "evidence_heads", head);
+    tc_probe_terminal(result, "out", false, &terminal);
+    tc_probe_page(result, &page);
+    expect_text(&terminal, on_terminal);
+    expect_text(&page, on_page);
+    tc_buf_free(&terminal);
+    tc_buf_free(&page);
+    json_decref(result);
+}
+
+static void evidence_is_folded_after_its_head(void **state)
+{
+    expect_evidence(6, " a: {b}\n", "<summary>a: {b}</summary>");
+}
+
+static void evidence_with_an_impossible_head_stays_whole(void **state)
+{
+    static const json_int_t heads[] = {-1, 0, 8, 9, INT64_MAX};
+    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++)
+        expect_evidence(heads[i], " a: {b}: c\n", "<li>a: {b}: c</li>");
+}
+
+static void only_findings_with_a_rule_have_it_in_their_name(void **state)
+{
+    struct tc_buf junit = {0};
+    json_t *result = json_pack("{s[{ss ss ss} {ss ss}]}", "findings", "oracle", "justification", "rule", "x", "because",
+                               "against x", "oracle", "checks", "because", "rule of thumb");
+    tc_probe_junit(result, "out", &junit);
+    expect_text(&junit, "name=\"oracle justification, against x\"");
+    expect_text(&junit, "name=\"oracle checks\"");
+    tc_buf_free(&junit);
+    json_decref(result);
+}
+
+static void only_measures_with_a_spread_have_a_column_for_it(void **state)
+{
+    struct tc_buf terminal = {0};
+    json_t *point = json_pack("{ss s{si} s{s{si si si}}}", "verdict", "holds", "values", "n", 4, "measures", "a",
+                              "median", 2, "least", 1, "most", 3);
+    json_t *result = json_pack("{s[{ss}] s[{ss} {ss}] s[o]}", "variables", "name", "n", "measures", "label", "a",
+                               "label", "b", "points", point);
+    tc_sweep_terminal(result, "out", true, false, &terminal);
+    expect_text(&terminal, "\n  n  a           b  verdict\n"
+                           "  4  2 (1 to 3)  ?  holds\n");
+    tc_buf_free(&terminal);
+    json_decref(result);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(evidence_is_folded_after_its_head),
+        cmocka_unit_test(evidence_with_an_impossible_head_stays_whole),
+        cmocka_unit_test(only_findings_with_a_rule_have_it_in_their_name),
+        cmocka_unit_test(only_measures_with_a_spread_have_a_column_for_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
