@@ -1,6 +1,6 @@
 #include "entry.h"
 
-#include "reports/page/html.h"
+#include "reports/page/blocks.h"
 
 #include <string.h>
 
@@ -149,7 +149,7 @@ json_t *tc_index_entry(const json_t *result)
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
         set_text(entry, copied[i], tc_json_string(result, copied[i]));
     set_args(entry, result);
-    tc_json_set(entry, "verdict", tc_json_text(is_run ? tc_html_heading(result) : choose_verdict(result)));
+    tc_json_set(entry, "verdict", tc_json_text(is_run ? tc_page_verdict(result) : choose_verdict(result)));
     tc_json_set(entry, "exit", json_integer(tc_json_integer(result, "exit")));
     if (strcmp(kind, "hunt") == 0)
         set_hunt_text(entry, result);
