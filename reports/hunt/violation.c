@@ -18,7 +18,7 @@ struct violation {
     struct tc_doc *section, *pairs;
 };
 
-/* The simulation always stores the same files. On processes they depend on world and strategy. */
+/* A hunt of decisions always stores the same files. With schedules they depend on world and strategy. */
 bool tc_hunt_find_file(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
                        char path[static TC_HUNT_PATH_MAX])
 {
@@ -26,7 +26,7 @@ bool tc_hunt_find_file(const struct tc_hunt_result *r, const struct tc_hunt_grou
     snprintf(path, TC_HUNT_PATH_MAX, "%s%s%s/%s", below ? dir : "", below ? "/" : "", g->dir, file);
     if (strcmp(file, "attack.lua") == 0)
         return g->has_attack;
-    if (tc_hunt_has_processes(r))
+    if (tc_hunt_has_processes(r) || g->has_attack)
         return g->dir[0] && access(path, F_OK) == 0;
     return g->stored && (g->cause != TC_HUNT_UNKNOWN || strncmp(file, "shrunk", strlen("shrunk")) != 0);
 }
@@ -83,7 +83,7 @@ static void add_faults(struct tc_doc *pairs, const struct tc_hunt_group *g, cons
 static void add_reasons(const struct violation *v, const json_t *shrunk)
 {
     const struct tc_hunt_group *g = v->group;
-    if (strncmp(g->because, "rule ", 5) != 0)
+    if (!g->has_rule)
         tc_doc_pair_as(v->pairs, "because", shrunk ? NULL : "because", g->because);
     if (g->is_unprovoked)
         tc_doc_pair(v->pairs, "note", TC_HUNT_UNPROVOKED);

@@ -1,9 +1,11 @@
-/* The documents of probes and sweeps follow the fields of a result, whatever its sentences say. */
+/* The documents of hunts, probes and sweeps follow the fields of a result, whatever its sentences say. */
+#include "reports/hunt/hunt.h"
 #include "reports/probe/probe.h"
 #include "reports/sweep/sweep.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -67,6 +69,33 @@ static void only_measures_with_a_spread_have_a_column_for_it(void **state)
     json_decref(result);
 }
 
+static bool is_shown(const struct tc_hunt_group *group, const char *text)
+{
+    struct tc_hunt_result *hunt = test_calloc(1, sizeof *hunt);
+    memcpy(hunt->world, "sim", sizeof "sim");
+    hunt->groups[hunt->group_count++] = *group;
+    char *terminal = tc_hunt_terminal(hunt, "missing", false);
+    assert_non_null(terminal);
+    const bool is_found = terminal && strstr(terminal, text);
+    free(terminal);
+    test_free(hunt);
+    return is_found;
+}
+
+static void a_hunt_does_not_repeat_a_rule_as_the_reason(void **state)
+{
+    assert_true(is_shown(&(struct tc_hunt_group){.because = "rule of thumb"}, "rule of thumb"));
+    assert_false(is_shown(&(struct tc_hunt_group){.because = "against x", .has_rule = true}, "against x"));
+}
+
+static void a_hunt_of_schedules_offers_no_recording_that_it_lacks(void **state)
+{
+    struct tc_hunt_group group = {.dir = "found/1", .stored = true};
+    assert_true(is_shown(&group, "decisions.jsonl"));
+    group.has_attack = true;
+    assert_false(is_shown(&group, "decisions.jsonl"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -74,6 +103,8 @@ int main(void)
         cmocka_unit_test(evidence_with_an_impossible_head_stays_whole),
         cmocka_unit_test(only_findings_with_a_rule_have_it_in_their_name),
         cmocka_unit_test(only_measures_with_a_spread_have_a_column_for_it),
+        cmocka_unit_test(a_hunt_does_not_repeat_a_rule_as_the_reason),
+        cmocka_unit_test(a_hunt_of_schedules_offers_no_recording_that_it_lacks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
