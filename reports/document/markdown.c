@@ -19,13 +19,13 @@ static bool is_line_start(const struct tc_buf *out, const char *allowed)
 /* Whether the character at `at` would be markup, or begin a link, if it were added to `out`. */
 static bool is_markup(const char *at, const struct tc_buf *out)
 {
-    const char before = out->len > 0 ? out->data[out->len - 1] : '\n';
+    const int before = out->len > 0 ? (unsigned char)out->data[out->len - 1] : '\n';
     if (*at == ':')
         return at[1] == '/';
     if (*at == '.' && before == 'w')
         return true;
     if (*at == '.' || *at == ')')
-        return isdigit((unsigned char)before) && at[1] == ' ' && is_line_start(out, "- 0123456789");
+        return isdigit(before) && at[1] == ' ' && is_line_start(out, "- 0123456789");
     if (*at == '-' || *at == '+')
         return is_line_start(out, "- ");
     return strchr("\\`*_{}[]<>|~&#!@$", *at) != NULL;

@@ -166,7 +166,7 @@ static void write_cell(const struct tc_doc *cell, struct tc_buf *out)
     const struct tc_doc *first = tc_doc_first(cell, TC_PAGE);
     if (tc_doc_is_dash(cell, TC_PAGE))
         tc_buf_add(out, TC_DOC_DASH);
-    else if (first && tc_doc_next(first, TC_PAGE))
+    else if (first && (first->_kind == TC_DOC_PART || tc_doc_next(first, TC_PAGE)))
         write_within("div", cell, out);
     else
         write_children(cell, out);

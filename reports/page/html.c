@@ -4,7 +4,7 @@
 #include "run_parts.h"
 
 #include "proxy/base/worlds.h"
-#include "reports/document/write.h"
+#include "reports/document/idioms.h"
 #include "reports/words.h"
 #include "timeline.h"
 
@@ -16,7 +16,7 @@ struct tc_doc *tc_page_section(struct tc_doc *root, const json_t *result, const 
                                const char *lead)
 {
     struct tc_doc *section = tc_doc_section(root, id, title);
-    struct tc_doc *text = tc_doc_styled(tc_doc_only(section, TC_PAGE), TC_DOC_PARAGRAPH, "lead", NULL);
+    struct tc_doc *text = tc_doc_page_lead(section, NULL);
     tc_words_add(tc_doc_buf(text), tc_words_protocol(result), lead);
     return section;
 }

@@ -4,7 +4,6 @@
 #include "blocks.h"
 #include "reports/out.h"
 
-#include <ctype.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -13,43 +12,6 @@
 #define DEPTH_MAX 4u /* of a run below the directory of its hunt, probe or sweep */
 #define GATE_MAX  512u
 #define DATED     "[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z-*"
-
-void tc_html_add_path(struct tc_buf *out, const char *path)
-{
-    for (const char *at = path; *at; at++)
-        if (isalnum((unsigned char)*at) || strchr("-_./", *at))
-            tc_buf_bytes(out, at, 1);
-        else
-            tc_buf_format(out, "%%%02X", (unsigned char)*at);
-}
-
-/* Adds a link that leads `up` directories upwards, and then along `path`. */
-static void add_link(struct tc_html *h, uint32_t up, const char *path, const char *file, const char *text)
-{
-    tc_buf_add(h->out, up == 0 ? "<a href=\"./" : "<a href=\"");
-    for (uint32_t i = 0; i < up; i++)
-        tc_buf_add(h->out, "../");
-    tc_html_add_path(h->out, path);
-    tc_buf_format(h->out, "%s\">", file);
-    tc_html_text(h, text);
-    tc_buf_add(h->out, "</a>");
-}
-
-bool tc_html_link(struct tc_html *h, const char *file, const char *text)
-{
-    char from[PATH_MAX + 1], to[PATH_MAX];
-    size_t shared = 0;
-    uint32_t up = 0;
-    if (!realpath(h->dir, from) || !realpath(file, to))
-        return false;
-    memcpy(from + strlen(from), "/", 2);
-    for (size_t i = 0; from[i] && from[i] == to[i]; i++)
-        shared = from[i] == '/' ? i + 1 : shared;
-    for (const char *at = from + shared; *at; at++)
-        up += *at == '/';
-    add_link(h, up, to + shared, "", text);
-    return true;
-}
 
 int tc_html_mark_gate(const char *dir, const char *gate_dir, struct tc_error *err)
 {
@@ -69,31 +31,6 @@ bool tc_html_read_gate(const char *dir, struct tc_buf *gate)
         return false;
     gate->data[gate->len = strcspn(gate->data, "\r\n")] = '\0';
     return fnmatch("gate-*/" DATED, gate->data, FNM_PATHNAME) == 0;
-}
-
-void tc_html_link_owners(struct tc_html *h)
-{
-    static const char *const owners[][2] = {{"hunt-", "its hunt"}, {"probe-", "its probe"}};
-    char path[PATH_MAX];
-    char *name = h->dir && realpath(h->dir, path) ? strrchr(path, '/') : NULL;
-    uint32_t depth = 0;
-    for (; name && depth <= DEPTH_MAX && fnmatch(DATED, name + 1, 0) != 0; depth++) {
-        *name = '\0';
-        name = strrchr(path, '/');
-    }
-    if (!name || depth > DEPTH_MAX)
-        return;
-    const char *parent = memrchr(path, '/', (size_t)(name - path));
-    const char *owner = "its sweep";
-    for (size_t i = 0; parent && i < sizeof owners / sizeof *owners; i++)
-        owner = strncmp(parent + 1, owners[i][0], strlen(owners[i][0])) == 0 ? owners[i][1] : owner;
-    if (depth > 0)
-        add_link(h, depth, "", "report.html", owner);
-    struct tc_buf gate = {0};
-    if (tc_html_read_gate(path, &gate))
-        add_link(h, depth + 2, gate.data, "/report.html", "its gate");
-    tc_buf_free(&gate);
-    add_link(h, depth + 2, "", "index.html", "all runs");
 }
 
 /* Adds a link that leads `up` directories upwards, and then along `path`. */
