@@ -148,7 +148,7 @@ static void record_exit(struct tc_oracle *o, const struct tc_observation *observ
     if (is_excused(o, observation))
         return;
     char what[96];
-    if (observation->exit.is_endless || (observation->text && strncmp(observation->text, "endless loop", 12) == 0))
+    if (observation->exit.is_endless)
         snprintf(what, sizeof what, "stopped responding");
     else if (is_sanitizer(observation->text) && !strstr(observation->text, "panic: ")) /* Go's "runtime error:" */
         snprintf(what, sizeof what, "was ended by a sanitizer or a failed assertion");

@@ -169,9 +169,9 @@ static void take_breach(void *self, const struct tc_breach *breach)
         return;
     }
     o->breaches++;
-    const struct broken_rule *rule = o->env->protocol->is_described ? count_breach(o, breach->rule) : NULL;
+    const struct broken_rule *rule = o->env->protocol->has_stated_rules ? count_breach(o, breach->rule) : NULL;
     /* One broken rule causes many breaches; the first ones are enough. */
-    if (o->env->protocol->is_described ? !rule : o->breaches > (uint64_t)TC_FINDINGS_MAX * 4)
+    if (o->env->protocol->has_stated_rules ? !rule : o->breaches > (uint64_t)TC_FINDINGS_MAX * 4)
         return;
     struct tc_finding f;
     const uint64_t time_ns = breach->time_ns ? breach->time_ns : o->now->time_ns;
@@ -194,7 +194,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
     }
     f.is_unprovoked = rule && rule->is_unprovoked;
     snprintf(f.rule, sizeof f.rule, "%s", breach->rule ? breach->rule : "");
-    tc_finding_set_cause(&f, "unjustified");
+    tc_finding_set_cause(&f, breach->cause ? breach->cause : "unjustified");
     describe_breach(&f, breach);
     add_offending(&f, o->env, breach, time_ns);
     for (size_t i = 0; i < breach->support_count && f.evidence_count < TC_EVIDENCE_MAX; i++)

@@ -91,7 +91,6 @@ struct tc_oracle_env {
     bool links_complete;          /* no traffic bypasses the proxy */
     bool has_claims;              /* tc_faults.missing is known, and the run can wait for its claims */
     const char *wait_advice;      /* for finish: ends a reason that more time would have removed */
-    bool declares_always;         /* a described protocol decides without requests */
     bool has_no_outside_clients;  /* requests can come only from a load that turncoat starts */
     uint32_t checkpoint_interval; /* of a described protocol, if the cluster file gives it; else 0 */
     struct tc_pace *pace;         /* the cluster's timers and speed (pace.h); bounded-recovery keeps it current */

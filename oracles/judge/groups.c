@@ -220,8 +220,9 @@ static void pass_faults(const struct group *group, const struct tc_observation *
     const struct tc_judge *whole = group->whole;
     struct tc_observation seen = *observation;
     struct tc_faults *faults = &seen.faults;
-    const bool is_blocked = !whole->config.declares_always && tc_bound_of(&whole->env.protocol_env, &faults->liveness,
-                                                                          TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND;
+    const bool is_blocked =
+        !whole->config.protocol->decides_always &&
+        tc_bound_of(&whole->env.protocol_env, &faults->liveness, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND;
     for (uint32_t node = 0; node < whole->n; node++) {
         if (!tc_group_counts(&group->cluster, node)) {
             tc_nodeset_remove(&faults->liveness, node);

@@ -1,5 +1,4 @@
 /* Dispatches every observation to the oracles that subscribed to its kind. findings.c and verdict.c judge. */
-#include "proxy/base/overflow.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -104,7 +103,6 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
                                         .links_complete = config->links_complete,
                                         .has_claims = config->has_claims,
                                         .wait_advice = "",
-                                        .declares_always = config->declares_always,
                                         .has_no_outside_clients = config->has_no_outside_clients,
                                         .checkpoint_interval = config->checkpoint_interval,
                                         .pace = &judge->pace,
@@ -233,7 +231,7 @@ static void note_observation(struct tc_judge *judge, const struct tc_observation
             judge->starved = true;
             tc_judge_recount(judge);
         }
-        judge->has_undecoded |= observation->text && strcmp(observation->text, TC_OVERFLOW_UNDECODED) == 0 &&
+        judge->has_undecoded |= observation->note.kind == TC_NOTE_UNDECODED &&
                                 observation->node < judge->config.env.cluster->n &&
                                 !tc_nodeset_has(&judge->faults.signed_for, observation->node);
         if (judge->overflows++ == 0) {

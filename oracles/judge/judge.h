@@ -15,8 +15,8 @@ struct tc_judge_config {
     bool is_simulated;       /* adds the oracles that need the simulation */
     bool executions_partial; /* only some replicas report executions; those of the others are derived from messages */
     bool complaints_unread;  /* replicas report executions, but not which signatures they refuse */
-    bool has_claims, declares_always, has_no_outside_clients; /* as in struct tc_oracle_env */
-    uint32_t checkpoint_interval;                             /* likewise */
+    bool has_claims, has_no_outside_clients; /* as in struct tc_oracle_env */
+    uint32_t checkpoint_interval;            /* likewise */
     bool claims_liveness; /* progress of the cluster, of each replica and of each client must be shown */
     /* Names with commas between them, valid as long as the judge; NULL: none. Further claims; claims that may stay
      * open, and oracles, rules and checks with findings to set aside. */

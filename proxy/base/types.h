@@ -345,6 +345,7 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             /* also of halted and panicked: where it failed ("FILE:LINE, in FUNCTION") and its own words, if its output
              * tells; else NULL or "". They are not recorded. */
             const char *place, *message;
+            const char *found_id; /* broken with TC_EKEY: the id that the peer proved; else NULL. Not recorded. */
         } exit;
         struct {
             enum tc_run_phase phase;

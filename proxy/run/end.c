@@ -101,11 +101,6 @@ void tc_run_note(struct tc_run_info *info, enum tc_note_kind kind, const char *t
     info->notes[info->note_count++] = (struct tc_run_note){kind, text};
 }
 
-void tc_run_add_note(struct tc_run_info *info, const char *text)
-{
-    tc_run_note(info, TC_NOTE_PLAIN, text);
-}
-
 /* Describes which replicas stopped sending although the attack did not affect them; "" if none. */
 static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char text[static TC_RUN_SILENCES_MAX])
 {

@@ -123,7 +123,6 @@ struct tc_sink tc_run_sink(struct tc_run *run);
 
 /* Adds a note to the report. `text` is borrowed until the report is written; NULL or "": none. */
 void tc_run_note(struct tc_run_info *info, enum tc_note_kind kind, const char *text);
-void tc_run_add_note(struct tc_run_info *info, const char *text);
 
 /* Ends oracles and metrics, writes the run directory and prints the report. `ended`: 0, or the error that ended the
  * run, described in `why`. */

@@ -141,7 +141,7 @@ static uint32_t count_voters(const struct tc_run *run)
 {
     uint32_t count = 0;
     uint64_t total = 0;
-    if (run->request->pass_through || !run->session.protocol->decides_always)
+    if (run->request->pass_through || !tc_protocol_expects_decisions(run->session.protocol))
         return 0;
     for (uint16_t node = 0; node < run->session.cluster.n; node++)
         total += run->session.cluster.powers[node];
@@ -342,7 +342,7 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
     struct tc_metrics_now now;
     tc_metrics_now(run->session.metrics, info->duration_ns, &now);
     if (tc_run_has_commands(&run->nodes) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
-        !info->error[0] && !run->session.protocol->decides_always)
+        !info->error[0] && !tc_protocol_expects_decisions(run->session.protocol))
         tc_run_note(info, TC_NOTE_NO_LOAD,
                     "no client sent a request: load = { start = \"…\" } in the cluster file starts one");
 }

@@ -11,8 +11,6 @@
 #include "proxy/monitor/monitor.h"
 #include "reports/failure.h"
 
-#include "proxy/wire/described/described.h"
-
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,22 +37,11 @@ static int open_cluster(void *self, struct tc_session *session, struct tc_error 
     return run->world->open_cluster(run, err);
 }
 
-/* HTTP links need no keys, but the protocol's file may say how dropped calls are answered. */
-static int configure_calls(void *self, struct tc_transport_config *config, struct tc_error *err)
-{
-    const struct tc_run_nodes *nodes = self;
-    config->http = &tc_described_of(nodes->session->protocol)->description->http;
-    config->protocol = nodes->session->protocol;
-    return 0;
-}
-
 static void set_engine(void *self, struct tc_engine_config *config)
 {
     struct tc_run *run = self;
     const struct tc_run_request *request = run->request;
-    config->transport =
-        (struct tc_engine_transport){config->protocol->transport, &run->nodes,
-                                     config->protocol->is_described ? configure_calls : tc_run_peers_configure};
+    config->transport = (struct tc_engine_transport){config->protocol->transport, &run->nodes, tc_run_peers_configure};
     config->observe = !request->pass_through;
     config->verify_all = request->verify_all;
     if (run->world->set_engine)
@@ -65,8 +52,7 @@ static void set_judge(void *self, struct tc_judge_config *config)
 {
     struct tc_run *run = self;
     const uint32_t reporting = tc_run_reporting(&run->checks);
-    const struct tc_described *described = tc_described_of(run->session.protocol);
-    const bool by_reply = described && described->description->decided_by_reply;
+    const bool by_reply = run->session.protocol->decided_by == TC_DECIDED_BY_REPLIES;
     config->env.is_passive = !run->request->world->can_attack;
     config->has_executions = reporting > 0 || by_reply;
     config->executions_partial = reporting < run->session.cluster.n && !by_reply;

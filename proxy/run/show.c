@@ -8,7 +8,6 @@
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
-#include "proxy/wire/described/described.h"
 #include "reports/screen.h"
 
 #include <inttypes.h>

@@ -1,6 +1,5 @@
 #include "feed.h"
 
-#include "proxy/wire/described/described.h"
 #include "reports/json.h"
 
 #include <assert.h>
@@ -18,7 +17,7 @@ static inline void pass_observation(struct tc_session *s, const struct tc_observ
 static void pass_reply_as_execution(struct tc_session *s, const struct tc_observation *message)
 {
     struct tc_observation executed;
-    if (!tc_described_reply(s->protocol, message, &executed))
+    if (!tc_protocol_read_reply(s->protocol, message, &executed))
         return;
     assert(executed.kind == TC_OBS_EXECUTED);
     assert(executed.time_ns == message->time_ns);
@@ -32,7 +31,7 @@ void tc_session_observe(struct tc_session *s, const struct tc_observation *obser
     if (observation->kind == TC_OBS_MEMBER && s->powers && tc_powers_tell(s->powers, observation))
         tc_engine_powers_changed(s->engine);
     pass_observation(s, observation);
-    if (observation->kind == TC_OBS_MESSAGE)
+    if (s->protocol->decided_by == TC_DECIDED_BY_REPLIES && observation->kind == TC_OBS_MESSAGE)
         pass_reply_as_execution(s, observation);
 }
 

@@ -3,7 +3,6 @@
 #include "guard.h"
 #include "injectors/signature_cost.h"
 #include "proxy/sim/sim.h"
-#include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
 
 #include <assert.h>
@@ -24,7 +23,7 @@ static bool has_script(const struct tc_session *s)
 /* The leaders of a described protocol are those of its file. */
 static bool has_dictated_leaders(const struct tc_session *s)
 {
-    return s->config.strategy && s->config.strategy->settle && !s->protocol->is_described;
+    return s->config.strategy && s->config.strategy->settle && !s->protocol->has_stated_leaders;
 }
 
 int tc_session_open(struct tc_session *s, const struct tc_session_config *config, struct tc_error *err)
@@ -37,7 +36,7 @@ int tc_session_open(struct tc_session *s, const struct tc_session_config *config
     s->ledger = &s->own_ledger;
     s->cluster.client_count = scenario->load.clients;
     tc_cluster_defaults(&s->cluster);
-    if (tc_described_groups(s->protocol, &s->cluster, err) != 0)
+    if (tc_protocol_set_groups(s->protocol, &s->cluster, err) != 0)
         return err->code;
     s->keys = tc_keyring_new(config->keyed_hash ? TC_SCHEME_KEYED_HASH : TC_SCHEME_ED25519);
     if (!s->keys)
@@ -75,10 +74,7 @@ int tc_session_derive_keys(void *self, struct tc_session *s, struct tc_error *er
 
 static int apply_settings(struct tc_session *s, struct tc_error *err)
 {
-    struct tc_described *described = tc_described_of(s->protocol);
-    if (described)
-        return tc_described_configure(described, &s->cluster, err);
-    return s->cluster.settings[0] ? tc_error_set(err, TC_EUSAGE, "settings: %s has none", s->protocol->name) : 0;
+    return tc_protocol_apply_settings(s->protocol, &s->cluster, err);
 }
 
 static int open_signatures(struct tc_session *s, struct tc_error *err)
@@ -253,10 +249,8 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
                                      .properties = s->config.properties,
                                      .expect = tc_session_expected(scenario),
                                      .expect_evidence = scenario->expect_evidence == TC_EXPECT_YES};
-    const struct tc_described *described = tc_described_of(s->protocol);
-    config.declares_always = described && described->description->declares_always;
     set_claims(s, &config);
-    if (s->protocol->is_described && scenario->cluster.checkpoints_given)
+    if (s->protocol->has_unknown_messages && scenario->cluster.checkpoints_given)
         config.checkpoint_interval = s->cluster.checkpoint_interval;
     if (s->config.hooks && s->config.hooks->judge)
         s->config.hooks->judge(s->config.self, &config);

@@ -2,7 +2,6 @@
 
 #include "feed.h"
 #include "proxy/base/random.h"
-#include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
 #include "watch.h"
 
@@ -202,9 +201,7 @@ static int begin_run(struct tc_trial *trial, struct tc_sim **sim, struct tc_erro
 {
     const struct tc_trial_request *request = trial->request;
     struct tc_session *session = &trial->session;
-    struct tc_described *described = tc_described_of(session->protocol);
-    if (described)
-        tc_described_reset(described, 0);
+    tc_protocol_reset(session->protocol, 0);
     session->config.seed = request->seed;
     session->config.index = request->index;
     session->config.handler = request->handler;
