@@ -3,6 +3,7 @@
 #include "oracles/facts/cause.h"
 #include "result_read.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -236,8 +237,41 @@ static void migrate_probe_items(const json_t *items)
     }
 }
 
+/* A sweep counted notes as one if they differed only in the words that begin with a digit. */
+static json_t *recover_note_key(const json_t *note)
+{
+    struct tc_buf words = {0};
+    for (const char *at = json_string_value(note); at && *at; at += strspn(at, " ")) {
+        const size_t len = strcspn(at, " ");
+        if (!isdigit((unsigned char)*at))
+            tc_buf_bytes(&words, at, len);
+        at += len;
+    }
+    json_t *key = tc_json_text(tc_buf_get(&words));
+    tc_buf_free(&words);
+    return key;
+}
+
+static void migrate_sweep_runs(const json_t *runs)
+{
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        json_t *run = json_array_get(runs, i);
+        const json_t *notes = json_object_get(run, "notes");
+        if (!notes || tc_json_has(run, "note_keys"))
+            continue;
+        json_t *keys = json_array();
+        for (size_t k = 0; k < json_array_size(notes); k++)
+            json_array_append_new(keys, recover_note_key(json_array_get(notes, k)));
+        tc_json_set(run, "note_keys", keys);
+        migrate_notes(run);
+    }
+}
+
 void tc_result_migrate(json_t *result)
 {
+    const json_t *points = json_object_get(result, "points");
+    for (size_t i = 0; i < json_array_size(points); i++)
+        migrate_sweep_runs(json_object_get(json_array_get(points, i), "runs"));
     if (tc_json_has(result, "questions")) {
         migrate_probe_items(json_object_get(result, "questions"));
         migrate_probe_items(json_object_get(result, "findings"));

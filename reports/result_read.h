@@ -13,8 +13,9 @@ json_t *tc_result_read(const char *dir, struct tc_error *err);
 /* The same check for a result in memory; `path` names it in the error. 0 or TC_EMALFORMED. */
 int tc_result_check(const json_t *result, const char *path, struct tc_error *err);
 
-/* Adds to the result of a run or a probe the members that older versions did not write. It changes no member that
- * exists, and no other kind of result. A finding's cause that cannot be recovered is null. `result` may be NULL. */
+/* Adds to the result of a run, a probe or a sweep the members that older versions did not write. It changes no member
+ * that exists, and no other kind of result. A finding's cause that cannot be recovered is null. `result` may be NULL.
+ */
 void tc_result_migrate(json_t *result);
 
 #endif

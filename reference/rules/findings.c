@@ -119,18 +119,16 @@ static struct phrase name_act(const struct tc_justifier *j, const struct place *
     return out;
 }
 
-void tc_rules_report(struct tc_justifier *j, const struct place *at, const char *name, const char *text,
-                     const char *format, ...)
+/* `cause` is as in struct tc_breach. */
+static void send_breach(struct tc_justifier *j, const struct place *at, const struct tc_rule *rule, const char *cause,
+                        const char *why)
 {
-    char why[320], rule[320];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(why, sizeof why, format, arguments);
-    va_end(arguments);
-    snprintf(rule, sizeof rule, "%s = %s", name, text);
+    char written[320];
+    snprintf(written, sizeof written, "%s = %s", rule->name, rule->text);
     struct tc_breach breach = {.replica = at->replica,
-                               .rule = name,
-                               .section = rule,
+                               .rule = rule->name,
+                               .cause = cause,
+                               .section = written,
                                .time_ns = at->time_ns,
                                .message = at->message,
                                .statement = at->statement,
@@ -141,7 +139,33 @@ void tc_rules_report(struct tc_justifier *j, const struct place *at, const char 
     j->sink(j->self, &breach);
 }
 
+void tc_rules_report(struct tc_justifier *j, const struct place *at, const char *name, const char *text,
+                     const char *format, ...)
+{
+    char why[320];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(why, sizeof why, format, arguments);
+    va_end(arguments);
+    send_breach(j, at, &(struct tc_rule){.name = name, .text = text}, NULL, why);
+}
+
 /* ---- premises ---- */
+
+/* The cause of a breach is the word of the precondition that was not met. */
+static const char *const word_causes[TC_WORD_COUNT] = {
+    [TC_WORD_PROPOSAL] = "proposal",
+    [TC_WORD_QUORUM] = "quorum",
+    [TC_WORD_SOME] = "some",
+    [TC_WORD_CARRIED] = "carried",
+    [TC_WORD_PREVIOUS] = "previous",
+    [TC_WORD_LATER] = "later",
+    [TC_WORD_CONSECUTIVE] = "consecutive",
+    [TC_WORD_CHAIN] = "chain",
+    [TC_WORD_ANY] = "any",
+    [TC_WORD_ALL] = "all",
+    [TC_WORD_PREDICATE] = "predicate",
+};
 
 static void explain_proposal(const struct tc_justifier *j, const struct place *at, char *why, size_t size)
 {
@@ -203,6 +227,8 @@ void tc_rules_report_shortfall(struct tc_justifier *j, const struct place *at, c
         explain_proposal(j, at, why, sizeof why);
     else if (premise)
         explain_word(j, at, why, sizeof why);
-    tc_rules_report(j, at, rule->name, rule->text, "%s%s%s", at->is_entry ? "to enter there " : "", why,
-                    rule->premise->word == TC_WORD_ANY ? "; nor did it have the rule's other reasons" : "");
+    char whole[320];
+    snprintf(whole, sizeof whole, "%s%s%s", at->is_entry ? "to enter there " : "", why,
+             rule->premise->word == TC_WORD_ANY ? "; nor did it have the rule's other reasons" : "");
+    send_breach(j, at, rule, premise ? word_causes[premise->word] : "nothing-offered", whole);
 }

@@ -151,6 +151,16 @@ static void the_items_of_a_probe_get_their_fields(void **state)
     json_decref(result);
 }
 
+static void the_notes_of_a_sweep_get_keys(void **state)
+{
+    json_t *run = json_pack("{s[ss]}", "notes", "it waited 1.5 s", "signatures are a model of cost: bls");
+    json_t *result = json_pack("{s[{s[o]}]}", "points", "runs", run);
+    tc_result_migrate(result);
+    assert_string_equal(json_string_value(json_array_get(json_object_get(run, "note_keys"), 0)), "itwaiteds");
+    assert_int_equal(tc_json_note_kind(run, 1), TC_NOTE_SIGNATURE_MODEL);
+    json_decref(result);
+}
+
 static void the_sentences_of_other_results_are_not_read(void **state)
 {
     json_t *const results[] = {
@@ -169,13 +179,10 @@ static void the_sentences_of_other_results_are_not_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(findings_get_rule_and_cause),
-        cmocka_unit_test(a_remark_that_was_cut_still_counts),
-        cmocka_unit_test(the_sentence_is_split),
-        cmocka_unit_test(notes_get_their_kinds),
-        cmocka_unit_test(the_claim_run_gets_its_cause),
-        cmocka_unit_test(the_items_of_a_probe_get_their_fields),
-        cmocka_unit_test(the_sentences_of_other_results_are_not_read),
+        cmocka_unit_test(findings_get_rule_and_cause),   cmocka_unit_test(a_remark_that_was_cut_still_counts),
+        cmocka_unit_test(the_sentence_is_split),         cmocka_unit_test(notes_get_their_kinds),
+        cmocka_unit_test(the_claim_run_gets_its_cause),  cmocka_unit_test(the_items_of_a_probe_get_their_fields),
+        cmocka_unit_test(the_notes_of_a_sweep_get_keys), cmocka_unit_test(the_sentences_of_other_results_are_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
