@@ -5,7 +5,6 @@
 
 #include "proxy/base/error.h"
 #include "reports/document/idioms.h"
-#include "reports/gate/document.h"
 #include "reports/page/blocks.h"
 #include "runs.h"
 
@@ -16,8 +15,6 @@
  * milliseconds for thousands of runs. TC_EUSAGE: OUT/index.html is a page of the user;
  * others as tc_index_runs_read. The next call repairs what is missing. */
 int tc_index_update(const char *out_dir, struct tc_error *err);
-
-#define tc_index_gate tc_gate_page
 
 /* Adds what distinguishes runs of one scenario: "hunt", arguments of the attack, a seeded bug; nothing if there is
  * none. */
