@@ -272,7 +272,7 @@ static void kinds_and_tables_are_read(void **state)
     for (int kind = 0; kind < TC_NOTE_KINDS; kind++) {
         sent = (struct tc_observation){.kind = TC_OBS_OVERFLOW, .note = {.kind = (uint8_t)kind}};
         read_back(&sent, &read);
-        assert_int_equal(read.note.kind, kind);
+        assert_int_equal(read.note.kind, kind == TC_NOTE_SCRIPT ? TC_NOTE_PLAIN : kind);
         assert_null(read.note.table);
     }
     sent = (struct tc_observation){.kind = TC_OBS_NODE_EXIT, .exit = {.is_endless = true}};
@@ -288,12 +288,12 @@ static void kinds_and_tables_are_read(void **state)
 static void the_hashed_line_has_no_kind(void **state)
 {
     const struct tc_observation note = {
-        .kind = TC_OBS_NOTE, .node = TC_NODE_NONE, .text = "x", .note = {.kind = TC_NOTE_SCRIPT}};
+        .kind = TC_OBS_NOTE, .node = TC_NODE_NONE, .text = "x", .note = {.kind = TC_NOTE_RELOAD}};
     struct tc_buf line = {0};
     tc_record_hashed_members(&line, &note);
     assert_string_equal(tc_buf_get(&line), "{\"t\":0,\"e\":\"note\",\"id\":0,\"text\":\"x\"}\n");
     tc_record_unhashed_members(&line, &note);
-    assert_string_equal(tc_buf_get(&line), "{\"t\":0,\"e\":\"note\",\"id\":0,\"text\":\"x\",\"kind\":\"script\"}\n");
+    assert_string_equal(tc_buf_get(&line), "{\"t\":0,\"e\":\"note\",\"id\":0,\"text\":\"x\",\"kind\":\"reload\"}\n");
     tc_buf_free(&line);
 }
 
