@@ -6,6 +6,7 @@
 #include "proxy/run/repetition.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"
+#include "reports/record/line.h"
 #include "sweep.h"
 
 #include <inttypes.h>
@@ -153,16 +154,34 @@ static FILE *open_observations(const char *path, bool directory)
     return fopen(name, "re");
 }
 
+/* The length of a line up to its closing brace, without the members that a recording does not repeat. */
+static size_t measure_hashed(const char *line)
+{
+    const char *end = strstr(line, TC_RECORD_UNHASHED);
+    if (!end)
+        end = strrchr(line, '}');
+    return end ? (size_t)(end - line) : strlen(line);
+}
+
+static bool has_same_lines(FILE *then, FILE *now)
+{
+    char *a = NULL, *b = NULL;
+    size_t a_size = 0, b_size = 0;
+    bool is_same = true;
+    while (is_same && getline(&a, &a_size, then) > 0) {
+        const size_t len = measure_hashed(a);
+        is_same = getline(&b, &b_size, now) > 0 && measure_hashed(b) == len && memcmp(a, b, len) == 0;
+    }
+    free(a);
+    free(b);
+    return is_same && getc(now) == EOF;
+}
+
 /* Compares observations.jsonl of both runs. 1: equal; 0: different; -1: one of the files does not exist. */
 static int compare_observations(const char *decisions, const char *dir)
 {
-    static char a[65536], b[65536];
     FILE *then = open_observations(decisions, false), *now = open_observations(dir, true);
-    int equal = then && now ? 1 : -1;
-    for (size_t n = 1; equal == 1 && n > 0;) {
-        n = fread(a, 1, sizeof a, then);
-        equal = fread(b, 1, sizeof b, now) == n && memcmp(a, b, n) == 0;
-    }
+    const int equal = then && now ? has_same_lines(then, now) : -1;
     if (then)
         fclose(then);
     if (now)
