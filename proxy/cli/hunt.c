@@ -325,8 +325,7 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
         printf(" · shard %u of %u", result->shard, result->shards);
     printf("\n");
     print_run_length(request);
-    if (request->search == &tc_hunt_by_schedules && protocol && protocol->is_described &&
-        protocol->loss == TC_LOSS_FINAL)
+    if (request->search == &tc_hunt_by_schedules && protocol && protocol->loss == TC_LOSS_FINAL)
         printf("note      a replica that lost messages or was restarted need not catch up; if yours do, say loss = "
                "\"retransmitted\" in the protocol file\n");
     printf("seed      0x%08" PRIx64 "\n", result->seed);
