@@ -29,6 +29,7 @@ struct sample {
 struct failure {
     uint64_t count;
     bool is_stream;
+    struct tc_codec_fault fault;
     char why[LINE_SIZE];
     uint8_t bytes[BYTES_SHOWN]; /* of the first one */
     size_t len;
@@ -55,17 +56,20 @@ struct tc_protocol_report *tc_protocol_report_new(struct tc_described *protocol)
 
 /* ---- what does not decode ---- */
 
-/* Reasons are the same if they differ only in the place. */
-static bool is_same_reason(const char *a, const char *b)
+/* A codec's faults are listed once, wherever in the bytes they are. Of other failures, no line is printed twice. */
+static bool is_listed_as(const struct failure *listed, struct tc_codec_fault fault, const char *why)
 {
-    const char *place = strstr(a, " at byte ");
-    return strncmp(a, b, place ? (size_t)(place - a) : LINE_SIZE - 1) == 0;
+    if (!fault.type && !fault.expected)
+        return strncmp(listed->why, why, LINE_SIZE - 1) == 0;
+    return listed->fault.type == fault.type && listed->fault.field == fault.field &&
+           listed->fault.expected == fault.expected;
 }
 
-static void add_failure(struct tc_protocol_report *report, bool is_stream, const char *why, struct tc_slice bytes)
+static void add_failure(struct tc_protocol_report *report, bool is_stream, struct tc_codec_fault fault, const char *why,
+                        struct tc_slice bytes)
 {
     struct failure *failure = report->failures, *end = failure + report->failure_count;
-    while (failure < end && !(failure->is_stream == is_stream && is_same_reason(failure->why, why)))
+    while (failure < end && !(failure->is_stream == is_stream && is_listed_as(failure, fault, why)))
         failure++;
     if (failure == report->failures + FAILURES_MAX) {
         report->unlisted++;
@@ -75,6 +79,7 @@ static void add_failure(struct tc_protocol_report *report, bool is_stream, const
         return;
     report->failure_count++;
     failure->is_stream = is_stream;
+    failure->fault = fault;
     failure->len = bytes.len < BYTES_SHOWN ? bytes.len : BYTES_SHOWN;
     snprintf(failure->why, sizeof failure->why, "%s", why);
     if (bytes.len > 0)
@@ -84,7 +89,7 @@ static void add_failure(struct tc_protocol_report *report, bool is_stream, const
 void tc_protocol_report_stream(struct tc_protocol_report *report, const char *why, struct tc_slice bytes, bool is_wrong)
 {
     report->unframed += is_wrong;
-    add_failure(report, true, why, bytes);
+    add_failure(report, true, (struct tc_codec_fault){0}, why, bytes);
 }
 
 /* The call that a codec refused. A description decodes layer by layer and tells only that one failed, so the frame is
@@ -109,7 +114,8 @@ static int decode_and_note(const struct tc_schema *schema, const void *type, str
 }
 
 /* Asks the codec why the frame does not decode. False: it was not the codec that refused. */
-static bool ask_codec(struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_error *why)
+static bool ask_codec(struct tc_described *p, struct tc_slice frame, struct tc_arena *arena,
+                      struct tc_codec_fault *fault, struct tc_error *why)
 {
     struct tc_description *d = (struct tc_description *)p->description;
     struct tc_message again = {.from = TC_NODE_NONE, .to = TC_NODE_NONE, .touched = true}; /* it is not counted */
@@ -125,7 +131,7 @@ static bool ask_codec(struct tc_described *p, struct tc_slice frame, struct tc_a
     if (refused.has_failed && !refused.type && !d->codec->describes_itself)
         tc_error_set(why, TC_EUSAGE, "the file does not say which type they have: add message = \"NAME\"");
     else if (refused.has_failed)
-        d->codec->explain(d->schema, refused.type, refused.bytes, why);
+        *fault = d->codec->explain(d->schema, refused.type, refused.bytes, why);
     return refused.has_failed;
 }
 
@@ -134,7 +140,8 @@ static void explain_frame(struct tc_protocol_report *report, struct tc_slice fra
     struct tc_described *p = report->protocol;
     const struct tc_undecoded found = tc_described_undecoded(p, frame);
     struct tc_error why = {0};
-    const bool is_refused = rc != TC_ELIMIT && ask_codec(p, frame, arena, &why);
+    struct tc_codec_fault fault = {0};
+    const bool is_refused = rc != TC_ELIMIT && ask_codec(p, frame, arena, &fault, &why);
     const char *text = p->base.is_undecoded                 ? "the file has no `frame` and no `link`"
                        : found.cause == TC_UNDECODED_PACKED ? "they seem to be compressed"
                        : why.code                           ? why.text
@@ -142,7 +149,9 @@ static void explain_frame(struct tc_protocol_report *report, struct tc_slice fra
                        : rc == TC_ELIMIT                    ? "decoded, they exceed 256 MiB or 32,768 statements"
                                                             : "their head, prefix or method does not fit the file";
     report->undecoded++;
-    add_failure(report, false, text, is_refused ? refused.bytes : found.payload.len > 0 ? found.payload : frame);
+    if (text != why.text)
+        fault = (struct tc_codec_fault){0};
+    add_failure(report, false, fault, text, is_refused ? refused.bytes : found.payload.len > 0 ? found.payload : frame);
 }
 
 /* ---- samples ---- */

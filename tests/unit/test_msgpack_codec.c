@@ -169,9 +169,21 @@ static void test_depth_and_used(void **state)
     assert_int_equal(used, 65);
 }
 
+static void a_fault_is_the_same_at_every_offset(void **state)
+{
+    struct tc_error why = {0};
+    const struct tc_codec_fault early = tc_msgpack_codec.explain(NULL, NULL, read_hex("91c1"), &why);
+    const struct tc_codec_fault late = tc_msgpack_codec.explain(NULL, NULL, read_hex("9201c1"), &why);
+    assert_non_null(early.expected);
+    assert_ptr_equal(early.expected, late.expected);
+    assert_ptr_not_equal(early.expected, tc_msgpack_codec.explain(NULL, NULL, read_hex("8001"), &why).expected);
+    assert_null(tc_msgpack_codec.explain(NULL, NULL, read_hex("80"), &why).expected);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_fault_is_the_same_at_every_offset),
         cmocka_unit_test(test_types),
         cmocka_unit_test(test_keys),
         cmocka_unit_test(test_long_forms_stay),

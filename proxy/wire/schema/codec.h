@@ -10,6 +10,13 @@
 
 struct tc_schema; /* the message types of one codec; opaque, per codec; immutable once loaded */
 
+/* Why bytes do not decode, apart from the offset. The texts are static or belong to the schema, so equal pointers mean
+ * the same fault. NULL: it does not apply. */
+struct tc_codec_fault {
+    const char *type, *field;
+    const char *expected;
+};
+
 struct tc_codec_class {
     const char *name;      /* "protobuf", "json", "borsh" … */
     bool describes_itself; /* it has no schema and no types; a member that is 0 may be left out */
@@ -33,8 +40,9 @@ struct tc_codec_class {
     void (*free)(struct tc_schema *schema); /* safe on NULL */
 
     /* Says where and why `decode` refuses these bytes as a whole message; `err` is left alone if only the arena was too
-     * small. NULL: the codec cannot tell. */
-    void (*explain)(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err);
+     * small, and the result is then zeroed. NULL: the codec cannot tell. */
+    struct tc_codec_fault (*explain)(const struct tc_schema *schema, const void *type, struct tc_slice bytes,
+                                     struct tc_error *err);
 
     /* The types of the user's files, from index 0 until NULL. NULL: the encoding has no tags by which a type could be
      * told from other bytes. */

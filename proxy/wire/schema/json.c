@@ -317,9 +317,10 @@ static int decode(const struct tc_schema *schema, const void *type, struct tc_sl
     return tc_tree_decode(&syntax, type, bytes, arena, out, used);
 }
 
-static void explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err)
+static struct tc_codec_fault explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes,
+                                     struct tc_error *err)
 {
-    tc_tree_explain(&syntax, bytes, err);
+    return tc_tree_explain(&syntax, bytes, err);
 }
 
 const struct tc_codec_class tc_json_codec = {.name = "json",

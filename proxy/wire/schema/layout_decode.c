@@ -391,13 +391,14 @@ int tc_layout_decode(const struct tc_schema *schema, const void *type, struct tc
     return r.rc;
 }
 
-void tc_layout_explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err)
+struct tc_codec_fault tc_layout_explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes,
+                                        struct tc_error *err)
 {
     const struct tc_layout *layout = tc_layout_of(schema, type);
     struct tc_arena arena;
     struct reader r = make_reader(schema, bytes, &arena);
     if (!layout)
-        return;
+        return (struct tc_codec_fault){0};
     tc_arena_init(&arena, TC_MESSAGE_ARENA_MAX);
     (void)read_message(&r, layout, 0);
     tc_arena_free(&arena);
@@ -410,4 +411,9 @@ void tc_layout_explain(const struct tc_schema *schema, const void *type, struct 
     else if (r.rc == 0 && r.at != r.end)
         tc_error_set(err, TC_EMALFORMED, "%s ends before the message does, at byte %zu of %zu",
                      layout->descriptor->name, bytes.len - (size_t)(r.end - r.at), bytes.len);
+    else
+        return (struct tc_codec_fault){0};
+    if (r.rc == 0)
+        return (struct tc_codec_fault){.type = layout->descriptor->name};
+    return (struct tc_codec_fault){r.type, r.field, r.why};
 }

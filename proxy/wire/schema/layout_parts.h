@@ -189,7 +189,8 @@ const struct tc_layout *tc_layout_of(const struct tc_schema *schema, const void 
 /* codec_class.decode, .explain and .encode. */
 int tc_layout_decode(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_arena *arena,
                      struct tc_fields *out, size_t *used);
-void tc_layout_explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err);
+struct tc_codec_fault tc_layout_explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes,
+                                        struct tc_error *err);
 int tc_layout_encode(const struct tc_schema *schema, struct tc_fields fields, struct tc_slice original,
                      struct tc_arena *arena, struct tc_slice *bytes);
 

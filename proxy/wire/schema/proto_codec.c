@@ -43,9 +43,9 @@ static void release(struct tc_schema *schema)
     free(schema);
 }
 
-/* Looks for the first field that is not whole, in `bytes` or a message in them. False: there is none. */
-static bool find_damage(const ProtobufCMessageDescriptor *type, struct tc_slice bytes, struct tc_slice whole,
-                        unsigned left, struct tc_error *err)
+/* Looks for the first field that is not whole, in `bytes` or a message in them. Zeroed: there is none. */
+static struct tc_codec_fault find_damage(const ProtobufCMessageDescriptor *type, struct tc_slice bytes,
+                                         struct tc_slice whole, unsigned left, struct tc_error *err)
 {
     for (size_t done = 0; done < bytes.len;) {
         const uint8_t *at = bytes.data + done, *end = bytes.data + bytes.len;
@@ -57,22 +57,27 @@ static bool find_damage(const ProtobufCMessageDescriptor *type, struct tc_slice 
         const ProtobufCFieldDescriptor *field = is_tag ? tc_fields_of_tag(type, tag) : NULL;
         const bool is_message = field && field->type == PROTOBUF_C_TYPE_MESSAGE;
         if (!next || (is_message && left == 0)) {
+            const char *expected = next ? "messages that are nested at most 32 deep" : "a whole field";
             tc_error_set(err, TC_EMALFORMED, "%s%s%s: expected %s at byte %zu of %zu", type->name, field ? "." : "",
-                         field ? field->name : "", next ? "messages that are nested at most 32 deep" : "a whole field",
-                         (size_t)(at - whole.data), whole.len);
-            return true;
+                         field ? field->name : "", expected, (size_t)(at - whole.data), whole.len);
+            return (struct tc_codec_fault){type->name, field ? field->name : NULL, expected};
         }
-        if (is_message && read_bytes(value, end, &inner) && find_damage(field->descriptor, inner, whole, left - 1, err))
-            return true;
+        if (is_message && read_bytes(value, end, &inner)) {
+            const struct tc_codec_fault fault = find_damage(field->descriptor, inner, whole, left - 1, err);
+            if (fault.expected)
+                return fault;
+        }
         done = (size_t)(next - bytes.data);
     }
-    return false;
+    return (struct tc_codec_fault){0};
 }
 
-static void explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_error *err)
+static struct tc_codec_fault explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes,
+                                     struct tc_error *err)
 {
-    if (type)
-        (void)find_damage(type, bytes, bytes, TC_FIELDS_DEPTH_MADE_MAX, err);
+    if (!type)
+        return (struct tc_codec_fault){0};
+    return find_damage(type, bytes, bytes, TC_FIELDS_DEPTH_MADE_MAX, err);
 }
 
 const struct tc_codec_class tc_proto_codec = {.name = "protobuf",

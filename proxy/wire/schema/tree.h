@@ -109,7 +109,7 @@ struct tc_tree_elements tc_tree_elements(const struct tc_syntax *syntax, const s
 const struct tc_tree *tc_tree_next(struct tc_tree_elements *elements);
 
 /* codec_class.explain. */
-void tc_tree_explain(const struct tc_syntax *syntax, struct tc_slice bytes, struct tc_error *err);
+struct tc_codec_fault tc_tree_explain(const struct tc_syntax *syntax, struct tc_slice bytes, struct tc_error *err);
 
 /* ---- tree_type.c ---- */
 

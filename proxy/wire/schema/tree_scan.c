@@ -108,11 +108,13 @@ const struct tc_tree *tc_tree_next(struct tc_tree_elements *elements)
     return &elements->_plain;
 }
 
-void tc_tree_explain(const struct tc_syntax *syntax, struct tc_slice bytes, struct tc_error *err)
+struct tc_codec_fault tc_tree_explain(const struct tc_syntax *syntax, struct tc_slice bytes, struct tc_error *err)
 {
     struct tc_scanner s = tc_tree_scanner(syntax, bytes, 0, NULL);
     struct tc_tree value = {0};
-    if (!(tc_tree_scan(&s, 0, &value) && tc_tree_scan_end(&s)))
-        tc_error_set(err, s.rc, "expected %s at byte %zu of %zu", s.expected,
-                     bytes.len > 0 ? (size_t)(s.at - bytes.data) : 0, bytes.len);
+    if (tc_tree_scan(&s, 0, &value) && tc_tree_scan_end(&s))
+        return (struct tc_codec_fault){0};
+    tc_error_set(err, s.rc, "expected %s at byte %zu of %zu", s.expected,
+                 bytes.len > 0 ? (size_t)(s.at - bytes.data) : 0, bytes.len);
+    return (struct tc_codec_fault){.expected = s.expected};
 }
