@@ -109,7 +109,8 @@ struct tc_work *tc_work_new(const struct tc_oracle_env *env)
         return NULL;
     work->env = env;
     work->numbered = tc_waiting_new(env);
-    const bool needs_values = can_idle(env) || (env->protocol->may_hide_requests && !env->has_client_history);
+    const bool needs_values =
+        env->protocol->may_hide_requests ? !env->has_client_history : env->protocol->decides_always;
     if (needs_values)
         work->requests = tc_table_new(REQUESTS_MAX, sizeof(struct request));
     if (work->numbered && (work->requests || !needs_values))
@@ -256,7 +257,7 @@ static void record_message(struct tc_work *w, const struct tc_observation *obser
 
 static void record_execution(struct tc_work *w, const struct tc_observation *observation)
 {
-    if (w->requests && !can_idle(w->env))
+    if (w->requests && w->env->protocol->may_hide_requests)
         record_served(w, &observation->executed.value);
     if (!tc_oracle_judges(w->env, observation->node) || observation->executed.origin != TC_EXEC_EXECUTED)
         return;

@@ -147,7 +147,7 @@ static void a_halt_with_too_many_faults_is_expected(void **state)
     bench_down(&b, 1); /* the run itself stops the nodes at its end */
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_EXPECTED);
-    assert_non_null(strstr(j->findings[0].text, "the cluster stands still"));
+    assert_string_equal(j->findings[0].cause, "standstill");
     assert_false(tc_judge_violations(b.judge));
     bench_close(&b);
 }
@@ -240,7 +240,7 @@ static void one_execution_does_not_answer_a_request(void **state)
     bench_wait(&b, BOUND + 1000000);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_non_null(strstr(j->findings[0].text, "while 1 request waits"));
+    assert_string_equal(j->findings[0].cause, "late-decision");
     bench_close(&b);
 }
 

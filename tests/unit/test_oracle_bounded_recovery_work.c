@@ -1,4 +1,4 @@
-/* Progress of a described protocol: when it has work, and when it was put to the test. */
+/* Progress of a cluster: when it has work, and when it was put to the test. */
 #include "claims_bench.h"
 
 enum load { NONE, OUTSIDE, RUNS, ENDS, FAILS };
@@ -234,9 +234,64 @@ static void the_end_waits_for_a_decision_after_the_attack_or_for_the_bound(void 
     }
 }
 
+/* Each row is a cluster that stands still after steady decisions, with clients outside of turncoat's sight. */
+static void capabilities_decide_what_a_standstill_means(void **state)
+{
+    static const struct {
+        bool may_hide_requests, decides_always, idles, has_transaction;
+        enum tc_outcome outcome;
+    } rows[] = {
+        {.decides_always = true, .outcome = TC_BROKEN},
+        {.decides_always = true, .may_hide_requests = true, .outcome = TC_BROKEN},
+        {.decides_always = true, .idles = true, .outcome = TC_SHOWN},
+        {.decides_always = true, .idles = true, .has_transaction = true, .outcome = TC_BROKEN},
+        {.may_hide_requests = true, .outcome = TC_OPEN},
+        {.may_hide_requests = true, .has_transaction = true, .outcome = TC_BROKEN},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.views_restart = true;
+        c.protocol.may_hide_requests = rows[i].may_hide_requests;
+        c.protocol.decides_always = rows[i].decides_always;
+        c.b.config.has_no_outside_clients = false;
+        chain_open(&c);
+        c.b.cluster.waits_for_work = rows[i].idles;
+        chain_steps(&c, 25, ALL, ALL);
+        bench_phase(&c.b, TC_RUN_DURING);
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        if (rows[i].has_transaction)
+            send_request(&c, 0, 'x');
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        chain_finish(&c);
+        assert_int_equal(chain_claim(&c, "progress")->outcome, rows[i].outcome);
+        bench_close(&c.b);
+    }
+}
+
+static void an_unanswered_request_is_work_for_every_protocol(void **state)
+{
+    for (int may_hide = 0; may_hide < 2; may_hide++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.may_hide_requests = may_hide;
+        c.b.config.has_client_history = true;
+        chain_begin(&c);
+        bench_observe(
+            &c.b, (struct tc_observation){.kind = TC_OBS_REQUESTED, .node = TC_CLIENT_FIRST, .client.timestamp = 1});
+        bench_wait(&c.b, LONG_STEPS * STEP);
+        const struct tc_judgement *j = bench_finish(&c.b, "bounded-recovery");
+        assert_int_equal(j->status, TC_VIOLATED);
+        assert_string_equal(j->findings[0].cause, "late-decision");
+        bench_close(&c.b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(capabilities_decide_what_a_standstill_means),
+        cmocka_unit_test(an_unanswered_request_is_work_for_every_protocol),
         cmocka_unit_test(a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not),
         cmocka_unit_test(requests_are_work_even_if_nothing_was_ever_decided),
         cmocka_unit_test(requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work),
