@@ -50,7 +50,4 @@ void tc_coverage_line(struct tc_coverage *coverage, uint16_t node, struct tc_sli
 struct tc_judge;
 void tc_coverage_finish(struct tc_coverage *coverage, const struct tc_judge *judge);
 
-/* Copies tc_finding_key into `buffer`, cut to `size` ≥ 1, and returns that. */
-const char *tc_finding_cause(const struct tc_finding *finding, char *buffer, size_t size);
-
 #endif

@@ -9,14 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EVENTS_FIRST  2u /* cuts, pauses and restarts that are told of many: the first ones */
-#define EVENTS_LAST   4u /* and those before the finding */
-#define EVENTS_ALL    12u
-#define AT_ONCE_NS    UINT64_C(50000000) /* within which events count as simultaneous */
-#define STEPS_MAX     2u                 /* earlier steps of the replica that went wrong */
-#define OUTCOMES_MAX  3u
-#define WAITING_SHOWN 4u   /* replicas of a halt, in plain text */
-#define FINDING_BYTES 110u /* of a finding in plain text, where other lines have all of it */
+#define EVENTS_FIRST 2u /* cuts, pauses and restarts that are told of many: the first ones */
+#define EVENTS_LAST  4u /* and those before the finding */
+#define EVENTS_ALL   12u
+#define AT_ONCE_NS   UINT64_C(50000000) /* within which events count as simultaneous */
+#define STEPS_MAX    2u                 /* earlier steps of the replica that went wrong */
+#define OUTCOMES_MAX 3u
 
 /* Inserts a line by its time, after those of the same time. Without a time it goes last. */
 static void add_line(json_t *story, const char *role, uint64_t time_ns, const char *text)
@@ -248,40 +246,4 @@ json_t *tc_story_load(const char *dir, const char *oracle)
         return result;
     json_decref(result);
     return NULL;
-}
-
-static void add_text_line(struct tc_buf *out, const char *head, const char *label, const char *text, size_t bytes_max)
-{
-    size_t len = text ? strnlen(text, bytes_max) : 0;
-    while (len > 0 && ((unsigned char)text[len] & 0xc0u) == 0x80u)
-        len--;
-    tc_buf_format(out, "  %-10s %-10s ", head, label);
-    tc_buf_escape_bytes(out, TC_ESCAPE_TERMINAL, text ? text : "", len);
-    tc_buf_add(out, text && text[len] ? "…\n" : "\n");
-}
-
-void tc_story_add_text(const json_t *result, struct tc_buf *out)
-{
-    const json_t *story = json_object_get(result, "story");
-    const json_t *waiting =
-        tc_story_is_halt(result) ? json_object_get(json_object_get(result, "halt"), "waiting") : NULL;
-    char head[32];
-    for (size_t i = 0; i < json_array_size(story) && i < TC_STORY_LINES_MAX; i++) {
-        const json_t *line = json_array_get(story, i);
-        const uint64_t time_ns = tc_json_ns(line, "time_ns");
-        const bool is_fault = strcmp(tc_json_string(line, "role"), "fault") == 0;
-        snprintf(head, sizeof head, "%.3f s", (double)time_ns / 1e9);
-        add_text_line(out, time_ns == TC_NEVER_NS ? "" : head, tc_story_label(line), tc_json_string(line, "text"),
-                      is_fault ? TC_BUF_MAX : FINDING_BYTES);
-    }
-    for (size_t i = 0; i < json_array_size(waiting) && i < WAITING_SHOWN; i++) {
-        const json_t *row = json_array_get(waiting, i), *lacks = json_object_get(row, "lacks");
-        snprintf(head, sizeof head, "replica %d", (int)tc_json_integer(row, "replica"));
-        add_text_line(out, head, "state", tc_json_string(row, "state"), TC_BUF_MAX);
-        add_text_line(out, "", "last sent", tc_json_string(row, "sent"), TC_BUF_MAX);
-        for (size_t k = 0; k < json_array_size(lacks) && k < TC_STORY_LINES_MAX; k++)
-            add_text_line(out, "", "lacks", json_string_value(json_array_get(lacks, k)), TC_BUF_MAX);
-    }
-    if (json_array_size(waiting) > WAITING_SHOWN)
-        tc_buf_format(out, "  …          %zu more; the report has all\n", json_array_size(waiting) - WAITING_SHOWN);
 }

@@ -21,8 +21,4 @@ bool tc_story_is_halt(const json_t *result);
 /* "fault", "wrong step" …: the label of a line. Static. */
 const char *tc_story_label(const json_t *line);
 
-/* Adds the story of a result (may be NULL) and the first replicas of its halt as lines of plain text, escaped for a
- * terminal. Long findings are shortened. */
-void tc_story_add_text(const json_t *result, struct tc_buf *out);
-
 #endif
