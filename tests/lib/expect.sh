@@ -55,6 +55,9 @@ expect() {
 #   missed latency                            a threshold: met, missed
 #   note no-trace                             a note of this kind
 #   verdict holds faults.bitten=8             the whole result
+#   total.runs=70 violations=                 the same, without a verdict
+#   found justification rule=lock             a violation that a hunt reports
+#   broke agreement                           an oracle that was violated in some run of a hunt
 # STATUS, NAME and VALUE are regular expressions for the whole word, and a list is written 0,1,2. Where no field tells two cases
 # apart, wording=NAME requires a sentence that matches this pattern of `wording`.
 shows() {
