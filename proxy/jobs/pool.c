@@ -430,7 +430,8 @@ int tc_jobs_spawn(struct tc_jobs *pool, void *job, const char *program, const ch
         struct tc_error why = {0};
         (void)signal(SIGINT, SIG_DFL); /* a shell ignores it for background commands, which would lose an early stop */
         enter_child(pool, output);
-        execv(program, (char *const *)(uintptr_t)words); /* leaves the words alone */
+        /* NOLINTNEXTLINE(performance-no-int-to-ptr): the cast only drops const, and exec leaves the words alone */
+        execv(program, (char *const *)(uintptr_t)words);
         tc_error_set(&why, TC_EIO, "cannot start %s: %s", program, strerror(errno));
         tc_failure_print(why.text);
         _exit(tc_error_exit(why.code));
