@@ -72,7 +72,7 @@ void tc_jobs_set_limit(struct tc_jobs *pool, uint64_t limit_ns);
 /* A heartbeat, for `work` to call with its job: the time limit counts from now. */
 void tc_jobs_beat(void *job);
 
-/* The number of jobs that were started, and whose end was not reported yet. */
+/* The number of jobs that were started and not yet reported as ended. */
 uint32_t tc_jobs_busy(const struct tc_jobs *pool);
 
 /* Whether SIGINT or SIGTERM has come, also since the last wait. The pool is then stopped. */
