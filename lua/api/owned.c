@@ -18,7 +18,7 @@ struct tc_decoded *tc_decoded_new(lua_State *L, size_t bytes)
     if (!script)
         luaL_error(L, "messages exist in handlers only");
     if (script->decoded_count == TC_DECODED_MAX)
-        luaL_error(L, "more than %d owned messages decoded in one call", TC_DECODED_MAX);
+        tc_lua_raise_mistake(L, "more than %d owned messages decoded in one call", TC_DECODED_MAX);
     tc_sandbox_charge(L, 200 + bytes / 8);
     struct tc_decoded **place = &script->decoded[script->decoded_count];
     if (!*place) {

@@ -170,10 +170,10 @@ static bool handle_down(struct tc_run_checks *checks, uint16_t a, uint16_t b, ch
 bool tc_run_links_misdialled(const struct tc_run_checks *checks, const struct tc_observation *broken)
 {
     bool found = false;
-    for (uint16_t other = 0; broken->exit.status == TC_EKEY && other < checks->session->cluster.n; other++) {
+    for (uint16_t other = 0; broken->exit.found_id && other < checks->session->cluster.n; other++) {
         char id[TC_IDENTITY_ID_SIZE];
         tc_run_peers_id(checks->nodes, other, id);
-        found |= other != broken->node && strstr(broken->text, id) != NULL;
+        found |= other != broken->node && strcmp(broken->exit.found_id, id) == 0;
     }
     return found;
 }

@@ -1,6 +1,7 @@
 /* Connections with a transport: decrypts received bytes into frames, and encrypts frames before writing them. All
  * frames written in one step are encrypted together at its end, so that small messages share an encrypted frame. */
 #include "internal.h"
+#include "note.h"
 #include "proxy/base/names.h"
 
 #include <inttypes.h>
@@ -23,7 +24,7 @@ static void count_long_message(struct tc_engine *e, struct tc_pair *pair, uint32
     snprintf(text, sizeof text, "%s → %s: a message of %" PRIu64 " bytes is too long to decode: forwarded as it came",
              tc_node_name(lane->from, from), tc_node_name(lane->to, to), len);
     char *copy = tc_engine_copy(text, strlen(text) + 1);
-    tc_engine_observe(e, TC_OBS_NOTE, lane->from, lane->to)->text = copy ? copy : "a message is too long to decode";
+    tc_engine_note(e, TC_NOTE_CONNECTION, lane->from, lane->to)->text = copy ? copy : "a message is too long to decode";
     tc_engine_retire(e, copy);
 }
 
@@ -72,6 +73,11 @@ static void break_pair(struct tc_engine *e, uint32_t conn, struct tc_pair *pair,
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_BROKEN, nodes[side], nodes[!side]);
     o->text = text ? text : "an encrypted connection broke";
     o->exit.status = err->code;
+    if (pair->io.found_id[0]) {
+        char *id = tc_engine_copy(pair->io.found_id, sizeof pair->io.found_id);
+        o->exit.found_id = id;
+        tc_engine_retire(e, id);
+    }
     pair->broken = true;
     tc_engine_retire(e, text);
     if (err->code == TC_ELIMIT) /* a bound of turncoat's, not a fault of the peer */
@@ -260,7 +266,7 @@ size_t tc_engine_measure_carried(struct tc_engine *e, uint32_t conn, struct tc_s
 /* `status` is that of the transport's `send`. The judge does not count such a message as a lie that arrived. */
 static void note_refusal(struct tc_engine *e, const struct tc_lane *lane, int status)
 {
-    struct tc_observation *note = tc_engine_observe(e, TC_OBS_NOTE, lane->from, lane->to);
+    struct tc_observation *note = tc_engine_note(e, TC_NOTE_NO_EFFECT, lane->from, lane->to);
     note->not_carried = true;
     if (status == TC_EMALFORMED)
         note->text = "this link carries only whole messages, and the attack's bytes are none: they were not sent";

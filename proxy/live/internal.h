@@ -248,8 +248,8 @@ struct tc_live {
     struct tc_live_machine machines[TC_REPLICAS_MAX];
     uint16_t machine_count; /* none from here on was changed */
 
-    struct tc_nodeset failed_beside;   /* replicas whose entry in `panics` names another command of their `start` */
-    char panics[TC_REPLICAS_MAX][256]; /* of the present processes, in their own words; "": none */
+    struct tc_nodeset failed_beside;         /* replicas for which `panics` names another command of their `start` */
+    char panics[TC_REPLICAS_MAX][256];       /* of the present processes, in their own words; "": none */
     struct tc_trace traces[TC_REPLICAS_MAX]; /* of the present processes */
     struct tc_live_source *sources;
     struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch;

@@ -106,10 +106,11 @@ static int forward_long(struct tc_transport *t, unsigned side, struct tc_transpo
     return status;
 }
 
-/* Checks that the peer has the expected key. */
-static int check_peer(const struct tc_transport *t, unsigned side, struct tc_error *err)
+/* Checks that the peer has the expected key. If not, `found` is its id. */
+static int check_peer(const struct tc_transport *t, unsigned side, char found[static TC_IDENTITY_ID_SIZE],
+                      struct tc_error *err)
 {
-    char expected[41], found[41];
+    char expected[TC_IDENTITY_ID_SIZE];
     const struct tc_secret *secret = &t->ends[side].secret;
     if (!t->config.is_known[side] || secret->state != TC_SECRET_OPEN ||
         memcmp(secret->peer, t->config.known[side], sizeof secret->peer) == 0)
@@ -126,7 +127,7 @@ static int peers_receive(struct tc_transport *t, unsigned side, struct tc_slice 
     const bool was_open = end->secret.state == TC_SECRET_OPEN;
     int status = tc_secret_receive(&end->secret, wire, &io->wire[side], &end->plain, err);
     if (status == 0 && !was_open)
-        status = check_peer(t, side, err);
+        status = check_peer(t, side, io->found_id, err);
     if (status == 0 && end->plain.len > 0) {
         status = tc_mconnection_receive(&end->packets, tc_bytes_slice(&end->plain), &end->out, &io->frames[side], err);
         end->plain.len = 0;

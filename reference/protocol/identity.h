@@ -5,8 +5,6 @@
 
 #include "protocol.h"
 
-#define TC_IDENTITY_ID_SIZE 41
-
 struct tc_identity_class {
     const char *link_file, *signing_file; /* below home: the key of its links; the key that signs its messages */
     const char *expected;                 /* description of a link_file, for messages */

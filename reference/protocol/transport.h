@@ -25,6 +25,8 @@ void tc_bytes_shrink(struct tc_bytes *bytes, size_t size); /* frees unused memor
 void tc_bytes_free(struct tc_bytes *bytes);
 struct tc_slice tc_bytes_slice(const struct tc_bytes *bytes);
 
+#define TC_IDENTITY_ID_SIZE 41 /* bytes of a peer's id, with the NUL */
+
 /* Output of a transport: each call appends, the caller empties. */
 struct tc_transport_io {
     /* Input, set by the caller before `receive`, `end` and `flush`. */
@@ -41,6 +43,8 @@ struct tc_transport_io {
     bool long_waits[2];      /* one received on this side was not forwarded yet; of HTTP: any message */
     uint64_t long_passed[2]; /* length, at least, of the last one forwarded from this side; reset by the caller */
     bool long_noted[2];      /* for the caller: it has reported one */
+
+    char found_id[TC_IDENTITY_ID_SIZE]; /* after TC_EKEY of `receive`: the id that the peer proved; else "" */
 };
 
 /* A deliberate fault in the handshake with one side (after evil_secret_connection_test.go of CometBFT). */

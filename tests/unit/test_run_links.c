@@ -144,11 +144,12 @@ static void a_broken_link_does_not_bypass_turncoat(void **state)
 /* A connecting node that learnt another link's address by gossip is ignored; a node with an unknown key is reported. */
 static void a_node_on_another_nodes_link_is_ignored(void **state)
 {
-    static const char *const found[] = {"found 0000000000000000000000000000000000000001", "found another"};
+    static const char *const found[] = {"0000000000000000000000000000000000000001", "another"};
     for (int i = 0; i < 2; i++) {
         struct world w;
         char text[TC_RUN_LINK_TEXT_MAX];
-        struct tc_observation broken = {.kind = TC_OBS_BROKEN, .node = 0, .peer = 3, .text = found[i]};
+        struct tc_observation broken = {.kind = TC_OBS_BROKEN, .node = 0, .peer = 3, .text = "a wrong key"};
+        broken.exit.found_id = found[i];
         broken.exit.status = TC_EKEY;
         open_world(&w, false);
         w.run.checks.phase = TC_RUN_BEFORE;
