@@ -347,8 +347,8 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
 static uint32_t bounded_recovery_wants(const struct tc_oracle *o)
 {
     const uint32_t chain = TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_OTHER);
-    const uint32_t load =
-        o->env->protocol->has_unknown_messages ? TC_KIND_BIT(TC_KIND_OTHER) : 0; /* requests without a row */
+    /* Requests may have no row. */
+    const uint32_t load = o->env->protocol->has_unknown_messages ? TC_KIND_BIT(TC_KIND_OTHER) : 0;
     return o->env->protocol->views_restart ? UINT32_MAX : ~chain | load;
 }
 

@@ -67,11 +67,6 @@ struct tc_oracle {
     uint64_t voted_view[TC_REPLICAS_MAX]; /* highest view voted in */
 };
 
-static bool has_formula(const struct tc_protocol *protocol, uint32_t n)
-{
-    return protocol->row_count <= ROWS_MAX && protocol->cost(protocol, n, NULL) > 0;
-}
-
 /* By the protocol's formula: votes are broadcast if one kind of vote alone costs more than one message for each
  * replica. */
 static bool is_vote_broadcast(const struct tc_protocol *protocol, uint32_t n)
@@ -98,7 +93,7 @@ static bool participation_init(struct tc_oracle *o)
     const struct tc_oracle_env *env = o->env;
     o->n = env->protocol_env.cluster->n;
     o->broadcast = is_vote_broadcast(env->protocol, o->n);
-    o->is_learning = !has_formula(env->protocol, o->n);
+    o->is_learning = env->protocol->may_gossip;
     o->is_gossip = env->protocol->gossips;
     o->first_phase = first_phase(env->protocol);
     for (int phase = 0; phase < TC_PHASE_COUNT; phase++)

@@ -20,7 +20,7 @@ struct count {
     const struct tc_oracle_env *env;
     struct tc_nodeset members;    /* distinct members with a valid signature */
     struct tc_nodeset unverified; /* members with a statement that is neither valid nor invalid */
-    uint32_t nameless;            /* statements whose row does not read the signer */
+    uint32_t nameless;            /* statements of a row that does not read the signer */
     bool undecided;               /* a key or the budget was missing */
     bool has_strangers;           /* a signer is no replica of the cluster file */
 };

@@ -9,7 +9,7 @@
 
 enum tc_audit_question {
     TC_AUDIT_MISSPELT,     /* a name that is plainly wrong, although more messages may come */
-    TC_AUDIT_WRONG_ROW,    /* a row whose signatures do not verify, or whose messages change when encoded again */
+    TC_AUDIT_WRONG_ROW,    /* a row with wrong signatures, or with messages that change when encoded again */
     TC_AUDIT_UNREAD,       /* at the end: a row that matches no message, or a field that is absent or unreadable */
     TC_AUDIT_OMITTED_VIEW, /* a view that no message has, and that was taken for 0 */
 };

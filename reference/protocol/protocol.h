@@ -199,7 +199,6 @@ struct tc_protocol {
 #define CAPABILITY(name) bool name;
 #include "capabilities.def"
 #undef CAPABILITY
-    bool is_described;
 
     const char *view_word, *sequence_word;  /* the protocol's own terms ("round"); NULL: "view", "sequence" */
     const char *prepare_word, *commit_word; /* its names of these phases ("prevote"); NULL: "prepare", "commit" */

@@ -296,7 +296,6 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .http = &description->http,
         .decided_by = find_decided_by(description),
         .files = {description->path, description->schemas, description->schema_files, description->schema_file_count},
-        .is_described = true,
         .own_phases = description->own_phases,
         .own_phase_count = description->own_phase_count,
         .phase_order = description->phase_order[0] ? description->phase_order : NULL,

@@ -475,8 +475,6 @@ extern const struct tc_rpc_class tc_described_endpoint;
 /* The same by one gRPC call with an answer for each decision. */
 extern const struct tc_rpc_class tc_described_call;
 
-#define tc_described_reply tc_protocol_read_reply
-
 /* Reads a decision from a line of the output of the replica out->node, in its out->incarnation. 1: `out` is an
  * execution, or what `members` or `history` read; 0: the line says nothing. */
 int tc_described_line(struct tc_described *protocol, struct tc_slice line, struct tc_arena *arena,
