@@ -68,7 +68,7 @@ static void add_waiting(struct tc_doc *parent, const json_t *waiting, size_t beg
         const json_t *row = json_array_get(waiting, i), *lacks = json_object_get(row, "lacks");
         struct tc_doc *line = tc_doc_styled(group, TC_DOC_PARAGRAPH, "replica", NULL);
         tc_doc_format(add_label(line, TC_DOC_STRONG, NULL), "replica %d", (int)tc_json_integer(row, "replica"));
-        add_label(line, TC_DOC_EMPHASIS, "state")->formats = TC_TERMINAL;
+        add_label(tc_doc_only(line, TC_TERMINAL), TC_DOC_EMPHASIS, "state");
         tc_doc_add(line, TC_DOC_SPAN, tc_json_string(row, "state"));
         add_halt_line(group, "last sent", tc_json_string(row, "sent"));
         for (size_t k = 0; k < json_array_size(lacks) && k < TC_STORY_LINES_MAX; k++)
