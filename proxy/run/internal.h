@@ -114,7 +114,7 @@ const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]
 /* ---- sink.c ---- */
 
 /* The session's config.observed: passes an observation that has been judged to monitor, recorder and terminal. */
-void tc_run_record_observation(void *run, const struct tc_observation *observation);
+void tc_run_record_observation(void *self, const struct tc_observation *observation);
 
 /* The sink that a world sends its observations, decisions and progress to. */
 struct tc_sink tc_run_sink(struct tc_run *run);

@@ -28,8 +28,8 @@ static const struct tc_observation *explain_full_disk(const struct tc_run *run, 
 static void update_silence(struct tc_run *run, const struct tc_observation *observation)
 {
     if (observation->kind == TC_OBS_FAULTS)
-        for (uint16_t node = 0; node < run->session.cluster.n; node++)
-            tc_run_silence_reset(&run->checks.silence, node, observation->time_ns);
+        for (uint32_t node = 0; node < run->session.cluster.n; node++)
+            tc_run_silence_reset(&run->checks.silence, (uint16_t)node, observation->time_ns);
     else if (observation->kind == TC_OBS_MESSAGE && observation->message.sent)
         tc_run_silence_sent(&run->checks.silence, observation->node, observation->time_ns,
                             tc_run_silence_ns(&run->checks.silence, &run->session.cluster));
