@@ -236,7 +236,7 @@ static void init_executors(struct executors *executors, const struct tc_executio
     add_replica(executors, &report->fact);
 }
 
-/* A full table reuses its oldest row, whose further outcomes are then freed. */
+/* A full table reuses its oldest row; the further outcomes of that row are then freed. */
 static void add_row(struct tc_executions *store, const struct tc_execution_report *report)
 {
     const uint64_t sequence = report->fact.sequence, forgotten = tc_table_forgotten(store->rows);
@@ -310,7 +310,7 @@ int tc_executions_commit(struct tc_executions *store)
 
 /* ---- questions ---- */
 
-/* Prefers the replicas whose time is known. */
+/* Prefers the replicas with a known time. */
 static uint16_t choose_witness(const struct executors *executors, const struct tc_nodeset *correct)
 {
     assert(!tc_nodeset_empty(correct));
