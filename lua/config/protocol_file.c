@@ -177,8 +177,8 @@ static int run_file(struct tc_protocol_file *file, struct tc_error *err)
     const char *kind = rc == 0 ? tc_declared_kind(box->L, -1) : NULL;
     const bool is_model = kind && strcmp(kind, "model") == 0;
     if (rc == 0 && !is_model && (!kind || strcmp(kind, "protocol") != 0))
-        return tc_error_set(err, TC_EUSAGE, "%s:1: expected 'return protocol \"name\" { … }', found %s", file->path,
-                            kind ? kind : luaL_typename(box->L, -1));
+        return tc_error_set(err, TC_EUNSUPPORTED, "%s:1: expected 'return protocol \"name\" { … }', found %s",
+                            file->path, kind ? kind : luaL_typename(box->L, -1));
     if (is_model)
         rc = tc_protocol_model(file, err);
     if (rc == 0) {

@@ -301,9 +301,9 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     query.found |= tc_help_api(query.name);
     query.found |= tc_help_metrics(query.name);
     query.found |= is_word;
-    /* A protocol file with a mistake; of another file the text says that it is none. */
+    /* A protocol file with a mistake; a file of another kind is TC_EUNSUPPORTED. */
     if (!query.found && tc_script_is_path(query.name) && mistake.code != TC_ENOT_FOUND &&
-        !strstr(mistake.text, "expected 'return protocol"))
+        mistake.code != TC_EUNSUPPORTED)
         return tc_error_set(err, mistake.code, "%s", mistake.text);
     if (!query.found && tc_script_is_path(query.name))
         return print_file_help(tc_command_lua_dir(a), query.name, err);

@@ -58,6 +58,14 @@ void tc_node_buffer_free(struct tc_node_buffer *b)
 static void close_with(struct tc_node_conn *conn, const char *why)
 {
     tc_node_conn_close(conn);
+    conn->has_peer_ended = false;
+    conn->ops->closed(conn->self, conn, why);
+}
+
+static void close_after_peer(struct tc_node_conn *conn, const char *why)
+{
+    tc_node_conn_close(conn);
+    conn->has_peer_ended = true;
     conn->ops->closed(conn->self, conn, why);
 }
 
@@ -99,9 +107,11 @@ static void receive_bytes(struct tc_node_conn *conn)
         conn->in.end += (size_t)n;
         pass_frames(conn);
     } else if (n == 0) {
-        close_with(conn, "closed by the other side");
+        close_after_peer(conn, "closed by the other side");
+    } else if (errno == ECONNRESET) {
+        close_after_peer(conn, "reset by the other side");
     } else if (errno != EAGAIN && errno != EINTR) {
-        close_with(conn, errno == ECONNRESET ? "reset by the other side" : "cannot be read");
+        close_with(conn, "cannot be read");
     }
 }
 

@@ -36,10 +36,11 @@ struct tc_node_conn {
     struct tc_loop *loop;
     struct tc_loop_watch watch;
     struct tc_node_buffer in, out;
-    int fd;          /* -1: closed, which the owner sets before the first opening */
-    uint16_t node;   /* set by the owner: the node at the other end; TC_NODE_NONE: unknown */
-    bool connecting; /* outgoing, not yet established */
-    bool blocked;    /* the socket's buffer is full */
+    int fd;              /* -1: closed, which the owner sets before the first opening */
+    uint16_t node;       /* set by the owner: the node at the other end; TC_NODE_NONE: unknown */
+    bool connecting;     /* outgoing, not yet established */
+    bool blocked;        /* the socket's buffer is full */
+    bool has_peer_ended; /* for the callback `closed`: the other side closed or reset the connection */
 };
 
 /* Takes over a connected or connecting socket (tc_connect_start) and watches it. TC_EIO: the socket was closed. */

@@ -70,7 +70,7 @@ static void accepted_closed(void *self, struct tc_node_conn *conn, const char *w
     struct tc_node *node = self;
     clear_newest(node, conn);
     node->has_reported_refusal = false;
-    if (strncmp(why, "closed", 6) != 0 && strncmp(why, "reset", 5) != 0)
+    if (!conn->has_peer_ended)
         tc_node_output_complain(&node->output, node->options->id, conn->node, "connection ended: %s", why);
 }
 
