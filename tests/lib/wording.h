@@ -1,19 +1,27 @@
 /* Compares the sentences of oracles, justifiers and rules with tests/golden/wording/SUITE.tsv, so that no test contains
  * one. A line there has the name of a function and a sentence; the lines of a function are in the order of its calls.
- * With TC_GOLDEN_UPDATE set, the suite writes its file anew. Include this after cmocka.h. */
+ * With TC_GOLDEN_UPDATE set, the suite writes its file anew. */
 #ifndef TC_TEST_WORDING_H
 #define TC_TEST_WORDING_H
 
+#include <setjmp.h>
+#include <stdarg.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include <cmocka.h>
 
 #define WORDING_LINES_MAX 1024 /* of one suite */
 #define WORDING_LEN_MAX   4096 /* bytes of a line or path */
 
 /* Fails the test unless `text`, which is one line, is the next stored sentence of the calling function. */
-#define assert_wording(text) assert_true(wording_check(__BASE_FILE__, __func__, text))
+#define assert_wording(text) assert_wording_in(__func__, text)
+
+/* The same for a helper that stores its sentences under the name of its caller. */
+#define assert_wording_in(function, text) assert_true(wording_check(__BASE_FILE__, function, text))
 
 /* The progress of a suite through its file. */
 struct wording {

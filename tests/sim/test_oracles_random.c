@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
 #include "oracle_lab.h"
 #include "reference/pbft/replica.h"
 
@@ -120,7 +121,7 @@ static void a_fork_is_explained(void **state)
             continue;
         }
         const struct tc_finding *f = &j->findings[0];
-        assert_non_null(strstr(f->because, "'s prepare names "));
+        assert_wording(f->because);
         assert_true(f->evidence_count > 4);
         for (uint32_t i = 2; i < f->evidence_count; i++)
             assert_true(f->evidence[i].signature_valid && f->evidence[i].frame.len > 0);

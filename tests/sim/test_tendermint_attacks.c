@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
+
 #define SECOND UINT64_C(1000000000)
 
 /* Runs an attack of this folder against n replicas with short timers. It must take effect, and all oracles must hold.
@@ -48,7 +50,7 @@ static void test_a_double_vote_costs_the_power(void **state)
     sim_run_load(&run, "tendermint-double-vote", 3);
     sim_run_go(&run);
     assert_int_equal(run.summary.status, TC_HOLDS);
-    assert_non_null(strstr(run.summary.sentence, "with 1 traitor,"));
+    assert_wording(run.summary.sentence);
     sim_run_free(&run);
 }
 

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "proxy/wire/described/described.h"
 
 #define STEP       UINT64_C(50000000)
@@ -114,14 +115,18 @@ static inline const struct tc_claim *chain_claim(const struct chain *c, const ch
     return NULL;
 }
 
-/* Finishes, checks the exit code and one claim, the text of which must contain `text`, and closes the bench. */
-static inline void chain_expect(struct chain *c, int exit_code, const char *name, enum tc_outcome outcome,
-                                const char *text)
+/* Finishes, checks the exit code and the outcome and wording of one claim, and closes the bench. */
+#define chain_expect(...) chain_expect_in(__func__, __VA_ARGS__)
+
+static inline void chain_expect_in(const char *test, struct chain *c, int exit_code, const char *name,
+                                   enum tc_outcome outcome)
 {
     const int found = chain_finish(c);
     const struct tc_claim *claim = chain_claim(c, name);
-    if (found != exit_code || !claim || claim->outcome != outcome || !strstr(claim->text, text))
+    if (found != exit_code || !claim || claim->outcome != outcome)
         fail_msg("exit %d: %s; %s: %s", found, c->summary.sentence, name, claim ? claim->text : "no such claim");
+    else
+        assert_wording_in(test, claim->text);
     bench_close(&c->b);
 }
 

@@ -40,7 +40,7 @@
 
 struct outcome {
     uint64_t breaches, judged, unjudged, late;
-    char rule[32], text[512], section[320], undescribed[64]; /* of the first breach */
+    char rule[32], cause[32], text[512], section[320], undescribed[64]; /* of the first breach */
     uint16_t replica;
 };
 
@@ -91,6 +91,7 @@ static inline void note_breach(void *self, const struct tc_breach *breach)
         return;
     outcome->replica = breach->replica;
     snprintf(outcome->rule, sizeof outcome->rule, "%s", breach->rule);
+    snprintf(outcome->cause, sizeof outcome->cause, "%s", breach->cause ? breach->cause : "");
     snprintf(outcome->text, sizeof outcome->text, "%s", breach->text);
     snprintf(outcome->section, sizeof outcome->section, "%s", breach->section);
 }

@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
+
 #define NAME "certificate-validity"
 
 /* v0.38.25: block 15, sent to a node that was killed and restarted. */
@@ -262,13 +264,12 @@ static void a_real_commit_holds(void **state)
     assert_int_equal(j->finding_total, 0);
 }
 
-static void assert_blamed(const struct tc_judgement *j, const char *who)
+static void assert_blamed(const struct tc_judgement *j)
 {
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_non_null(
-        strstr(j->findings[0].text, "replica 1 sent a block-response with a bad certificate: the certificate"));
-    assert_non_null(strstr(j->findings[0].text, who));
+    assert_string_equal(j->findings[0].cause, "sent");
+    assert_wording(j->findings[0].text);
     assert_true(j->findings[0].evidence[0].frame.len > 0);
 }
 
@@ -278,7 +279,7 @@ static void a_broken_signature_is_a_breach(void **state)
     struct tc_message m = decode_recorded(f);
     commit_of(&m)->signatures[0]->signature.data[5] ^= 1;
     m = encode_again(f, &m);
-    assert_blamed(judged(f, &m), "has 2 distinct members with a valid signature");
+    assert_blamed(judged(f, &m));
 }
 
 static void a_missing_signer_is_a_breach(void **state)
@@ -287,7 +288,7 @@ static void a_missing_signer_is_a_breach(void **state)
     struct tc_message m = decode_recorded(f);
     commit_of(&m)->signatures[1]->block_id_flag = 1;
     m = encode_again(f, &m);
-    assert_blamed(judged(f, &m), "has 2 distinct members");
+    assert_blamed(judged(f, &m));
 }
 
 static void a_repeated_signer_is_a_breach(void **state)
@@ -296,7 +297,7 @@ static void a_repeated_signer_is_a_breach(void **state)
     struct tc_message m = decode_recorded(f);
     commit_of(&m)->signatures[1] = commit_of(&m)->signatures[0];
     m = encode_again(f, &m);
-    assert_blamed(judged(f, &m), "has 2 distinct members");
+    assert_blamed(judged(f, &m));
 }
 
 static void another_chain_is_a_breach(void **state)
@@ -304,7 +305,7 @@ static void another_chain_is_a_breach(void **state)
     struct fixture *f = *state;
     struct tc_message m = decode_recorded(f);
     strcpy(f->cluster.id, "turnabout");
-    assert_blamed(judged(f, &m), "has 0 distinct members");
+    assert_blamed(judged(f, &m));
 }
 
 static void another_block_is_a_breach(void **state)
@@ -313,7 +314,7 @@ static void another_block_is_a_breach(void **state)
     struct tc_message m = decode_recorded(f);
     commit_of(&m)->block_id->hash.data[0] ^= 1;
     m = encode_again(f, &m);
-    assert_blamed(judged(f, &m), "has 0 distinct members");
+    assert_blamed(judged(f, &m));
 }
 
 static void a_commit_changed_by_turncoat_is_not_reported(void **state)
@@ -335,12 +336,12 @@ static struct tc_message make_bad_commit(struct fixture *f)
     return encode_again(f, &m);
 }
 
-static void assert_not_judged(struct fixture *f, const char *why)
+static void assert_not_judged(struct fixture *f)
 {
     const struct tc_judgement *j = finish(f);
     assert_int_equal(j->status, TC_NOT_JUDGED);
     assert_int_equal(j->finding_total, 0);
-    assert_non_null(strstr(j->result.reason, why));
+    assert_wording(j->result.reason);
 }
 
 /* Replica 0 signed and has 60 of 90; its power is reported after the commit was sent. */
@@ -364,7 +365,7 @@ static void two_signers_without_enough_power_are_a_breach(void **state)
     report_validators(f, 0, 1, 10, 4);
     send_message(f, &m);
     report_validators(f, 1, 9, 19, 4); /* the two signers have 29 of 49 */
-    assert_blamed(finish(f), "has 2 distinct members");
+    assert_blamed(finish(f));
 }
 
 /* Three of four replicas voted, but a fifth validator, which is not in the cluster file, has the same power. */
@@ -374,7 +375,7 @@ static void the_power_of_unlisted_validators_counts(void **state)
     struct tc_message m = decode_recorded(f);
     report_validators(f, 0, 1, 10, 5);
     send_message(f, &m);
-    assert_blamed(finish(f), "60.0 % of the voting power");
+    assert_blamed(finish(f));
 }
 
 /* One of the three signers is not in the cluster file: if its power is 21 of 61, the commit may be valid. */
@@ -403,7 +404,7 @@ static void an_unlisted_signer_with_enough_power_is_accepted(void **state)
 
 static void an_unlisted_signer_without_enough_power_is_a_breach(void **state)
 {
-    assert_blamed(signed_by_a_stranger(*state, 20), "has 2 distinct members");
+    assert_blamed(signed_by_a_stranger(*state, 20));
 }
 
 static void unknown_powers_are_not_judged(void **state)
@@ -411,7 +412,7 @@ static void unknown_powers_are_not_judged(void **state)
     struct fixture *f = *state;
     struct tc_message m = make_bad_commit(f);
     send_message(f, &m);
-    assert_not_judged(f, "no replica reported the voting powers");
+    assert_not_judged(f);
 }
 
 /* The chain ran before turncoat's first query, so the validators of that height are unknown. */

@@ -17,6 +17,8 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
+
 #define FALSE_NODE  3
 #define HEIGHTS     20
 #define NO_EVIDENCE "E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855"
@@ -324,10 +326,7 @@ static void test_unreadable_evidence_is_not_judged(void **state)
     static const struct {
         enum falsehood what;
         uint32_t accused;
-        const char *reason;
-    } rows[] = {{FOREIGN, 1, "; 1 could not be verified"},
-                {MANY, TC_RPC_EVIDENCE_MAX, "; 1 could not be verified"},
-                {FOREIGN_AND_FALSE, 1, "no block contained evidence"}};
+    } rows[] = {{FOREIGN, 1}, {MANY, TC_RPC_EVIDENCE_MAX}, {FOREIGN_AND_FALSE, 1}};
     all_falsify = true;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         assert_int_equal(run(rows[i].what, false, false), 0);
@@ -336,7 +335,7 @@ static void test_unreadable_evidence_is_not_judged(void **state)
         assert_int_equal(accused, rows[i].accused);
         assert_int_equal(judgement("agreement")->status, TC_HOLDS);
         assert_int_equal(judgement("evidence")->status, TC_NOT_JUDGED);
-        assert_non_null(strstr(judgement("evidence")->result.reason, rows[i].reason));
+        assert_wording(judgement("evidence")->result.reason);
         end();
     }
     all_falsify = false;
@@ -353,7 +352,7 @@ static void test_unreadable_evidence_of_one_node_is_ignored(void **state)
         assert_int_equal(accused, 1);
         assert_int_equal(judgement("evidence")->status, TC_HOLDS);
         assert_int_equal(judgement("evidence")->result.compared, 1);
-        assert_null(strstr(judgement("evidence")->result.reason, "could not be verified"));
+        assert_wording(judgement("evidence")->result.reason);
         end();
     }
 }
@@ -366,7 +365,7 @@ static void check_contradiction(enum falsehood how, const char *oracle)
         const struct tc_judgement *j = judgement(oracle);
         assert_int_equal(j->status, TC_VIOLATED);
         for (size_t i = 0; i < j->finding_count; i++)
-            assert_non_null(strstr(j->findings[i].text, "replica 3"));
+            assert_true(tc_nodeset_has(&j->findings[i].suspects, 3));
         end();
         assert_int_equal(run(how, first, true), 0);
         end();

@@ -1,4 +1,5 @@
 /* The judge: faults by F_s, F_l and f; the run's status, exit code and sentence. */
+#include "../lib/wording.h"
 #include "judge_fixture.h"
 #include "proxy/base/nodeset.h"
 
@@ -25,7 +26,7 @@ static void a_healthy_run_holds(void **state)
     assert_int_equal(s.exit_code, 0);
     assert_true(s.as_expected);
     assert_null(s.first);
-    assert_non_null(strstr(s.sentence, "oracles hold, turncoat signed for 0 replicas of 1 allowed"));
+    assert_wording(s.sentence);
 }
 
 /* Three replicas with f = 1, a plausible mistake in a cluster file: they tolerate no traitor at all. */
@@ -38,8 +39,7 @@ static void a_breach_of_too_few_replicas_is_expected(void **state)
     fork_log(&b, 1, 2, 4);
     const struct tc_verdict_summary s = finish(&b, 0);
     assert_int_equal(s.status, TC_EXPECTED);
-    assert_non_null(strstr(
-        s.sentence, "with 1 traitor of 0 allowed: 3 replicas tolerate 0 faulty, because n must be at least 3f+1"));
+    assert_wording(s.sentence);
     /* without a traitor it is a bug in the code */
     bench_open_config(&b, 3, 1, NULL, config_with(TC_EXPECTED, -1, true));
     load(&b);
@@ -57,8 +57,7 @@ static void a_breach_within_f_is_a_violation(void **state)
     assert_int_equal(s.status, TC_VIOLATED);
     assert_int_equal(s.exit_code, 1);
     assert_string_equal(s.first->oracle, "agreement");
-    assert_string_equal(s.sentence, "VIOLATED agreement, with 1 traitor of 1 allowed: sequence 4: replica 1 executed "
-                                    "6161…61, replica 2 executed 6262…62");
+    assert_wording(s.sentence);
     bench_close(&b);
 }
 
@@ -70,8 +69,7 @@ static void a_breach_beyond_f_is_expected(void **state)
     struct tc_verdict_summary s = finish(&b, 0);
     assert_int_equal(s.status, TC_EXPECTED);
     assert_int_equal(s.exit_code, 0);
-    assert_non_null(strstr(s.sentence, "agreement breached as expected, with 2 traitors of 1 allowed"));
-    assert_non_null(strstr(s.sentence, "n must be at least 3f+1"));
+    assert_wording(s.sentence);
 }
 
 /* Theory allows the breach, but the scenario expects the property to hold: the run fails, and the sentence states
@@ -84,8 +82,7 @@ static void an_unexpected_breach_beyond_f_fails_and_says_why(void **state)
     const struct tc_verdict_summary s = summarize(&b, 0);
     assert_int_equal(s.status, TC_EXPECTED);
     assert_int_equal(s.exit_code, 1);
-    assert_non_null(strstr(s.sentence, "agreement breached beyond f, with 2 traitors of 1 allowed, which theory allows "
-                                       "and this scenario did not expect: 4 replicas tolerate 1 faulty"));
+    assert_wording(s.sentence);
     bench_close(&b);
 }
 
@@ -104,7 +101,7 @@ static void three_replicas_tolerate_no_traitor(void **state)
     struct tc_verdict_summary s = finish(&b, 0);
     assert_int_equal(s.status, TC_HOLDS);
     assert_int_equal(s.exit_code, 3); /* the expected breach did not occur */
-    assert_non_null(strstr(s.sentence, "the expected breach did not occur"));
+    assert_wording(s.sentence);
 }
 
 static void an_unexpected_breach_beyond_f_fails(void **state)
@@ -155,12 +152,12 @@ static void missing_expected_evidence_fails(void **state)
     struct tc_verdict_summary s = finish(&b, 0);
     assert_int_equal(s.status, TC_HOLDS);
     assert_int_equal(s.exit_code, 3);
-    assert_non_null(strstr(s.sentence, "no detector caught the traitor"));
+    assert_wording(s.sentence);
     open_loaded(&b, config_with(TC_HOLDS, 1, true), 1);
     equivocate(&b, 0);
     s = finish(&b, 0);
     assert_int_equal(s.exit_code, 0);
-    assert_non_null(strstr(s.sentence, "replica 0 caught"));
+    assert_wording(s.sentence);
 }
 
 static void a_detector_that_names_a_correct_replica_violates(void **state)
@@ -218,7 +215,7 @@ static void a_known_weakness_is_expected(void **state)
     const struct tc_verdict_summary s = judge_client(TC_AUTH_MAC, true);
     assert_int_equal(s.status, TC_EXPECTED);
     assert_int_equal(s.exit_code, 0);
-    assert_non_null(strstr(s.sentence, "MACs"));
+    assert_wording(s.sentence);
     /* signed requests exclude this cause */
     assert_int_equal(judge_client(TC_AUTH_SIGNATURE, true).status, TC_THRESHOLD);
 }
@@ -230,7 +227,7 @@ static void missed_thresholds_exit_with_2(void **state)
     struct tc_verdict_summary s = finish(&b, 2);
     assert_int_equal(s.status, TC_THRESHOLD);
     assert_int_equal(s.exit_code, 2);
-    assert_string_equal(s.sentence, "2 thresholds missed");
+    assert_wording(s.sentence);
     open_loaded(&b, config_with(TC_HOLDS, -1, false), 0);
     fork_log(&b, 1, 2, 4);
     assert_int_equal(finish(&b, 2).exit_code, 1); /* a violation takes precedence */

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 
 #define SECOND UINT64_C(1000000000)
 
@@ -136,7 +137,8 @@ static void nothing_is_due_on_an_idle_chain(void **state)
             bench_message(&b, 0, 1, work == 2 ? &vote : &transaction, 1);
         const struct tc_judgement *j = wait_without_decisions(&b, 20);
         assert_int_equal(j->status, is_due ? TC_VIOLATED : TC_INCONCLUSIVE);
-        assert_true(is_due || strstr(j->result.reason, "nothing to decide"));
+        if (!is_due)
+            assert_wording(j->result.reason);
         bench_close(&b);
     }
 }

@@ -1,4 +1,5 @@
 /* The claims of a run: which it makes, checks, waivers, and when it needs more time. */
+#include "../lib/wording.h"
 #include "claims_bench.h"
 
 static void report_check(struct chain *c, const char *name, enum tc_outcome outcome, const char *why)
@@ -47,7 +48,7 @@ static void an_open_premise_lengthens_the_attack_by_one_bound_and_is_no_pass(voi
     assert_true(chain_needs_time(&c, TC_RUN_DURING, 0));
     assert_false(chain_needs_time(&c, TC_RUN_DURING, LONG_STEPS * STEP));
     end_attack(&c);
-    chain_expect(&c, 3, "premise", TC_OPEN, "it never led");
+    chain_expect(&c, 3, "premise", TC_OPEN);
 }
 
 static void the_last_report_of_a_check_counts_but_broken_stays(void **state)
@@ -59,7 +60,7 @@ static void the_last_report_of_a_check_counts_but_broken_stays(void **state)
         report_check(&c, "refused", is_broken ? TC_BROKEN : TC_OPEN, "first");
         report_check(&c, "refused", TC_SHOWN, "second");
         end_attack(&c);
-        chain_expect(&c, is_broken, "refused", is_broken ? TC_BROKEN : TC_SHOWN, is_broken ? "first" : "second");
+        chain_expect(&c, is_broken, "refused", is_broken ? TC_BROKEN : TC_SHOWN);
     }
 }
 
@@ -71,7 +72,7 @@ static void a_check_cannot_show_a_claim_that_the_oracles_leave_open(void **state
     report_check(&c, "safety", TC_SHOWN, "trust me");
     tc_judge_unread(c.b.judge, "replica 3 prints nothing");
     end_attack(&c);
-    chain_expect(&c, 3, "safety", TC_OPEN, "replica 3 prints nothing");
+    chain_expect(&c, 3, "safety", TC_OPEN);
 }
 
 static void a_waiver_excuses_an_open_claim_but_not_its_violation(void **state)
@@ -87,7 +88,8 @@ static void a_waiver_excuses_an_open_claim_but_not_its_violation(void **state)
         end_attack(&c);
         assert_int_equal(chain_finish(&c), forks);
         assert_int_equal(chain_claim(&c, "safety")->is_waived, !forks);
-        assert_true(forks || strstr(c.summary.sentence, "waived: safety"));
+        if (!forks)
+            assert_wording(c.summary.sentence);
         bench_close(&c.b);
     }
 }
@@ -116,20 +118,20 @@ static void a_finding_that_is_set_aside_hides_no_other(void **state)
 static void a_required_name_must_be_shown(void **state)
 {
     static const struct {
-        const char *name, *text;
+        const char *name;
         enum tc_outcome outcome;
-    } rows[] = {{"agreement", "sequence numbers", TC_SHOWN},
-                {"justification", "", TC_OPEN},
-                {"clients", "no request", TC_OPEN},
-                {"evidence", "no detector", TC_OPEN},
-                {"agrement", "no claim, oracle or check of this name", TC_OPEN}};
+    } rows[] = {{"agreement", TC_SHOWN},
+                {"justification", TC_OPEN},
+                {"clients", TC_OPEN},
+                {"evidence", TC_OPEN},
+                {"agrement", TC_OPEN}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct chain c;
         chain_init(&c);
         c.b.config.require = rows[i].name;
         run_attack(&c);
         end_attack(&c);
-        chain_expect(&c, rows[i].outcome == TC_OPEN ? 3 : 0, rows[i].name, rows[i].outcome, rows[i].text);
+        chain_expect(&c, rows[i].outcome == TC_OPEN ? 3 : 0, rows[i].name, rows[i].outcome);
     }
 }
 

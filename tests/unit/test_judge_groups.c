@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
 #include "oracle_described.h"
 
 static void open_groups(struct bench *b, const char *only)
@@ -48,7 +49,7 @@ static void group_without_decisions_leaves_agreement_open(void **state)
     bench_execute(&b, 3, 0, 1, 'a');
     const struct tc_judgement *judgement = bench_finish(&b, "agreement");
     assert_int_equal(judgement->status, TC_INCONCLUSIVE);
-    assert_non_null(strstr(judgement->result.reason, "group 2: "));
+    assert_wording(judgement->result.reason);
     bench_close(&b);
 }
 
@@ -57,9 +58,7 @@ static void fork_is_weighed_by_its_groups_traitors(void **state)
     static const struct {
         uint16_t traitors[3];
         enum tc_status status;
-        const char *blame;
-    } cases[] = {{{0, 1, 4}, TC_VIOLATED, "1 traitor of 1 allowed in group 2"},
-                 {{0, 4, 5}, TC_EXPECTED, "2 traitors of 1 allowed in group 2"}};
+    } cases[] = {{{0, 1, 4}, TC_VIOLATED}, {{0, 4, 5}, TC_EXPECTED}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct bench b;
         struct tc_verdict_summary summary;
@@ -69,7 +68,8 @@ static void fork_is_weighed_by_its_groups_traitors(void **state)
         execute_in_groups(&b, 'b', 'c');
         assert_int_equal(bench_finish(&b, "agreement")->status, cases[i].status);
         tc_judge_summary(b.judge, 0, &summary);
-        assert_string_equal(summary.blame, cases[i].blame);
+        assert_int_equal(summary.first->group, 2);
+        assert_wording(summary.blame);
         bench_close(&b);
     }
 }

@@ -1,4 +1,5 @@
 /* Lies that were never sent, or that turncoat could not sign, show nothing. */
+#include "../lib/wording.h"
 #include "described_fixture.h"
 #include "oracles/judge/lies.h"
 
@@ -64,7 +65,7 @@ static void test_a_lie_must_reach_a_correct_replica(void **state)
     tc_nodeset_add(&faults.signed_for, 3);
     deliver("propose", 0, 3, 1, 1, PLAIN);
     assert_int_equal(judge(), TC_LIES_OPEN);
-    assert_non_null(strstr(text, "none reached a correct replica"));
+    assert_wording(text);
     deliver("propose", 0, 1, 1, 1, PLAIN);
     assert_int_equal(judge(), TC_LIES_SHOWN);
 }
@@ -97,7 +98,7 @@ static void test_an_unsigned_lie_counts_once_it_is_voted_for(void **state)
     deliver("prepare", 1, 2, 4, 2, MAC); /* another place */
     deliver("prepare", 2, 1, 5, 2, MAC); /* a replica that was not lied to */
     assert_int_equal(judge(), TC_LIES_OPEN);
-    assert_non_null(strstr(text, "into = \"mac\""));
+    assert_wording(text);
     deliver("prepare", 1, 2, 5, 2, MAC);
     assert_int_equal(judge(), TC_LIES_SHOWN);
 }

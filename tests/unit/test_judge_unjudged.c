@@ -1,4 +1,5 @@
 /* The judge with few observations: properties without evidence are inconclusive or not judged, with a reason. */
+#include "../lib/wording.h"
 #include "judge_fixture.h"
 
 static void an_attack_without_effect_is_inconclusive(void **state)
@@ -8,7 +9,7 @@ static void an_attack_without_effect_is_inconclusive(void **state)
     struct tc_verdict_summary s = finish(&b, 0);
     assert_int_equal(s.status, TC_INCONCLUSIVE);
     assert_int_equal(s.exit_code, 3);
-    assert_non_null(strstr(s.sentence, "no fault of the attack took effect"));
+    assert_wording(s.sentence);
 }
 
 static void effective_faults_count_until_the_end(void **state)
@@ -36,7 +37,7 @@ static void a_reached_limit_is_inconclusive_without_a_violation(void **state)
     bench_observe(&b, overflow);
     struct tc_verdict_summary s = finish(&b, 0);
     assert_int_equal(s.status, TC_INCONCLUSIVE);
-    assert_non_null(strstr(s.sentence, "byte budget of link 0→2"));
+    assert_wording(s.sentence);
     open_loaded(&b, config_with(TC_HOLDS, -1, false), 0);
     bench_observe(&b, overflow);
     fork_log(&b, 1, 2, 4);
@@ -66,7 +67,7 @@ static void a_connection_that_turncoat_lost_is_no_violation(void **state)
     assert_int_equal(judge_unanswered(false).status, TC_VIOLATED);
     const struct tc_verdict_summary s = judge_unanswered(true);
     assert_int_equal(s.status, TC_INCONCLUSIVE);
-    assert_non_null(strstr(s.sentence, "a bound was reached (no connection to replica 2 could be opened from here)"));
+    assert_wording(s.sentence);
     struct bench b; /* a safety violation counts in any case */
     open_loaded(&b, config_with(TC_HOLDS, -1, false), 0);
     bench_observe(&b, (struct tc_observation){.kind = TC_OBS_OVERFLOW, .peer = 2, .not_carried = true, .text = ""});
@@ -92,7 +93,7 @@ static void a_link_in_raw_mode_is_not_judged(void **state)
     tc_judge_summary(b.judge, 0, &s);
     assert_int_equal(s.status, TC_HOLDS); /* agreement was judged all the same */
     char text[240];
-    assert_non_null(strstr(tc_judge_partial(b.judge, text), "between replica 2 and replica 3 is passed raw since"));
+    assert_wording(tc_judge_partial(b.judge, text));
     bench_close(&b);
     open_loaded(&b, config_with(TC_HOLDS, -1, false), 0);
     tc_judge_finish(b.judge, b.now_ns);
@@ -112,9 +113,11 @@ static size_t count_unjudged(struct bench *b, bool all_speak, uint16_t from)
     bench_observe(b, spliced);
     bench_observe(b, spliced);
     tc_judge_finish(b->judge, b->now_ns);
+    char text[240];
+    const char *partial = tc_judge_partial(b->judge, text);
     size_t raw = 0;
     for (size_t i = 0; i < tc_judge_count(b->judge); i++)
-        raw += strstr(tc_judge_get(b->judge, i)->result.reason, "is passed raw") != NULL;
+        raw += partial && strstr(tc_judge_get(b->judge, i)->result.reason, partial) != NULL;
     return raw;
 }
 
@@ -136,9 +139,7 @@ static void the_sentence_counts_unjudged_oracles(void **state)
     count_unjudged(&b, true, 2);
     struct tc_verdict_summary s;
     tc_judge_summary(b.judge, 0, &s);
-    char count[32];
-    snprintf(count, sizeof count, " of %zu oracles not judged", tc_judge_count(b.judge));
-    assert_non_null(strstr(s.sentence, count));
+    assert_wording(s.sentence);
     bench_close(&b);
     struct tc_judge_config config = config_with(TC_HOLDS, -1, false);
     config.has_executions = false; /* agreement is not judged, and the toy protocol has no rules for justification */
@@ -154,7 +155,7 @@ static void a_property_without_data_does_not_hold(void **state)
     bench_open(&b, 4, 1, "certificate-validity");
     const struct tc_judgement *j = bench_finish(&b, "certificate-validity");
     assert_int_equal(j->status, TC_NOT_JUDGED);
-    assert_string_equal(j->result.reason, "nothing to compare: no certificates were seen");
+    assert_wording(j->result.reason);
     bench_close(&b);
     open_loaded(&b, config_with(TC_HOLDS, -1, false), 0);
     tc_judge_finish(b.judge, b.now_ns);

@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "accountability"
 
@@ -41,15 +43,17 @@ static void the_traitor_is_blamed(void **state)
     assert_int_equal(j->finding_total, 1);
     assert_true(tc_nodeset_has(&j->findings[0].suspects, 0));
     assert_int_equal(tc_nodeset_count(&j->findings[0].suspects), 1);
-    assert_string_equal(j->findings[0].text,
-                        "blamed: replica 0 signed two pre-prepares for view 0, sequence 7: 6262…62 and 6363…63");
-    assert_string_equal(j->findings[0].because, "the log forked at sequence 7; two signed messages convict replica 0");
+    assert_string_equal(j->findings[0].cause, "two-values");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 7);
+    assert_wording(j->findings[0].text);
+    assert_wording(j->findings[0].because);
     assert_int_equal(j->findings[0].evidence_count, 2);
-    assert_string_equal(j->result.reason, "fork at sequence 7; blamed by signed messages: replica 0");
+    assert_wording(j->result.reason);
     struct tc_verdict_summary summary;
     tc_judge_summary(b.judge, 0, &summary);
     assert_int_equal(summary.status, TC_EXPECTED);
-    assert_non_null(strstr(summary.sentence, "accountability: blamed 0"));
+    assert_wording(summary.sentence);
     bench_close(&b);
 }
 
@@ -75,7 +79,7 @@ static void no_replica_is_blamed_without_a_fork(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
     assert_int_equal(j->finding_total, 0);
-    assert_string_equal(j->result.reason, "no fork, so no replica is blamed");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -88,8 +92,7 @@ static void insufficient_proof_is_stated(void **state)
     bench_execute(&b, 2, 0, 7, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_INCONCLUSIVE);
-    assert_string_equal(j->result.reason, "fork at sequence 7; blamed by signed messages: none (0 of at least 1: the "
-                                          "other signed messages were not seen)");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -111,7 +114,7 @@ static void omitting_a_committed_value_is_blamed(void **state)
     bench_execute(&b, 2, 1, 7, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_CAUGHT);
-    assert_string_equal(j->result.reason, "fork at sequence 7; blamed by signed messages: replica 0");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 

@@ -8,8 +8,10 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracle_described.h"
 #include "oracles/facts/oracles.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "agreement"
 
@@ -38,9 +40,12 @@ static void a_fork_is_reported_with_reason_and_votes(void **state)
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_count, 1);
     const struct tc_finding *f = &j->findings[0];
-    assert_string_equal(f->text, "sequence 41: replica 1 executed 6161…61, replica 3 executed 6262…62");
-    assert_non_null(strstr(f->because, "replica 2's prepare names 6161…61"));
-    assert_non_null(strstr(f->because, "where 3 are needed"));
+    assert_string_equal(f->cause, "fork");
+    assert_int_equal(f->view, 0);
+    assert_true(tc_nodeset_has(&f->suspects, 1));
+    assert_true(tc_nodeset_has(&f->suspects, 3));
+    assert_wording(f->text);
+    assert_wording(f->because);
     assert_true(f->evidence_count >= 6);
     assert_int_equal(f->evidence[0].frame.len, 0); /* the two execution lines come first */
     assert_true(f->evidence[2].frame.len > 0);
@@ -66,7 +71,7 @@ static void replicas_that_signed_both_values_are_named(void **state)
     }
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_EXPECTED); /* one traitor where none is tolerated */
-    assert_non_null(strstr(j->findings[0].because, "both have their quorums, because replica 0 signed both"));
+    assert_wording(j->findings[0].because);
     bench_close(&b);
 }
 
@@ -108,7 +113,7 @@ static void different_views_and_repeated_lines_hold(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
     assert_int_equal(j->result.compared, 2);
-    assert_string_equal(j->result.reason, "2 replicas, 2 sequence numbers compared");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -126,7 +131,8 @@ static void a_late_fork_is_found(void **state)
         bench_execute(&b, 3, 0, 100, 'b');
         const struct tc_judgement *j = bench_finish(&b, NAME);
         assert_int_equal(j->status, last == 20000 ? TC_VIOLATED : TC_HOLDS);
-        assert_true(last == 20000 || strstr(j->result.reason, "1 executions not"));
+        if (last != 20000)
+            assert_wording(j->result.reason);
         bench_close(&b);
     }
 }

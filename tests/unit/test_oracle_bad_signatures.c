@@ -7,6 +7,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "bad-signatures"
 
@@ -26,9 +28,10 @@ static void an_unexplained_bad_signature_is_a_breach(void **state)
     complain(&b, 1, 2, "bad signature on prepare");
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(
-        j->findings[0].text,
-        "replica 1 complains about replica 2, although no message between them was changed: bad signature on prepare");
+    assert_string_equal(j->findings[0].cause, "genuine-refused");
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -52,7 +55,7 @@ static void explained_complaints_hold(void **state)
     complain(&b, 0, 2, "view 7 is too far ahead");    /* of no signature */
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "3 complaints about signatures, 3 explained by changed messages");
+    assert_wording(j->result.reason);
     bench_close(&b);
     bench_open(&b, 4, 1, NAME);
     bench_traitor(&b, 2);

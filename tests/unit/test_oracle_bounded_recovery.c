@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
 #include "recovery_bench.h"
 
 static void no_decision_in_time_is_a_breach(void **state)
@@ -26,7 +27,8 @@ static void no_decision_in_time_is_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text, "no decision for 1.20 s while 1 request waits (bound 1.20 s)");
+    assert_string_equal(j->findings[0].cause, "late-decision");
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -118,7 +120,8 @@ static void no_decision_is_due_for_a_client_that_is_cut_off(void **state)
     const struct tc_judgement *j = judge_client_cut_off(&b, 0, BOUND / 4);
     assert_int_equal(j->finding_total, 0);
     assert_int_equal(j->status, TC_NOT_JUDGED);
-    assert_non_null(strstr(j->result.reason, "6.00 s not judged: the waiting clients were cut off from the replicas"));
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
     assert_int_equal(judge_client_cut_off(&b, 0, BOUND + 1000000)->status, TC_VIOLATED);
     bench_close(&b);
@@ -318,15 +321,13 @@ static void unjudged_time_is_stated(void **state)
     struct bench b;
     const struct tc_judgement *j = judge_excess_faults(&b, 5 * (uint64_t)BOUND, true);
     assert_int_equal(j->status, TC_NOT_JUDGED);
-    assert_non_null(strstr(j->result.reason, "longest time without a decision while requests waited 6.30 s"));
-    assert_non_null(
-        strstr(j->result.reason, "6.00 s not judged: more than f faulty or cut off, longest wait then 6.00"));
+    assert_wording(j->result.reason);
     bench_close(&b);
     assert_int_equal(judge_excess_faults(&b, BOUND / 3 - 1000000, false)->status, TC_NOT_JUDGED);
     bench_close(&b);
     j = judge_excess_faults(&b, BOUND / 3 - 1000000, true); /* the whole wait is within the bound, judged or not */
     assert_int_equal(j->status, TC_HOLDS);
-    assert_non_null(strstr(j->result.reason, "399 ms not judged"));
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -377,7 +378,8 @@ static void one_late_fault_is_no_change(void **state)
     bench_wait(&b, BOUND - 1000000);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_INCONCLUSIVE);
-    assert_non_null(strstr(j->result.reason, "the run ended in the middle of a long wait"));
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -402,7 +404,7 @@ static void changing_faults_are_inconclusive(void **state)
         assert_int_equal(j->status, decides ? TC_HOLDS : TC_INCONCLUSIVE);
         assert_int_equal(j->finding_total, 0);
         if (!decides)
-            assert_non_null(strstr(j->result.reason, "the set of faulty nodes changed too often to judge it"));
+            assert_wording(j->result.reason);
         bench_close(&b);
     }
 }
@@ -422,8 +424,8 @@ static void a_short_run_is_inconclusive(void **state)
     struct bench b;
     const struct tc_judgement *j = judge_pending_request(&b, BOUND / 3 + 1000000);
     assert_int_equal(j->status, TC_INCONCLUSIVE);
-    assert_non_null(strstr(j->result.reason, "the run ended in the middle of a long wait"));
-    assert_non_null(strstr(j->result.reason, "before its bound"));
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
     assert_int_equal(judge_pending_request(&b, BOUND / 3 - 1000000)->status,
                      TC_HOLDS); /* within the protocol's own bound */

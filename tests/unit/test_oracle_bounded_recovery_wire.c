@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
 #include "recovery_bench.h"
 
 static void send_request(struct bench *b, uint64_t timestamp)
@@ -90,7 +91,7 @@ static void messages_without_requests_are_not_judged(void **state)
     bench_wait(&b, 2 * (uint64_t)BOUND);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_NOT_JUDGED);
-    assert_non_null(strstr(j->result.reason, "no request was seen on the wire"));
+    assert_wording(j->result.reason);
     bench_close(&b);
     open_wire(&b, false);
     send_request(&b, 1);

@@ -32,11 +32,9 @@ static void a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not(void *
         bool is_declared;
         int exit_code;
         enum tc_outcome outcome;
-        const char *text;
-    } rows[] = {{NONE, false, 1, TC_BROKEN, "without any client"}, {RUNS, false, 1, TC_BROKEN, "the load runs"},
-                {ENDS, false, 0, TC_SHOWN, "the load ended"},      {ENDS, true, 1, TC_BROKEN, "decides by itself"},
-                {FAILS, false, 3, TC_OPEN, "with exit code 7"},    {OUTSIDE, false, 3, TC_OPEN, "decides = \"always\""},
-                {OUTSIDE, true, 1, TC_BROKEN, "decides by itself"}};
+    } rows[] = {{NONE, false, 1, TC_BROKEN},  {RUNS, false, 1, TC_BROKEN}, {ENDS, false, 0, TC_SHOWN},
+                {ENDS, true, 1, TC_BROKEN},   {FAILS, false, 3, TC_OPEN},  {OUTSIDE, false, 3, TC_OPEN},
+                {OUTSIDE, true, 1, TC_BROKEN}};
     for (size_t i = 0; i < 2 * sizeof rows / sizeof *rows; i++) {
         struct chain c;
         chain_init(&c);
@@ -46,7 +44,7 @@ static void a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not(void *
         if (rows[i / 2].load >= ENDS)
             end_load(&c, rows[i / 2].load == FAILS ? 7 : 0);
         bench_wait(&c.b, LONG_STEPS * STEP);
-        chain_expect(&c, rows[i / 2].exit_code, "progress", rows[i / 2].outcome, rows[i / 2].text);
+        chain_expect(&c, rows[i / 2].exit_code, "progress", rows[i / 2].outcome);
     }
 }
 
@@ -58,7 +56,7 @@ static void requests_are_work_even_if_nothing_was_ever_decided(void **state)
     send_request(&c, 0, 'x');
     send_request(&c, 0, 'y');
     bench_wait(&c.b, LONG_STEPS * STEP);
-    chain_expect(&c, 1, "progress", TC_BROKEN, "2 requests wait");
+    chain_expect(&c, 1, "progress", TC_BROKEN);
 }
 
 static void requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work(void **state)
@@ -80,7 +78,7 @@ static void requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work(void 
         if (how > 0)
             end_load(&c, 0);
         bench_wait(&c.b, LONG_STEPS * STEP);
-        chain_expect(&c, 0, "progress", TC_SHOWN, "");
+        chain_expect(&c, 0, "progress", TC_SHOWN);
     }
 }
 
@@ -112,7 +110,7 @@ static void a_load_that_ended_before_the_attack_shows_no_progress(void **state)
     bench_wait(&c.b, 10 * STEP);
     chain_attack(&c, false);
     assert_false(chain_needs_time(&c, TC_RUN_AFTER, 0));
-    chain_expect(&c, 3, "progress", TC_OPEN, "nothing was decided under the attack or after it: the load ended");
+    chain_expect(&c, 3, "progress", TC_OPEN);
 }
 
 static void a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over(void **state)
@@ -135,9 +133,9 @@ static void a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_ov
         bench_up(&c.b, 0);
         chain_steps(&c, 20, ALL, ALL);
         if (how == ATTACK_ENDS)
-            chain_expect(&c, 3, "progress", TC_OPEN, "with replica 0 faulty, and it ended before the bound");
+            chain_expect(&c, 3, "progress", TC_OPEN);
         else
-            chain_expect(&c, how != REPLACED, "progress", how == REPLACED ? TC_SHOWN : TC_BROKEN, "");
+            chain_expect(&c, how != REPLACED, "progress", how == REPLACED ? TC_SHOWN : TC_BROKEN);
     }
 }
 
@@ -156,7 +154,7 @@ static void a_dead_leader_stays_dead_while_a_lossy_link_becomes_quiet(void **sta
     chain_faults(&c);
     assert_true(chain_needs_time(&c, TC_RUN_DURING, 8 * STEP));
     bench_wait(&c.b, LONG_STEPS * STEP);
-    chain_expect(&c, 1, "progress", TC_BROKEN, "no decision for");
+    chain_expect(&c, 1, "progress", TC_BROKEN);
 }
 
 static void decisions_show_progress_where_requests_bypass_the_proxy(void **state)
@@ -167,8 +165,7 @@ static void decisions_show_progress_where_requests_bypass_the_proxy(void **state
         c.protocol.may_hide_requests = c.b.config.links_complete = false;
         chain_begin(&c);
         bench_wait(&c.b, stops ? LONG_STEPS * STEP : 0);
-        chain_expect(&c, stops ? 3 : 0, "progress", stops ? TC_OPEN : TC_SHOWN,
-                     stops ? "no decision for" : "25 decisions");
+        chain_expect(&c, stops ? 3 : 0, "progress", stops ? TC_OPEN : TC_SHOWN);
     }
 }
 
@@ -188,7 +185,7 @@ static void a_standstill_that_the_loads_end_cuts_off_is_no_pass(void **state)
         end_load(&c, 0);
         chain_steps(&c, recovers ? 1 : 0, ALL, ALL);
         bench_wait(&c.b, LONG_STEPS * STEP);
-        chain_expect(&c, recovers ? 0 : 3, "progress", recovers ? TC_SHOWN : TC_OPEN, "the load ended");
+        chain_expect(&c, recovers ? 0 : 3, "progress", recovers ? TC_SHOWN : TC_OPEN);
     }
 }
 
@@ -211,7 +208,7 @@ static void replies_tell_whether_a_load_that_runs_still_waits(void **state)
         for (int i = 0; i < (how == INSISTS ? 3 : how != ANSWERED); i++)
             send_request(&c, how == WITH_CORRECT, 'Z');
         bench_wait(&c.b, LONG_STEPS * STEP);
-        chain_expect(&c, exit_codes[how], "progress", outcomes[how], "");
+        chain_expect(&c, exit_codes[how], "progress", outcomes[how]);
     }
 }
 
@@ -230,7 +227,7 @@ static void the_end_waits_for_a_decision_after_the_attack_or_for_the_bound(void 
         else
             bench_wait(&c.b, LONG_STEPS * STEP);
         assert_false(chain_needs_time(&c, TC_RUN_AFTER, STEP));
-        chain_expect(&c, !recovers, "progress", recovers ? TC_SHOWN : TC_BROKEN, "");
+        chain_expect(&c, !recovers, "progress", recovers ? TC_SHOWN : TC_BROKEN);
     }
 }
 

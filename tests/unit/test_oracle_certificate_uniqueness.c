@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracle_described.h"
 
 #define NAME "certificate-uniqueness"
@@ -29,9 +30,11 @@ static void two_quorums_are_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text, "view 3, sequence 9: two values have a quorum of commits: 6161…61 from "
-                                             "0, 1, 2, 6262…62 from 1, 2, 3");
-    assert_string_equal(j->findings[0].because, "replicas 1, 2 voted for both");
+    assert_string_equal(j->findings[0].cause, "two-quorums");
+    assert_int_equal(j->findings[0].view, 3);
+    assert_int_equal(j->findings[0].sequence, 9);
+    assert_wording(j->findings[0].text);
+    assert_wording(j->findings[0].because);
     assert_int_equal(j->findings[0].evidence_count, 6);
     bench_close(&b);
 }

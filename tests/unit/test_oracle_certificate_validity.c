@@ -8,7 +8,9 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracle_described.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "certificate-validity"
 
@@ -44,9 +46,11 @@ static void sending_an_invalid_certificate_is_a_breach(void **state)
         bench_message(&b, 3, 2, s, count);
         const struct tc_judgement *j = bench_finish(&b, NAME);
         assert_int_equal(j->status, TC_VIOLATED);
-        assert_string_equal(j->findings[0].text,
-                            "replica 3 sent a view-change with a bad certificate: the certificate of view 0, sequence "
-                            "5 has 2 distinct members with a valid signature (0, 1), 3 are needed");
+        assert_string_equal(j->findings[0].cause, "sent");
+        assert_int_equal(j->findings[0].view, 1);
+        assert_int_equal(j->findings[0].sequence, 5);
+        assert_true(tc_nodeset_has(&j->findings[0].suspects, 3));
+        assert_wording(j->findings[0].text);
         bench_close(&b);
     }
 }
@@ -120,9 +124,10 @@ static void entering_a_view_on_too_few_view_changes_is_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "replica 3 entered view 1 on a bad certificate: the set of view changes of "
-                        "view 1 has 2 distinct members with a valid signature (0, 1), 3 are needed");
+    assert_string_equal(j->findings[0].cause, "entered-view");
+    assert_int_equal(j->findings[0].view, 1);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 3));
+    assert_wording(j->findings[0].text);
     assert_true(j->findings[0].evidence[0].frame.len > 0);
     bench_close(&b);
 }

@@ -46,7 +46,7 @@ static void an_unserved_request_is_judged_by_what_its_client_does(void **state)
             if (step % 5 == 0 && (rows[i].repeats || rows[i].sends_more))
                 send_request(&c, rows[i].conn, (char)(rows[i].repeats ? '!' : '!' + step / 5));
         }
-        chain_expect(&c, rows[i].exit_code, "clients", rows[i].outcome, "");
+        chain_expect(&c, rows[i].exit_code, "clients", rows[i].outcome);
     }
 }
 
@@ -63,7 +63,7 @@ static void the_end_waits_for_a_request_that_is_passed_over(void **state)
     for (uint16_t node = 0; node < 4; node++)
         bench_execute(&c.b, node, 0, c.height, '!');
     assert_false(chain_needs_time(&c, TC_RUN_AFTER, STEP));
-    chain_expect(&c, 0, "clients", TC_SHOWN, "13 requests");
+    chain_expect(&c, 0, "clients", TC_SHOWN);
 }
 
 static void a_repeated_request_is_no_pass_where_it_is_not_seen_what_is_served(void **state)
@@ -76,7 +76,7 @@ static void a_repeated_request_is_no_pass_where_it_is_not_seen_what_is_served(vo
         send_request(&c, 4, '!');
         chain_steps(&c, 1, ALL, ALL);
     }
-    chain_expect(&c, 3, "clients", TC_OPEN, "add a row reply");
+    chain_expect(&c, 3, "clients", TC_OPEN);
 }
 
 static void requests_that_no_decision_names_are_not_claimed(void **state)

@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "client-validity"
 
@@ -25,8 +27,11 @@ static void an_operation_without_a_request_is_a_breach(void **state)
     bench_execute_as(&b, 1, 0, 4, 'a', TC_EXEC_EXECUTED, 128, 9, 'r');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(j->findings[0].text,
-                        "sequence 4: replica 1 applied request 9 (7272…72) that was never requested by client c0");
+    assert_string_equal(j->findings[0].cause, "unrequested");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 4);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -38,7 +43,11 @@ static void a_forged_request_is_a_breach(void **state)
     bench_execute_as(&b, 1, 0, 4, 'a', TC_EXEC_EXECUTED, 128, 9, 'r');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_non_null(strstr(j->findings[0].text, "without the signature of client c0"));
+    assert_string_equal(j->findings[0].cause, "unrequested");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 4);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -75,7 +84,8 @@ static void unobserved_traffic_is_not_judged(void **state)
     bench_execute_as(&b, 1, 0, 1, 'a', TC_EXEC_EXECUTED, 128, 1, 'q');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_NOT_JUDGED);
-    assert_non_null(strstr(j->result.reason, "a connection between replica 0 and replica 2 is passed raw"));
+    assert_int_equal(j->result.compared, 0);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 

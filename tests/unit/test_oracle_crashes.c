@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "crashes"
 
@@ -31,9 +33,15 @@ static void unexpected_exits_are_breaches(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 4);
-    assert_string_equal(j->findings[0].text, "replica 0 was ended by an unexpected signal 11");
-    assert_string_equal(j->findings[1].text, "replica 1 ended unexpectedly with exit code 1");
-    assert_non_null(strstr(j->findings[2].text, "replica 2 was ended by a sanitizer or a failed assertion: "));
+    assert_string_equal(j->findings[0].cause, "signal 11");
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 0));
+    assert_wording(j->findings[0].text);
+    assert_string_equal(j->findings[1].cause, "exit code 1");
+    assert_true(tc_nodeset_has(&j->findings[1].suspects, 1));
+    assert_wording(j->findings[1].text);
+    assert_string_equal(j->findings[2].cause, "ERROR AddressSanitizer heap-buffer-overflow");
+    assert_true(tc_nodeset_has(&j->findings[2].suspects, 2));
+    assert_wording(j->findings[2].text);
     assert_non_null(strstr(j->findings[2].evidence[0].text, "heap-buffer-overflow"));
     bench_close(&b);
 }
@@ -43,8 +51,7 @@ static void a_panic_of_go_is_not_called_a_sanitizers_report(void **state)
     struct bench b;
     bench_open(&b, 4, 1, NAME);
     end(&b, 0, 2, false, "panic: runtime error: index out of range");
-    assert_string_equal(bench_finish(&b, NAME)->findings[0].text,
-                        "replica 0 ended unexpectedly with exit code 2: panic: runtime error: index out of range");
+    assert_wording(bench_finish(&b, NAME)->findings[0].text);
     bench_close(&b);
 }
 
@@ -62,7 +69,8 @@ static void expected_exits_hold(void **state)
     end(&b, 1, -15, false, "");
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "1 process started, 2 ended as asked");
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
     bench_open(&b, 4, 1, NAME);
     assert_int_equal(bench_verdict(&b, NAME), TC_NOT_JUDGED);
@@ -87,7 +95,8 @@ static void a_stop_after_an_injected_disk_error_holds(void **state)
     end(&b, 2, -6, false, "Assertion `fsync(fd) == 0' failed");
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_non_null(strstr(j->result.reason, "; replica 2 stopped after an injected disk error"));
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -118,7 +127,7 @@ static void a_process_counts_once(void **state)
         bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 2, .incarnation = 2});
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->result.compared, 5);
-    assert_string_equal(j->result.reason, "5 processes started, 1 ended as asked");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -134,9 +143,9 @@ static void a_caught_panic_is_a_breach(void **state)
     say(&b, TC_OBS_PANICKED, 1, "MConnection panicked: index out of range");
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(
-        j->findings[0].text,
-        "replica 1 panicked in one component, and continued without it: MConnection panicked: index out of range");
+    assert_string_equal(j->findings[0].cause, "MConnection panicked index out of range");
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     assert_non_null(strstr(j->findings[0].evidence[0].text, "index out of range"));
     bench_close(&b);
 }
@@ -175,8 +184,7 @@ static void exits_with_an_external_reason_are_inconclusive(void **state)
         end(&b, 2, 2, false, ""); /* a consequence of the first line */
         const struct tc_judgement *j = bench_finish(&b, NAME);
         assert_int_equal(j->status, TC_INCONCLUSIVE);
-        assert_non_null(strstr(j->result.reason, i == 4 ? "replica 2 stopped for an upgrade"
-                                                        : "replica 2 had no space left on its disk"));
+        assert_wording(j->result.reason);
         bench_close(&b);
     }
 }
@@ -209,8 +217,8 @@ static void unread_logs_are_not_judged(void **state)
     say(&b, TC_OBS_UNREAD, 3, "the log of replica 3, b.log, is not understood");
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_NOT_JUDGED);
-    assert_non_null(
-        strstr(j->result.reason, "the log of replica 2 and 1 more cannot be read or has an unknown format"));
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
     bench_open(&b, 4, 1, NAME); /* another replica's log counts all the same */
     say(&b, TC_OBS_UNREAD, 2, "the log of replica 2, a.log, is not understood");

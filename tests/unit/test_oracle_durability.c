@@ -8,7 +8,9 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracle_described.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "durability"
 
@@ -50,8 +52,11 @@ static void losing_executions_is_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "replica 2 executed sequence 8 again after its restart: before, its log reached sequence 9");
+    assert_string_equal(j->findings[0].cause, "forgotten-execution");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 8);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -84,7 +89,7 @@ static void a_complete_recovery_holds(void **state)
     execute(&b, 3, 1, 2, TC_EXEC_EXECUTED);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "3 restarts, 0 acknowledged operations");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -124,8 +129,8 @@ static void an_acknowledged_operation_without_execution_is_a_breach(void **state
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "client c0 accepted the result of its request 2, and no correct replica ever executed it");
+    assert_string_equal(j->findings[0].cause, "lost-operation");
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -142,8 +147,9 @@ static void an_acknowledged_operation_lost_by_all_is_a_breach(void **state)
     }
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(j->findings[0].text, "client c0 accepted the result of its request 2, and no correct replica's "
-                                             "log reaches to sequence 6 any more, where it was executed");
+    assert_string_equal(j->findings[0].cause, "lost-operation");
+    assert_int_equal(j->findings[0].sequence, 6);
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -174,7 +180,8 @@ static void replicas_without_output_may_have_executed_it(void **state)
     acknowledge_request(&b, 128, 1);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_non_null(strstr(j->result.reason, "not every replica prints"));
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -207,8 +214,11 @@ static void a_vote_below_the_requested_view_is_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "replica 1 sent a prepare for view 0 after its restart: before, it had asked for view 1");
+    assert_string_equal(j->findings[0].cause, "broken-promise");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 6);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     assert_true(j->findings[0].evidence[0].signature_valid);
     bench_close(&b);
 }

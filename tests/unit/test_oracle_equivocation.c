@@ -7,7 +7,9 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracle_described.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "equivocation"
 
@@ -33,12 +35,17 @@ static void both_messages_convict_the_traitor(void **state)
     assert_int_equal(j->status, TC_CAUGHT);
     assert_int_equal(j->finding_total, 1);
     const struct tc_finding *f = &j->findings[0];
-    assert_string_equal(f->text, "replica 0 signed two pre-prepares for view 0, sequence 1,913: 6161…61 and 6262…62");
+    assert_string_equal(f->cause, "two-values");
+    assert_int_equal(f->view, 0);
+    assert_int_equal(f->sequence, 1913);
+    assert_true(tc_nodeset_has(&f->suspects, 0));
+    assert_wording(f->text);
     assert_int_equal(f->evidence_count, 2);
     assert_true(f->evidence[0].signature_valid && f->evidence[1].signature_valid);
     assert_int_equal(f->evidence[0].to, 1);
     assert_int_equal(f->evidence[1].to, 2);
-    assert_string_equal(j->result.reason, "replica 0 signed twice in 1 slot");
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -194,8 +201,7 @@ static void proofs_are_bounded_and_counted(void **state)
     }
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->finding_count, TC_FINDINGS_MAX);
-    assert_string_equal(j->result.reason, "replica 0 signed twice in 64 slots, and seemingly in 36 more that were not "
-                                          "verified");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 

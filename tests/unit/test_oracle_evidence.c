@@ -7,6 +7,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "evidence"
 
@@ -37,7 +39,7 @@ static void a_valid_accusation_holds(void **state)
     decide_block(&b, 8, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "on the chain: replica 3 for 7 (in block 8)");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -50,7 +52,7 @@ static void a_block_may_arrive_after_its_decision(void **state)
     send_accusation(&b, 'b', 3, 'x', 'y', false);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "on the chain: replica 3 for 7 (in block 8)");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -62,8 +64,10 @@ static void a_forged_accusation_is_a_breach(void **state)
     decide_block(&b, 8, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(j->findings[0].text, "replica 0 decided sequence 8, which accuses replica 2 of two votes for "
-                                             "view 0, sequence 7: they do not both have its signature");
+    assert_string_equal(j->findings[0].cause, "unsigned-votes");
+    assert_int_equal(j->findings[0].sequence, 8);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 0));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -79,8 +83,10 @@ static void a_second_accusation_is_a_breach(void **state)
     decide_block(&b, 9, 'c');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(j->findings[0].text, "replica 0 decided sequence 9, which accuses replica 3 of two votes for "
-                                             "view 0, sequence 7: another block accused it of that before");
+    assert_string_equal(j->findings[0].cause, "repeated-accusation");
+    assert_int_equal(j->findings[0].sequence, 9);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 0));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -138,7 +144,7 @@ static void an_accusation_may_be_reported_by_rpc(void **state)
         bench_accused(&b, node, 8, 'b', two, 3);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "on the chain: replica 3 for 7 (in block 8)");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -168,8 +174,7 @@ static void unverifiable_accusations_are_not_judged(void **state)
         const struct tc_judgement *j = bench_finish(&b, NAME);
         assert_int_equal(j->status, known ? TC_HOLDS : TC_NOT_JUDGED);
         assert_int_equal(j->result.compared, known);
-        assert_non_null(strstr(j->result.reason, "replica 2 for 7 (in block 8)"));
-        assert_non_null(strstr(j->result.reason, "1 could not be verified"));
+        assert_wording(j->result.reason);
         bench_close(&b);
     }
 }
@@ -190,7 +195,7 @@ static void accusations_beyond_the_limit_are_inconclusive(void **state)
     }
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_INCONCLUSIVE);
-    assert_string_equal(j->result.reason, "1 accusation was not stored, because the table was full");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 

@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "exactly-once"
 
@@ -21,8 +23,10 @@ static void applied_twice_is_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "replica 2 applied request 17 of client c0 twice: at sequence 5 and at sequence 6");
+    assert_string_equal(j->findings[0].cause, "applied-twice");
+    assert_int_equal(j->findings[0].sequence, 6);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -38,8 +42,10 @@ static void a_request_in_a_received_state_is_not_applied_again(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text, "replica 2 applied request 18 of client c0 at sequence 7, though the "
-                                             "state of sequence 8 that it received contains it already");
+    assert_string_equal(j->findings[0].cause, "applied-after-transfer");
+    assert_int_equal(j->findings[0].sequence, 7);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 

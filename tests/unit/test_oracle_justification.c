@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "justification"
 
@@ -133,14 +135,17 @@ static void a_breach_has_message_rule_and_support(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     const struct tc_finding *f = &j->findings[0];
-    assert_string_equal(f->text, "replica 1 prepared what nobody proposed");
-    assert_string_equal(f->because, "rule prepare-without-proposal (toy 1)");
+    assert_string_equal(f->cause, "unjustified");
+    assert_string_equal(f->rule, "prepare-without-proposal");
+    assert_true(tc_nodeset_has(&f->suspects, 1));
+    assert_wording(f->text);
+    assert_wording(f->because);
     assert_true(f->has_view && f->view == 2 && f->has_sequence && f->sequence == 7);
     assert_int_equal(f->evidence_count, 2);
     assert_true(f->evidence[0].signature_valid && f->evidence[1].signature_valid);
-    assert_string_equal(f->evidence[0].text, "prepare of replica 1 for view 2, sequence 7: 6161…61");
-    assert_string_equal(j->result.reason,
-                        "12,003 statements judged, 4 not (the messages that they depend on were no longer stored)");
+    assert_wording(f->evidence[0].text);
+    assert_int_equal(j->result.compared, 12003);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -160,7 +165,8 @@ static void what_is_judged_at_the_end_has_its_own_time(void **state)
     assert_int_equal(j->finding_total, 1);
     assert_true(calls.told_ns > 0 && f->time_ns == calls.told_ns && f->time_ns < b.now_ns);
     assert_true(f->has_view && f->view == 3 && f->has_sequence && f->sequence == 9);
-    assert_string_equal(j->result.reason, "12,003 statements judged, 4 not (no reason)");
+    assert_int_equal(j->result.compared, 12003);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -196,8 +202,7 @@ static void a_breach_lists_the_votes_that_the_replica_received(void **state)
     bench_message(&b, 1, 3, &prepare, 1);
     const struct tc_finding *f = &bench_finish(&b, NAME)->findings[0];
     assert_int_equal(f->evidence_count, 3); /* the prepare, the justifier's own support, one proposal */
-    assert_string_equal(f->evidence[2].text,
-                        "pre-prepare of replica 2 for view 2, sequence 7: 6262…62 (offered to it)");
+    assert_wording(f->evidence[2].text);
     assert_true(f->evidence[2].signature_valid);
     bench_close(&b);
 }
@@ -221,8 +226,8 @@ static void a_breach_about_a_slot_lists_the_votes_of_that_slot(void **state)
     bench_message(&b, 1, 3, &change, 1);
     const struct tc_finding *f = &bench_finish(&b, NAME)->findings[0];
     assert_int_equal(f->evidence_count, 3);
-    assert_non_null(strstr(f->evidence[1].text, "of replica 2 for view 2, sequence 7: 6161…61 (offered to it)"));
-    assert_non_null(strstr(f->evidence[2].text, "of replica 1 for view 2, sequence 7: 6363…63 (sent by it)"));
+    assert_wording(f->evidence[1].text);
+    assert_wording(f->evidence[2].text);
     bench_close(&b);
 }
 
@@ -252,7 +257,7 @@ static void forged_votes_do_not_hide_the_support(void **state)
     bench_message(&b, 3, 0, lies, 4);
     bench_message(&b, 2, 1, &proposal, 1);
     bench_message(&b, 1, 3, &change, 1);
-    assert_non_null(strstr(shown(&b, 1), "of replica 2 for view 2, sequence 7: 6161…61 (offered to it)"));
+    assert_wording(shown(&b, 1));
     bench_close(&b);
 }
 
@@ -310,17 +315,10 @@ static void few_judged_statements_are_not_a_verdict(void **state)
     static const struct {
         uint64_t judged, unjudged, late;
         enum tc_status status;
-        const char *reason;
     } cases[] = {
-        {12, 4308, 4308, TC_NOT_JUDGED,
-         "12 statements judged, 4,308 not (the cluster ran before the run began: they may depend on messages from that "
-         "time)"},
-        {12, 4308, 4300, TC_NOT_JUDGED,
-         "12 statements judged, 4,300 not (the cluster ran before the run began: they may depend on messages from that "
-         "time), 8 not (the messages that they depend on were no longer stored)"},
-        {500, 4308, 4308, TC_HOLDS,
-         "500 statements judged, 4,308 not (the cluster ran before the run began: they may depend on messages from "
-         "that time)"},
+        {12, 4308, 4308, TC_NOT_JUDGED},
+        {12, 4308, 4300, TC_NOT_JUDGED},
+        {500, 4308, 4308, TC_HOLDS},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct bench b;
@@ -331,7 +329,8 @@ static void few_judged_statements_are_not_a_verdict(void **state)
         bench_message(&b, 2, 3, &proposal, 1);
         const struct tc_judgement *j = bench_finish(&b, NAME);
         assert_int_equal(j->status, cases[i].status);
-        assert_string_equal(j->result.reason, cases[i].reason);
+        assert_int_equal(j->result.compared, cases[i].judged);
+        assert_wording(j->result.reason);
         bench_close(&b);
         open_fake(&b); /* a breach counts however few statements were judged */
         calls.judged = cases[i].judged;

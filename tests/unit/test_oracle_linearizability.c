@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 
 #define NAME "linearizability"
 #define C0   128
@@ -69,8 +70,8 @@ static void a_stale_result_is_a_breach(void **state)
     const struct tc_judgement *j = judge(&b, steps, sizeof steps / sizeof *steps);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "key a: no order of the clients' operations explains the answer to client c1");
+    assert_string_equal(j->findings[0].cause, "no-order");
+    assert_wording(j->findings[0].text);
     assert_int_equal(j->findings[0].evidence_count, 2);
     bench_close(&b);
 }
@@ -147,7 +148,8 @@ static void a_search_of_too_many_orders_is_given_up(void **state)
     bench_answer(&b, C0, 2, "y");
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "1 answers about 2 keys, 1 keys given up (too many orders to try)");
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 
 #define NAME    "lasso"
 #define VIEW_NS 100000000u
@@ -74,8 +75,9 @@ static void two_rotations_without_progress_are_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1); /* one finding, however many views follow */
-    assert_string_equal(j->findings[0].text, "views 1 to 8: livelock: every replica led twice without a decision or a "
-                                             "further certificate, while 1 client waited");
+    assert_string_equal(j->findings[0].cause, "livelock");
+    assert_int_equal(j->findings[0].view, 8);
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -99,9 +101,9 @@ static void repeated_rotations_with_new_certificates_are_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "views 5 to 17: livelock: the same state returns every 4 views with further certificates that "
-                        "never suffice for a decision, while 1 client waited");
+    assert_string_equal(j->findings[0].cause, "livelock");
+    assert_int_equal(j->findings[0].view, 17);
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 

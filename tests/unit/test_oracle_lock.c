@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "lock"
 
@@ -54,8 +56,10 @@ static void voting_against_the_lock_is_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text, "replica 2 voted for 6262…62 of view 5, which does not extend 6161…61 of "
-                                             "view 1, on which its vote of view 1 locks it");
+    assert_string_equal(j->findings[0].cause, "vote");
+    assert_int_equal(j->findings[0].view, 5);
+    assert_int_equal(j->findings[0].sequence, 1);
+    assert_wording(j->findings[0].text);
     assert_int_equal(j->findings[0].evidence_count, 3);
     assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
     bench_close(&b);
@@ -99,7 +103,8 @@ static void extending_the_lock_holds(void **state)
     vote(&b, TOY_PREPARE, 3, 3, 'c');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "2 votes judged by 1 lock");
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -122,8 +127,8 @@ static void a_later_certificate_releases_the_lock(void **state)
     vote(&b, TOY_PREPARE, 8, 2, 'z');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason,
-                        "3 votes judged by 2 locks, 2 votes not (their block or its ancestors are not known)");
+    assert_int_equal(j->result.compared, 2);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -153,8 +158,8 @@ static void a_block_with_two_parents_is_not_judged(void **state)
     vote(&b, TOY_PREPARE, 2, 2, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason,
-                        "0 votes judged by 1 lock, 1 votes not (their block or its ancestors are not known)");
+    assert_int_equal(j->result.compared, 1);
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -190,9 +195,7 @@ static uint64_t count_breaches(uint64_t proved, uint16_t voters, uint64_t height
     const struct tc_judgement *j = bench_finish(&b, NAME);
     const uint64_t total = j->finding_total;
     if (total > 0)
-        assert_string_equal(j->findings[0].text,
-                            "replica 2 prevoted for 6262…62 in sequence 5, view 3, but its precommit "
-                            "of round 1 locks it on 6161…61");
+        assert_wording(j->findings[0].text);
     bench_close(&b);
     return total;
 }
@@ -246,9 +249,7 @@ static enum tc_status judge_view_change(uint64_t checkpoint, uint64_t sequence, 
     const enum tc_status status = j->status;
     *total = j->finding_total;
     if (*total > 0)
-        assert_string_equal(
-            j->findings[0].text,
-            "the view change of replica 2 to view 3 leaves out sequence 7, for which it had sent a commit in view 1");
+        assert_wording(j->findings[0].text);
     bench_close(&b);
     return status;
 }

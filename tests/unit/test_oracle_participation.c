@@ -8,7 +8,9 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracle_described.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "participation"
 
@@ -35,8 +37,9 @@ static void selective_sending_is_reported(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_CAUGHT);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "replica 1 sent 150 of 300 votes to replica 3, and a larger share to other replicas");
+    assert_string_equal(j->findings[0].cause, "withheld-votes");
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -71,7 +74,7 @@ static void injected_loss_is_not_the_senders_fault(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->finding_total, 0);
     assert_int_equal(j->status, TC_HOLDS);
-    assert_string_equal(j->result.reason, "900 of 900 votes sent, 300 of them lost or changed by injection");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -118,8 +121,7 @@ static void votes_on_links_not_yet_up_are_stated(void **state)
     bench_observe(&b, link); /* the link to 3 is not up yet, but messages to it count as sent */
     send_votes(&b, 1, true);
     const struct tc_judgement *j = bench_finish(&b, NAME);
-    assert_string_equal(j->result.reason,
-                        "900 votes sent (600 were due on links then up), 0 of them lost or changed by injection");
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 
@@ -184,8 +186,9 @@ static void votes_to_some_leaders_only_are_reported(void **state)
     const struct tc_judgement *j = judge_votes(&b, NEVER, true);
     assert_int_equal(j->status, TC_CAUGHT);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "replica 2 sent 0 of 300 votes to replica 1, and a larger share to other replicas");
+    assert_string_equal(j->findings[0].cause, "withheld-votes");
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 

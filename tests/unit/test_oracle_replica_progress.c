@@ -22,8 +22,7 @@ static void a_replica_that_stops_deciding_or_voting_breaks_its_claim(void **stat
         chain_init(&c);
         chain_begin(&c);
         chain_steps(&c, LONG_STEPS, decides ? ALL : OTHERS, decides ? OTHERS : ALL);
-        chain_expect(&c, 1, "replicas", TC_BROKEN,
-                     decides ? "replica 3 has not voted since sequence 25" : "replica 3 has not decided");
+        chain_expect(&c, 1, "replicas", TC_BROKEN);
     }
 }
 
@@ -40,9 +39,9 @@ static void the_end_waits_for_a_replica_that_was_cut_off(void **state)
             chain_steps(&c, LONG_STEPS, how == STUCK ? OTHERS : ALL, how == STUCK ? OTHERS : ALL);
         assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, STEP), how == NO_TIME);
         if (how == NO_TIME)
-            chain_expect(&c, 3, "replicas", TC_OPEN, "--max-wait");
+            chain_expect(&c, 3, "replicas", TC_OPEN);
         else
-            chain_expect(&c, how == STUCK, "replicas", how == STUCK ? TC_BROKEN : TC_SHOWN, "");
+            chain_expect(&c, how == STUCK, "replicas", how == STUCK ? TC_BROKEN : TC_SHOWN);
     }
 }
 
@@ -58,8 +57,7 @@ static void the_end_waits_for_a_replica_with_a_machine_that_settles(void **state
         chain_attack(&c, false);
         chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
         assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, STEP), is_settling);
-        chain_expect(&c, is_settling ? 3 : 0, "replicas", is_settling ? TC_OPEN : TC_SHOWN,
-                     is_settling ? "--max-wait" : "(faulty)");
+        chain_expect(&c, is_settling ? 3 : 0, "replicas", is_settling ? TC_OPEN : TC_SHOWN);
     }
 }
 
@@ -72,8 +70,7 @@ static void a_final_loss_excuses_a_replica_until_it_has_caught_up(void **state)
         cut_and_heal(&c);
         chain_steps(&c, catches_up ? 5 : 0, ALL, ALL);
         chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
-        chain_expect(&c, catches_up, "replicas", catches_up ? TC_BROKEN : TC_SHOWN,
-                     catches_up ? "" : "never sent again");
+        chain_expect(&c, catches_up, "replicas", catches_up ? TC_BROKEN : TC_SHOWN);
     }
 }
 
@@ -90,8 +87,7 @@ static void catching_up_is_owed_only_after_a_checkpoint(void **state)
                             (struct toy){.type = TOY_CHECKPOINT, .sequence = c.height, .value = 's', .signer = 1});
         chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
         assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, STEP), !has_checkpoint);
-        chain_expect(&c, has_checkpoint ? 1 : 3, "replicas", has_checkpoint ? TC_BROKEN : TC_OPEN,
-                     has_checkpoint ? "" : "before the checkpoint");
+        chain_expect(&c, has_checkpoint ? 1 : 3, "replicas", has_checkpoint ? TC_BROKEN : TC_OPEN);
     }
 }
 
@@ -103,7 +99,7 @@ static void the_cluster_files_interval_tells_where_checkpoints_are(void **state)
         c.b.config.checkpoint_interval = interval;
         cut_and_heal(&c);
         chain_steps(&c, 2 * LONG_STEPS, OTHERS, OTHERS);
-        chain_expect(&c, interval == 100 ? 1 : 3, "replicas", interval == 100 ? TC_BROKEN : TC_OPEN, "");
+        chain_expect(&c, interval == 100 ? 1 : 3, "replicas", interval == 100 ? TC_BROKEN : TC_OPEN);
     }
 }
 
@@ -116,7 +112,7 @@ static void no_vote_is_owed_in_a_later_view_until_the_others_reach_it(void **sta
         bench_broadcast(&c.b, (struct toy){.type = TOY_VIEW_CHANGE, .view = 1, .signer = 3});
         c.view = view;
         chain_steps(&c, LONG_STEPS, ALL, OTHERS);
-        chain_expect(&c, (int)view, "replicas", view ? TC_BROKEN : TC_SHOWN, view ? "" : "in a later view");
+        chain_expect(&c, (int)view, "replicas", view ? TC_BROKEN : TC_SHOWN);
     }
 }
 
@@ -129,7 +125,7 @@ static void a_replica_that_was_cut_off_may_have_left_its_view_unseen(void **stat
         if (tells)
             bench_broadcast(&c.b, (struct toy){.type = TOY_STEP, .view = 1, .sequence = 1, .signer = 3});
         chain_steps(&c, LONG_STEPS, ALL, OTHERS);
-        chain_expect(&c, tells ? 0 : 3, "replicas", tells ? TC_SHOWN : TC_OPEN, "in a later view");
+        chain_expect(&c, tells ? 0 : 3, "replicas", tells ? TC_SHOWN : TC_OPEN);
     }
 }
 
@@ -145,7 +141,7 @@ static void collectors_that_take_turns_owe_their_other_votes(void **state)
                 &c.b, (struct toy){.type = TOY_PROPOSE, .sequence = c.height + 1, .value = 'a', .signer = leader});
             chain_steps(&c, 1, ALL, (is_mute && step > 10 ? OTHERS : ALL) & ~(1u << leader));
         }
-        chain_expect(&c, is_mute, "replicas", is_mute ? TC_BROKEN : TC_SHOWN, "");
+        chain_expect(&c, is_mute, "replicas", is_mute ? TC_BROKEN : TC_SHOWN);
     }
 }
 
@@ -158,7 +154,7 @@ static void a_faulty_set_up_accuses_no_replica(void **state)
     chain_steps(&c, LONG_STEPS / 3, OTHERS, OTHERS);
     assert_false(chain_needs_time(&c, TC_RUN_AFTER, 0));
     chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
-    chain_expect(&c, 3, "run", TC_OPEN, "a link was refused");
+    chain_expect(&c, 3, "run", TC_OPEN);
 }
 
 static void a_replica_that_kept_a_link_during_a_cut_hid_no_view_change(void **state)
@@ -173,7 +169,7 @@ static void a_replica_that_kept_a_link_during_a_cut_hid_no_view_change(void **st
     c.b.faults.liveness = c.b.faults.missing = (struct tc_nodeset){0};
     chain_attack(&c, false);
     chain_steps(&c, LONG_STEPS, ALL, OTHERS);
-    chain_expect(&c, 1, "replicas", TC_BROKEN, "has not voted");
+    chain_expect(&c, 1, "replicas", TC_BROKEN);
 }
 
 static void a_leader_owes_votes_only_where_leaders_vote(void **state)
@@ -187,7 +183,7 @@ static void a_leader_owes_votes_only_where_leaders_vote(void **state)
                             (struct toy){.type = TOY_PROPOSE, .sequence = c.height + 1, .value = 'a', .signer = 3});
             chain_steps(&c, 1, ALL, votes && step < LONG_STEPS ? ALL : OTHERS);
         }
-        chain_expect(&c, votes, "replicas", votes ? TC_BROKEN : TC_SHOWN, "");
+        chain_expect(&c, votes, "replicas", votes ? TC_BROKEN : TC_SHOWN);
     }
 }
 
@@ -200,8 +196,7 @@ static void a_replica_that_never_votes_needs_the_power_0(void **state)
         for (int node = 0; node < 3 && has_powers; node++)
             c.b.cluster.powers[node] = 1;
         chain_steps(&c, LONG_STEPS, ALL, OTHERS);
-        chain_expect(&c, has_powers ? 0 : 3, "replicas", has_powers ? TC_SHOWN : TC_OPEN,
-                     has_powers ? "" : "powers = ");
+        chain_expect(&c, has_powers ? 0 : 3, "replicas", has_powers ? TC_SHOWN : TC_OPEN);
     }
 }
 
@@ -213,7 +208,7 @@ static void messages_without_a_row_may_be_view_changes(void **state)
     chain_begin(&c);
     bench_message(&c.b, 3, 0, NULL, 0);
     chain_steps(&c, LONG_STEPS, ALL, OTHERS);
-    chain_expect(&c, 3, "replicas", TC_OPEN, "view_change");
+    chain_expect(&c, 3, "replicas", TC_OPEN);
 }
 
 static void nothing_is_owed_by_a_traitor_or_once_the_work_is_done(void **state)
@@ -223,14 +218,14 @@ static void nothing_is_owed_by_a_traitor_or_once_the_work_is_done(void **state)
     chain_begin(&c);
     bench_traitor(&c.b, 3);
     chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
-    chain_expect(&c, 0, "replicas", TC_SHOWN, "");
+    chain_expect(&c, 0, "replicas", TC_SHOWN);
 
     chain_init(&c);
     c.b.config.waive = "bounded-recovery";
     cut_and_heal(&c);
     chain_steps(&c, 2, OTHERS, OTHERS);
     bench_wait(&c.b, LONG_STEPS * STEP);
-    chain_expect(&c, 0, "replicas", TC_SHOWN, "the others have no work");
+    chain_expect(&c, 0, "replicas", TC_SHOWN);
 }
 
 int main(void)

@@ -7,6 +7,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "state-digest"
 
@@ -32,8 +34,11 @@ static void different_states_are_a_breach(void **state)
     report_state(&b, false, 2, 1, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(j->findings[0].text,
-                        "after sequence 1 the state of replica 0 is 6161…61, that of replica 2 6262…62");
+    assert_string_equal(j->findings[0].cause, "states-differ");
+    assert_int_equal(j->findings[0].sequence, 1);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 0));
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 

@@ -7,6 +7,8 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "total-order"
 
@@ -18,8 +20,11 @@ static void a_gap_is_a_breach(void **state)
     bench_execute(&b, 1, 0, 3, 'c');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(j->findings[0].text,
-                        "replica 1 executed sequence 3 after sequence 1: what lies between is missing");
+    assert_string_equal(j->findings[0].cause, "gap");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 3);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -45,7 +50,11 @@ static void a_log_on_a_full_disk_may_have_gaps_but_not_go_back(void **state)
     bench_execute(&b, 1, 0, 2, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->finding_total, 1);
-    assert_non_null(strstr(j->findings[0].text, "its log went back"));
+    assert_string_equal(j->findings[0].cause, "went-back");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 2);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -57,7 +66,12 @@ static void different_operations_are_a_breach(void **state)
     bench_execute_as(&b, 1, 0, 1, 'a', TC_EXEC_EXECUTED, 129, 7, 'r');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_non_null(strstr(j->findings[0].text, "not the same ones in the same order"));
+    assert_string_equal(j->findings[0].cause, "operations-differ");
+    assert_int_equal(j->findings[0].view, 0);
+    assert_int_equal(j->findings[0].sequence, 1);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 0));
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -125,8 +139,7 @@ static void after_a_fork_the_order_is_not_judged(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_NOT_JUDGED);
     assert_int_equal(j->result.compared, 1);
-    assert_string_equal(j->result.reason, "not judged from sequence 2 on: agreement broke there; before, 1 executions "
-                                          "compared with another replica's");
+    assert_wording(j->result.reason);
     bench_close(&b);
     bench_open(&b, 4, 1, NAME); /* a fork does not hide a gap */
     bench_execute(&b, 0, 0, 1, 'a');
@@ -161,8 +174,10 @@ static void gaps_by_design_are_the_same_for_all(void **state)
     const struct tc_judgement *j = judge_sparse(&b, 2, true);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
-    assert_string_equal(j->findings[0].text,
-                        "replica 2 executed sequence 7 directly after 1, and replica 0 executed 4 in between");
+    assert_string_equal(j->findings[0].cause, "omission");
+    assert_int_equal(j->findings[0].sequence, 7);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 
@@ -183,7 +198,7 @@ static void absent_values_are_neither_equal_nor_different(void **state)
         bench_execute(&b, node, 0, 1, node == 2 ? 'a' : 0);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->result.compared, 0);
-    assert_null(strstr(j->result.reason, "agreement broke"));
+    assert_wording(j->result.reason);
     bench_close(&b);
 }
 

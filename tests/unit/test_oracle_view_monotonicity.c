@@ -7,7 +7,9 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracle_described.h"
+#include "proxy/base/nodeset.h"
 
 #define NAME "view-monotonicity"
 
@@ -25,8 +27,11 @@ static void a_lower_view_is_a_breach(void **state)
     send_vote(&b, TOY_COMMIT, 1, 11, 'b');
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
-    assert_string_equal(j->findings[0].text,
-                        "replica 1 sent a commit for view 1 after one for view 2, on one connection to replica 2");
+    assert_string_equal(j->findings[0].cause, "view-decreased");
+    assert_int_equal(j->findings[0].view, 1);
+    assert_int_equal(j->findings[0].sequence, 11);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     assert_int_equal(j->findings[0].evidence_count, 1);
     bench_close(&b);
     bench_open(&b, 4, 1, NAME);
@@ -52,8 +57,11 @@ static void a_lower_round_of_a_height_is_a_breach(void **state)
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_count, 1);
-    assert_string_equal(j->findings[0].text, "replica 1 sent a commit for height 1010, round 1 after one for height "
-                                             "1011, round 0, on one connection to replica 2");
+    assert_string_equal(j->findings[0].cause, "view-decreased");
+    assert_int_equal(j->findings[0].view, 1);
+    assert_int_equal(j->findings[0].sequence, 1010);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 1));
+    assert_wording(j->findings[0].text);
     bench_close(&b);
 }
 

@@ -1,4 +1,5 @@
 /* The justifier of described protocols: for each rule, histories in which it must fire and in which it must not. */
+#include "../lib/wording.h"
 #include "proxy/base/random.h"
 #include "rules_fixture.h"
 
@@ -199,8 +200,10 @@ static void a_finding_says_the_rule_the_need_and_the_offer(void **state)
     const struct outcome outcome = judge_history(PBFT, PREPARED "1>* " COMMIT(0, 1, a) "3= 1 a\n");
     assert_int_equal(outcome.breaches, 1);
     assert_int_equal(outcome.replica, 3);
+    assert_string_equal(outcome.rule, "decide");
+    assert_string_equal(outcome.cause, "quorum");
     assert_string_equal(outcome.section, "decide = quorum \"commit\"");
-    assert_non_null(strstr(outcome.text, "it needed commit votes of 3 replicas, and had those of 2 (replicas 1, 3)"));
+    assert_wording(outcome.text);
 }
 
 static void what_could_carry_votes_is_named(void **state)

@@ -1,6 +1,7 @@
 /* Justification of Tendermint, as CometBFT uses it: runs without faults, prevotes, locks and proposals. Each rule where
  * it must find a breach and where it must not, in many orders of the same history. Block 0 is nil. The other rules are
  * in test_tendermint_majorities.c. */
+#include "../lib/wording.h"
 #include "tendermint_fixture.h"
 
 #define A      1
@@ -244,7 +245,7 @@ static void test_lock_broken(void **state)
         propose(f, 3, 1, 1, -1, B);
         prevote(f, 1 << 2, 1, 1, B);
         expect_breach(f, "prevote-against-lock", 2);
-        assert_non_null(strstr(f->text, "by its precommit in round 0: it needs a proof of lock of that round"));
+        assert_wording(f->text);
     }
 }
 

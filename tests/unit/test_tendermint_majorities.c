@@ -1,5 +1,6 @@
 /* Justification of Tendermint: precommits, rounds, decisions and powers. The rules for proposals and prevotes are in
  * test_tendermint_justify.c. */
+#include "../lib/wording.h"
 #include "tendermint_fixture.h"
 
 #define A      1
@@ -17,9 +18,7 @@ static void test_precommit_unvoted(void **state)
     prevote(f, 12, 1, 0, NIL);
     precommit(f, 1, 1, 0, A);
     expect_breach(f, "precommit-without-prevotes", 0);
-    assert_non_null(strstr(f->text,
-                           "it needs prevotes in round 0 of 3 replicas, and was offered those of 1 (replica 1) "
-                           "besides its own"));
+    assert_wording(f->text);
 }
 
 /* Its own prevote was not seen, and may be the third. */
@@ -40,7 +39,7 @@ static void test_own_prevote_unproposed(void **state)
     prevote(f, 6, 1, 0, A);
     precommit(f, 1, 1, 0, A);
     expect_breach(f, "precommit-without-prevotes", 0);
-    assert_non_null(strstr(f->text, "those of 2 (replicas 1, 2), with none of its own"));
+    assert_wording(f->text);
 }
 
 /* A traitor's proposal names other contents, but the parts of block A, from which CometBFT makes that block. */
@@ -119,7 +118,7 @@ static void test_round_unentered(void **state)
     precommit(f, 1, 1, 0, NIL); /* with its own, which was not seen, there may be two */
     propose(f, 2, 1, 1, -1, B);
     expect_breach(f, "round-without-majority", 2);
-    assert_non_null(strstr(f->text, "precommits in round 0 of 3 replicas, and was offered those of 1 (replica 0)"));
+    assert_wording(f->text);
 }
 
 /* Prevotes of more than two thirds take a validator to a later round. */
@@ -167,7 +166,7 @@ static void test_decision_own_precommit(void **state)
     precommit(f, 6, 1, 0, A);
     decide(f, 1, 1, A);
     expect_breach(f, "decision-without-precommits", 0);
-    assert_non_null(strstr(f->text, "in round 0 of 3 replicas, and was offered those of 2 (replicas 1, 2), with none"));
+    assert_wording(f->text);
     say(f, make_vote(f, "prevote", 2, 1, 0, A), 1);
     expect_silence(f, 7);
 }
@@ -241,8 +240,7 @@ static void test_power(void **state)
     prevote(f, 1, 1, 0, NIL);
     precommit(f, 1 << 3, 1, 0, A);
     expect_breach(f, "precommit-without-prevotes", 3);
-    assert_non_null(
-        strstr(f->text, "2/3 of the power, and was offered those of 2 (replicas 1, 2) besides its own: 30 of 60"));
+    assert_wording(f->text);
     f->env.powers = NULL;
     tc_powers_free(table);
 }
