@@ -1,6 +1,8 @@
 """Cases with one right verdict each. They are rows of tests/steps/matrix."""
 from __future__ import annotations
 
+import re
+from pathlib import Path
 from typing import NamedTuple
 
 from rig import Outcome
@@ -12,8 +14,14 @@ class Named(NamedTuple):
     exit: int
     claim: str  # "NAME OUTCOME"
     during: str = "1s"  # the attack's length; "": turncoat chooses it
-    says: str = ""  # in the reason of the verdict
+    says: str = ""  # a pattern for the reason of the verdict
     traitors: list[int] | None = None
+
+
+def read_wording(name: str) -> str:
+    """The pattern of this name for a sentence of an oracle."""
+    lines = (Path(__file__).resolve().parents[1] / "golden/wording/patterns.tsv").read_text().splitlines()
+    return dict(line.split("\t") for line in lines if "\t" in line)[name]
 
 
 NAMED = {
@@ -36,7 +44,7 @@ NAMED = {
     "halt-after-loss": Named("long", "defect=left-behind,attack=loss-then-pause,load=none", 1, "progress broken", "10s"),
     "lies-taken-up": Named("long", "attack=equivocate-half", 0, "premise shown", "2s"),
     "lies-all-refused": Named("long", "defect=short-quorum,variant=sealed,attack=equivocate-half", 3, "premise open", "2s"),
-    "short-quorum": Named("long", "defect=short-quorum", 1, "safety broken", says="of 3 replicas, and had those of 2"),
+    "short-quorum": Named("long", "defect=short-quorum", 1, "safety broken", says=read_wording("quorum-short")),
     "short-quorum-attacked": Named("long", "defect=short-quorum,attack=silent-leader", 1, "premise shown", "3s"),
     "requests-never-decided": Named("long", "defect=deaf", 1, "progress broken"),
     "starved-client": Named("long", "defect=starved-client", 1, "clients broken"),
@@ -84,7 +92,7 @@ def find_mistake(named: Named, outcome: Outcome) -> str | None:
         return f"exit code {outcome.exit}, not {named.exit}"
     if outcome.claims.get(claim) != wanted:
         return f"the claim {claim} is {outcome.claims.get(claim, 'missing')}, not {wanted}"
-    if named.says not in outcome.why:
+    if not re.search(named.says, outcome.why):
         return f"the verdict does not say '{named.says}'"
     if named.traitors not in (None, outcome.traitors):
         return f"the traitors are {outcome.traitors}, not {named.traitors}"

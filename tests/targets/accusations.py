@@ -62,7 +62,7 @@ def read_record(seed: int, run: Path) -> Record:
     accusations = set()
     for finding in oracle["findings"]:
         was_restarted = any(e["node"] in finding["suspects"] and e["t"] < finding["time_ns"] for e in exits)
-        accusations.add(finding["because"].split(" (")[0] + (", after a restart" if was_restarted else ""))
+        accusations.add("rule " + finding["rule"] + (", after a restart" if was_restarted else ""))
     return {"seed": seed, "judged": oracle["compared"], "reason": oracle["reason"], "accusations": sorted(accusations),
             "violated": [other["name"] for other in result["oracles"] if other["status"] == "violated" and other is not oracle]}
 
