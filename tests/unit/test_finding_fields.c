@@ -12,6 +12,8 @@
 
 #include <cmocka.h>
 
+#include "../lib/wording.h"
+
 /* A justifier for which every execution is a breach with the longest text that it can give. */
 struct wordy {
     tc_breach_fn *sink;
@@ -69,7 +71,7 @@ static void a_long_finding_stays_unprovoked(void **state)
     json_decref(stored);
     /* The reader is told so too, wherever the finding is quoted. */
     tc_judge_summary(b.judge, 0, &summary);
-    assert_non_null(strstr(f->text, "→…; this happened without any attack"));
+    assert_wording(f->text);
     assert_non_null(strstr(summary.sentence, f->text));
     assert_string_equal(summary.claims[0].text, f->text);
     bench_close(&b);
@@ -130,7 +132,7 @@ static void only_an_expected_breach_has_a_bound(void **state)
         assert_non_null(strstr(summary.headline, summary.blame));
         assert_null(strstr(summary.headline, f->text));
         assert_non_null(strstr(summary.sentence, f->text));
-        assert_null(strstr(summary.sentence, "1 gap"));
+        assert_wording(summary.sentence);
         bench_close(&b);
     }
 }

@@ -107,7 +107,7 @@ static void check_mistake(enum mistake which, const char *said)
     }
     if (said) {
         assert_string_equal(result.summary.first->oracle, "crashes");
-        assert_non_null(strstr(result.summary.first->text, "replica 1 "));
+        assert_true(tc_nodeset_has(&result.summary.first->suspects, 1));
         assert_non_null(strstr(result.summary.first->text, said));
         assert_true(which == SPINS || strstr(result.summary.first->because, "it was in "));
     }

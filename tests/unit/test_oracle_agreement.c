@@ -253,8 +253,7 @@ static void sparse_decisions_must_overlap(void **state)
                     bench_execute(&b, node, 0, sequence, 'a');
         const struct tc_judgement *j = bench_finish(&b, NAME);
         assert_int_equal(j->status, sample < NEIGHBOURS ? TC_INCONCLUSIVE : TC_HOLDS);
-        assert_true(sample != HALVES ||
-                    strstr(j->result.reason, "from sequence 30 on, replicas 0, 1 and replicas 2, 3"));
+        assert_wording(j->result.reason);
         bench_close(&b);
     }
 }

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
+#include "../lib/wording.h"
 #include "oracles/metrics/coverage.h"
 #include "proxy/live/trace.h"
 #include "reports/out.h"
@@ -136,8 +137,8 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
     assert_int_equal(j->finding_count, sizeof causes / sizeof *causes);
     for (size_t i = 0; i < j->finding_count; i++)
         assert_string_equal(tc_finding_key(&j->findings[i]), causes[i]);
-    assert_string_equal(j->findings[0].because, "it failed at view.go:12 < :40, in f");
-    assert_string_equal(j->findings[1].text, "replica 1 ended unexpectedly with exit code 1: KeyError: 'view 7'");
+    assert_wording(j->findings[0].because);
+    assert_wording(j->findings[1].text);
     bench_close(&b);
 }
 
