@@ -92,7 +92,7 @@ static void read_parts(struct job *job, int table, int depth, struct tc_premise 
     }
 }
 
-/* Whether the function on top is a word whose argument was left out. */
+/* Whether the function on top is a word without its argument. */
 static bool is_word(lua_State *L)
 {
     const int function = lua_gettop(L);

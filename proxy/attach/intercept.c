@@ -87,7 +87,7 @@ static int redirect_replicas(struct tc_run_nodes *nodes, struct tc_error *err)
     return tc_redirect_open(rules, nodes->session->cluster.n, &host.redirect, err);
 }
 
-/* The replica whose process holds this end of a connection; TC_NODE_NONE: none does. */
+/* The replica that holds this end of a connection; TC_NODE_NONE: none does. */
 static uint16_t find_owner(const struct tc_run_nodes *nodes, const struct tc_socket *socket)
 {
     const struct tc_process *owner = tc_survey_owner(&host.survey, socket->inode);

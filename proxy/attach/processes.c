@@ -69,7 +69,7 @@ static void find_all(const struct tc_run_nodes *nodes, struct tc_run_processes *
 
 /* ---- what the attack needs ---- */
 
-/* The first replica whose process is not known; n: none. */
+/* The first replica without a known process; n: none. */
 static uint16_t find_missing(const struct tc_run_nodes *nodes, const struct tc_run_processes *processes)
 {
     uint16_t node = 0;

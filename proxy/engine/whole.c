@@ -56,7 +56,7 @@ bool tc_engine_whole_bytes(struct tc_engine *e, uint32_t conn, struct tc_pair *p
     if (is_greeted)
         tc_engine_write(e, TC_CONN_PEER(conn), bytes);
     else
-        set_due(e, pair, GREETING_NS); /* it may be a message, whose end follows */
+        set_due(e, pair, GREETING_NS); /* it may be the start of a message */
     return is_greeted;
 }
 

@@ -31,6 +31,9 @@ static int connect_known(bool known_is_right, unsigned known_side, bool *open, s
     assert_non_null(t);
     const int status = run_handshakes(t, nodes, &io, err);
     *open = status == 0 && tc_cometbft_peers.open(t);
+    char proved[TC_IDENTITY_ID_SIZE];
+    tc_secret_node_id(nodes[known_side].identity + 32, proved);
+    assert_string_equal(io.found_id, known_is_right ? "" : proved);
     tc_cometbft_peers.destroy(t);
     for (unsigned side = 0; side < 2; side++) {
         node_close(&nodes[side]);
