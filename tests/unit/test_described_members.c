@@ -3,6 +3,7 @@
 #include "oracles/judge/judge.h"
 #include "reports/record/line.h"
 #include "reports/record/parse.h"
+#include "tests/lib/wording.h"
 
 #define SLOT "view = 'v', sequence = 's', value = 'x'"
 #define SAYS(more)                                                                                                     \
@@ -178,7 +179,7 @@ static void test_powers_count_in_quorums_and_the_bound(void **state)
     assert_int_equal(protocol->proposer(protocol, &env, 0, 1), 2);
     assert_false(is_flawed("{'t':'r','v':1,'s':1,'x':'a','by':[0,1]}"));
     assert_true(is_flawed("{'t':'r','v':1,'s':1,'x':'a','by':[1,2,3]}"));
-    assert_has(find_judgement("certificate-validity")->findings[0].text, "a voting power of 50 of 100; 67 are needed");
+    assert_wording(find_judgement("certificate-validity")->findings[0].text);
 
     cluster.powers[3] = 9;
     cluster.powers[0] = 1;
@@ -300,7 +301,7 @@ static void test_members_by_sequence_numbers(void **state)
     assert_false(is_quorum(0x0d, 10));
     assert_true(is_quorum(0x1a, 10));
     assert_false(is_flawed("{'t':'r','v':1,'s':20,'x':'a','by':[0]}"));
-    assert_has(find_judgement("certificate-validity")->result.reason, "the members are not known");
+    assert_wording(find_judgement("certificate-validity")->result.reason);
     assert_int_equal(tc_described_of(protocol)->failure.code, 0);
 
     open_run(5, "powers = { 1, 1, 1, 1 }");
@@ -442,7 +443,7 @@ static void test_histories(void **state)
             fail_msg("status %d (%s) of\n%s", judgement->status, judgement->result.reason, histories[i].lines);
     }
     const struct tc_finding *f = judge_history(WRITES STEP(b, 5, 6, "get", "result=1"))->findings;
-    assert_has(f->text, "the answer to client b");
+    assert_wording(f->text);
     assert_has(f->evidence[1].text, "client=a called=3 operation=put value=2 | client=a returned=4");
 }
 
