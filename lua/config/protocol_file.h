@@ -18,7 +18,8 @@
 /* Reads the file, and its schemas beside it or in the folder `beside` ("": none), and adds its protocol to those that
  * tc_protocol_find knows; a file that was read before is not read again, unless its schemas are now those of another
  * folder: its name then stands for these. The protocol lives as long as the process. TC_EUSAGE: names file, line, what
- * was expected and found; TC_ENOT_FOUND, TC_EIO, TC_ELIMIT, TC_EMEMORY. */
+ * was expected and found; TC_EUNSUPPORTED: it returns no protocol or model; TC_ENOT_FOUND, TC_EIO, TC_ELIMIT,
+ * TC_EMEMORY. */
 int tc_protocol_file_load(const char *lua_dir, const char *path, const char *beside, const struct tc_protocol **out,
                           struct tc_error *err);
 
