@@ -221,6 +221,14 @@ static const struct omission *find_proven(const struct tc_oracle *o)
     return earliest;
 }
 
+static uint32_t count_correct_omitters(const struct tc_oracle *o)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < o->env->protocol_env.cluster->n; i++)
+        count += tc_nodeset_has(&o->omitters, i) && tc_oracle_judges(o->env, i);
+    return count;
+}
+
 static void total_order_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     result->status = TC_HOLDS;
@@ -240,7 +248,7 @@ static void total_order_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     tc_text_number(&t, o->compared);
     tc_text_add(&t, " executions compared with another replica's");
     const struct omission *proven = find_proven(o);
-    if (proven && tc_nodeset_count(&o->omitters) <= tc_protocol_bearable(o->env->protocol_env.cluster))
+    if (proven && count_correct_omitters(o) <= tc_protocol_bearable(o->env->protocol_env.cluster))
         report_omission(o, proven);
     else if (!tc_nodeset_empty(&o->omitters))
         tc_text_add(&t, "; not every replica reported every decision");

@@ -149,7 +149,7 @@ static void after_a_fork_the_order_is_not_judged(void **state)
 }
 
 /* The replicas execute 1, 4 and 7; those from `omitter` on leave out 4. */
-static const struct tc_judgement *judge_sparse(struct bench *b, uint16_t omitter, bool is_proposed)
+static void execute_sparse(struct bench *b, uint16_t omitter, bool is_proposed)
 {
     static struct tc_protocol sparse;
     sparse = toy_protocol;
@@ -163,7 +163,23 @@ static const struct tc_judgement *judge_sparse(struct bench *b, uint16_t omitter
             if (node < omitter || sequence != 4)
                 bench_execute(b, node, 0, sequence, 'a');
     }
+}
+
+static const struct tc_judgement *judge_sparse(struct bench *b, uint16_t omitter, bool is_proposed)
+{
+    execute_sparse(b, omitter, is_proposed);
     return bench_finish(b, NAME);
+}
+
+static void a_later_traitor_hides_no_omission(void **state)
+{
+    struct bench b;
+    execute_sparse(&b, 1, true);
+    bench_traitor(&b, 1);
+    const struct tc_judgement *j = bench_finish(&b, NAME);
+    assert_int_equal(j->status, TC_VIOLATED);
+    assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
+    bench_close(&b);
 }
 
 static void gaps_by_design_are_the_same_for_all(void **state)
@@ -214,6 +230,7 @@ int main(void)
         cmocka_unit_test(executions_of_a_traitor_are_not_judged),
         cmocka_unit_test(after_a_fork_the_order_is_not_judged),
         cmocka_unit_test(gaps_by_design_are_the_same_for_all),
+        cmocka_unit_test(a_later_traitor_hides_no_omission),
         cmocka_unit_test(replicas_may_report_different_samples),
         cmocka_unit_test(absent_values_are_neither_equal_nor_different),
     };
