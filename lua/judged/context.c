@@ -167,19 +167,24 @@ static bool get_number(lua_State *L, int table, const char *key, uint64_t *numbe
     return is_given;
 }
 
-/* Copies the finding's member `key`, if it has one. */
+/* Copies the finding's member `key` if it is a text. Nothing here raises an error, which would lose the finding. */
 static void get_name(lua_State *L, int table, const char *key, char name[static TC_NAME_MAX])
 {
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-_";
-    size_t len = 0;
-    const int type = lua_getfield(L, table, key);
-    if (type == LUA_TNIL)
+    if (lua_getfield(L, table, key) != LUA_TSTRING || lua_rawlen(L, -1) == 0)
         return;
-    const char *given = type == LUA_TSTRING ? lua_tolstring(L, -1, &len) : "";
-    if (len == 0 || len >= TC_NAME_MAX || strspn(given, allowed) != len)
-        luaL_error(L, "%s: expected a name of at most %d small letters, digits, '-' and '_', found %s", key,
-                   TC_NAME_MAX - 1, tc_lua_found(L, -1));
-    snprintf(name, TC_NAME_MAX, "%s", given);
+    struct tc_text t = tc_text_begin(name, TC_NAME_MAX);
+    tc_text_add(&t, "%s", lua_tostring(L, -1));
+}
+
+/* Families that were written before the member `rule` begin their explanation with "rule NAME". */
+static void get_older_rule(const char *explanation, char rule[static TC_NAME_MAX])
+{
+    static const char prefix[] = "rule ";
+    if (strncmp(explanation, prefix, strlen(prefix)) != 0)
+        return;
+    const char *name = explanation + strlen(prefix);
+    struct tc_text t = tc_text_begin(rule, TC_NAME_MAX);
+    tc_text_add(&t, "%.*s", (int)strcspn(name, " (,;:"), name);
 }
 
 /* o:report(oracle, finding) */
@@ -200,6 +205,7 @@ static int context_report(lua_State *L)
         tc_text_add(&t, "%s", lua_tostring(L, -1));
     tc_finding_set_cause(&f, f.oracle);
     get_name(L, 3, "cause", f.cause);
+    get_older_rule(f.because, f.rule);
     get_name(L, 3, "rule", f.rule);
     f.has_view = get_number(L, 3, "view", &f.view);
     f.has_sequence = get_number(L, 3, "sequence", &f.sequence);
