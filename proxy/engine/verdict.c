@@ -146,7 +146,7 @@ static void replace_now(struct tc_engine *e, uint32_t conn, struct tc_message *m
                         struct tc_decision *d)
 {
     const size_t carried = tc_engine_measure_carried(e, conn, d->bytes);
-    d->effective = carried > 0;
+    d->effective = true;
     tc_engine_write(e, TC_CONN_PEER(conn), d->bytes);
     tc_engine_transport_drop(e, conn, m->frame);
     size_t at = 0;
@@ -155,6 +155,16 @@ static void replace_now(struct tc_engine *e, uint32_t conn, struct tc_message *m
         observe_replacement(e, conn, m, (struct tc_slice){d->bytes.data + at, v->frames[i].len});
         at += v->frames[i].len;
     }
+    tc_engine_resolve(e, d);
+}
+
+/* The connection can carry nothing of the replacement, so the fault has no effect, and the original passes. As with
+ * every refusal, the attempt is observed together with the transport's note. */
+static void refuse_replacement(struct tc_engine *e, uint32_t conn, struct tc_message *m, struct tc_decision *d)
+{
+    tc_engine_forward_message(e, conn, m);
+    tc_engine_write(e, TC_CONN_PEER(conn), d->bytes);
+    observe_replacement(e, conn, m, d->bytes);
     tc_engine_resolve(e, d);
 }
 
@@ -180,6 +190,10 @@ static void replace_message(struct tc_engine *e, uint32_t conn, struct tc_messag
     }
     if (d->bytes.len == 0) {
         drop_message(e, conn, m, d);
+        return;
+    }
+    if (tc_engine_measure_carried(e, conn, d->bytes) == 0) {
+        refuse_replacement(e, conn, m, d);
         return;
     }
     if (v->delay_ns == 0 && is_same_bytes(d->bytes, m->frame)) {

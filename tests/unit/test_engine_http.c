@@ -251,15 +251,15 @@ static void test_connection(void **state)
 static void test_replacement_that_is_no_frame(void **state)
 {
     static const struct {
-        const char *request, *delivered;
+        const char *request;
         uint64_t effective;
-    } cases[] = {{REQUEST("n"), "", 0}, {REQUEST("N"), "", 0}, {REQUEST("+"), REQUEST("+"), 1}};
+    } cases[] = {{REQUEST("n"), 0}, {REQUEST("N"), 0}, {REQUEST("+"), 1}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct fixture f;
         begin(&f);
         send_bytes(&f, 0, cases[i].request);
         timer_at(&f, 10 * MS);
-        expect_out(&f, 1, cases[i].delivered);
+        expect_out(&f, 1, cases[i].request);
         assert_int_equal(f.not_carried, 1);
         assert_int_equal(tc_engine_stats(f.e)->effective[TC_REPLACE], cases[i].effective);
         fixture_end(&f);
