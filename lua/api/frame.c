@@ -4,9 +4,11 @@
 
 #include "internal.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define MODULES    "tc.modules"    /* registry: path → what the file returned; false while it runs */
 #define USES_HEARD "tc.uses_heard" /* registry: true if a shared file uses c:heard */
@@ -17,10 +19,25 @@ struct frame {
     const char *shared; /* the folder of NAME.use, below the library */
     const char *beside; /* a folder beside the script that comes before it; NULL: none */
     const char *behind; /* a folder below the library that comes after it; NULL: none */
+    bool owns_shared;   /* the files in `shared` are parts of the frame, and come from the same library */
 };
 
-static const struct frame frames[] = {{TC_FRAME_PROBE, "probe_prelude.lua", "probes/lib", "lib", NULL},
-                                      {TC_FRAME_SCHEDULE, "hunt/schedule.lua", "hunt", NULL, "probes/lib"}};
+static const struct frame frames[] = {{TC_FRAME_PROBE, "probe_prelude.lua", "probes/lib", "lib", NULL, false},
+                                      {TC_FRAME_SCHEDULE, "hunt/schedule.lua", "hunt", NULL, "probes/lib", true}};
+
+static const char *own_library;
+
+void tc_frame_set_own_library(const char *lua_dir)
+{
+    own_library = lua_dir;
+}
+
+const char *tc_frame_library(const char *lua_dir)
+{
+    char encoder[PATH_MAX];
+    snprintf(encoder, sizeof encoder, "%s/" TC_FRAME_ENCODER, lua_dir);
+    return own_library && access(encoder, F_OK) != 0 ? own_library : lua_dir;
+}
 
 /* All functions have the environment and their frame as the first upvalues. */
 static const struct frame *get_frame(lua_State *L)
@@ -89,12 +106,13 @@ static int use_module(lua_State *L)
         return tc_lua_expected(L, 1, "a name of lower-case letters, digits and dashes");
     const char *own = box->source ? box->source->path : "", *slash = strrchr(own, '/');
     const char *folder = lua_pushlstring(L, own, slash ? (size_t)(slash - own) + 1 : 0);
+    const char *library = frame->owns_shared ? tc_frame_library(box->lua_dir) : box->lua_dir;
     if ((frame->beside && push_module(L, lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name))) ||
-        push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", box->lua_dir, frame->shared, name)) ||
-        (frame->behind && push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", box->lua_dir, frame->behind, name))))
+        push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, frame->shared, name)) ||
+        (frame->behind && push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, frame->behind, name))))
         return 1;
     const char *first = frame->beside ? lua_pushfstring(L, "%s%s or ", folder, frame->beside) : "";
-    return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, box->lua_dir, frame->shared);
+    return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, library, frame->shared);
 }
 
 /* The second call of `NAME "name" { … }`. Further upvalues: the name, the line. */
@@ -105,7 +123,7 @@ static int declare_table(lua_State *L)
     const int line = (int)lua_tointeger(L, lua_upvalueindex(4));
     if (!lua_istable(L, 1))
         return luaL_error(L, "expected %s \"name\" { … }, found %s", frame->name, tc_lua_found(L, 1));
-    if (!push_module(L, lua_pushfstring(L, "%s/%s", box->lua_dir, frame->file)))
+    if (!push_module(L, lua_pushfstring(L, "%s/%s", tc_frame_library(box->lua_dir), frame->file)))
         return lua_error(L);
     lua_pushvalue(L, lua_upvalueindex(3));
     lua_pushvalue(L, 1);

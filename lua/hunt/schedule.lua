@@ -1,6 +1,6 @@
 -- The frame of schedules: makes an attack of `schedule "name" { FAULT, … }`. README.md describes the format.
 --
--- A schedule with `draw` is a run of `turncoat hunt`. At its end it hands the hunt a table (proxy/hunt/schedule_search.c).
+-- A schedule with `draw` is a run of `turncoat hunt`. At its end, every schedule hands over a table (proxy/hunt/schedule_search.c).
 
 local new_random = schedule.use "random"
 
@@ -241,21 +241,17 @@ local function collect_data(c, run)
   return data
 end
 
-local function note_faults(c, run)
+local function describe_faults(run)
   local lines, write = { "faults of the schedule:" }, schedule.use "text"
   for _, f in ipairs(run.faults) do table.insert(lines, write(f) .. (f._acted and "," or ", -- no effect")) end
-  c:note(table.concat(lines, "\n"))
+  return table.concat(lines, "\n")
 end
 
 local function report_faults(c, run, is_drawn)
   for _, f in ipairs(run.faults) do
     if f._random.state == f.seed then f.seed = nil end -- nothing was drawn from it
   end
-  if is_drawn then
-    c:report("schedule", collect_data(c, run), "the faults of the schedule were drawn")
-  else
-    note_faults(c, run)
-  end
+  c:report("schedule", collect_data(c, run), is_drawn and "the faults of the schedule were drawn" or describe_faults(run))
 end
 
 ---@param name string

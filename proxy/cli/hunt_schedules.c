@@ -1,5 +1,6 @@
 /* turncoat hunt on processes: its world, and its runs, which are those of `turncoat run` with the same options. */
 #include "command.h"
+#include "lua/api/frame.h"
 #include "lua/config/overrides.h"
 #include "proxy/hunt/hunt.h"
 #include "proxy/hunt/schedule_run.h"
@@ -29,7 +30,7 @@ static int load_scenario(const struct tc_arguments *a, const struct tc_hunt_requ
     const bool is_own_attack = !request->strategies[0];
     const struct tc_recorded recorded = {.has_attack = is_own_attack && run->has_scenario, .has_args = is_own_attack};
     char blank[2 * TC_PATH_MAX];
-    snprintf(blank, sizeof blank, "%s/" TC_HUNT_BLANK, lua_dir);
+    snprintf(blank, sizeof blank, "%s/" TC_HUNT_BLANK, tc_frame_library(lua_dir));
     const char *named = is_own_attack ? request->scenario->attack : blank, *attack = NULL;
     if (run->has_scenario) {
         named = a->operands[0];

@@ -5,6 +5,7 @@
 #include "score.h"
 #include "sweep.h"
 
+#include "lua/api/frame.h"
 #include "reports/ci/ci.h"
 #include "reports/failure.h"
 #include "reports/junit.h"
@@ -58,17 +59,24 @@ static const char *find_installed_library(void)
     return access(prelude, R_OK) == 0 ? path : NULL;
 }
 
-const char *tc_command_lua_dir(const struct tc_arguments *arguments)
+static const char *find_own_library(void)
 {
-    const char *environment = getenv("TURNCOAT_LUA");
-    const char *const candidates[] = {arguments->values[TC_OPTION_LUA_DIR], environment, find_installed_library()};
-    for (size_t i = 0; i < sizeof candidates / sizeof *candidates; i++)
-        if (candidates[i] && *candidates[i])
-            return candidates[i];
+    const char *installed = find_installed_library();
+    if (installed)
+        return installed;
     /* A binary in its build tree uses the sources' library even if an older one is installed. */
     if (access(TC_SOURCE_LUA_DIR "/prelude.lua", R_OK) == 0)
         return TC_SOURCE_LUA_DIR;
     return TC_INSTALL_LUA_DIR;
+}
+
+const char *tc_command_lua_dir(const struct tc_arguments *arguments)
+{
+    const char *const candidates[] = {arguments->values[TC_OPTION_LUA_DIR], getenv("TURNCOAT_LUA")};
+    for (size_t i = 0; i < sizeof candidates / sizeof *candidates; i++)
+        if (candidates[i] && *candidates[i])
+            return candidates[i];
+    return find_own_library();
 }
 
 int tc_command_program(char path[static 512], struct tc_error *err)
@@ -96,6 +104,7 @@ int main(int argc, char **argv)
     static struct tc_arguments arguments;
     static struct tc_error err;
     tc_screen_open();
+    tc_frame_set_own_library(find_own_library());
     if (sodium_init() < 0) {
         tc_failure_print("libsodium could not be initialised");
         return 70;

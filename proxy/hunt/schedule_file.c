@@ -1,7 +1,9 @@
 /* Writes schedules as Lua, and reads them again. A fault is written as lua/hunt/text.lua shows it in a run's note. */
 #include "schedule.h"
 
+#include "lua/api/frame.h"
 #include "lua/api/plain.h"
+#include "proxy/base/clean.h"
 #include "reports/json.h"
 
 #include <assert.h>
@@ -188,8 +190,8 @@ void tc_schedule_write(const struct tc_schedule_file *file, struct tc_buf *out)
 
 struct tc_schedule_reader {
     struct tc_sandbox box;
-    const struct tc_buf *text; /* the file that is being read */
-    json_t *faults;            /* its result */
+    struct tc_slice text; /* the file that is being read */
+    json_t *faults;       /* its result */
 };
 
 static void define_nil(lua_State *L)
@@ -206,9 +208,9 @@ int tc_schedule_reader_open(const char *lua_dir, struct tc_schedule_reader **out
     if (!reader)
         return tc_error_set(err, TC_EMEMORY, "no memory to read schedules");
     reader->box.open_api = define_nil;
-    int status = tc_sandbox_open(&reader->box, STEPS_MAX, 0, lua_dir, err);
+    int status = tc_sandbox_open(&reader->box, STEPS_MAX, 0, tc_frame_library(lua_dir), err);
     if (status == 0)
-        status = tc_sandbox_run_library(&reader->box, "hunt/data.lua", err);
+        status = tc_sandbox_run_library(&reader->box, TC_FRAME_ENCODER, err);
     if (status == 0)
         lua_setfield(reader->box.L, LUA_REGISTRYINDEX, ENCODER);
     return status;
@@ -264,7 +266,7 @@ static int evaluate_file(lua_State *L)
     struct tc_schedule_reader *reader = lua_touserdata(L, 1);
     lua_newtable(L); /* tc_lua_to_json makes an object, so the list becomes a member of this table */
     lua_getfield(L, LUA_REGISTRYINDEX, ENCODER);
-    if (luaL_loadbufferx(L, tc_buf_get(reader->text), reader->text->len, "=line", "t") != LUA_OK)
+    if (luaL_loadbufferx(L, (const char *)reader->text.data, reader->text.len, "=line", "t") != LUA_OK)
         return lua_error(L);
     push_environment(L);
     lua_setupvalue(L, -2, 1);
@@ -282,9 +284,11 @@ static int evaluate_file(lua_State *L)
 int tc_schedule_read(struct tc_schedule_reader *reader, const struct tc_buf *text, json_t **out, struct tc_error *err)
 {
     assert(!reader->faults);
-    reader->text = text;
+    reader->text = (struct tc_slice){(const uint8_t *)tc_buf_get(text), text->len};
     tc_sandbox_arm(&reader->box);
-    int status = tc_sandbox_protect(&reader->box, evaluate_file, reader, err);
+    int status = tc_clean("the file", &reader->text, err);
+    if (status == 0)
+        status = tc_sandbox_protect(&reader->box, evaluate_file, reader, err);
     if (text->failed || (status == 0 && !reader->faults))
         status = tc_error_set(err, TC_EMEMORY, "no memory for a schedule");
     if (status == 0)
@@ -292,7 +296,7 @@ int tc_schedule_read(struct tc_schedule_reader *reader, const struct tc_buf *tex
     *out = status == 0 ? json_incref(reader->faults) : NULL;
     json_decref(reader->faults);
     reader->faults = NULL;
-    reader->text = NULL;
+    reader->text = (struct tc_slice){0};
     return status;
 }
 
