@@ -208,7 +208,8 @@ int tc_hunt_do_jobs(struct tc_hunt *hunt, const struct tc_hunt_stage *stage, str
 static int search_on_pool(struct tc_hunt *hunt, struct tc_error *err)
 {
     const struct tc_hunt_search *search = hunt->request->search;
-    const struct tc_jobs_options options = {.job_size = search->job_size, .work = do_job, .self = hunt};
+    const struct tc_jobs_options options = {
+        .job_size = search->job_size, .work = do_job, .self = hunt, .keeps_stderr = search->keeps_stderr};
     int status = tc_jobs_open(&options, &hunt->pool, err);
     if (status < 0)
         return status;

@@ -26,6 +26,7 @@ struct tc_hunt {
 /* A way to search. */
 struct tc_hunt_search {
     size_t state_size, job_size; /* bytes; both begin zeroed */
+    bool keeps_stderr;           /* its workers print only what the user must see, such as a sanitizer's report */
     /* Searches with tc_hunt_do_jobs. Its errors are those of tc_hunt. */
     int (*search)(struct tc_hunt *hunt, struct tc_error *err);
     /* Does a job in the worker with this number. */

@@ -1,6 +1,7 @@
 /* The parent's side of the search by trials. */
 #include "trial_search.h"
 
+#include "proxy/jobs/pool.h"
 #include "proxy/net/loop.h"
 
 #include <assert.h>
@@ -37,7 +38,7 @@ static int find_unprovoked(struct tc_hunt *hunt, struct tc_error *err)
     if (!protocol || !protocol->has_stated_rules || !protocol->justifier)
         return 0;
     int status = tc_hunt_open_trial(request, 0, &trial, err);
-    for (uint64_t index = 0; status == 0 && index < IDLE_RUNS; index++) {
+    for (uint64_t index = 0; status == 0 && index < IDLE_RUNS && !tc_jobs_is_interrupted(hunt->pool); index++) {
         struct tc_trial_result result;
         const struct tc_trial_request run = {.seed = tc_hunt_seed(request->seed, index), .wrap = remove_attack};
         status = tc_trial_run(trial, &run, &result, err);
@@ -183,6 +184,7 @@ static int examine_groups(struct tc_hunt *hunt, int status, struct tc_error *err
 const struct tc_hunt_search tc_hunt_by_trials = {
     .state_size = sizeof(struct tc_trial_search),
     .job_size = sizeof(struct tc_trial_job),
+    .keeps_stderr = true,
     .search = search_trials,
     .work = tc_trial_job_do,
     .describe = describe_progress,

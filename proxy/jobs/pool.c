@@ -323,6 +323,7 @@ static void enter_child(const struct tc_jobs *pool, int output)
 {
     sigset_t none;
     const int null = open("/dev/null", O_RDWR);
+    const bool keeps_stderr = output < 0 && pool->options.keeps_stderr;
     if (output < 0)
         output = null;
     sigemptyset(&none);
@@ -333,7 +334,11 @@ static void enter_child(const struct tc_jobs *pool, int output)
     for (uint32_t i = 0; i < pool->slot_count; i++)
         if (pool->slots[i].fd >= 0)
             close(pool->slots[i].fd);
-    if (dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 || dup2(null, STDIN_FILENO) < 0)
+    if (dup2(output, STDOUT_FILENO) < 0 || dup2(null, STDIN_FILENO) < 0)
+        _exit(tc_error_exit(TC_EIO));
+    if (keeps_stderr)
+        signal(SIGTTOU, SIG_IGN); /* its process group is in the background of the terminal */
+    else if (dup2(output, STDERR_FILENO) < 0)
         _exit(tc_error_exit(TC_EIO));
     if (null > STDERR_FILENO)
         close(null);

@@ -23,6 +23,7 @@ struct tc_jobs_options {
      * /dev/null as its standard streams. SIGTERM asks it to return early; it then gets no further job. */
     void (*work)(void *self, uint32_t slot, void *job);
     void *self;
+    bool keeps_stderr; /* workers write to the parent's standard error, in place of /dev/null */
     uint64_t grace_ns; /* from asking a job to stop until it is killed; 0: TC_JOBS_GRACE_NS */
 };
 
