@@ -63,7 +63,7 @@ static bool is_first_of_rule(const struct tc_judgement *j, size_t at)
 
 static bool is_unprovoked(const struct tc_hunt *hunt, const struct tc_finding *finding)
 {
-    struct tc_outcome_finding flat;
+    struct tc_outcome_finding flat = {0};
     tc_outcome_copy_finding(finding, &flat);
     return tc_findings_is_unprovoked(hunt, &flat);
 }

@@ -21,7 +21,7 @@ static const struct tc_handler *remove_attack(void *self, const struct tc_handle
 static void add_unprovoked_rules(struct tc_hunt *hunt, const struct tc_judgement *j)
 {
     for (size_t i = 0; i < j->finding_count; i++) {
-        struct tc_outcome_finding finding;
+        struct tc_outcome_finding finding = {0};
         tc_outcome_copy_finding(&j->findings[i], &finding);
         if (finding.is_unprovoked && finding.rule[0])
             tc_findings_add_unprovoked(hunt, &finding);

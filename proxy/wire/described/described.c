@@ -12,6 +12,7 @@
 
 static struct tc_described *open_protocol(const struct tc_protocol *self)
 {
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the cast only removes const */
     return (struct tc_described *)(uintptr_t)self;
 }
 
@@ -147,6 +148,7 @@ static void free_clone(struct tc_protocol *protocol)
     struct tc_described *p = (struct tc_described *)protocol;
     const struct tc_description *d = p->description;
     tc_described_free(p);
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the cast only removes const */
     d->free((struct tc_description *)(uintptr_t)d);
 }
 
