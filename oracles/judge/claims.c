@@ -200,6 +200,11 @@ static void add_run(struct tc_judge *judge)
         struct tc_text t = open_run(judge, "set-up");
         tc_text_add(&t, "%s", judge->unsure);
     }
+    for (size_t i = 0; i < judge->subscriber_count && judge->claim_count == 0; i++)
+        if (tc_judge_is_distrusted(judge, &judge->subscribers[i])) {
+            struct tc_text t = open_run(judge, "not-faithful");
+            tc_text_add(&t, "%s; found: %s", judge->distrust, judge->subscribers[i].findings[0].text);
+        }
 }
 
 static void add_premise_and_checks(struct tc_judge *judge)

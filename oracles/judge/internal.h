@@ -59,6 +59,7 @@ struct tc_judge {
     char overflow[128];  /* the first overflow, a sentence */
     char excuse[256];    /* the reason given to tc_judge_excuse; "": none */
     char unsure[256];    /* the reason given to tc_judge_unsure; "": none */
+    char distrust[400];  /* the reason given to tc_judge_distrust; "": none */
     char hidden[192];    /* why links were hidden during the whole run; "": they were not */
     char unread[400];    /* the reason given to tc_judge_unread; "": none */
     char place[400];     /* of the last TC_METER_PLACE, for the crash of `place_node`; "": none */
@@ -135,6 +136,8 @@ bool tc_judge_hides_replicas(const struct tc_judge *judge);
 void tc_judge_settle_spliced(const struct tc_judge *judge, struct tc_judgement *judgement);
 /* Whether the oracle's findings are a breach only if certain nodes are faulty, and the faulty nodes are not known. */
 bool tc_judge_is_blameless(const struct tc_judge *judge, const struct subscriber *subscriber);
+/* Whether the oracle has found a halt or a crash that the world may have caused (tc_judge_distrust). */
+bool tc_judge_is_distrusted(const struct tc_judge *judge, const struct subscriber *subscriber);
 void tc_judge_settle_blameless(const struct tc_judge *judge, struct subscriber *subscriber);
 /* The reason why a family of the protocol takes the oracle's place, or NULL. */
 const struct tc_unjudged *tc_judge_replaced(const struct tc_judge *judge, const struct subscriber *subscriber);

@@ -106,6 +106,10 @@ void tc_judge_unsure(struct tc_judge *judge, const char *why);
  * inconclusive for this reason. The first reason stays. */
 void tc_judge_excuse(struct tc_judge *judge, const char *why);
 
+/* The world may have treated the replicas otherwise than Linux does. A halt or a crash then accuses no replica: it
+ * opens the claim `run` with the cause "not-faithful". A run without one keeps its verdict. The first reason stays. */
+void tc_judge_distrust(struct tc_judge *judge, const char *why);
+
 /* Records that facts which safety depends on exist, but could not be read: votes, or a replica's decisions. `why` says
  * what is missing and what to add; that of the first call is copied. */
 void tc_judge_unread(struct tc_judge *judge, const char *why);

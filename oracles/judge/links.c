@@ -114,6 +114,24 @@ void tc_judge_excuse(struct tc_judge *judge, const char *why)
     tc_judge_recount(judge);
 }
 
+void tc_judge_distrust(struct tc_judge *judge, const char *why)
+{
+    if (!judge->distrust[0])
+        snprintf(judge->distrust, sizeof judge->distrust, "%s", why);
+    tc_judge_recount(judge);
+}
+
+bool tc_judge_is_distrusted(const struct tc_judge *judge, const struct subscriber *subscriber)
+{
+    const struct tc_oracle_class *oracle = subscriber->judgement.oracle;
+    bool is_violated = false;
+    if (!judge->distrust[0] || (oracle->property != TC_LIVENESS && oracle != &tc_oracle_crashes))
+        return false;
+    for (size_t i = 0; i < subscriber->judgement.finding_count; i++)
+        is_violated |= tc_judge_weigh(judge, &subscriber->findings[i]) == TC_VIOLATED;
+    return is_violated;
+}
+
 void tc_judge_unread(struct tc_judge *judge, const char *why)
 {
     if (!judge || judge->unread[0])
@@ -127,6 +145,8 @@ void tc_judge_unread(struct tc_judge *judge, const char *why)
 bool tc_judge_is_blameless(const struct tc_judge *judge, const struct subscriber *subscriber)
 {
     enum tc_property property = subscriber->judgement.oracle->property;
+    if (tc_judge_is_distrusted(judge, subscriber))
+        return true;
     if (judge->unsure[0] && (subscriber->judgement.oracle == &tc_oracle_replica_progress ||
                              subscriber->judgement.oracle == &tc_oracle_client_progress))
         return true; /* what went wrong with the set-up may have left one out */
@@ -174,6 +194,7 @@ void tc_judge_settle_blameless(const struct tc_judge *judge, struct subscriber *
         tc_text_add(&t, "turncoat itself failed to carry a connection; found: %s", found);
     else {
         judgement->status = result->status = TC_INCONCLUSIVE;
-        tc_text_add(&t, "%s; found: %s", judge->excuse[0] ? judge->excuse : judge->unsure, found);
+        const char *why = judge->excuse[0] ? judge->excuse : judge->unsure;
+        tc_text_add(&t, "%s; found: %s", tc_judge_is_distrusted(judge, subscriber) ? judge->distrust : why, found);
     }
 }
