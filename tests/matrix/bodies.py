@@ -9,8 +9,11 @@ import struct
 from typing import Any, Callable, NamedTuple
 
 KINDS = ("request", "reply", "propose", "prepare", "commit", "view_change", "status", "history", "checkpoint")
+ALL_KINDS = (*KINDS, "new_view", "prepared", "committed")  # with those of signed.py
 VOTES = ("prepare", "commit")
+CARRIED = {"prepared": "prepare", "committed": "commit", "view_change": "prepare", "new_view": "view_change"}  # kind → that of its proof
 NO_DIGEST = bytes(32)
+ABSENT = -1  # a number that is not sent
 
 
 class Message(NamedTuple):
@@ -21,6 +24,16 @@ class Message(NamedTuple):
     digest: bytes
     lock: int = 0  # status and view_change: one more than the view in which `digest` had a quorum of prepares; 0: none
     mac: int = 0  # of the variant "sealed"
+    # Only signed.py sets the fields below, and only JSON and protobuf have them.
+    sig: bytes = b""
+    block: bytes = b""  # the content of a proposal
+    sender: int = ABSENT  # this and the next repeat `node`
+    key_id: int = ABSENT
+    proof: tuple[Any, ...] = ()  # messages of the kind that CARRIED names
+
+    def plain(self) -> dict[str, Any]:
+        """The fields that every encoding has."""
+        return dict(zip(self._fields[:7], self))
 
 
 class Encoding:
@@ -50,15 +63,23 @@ class Json(Encoding):
                  second: str = "m.digest = hex(other)", number: type = int) -> None:
         self.write, self.read, self.second, self.number = write, read, second, number
 
-    def encode(self, message: Message) -> bytes:
+    def to_object(self, message: Message) -> dict[str, Any]:
         fields = message._asdict()
-        fields.update(view=self.number(message.view), seq=self.number(message.seq), digest=self.write(message.digest))
-        return json.dumps(fields, separators=(",", ":")).encode()
+        fields.update(view=self.number(message.view), seq=self.number(message.seq), digest=self.write(message.digest),
+                      sig=message.sig.hex(), block=message.block.hex(), proof=[self.to_object(entry) for entry in message.proof])
+        return {name: value for name, value in fields.items() if value not in (ABSENT, "", [])}
+
+    def from_object(self, fields: dict[str, Any]) -> Message:
+        fields.update(view=int(fields.get("view", ABSENT)), seq=int(fields["seq"]), digest=self.read(fields["digest"]),
+                      sig=bytes.fromhex(fields.get("sig", "")), block=bytes.fromhex(fields.get("block", "")),
+                      proof=tuple(map(self.from_object, fields.get("proof", ()))))
+        return Message(**fields)
+
+    def encode(self, message: Message) -> bytes:
+        return json.dumps(self.to_object(message), separators=(",", ":")).encode()
 
     def decode(self, body: bytes) -> Message:
-        fields = json.loads(body)
-        fields.update(view=int(fields["view"]), seq=int(fields["seq"]), digest=self.read(fields["digest"]))
-        return Message(**fields)
+        return self.from_object(json.loads(body))
 
 
 class KeyedJson(Json):
@@ -99,8 +120,9 @@ class Msgpack(Encoding):
     schema = "schema = msgpack {}"
 
     def encode(self, message: Message) -> bytes:
-        out = bytes([0x80 | len(message)])
-        for item in (item for pair in message._asdict().items() for item in pair):
+        fields = message.plain()
+        out = bytes([0x80 | len(fields)])
+        for item in (item for pair in fields.items() for item in pair):
             if isinstance(item, str):
                 out += bytes([0xa0 | len(item)]) + item.encode()
             elif isinstance(item, bytes):
@@ -158,26 +180,34 @@ class Protobuf(Encoding):
         "message Message { oneof kind {", *(f"  {kind} as_{kind} = {number};" for number, kind in enumerate(KINDS, 1)), "} }",
         "service Replica { rpc Talk(stream Message) returns (stream Message); }\n"])}
 
+    def write_field(self, field: int, value: Any) -> bytes:
+        if isinstance(value, int):
+            return bytes([field << 3]) + write_varint(value) if value > 0 else b""
+        if isinstance(value, Message):
+            inner = b"".join(self.write_field(number, item) for number, item in enumerate(value[1:], 1))
+            return self.write_field(field, inner)
+        if isinstance(value, tuple):
+            return b"".join(self.write_field(field, entry) for entry in value)
+        return bytes([field << 3 | 2]) + write_varint(len(value)) + bytes(value) if value else b""
+
+    def read_fields(self, kind: str, data: bytes) -> Message:
+        fields: list[Any] = [kind, 0, 0, 0, b"", 0, 0, b"", b"", ABSENT, ABSENT, ()]
+        at = 0
+        while at < len(data):
+            field, is_bytes = data[at] >> 3, data[at] & 7 == 2
+            value, at = read_varint(data, at + 1)
+            if not is_bytes:
+                fields[field] = value
+                continue
+            inner, at = data[at:at + value], at + value
+            fields[field] = (*fields[field], self.read_fields(CARRIED[kind], inner)) if Message._fields[field] == "proof" else inner
+        return Message(*fields)
+
     def encode(self, message: Message) -> bytes:
-        out = b""
-        for field, value in enumerate(message[1:], 1):
-            if isinstance(value, bytes):
-                out += bytes([field << 3 | 2, len(value)]) + value
-            elif isinstance(value, int) and value:
-                out += bytes([field << 3]) + write_varint(value)
-        return bytes([(KINDS.index(message.kind) + 1) << 3 | 2]) + write_varint(len(out)) + out
+        return self.write_field(ALL_KINDS.index(message.kind) + 1, message)
 
     def decode(self, body: bytes) -> Message:
-        fields: list[Any] = [KINDS[(body[0] >> 3) - 1], 0, 0, 0, b"", 0, 0]
-        _, at = read_varint(body, 1)
-        while at < len(body):
-            tag = body[at]
-            value, at = read_varint(body, at + 1)
-            if tag & 7 == 2:
-                fields[tag >> 3], at = body[at:at + value], at + value
-            else:
-                fields[tag >> 3] = value
-        return Message(*fields)
+        return self.read_fields(ALL_KINDS[(body[0] >> 3) - 1], body[read_varint(body, 1)[1]:])
 
 
 class Computed(Protobuf):
@@ -202,7 +232,7 @@ struct Message {{ kind: Kind, node: u32, view: u64, seq: u64, digest: [u8; 32], 
         self.form = struct.Struct(f"<{tag}IQQ32sQI")
 
     def encode(self, message: Message) -> bytes:
-        return self.form.pack(KINDS.index(message.kind), *message[1:])
+        return self.form.pack(KINDS.index(message.kind), *message[1:7])
 
     def decode(self, body: bytes) -> Message:
         kind, *rest = self.form.unpack(body)
@@ -221,7 +251,7 @@ class Packed(Encoding):
     FORM = struct.Struct(">HII32sII")
 
     def encode(self, message: Message) -> bytes:
-        return bytes([len(message.kind)]) + message.kind.encode() + self.FORM.pack(*message[1:])
+        return bytes([len(message.kind)]) + message.kind.encode() + self.FORM.pack(*message[1:7])
 
     def decode(self, body: bytes) -> Message:
         return Message(body[1:1 + body[0]].decode(), *self.FORM.unpack(body[1 + body[0]:]))
@@ -235,7 +265,7 @@ class Marshalled(Encoding):
     has_adapter = True
 
     def encode(self, message: Message) -> bytes:
-        return marshal.dumps(tuple(message), 2)  # later versions depend on reference counts
+        return marshal.dumps(message[:7], 2)  # later versions depend on reference counts
 
     def decode(self, body: bytes) -> Message:
         return Message(*marshal.loads(body))

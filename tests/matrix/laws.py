@@ -24,6 +24,7 @@ COVERS = {
     "one-stuck": ("replicas", {"decisions", "votes"}),
     "left-behind": ("replicas", {"decisions", "votes"}),
     "one-mute": ("replicas", {"votes"}),
+    "only-follows": ("replicas", {"votes"}),
     "starved-client": ("clients", {"requests"}),
 }
 

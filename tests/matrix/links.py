@@ -7,7 +7,7 @@ import struct
 import zlib
 from typing import Iterator
 
-from bodies import KINDS, VOTES, read_varint, write_varint
+from bodies import ALL_KINDS, VOTES, read_varint, write_varint
 
 GZIP_WBITS = 31
 
@@ -16,7 +16,7 @@ class Link:
     """One end of one connection. Bytes to write gather in `out`."""
 
     entries = ""  # of the protocol file
-    encodings: tuple[str, ...] = ("json", "protobuf")  # those that it is tried with
+    encodings: tuple[str, ...] = ("json", "protobuf")  # those that the sample of verdicts tries it with
     is_duplex = True  # False: the end that was dialled can only answer a message, at once
     is_single = False  # a connection carries one message, and its answer
     is_tls = False
@@ -110,10 +110,10 @@ class Custom(Link):
 
     @staticmethod
     def name_row(kind: str) -> str:
-        return str(KINDS.index(kind))
+        return str(ALL_KINDS.index(kind))
 
     def send(self, kind: str, body: bytes) -> None:
-        self.out += struct.pack("<BI4s", KINDS.index(kind), len(body), hashlib.sha1(body).digest()) + body
+        self.out += struct.pack("<BI4s", ALL_KINDS.index(kind), len(body), hashlib.sha1(body).digest()) + body
 
     def measure(self) -> tuple[int, int, int]:
         head = len(self.preamble)
@@ -151,7 +151,7 @@ class Lines(Link):
 
 class Single(Link):
     entries = "frame = connection {}"
-    encodings = ("json", "borsh")
+    encodings: tuple[str, ...] = ("json", "borsh")
     is_duplex, is_single, answer_s = False, True, 1.0
 
     def send(self, kind: str, body: bytes) -> None:
@@ -161,6 +161,21 @@ class Single(Link):
         self.unread += data
         if self.unread and not data:
             yield bytes(self.unread)
+
+
+class FirstLine(Single):
+    """The receiver reads one line from a connection and ignores the rest, which the description does not tell."""
+
+    entries, encodings = Lines.entries, ()
+
+    def send(self, kind: str, body: bytes) -> None:
+        self.out += body + b"\n"
+
+    def receive(self, data: bytes) -> Iterator[bytes]:
+        had_line = b"\n" in self.unread
+        self.unread += data
+        if b"\n" in self.unread and not had_line:
+            yield bytes(self.unread.partition(b"\n")[0])
 
 
 class Http(Link):
@@ -311,6 +326,7 @@ class Grpc(Link):
     is_compressed = False
     PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
     DATA, HEADERS, RESET, SETTINGS, PING, GOAWAY, WINDOW = 0, 1, 3, 4, 6, 7, 8
+    END = 1  # the flag of a stream's last frame
 
     def __init__(self, is_dialler: bool) -> None:
         super().__init__(is_dialler)
@@ -320,16 +336,22 @@ class Grpc(Link):
         self.out += self.PREFACE if is_dialler else b""
         self.put(self.SETTINGS, 0, 0, struct.pack(">HI", 4, 1 << 30))  # the window of a stream
         self.put(self.WINDOW, 0, 0, struct.pack(">I", 1 << 30))
-        if is_dialler:
-            self.begin(1, {":method": "POST", ":scheme": "http", ":path": "/Replica/Talk", ":authority": "replica", "te": "trailers"})
+        if is_dialler and self.is_duplex:
+            self.call(1, "Talk")
 
     def put(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
         self.out += len(payload).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + payload
 
     def begin(self, stream: int, headers: dict[str, str]) -> None:
         self.stream = stream
-        pairs = {**headers, "content-type": "application/grpc", **({"grpc-encoding": "gzip"} if self.is_compressed else {})}.items()
-        self.put(self.HEADERS, 4, stream, "".join(f"\0{chr(len(name))}{name}{chr(len(text))}{text}" for name, text in pairs).encode())
+        self.put_headers(0, {**headers, "content-type": "application/grpc", **({"grpc-encoding": "gzip"} if self.is_compressed else {})})
+
+    def call(self, stream: int, method: str) -> None:
+        self.begin(stream, {":method": "POST", ":scheme": "http", ":path": f"/Replica/{method}", ":authority": "replica", "te": "trailers"})
+
+    def put_headers(self, flags: int, headers: dict[str, str]) -> None:
+        block = "".join(f"\0{chr(len(name))}{name}{chr(len(text))}{text}" for name, text in headers.items())
+        self.put(self.HEADERS, 4 | flags, self.stream, block.encode())
 
     def send(self, kind: str, body: bytes) -> None:
         body = compress(body) if self.is_compressed else body
@@ -346,12 +368,54 @@ class Grpc(Link):
             kind, flags, stream = struct.unpack_from(">BBI", frame, 3)
             if kind in (self.SETTINGS, self.PING) and not flags & 1:
                 self.put(kind, 1, 0, frame[9:] if kind == self.PING else b"")
-            elif kind == self.HEADERS and not self.stream:
-                self.begin(stream, {":status": "200"})
-            elif kind == self.DATA:
-                yield from self.messages.receive(frame[9:])
-            if kind in (self.RESET, self.GOAWAY) or (kind in (self.DATA, self.HEADERS) and flags & 1):
-                raise ConnectionError("the call has ended")
+            elif kind == self.GOAWAY:
+                raise ConnectionError("the peer has closed")
+            elif kind in (self.DATA, self.HEADERS, self.RESET):
+                yield from self.on_stream(kind, stream, frame[9:], kind == self.RESET or bool(flags & self.END))
+
+    def on_stream(self, kind: int, stream: int, payload: bytes, is_last: bool) -> Iterator[bytes]:
+        if kind == self.HEADERS and not self.stream:
+            self.begin(stream, {":status": "200"})
+        elif kind == self.DATA:
+            yield from self.messages.receive(payload)
+        if is_last:
+            raise ConnectionError("the call has ended")
+
+
+class GrpcUnary(Grpc):
+    """A call for each message. One that has no other answer gets an empty message."""
+
+    entries = "link = grpc { dropped = 0 }"
+    encodings, is_duplex = (), False
+
+    def __init__(self, is_dialler: bool) -> None:
+        super().__init__(is_dialler)
+        self.calls: dict[int, bytes] = {}  # stream → its data so far
+        self.is_answered = False
+
+    def send(self, kind: str, body: bytes) -> None:
+        if self.is_dialler:
+            self.call((self.stream + 1) | 1, "Call")
+        else:
+            self.begin(self.stream, {":status": "200"})
+        self.put(self.DATA, self.END * self.is_dialler, self.stream, struct.pack(">BI", 0, len(body)) + body)
+        if not self.is_dialler:
+            self.put_headers(self.END, {"grpc-status": "0"})
+        self.is_answered = True
+
+    def on_stream(self, kind: int, stream: int, payload: bytes, is_last: bool) -> Iterator[bytes]:
+        if kind == self.DATA:
+            self.calls[stream] = self.calls.get(stream, b"") + payload
+        if not is_last:
+            return
+        body = self.calls.pop(stream, b"")[5:]
+        if self.is_dialler:
+            yield body
+        elif kind != self.RESET:
+            self.stream, self.is_answered = stream, False
+            yield body
+            if not self.is_answered:
+                self.send("", b"")
 
 
 class GrpcGzip(Grpc):
@@ -409,4 +473,6 @@ LINKS: dict[str, type[Link]] = {
     "grpc-gzip": GrpcGzip,
     "websocket": WebSocket,
     "custom": Custom,
+    "grpc-unary": GrpcUnary,
+    "first-line": FirstLine,
 }

@@ -1,4 +1,4 @@
-"""Cases with one right verdict each. They are rows of tests/steps/matrix."""
+"""Cases with one right verdict, or one right answer of a probe, each. They are rows of tests/steps/matrix."""
 from __future__ import annotations
 
 import re
@@ -16,6 +16,13 @@ class Named(NamedTuple):
     during: str = "1s"  # the attack's length; "": turncoat chooses it
     says: str = ""  # a pattern for the reason of the verdict
     traitors: list[int] | None = None
+
+
+class NamedProbe(NamedTuple):
+    when: str
+    switches: str  # of checks.py
+    question: str
+    answers: tuple[str, ...]  # the right ones
 
 
 def read_wording(name: str) -> str:
@@ -84,6 +91,11 @@ WIRES = {
 for name, (wire, attack) in WIRES.items():
     NAMED[f"{name}-double-vote"] = Named("long", f"{wire},defect=double-vote", 1, "safety broken", says="equivocation")
     NAMED[f"{name}-caught"] = Named("long", f"{wire},attack={attack}", 0, "evidence shown", "2s")
+
+ACCEPTED, REFUSED, OPEN = ("accepted",), ("refused",), ("inconclusive", "skipped")
+NAMED_PROBES = {
+    "counted-twice": NamedProbe("long", "missing=vote-distinct", "decide-twice", ACCEPTED),
+}
 
 
 def find_mistake(named: Named, outcome: Outcome) -> str | None:

@@ -7,7 +7,7 @@ nothing more in the old one; the timer runs again once a quorum has got there. A
 and is sent the decisions that it lacks. Whatever it says is in its journal before.
 
 Nothing is signed. A lock in a status or view change, and a decision in a history, stand for messages with a certificate: they are
-believed, since the attacks of the matrix forge only proposals and votes.
+believed, since the attacks of the matrix forge only proposals and votes. Probes forge more: signed.py adds what they need.
 
 It prints "decided SEQUENCE VIEW DIGEST" or a form of RECORDS, and to standard error "defect NAME" when its defect first happens.
 """
@@ -28,9 +28,11 @@ ODD_ONE = 2  # has the defects and habits that only one replica has; no attack o
 STOPS_FROM = 24  # the sequence number at which defects of progress begin, and the habit of waiting alone
 LIES_FROM, LIES_FROM_UNDER_ATTACK = 10, 36  # those of safety: turncoat takes a breach before an attack for a wrong description
 # These have happened once they have lasted: a slow machine may reach STOPS_FROM in the last moment of a run.
-LASTING, LASTING_S = ("halt", "one-stuck", "one-mute", "starved-client"), 1.0
+LASTING, LASTING_S = ("halt", "one-stuck", "one-mute", "starved-client", "only-follows"), 1.0
 VIEW_TIMEOUT_S, VIEW_TIMEOUT_MAX_S = 0.4, 0.8
 FIRST_TIMEOUT_S = 3.0  # of the first start: replicas do not get their links at the same moment
+LATE_TIMEOUT_S = 12.0  # the view timer of the variant "late", which its cluster file does not tell
+SYNC_S = 1.0  # after a restart, in which the variant "slow-start" only fetches decisions
 PACE_S = 0.07  # between two decisions without requests
 REPEAT_S = 0.2  # without a decision, until messages are repeated
 TICK_S = 0.05
@@ -40,8 +42,11 @@ RECORD = "decided {0} {1} {2}\n"
 RECORDS = {  # of the outputs that have another one
     "colours": "\033[1;32mdecided\033[0m \033[36m{}\033[0m {} \033[2m{}\033[m\r\n",
     "several-lines": "decided {}\n  view {}\n  digest {}\n",
+    "cr": RECORD.replace("\n", "\r"),
     "repeated": RECORD * 2,  # and again while no other follows
 }
+
+Tally = dict[int, Message]  # by author
 
 
 def count_replicas(switches: dict[str, str]) -> int:
@@ -49,7 +54,7 @@ def count_replicas(switches: dict[str, str]) -> int:
 
 
 def compute_mac(message: Message) -> int:
-    return int.from_bytes(hashlib.sha256(b"secret" + repr(message[:-1]).encode()).digest()[:3], "big")
+    return int.from_bytes(hashlib.sha256(b"secret" + repr(message[:6]).encode()).digest()[:3], "big")
 
 
 def twist(digest: bytes) -> bytes:
@@ -76,7 +81,7 @@ class Replica:
         self.lock = (0, NO_DIGEST)  # as in a Message
         self.said: dict[str, Message] = {}  # in this view, for the next sequence number
 
-        self.heard: dict[int, dict[tuple[str, int, bytes], set[int]]] = {}  # sequence → kind, view, digest → authors
+        self.heard: dict[int, dict[tuple[str, int, bytes], Tally]] = {}  # sequence → kind, view, digest → messages
         self.views = {me: self.view}  # the latest in which each replica was heard
         self.pending: dict[bytes, Message] = {}  # requests, oldest first
         self.askers: dict[bytes, Connection] = {}
@@ -84,6 +89,7 @@ class Replica:
         self.begin_at = self.now + 10  # earlier once all are up
         self.expires_at: float | None = None
         self.timeout_s = FIRST_TIMEOUT_S
+        self.restarted_at: float | None = None
 
         self.journal = open(f"journal-{me}", "a+b", buffering=0)
         self.restore()
@@ -113,7 +119,13 @@ class Replica:
         return self.has_work() and (self.has("halt", STOPS_FROM) or self.has("one-stuck", STOPS_FROM, ODD_ONE) or self.has("deaf"))
 
     def is_voter(self) -> bool:
-        return self.me < VOTERS and not self.has("one-mute", STOPS_FROM, ODD_ONE)
+        return self.me < VOTERS and not self.has("one-mute", STOPS_FROM, ODD_ONE) and not self.is_syncing()
+
+    def is_syncing(self) -> bool:
+        """Whether it only fetches decisions, as a node in block sync does after its restart."""
+        if self.restarted_at is None:
+            return False
+        return (self.variant == "slow-start" and self.now < self.restarted_at + SYNC_S) or self.has("only-follows")
 
     # ---- the journal ----
 
@@ -138,12 +150,15 @@ class Replica:
         self.apply(message)
         return message
 
+    def replay(self, message: Message) -> None:
+        self.apply(message)
+
     def restore(self) -> None:
         self.journal.seek(0)
         for line in self.journal.read().decode().splitlines():
             kind, view, digest = line.split()
-            self.apply(Message(kind, self.me, int(view), self.seq, bytes.fromhex(digest)))
-            self.begin_at, self.timeout_s = self.now, VIEW_TIMEOUT_S
+            self.replay(Message(kind, self.me, int(view), self.seq, bytes.fromhex(digest)))
+            self.begin_at, self.restarted_at, self.timeout_s = self.now, self.now, VIEW_TIMEOUT_S
         if self.log:
             self.print_decision(self.log[-1])  # a kill may have come between the journal and the line
 
@@ -198,7 +213,7 @@ class Replica:
             self.send(message)
         if message.kind == "request":
             self.on_request(connection, message)
-        elif not self.is_stopped():
+        elif not self.is_stopped() and (message.kind in ("status", "history") or not self.is_syncing()):
             self.on_peer(message)
         self.advance()
 
@@ -216,22 +231,28 @@ class Replica:
             if is_direct and connection.link.is_duplex:
                 self.askers[request.digest] = connection
 
-    def on_peer(self, message: Message) -> None:
+    def note_view(self, message: Message) -> None:
         self.views[message.node] = max(self.views.get(message.node, 0), message.view)
         if len(self.views) == self.n:
             self.begin_at = min(self.begin_at, self.now + REPEAT_S)  # by then each has dialled the others
+
+    def on_peer(self, message: Message) -> None:
+        self.note_view(message)
         if message.kind in ("status", "view_change"):
             if message.seq == self.seq:
                 self.lock = max(self.lock, (message.lock, message.digest))
             self.send_history(message.node, message.seq)
         elif message.kind != "checkpoint" and not (message.kind == "history" and self.has("left-behind")):
             self.note(message)
+        self.follow_views()
+
+    def follow_views(self) -> None:
         if self.view_of(2) > self.view:  # one of the two is correct
             self.enter(self.view_of(2))
 
     def note(self, message: Message) -> None:
         if self.seq <= message.seq < self.seq + AHEAD_MAX:
-            self.heard.setdefault(message.seq, {}).setdefault((message.kind, message.view, message.digest), set()).add(message.node)
+            self.heard.setdefault(message.seq, {}).setdefault((message.kind, message.view, message.digest), {})[message.node] = message
 
     def send_history(self, to: int, first: int) -> None:
         last = 0 if self.variant == "lossy" else len(self.log)
@@ -247,7 +268,11 @@ class Replica:
         return sorted((self.views.get(voter, -1) for voter in range(VOTERS)), reverse=True)[count - 1]
 
     def is_active(self) -> bool:
-        return self.now >= self.begin_at and self.view_of(self.quorum) >= self.view
+        return self.now >= self.begin_at and self.view_of(self.quorum) >= self.view and not self.is_syncing()
+
+    def is_changing(self) -> bool:
+        """Whether it has asked for its view, and still waits for it."""
+        return self.view_of(self.quorum) < self.view and self.view > 0
 
     def has_work(self) -> bool:
         return bool(self.decides_always or self.pending or self.seq in self.heard)
@@ -309,7 +334,7 @@ class Replica:
         if self.me >= VOTERS or not (self.has_work() and self.is_active()):
             self.expires_at = None
         elif self.expires_at is None:
-            self.expires_at = self.now + self.timeout_s
+            self.expires_at = self.now + (LATE_TIMEOUT_S if self.variant == "late" else self.timeout_s)
         elif self.now >= self.expires_at and not self.has("no-view-change"):
             self.timeout_s = VIEW_TIMEOUT_MAX_S
             self.enter(self.view + 1)
@@ -319,7 +344,7 @@ class Replica:
         self.send(self.standing("status"))
         if self.variant == "lossy":
             return
-        if self.view_of(self.quorum) < self.view and self.view > 0 and self.is_voter():
+        if self.is_changing() and self.is_voter():
             self.send(self.standing("view_change"))
         for message in self.said.values():
             self.send(message)

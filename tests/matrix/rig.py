@@ -50,6 +50,7 @@ ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "partition-and-heal": ["partition-and-heal", "--during", "4s"],
     "crash-restart": ["crash-restart", "--during", "4s"],
     "perturb-node": ["perturb-node", "--arg", "how=disconnect"],
+    "kill-node": ["perturb-node", "--arg", "how=kill"],
     "loss-then-pause": [str(HERE / "loss-then-pause.lua")],
 }
 
@@ -110,15 +111,15 @@ def command(script: str, words: Sequence[str], case: Case) -> str:
     return shlex.join([sys.executable, "-S", "-B", str(HERE / script), *words, *(f"{switch}={value}" for switch, value in case.items())])
 
 
-def arrange(case: Case) -> str:
+def arrange(case: Case, script: str = "replica.py", more: Sequence[str] = ()) -> str:
     """The cluster file."""
     n, replicas = replica.count_replicas(case), ""
     for i in range(n):
-        start = command("replica.py", [str(i)], case) + " >decisions" * (case["output"] == "file" and i == replica.ODD_ONE)
+        start = command(script, [str(i)], case) + " >decisions" * (case["output"] == "file" and i == replica.ODD_ONE)
         rpc = f'rpc = "{net.host_of(i)}:{net.ENDPOINT_PORT}", ' * (case["output"] == "endpoint")
         replicas += f'    {{ address = "{net.host_of(i)}:{net.PORT}", {rpc}start = [[exec {start}]] }},\n'
     entries = ['protocol = "protocol.lua"', f"view_timeout = {replica.VIEW_TIMEOUT_S}", f"view_timeout_max = {replica.VIEW_TIMEOUT_MAX_S}",
-               f"replicas = {{\n{replicas}  }}"]
+               f"replicas = {{\n{replicas}  }}", *more]
     if n > replica.VOTERS:
         entries.append("powers = { 1, 1, 1, 1, 0 }")
     if case["variant"] == "checkpoints":
@@ -132,9 +133,9 @@ def arrange(case: Case) -> str:
     return "return cluster {\n" + "".join(f"  {entry},\n" for entry in entries) + "}\n"
 
 
-def write_files(case: Case, directory: Path) -> None:
+def write_files(case: Case, directory: Path, files: dict[str, str]) -> None:
     directory.mkdir(parents=True)
-    for name, text in {"protocol.lua": describe(case), "cluster.lua": arrange(case), **ENCODINGS[case["encoding"]].files}.items():
+    for name, text in files.items():
         (directory / name).write_text(text)
     if LINKS[case["link"]].is_tls:
         subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout tls.key -out tls.crt -days 2 "
@@ -164,7 +165,8 @@ def name_attack(case: Case) -> list[str]:
 
 def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequence[str] = ()) -> Outcome:
     """Makes `directory`, and leaves in it cluster/, run/ and what turncoat has printed, `said`."""
-    write_files(case, directory / "cluster")
+    files = {"protocol.lua": describe(case), "cluster.lua": arrange(case), **ENCODINGS[case["encoding"]].files}
+    write_files(case, directory / "cluster", files)
     began = time.monotonic()
     with open(directory / "said", "w") as said:
         code = subprocess.run([str(turncoat), "run", *name_attack(case), "--cluster", "cluster/cluster.lua",

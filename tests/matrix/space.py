@@ -18,7 +18,7 @@ SWITCHES: dict[str, tuple[str, ...]] = {
     # Correct replicas that could be taken for faulty ones: one waits alone in the next view; a fifth has no voting power; they
     # catch up only at checkpoints; they never send a message again.
     "variant": ("plain", "waits-alone", "powerless", "checkpoints", "lossy"),
-    "link": tuple(LINKS),
+    "link": tuple(LINKS),  # a link without `encodings` has only named cases
     "encoding": tuple(ENCODINGS),
     # "votes": decisions, proposals and votes. The last three are "everything" with one mistake.
     "description": ("everything", "decisions", "messages", "votes", "misspelt-field", "misspelt-log", "failing-function"),
@@ -36,29 +36,34 @@ SWITCHES: dict[str, tuple[str, ...]] = {
 }
 # Values that only named cases have.
 RARE: dict[str, tuple[str, ...]] = {
-    "defect": ("left-behind", "deaf"),  # takes no history; never decides
-    "variant": ("sealed", "third-view"),  # messages have a MAC that no description makes; begins in view 2
-    "attack": ("loss-then-pause",),
-    "output": ("endpoint", "file"),  # decisions are asked for, and come newest first; replica 2 prints them into a file
+    "defect": ("left-behind", "deaf", "only-follows"),  # takes no history; never decides; only fetches decisions after a restart
+    # Messages have a MAC that no description makes; it begins in view 2; it only fetches decisions for a second after a restart; its
+    # view timer is far longer than the cluster file says.
+    "variant": ("sealed", "third-view", "slow-start", "late"),
+    "attack": ("loss-then-pause", "kill-node"),
+    # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone.
+    "output": ("endpoint", "file", "cr"),
 }
+VALUES = {switch: values + RARE.get(switch, ()) for switch, values in SWITCHES.items()}
 DEFAULT: Case = {switch: values[0] for switch, values in SWITCHES.items()}
 MISTAKEN = ("misspelt-field", "misspelt-log", "failing-function")
 LYING = ("equivocate-half", "conflicting-votes")
 
 
-def parse(text: str) -> Case:
+def parse(text: str, switches: dict[str, tuple[str, ...]] = VALUES) -> Case:
     """Reads "switch=value,…". ValueError names what is unknown."""
-    case = dict(DEFAULT)
+    case = {switch: values[0] for switch, values in switches.items()}
     for word in filter(None, text.split(",")):
         switch, _, value = word.partition("=")
-        if value not in SWITCHES.get(switch, ()) + RARE.get(switch, ()):
+        if value not in switches.get(switch, ()):
             raise ValueError(f"no such switch or value: {word}")
         case[switch] = value
     return case
 
 
-def name_of(case: Case) -> str:
-    return ",".join(f"{switch}={value}" for switch, value in case.items() if value != DEFAULT[switch]) or "defect=none"
+def name_of(case: Case, default: Case = DEFAULT) -> str:
+    words = [f"{switch}={value}" for switch, value in case.items()]
+    return ",".join(word for word, switch in zip(words, case) if case[switch] != default[switch]) or words[0]
 
 
 def makes_sense(case: Case) -> bool:
