@@ -128,6 +128,13 @@ struct tc_held_message {
 };
 
 #define TC_HELD_ID_SIZE 8
+#define TC_HOLD_ANSWER  "answer" /* a message that is sent on the link of one with this name takes its place */
+
+/* Messages that a script has sent to a replica, and that were not written to it. */
+struct tc_unsent {
+    uint64_t lost;    /* since the run began: the link could not carry them */
+    uint32_t waiting; /* for a connection that turncoat opens */
+};
 
 /* Identifies the message by its key, link and occurrence, so that a replay releases the same one. */
 void tc_held_id(const struct tc_held_message *held, uint8_t id[static TC_HELD_ID_SIZE]);
@@ -143,7 +150,10 @@ struct tc_call {
     bool (*is_connected)(void *engine, uint16_t from, uint16_t to);
     /* The messages on hold, from index 0, oldest first. False: there are not so many. NULL: there are none. */
     bool (*get_held)(void *engine, size_t index, struct tc_held_message *out);
-    void *engine;                             /* their first argument */
+    /* Whether the message of this call is an answer on its receiver's connection, which carries only one. NULL: no. */
+    bool (*is_answer)(void *engine, const struct tc_message *m);
+    struct tc_unsent (*get_unsent)(void *engine, uint16_t to); /* NULL: there are none */
+    void *engine;                                              /* their first argument */
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_message *message;         /* MESSAGE, HEAR */

@@ -7,7 +7,8 @@
 #include <protobuf-c/protobuf-c.h>
 #include <string.h>
 
-#define SIGNED_AGAIN_MAX 16 /* embedded statements */
+#define SIGNED_AGAIN_MAX 16   /* embedded statements */
+#define SHOWN_BYTES_MAX  1024 /* of a field whose value m:paths gives */
 
 static bool is_same(struct tc_slice a, struct tc_slice b)
 {
@@ -27,6 +28,7 @@ static void push_part(void *self, const struct tc_part *part)
     static const char *const types[] = {"", "number", "number", "boolean", "bytes", "bytes", "message"};
     const ProtobufCMessageDescriptor *type = part->value.message.descriptor;
     const bool is_number = part->value.type == TC_FIELD_UINT || part->value.type == TC_FIELD_INT;
+    const bool is_text = part->value.type == TC_FIELD_BYTES || part->value.type == TC_FIELD_STRING;
     lua_State *L = self;
     tc_sandbox_charge(L, 50);
     lua_createtable(L, 0, 4);
@@ -41,6 +43,9 @@ static void push_part(void *self, const struct tc_part *part)
         lua_pushinteger(L,
                         part->value.type == TC_FIELD_INT ? part->value.int_value : (lua_Integer)part->value.uint_value);
         lua_setfield(L, -2, "value");
+    } else if (is_text && !part->is_list && part->value.bytes.len <= SHOWN_BYTES_MAX) {
+        lua_pushlstring(L, (const char *)part->value.bytes.data, part->value.bytes.len);
+        lua_setfield(L, -2, "bytes");
     }
     lua_pushinteger(L, (lua_Integer)part->size);
     lua_setfield(L, -2, "size");

@@ -283,6 +283,27 @@ static int context_is_connected(lua_State *L)
     return 1;
 }
 
+/* c:is_answer(m) */
+static int context_is_answer(lua_State *L)
+{
+    const struct tc_call *call = tc_script_running(L)->call;
+    const struct tc_lua_message *handle = tc_lua_message_check(L, 2);
+    luaL_argcheck(L, !handle->owned, 2, "expected the message of this handler, not a copy");
+    lua_pushboolean(L, call->is_answer && call->is_answer(call->engine, handle->message));
+    return 1;
+}
+
+/* c:unsent(replica) */
+static int context_unsent(lua_State *L)
+{
+    const struct tc_call *call = tc_script_running(L)->call;
+    const uint16_t node = tc_lua_node(L, 2);
+    const struct tc_unsent unsent = call->get_unsent ? call->get_unsent(call->engine, node) : (struct tc_unsent){0};
+    lua_pushinteger(L, (lua_Integer)unsent.lost);
+    lua_pushinteger(L, unsent.waiting);
+    return 2;
+}
+
 /* Whether the replica votes, and the cluster tolerates it as Byzantine. */
 static bool can_be_traitor(const struct tc_power_set *set, uint32_t node)
 {
@@ -464,6 +485,8 @@ void tc_api_context_open(lua_State *L)
                                        {"leader", context_leader},
                                        {"backups", context_backups},
                                        {"is_connected", context_is_connected},
+                                       {"is_answer", context_is_answer},
+                                       {"unsent", context_unsent},
                                        {"is_traitor", context_is_traitor},
                                        {"traitor", context_traitor},
                                        {"organisation", context_organisation},

@@ -80,16 +80,18 @@ static int context_release(lua_State *L)
     else if (has_selector && !luaL_testudata(L, 3, TC_META_MESSAGE))
         return tc_lua_expected(L, 3, "a filter or a message");
     /* `run` continues after the handler, and the engine holds the call's own message only after the actions. */
-    if (verdict->verb == TC_HOLD && (!name || strcmp(name, verdict->hold_name) == 0) &&
-        (!has_selector || is_selected(L, script->call->message)))
+    const bool is_own = verdict->verb == TC_HOLD && (!name || strcmp(name, verdict->hold_name) == 0) &&
+                        (!has_selector || is_selected(L, script->call->message));
+    if (is_own)
         verdict->verb = TC_FORWARD;
     const struct tc_slice ids = has_selector ? select_held(L, name) : (struct tc_slice){NULL, 0};
-    if (has_selector && ids.len == 0)
-        return 0;
-    struct tc_op *op = tc_plan_op(L, TC_RELEASE);
-    op->name = name ? tc_plan_text(L, name) : NULL;
-    op->frame = ids;
-    return 0;
+    if (!has_selector || ids.len > 0) {
+        struct tc_op *op = tc_plan_op(L, TC_RELEASE);
+        op->name = name ? tc_plan_text(L, name) : NULL;
+        op->frame = ids;
+    }
+    lua_pushinteger(L, (lua_Integer)(ids.len / TC_HELD_ID_SIZE + is_own));
+    return has_selector;
 }
 
 void tc_api_release_methods(lua_State *L)

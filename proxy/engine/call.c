@@ -159,6 +159,9 @@ static bool is_link_connected(void *engine, uint16_t from, uint16_t to)
     struct tc_engine *e = engine;
     const uint32_t conn = tc_engine_link_conn(e, from, to);
     const struct tc_lane *lane = tc_engine_lane(e, conn);
+    if (tc_engine_own_is_needed(e, from, to, (struct tc_slice){NULL, 0}))
+        return !tc_nodeset_has(&e->exited, to) && !tc_nodeset_has(&e->killed, to) &&
+               !tc_nodeset_has(&e->restarting, to);
     /* The connections of a process that ends are closed only later, and at first only from its side. */
     if (!lane || lane->raw || tc_engine_pair(e, conn)->is_stale || tc_engine_lane(e, TC_CONN_PEER(conn))->eof)
         return false;
@@ -180,6 +183,8 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .linked = &e->linked,
                                  .is_connected = is_link_connected,
                                  .get_held = tc_engine_get_held,
+                                 .is_answer = tc_engine_is_answer,
+                                 .get_unsent = tc_engine_get_unsent,
                                  .engine = e,
                                  .pace_ns = e->pace_ns ? e->pace_ns : e->longest_ns,
                                  .traitors = &e->traitors,

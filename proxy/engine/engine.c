@@ -24,7 +24,7 @@ struct tc_engine *tc_engine_new(const struct tc_engine_config *config)
     e->protocol = config->protocol;
     e->handler = config->handler;
     e->pending_free = UINT32_MAX;
-    e->sweep_ns = e->settle_ns = e->whole.due_ns = TC_NEVER_NS;
+    e->sweep_ns = e->settle_ns = e->whole.due_ns = e->own.due_ns = TC_NEVER_NS;
     e->observations.item_size = TC_POOL_ITEM_SIZE(struct tc_observation);
     e->decisions.item_size = TC_POOL_ITEM_SIZE(struct tc_decision);
     tc_arena_init(&e->arena, TC_STEP_ARENA_MAX);
@@ -72,6 +72,7 @@ void tc_engine_free(struct tc_engine *e)
     for (uint32_t i = 0; i < e->rule_count; i++)
         free(e->rules[i]);
     free_pairs(e);
+    tc_engine_own_free(e);
     tc_schedule_free(e->schedule);
     tc_pool_free(&e->observations);
     tc_pool_free(&e->decisions);
@@ -87,6 +88,7 @@ void tc_engine_free(struct tc_engine *e)
     for (uint32_t i = 0; i < TC_NODES_MAX; i++)
         free(e->link_conn[i]);
     free(e->sealing);
+    free(e->unframed);
     free(e->machines);
     free(e->twin_nodes);
     free(e->plan);
@@ -196,6 +198,8 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
         tc_engine_quiet_sweep(e);
     if (!e->ended && e->now_ns >= e->whole.due_ns)
         tc_engine_whole_turn(e, false);
+    if (!e->ended && e->config.can_dial_late)
+        tc_engine_own_turn(e, event);
     e->faults_dirty |= e->now_ns >= e->settle_ns;
     tc_engine_faults_update(e);
     return tc_engine_output_end(e, out);
@@ -205,7 +209,8 @@ uint64_t tc_engine_deadline_ns(const struct tc_engine *e)
 {
     const uint64_t due_ns = tc_schedule_deadline_ns(e->schedule);
     const uint64_t faults_ns = e->sweep_ns < e->settle_ns ? e->sweep_ns : e->settle_ns;
-    const uint64_t own_ns = e->whole.due_ns < faults_ns ? e->whole.due_ns : faults_ns;
+    const uint64_t pairs_ns = e->whole.due_ns < e->own.due_ns ? e->whole.due_ns : e->own.due_ns;
+    const uint64_t own_ns = pairs_ns < faults_ns ? pairs_ns : faults_ns;
     return e->ended ? TC_NEVER_NS : due_ns < own_ns ? due_ns : own_ns;
 }
 

@@ -83,6 +83,7 @@ struct tc_event {
     uint32_t generation, incarnation;
     int status;
     bool is_endless; /* NODE_EXIT: the world ended the node in an endless loop */
+    bool is_own;     /* ACCEPTED: for TC_ACT_OPEN */
     bool reset, ok, ours;
     size_t queued_bytes;
     uint64_t token;
@@ -98,6 +99,8 @@ struct tc_event {
 
 enum tc_action_kind {
     TC_ACT_DIAL,  /* conn (far side), to: connect to the real node */
+    TC_ACT_OPEN,  /* node, to: make a pair for this link that has no near side, and report it as TC_EV_ACCEPTED. Only
+                     with can_dial_late, and one at a time */
     TC_ACT_WRITE, /* conn, bytes: write in order, queue what the socket does not accept */
     TC_ACT_CLOSE, /* conn: shut down the sending side once the queue is empty (reset: close both directions at once) */
     TC_ACT_STOP_READ,   /* conn */
@@ -216,6 +219,8 @@ struct tc_partial_frame {
 bool tc_engine_oldest_partial(const struct tc_engine *e, struct tc_partial_frame *out);
 
 const struct tc_engine_stats *tc_engine_stats(const struct tc_engine *e);
+/* The bytes from one replica to another that were passed without being split into frames. */
+uint64_t tc_engine_unframed_bytes(const struct tc_engine *e, uint16_t from, uint16_t to);
 const struct tc_faults *tc_engine_faults(const struct tc_engine *e);
 
 /* Call it when the voting powers in config.env have changed: the next step recomputes the faulty set, which depends on

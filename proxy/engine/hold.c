@@ -42,6 +42,8 @@ bool tc_engine_hold(struct tc_engine *e, uint32_t conn, const struct tc_message 
     uint32_t name = find_hold_name(e, verdict->hold_name ? verdict->hold_name : "", true);
     uint8_t *bytes = NULL;
     uint32_t pending = 0;
+    const bool is_answer =
+        verdict->hold_name && strcmp(verdict->hold_name, TC_HOLD_ANSWER) == 0 && tc_engine_is_answer(e, m);
     if (name == NO_NAME || !reserve_held(e, m->frame.len))
         goto full;
     bytes = tc_engine_copy(m->frame.data, m->frame.len);
@@ -59,10 +61,12 @@ bool tc_engine_hold(struct tc_engine *e, uint32_t conn, const struct tc_message 
                                                 .occurrence = m->occurrence,
                                                 .pending = pending,
                                                 .name = name,
+                                                .is_answer = is_answer,
                                                 .bytes = bytes,
                                                 .len = m->frame.len};
     e->held_bytes += m->frame.len;
     tc_engine_lane(e, conn)->held += m->frame.len;
+    tc_engine_lane(e, conn)->answers_held += is_answer;
     return true;
 full:
     free(bytes);
@@ -101,7 +105,8 @@ static void uncount_held(struct tc_engine *e, const struct tc_held *held)
     if (lane) {
         lane->held -= held->len;
         lane->chunks_held -= held->is_chunk;
-        lane->was_held |= held->is_chunk || e->protocol->is_whole_connection;
+        lane->answers_held -= held->is_answer;
+        lane->was_held |= held->is_chunk || held->is_answer || e->protocol->is_whole_connection;
     }
     tc_engine_retire(e, held->bytes);
 }
@@ -142,6 +147,21 @@ static bool forward_held(struct tc_engine *e, const struct tc_held *held)
     }
     tc_engine_count_delivery(e, held->pending, true);
     return true;
+}
+
+uint32_t tc_engine_take_answer(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice *frame)
+{
+    for (size_t i = find_hold_name(e, TC_HOLD_ANSWER, false) == NO_NAME ? 0 : e->held_count; i-- > 0;) {
+        const struct tc_held held = e->held[i];
+        if (!held.is_answer || held.from != from || held.to != to)
+            continue;
+        memmove(&e->held[i], &e->held[i + 1], (--e->held_count - i) * sizeof held);
+        tc_engine_resolve_pending(e, held.pending, true);
+        uncount_held(e, &held);
+        *frame = (struct tc_slice){held.bytes, held.len};
+        return held.conn;
+    }
+    return UINT32_MAX;
 }
 
 bool tc_engine_get_held(void *engine, size_t index, struct tc_held_message *out)
@@ -225,6 +245,6 @@ void tc_engine_drop_held(struct tc_engine *e, uint32_t conn)
         uncount_held(e, &e->held[i]);
     }
     e->held_count = kept;
-    if (conn == UINT32_MAX && e->protocol->is_whole_connection)
+    if (conn == UINT32_MAX)
         update_lanes(e);
 }

@@ -54,6 +54,7 @@ struct tc_lane {
     size_t queued;                 /* bytes in the world's queue, as last reported */
     size_t held;                   /* bytes of messages on hold */
     uint32_t chunks_held;          /* of these, messages that are chunks of an unframed lane */
+    uint32_t answers_held;         /* of these, answers under TC_HOLD_ANSWER */
     struct tc_bytes gathered;      /* frames of an incomplete message */
     struct tc_gathering gathering; /* the protocol's state for them */
     uint64_t messages;
@@ -71,6 +72,7 @@ struct tc_pair {
     bool is_stale;          /* a node at its end was stopped or killed since it came up */
     bool broken;            /* TC_OBS_BROKEN was reported, or the handshake has a deliberate fault */
     bool is_connecting;     /* it counts as dialled, but TC_EV_DIALLED is still to come */
+    bool is_own;            /* own.c has opened it; it is never `up` */
     bool is_whole;          /* whole.c handles it, with the next three fields */
     bool is_postponed;      /* it counts as dialled, but TC_ACT_DIAL was not issued */
     bool is_silenced;       /* its message was dropped, and it stays open */
@@ -126,7 +128,8 @@ struct tc_pending {
 
 /* A message on hold. */
 struct tc_held {
-    uint32_t conn; /* the connection it arrived on */
+    bool is_answer; /* on hold as TC_HOLD_ANSWER, and an answer */
+    uint32_t conn;  /* the connection it arrived on */
     uint16_t from, to;
     uint64_t key;
     uint32_t occurrence;
@@ -223,6 +226,19 @@ struct tc_engine {
         struct tc_nodeset answers, closes; /* after the dialler's message */
         uint64_t due_ns;                   /* the earliest of the pairs'; TC_NEVER_NS: none */
     } whole;
+
+    uint64_t *unframed; /* chunk.c: bytes outside of frames, [from][to] of the replicas; NULL until the first */
+
+    /* own.c */
+    struct {
+        struct tc_own_message *first, *last; /* those that are not written yet */
+        size_t count, bytes;
+        enum { TC_OWN_IDLE = 0, TC_OWN_ASKED, TC_OWN_DIALLING, TC_OWN_WRITTEN } state; /* of the latest connection */
+        uint32_t conn;                                                                 /* its near side */
+        uint64_t due_ns;                  /* when the next one is opened at the latest; TC_NEVER_NS: idle */
+        uint8_t singles[TC_REPLICAS_MAX]; /* connections in a row on which the replica got one message */
+        struct tc_unsent unsent[TC_REPLICAS_MAX];
+    } own;
 
     /* pending messages and decisions */
     struct tc_schedule *schedule;
@@ -453,6 +469,32 @@ bool tc_engine_whole_bytes(struct tc_engine *e, uint32_t conn, struct tc_pair *p
 bool tc_engine_whole_end(struct tc_engine *e, uint32_t conn, struct tc_pair *pair);
 /* Call it when e->whole.due_ns is reached, and with `ends_silence` when the attack ends. */
 void tc_engine_whole_turn(struct tc_engine *e, bool ends_silence);
+/* The turn after this time looks at the pair again, and closes it if it is silenced or turncoat's own. */
+void tc_engine_whole_set_due(struct tc_engine *e, struct tc_pair *pair, uint64_t after_ns);
+
+/* ---- own.c: connections that turncoat opens for a script's messages ---- */
+
+/* Whether the frame (empty: any message) needs such a connection, and can have one. */
+bool tc_engine_own_is_needed(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice frame);
+/* Queues a copy of the frame. False: there is no room. */
+bool tc_engine_own_send(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice frame);
+void tc_engine_own_accepted(struct tc_engine *e, uint32_t conn, struct tc_pair *pair);
+void tc_engine_own_dialled(struct tc_engine *e, uint32_t conn, struct tc_pair *pair); /* conn: the near side */
+void tc_engine_own_learn(struct tc_engine *e, const struct tc_pair *pair);            /* from any pair that closes */
+void tc_engine_own_turn(struct tc_engine *e, const struct tc_event *event);           /* at the end of each step */
+void tc_engine_own_free(struct tc_engine *e);
+void tc_engine_count_lost(struct tc_engine *e, uint16_t to); /* a message that could not be written */
+/* The functions of these names in struct tc_call. */
+bool tc_engine_is_answer(void *engine, const struct tc_message *m);
+struct tc_unsent tc_engine_get_unsent(void *engine, uint16_t to);
+
+/* op.c: writes a script's frames on the lane fed by `conn`, and observes them. */
+void tc_engine_write_sent(struct tc_engine *e, uint32_t conn, struct tc_slice frames);
+/* op.c: reports and counts a script's message for which there was no connection. */
+void tc_engine_note_unsent(struct tc_engine *e, uint16_t from, uint16_t to);
+/* hold.c: removes the link's newest message that is on hold as TC_HOLD_ANSWER. Returns its connection, or UINT32_MAX if
+ * there is none; *frame is valid until the next step. */
+uint32_t tc_engine_take_answer(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice *frame);
 
 /* ---- lane.c: bytes → frames ---- */
 

@@ -26,21 +26,52 @@ static struct tc_slice take_frame(const struct tc_engine *e, struct tc_slice *by
     return first;
 }
 
-/* Written at once, between whole frames: a message that a script creates does not queue behind the link's others. */
+void tc_engine_note_unsent(struct tc_engine *e, uint16_t from, uint16_t to)
+{
+    observe_note(e, from, to, "send: the link has no live connection that could carry it");
+    tc_engine_count_lost(e, to);
+}
+
+/* `first` is the first of the frames, decoded; `rest` are those behind it. */
+static void write_frames(struct tc_engine *e, uint32_t conn, struct tc_slice frames, struct tc_message *first,
+                         struct tc_slice rest)
+{
+    const struct tc_lane *lane = tc_engine_lane(e, conn);
+    tc_engine_write(e, TC_CONN_PEER(conn), frames);
+    for (struct tc_message *m = first; m;) {
+        m->touched = true;
+        tc_engine_observe_message(e, m, false, true);
+        m = rest.len > 0 ? tc_engine_decode(e, lane, conn, take_frame(e, &rest), true) : NULL;
+    }
+}
+
+void tc_engine_write_sent(struct tc_engine *e, uint32_t conn, struct tc_slice frames)
+{
+    struct tc_slice rest = frames;
+    struct tc_message *first = tc_engine_decode(e, tc_engine_lane(e, conn), conn, take_frame(e, &rest), true);
+    write_frames(e, conn, frames, first, rest);
+}
+
+/* Written at once, between whole frames: a message that a script creates does not queue behind the link's others. It
+ * takes the place of an answer on hold, or goes on the link's connection, or on one of turncoat's own. */
 static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
 {
-    uint32_t conn = tc_engine_link_conn(e, op->from, op->to);
-    const struct tc_lane *lane = tc_engine_lane(e, conn);
-    if (!lane || lane->raw || op->frame.len == 0) {
+    const struct tc_lane own_lane = {.from = op->from, .to = op->to};
+    struct tc_slice frame = op->frame, replaced = {NULL, 0};
+    uint32_t conn = frame.len > 0 ? tc_engine_take_answer(e, op->from, op->to, &replaced) : UINT32_MAX;
+    const bool is_own = !replaced.data && frame.len > 0 && tc_engine_own_is_needed(e, op->from, op->to, frame);
+    if (!replaced.data)
+        conn = is_own ? 0 : tc_engine_link_conn(e, op->from, op->to);
+    const struct tc_lane *lane = is_own ? &own_lane : tc_engine_lane(e, conn);
+    if (e->protocol->fit && frame.len > 0 && (frame = tc_arena_copy(&e->arena, frame)).data)
+        e->protocol->fit(e->protocol, replaced, (uint8_t *)(uintptr_t)frame.data, frame.len);
+    if (!lane || lane->raw || frame.len == 0 || (is_own && !tc_engine_own_send(e, op->from, op->to, frame))) {
         struct tc_decision d = start_decision(e, op);
         d.bytes = op->frame;
         tc_engine_resolve(e, &d);
-        observe_note(e, op->from, op->to, "send: the link has no live connection that could carry it");
+        tc_engine_note_unsent(e, op->from, op->to);
         return;
     }
-    struct tc_slice frame = op->frame;
-    if (e->protocol->fit && (frame = tc_arena_copy(&e->arena, frame)).data)
-        e->protocol->fit(e->protocol, (struct tc_slice){NULL, 0}, (uint8_t *)(uintptr_t)frame.data, frame.len);
     struct tc_slice rest = frame;
     struct tc_message *m = tc_engine_decode(e, lane, conn, take_frame(e, &rest), true);
     struct tc_decision d = tc_engine_decide(e, TC_SEND, m);
@@ -48,17 +79,17 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
     d.to = op->to;
     d.bytes = frame;
     d.count = 1;
-    d.effective = tc_engine_measure_carried(e, conn, frame) > 0;
+    d.effective = is_own || tc_engine_measure_carried(e, conn, frame) > 0;
     if (m)
         tc_engine_record_fault(e, m, TC_SEND, true);
     tc_engine_faults_update(e);
-    tc_engine_write(e, TC_CONN_PEER(conn), frame);
-    while (m) {
-        m->touched = true;
-        tc_engine_observe_message(e, m, false, true);
-        m = rest.len > 0 ? tc_engine_decode(e, lane, conn, take_frame(e, &rest), true) : NULL;
-    }
+    if (!is_own)
+        write_frames(e, conn, frame, m, rest);
     tc_engine_resolve(e, &d);
+    if (replaced.data) {
+        tc_engine_transport_drop(e, conn, replaced);
+        tc_engine_update_lane(e, conn);
+    }
 }
 
 /* ---- cuts ---- */

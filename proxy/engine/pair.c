@@ -107,7 +107,7 @@ static void mark_reachable(struct tc_engine *e, uint16_t node, bool is_reachable
 
 static void mark_link_up(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
-    if (pair->up || !pair->dialled || pair->from == TC_NODE_NONE)
+    if (pair->up || pair->is_own || !pair->dialled || pair->from == TC_NODE_NONE)
         return;
     pair->up = true;
     const uint32_t back = tc_engine_link_conn(e, pair->to, pair->from);
@@ -196,7 +196,9 @@ void tc_engine_accepted(struct tc_engine *e, const struct tc_event *event)
     pair->lanes[1] = (struct tc_lane){.from = event->to, .to = event->from, .raw = raw};
     tc_engine_set_capture_point(pair, event->capture_point);
     pair->carriage = event->carriage;
-    if (tc_carries_datagrams(pair->carriage))
+    if (event->is_own)
+        tc_engine_own_accepted(e, conn, pair);
+    else if (tc_carries_datagrams(pair->carriage))
         start_datagrams(e, conn, pair);
     else
         start_stream(e, conn, pair);
@@ -218,6 +220,8 @@ void tc_engine_dialled(struct tc_engine *e, uint32_t conn)
     } else {
         mark_link_up(e, conn, pair);
     }
+    if (pair->is_own)
+        tc_engine_own_dialled(e, conn & ~1u, pair);
     /* Bytes that arrived before the far side was connected wait on the near side, and on the far side if the world
      * reads ahead. */
     tc_engine_lane_drain(e, conn & ~1u);
@@ -290,7 +294,7 @@ static void clear_lane(struct tc_engine *e, uint32_t conn, struct tc_lane *lane)
  * requires. */
 static void report_unfinished_handshake(struct tc_engine *e, struct tc_pair *pair)
 {
-    if (!pair->open || !pair->transport || !pair->dialled || pair->up || pair->broken)
+    if (!pair->open || !pair->transport || !pair->dialled || pair->up || pair->broken || pair->is_own)
         return;
     pair->broken = true;
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_BROKEN, pair->to, pair->from);
@@ -312,6 +316,7 @@ void tc_engine_pair_down(struct tc_engine *e, uint32_t conn, bool close_near, bo
         return;
     tc_engine_end_split(e, conn); /* its messages came before the end */
     conn &= ~1u;
+    tc_engine_own_learn(e, pair);
     report_unfinished_handshake(e, pair);
     tc_engine_transport_free(e, pair);
     for (uint32_t side = 0; side < 2; side++) {
@@ -365,12 +370,12 @@ void tc_engine_closed(struct tc_engine *e, uint32_t conn, bool reset)
     tc_engine_update_lane(e, conn);
 }
 
-/* Forwards a FIN once everything before it on the lane was written. Of what is on hold, only undecoded bytes and a
- * message that takes the whole connection delay it. True: the pair is closed. */
+/* Forwards a FIN once everything before it on the lane was written. Of what is on hold, only undecoded bytes, answers
+ * and a message that takes the whole connection delay it. True: the pair is closed. */
 static bool forward_fin(struct tc_engine *e, uint32_t conn, struct tc_pair *pair, struct tc_lane *lane)
 {
     if (!lane->eof || lane->closed || !pair->dialled || lane->in_len > 0 || lane->chunks_held > 0 ||
-        tc_schedule_lane_bytes(e->schedule, conn + 1) > 0)
+        lane->answers_held > 0 || tc_schedule_lane_bytes(e->schedule, conn + 1) > 0)
         return false;
     if (pair->is_whole && !tc_engine_whole_end(e, conn, pair))
         return !pair->open;

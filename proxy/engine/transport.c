@@ -268,6 +268,7 @@ static void note_refusal(struct tc_engine *e, const struct tc_lane *lane, int st
 {
     struct tc_observation *note = tc_engine_note(e, TC_NOTE_NO_EFFECT, lane->from, lane->to);
     note->not_carried = true;
+    tc_engine_count_lost(e, lane->to);
     if (status == TC_EMALFORMED)
         note->text = "this link carries only whole messages, and the attack's bytes are none: they were not sent";
     else if (status == TC_ENOT_FOUND)

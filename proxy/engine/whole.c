@@ -9,7 +9,7 @@
 #define SILENCE_NS   UINT64_C(30000000000)
 #define SILENCED_MAX 512 /* such connections; further ones are reset at once */
 
-static void set_due(struct tc_engine *e, struct tc_pair *pair, uint64_t after_ns)
+void tc_engine_whole_set_due(struct tc_engine *e, struct tc_pair *pair, uint64_t after_ns)
 {
     pair->due_ns = e->now_ns + after_ns;
     if (pair->due_ns < e->whole.due_ns)
@@ -30,7 +30,7 @@ bool tc_engine_whole_accepted(struct tc_engine *e, struct tc_pair *pair)
     if (tc_nodeset_has(&e->whole.greets, pair->to))
         return false;
     if (!tc_nodeset_has(&e->whole.waits, pair->to))
-        set_due(e, pair, GREETING_NS);
+        tc_engine_whole_set_due(e, pair, GREETING_NS);
     pair->is_postponed = tc_engine_script_active(e);
     return pair->is_postponed;
 }
@@ -56,7 +56,7 @@ bool tc_engine_whole_bytes(struct tc_engine *e, uint32_t conn, struct tc_pair *p
     if (is_greeted)
         tc_engine_write(e, TC_CONN_PEER(conn), bytes);
     else
-        set_due(e, pair, GREETING_NS); /* it may be the start of a message */
+        tc_engine_whole_set_due(e, pair, GREETING_NS); /* it may be the start of a message */
     return is_greeted;
 }
 
@@ -75,7 +75,7 @@ static void silence_pair(struct tc_engine *e, uint32_t conn, struct tc_pair *pai
         return;
     }
     pair->is_silenced = pair->lanes[0].closed = pair->lanes[1].closed = true;
-    set_due(e, pair, SILENCE_NS);
+    tc_engine_whole_set_due(e, pair, SILENCE_NS);
 }
 
 bool tc_engine_whole_end(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
@@ -118,11 +118,11 @@ void tc_engine_whole_turn(struct tc_engine *e, bool ends_silence)
         if (!pair || pair->due_ns == 0)
             continue;
         if (pair->due_ns > e->now_ns && !(ends_silence && pair->is_silenced)) {
-            set_due(e, pair, pair->due_ns - e->now_ns);
+            tc_engine_whole_set_due(e, pair, pair->due_ns - e->now_ns);
             continue;
         }
         pair->due_ns = 0;
-        if (pair->is_silenced)
+        if (pair->is_silenced || pair->is_own)
             tc_engine_pair_down(e, TC_CONN_NEAR(i), true, true);
         else if (!has_spoken(pair) && pair->is_postponed)
             tc_engine_whole_dial(e, TC_CONN_NEAR(i), pair);

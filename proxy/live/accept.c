@@ -93,6 +93,35 @@ static void take_connection(struct tc_live_port *port, uint32_t pair, int fd)
     }
 }
 
+static bool serves_link(const struct tc_live_port *port, uint16_t from, uint16_t to)
+{
+    return port->route.carriage == TC_CARRY_LINK && port->listener->from == from && port->listener->to == to;
+}
+
+static struct tc_live_port *find_port(struct tc_live *live, uint16_t from, uint16_t to)
+{
+    for (size_t i = 0; i < live->config.listener_count; i++)
+        if (serves_link(&live->ports[i], from, to))
+            return &live->ports[i];
+    struct tc_live_port *port = live->added;
+    while (port && !serves_link(port, from, to))
+        port = port->next;
+    return port;
+}
+
+void tc_live_open_own(struct tc_live *live, uint16_t from, uint16_t to)
+{
+    struct tc_live_port *port = find_port(live, from, to);
+    port = port ? port : find_port(live, TC_NODE_NONE, to);
+    const int64_t pair = port && !live->draining ? tc_live_pair_new(live) : -1;
+    if (pair < 0)
+        return;
+    struct tc_live_conn *near = &live->pairs[pair]->side[0];
+    tc_live_use_port(near, port, from);
+    near->state = TC_LIVE_CLOSED;
+    tc_live_queue_event(near, TC_LIVE_EVENT_OPENED);
+}
+
 /* False: none waits, or there is no room. */
 static bool accept_connection(struct tc_live_port *port)
 {

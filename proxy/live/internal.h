@@ -51,7 +51,7 @@
 #define TC_LIVE_FD_RESERVE     128                   /* descriptors for purposes other than connections */
 
 /* Events of a connection that are sent to the engine after the current step. */
-enum { TC_LIVE_EVENT_QUEUE = 1, TC_LIVE_EVENT_DIAL_FAILED = 2, TC_LIVE_EVENT_RESET = 4 };
+enum { TC_LIVE_EVENT_QUEUE = 1, TC_LIVE_EVENT_DIAL_FAILED = 2, TC_LIVE_EVENT_RESET = 4, TC_LIVE_EVENT_OPENED = 8 };
 
 /* A note that is sent to the engine after the current step. */
 #define TC_LIVE_NOTES_MAX 16
@@ -308,6 +308,8 @@ void tc_live_resume_accepting(struct tc_live *live);
 void tc_live_take_up_held(struct tc_live *live);    /* those connections that need not wait any more */
 void tc_live_port_watch(struct tc_live_port *port); /* unless it is closed, or accepting is paused */
 void tc_live_accept_all(struct tc_live_port *port); /* the connections that wait in the kernel */
+/* For TC_ACT_OPEN. Without a port of that link or a free pair, the engine hears nothing and gives up. */
+void tc_live_open_own(struct tc_live *live, uint16_t from, uint16_t to);
 
 /* ---- port.c ---- */
 

@@ -220,8 +220,9 @@ void tc_live_pair_open(struct tc_live_conn *conn)
 /* True if the connection must come from the link's address, which is written to `link`. */
 static bool has_link_source(const struct tc_live_conn *near, const struct tc_endpoint *to, struct tc_endpoint *link)
 {
-    return near->live->config.dial_from_link && near->fd >= 0 && tc_endpoint_is_loopback(to) &&
-           tc_socket_local(near->fd, link) == 0 && tc_endpoint_is_loopback(link);
+    const int fd = near->fd >= 0 ? near->fd : near->port->fd; /* turncoat's own connections have no near side */
+    return near->live->config.dial_from_link && fd >= 0 && tc_endpoint_is_loopback(to) &&
+           tc_socket_local(fd, link) == 0 && tc_endpoint_is_loopback(link);
 }
 
 int tc_live_connect(struct tc_live *live, const struct tc_live_conn *near, uint16_t to, struct tc_error *err)

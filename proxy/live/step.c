@@ -72,6 +72,9 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
     case TC_ACT_DIAL:
         tc_live_dial(live, action->conn, action->to);
         break;
+    case TC_ACT_OPEN:
+        tc_live_open_own(live, action->node, action->to);
+        break;
     case TC_ACT_CLOSE:
         if (live->transit)
             tc_live_transit_close(live, action->conn, action->reset);
@@ -149,6 +152,12 @@ static void send_dial_failed(struct tc_live *live, const struct tc_live_conn *co
 
 static void send_conn_events(struct tc_live *live, struct tc_live_conn *conn, uint32_t what)
 {
+    if (what & TC_LIVE_EVENT_OPENED)
+        step_engine(live, &(struct tc_event){.kind = TC_EV_ACCEPTED,
+                                             .conn = conn->number,
+                                             .from = conn->node,
+                                             .to = conn->listener->to,
+                                             .is_own = true});
     if (what & TC_LIVE_EVENT_QUEUE)
         send_queue_event(live, conn);
     if (what & TC_LIVE_EVENT_DIAL_FAILED)

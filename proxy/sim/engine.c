@@ -74,6 +74,7 @@ static void perform_action(struct tc_sim *sim, const struct tc_action *action)
                                                .token = action->token});
         break;
     case TC_ACT_MACHINE: /* the scenario's models set clocks and disks */
+    case TC_ACT_OPEN:    /* connections last */
     case TC_ACT_PLAIN:   /* nothing here is encrypted */
         break;
     case TC_ACT_END_ATTACK:

@@ -80,6 +80,8 @@ struct tc_transport_config {
 
 struct tc_transport; /* opaque, per class */
 
+enum tc_frame_role { TC_ROLE_NONE = 0, TC_ROLE_REQUEST, TC_ROLE_ANSWER };
+
 struct tc_transport_class {
     const char *name;
     const char *refusal;   /* what TC_EUNSUPPORTED of `send` means, for the user; NULL: an answer without a call */
@@ -112,6 +114,8 @@ struct tc_transport_class {
     bool (*open)(const struct tc_transport *t);
     /* The public key (32 bytes) that the node at `side` proved; NULL before that. */
     const uint8_t *(*peer)(const struct tc_transport *t, unsigned side);
+    /* The frame's part in a call. NULL: the transport has no calls, and needs a node at both ends. */
+    enum tc_frame_role (*role)(struct tc_slice frame);
     /* Wipes the keys. Safe on NULL. */
     void (*destroy)(struct tc_transport *t);
 };

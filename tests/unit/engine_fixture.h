@@ -306,6 +306,9 @@ static inline void append_action(struct fixture *f, const struct tc_action *a)
     case TC_ACT_MACHINE:
         append_machine(f, a->node, a->machine);
         break;
+    case TC_ACT_OPEN:
+        say(f, "open %u %u\n", a->node, a->to);
+        break;
     case TC_ACT_END_ATTACK:
         say(f, "end_attack\n");
         break;

@@ -8,7 +8,7 @@
  *   +--------+------+--------+--------+-----------+------+------+
  *
  * length: bytes after it. stream: the call that request and answer belong to, or the number of a WebSocket's message;
- * unique in its connection pair; 0 in a frame that a script made: a call of its own, whose answer is swallowed, or a
+ * unique in its connection pair; 0 in a frame that a script made: a call of its own, answered with TC_CALL_OWN, or a
  * message of an open stream. status: of an answer; a WebSocket's opcode; 0 in most requests. path: of the request, also
  * in its answers and in the WebSocket that it opened ("/prepare", "/ordering.Gorums/NodeStream"). body: a whole body,
  * or one message without the framing of gRPC or WebSocket; inflated if it came in gzip or deflate. */
@@ -20,7 +20,8 @@
 #define TC_CALL_HEAD     13
 #define TC_CALL_BODY_MAX ((size_t)TC_LARGE_FRAME_MAX - TC_CALL_HEAD - UINT16_MAX) /* bytes; fits beside any path */
 
-#define TC_CALL_PASSED UINT32_MAX /* stream of a frame in tc_transport_io.passed: sending it does nothing */
+#define TC_CALL_PASSED UINT32_MAX       /* stream of a frame in tc_transport_io.passed: sending it does nothing */
+#define TC_CALL_OWN    (UINT32_MAX - 1) /* stream of the answer to a script's call: likewise, but scripts get it */
 
 #define TC_CALL_TUNNEL      101  /* status of the answer after which a connection passes unread */
 #define TC_CALL_LONG        413  /* status of a request or WebSocket message that lacks its body, which is too long */
@@ -66,10 +67,10 @@ int tc_call_hand_out(struct tc_http_call call, unsigned side, struct tc_transpor
 /* Tells the observers of a message of at least `len` bytes that is forwarded without being decoded. TC_EMEMORY. */
 int tc_call_report_long(struct tc_http_call call, uint64_t len, unsigned side, struct tc_transport_io *io);
 
-/* The stream that follows `last`: neither 0 nor TC_CALL_PASSED. */
+/* The stream that follows `last`: not 0, TC_CALL_OWN or TC_CALL_PASSED. */
 static inline uint32_t tc_call_next_stream(uint32_t last)
 {
-    return last % (TC_CALL_PASSED - 1) + 1;
+    return last % (TC_CALL_OWN - 1) + 1;
 }
 
 #endif

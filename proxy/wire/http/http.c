@@ -1,5 +1,6 @@
 /* Chooses the version of HTTP by the first bytes of a connection. A client of HTTP/2 begins with "PRI "; its server may
  * speak first, and begins with the length of a SETTINGS frame, of which the first byte is 0 (RFC 9113, 3.4). */
+#include "call.h"
 #include "version.h"
 
 #include <stdlib.h>
@@ -109,6 +110,14 @@ static const uint8_t *http_get_key(const struct tc_transport *t, unsigned side)
     return NULL;
 }
 
+static enum tc_frame_role http_get_role(struct tc_slice frame)
+{
+    struct tc_http_call call;
+    if (tc_call_read(frame, &call) || call.part == TC_CALL_SOCKET)
+        return TC_ROLE_NONE;
+    return call.part == TC_CALL_REQUEST ? TC_ROLE_REQUEST : TC_ROLE_ANSWER;
+}
+
 static void http_destroy(struct tc_transport *t)
 {
     if (t && t->inner)
@@ -119,7 +128,7 @@ static void http_destroy(struct tc_transport *t)
 #define MEMBERS                                                                                                        \
     .start = http_start, .receive = http_receive, .send = http_send, .flush = http_flush,                              \
     .drop_waiting = http_drop_waiting, .drop = http_drop, .end = http_end, .open = http_is_open, .peer = http_get_key, \
-    .destroy = http_destroy
+    .role = http_get_role, .destroy = http_destroy
 
 const struct tc_transport_class tc_http1_transport = {.name = "http", .create = create_http1, MEMBERS};
 const struct tc_transport_class tc_http2_transport = {.name = "http2", .create = create_http2, MEMBERS};

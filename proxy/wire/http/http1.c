@@ -104,6 +104,7 @@ void tc_http1_remove_post(struct tc_transport *t)
     t->posts = post->next;
     t->post_count--;
     tc_bytes_free(&post->bytes);
+    tc_bytes_free(&post->own_path);
     free(post);
 }
 
@@ -195,7 +196,7 @@ static int send_request(struct tc_transport *t, const struct tc_http_call *asked
         call->state = TC_HTTP1_POSTED;
         post->stream = call->stream;
     }
-    return 0;
+    return asked->stream == 0 ? tc_bytes_append(&post->own_path, asked->path) : 0;
 }
 
 /* An answer instead of the target's is allowed as long as the call waits. */
@@ -216,7 +217,7 @@ static int http1_send(struct tc_transport *t, unsigned side, struct tc_slice fra
     struct tc_http_call call;
     if (tc_call_read(frame, &call))
         return TC_EMALFORMED;
-    if (call.stream == TC_CALL_PASSED)
+    if (call.stream >= TC_CALL_OWN)
         return 0;
     if (t->socket && call.part == TC_CALL_SOCKET)
         return tc_websocket_send(t->socket, side, &call);

@@ -40,6 +40,7 @@ struct tc_http1_post {
     uint32_t stream; /* 0: the answer is discarded */
     bool is_head, is_connect, is_written;
     struct tc_bytes bytes;
+    struct tc_bytes own_path; /* of a script's call, whose answer is handed out as TC_CALL_OWN; else empty */
 };
 
 /* The newest request's head for a path. */

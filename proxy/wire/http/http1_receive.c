@@ -150,14 +150,25 @@ static int receive_request(struct tc_transport *t, struct tc_transport_io *io, s
     return hand_out(&call->request, call, call->stream, io);
 }
 
+static int hand_out_own(struct tc_http1_message *m, struct tc_slice path, struct tc_transport_io *io)
+{
+    if (tc_http1_inflate(m))
+        return TC_EMEMORY;
+    const struct tc_http_call frame = {
+        .part = TC_CALL_ANSWER, .stream = TC_CALL_OWN, .status = m->status, .path = path, .body = tc_http1_body(m)};
+    return tc_call_hand_out(frame, 1, io);
+}
+
 /* Hands out the answer to the first post. */
 static int receive_answer(struct tc_transport *t, struct tc_transport_io *io)
 {
     struct tc_http1_incoming *in = &t->in[1];
     struct tc_http1_call *call = find_waiting(t);
+    const struct tc_slice own_path = tc_bytes_slice(&t->posts->own_path);
+    const int status = own_path.len > 0 && !in->is_flowing ? hand_out_own(&in->message, own_path, io) : 0;
     tc_http1_remove_post(t);
     if (!call)
-        return 0;
+        return status;
     if (in->is_flowing) {
         call->state = TC_HTTP1_READY;
         return in->is_long ? 0 : hand_out(&in->message, call, TC_CALL_PASSED, io);

@@ -167,7 +167,7 @@ static int http2_end(struct tc_transport *t, unsigned side, struct tc_transport_
 static struct tc_http2_call *find_call(const struct tc_transport *t, const struct tc_http_call *frame)
 {
     for (struct tc_http2_call *call = t->calls; call; call = call->next) {
-        if (call->stream == 0 || (frame->stream != 0 && call->stream != frame->stream))
+        if (call->stream == 0 || call->stream == TC_CALL_OWN || (frame->stream != 0 && call->stream != frame->stream))
             continue;
         const struct tc_slice path = tc_headers_get(&call->flows[0].head, ":path");
         const bool is_open = call->is_grpc && !call->flows[0].has_ended && !call->is_closed[0] && path.len > 0 &&
@@ -230,7 +230,7 @@ static int http2_send(struct tc_transport *t, unsigned side, struct tc_slice fra
     struct tc_http_call call;
     if (tc_call_read(frame, &call))
         return TC_EMALFORMED;
-    if (call.stream == TC_CALL_PASSED)
+    if (call.stream >= TC_CALL_OWN)
         return 0;
     if (call.part != (side == 1 ? TC_CALL_REQUEST : TC_CALL_ANSWER))
         return TC_EUNSUPPORTED;

@@ -21,6 +21,7 @@ static int hand_out(struct tc_transport *t, struct tc_http2_call *call, unsigned
     struct tc_flow_message message = {.flags = flags};
     struct tc_http_call frame = make_frame(call, side);
     struct tc_bytes inflated = {0};
+    const bool is_kept = frame.stream < TC_CALL_OWN; /* until its verdict */
     enum tc_coding coding = !call->is_grpc || (flags & 1) ? flow->body.coding : TC_CODING_NONE;
     int status = tc_coding_inflate(&coding, body, &inflated);
     frame.body = coding == TC_CODING_NONE ? body : tc_bytes_slice(&inflated);
@@ -28,9 +29,9 @@ static int hand_out(struct tc_transport *t, struct tc_http2_call *call, unsigned
         flow->body.coding = coding;
     if (status == 0)
         status = tc_call_hand_out(frame, side, t->io);
-    if (status == 0 && !flow->is_flowing && coding != TC_CODING_NONE)
+    if (status == 0 && is_kept && coding != TC_CODING_NONE)
         status = tc_bytes_append(&message.packed, body);
-    if (status == 0 && !flow->is_flowing)
+    if (status == 0 && is_kept)
         status = tc_flow_keep(flow, message, frame.body);
     tc_bytes_free(&inflated);
     return status;

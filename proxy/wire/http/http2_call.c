@@ -202,6 +202,7 @@ int tc_http2_call_target(struct tc_transport *t, const struct tc_http_call *requ
     if (!call)
         return TC_EMEMORY;
     struct tc_flow *flow = &call->flows[0];
+    call->stream = request->stream == 0 ? TC_CALL_OWN : 0;
     if (make_request_head(t, request->path, &flow->head))
         return TC_EMEMORY;
     call->is_grpc = tc_http2_is_grpc(&flow->head);

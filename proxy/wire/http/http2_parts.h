@@ -55,8 +55,8 @@ struct tc_flow {
 
 struct tc_http2_call {
     struct tc_http2_call *next;
-    uint32_t stream;    /* in frames; 0: made here, its answer is discarded */
-    int32_t ids[2];     /* of the sessions' streams; 0: none */
+    uint32_t stream; /* in frames; made here: TC_CALL_OWN for a script, 0 for a repetition, whose answer is discarded */
+    int32_t ids[2];  /* of the sessions' streams; 0: none */
     bool is_closed[2];  /* no stream, or it has ended */
     bool is_grpc;       /* else a body is one message */
     bool is_continued;  /* status 100 was sent from here */

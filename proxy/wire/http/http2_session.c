@@ -132,6 +132,8 @@ static int handle_headers(struct tc_http2_end *end, struct tc_http2_call *call, 
     } else {
         flow->body.is_stream |= call->flows[0].is_flowing && !call->flows[0].has_ended;
     }
+    if (call->stream == TC_CALL_OWN) /* no caller waits for it */
+        return 0;
     if (call->is_grpc) {
         flow->is_finished = is_last;
         return tc_http2_submit(t, call, end->side);
