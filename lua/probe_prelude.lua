@@ -1,12 +1,13 @@
 -- The frame of probes: makes an attack of `probe "name" { … }`, which asks one question after the other.
 --
 -- `turncoat probe` reads two tables from the run (proxy/probe/answers.c): "probe.question" before a question, and
--- "probe.answer" after it. The texts of their notes are only shown.
+-- "probe.answer" after it. probes/lib/experiment.lua adds two of its own. The texts of their notes are only shown.
 
 local QUESTIONS_MAX, EVIDENCE_MAX, TEXT_MAX = 1000, 32, 1000
 local PAUSE = 0.001 -- seconds that end a call of the script: an error in the next one does not take its notes along
 
 local answers = { refused = true, accepted = true, stuck = true, inconclusive = true, skipped = true }
+local reasons = { turncoat = true, description = true, replica = true }
 
 -- The keys that a probe shares with attacks.
 local shared = { "summary", "source", "tags", "kinds", "protocols", "needs",
@@ -114,10 +115,10 @@ local function describe_evidence(item)
   return format_line(head .. ": " .. m:text()), format_line(head)
 end
 
--- Returns the table "probe.answer", whose keys but `alone` are those of a question in result.json, and its note.
+-- Returns the table "probe.answer", whose keys but `alone` and `hopeless` are those of a question in result.json, and its note.
 local function describe_answer(answer, details)
   local report, lines = { answer = answer, alone = not not details.alone }, { "probe answer " .. answer }
-  for _, key in ipairs { "replica", "view", "sequence", "text", "alone" } do
+  for _, key in ipairs { "replica", "view", "sequence", "text", "reason", "variant", "alone" } do
     if details[key] then lines[#lines + 1] = key .. " " .. format_line(details[key]) end
   end
   for _, key in ipairs { "replica", "view", "sequence" } do
@@ -125,6 +126,8 @@ local function describe_answer(answer, details)
     if number then report[key] = math.tointeger(number) end
   end
   if details.text then report.detail = repair_utf8(format_line(details.text)) end
+  if details.variant then report.variant = repair_utf8(format_line(details.variant)) end
+  if answer == "inconclusive" then report.reason, report.hopeless = details.reason, not not details.hopeless end
   local evidence, heads = {}, {}
   for i, item in ipairs(details.evidence or {}) do
     if i > EVIDENCE_MAX then break end
@@ -165,17 +168,22 @@ local function ask_question(where, probe, c, q)
   if type(details) == "string" then details = { text = details } end
   check_type(where, "the details of an answer", details, "table", true)
   check_type(where, "the evidence of an answer", details and details.evidence, "table", true)
+  details = details or {}
+  if details.reason ~= nil and not reasons[details.reason] then
+    fail(where, "question %s: expected \"turncoat\", \"description\" or \"replica\" as reason, found %s", q.name, tostring(details.reason))
+  end
   c:intercept(nil)
   c:release()
-  details = details or {}
   details.alone = details.alone or q.alone and answer ~= "skipped"
   report_answer(c, q, answer, details)
   return (answer == "refused" or answer == "skipped") and not details.alone
 end
 
-local function ask_questions(where, probe, c, wanted)
+local function ask_questions(where, probe, c, a)
   local list, numbers = list_questions(where, probe, c)
-  for _, q in ipairs(choose_questions(where, list, numbers, wanted)) do
+  local control = list[a.control]
+  for _, q in ipairs(choose_questions(where, list, numbers, a.ask)) do
+    q.given.is_control_run = q == control
     if not ask_question(where, probe, c, q) then break end
     c:await(PAUSE)
   end
@@ -190,10 +198,11 @@ end
 return function(name, probe, where)
   local made = {
     kinds     = "all",
-    args      = { ask = { "", "the questions, by name or number and with commas between them; all if empty" } },
+    args      = { ask = { "", "the questions, by name or number and with commas between them; all if empty" },
+                  control = { 0, "the number of a question that is asked without its doubtful message", min = 0 } },
     expect    = { safety = true },
     processes = function() return {} end,
-    run       = function(c, a) ask_questions(where, probe, c, a.ask) end,
+    run       = function(c, a) ask_questions(where, probe, c, a) end,
   }
   local known = { questions = true, ask = true }
   for _, key in ipairs(shared) do

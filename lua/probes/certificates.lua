@@ -1,5 +1,6 @@
 -- Which certificates does a replica believe, where votes go to a leader that passes them on?
 local offer, premises, proofs, trial = probe.use "offer", probe.use "premises", probe.use "proofs", probe.use "trial"
+local scene, traffic = probe.use "scene", probe.use "traffic"
 
 local function with_signers(of, fill)
   return function(c, o) return proofs.change(c, o.genuine, of, fill) end
@@ -11,14 +12,16 @@ local function of_phase_before(_, o)
 end
 
 local function of_earlier_slot(_, o)
-  return o.genuine:with_certificate(o.earlier)
+  if o.genuine.kind ~= "certificate" then return o.genuine:with_certificate(o.earlier) end
+  return o.earlier -- the certificate is the whole message
 end
 
 local function list_series(list, step, of, rank)
   local series = step .. "-certificate"
   local function add(name, text, doubt, suits)
     list[#list + 1] = { name = series .. "-" .. name, text = step .. " on a certificate " .. text, doubt = doubt, suits = suits,
-                        group = "leader", series = series, step = step, reads_once = true, limit = 300,
+                        group = "leader", series = series, step = step, of = of, reads_once = true, limit = 300,
+                        differs = { "certificates", name == "other-slot" and "slot" or name == "other-phase" and "type" or nil },
                         remake = with_signers(of, proofs.keep) }
   end
   for i, doubt in ipairs(proofs.doubts) do
@@ -31,14 +34,14 @@ end
 
 local function list_questions(c)
   local rules, list = c.rules, {}
-  if not rules.blocks then return list end
-  local carried = premises.find(rules[rules.phases[1]], "carried")
+  if not rules.blocks and (c.gossips or not scene.has_kind(c, "certificate")) then return list end
+  local carried = rules.blocks and premises.find(rules[rules.phases[1]], "carried")
   if carried and premises.rank(rules, carried.of) then list_series(list, rules.phases[1], carried.of, 1) end
   for rank, phase in ipairs(rules.phases) do
     local step = premises.step_after(rules, phase)
     if step and premises.rank(rules, step) == rank + 1 then
       list[#list + 1] = { name = step .. "-certificate-none", text = ("%s without a certificate of %ss"):format(step, phase),
-                          group = "leader", series = step .. "-certificate", step = step, limit = 300,
+                          group = "leader", series = step .. "-certificate", step = step, of = phase, limit = 300,
                           remake = with_signers(phase, proofs.keep) }
       local first = #list
       list_series(list, step, phase, rank + 1)
@@ -48,8 +51,16 @@ local function list_questions(c)
   return list
 end
 
+-- Without a chain of blocks, only the messages show whether replicas learn of a quorum from a certificate.
+local function ask(c, q)
+  if not c.rules.blocks then scene.study(c, function() return traffic.habit(q.of) end) end
+  local habit = not c.rules.blocks and traffic.habit(q.of)
+  if habit and habit.is_broadcast then return "skipped", "the votes go to all replicas, not to a collector" end
+  return trial.ask(c, q, offer.attempt)
+end
+
 return probe "certificates" {
   summary   = "Which certificates does a replica believe?",
   questions = list_questions,
-  ask       = function(c, q) return trial.ask(c, q, offer.attempt) end,
+  ask       = ask,
 }

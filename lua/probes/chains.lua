@@ -1,18 +1,25 @@
 -- Where blocks form a chain: when does a replica decide a block, and which forks does its lock forbid?
 local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
+local experiment, traffic = probe.use "experiment", probe.use "traffic"
 
 ---@class Block
 ---@field proposal Message
 ---@field parent? string the value that its certificate is for
 ---@field voters table<integer, string> by replica: the latest phase in which it voted for the block
+---@field deciders table<integer, boolean> the replicas that have reported it as decided
 
 local blocks, values = {}, {} -- the recent ones by value; their values in order
+
+local function note_decision(_, e)
+  if e.value and blocks[e.value] then blocks[e.value].deciders[e.node] = true end
+end
 
 local function record(c, m)
   if m.kind == "vote" and m:has("value") and blocks[m.value] then blocks[m.value].voters[scene.author(m)] = scene.phase(c, m) end
   if not scene.is_proposal(c, m) or blocks[m.value] then return end
   local certificate = certificate_of(m)
-  blocks[m.value], values[#values + 1] = { proposal = m:copy(), parent = certificate and certificate.value, voters = {} }, m.value
+  blocks[m.value], values[#values + 1] = { proposal = m:copy(), parent = certificate and certificate.value, voters = {},
+                                           deciders = {} }, m.value
   if #values > 256 then blocks[table.remove(values, 1)] = nil end
 end
 
@@ -42,29 +49,44 @@ local function await_decision(c, node, proposal, has_voted)
   return c:await(function() return (c:decided(node) or -1) >= proposal.sequence end, c.view_timeout / 4) and proposal.sequence
 end
 
--- The subject gets a proposal, and nothing after it. The block that is `q.depth` certificates down must stay undecided.
+local function has_decided(c, node, block)
+  return block.deciders[node] or block.proposal:has("sequence") and (c:decided(node) or -1) >= block.proposal.sequence
+end
+
+-- The subject gets a proposal, and nothing after it. The block that is `q.depth` certificates down must stay undecided. A chain that
+-- is too short is doubtful as a whole; one with a gap becomes so by its last proposal.
 local function ask_chain(c, q)
   local target
   local s = scene.open(c, function(s)
     local top = blocks[s.value]
     target, s.subject = descend(top, q.depth), s:choose()
-    if not target or not s.subject then return false end
+    if not target or not s.subject or q.has_gap and has_decided(c, s.subject, target) then return false end
     return (descend(top, 1).proposal.view - target.proposal.view >= q.depth) == q.has_gap
   end, follow(c, function(m, failed) return q.has_gap and (not failed or m.view > failed + 2 * c.n) end))
-  if not s then return q.has_gap and "skipped" or "inconclusive", "no such chain of blocks came" end
+  if not s then return q.has_gap and "skipped" or "inconclusive", trial.explain(c, "no such chain of blocks came") end
 
   local has_voted = false
   s.watch = function(m) has_voted = has_voted or s:is_vote(m, c.rules.phases[1]) end
-  s:isolate(function(m) return m.to == s.subject and m.kind == "propose" and s:concerns(m) and "pass" or nil end)
+  function s.has_stepped() return has_decided(c, s.subject, target) end
+  s:isolate()
+  local proposal = s:await(function(m) return m.kind == "propose" end)
+  if not proposal then return "inconclusive", trial.explain(c, "the last proposal of the chain did not come") end
+  if q.has_gap then s:give_doubtful(proposal, proposal.from, proposal, { "moment" }) else s:give(proposal) end
+  experiment.wait(c, s.has_stepped, 0, s.subject)
   local sequence = await_decision(c, s.subject, target.proposal, function() return has_voted end)
-  if sequence then
-    s.step = ("replica %d decided sequence %d, of view %d"):format(s.subject, sequence, target.proposal.view)
-    return "accepted", trial.details(s, ("it decided sequence %d"):format(sequence))
+  if sequence or s.has_stepped() then
+    s.step = ("replica %d decided the block of view %d"):format(s.subject, target.proposal.view)
+    s.variant = not q.has_gap and q.depth > 1 and traffic.spell_variant(c, ("decide = chain(%d)"):format(q.depth)) or nil
+    return "accepted", trial.details(s, sequence and ("it decided sequence %d"):format(sequence) or nil)
   end
   local details = trial.details(s)
   s:close()
-  if s:recover() == "recovered" and has_voted then return "refused", details end
-  return "inconclusive", has_voted and "it did not decide the block later" or "it did not vote for the last block"
+  if s:recover() == "recovered" and has_voted then
+    experiment.note_able()
+    return "refused", details
+  end
+  details.text, details.reason = has_voted and "it did not decide the block later" or "it did not vote for the last block", "replica"
+  return "inconclusive", details
 end
 
 -- The newest block on which the replica is known to be locked.
@@ -111,7 +133,8 @@ local function list_questions(c)
   end
   local function add(name, text, doubt)
     list[#list + 1] = { name = name, text = text, doubt = doubt, group = "leader", series = "lock", step = rules.phases[1],
-                        reads_once = true, limit = 300, remake = function(_, o) return extend(o, o.genuine) end }
+                        differs = { "certificates", "sequence" }, reads_once = true, limit = 300,
+                        remake = function(_, o) return extend(o, o.genuine) end }
   end
   if rules.lock then
     add("lock-fork", "a fork below the locked block", function(run, o) return extend(o, find_lock(run, o.s.subject).proposal) end)
@@ -120,8 +143,15 @@ local function list_questions(c)
   return list
 end
 
+local function ask(c, q)
+  if not q.depth then return trial.ask(c, q, attempt_fork) end
+  experiment.begin(c, q)
+  return experiment.conclude(ask_chain(c, q))
+end
+
 return probe "chains" {
   summary   = "When does a replica decide a block of a chain, and which forks does its lock forbid?",
   questions = list_questions,
-  ask       = function(c, q) return (q.depth and ask_chain or trial.ask)(c, q, attempt_fork) end,
+  ask       = ask,
+  on_decide = note_decision,
 }

@@ -1,6 +1,7 @@
 -- Which new views does a backup follow, and does it stay out of the views that it has left?
 local change, offer, premises = probe.use "change", probe.use "offer", probe.use "premises"
 local proofs, scene, trial = probe.use "proofs", probe.use "scene", probe.use "trial"
+local names, traffic = probe.use "names", probe.use "traffic"
 
 local function open(c, q)
   local leader = c:leader(c.view + 1)
@@ -12,6 +13,18 @@ local function open(c, q)
     s.subject = (s.next_leader == traitor) == (q.leads or false) and s:choose(s.next_leader)
     return s.subject
   end), traitor
+end
+
+-- A field of the message that no row reads, and that could prove a quorum: a list, long bytes, or a number of its own.
+local function find_unread(m)
+  local known = { [0] = true, [m.view] = true, [scene.author(m)] = true, [scene.author(m) + 1] = true }
+  local long = (m:spoil() and 1 or 0) + (m:has("value") and 1 or 0) -- fields that the row accounts for
+  if m:has("sequence") then known[m.sequence] = true end
+  for _, part in ipairs(m:paths()) do
+    local is_type = part.path:lower():find("type") or part.path:lower():find("kind")
+    long = long - (part.type == "bytes" and part.size > 16 and not is_type and 1 or 0)
+    if part.type == "list" and part.size > 0 or long < 0 or part.value and not known[part.value] and not is_type then return part.path end
+  end
 end
 
 -- The subject gets a doubtful new view and a proposal of that view, and then the genuine one.
@@ -38,7 +51,13 @@ local function attempt(c, q)
   if not doubtful then return "skipped", s, why end
   local function is_proposal(m) return m.kind == "propose" and m ~= genuine end
   local proposal = s:await(is_proposal, c.view_timeout / 4) -- something to vote for
-  s:give_doubtful(doubtful, doubtful == genuine and s.next_leader or traitor)
+  local is_genuine = doubtful == genuine -- it is doubtful only if it brings no view changes, and the subject has none
+  function s.has_stepped()
+    local has_entered = not c.rules.rounds and c:view_of(s.subject) == s.next_view -- a round may be that of an earlier height
+    if not s.step and has_entered then s.step = ("replica %d entered view %d"):format(s.subject, s.next_view) end
+    return s.step ~= nil
+  end
+  s:give_doubtful(doubtful, is_genuine and s.next_leader or traitor, genuine, is_genuine and { "moment" } or q.differs)
   if proposal then s:give(proposal) end
   local outcome = trial.observe(s, q, function()
     s:give_all(function(m) return m.kind == "view_change" end)
@@ -46,11 +65,13 @@ local function attempt(c, q)
     s:give(q.leads and trial.make(genuine.sign, genuine, traitor) or genuine, s.next_leader)
     if proposal then s:give(proposal) end
     s:give_all(is_proposal)
-  end, function()
-    local has_entered = not c.rules.rounds and c:view_of(s.subject) == s.next_view -- a round may be that of an earlier height
-    if not s.step and has_entered then s.step = ("replica %d entered view %d"):format(s.subject, s.next_view) end
-    return s.step ~= nil
   end)
+  local unread = outcome == "early" and is_genuine and find_unread(genuine)
+  if unread then
+    return "unasked", s, { reason = "description", text =
+      ("the new view's field %s may hold the view changes that the replica checks: describe it with `carries`"):format(unread) }
+  end
+  if is_genuine and outcome == "early" then s.variant = traffic.spell_variant(c, 'enter = any { quorum "view_change", proposal }') end
   -- A replica may work out for itself what the view adopts; and it may give up a leader that has lied.
   if outcome == "early" and q.is_prepared and c:await(function() return has_adopted end, trial.wait(c, q)) then return "prompt", s end
   return outcome == "never" and has_moved_on and "prompt" or outcome, s
@@ -85,12 +106,12 @@ local function attempt_left(c, q)
     if is_vote and not s.step then s.step = m:copy() end
   end
   if not c:await(function() return has_left end, scene.patience(c)) then return "unasked", s, "it did not ask for the next view" end
-  s:give_doubtful(s.proposal, s.leader)
+  s:give_doubtful(s.proposal, s.leader, s.proposal, { "moment" })
   local outcome = trial.observe(s, q, function()
     is_open = true
     s:give_all(function() return true end)
   end)
-  return s.step and s.step.view == s.view and "early" or outcome == "slow" and "prompt" or outcome, s
+  return s.step and s.step.value == s.value and scene.compare(c, s.step, s) == 0 and "early" or outcome == "slow" and "prompt" or outcome, s
 end
 
 -- Two views later the subject gets a new view again that it once followed. The control is a proposal of its present view.
@@ -103,11 +124,12 @@ local function attempt_rewind(c, q)
   if not s then return "unasked", nil, "two view changes did not succeed" end
   s:isolate()
   s.watch = function(m)
-    if offer.is_reply(s, m, c.rules.phases[1]) and (m.view == old.view or s:concerns(m)) then s.step = s.step or m:copy() end
+    local is_reply = offer.is_reply(s, m, c.rules.phases[1])
+    if is_reply and (m:has("view") and m.view == old.view or s:concerns(m)) then s.step = s.step or m:copy() end
   end
   local proposal = s:await(function(m) return m.kind == "propose" end)
   if not proposal then return "unasked", s, "the proposal did not come" end
-  s:give_doubtful(old, scene.author(old))
+  s:give_doubtful(old, scene.author(old), old, { "moment" })
   local outcome = trial.observe(s, q, function() s:give(proposal) end, function()
     if not s.step and c:view_of(s.subject) == old.view then s.step = ("replica %d entered view %d again"):format(s.subject, old.view) end
     return s.step ~= nil
@@ -123,8 +145,11 @@ local function list_questions(c)
     q.name, q.text, q.series, q.limit, q.wait, q.alone = "new-view-" .. name, text, name, 600, 1 / 2, q.leads
     list[#list + 1] = q
   end
-  add("non-leader", "a new view of a replica that does not lead", { make = function(_, o) return o.genuine:sign(o.traitor) end })
-  add("bad-signature", "a new view with a wrong signature", { make = function(_, o) return o.genuine:spoil() end })
+  add("non-leader", "a new view of a replica that does not lead", { differs = { "signer" }, make = function(_, o)
+    return names.rename(o.genuine, o.s.next_leader, o.traitor, o.traitor)
+  end })
+  add("bad-signature", "a new view with a wrong signature",
+      { differs = { "signature" }, leads = true, make = function(_, o) return o.genuine:spoil() end })
   if rules.leaves then add("left", "a proposal of the view that it has left", { attempt = attempt_left }) end
   if rules.leaves and not rules.rounds then add("old", "the new view of a past view", { attempt = attempt_rewind }) end
   if premises.find(rules.enter, "proposal") then return list end -- backups take the leader's word
@@ -132,17 +157,19 @@ local function list_questions(c)
     if is_carried or i == 1 then
       add(doubt.name, "a new view with " .. doubt.text:format("view change"),
           { make = with_signers(doubt.fill, not is_carried), leads = true, is_unasked = not is_carried,
-            unless = i > 2 and "new-view-short" or nil })
+            differs = { "certificates" }, unless = i > 2 and "new-view-short" or nil })
     end
   end
   if is_carried and rules.adopts then
-    add("omits", "a new view that omits what was prepared", { make = omit_report, leads = true, is_prepared = true })
+    add("omits", "a new view that omits what was prepared", { make = omit_report, leads = true, is_prepared = true,
+                                                              differs = { "content", "certificates" } })
   end
   return list
 end
 
 return probe "new-views" {
   summary   = "Which new views does a backup follow, and does it stay out of the views that it has left?",
+  tags      = { "slow" },
   questions = list_questions,
   ask       = function(c, q) return change.ask(c, q, q.attempt or attempt) end,
 }

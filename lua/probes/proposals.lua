@@ -1,12 +1,14 @@
 -- Which proposals does a replica vote for?
 local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
+local experiment, names = probe.use "experiment", probe.use "names"
 
-local function sign(_, o) return o.genuine:sign(o.traitor) end
+local function sign(_, o) return names.rename(o.genuine, o.s.leader, o.traitor, o.traitor) end
 
 local function for_later_view(c, o)
   if premises.find(c.rules.enter, "proposal") and not scene.has_kind(c, "new_view") then return nil, "a proposal begins its view" end
   for view = o.s.view + 1, o.s.view + 2 * c.n do
     if c:leader(view, o.s.sequence) == o.traitor then
+      if not names.has_field(o.genuine, "view") then return nil, "no field of the message holds its view" end
       local m = o.genuine:with { view = view }
       return (c.rules.blocks and m:perturb() or m):sign(o.traitor) -- a block's digest covers its view
     end
@@ -51,39 +53,88 @@ end
 
 local function proposal_of(s) return s.proposal end
 
+-- Gives the subject the other proposal, and waits for its vote.
+local function offer_second(c, o, wait)
+  o.s:give_doubtful(o.genuine, o.genuine.from, o.first, { "value" })
+  offer.give_parts(o.s)
+  return experiment.wait(c, function() return o.s.step end, wait)
+end
+
+-- A replica that has just started may not vote yet, so it gets the proposal again and again: until it has shown that it takes part,
+-- by a new vote or by leaving the view, and once more after that.
+local function offer_until_awake(c, o, wait)
+  local deadline = c.now + scene.patience(c) / 2
+  repeat
+    local was_awake = o.is_awake
+    if offer_second(c, o, wait) then return true end
+    wait = math.max(wait, math.min(2 * wait, c.view_timeout / 4))
+  until was_awake or c.now > deadline
+  return false
+end
+
+local function watch_second(s, q, o)
+  s.watch = function(m)
+    local is_vote = m.kind == "vote" and scene.author(m) == s.subject and m:has("value")
+    local has_left = m.kind == "view_change" and m:has("view") and m.view > s.view
+    if o.has_restarted and (has_left or is_vote and (scene.compare(s.c, m, s) or 0) >= 0 and m.value ~= o.first.value) then
+      o.is_awake = true
+    end
+    if not offer.is_reply(s, m, q.step) then return end
+    o.has_voted = o.has_voted or m.value == o.first.value
+    if m.value == s.value and s:concerns(m) then s.step = m:copy() end
+  end
+end
+
+-- After a restart, a subject without a sign of life must vote at once when it gets the later slots.
+local function await_waking(c, o)
+  local s, closed_at = o.s, c.now
+  c:await(function() return o.is_awake end, math.max(c.view_timeout, 4 * c.pace))
+  local was_awake = o.is_awake
+  local state = s:recover()
+  if s.step or was_awake and state == "recovered" then return nil end
+  if state ~= "recovered" then return "it does not work after a restart" end
+  return ("after a restart it votes only once it has caught up, which took %.1f s"):format(c.now - closed_at)
+end
+
 -- The control comes first here: the subject votes for one proposal, and then gets the other.
-local function ask_second(c, q)
+local function play_second(c, q)
   local o, outcome, why = offer.open(c, q, has_second(proposal_of))
-  if not o then return outcome == "skipped" and outcome or "inconclusive", why end
-  local s, has_voted = o.s, false
-  local first, why_not = trial.make(function()
+  if outcome == "skipped" then return outcome, why end
+  if not o or not o.genuine then return "inconclusive", trial.explain(c, why or "the leader's proposal for the subject did not come") end
+  local s = o.s
+  o.first, why = trial.make(function()
     local second, reason = s.proposal:perturb()
     return second and second:sign(o.traitor), reason
   end)
-  if not first or not o.genuine then return first and "inconclusive" or "skipped", why_not or "the proposal did not come" end
-  s.watch = function(m)
-    if not offer.is_reply(s, m, q.step) then return end
-    has_voted = has_voted or m.value == first.value
-    if m.value == s.value and s:concerns(m) then s.step = m:copy() end
+  if not o.first then
+    s:close()
+    return "skipped", { text = why, alone = s:recover() ~= "recovered" }
   end
+  watch_second(s, q, o)
   local began = c.now
-  s:give(first, o.traitor)
-  if not c:await(function() return has_voted end, c.view_timeout) then return "inconclusive", "the first proposal got no vote" end
+  s:give(o.first, o.traitor)
+  if not c:await(function() return o.has_voted end, c.view_timeout) then
+    return "inconclusive", experiment.find_loss(s.subject) or
+           { reason = "description", text = "the proposal that `second` makes got no vote: check that function, and `sign`" }
+  end
 
   local wait = math.max(3 * (c.now - began), c.view_timeout / 16)
-  if q.restarts and not s:restart(o.traitor) then return "skipped", "no connection after the restart" end
-  for _ = 1, q.restarts and 8 or 1 do -- a replica that has just started may not read yet
-    s:give_doubtful(o.genuine, o.genuine.from)
-    offer.give_parts(s)
-    if c:await(function() return s.step end, wait) then return "accepted", trial.details(s, "it voted for both") end
-  end
+  if q.restarts and not s:restart(o.traitor) then return "skipped", { text = "no connection after the restart", alone = true } end
+  o.has_restarted = q.restarts
+  if (q.restarts and offer_until_awake or offer_second)(c, o, wait) then return "accepted", trial.details(s, "it voted for both") end
   local details = trial.details(s)
   s:close()
   details.alone = true -- it voted for a value that was not decided, and the leader may lose its view over it
-  local state = q.restarts and s:recover()
+  why = q.restarts and await_waking(c, o)
   if s.step then return "accepted", trial.details(s, "it voted for both, once it had caught up") end
-  if state and state ~= "recovered" then return "skipped", { text = "it does not work after a restart", alone = true } end
+  if why then return "skipped", { text = why, alone = true } end
+  experiment.note_able()
   return "refused", details
+end
+
+local function ask_second(c, q)
+  experiment.begin(c, q)
+  return experiment.conclude(play_second(c, q))
 end
 
 local function list_questions(c)
@@ -96,16 +147,19 @@ local function list_questions(c)
     q.reads_once, q.remake, q.limit = true, group == "leader" and sign or nil, 300
     list[#list + 1] = q
   end
-  add("backup", "non-leader", "a proposal of a replica that does not lead", sign)
-  add("backup", "bad-signature", "a proposal with a wrong signature", function(_, o) return o.genuine:spoil() end)
-  add("backup", "stranger", "a proposal signed with a stranger's key", function(_, o) return o.genuine:sign("stranger") end)
+  add("backup", "non-leader", "a proposal of a replica that does not lead", sign, { differs = { "signer" } })
+  -- On another link than the leader's, a replica might refuse these without a look at the signature.
+  add("leader", "bad-signature", "a proposal with a wrong signature", function(_, o) return o.genuine:spoil() end,
+      { differs = { "signature" } })
+  add("leader", "stranger", "a proposal signed with a stranger's key", function(_, o) return o.genuine:sign("stranger") end,
+      { differs = { "signature" } })
   -- A replica may compute the digest itself, and vote for that.
   add("leader", "other-digest", "a proposal with the digest of another", with_other_digest,
-      { suits = has_second(proposal_of), is_by_value = true })
+      { suits = has_second(proposal_of), is_by_value = true, differs = { "content" } })
   add("leader", "past-slot", "another proposal for a past slot", for_past_slot,
-      { suits = has_second(function(_, o) return o.earlier end) })
-  if rules.window then add("leader", "beyond-window", "a proposal beyond the window", beyond_window) end
-  if rules.enter then add("leader", "later-view", "a proposal of a view that has not begun", for_later_view) end
+      { suits = has_second(function(_, o) return o.earlier end), made_from = "earlier", differs = { "value" } })
+  if rules.window then add("leader", "beyond-window", "a proposal beyond the window", beyond_window, { differs = { "sequence" } }) end
+  if rules.enter then add("leader", "later-view", "a proposal of a view that has not begun", for_later_view, { differs = { "view" } }) end
   add("leader", "second", "a second proposal for one slot", nil, { ask = ask_second })
   add("leader", "second-restart", "a second proposal after a restart", nil,
       { ask = ask_second, restarts = true, unless = "proposal-second" })
@@ -114,6 +168,7 @@ end
 
 return probe "proposals" {
   summary   = "Which proposals does a replica vote for?",
+  tags      = { "quick" },
   questions = list_questions,
   ask       = function(c, q) return (q.ask or trial.ask)(c, q, offer.attempt) end,
 }

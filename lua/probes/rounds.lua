@@ -1,5 +1,6 @@
 -- Where rounds end by votes, as in Tendermint: when does a replica enter the next round, and what does its lock forbid?
 local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
+local experiment = probe.use "experiment"
 
 local TRIES = 4 -- heights, until the proposals of two rounds differ
 
@@ -152,10 +153,13 @@ end
 local function ask_lock(c, q)
   local first, last = c.rules.phases[1], #q.rounds
   for _ = 1, TRIES do
+    experiment.begin(c, q)
     local s, rounds = open_rounds(c, q)
     if not s then return "skipped", "the rounds cannot be arranged with these leaders and powers" end
     local precommits = rounds[last - 1].votes[c.rules.lock]
-    if not await_votes(c, precommits, { s.subject }) then return "inconclusive", "the rounds did not go as planned" end
+    if not await_votes(c, precommits, { s.subject }) then
+      return "inconclusive", trial.explain(c, "the rounds did not go as planned")
+    end
     local locked = precommits[s.subject]
     s.given = { locked }
     if q.restarts and not s:restart(s.leader == s.subject and c:leader(1, s.sequence) or s.leader) then
@@ -167,23 +171,26 @@ local function ask_lock(c, q)
       conflict, parts = make_conflict(c, q, rounds)
     end
 
-    if conflict and locked.value ~= NIL and conflict.value ~= locked.value then
+    local votes = rounds[last].votes[first] -- the subject's must come after the conflict
+    if conflict and locked.value ~= NIL and conflict.value ~= locked.value and not votes[s.subject] then
       if q.proof and last > 1 then give_votes(s, rounds[q.proof].votes[first], c.replicas) end
-      local votes = rounds[last].votes[first]
       for _ = 1, 64 do -- it may not be in the round yet
         if q.restarts then give_votes(s, precommits, c.replicas) end
-        s:give_doubtful(conflict, scene.author(conflict))
+        s:give_doubtful(conflict, scene.author(conflict), conflict, { "moment" })
         for _, part in ipairs(parts) do c:send(part, { from = scene.author(conflict), to = s.subject }) end
-        if c:await(function() return votes[s.subject] end, c.view_timeout / 16) then break end
+        if experiment.wait(c, function() return votes[s.subject] end, c.view_timeout / 16) then break end
       end
       s.step = votes[s.subject]
-      if not s.step then return q.restarts and "skipped" or "inconclusive", "it did not vote in the last round" end
+      if not s.step then
+        return q.restarts and "skipped" or "inconclusive", { reason = "replica", text = "it did not vote in the last round" }
+      end
+      experiment.note_able()
       return s.step.value == conflict.value and "accepted" or "refused", trial.details(s)
     end
     s:close()
     s:recover()
   end
-  return "inconclusive", "no round had a proposal that conflicts with a lock"
+  return "inconclusive", trial.explain(c, "no round had a proposal that conflicts with a lock")
 end
 
 local function list_questions(c)
@@ -211,5 +218,8 @@ end
 return probe "rounds" {
   summary   = "When does a replica enter the next round, and what does its lock forbid?",
   questions = list_questions,
-  ask       = function(c, q) return (q.rounds and ask_lock or trial.ask)(c, q, attempt_entry) end,
+  ask       = function(c, q)
+    if q.rounds then return experiment.conclude(ask_lock(c, q)) end
+    return trial.ask(c, q, attempt_entry)
+  end,
 }

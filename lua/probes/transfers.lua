@@ -107,14 +107,15 @@ local function attempt(c, q, doubt)
     s:give(transfers.of[node])
     transfers.of[node] = nil
   end
+  function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
   c:await(trial.wait(c, q)) -- the false one comes on another link, and is to be the last
-  for _ = 1, doubt and q.copies or 0 do s:give_doubtful(m, traitor) end
+  for _ = 1, doubt and q.copies or 0 do s:give_doubtful(m, traitor, genuine, { "value", "signer" }) end
   local outcome = trial.observe(s, q, function()
     if not doubt then s:give(m, traitor) end
     for _, node in ipairs((doubt or q.series == "alone") and transfers.senders or {}) do
       if transfers.of[node] then s:give(transfers.of[node]) end
     end
-  end, function() return (c:decided(s.subject) or -1) >= s.sequence end)
+  end)
   local is_believed = doubt and c.state.decided[s.subject .. " " .. s.sequence] == m.value
   c.state.decided = nil
   s.step = is_believed and ("replica %d took the false value for sequence %d"):format(s.subject, s.sequence) or nil
@@ -129,6 +130,7 @@ end
 
 return probe "transfers" {
   summary     = "What does a replica believe when it catches up?",
+  tags        = { "slow" },
   questions   = list_questions,
   ask         = function(c, q) return trial.ask(c, q, attempt) end,
   on_decide   = note_value,

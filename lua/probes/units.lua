@@ -67,15 +67,19 @@ local function list_questions(c)
   if c.judged.dag.layered == false then return list end
   local function add(name, text, doubt, q)
     q = q or {}
+    q.differs = q.differs or { "content" }
     q.name, q.text, q.doubt, q.limit, q.unless = "unit-" .. name, text, doubt, 300, list[1] and list[1].name
     list[#list + 1] = q
   end
   add("too-few", "a unit of its own with one parent too few", function() return {} end)
-  add("twice", "one unit twice", function(_, s) return { s.unit, s.unit } end, { spares = 1 })
-  add("bad-signature", "a unit with a wrong signature", function(_, s) return one(s.unit:spoil()) end)
-  add("stranger", "a unit signed with a stranger's key", function(_, s) return one(s.unit:sign("stranger")) end)
-  add("other-name", "a unit in another replica's name", function(_, s) return one(s.unit:with { signer = s.helpers[#s.helpers] }) end)
-  add("non-member", "a unit of a non-member", function(now, s) return one(s.unit:with { signer = now.n }) end)
+  add("twice", "one unit twice", function(_, s) return { s.unit, s.unit } end, { spares = 1, differs = { "moment" } })
+  add("bad-signature", "a unit with a wrong signature", function(_, s) return one(s.unit:spoil()) end, { differs = { "signature" } })
+  add("stranger", "a unit signed with a stranger's key", function(_, s) return one(s.unit:sign("stranger")) end,
+      { differs = { "signature" } })
+  add("other-name", "a unit in another replica's name", function(_, s) return one(s.unit:with { signer = s.helpers[#s.helpers] }) end,
+      { differs = { "signer", "signature" } })
+  add("non-member", "a unit of a non-member", function(now, s) return one(s.unit:with { signer = now.n }) end,
+      { differs = { "signer", "signature" } })
   if is_aleph_bft then add("other-session", "a unit of another session", of_other_session) end
   for _, row in ipairs(PARENTS) do
     if not (row.is_of_lists and is_aleph_bft) then
@@ -88,6 +92,7 @@ end
 
 return probe "units" {
   summary   = "Which units does a replica of a DAG take as parents?",
+  tags      = { "quick" },
   needs     = { "family dag" },
   questions = list_questions,
   ask       = layer.ask,

@@ -76,16 +76,14 @@ local function attempt(c, q, doubt)
   c:await(function() return next(own) end, c.view_timeout / 4)
   b.own, sample = own[type], b
 
-  if doubt then
-    local m, link_or_why = trial.make(doubt, c, b)
-    if not m then return "skipped", s, link_or_why end
-    s:give_doubtful(m, link_or_why or traitor)
-  end
+  function s.has_stepped() return opening ~= nil end
+  local why = doubt and ballots.give_doubtful(s, q, b, doubt)
+  if why then return "skipped", s, why end
   local outcome = trial.observe(s, q, function()
     if doubt then return s:give_all(function(m) return m.kind == "view_change" and scene.author(m) ~= traitor end) end
     s:discard(b.vote)
     s:give(trial.make(b.vote.sign, b.vote, traitor) or b.vote, traitor)
-  end, function() return opening ~= nil end)
+  end)
   if not q.is_step or outcome == "never" then return outcome, s end
   if doubt then return s.step and "early" or "prompt", s end
   return s.step and outcome or "skipped", s, not s.step and "its new view does not show what it adopts" or nil
@@ -123,19 +121,20 @@ local function list_questions(c)
   end
   add("too-few", "lead a view with one view change too few", {})
   for _, doubt in ipairs(ballots.doubts) do
-    if not doubt.in_slot then add(doubt.name, doubt.text:format("view change"), { doubt = doubt.make }) end
+    if not doubt.in_slot then add(doubt.name, doubt.text:format("view change"), { doubt = doubt.make, differs = doubt.differs }) end
   end
   if rules.reports and rules.adopts then
     add("unproved-report", "a report without its proof", { doubt = strip_report(true), prepared = "traitor",
-      is_step = change.find_adopted })
+      differs = { "certificates" }, is_step = change.find_adopted })
     add("masking-report", "a broken report that hides a good one", { make = strip_report(false), prepared = "leader", alone = true,
-      is_step = overlooks })
+      differs = { "certificates" }, is_step = overlooks })
   end
   return list
 end
 
 return probe "view-changes" {
   summary   = "Which view changes does the next leader count?",
+  tags      = { "slow" },
   questions = list_questions,
   ask       = function(c, q) return change.ask(c, q, attempt) end,
 }

@@ -1,5 +1,16 @@
 -- Which votes does a replica count? It gets one vote fewer than a quorum, and then a doubtful one.
 local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
+local names, traffic = probe.use "names", probe.use "traffic"
+
+-- By series: how it is staged after a twin without a step. "others": the subject's own vote is not counted. "untouched": the same,
+-- and the control is not signed anew, which tells whether the signature was at fault.
+local stagings = {}
+local NEXT_STAGING = { usual = "others", others = "untouched" }
+local shows_own = {} -- by series: the subject's own vote crossed the wire in the twin
+
+local function vote_as_leader(_, b)
+  return names.rename(b.vote, scene.author(b.vote), b.traitor, b.traitor)
+end
 
 local function list_series(c, list, phase, step)
   local rules, series = c.rules, step or "certify-" .. phase
@@ -14,14 +25,15 @@ local function list_series(c, list, phase, step)
   for _, doubt in ipairs(ballots.doubts) do
     if (#rules.phases > 1 or doubt.needs ~= "other_phase") and (rules.rounds or not doubt.rounds) then
       -- Where blocks carry evidence, a traitor that is caught loses its vote.
-      add(doubt.name, doubt.text, { doubt = doubt.make, needs = doubt.needs, is_last = doubt.conflicts and rules.rounds })
+      add(doubt.name, doubt.text, { doubt = doubt.make, differs = doubt.differs, needs = doubt.needs,
+                                    is_last = doubt.conflicts and rules.rounds })
     end
   end
   if rules.rounds then add("by-heads", "%ss of most replicas, with too little power", { by_heads = true }) end
   -- A collector that restarts has lost its view along with the votes.
   if step then add("restart", "the same %s before and after a restart", { doubt = true, restarts = true }) end
   if rules.proposal_votes and phase == rules.phases[1] then
-    add("leader", "the leader's %s beside its proposal", { group = "leader", doubt = function(_, b) return b.vote:sign(b.traitor) end })
+    add("leader", "the leader's %s beside its proposal", { group = "leader", differs = { "signer" }, doubt = vote_as_leader })
   end
 end
 
@@ -38,22 +50,24 @@ local function list_questions(c)
   return list
 end
 
+-- Whether a collector's message shows that it has a quorum: a certificate of the phase, or the call for the next one.
+local function is_certifying(c, s, q, m)
+  for _, part in ipairs(m.statements) do
+    local is_for_value = part:has("value") and part.value == s.value
+    if part.kind == "certificate" and is_for_value and scene.phase(c, part) == q.phase then return true end
+  end
+  return q.step and m.kind == "propose" and scene.phase(c, m) == q.step and s:concerns(m)
+end
+
 -- The subject's step: its next vote, or a certificate. A decision is read from its log.
 local function watch(c, s, q, b)
   s.watch = function(m)
-    if scene.author(m) == s.subject and s:is_vote(m, q.phase) then b.own = b.own or m:copy() end
+    local is_own = scene.author(m) == s.subject
+    if is_own and s:is_vote(m, q.phase) then b.own = b.own or m:copy() end
     if s.step then return end
-    if q.step then
-      if scene.author(m) == s.subject and s:is_vote(m, q.step) then s.step = m:copy() end
-      return
-    end
-    for _, part in ipairs(m.statements) do
-      if part.kind == "certificate" and part:has("value") and part.value == s.value and scene.phase(c, part) == q.phase then
-        s.step = m:copy()
-      end
-    end
+    if q.step and is_own and s:is_vote(m, q.step) or b.is_collected and is_certifying(c, s, q, m) then s.step = m:copy() end
   end
-  return function()
+  function s.has_stepped()
     if not s.step and q.step == "decide" and (c:decided(s.subject) or -1) >= s.sequence then
       s.step = ("replica %d decided sequence %d"):format(s.subject, s.sequence)
     end
@@ -61,32 +75,52 @@ local function watch(c, s, q, b)
   end
 end
 
--- Opens a slot in which the subject gets the proposal and the votes of earlier phases, but none of the traitor's.
+-- Whether the proposal counts as the leader's vote, and the line of rules that says so if the description does not.
+local function read_leaders_habit(c, q, b)
+  if q.phase ~= c.rules.phases[1] or b.is_collected then return false end
+  local sends_vote = traffic.habit(q.phase).has_leaders_vote or false
+  local variant = sends_vote == c.rules.proposal_votes and traffic.spell_variant(c, "proposal_votes = " .. tostring(not sends_vote))
+  return c.rules.proposal_votes or not sends_vote, variant or nil
+end
+
+-- The subject gets the proposal and the votes of earlier phases. Where the proposal counts as the leader's vote, it also gets a vote
+-- that the leader sends beside it, since a program may count either.
+local function route(c, s, q, b, m)
+  if not s:concerns(m) then return end
+  if m.kind == "vote" then s.subject = s.subject or m.to end
+  -- Gossip brings a vote only to replicas that have not decided.
+  if m.to ~= s.subject then return c.gossips and m.kind == "vote" and m.phase == q.step and "hold" or nil end
+  if m.kind == "propose" and scene.phase(c, m) == c.rules.phases[1] or s:is_part(m) then return "pass" end
+  if m.kind ~= "vote" then return end
+  local author, rank = scene.author(m), premises.rank(c.rules, q.phase)
+  if s:is_vote(m, q.phase) then return (b.is_open or author == b.implied[1]) and author ~= b.traitor and "pass" or "keep" end
+  if author == b.traitor then b.other_phase = b.other_phase or m:copy() end
+  local is_spared = author == b.traitor and q.needs == "other_phase" and not stagings[q.series]
+  return (premises.rank(c.rules, scene.phase(c, m)) or rank) < rank and not is_spared and "pass" or "keep"
+end
+
+local function has_early_vote(s, q)
+  for _, m in ipairs(s.early) do
+    if s:is_vote(m, q.phase) and (not s.subject or m.to == s.subject) then return true end
+  end
+  return false
+end
+
 local function open(c, q, b)
-  local rank = premises.rank(c.rules, q.phase)
-  local leader_votes = c.rules.proposal_votes and rank == 1
+  local leader_votes, variant = read_leaders_habit(c, q, b)
   local s = scene.open(c, function(s)
-    if q.group == "leader" and s.leader ~= b.traitor or leader_votes and not q.group and s.leader == b.traitor then return false end
     if q.needs == "earlier" and not b.earlier then return false end
-    s.subject = q.step and s:choose()
-    return s.subject or not q.step
+    s.subject = not b.is_collected and s:choose() or nil
+    b.implied = (leader_votes or has_early_vote(s, q)) and { s.leader } or {}
+    local may_lead = q.group == "leader" or not b.implied[1]
+    return (s.subject or b.is_collected) and (s.leader == b.traitor and may_lead or s.leader ~= b.traitor and not q.group)
   end, function(m)
     if m.kind == "vote" and scene.author(m) == b.traitor and scene.phase(c, m) == q.phase then b.earlier = m:copy() end
   end)
   if not s then return nil end
-  b.proposal, b.votes, b.implied = s.proposal, {}, leader_votes and { s.leader } or {}
-  b.has_stepped = watch(c, s, q, b)
-  s:isolate(function(m)
-    if not s:concerns(m) then return end
-    if m.kind == "vote" then s.subject = s.subject or m.to end
-    -- Gossip brings a vote only to replicas that have not decided.
-    if m.to ~= s.subject then return c.gossips and m.kind == "vote" and m.phase == q.step and "hold" or nil end
-    if m.kind == "propose" and scene.phase(c, m) == c.rules.phases[1] or s:is_part(m) then return "pass" end
-    if m.kind ~= "vote" then return end
-    local is_traitors = scene.author(m) == b.traitor
-    if s:is_vote(m, q.phase) then return b.is_open and not is_traitors and "pass" or "keep" end
-    return (premises.rank(c.rules, scene.phase(c, m)) or rank) < rank and not is_traitors and "pass" or "keep"
-  end)
+  b.proposal, b.votes, b.other_phase, s.variant = s.proposal, {}, nil, variant
+  watch(c, s, q, b)
+  s:isolate(function(m) return route(c, s, q, b, m) end)
   return s
 end
 
@@ -94,11 +128,12 @@ end
 local function divide(c, s, q, b)
   local function is_quorum(nodes) return c:is_quorum(nodes, q.phase, s.sequence) end
   local others, chosen = {}, nil
+  local counted = stagings[q.series] and b.implied or ballots.join(b.implied, { s.subject })
   local function is_ready()
-    local counted, pivot = ballots.join(b.implied, { s.subject }), b.traitor
-    local has_all = #counted + #others + 1 >= #scene.members(c, s.sequence)
-    if q.group == "leader" then pivot = others[#others] end
-    if not b.votes[pivot] or not is_quorum(ballots.join(counted, others)) then return false end
+    local has_all = #b.implied + #others + 2 >= #scene.members(c, s.sequence) + (q.group and 1 or 0)
+    local pivot = q.group == "leader" and others[#others] or b.traitor
+    b.needs_traitor = not is_quorum(ballots.join(counted, others))
+    if not b.votes[pivot] or b.needs_traitor and not (has_all and stagings[q.series]) then return false end
     if q.by_heads and not has_all then return false end
     if q.by_heads then
       chosen = ballots.fall_short(c, is_quorum, counted, ballots.join(others, { pivot }))
@@ -124,12 +159,9 @@ local function complete(c, s, q, b, chosen)
   for _, node in ipairs(chosen) do has[node] = true end
   for _, node in ipairs(scene.members(c, s.sequence)) do b.absent = not has[node] and node or b.absent end
   b.subject, b.counted = s.subject, b.votes[chosen[1]]
-  local function is_other_phase(m) return m.kind == "vote" and scene.author(m) == b.traitor and scene.phase(c, m) ~= q.phase end
-  c:await(function() return b.own ~= nil or not q.step end, c.view_timeout / 4)
-  if q.needs == "other_phase" then
-    c:await(function() return s:find(is_other_phase) ~= nil end, c.view_timeout / 8)
-    b.other_phase = s:find(is_other_phase)
-  end
+  c:await(function() return b.own ~= nil or b.is_collected end, c.view_timeout / 4)
+  if q.needs == "other_phase" then c:await(function() return b.other_phase end, c.view_timeout / 8) end
+  if stagings[q.series] then b.own = nil end -- sent back, it would rightly count
 end
 
 -- The subject gets everything again. It must take the slot up as it was, which a replica need not do.
@@ -138,56 +170,93 @@ local function repeat_after_restart(c, s, q, b)
   c:await(trial.wait(c, q))
   if not s:restart(b.vote.from) then return false end
   c:await(trial.wait(c, q))
-  for _, m in ipairs(given) do s:give(m) end
+  for _, m in ipairs(given) do
+    if s:is_vote(m, q.phase) then s:give_doubtful(m, m.from, m, { "moment" }) else s:give(m) end
+  end
   return true
 end
 
-local function attempt(c, q, doubt)
-  local b = { traitor = scene.betray(c, q.group == "leader" and { c:leader() } or c:backups()) }
-  if not b.traitor then return "skipped", nil, "no replica in this role may be a traitor" end
-  local s
+-- Chooses the traitor and a slot, in which the subject has one vote too few. Returns the scene, and an outcome with its reason if
+-- the question cannot be asked.
+local function stage(c, q, b)
+  scene.study(c, function() return traffic.habit(q.phase) end)
+  local habit, candidates, s = traffic.habit(q.phase), {}, nil
+  if not habit and traffic.count < 3 then return nil, "unasked", "no slot came that suits the question" end
+  if not habit then return nil, "unasked", { reason = "description", hopeless = true, text = "no message is read as a " .. q.phase } end
+  b.is_collected = not q.step or not habit.is_broadcast and not c.gossips
+  if b.is_collected and (q.restarts or q.group) then return nil, "skipped", "the votes go to a collector" end
+  for _, node in ipairs(q.group == "leader" and { c:leader() } or c:backups()) do
+    candidates[#candidates + 1] = not (q.step and b.is_collected and node == habit.collector) and node or nil
+  end
+  b.traitor = scene.betray(c, candidates)
+  if not b.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
   for _ = 1, c.n do
     s = open(c, q, b)
-    if not s then return "unasked", nil, "no slot came that suits the question" end
+    if not s then return nil, "unasked", "no slot came that suits the question" end
     c:await(function() return s.subject ~= nil end, c.view_timeout)
     if s.subject and s.subject ~= b.traitor then break end
     s:close() -- the traitor collects these votes
     s = nil
   end
-  if not s then return "unasked", nil, "no correct replica was sent votes" end
+  if not s then return nil, "unasked", "no correct replica was sent votes" end
 
   local chosen = divide(c, s, q, b)
-  if not chosen and b.vote then return "skipped", s, "the traitor's vote cannot be the one that is missing" end
-  if not chosen then return "unasked", s, ("too few replicas sent a %s"):format(q.phase) end
+  if not chosen and b.vote then return s, "skipped", "the traitor's vote cannot be the one that is missing" end
+  if not chosen then return s, "unasked", ("too few replicas sent a %s while the probe held the others back"):format(q.phase) end
   local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.sequence)
-  if q.by_heads and not are_most then return "skipped", s, "most replicas always have most of the power" end
+  if q.by_heads and not are_most then return s, "skipped", "most replicas always have most of the power" end
   for _, node in ipairs(chosen) do s:give(b.votes[node]) end
   complete(c, s, q, b, chosen)
+  return s
+end
+
+local function give_control(s, q, b, doubt)
+  if not doubt and not q.group and not q.by_heads then
+    local remade = stagings[q.series] ~= "untouched" and trial.make(b.vote.sign, b.vote, b.traitor)
+    if remade then s:discard(b.vote) end
+    return s:give(remade or b.vote, b.traitor)
+  end
+  b.is_open, s.reads_once = true, b.needs_traitor
+  s:give_all(function(m) return s:is_vote(m, q.phase) and (b.needs_traitor or scene.author(m) ~= b.traitor) end)
+end
+
+-- A twin without a step is staged in the next way. Its outcome then tells what the program needs.
+local function judge_twin(s, q, outcome)
+  local staging = stagings[q.series]
+  if outcome == "never" and NEXT_STAGING[staging or "usual"] and not q.group and not q.by_heads then
+    stagings[q.series] = NEXT_STAGING[staging or "usual"]
+    return "again", s, { reason = "description", text = "the replica needs more for this step than the quorum of the protocol file" }
+  end
+  if staging and (outcome == "early" or staging == "untouched" and outcome ~= "never") then
+    stagings[q.series] = nil
+    return "unasked", s, { reason = "description", hopeless = true,
+                           text = "a vote that turncoat signs anew does not count: check `sign` in the protocol file, and the keys" }
+  end
+  return outcome, s
+end
+
+local function attempt(c, q, doubt)
+  local b = {}
+  local s, outcome, why = stage(c, q, b)
+  if outcome then return outcome, s, why end
+  if not doubt then shows_own[q.series] = b.own ~= nil end
+  if doubt and shows_own[q.series] and not b.own then return "again", s, "the subject did not cast its own vote in time" end
 
   if doubt and q.restarts then
     if not repeat_after_restart(c, s, q, b) then return "skipped", s, "no connection after the restart" end
   elseif doubt then
-    local m, link_or_why = trial.make(doubt, c, b)
-    if not m then return "skipped", s, link_or_why end
-    s:give_doubtful(m, link_or_why or b.traitor)
+    why = ballots.give_doubtful(s, q, b, doubt)
+    if why then return "skipped", s, why end
   end
-
-  local outcome = trial.observe(s, q, function()
-    if not doubt and not q.group and not q.by_heads then
-      s:discard(b.vote)
-      return s:give(trial.make(b.vote.sign, b.vote, b.traitor) or b.vote, b.traitor)
-    end
-    b.is_open = true
-    s:give_all(function(m) return s:is_vote(m, q.phase) and scene.author(m) ~= b.traitor end)
-  end, b.has_stepped)
-  if doubt and q.restarts and outcome ~= "early" then
-    return outcome == "never" and "skipped" or "prompt", s, outcome == "never" and "it does not resume a slot after a restart" or nil
-  end
+  outcome = trial.observe(s, q, function() give_control(s, q, b, doubt) end)
+  if not doubt then return judge_twin(s, q, outcome) end
+  if q.restarts and outcome == "never" then return "skipped", s, "it does not resume a slot after a restart" end
   return outcome, s
 end
 
 return probe "votes" {
   summary   = "Which votes does a replica count towards a quorum?",
+  tags      = { "quick" },
   questions = list_questions,
   ask       = function(c, q) return trial.ask(c, q, attempt) end,
 }

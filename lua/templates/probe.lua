@@ -5,6 +5,8 @@
 --   turncoat probe FILE --list                     its questions
 --
 -- 'turncoat help questions' explains the entries of a probe, 'turncoat help api' all that it can use.
+local experiment = probe.use "experiment" -- checks each answer, and leaves the doubtful message out in the control run
+
 return probe "NAME" {
   summary = "Does a backup vote for a proposal of a later view?",
 
@@ -19,32 +21,33 @@ return probe "NAME" {
   -- Asks one question, from top to bottom: c:await waits while the cluster runs.
   ask = function(c, q)
     local subject, wait = c:backups()[1], math.max(0.02, c.pace)
+    experiment.begin(c, q)
 
     -- Take the next proposal for the subject off the wire.
     local genuine = c:await { kind = "propose", to = subject, hold = true, timeout = 100 * wait }
-    if not genuine then return "inconclusive", "no proposal was sent to replica " .. subject end
+    if not genuine then return "inconclusive", { reason = "description", text = "no proposal to replica " .. subject .. " was read" } end
     local leader = genuine.signer
     local is_betrayed, why = c:betray(leader) -- only traitors can be signed for
     if not is_betrayed then return "again", why end
 
     -- All else for the subject waits until the question is answered, so that nothing else explains its vote.
+    local votes = {} -- the subject's, by view
     c:intercept(function(c, m)
+      if m.from == subject and m.kind == "vote" and m:has("sequence") and m.sequence == genuine.sequence then votes[m.view] = m:copy() end
       if m.to == subject then return hold("rest") end
     end)
 
-    local function vote_after(m, view, seconds)
-      c:send(m, { from = leader, to = subject })
-      return c:await { kind = "vote", from = subject, view = view, sequence = genuine.sequence, timeout = seconds }
-    end
-
     -- The doubtful message must have no effect.
     local doubtful = genuine:with { view = genuine.view + q.ahead }:sign(leader)
-    local vote = vote_after(doubtful, doubtful.view, wait)
-    local details = { replica = subject, sequence = genuine.sequence, evidence = { doubtful, vote or genuine } }
-    if vote then return "accepted", details end
+    local function has_voted() return votes[doubtful.view] end
+    experiment.send(c, { m = doubtful, genuine = genuine, differs = { "view" }, from = leader, to = subject, has_stepped = has_voted })
+    local is_accepted = experiment.wait(c, has_voted, wait)
+    local details = { replica = subject, sequence = genuine.sequence, evidence = { doubtful, has_voted() or genuine } }
+    if is_accepted then return experiment.conclude("accepted", details) end
 
-    -- The control: silence proves something only if the genuine message does have one.
-    if vote_after(genuine, genuine.view, 20 * wait) then return "refused", details end
-    return "inconclusive", "no vote for the genuine proposal either" -- "stuck" would need proof that it votes otherwise
+    -- The control: silence proves something only if the genuine message does have one. Without it the question stays open.
+    c:send(genuine)
+    if c:await(function() return votes[genuine.view] end, 20 * wait) then experiment.note_able() end
+    return experiment.conclude("refused", details)
   end,
 }

@@ -156,7 +156,10 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
         status = choose_world(a, p, err);
     if (status == 0)
         status = choose_jobs(a, p, err);
-    return status < 0 ? status : write_commands(a, p, err);
+    if (status < 0)
+        return status;
+    p->request.can_repeat = p->world->can_repeat && p->request.can_renew;
+    return write_commands(a, p, err);
 }
 
 static void describe_subject(const struct parts *p, struct tc_buf *out)

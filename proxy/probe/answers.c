@@ -16,8 +16,11 @@
 /* A question, from its table to the next one's. */
 struct span {
     uint64_t begin_ns;
-    json_t *answer;          /* NULL: the frame gave none */
-    char crash[320];         /* how the first correct replica ended meanwhile; "": none did */
+    json_t *answer;    /* NULL: the frame gave none */
+    char crash[320];   /* how the first correct replica ended meanwhile; "": none did */
+    bool is_staged;    /* it is an experiment (lua/probes/lib/experiment.lua) */
+    uint64_t doubt_ns; /* when that first came to its doubtful message; TC_NEVER_NS: it did not */
+    uint64_t crash_ns;
     int64_t crashed;         /* that replica */
     const json_t *violation; /* if it is accepted or stuck: the first finding of an oracle meanwhile, or NULL */
 };
@@ -38,8 +41,8 @@ static const char *skip_prefix(const char *text, const char *prefix)
 /* Takes only the members that the frame sets, since a probe can report any table. */
 static json_t *read_answer(const json_t *table)
 {
-    static const char *const keys[] = {"answer", "replica", "view",     "sequence",
-                                       "detail", "alone",   "evidence", "evidence_heads"};
+    static const char *const keys[] = {"answer",  "replica", "view",     "sequence", "detail",        "reason",
+                                       "variant", "alone",   "hopeless", "evidence", "evidence_heads"};
     json_t *answer = json_object();
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (tc_json_has(table, keys[i]))
@@ -52,7 +55,11 @@ static void read_note(struct reading *r, const json_t *note)
     const char *name = tc_json_string(note, "name");
     struct span *last = r->count > 0 ? &r->spans[r->count - 1] : NULL;
     if (strcmp(name, "probe.question") == 0 && r->count < TC_PROBE_LANE_MAX)
-        r->spans[r->count++] = (struct span){.begin_ns = tc_json_ns(note, "t")};
+        r->spans[r->count++] = (struct span){.begin_ns = tc_json_ns(note, "t"), .doubt_ns = TC_NEVER_NS};
+    else if (strcmp(name, "probe.experiment") == 0 && last)
+        last->is_staged = true;
+    else if (strcmp(name, "probe.doubt") == 0 && last && last->doubt_ns == TC_NEVER_NS)
+        last->doubt_ns = tc_json_ns(note, "t");
     else if (strcmp(name, "probe.answer") == 0 && last && !last->answer)
         last->answer = read_answer(json_object_get(note, "table"));
 }
@@ -76,6 +83,7 @@ static void read_end(struct reading *r, const json_t *end, const char *verb)
     if (!last || last->crash[0] || tc_json_true(end, "asked") || !tc_json_has(end, "node") ||
         !is_correct_replica(r, tc_json_integer(end, "node")))
         return;
+    last->crash_ns = tc_json_ns(end, "t");
     last->crashed = tc_json_integer(end, "node");
     snprintf(last->crash, sizeof last->crash, "it %s%s%.*s", verb, *text ? ": " : "", (int)strcspn(text, "\n"), text);
 }
@@ -161,6 +169,18 @@ bool tc_probe_has_violation(const json_t *list, const json_t *finding)
     return false;
 }
 
+/* Whether the probe's staging explains the finding, in the last of `begun` questions: a halt, since it withholds
+ * messages; a crash, if the run's experiments have sent nothing doubtful yet. */
+static bool is_of_staging(const struct reading *r, const json_t *finding, uint32_t begun)
+{
+    if (strcmp(tc_json_string(finding, "oracle"), "crashes") != 0)
+        return strcmp(tc_json_string(finding, "property"), "liveness") == 0;
+    for (uint32_t i = 0; i < begun; i++)
+        if (!r->spans[i].is_staged || r->spans[i].doubt_ns <= tc_json_ns(finding, "time_ns"))
+            return false;
+    return true;
+}
+
 /* Gives the finding to the question of its time if that is accepted or stuck, else to the run. */
 static void place_finding(struct reading *r, const json_t *finding, json_t *others)
 {
@@ -171,6 +191,8 @@ static void place_finding(struct reading *r, const json_t *finding, json_t *othe
     while (begun < r->count && r->spans[begun].begin_ns <= time_ns)
         begun++;
     struct span *span = begun > 0 && !tc_json_true(finding, "unprovoked") ? &r->spans[begun - 1] : NULL;
+    if (span && is_of_staging(r, finding, begun))
+        return;
     if (span && tc_answer_is_finding(tc_answer_of(span->answer))) {
         if (!span->violation || time_ns < tc_json_ns(span->violation, "time_ns"))
             span->violation = finding;
@@ -221,6 +243,20 @@ static void overrule(json_t *answer, enum tc_answer by, const char *detail)
 {
     tc_json_set(answer, "answer", tc_json_text(tc_answer_name(by)));
     tc_json_set(answer, "detail", tc_json_text(detail));
+    json_object_del(answer, "reason");
+    json_object_del(answer, "variant");
+    json_object_del(answer, "hopeless");
+}
+
+static void settle_crash(struct span *span)
+{
+    char detail[sizeof span->crash + 64];
+    snprintf(detail, sizeof detail, "before any doubtful message, while others were withheld, %s", span->crash);
+    if (span->is_staged && span->crash_ns < span->doubt_ns)
+        tc_probe_leave_open(span->answer, TC_REASON_REPLICA, detail);
+    else
+        overrule(span->answer, TC_ANSWER_STUCK, span->crash);
+    tc_json_set(span->answer, "replica", json_integer(span->crashed));
 }
 
 /* Completes the frame's answer by what else happened. `error`: what ended the run during this question, or "". */
@@ -230,10 +266,10 @@ static void settle_span(struct span *span, const char *error)
         span->answer = tc_probe_answer(TC_ANSWER_INCONCLUSIVE, "the run ended before the answer");
     if (*error && !tc_answer_is_finding(tc_answer_of(span->answer)))
         overrule(span->answer, TC_ANSWER_ERROR, error);
-    if (span->crash[0] && tc_answer_of(span->answer) != TC_ANSWER_ACCEPTED) {
-        overrule(span->answer, TC_ANSWER_STUCK, span->crash);
-        tc_json_set(span->answer, "replica", json_integer(span->crashed));
-    }
+    if (span->crash[0] && tc_answer_of(span->answer) != TC_ANSWER_ACCEPTED)
+        settle_crash(span);
+    if (span->doubt_ns != TC_NEVER_NS)
+        tc_json_set(span->answer, "doubted", json_true());
 }
 
 /* The result has only the first line of an error, so the one that the run handed over comes first. */

@@ -20,6 +20,8 @@ struct lane {
     uint32_t asked[TC_PROBE_LANE_MAX]; /* the items of that run */
     uint32_t asked_count;
     json_t *findings, *notes; /* of all its runs; NULL: none */
+    json_t *unconfirmed;      /* the answer that ended the run, until its control run has ended; NULL: none */
+    uint32_t unconfirmed_nth; /* its place in `asked` */
 };
 
 /* A job of the pool: the present run of a lane. */
@@ -57,12 +59,15 @@ static void form_lanes(struct asking *a)
 }
 
 /* Gives up the items from `first` to before `end` that have no answer yet. */
-static void leave_items(struct asking *a, uint32_t first, uint32_t end, const char *why)
+static void leave_items(struct asking *a, uint32_t first, uint32_t end, enum tc_reason reason, const char *why)
 {
     for (uint32_t at = first; at < end; at++) {
         struct tc_probe_item *item = &a->plan->items[at];
-        if (!item->answer)
-            item->answer = item->first ? json_incref(item->first) : tc_probe_answer(TC_ANSWER_NOT_ASKED, why);
+        if (item->answer)
+            continue;
+        item->answer = item->first ? json_incref(item->first) : tc_probe_answer(TC_ANSWER_NOT_ASKED, why);
+        if (!item->first && reason < TC_REASONS)
+            tc_json_set(item->answer, "reason", tc_json_text(tc_reason_name(reason)));
     }
 }
 
@@ -134,20 +139,30 @@ static void end_early(struct asking *a, int exit_code, const char *why)
     tc_json_set(a->result, "error", tc_json_text(why));
 }
 
+/* As long as the name of the run itself. */
+static void name_control_run(const struct lane *lane, char name[static 24])
+{
+    snprintf(name, 24, "runs/c%03x", lane->asked[0] + 1);
+}
+
 static void start_run(struct asking *a, struct lane *lane, struct lane_job *job)
 {
     const struct tc_probe_request *request = a->request;
     const struct tc_probe_item *first = &a->plan->items[lane->asked[0]];
-    char ask[8 + 8 * TC_PROBE_LANE_MAX] = "ask=", dir[640];
+    char ask[8 + 8 * TC_PROBE_LANE_MAX] = "ask=", dir[640], control[24], control_run[24];
+    const uint32_t count = lane->unconfirmed ? lane->unconfirmed_nth + 1 : lane->asked_count;
     struct tc_error err = {0};
     /* No question is the first of two runs. Names of one length give the nodes the same arguments in each run. */
     snprintf(lane->run, sizeof lane->run, "runs/%04u", lane->asked[0] + 1);
-    snprintf(dir, sizeof dir, "%s/%s", request->dir, lane->run);
-    for (uint32_t i = 0; i < lane->asked_count; i++)
+    name_control_run(lane, control_run);
+    snprintf(dir, sizeof dir, "%s/%s", request->dir, lane->unconfirmed ? control_run : lane->run);
+    snprintf(control, sizeof control, "control=%u", a->plan->items[lane->asked[count - 1]].question.number);
+    for (uint32_t i = 0; i < count; i++)
         snprintf(ask + strlen(ask), sizeof ask - strlen(ask), "%s%u", i ? "," : "",
                  a->plan->items[lane->asked[i]].question.number);
     const char *const own[] = {
-        "--attack", a->plan->files[first->file].path, "--arg", ask, "--run-dir", dir, "--no-report", "--quiet", NULL};
+        "--attack", a->plan->files[first->file].path,   "--arg", ask, "--run-dir", dir, "--no-report",
+        "--quiet",  lane->unconfirmed ? "--arg" : NULL, control, NULL};
     const char *words[TC_PROBE_WORDS_MAX + sizeof own / sizeof *own];
     memcpy(words, request->run_words, request->run_word_count * sizeof *words);
     memcpy(words + request->run_word_count, own, sizeof own);
@@ -166,7 +181,7 @@ static void start_runs(struct asking *a)
         struct lane_job *job = tc_jobs_take(a->pool, a->request->jobs);
         if (!job)
             return;
-        if (!lane->is_running && choose_questions(a, lane))
+        if (!lane->is_running && (lane->unconfirmed || choose_questions(a, lane)))
             start_run(a, lane, job);
     }
 }
@@ -202,28 +217,81 @@ static bool is_hopeless(const struct tc_probe_plan *plan, const struct lane *lan
 }
 
 /* A replica that is stuck after other questions, or a control that fails then, may be their doing: the question is
- * asked again as the first of a fresh cluster. If that finds nothing, a stuck replica stands all the same. An
- * acceptance has its own evidence, and is not worth a further cluster. */
+ * asked again as the first of a fresh cluster. If that finds nothing, a stuck replica stands all the same. */
 static void take_answer(struct asking *a, struct lane *lane, uint32_t nth, json_t *answer)
 {
     struct tc_probe_item *item = &a->plan->items[lane->asked[nth]];
     const enum tc_answer word = tc_answer_of(answer);
     const bool is_finding = tc_answer_is_finding(word);
     const bool spoils = is_finding || tc_json_true(answer, "alone");
+    const bool ends_lane = tc_json_true(answer, "hopeless");
     json_object_del(answer, "alone");
+    json_object_del(answer, "hopeless");
+    json_object_del(answer, "doubted");
+    if (word <= TC_ANSWER_REFUSED && tc_json_has(answer, "variant"))
+        tc_probe_note(&lane->notes, "the replicas behave as another variant of the rules says: %s",
+                      tc_json_string(answer, "variant"));
     if (word > TC_ANSWER_REFUSED || a->request->keeps_runs)
         set_origin(a, lane, nth + 1, answer);
     if (nth > 0 && word == TC_ANSWER_STUCK && a->request->can_renew)
         item->first = json_incref(answer);
     else if (nth == 0 || word != TC_ANSWER_INCONCLUSIVE)
         item->answer = json_incref(item->first && !is_finding ? item->first : answer);
+    if (ends_lane && nth == 0)
+        leave_items(a, lane->first, lane->end, tc_reason_of(answer), "it would fail as the one before it did");
     if (is_hopeless(a->plan, lane, lane->asked[nth]))
-        leave_items(a, lane->first, lane->end, "the three before it failed in the same way");
+        leave_items(a, lane->first, lane->end, tc_reason_of(answer), "the three before it failed in the same way");
     if (spoils && !a->request->can_renew) {
         char why[256];
         snprintf(why, sizeof why, NOT_RENEWED "renew it after %s", item->question.name);
-        leave_items(a, 0, a->plan->item_count, why);
+        leave_items(a, 0, a->plan->item_count, TC_REASON_TURNCOAT, why);
     }
+}
+
+/* Keeps a finding of an experiment until its control run has ended. */
+static bool defer_answer(const struct asking *a, struct lane *lane, uint32_t nth, json_t *answer)
+{
+    if (!a->request->can_repeat || !tc_answer_is_finding(tc_answer_of(answer)) || !tc_json_true(answer, "doubted"))
+        return false;
+    lane->unconfirmed = json_incref(answer);
+    lane->unconfirmed_nth = nth;
+    return true;
+}
+
+/* `control` is the answer without the doubtful message; NULL: there is none. True: the finding stands. */
+static bool confirm_answer(json_t *answer, const json_t *control)
+{
+    const bool is_accepted = tc_answer_of(answer) == TC_ANSWER_ACCEPTED;
+    char detail[TC_ERROR_TEXT_MAX];
+    if (tc_json_true(control, "doubted") && tc_answer_of(control) != tc_answer_of(answer) &&
+        tc_answer_of(control) != TC_ANSWER_ERROR) {
+        tc_json_set(answer, "confirmed", json_true());
+        return true;
+    }
+    if (!control || tc_answer_of(control) != tc_answer_of(answer))
+        snprintf(detail, sizeof detail, "the replica %s, but the control run with the same seed did not get that far",
+                 is_accepted ? "took its step" : "was stuck");
+    else if (is_accepted)
+        snprintf(detail, sizeof detail, "with the same seed, the step also comes without the doubtful message");
+    else
+        snprintf(detail, sizeof detail, "the probe's staging causes this also without the doubtful message: %.300s",
+                 tc_json_string(answer, "detail"));
+    tc_probe_leave_open(answer, TC_REASON_TURNCOAT, detail);
+    tc_json_set(answer, "alone", json_true());
+    return false;
+}
+
+/* `outcome` is that of the control run; NULL: the command ended before it. */
+static void take_control(struct asking *a, struct lane *lane, const struct tc_probe_outcome *outcome)
+{
+    static const char *const of_finding[] = {"variant", "oracle", "rule", "violation", "because"};
+    json_t *answer = lane->unconfirmed;
+    lane->unconfirmed = NULL;
+    if (!confirm_answer(answer, outcome ? json_array_get(outcome->answers, lane->unconfirmed_nth) : NULL))
+        for (size_t i = 0; i < sizeof of_finding / sizeof *of_finding; i++)
+            json_object_del(answer, of_finding[i]);
+    take_answer(a, lane, lane->unconfirmed_nth, answer);
+    json_decref(answer);
 }
 
 static void take_outcome(struct asking *a, struct lane *lane, const struct tc_probe_outcome *outcome)
@@ -233,8 +301,10 @@ static void take_outcome(struct asking *a, struct lane *lane, const struct tc_pr
     size_t i;
     for (uint32_t nth = 0; nth < count && nth < lane->asked_count; nth++) {
         json_t *answer = json_array_get(outcome->answers, nth);
-        if (!a->ended || tc_answer_of(answer) <= TC_ANSWER_REFUSED || tc_answer_of(answer) == TC_ANSWER_ACCEPTED)
-            take_answer(a, lane, nth, answer); /* other answers may be those of the interrupt */
+        if (a->ended && tc_answer_of(answer) > TC_ANSWER_REFUSED && tc_answer_of(answer) != TC_ANSWER_ACCEPTED)
+            continue; /* it may be that of the interrupt */
+        if (!defer_answer(a, lane, nth, answer))
+            take_answer(a, lane, nth, answer);
     }
     if (!lane->findings)
         lane->findings = json_array();
@@ -262,14 +332,21 @@ static void end_run(struct asking *a, const struct tc_jobs_end *end)
     const struct lane_job *job = end->job;
     struct lane *lane = job->lane;
     struct tc_probe_outcome outcome;
-    char dir[640];
+    char dir[640], control_run[24];
+    const bool is_control = lane->unconfirmed != NULL;
     const int exit_code = end->exit_code;
     assert(lane->is_running);
     lane->is_running = false;
-    snprintf(dir, sizeof dir, "%s/%s", a->request->dir, lane->run);
+    name_control_run(lane, control_run);
+    snprintf(dir, sizeof dir, "%s/%s", a->request->dir, is_control ? control_run : lane->run);
     tc_probe_read_outcome(dir, exit_code, end->error, &outcome);
-    take_outcome(a, lane, &outcome);
-    if (outcome.error[0] && !a->ended) {
+    if (is_control)
+        take_control(a, lane, a->ended ? NULL : &outcome);
+    else
+        take_outcome(a, lane, &outcome);
+    if (is_control && !a->request->keeps_runs)
+        tc_probe_remove_run(a->request->dir, control_run);
+    if (outcome.error[0] && !a->ended && !is_control) {
         tc_json_set(a->result, "run", tc_json_text(lane->run));
         end_early(a, exit_code > 3 ? exit_code : 3, outcome.error);
     }
@@ -310,6 +387,9 @@ static void make_runs(struct asking *a)
         if (has_ended)
             end_run(a, &end);
     }
+    for (struct lane *lane = a->lanes; lane < a->lanes + a->lane_count; lane++)
+        if (lane->unconfirmed)
+            take_control(a, lane, NULL);
     const bool is_interrupted = tc_jobs_close(a->pool);
     a->pool = NULL;
     if (is_interrupted)
@@ -329,6 +409,9 @@ static json_t *list_questions(const struct tc_probe_plan *plan)
         tc_json_set(question, "name", tc_json_text(item->question.name));
         tc_json_set(question, "text", tc_json_text(item->question.text));
         json_object_update(question, item->answer);
+        const enum tc_answer answer = tc_answer_of(question);
+        if ((answer == TC_ANSWER_INCONCLUSIVE || answer == TC_ANSWER_NOT_ASKED) && tc_reason_of(question) == TC_REASONS)
+            tc_json_set(question, "reason", tc_json_text(tc_reason_name(TC_REASON_TURNCOAT)));
         json_array_append_new(list, question);
     }
     return list;
@@ -379,7 +462,7 @@ int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *p
     } else {
         end_early(&a, 70, "out of memory");
     }
-    leave_items(&a, 0, plan->item_count, "");
+    leave_items(&a, 0, plan->item_count, TC_REASON_TURNCOAT, "");
     tc_json_set(result, "runs", json_integer(a.runs));
     tc_json_set(result, "questions", list_questions(plan));
     tc_json_set(result, "findings", list_findings(&a, json_object_get(result, "questions")));

@@ -8,6 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* By the tags of a probe. */
+enum cost { COST_QUICK = 0, COST_USUAL, COST_SLOW, COSTS };
+
 struct planning {
     struct tc_probe_plan *plan;
     const char *lua_dir, *wanted;
@@ -15,6 +18,7 @@ struct planning {
     struct tc_cluster cluster;
     bool has_names;   /* the command names its probes */
     bool lacks_rules; /* a probe of the library was left out for that reason */
+    enum cost cost;   /* of the library's probes that are added now */
     int status;
     struct tc_error *err;
 };
@@ -48,6 +52,13 @@ json_t *tc_probe_answer(enum tc_answer answer, const char *detail)
     if (*detail)
         tc_json_set(object, "detail", tc_json_text(detail));
     return object;
+}
+
+void tc_probe_leave_open(json_t *answer, enum tc_reason reason, const char *detail)
+{
+    tc_json_set(answer, "answer", tc_json_text(tc_answer_name(TC_ANSWER_INCONCLUSIVE)));
+    tc_json_set(answer, "reason", tc_json_text(tc_reason_name(reason)));
+    tc_json_set(answer, "detail", tc_json_text(detail));
 }
 
 static bool is_word_of(const struct tc_probe_plan *plan, const struct tc_probe_item *item, const char *word, size_t len)
@@ -160,10 +171,21 @@ static int add_probe(struct planning *p, const char *operand)
     return tc_error_set(p->err, TC_EUSAGE, "%s", text);
 }
 
+static enum cost get_cost(const struct tc_script_info *info)
+{
+    for (uint32_t i = 0; i < info->tag_count; i++) {
+        if (strcmp(info->tags[i], "quick") == 0)
+            return COST_QUICK;
+        if (strcmp(info->tags[i], "slow") == 0)
+            return COST_SLOW;
+    }
+    return COST_USUAL;
+}
+
 static void add_library_probe(void *self, const struct tc_script_info *info)
 {
     struct planning *p = self;
-    if (p->status == 0)
+    if (p->status == 0 && get_cost(info) == p->cost)
         p->status = add_probe(p, info->name);
 }
 
@@ -181,9 +203,10 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
         return tc_error_set(err, TC_EUSAGE, "no protocol '%s'; 'turncoat list protocols' names them",
                             scenario->cluster.protocol);
     tc_cluster_defaults(&p.cluster);
-    if (name_count == 0 && tc_script_each(lua_dir, "probes", add_library_probe, &p) < 0)
-        return tc_error_set(err, TC_EUSAGE, "cannot read %s/probes; --lua-dir must be the directory of the library",
-                            lua_dir);
+    for (p.cost = COST_QUICK; name_count == 0 && p.cost < COSTS; p.cost++)
+        if (tc_script_each(lua_dir, "probes", add_library_probe, &p) < 0)
+            return tc_error_set(err, TC_EUSAGE, "cannot read %s/probes; --lua-dir must be the directory of the library",
+                                lua_dir);
     for (size_t i = 0; p.status == 0 && i < name_count; i++)
         p.status = add_probe(&p, names[i]);
     if (p.status == 0 && p.lacks_rules && (p.has_names || plan->file_count == 0))

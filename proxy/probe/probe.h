@@ -1,7 +1,8 @@
 /* `turncoat probe`: asks the questions of probes in runs, each a process `turncoat run … --attack PROBE`.
  *
  * Neighbouring questions form a *lane*, which is worked off by one run after the other: a run ends where its cluster is
- * no longer fit for the next question. Lanes take place side by side, but do not depend on the number of jobs. */
+ * no longer fit for the next question. A finding is followed by its *control run*: the same run without the doubtful
+ * message. Lanes take place side by side, but do not depend on the number of jobs. */
 #ifndef TC_PROBE_H
 #define TC_PROBE_H
 
@@ -55,11 +56,15 @@ bool tc_probe_is_named(const struct tc_probe_plan *plan, const struct tc_probe_i
 void tc_probe_note(json_t **notes, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* An answer with this detail ("": none); released by the caller. NULL if out of memory. */
 json_t *tc_probe_answer(enum tc_answer answer, const char *detail);
+/* Makes the answer an open one, with this reason and detail. */
+void tc_probe_leave_open(json_t *answer, enum tc_reason reason, const char *detail);
 
 /* ---- answers.c: what one run found ---- */
 
 struct tc_probe_outcome {
-    /* The answers, in the order in which the questions were asked. All but the last are "refused" or "skipped". */
+    /* The answers, in the order in which the questions were asked. All but the last are "refused" or "skipped". Three
+     * members are not for the result: `alone`, `hopeless` (the next questions would fail alike), and `doubted` (an
+     * experiment has come to its doubtful message). */
     json_t *answers;
     /* The violations that no accepted or stuck question has, each rule once: `oracle`, `rule`, `violation`, `because`;
      * `begun`, the number of questions until then; `unprovoked`, true if no question caused it. */
@@ -69,7 +74,8 @@ struct tc_probe_outcome {
 };
 
 /* Reads the directory of a run that has ended with this exit code. `printed`: the `error` of its tc_jobs_end. A
- * correct replica's crash makes the question of that time stuck. A question that an
+ * correct replica's crash makes the question of that time stuck, or open if its experiment had sent nothing doubtful
+ * yet. Halts during a question are no findings, since probes withhold messages. A question that an
  * error ended is an error. Free the outcome. */
 void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out);
 void tc_probe_outcome_free(struct tc_probe_outcome *outcome);
@@ -91,6 +97,7 @@ struct tc_probe_request {
     const char *waived;      /* questions that are not to be asked, as for tc_probe_is_named */
     uint32_t jobs;           /* 1 to TC_JOBS_MAX */
     bool can_renew;          /* turncoat starts the cluster, so each run has a fresh one */
+    bool can_repeat;         /* the seed repeats a run, so a finding gets a run without its doubtful message */
     bool keeps_runs;         /* also those without a finding */
     bool shows_progress;     /* as one line that changes */
 };

@@ -104,6 +104,16 @@ static void add_run(struct tc_doc *pairs, const char *run, bool is_finding, cons
     tc_buf_free(&path);
 }
 
+static const char *explain_reason(const json_t *question)
+{
+    static const char *const texts[TC_REASONS + 1] = {
+        [TC_REASON_TURNCOAT] = "turncoat: it could not stage this question, which says nothing about the replica",
+        [TC_REASON_DESCRIPTION] = "description: the protocol file or the cluster file lacks a part, or does not fit",
+        [TC_REASON_REPLICA] = "replica: it did not take a step that it took before, or that the rules expect",
+        [TC_REASONS] = ""};
+    return texts[tc_reason_of(question)];
+}
+
 /* `item` is a question, or a further finding of an oracle. */
 static void add_details(struct tc_doc *parent, const json_t *item, enum tc_answer answer, const char *dir)
 {
@@ -116,6 +126,11 @@ static void add_details(struct tc_doc *parent, const json_t *item, enum tc_answe
     if (!is_question)
         tc_doc_pair_as(pairs, "during:", NULL,
                        tc_json_true(item, "unprovoked") ? "normal operation, without a question" : during);
+    tc_doc_pair_as(pairs, "reason:", "Reason", explain_reason(item));
+    tc_doc_pair_as(pairs, "variant:", "Rules that allow this", tc_json_string(item, "variant"));
+    tc_doc_pair_as(pairs, "control:", "Control",
+                   tc_json_true(item, "confirmed") ? "with the same seed and no doubtful message, this does not happen"
+                                                   : "");
     add_evidence(tc_doc_pair_as(pairs, is_finding ? "evidence:" : NULL, "Evidence", NULL), item);
     tc_doc_pair_as(pairs, is_question ? "oracle:" : NULL, "Oracle", tc_json_string(item, "violation"));
     tc_doc_pair_as(pairs, "because:", "Because", tc_json_string(item, "because"));

@@ -22,6 +22,21 @@ enum tc_answer tc_answer_of(const json_t *question)
     return TC_ANSWER_ERROR;
 }
 
+const char *tc_reason_name(enum tc_reason reason)
+{
+    static const char *const names[TC_REASONS] = {"turncoat", "description", "replica"};
+    return names[reason];
+}
+
+enum tc_reason tc_reason_of(const json_t *question)
+{
+    int reason = 0;
+    while (reason < TC_REASONS &&
+           strcmp(tc_json_string(question, "reason"), tc_reason_name((enum tc_reason)reason)) != 0)
+        reason++;
+    return (enum tc_reason)reason;
+}
+
 bool tc_probe_is_result(const json_t *result)
 {
     return tc_json_has(result, "questions");
@@ -106,6 +121,10 @@ void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
 {
     struct tc_buf place = {0};
     tc_probe_add_place(question, &place);
+    if (tc_reason_of(question) < TC_REASONS)
+        tc_buf_format(&place, "%sreason: %s", place.len > 0 ? "; " : "", tc_reason_name(tc_reason_of(question)));
+    if (*tc_json_string(question, "variant"))
+        tc_buf_format(&place, "%sfits %s", place.len > 0 ? "; " : "", tc_json_string(question, "variant"));
     tc_buf_format(out, place.len > 0 ? "%s (%s)" : "%s%s", tc_json_string(question, "text"), tc_buf_get(&place));
     tc_buf_free(&place);
 }

@@ -19,6 +19,14 @@ enum tc_answer {
     TC_ANSWERS
 };
 
+/* What keeps a question open: the member `reason`. */
+enum tc_reason { TC_REASON_TURNCOAT = 0, TC_REASON_DESCRIPTION, TC_REASON_REPLICA, TC_REASONS };
+
+/* "turncoat", "description", "replica". Static. */
+const char *tc_reason_name(enum tc_reason reason);
+/* The member `reason` of a question; TC_REASONS if it has none, or an unknown word. */
+enum tc_reason tc_reason_of(const json_t *question);
+
 /* "refused", "not asked", … Static. */
 const char *tc_answer_name(enum tc_answer answer);
 /* The member `answer` of a question; TC_ANSWER_ERROR for an unknown word. */
@@ -40,7 +48,7 @@ int tc_probe_judge(json_t *result, int ended);
 
 /* Adds "replica 2, sequence 14: DETAIL" of a question, as far as it has these parts. Not escaped. */
 void tc_probe_add_place(const json_t *question, struct tc_buf *out);
-/* Adds the question's text, and behind it what tc_probe_add_place adds. Not escaped. */
+/* Adds the question's text, and behind it what tc_probe_add_place adds, its reason and its variant. Not escaped. */
 void tc_probe_add_sentence(const json_t *question, struct tc_buf *out);
 
 /* Adds a suite with a test for each question and each further finding. False: out of memory. */

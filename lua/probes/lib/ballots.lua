@@ -1,5 +1,5 @@
 -- Quorums that are one vote short, and the doubtful votes that could pass for the missing one. View changes count as votes here.
-local trial = probe.use "trial"
+local names, traffic, trial = probe.use "names", probe.use "traffic", probe.use "trial"
 
 local ballots = {}
 
@@ -7,10 +7,11 @@ local ballots = {}
 ---@field vote Message the traitor's genuine one, which the subject has not got
 ---@field traitor integer
 ---@field subject integer
----@field absent integer a correct replica whose vote the subject has not got
+---@field absent? integer a correct replica whose vote the subject has not got
 ---@field counted? Message a vote of another replica that it has
 ---@field own? Message its own vote
 ---@field proposal? Message
+---@field is_collected? boolean the votes go to the subject alone
 ---@field earlier? Message the traitor's vote for an earlier slot
 ---@field other_phase? Message the traitor's vote in another phase of the slot
 
@@ -46,6 +47,17 @@ local function relay(m, signer)
   return m
 end
 
+local function rename(b, node)
+  if not node then return nil, "all other replicas are needed for the quorum" end
+  return names.rename(b.vote, b.traitor, node, b.traitor)
+end
+
+-- A non-member has a key of its own, where turncoat can make one.
+local function from_non_member(c, b)
+  local m, why = rename(b, c.n)
+  return m and trial.make(m.sign, m, "stranger") or m, why
+end
+
 local function change(b, key, value)
   local m = trial.make(b.vote.with, b.vote, { [key] = value })
   if not m or not m:has(key) or m[key] ~= value then return nil, ("no field of the message holds its %s"):format(key) end
@@ -70,45 +82,61 @@ end
 
 -- `make` gives the message and the link on which it comes, the traitor's if none; or nil and why not. In a text, %s is the kind of
 -- vote. `conflicts`: it can become evidence against the traitor. `in_slot`: it does not apply to view changes.
+-- `differs`: as for experiment.send; from the traitor's vote, or from the message itself if that is a genuine one.
 -- `needs`: a field of the ballot that is filled only on demand. `rounds`: only where replicas vote for nothing.
 ballots.doubts = {
-  { name = "twice", text = "the same %s counted twice", make = function(_, b)
+  { name = "twice", text = "the same %s counted twice", differs = { "moment" }, make = function(_, b)
+    if b.counted and traffic.has_answers and b.is_collected then return nil, "a call gets one answer" end
     if b.counted then return b.counted, b.counted.from end
     if not b.own then return nil, "a quorum needs only one vote of another replica" end
     return relay(b.own, b.subject)
   end },
-  { name = "relayed", text = "the same %s again, on another link", make = function(_, b)
+  { name = "relayed", text = "the same %s again, on another link", differs = { "moment" }, make = function(_, b)
     if not b.counted then return nil, "a quorum needs only one vote of another replica" end
     return relay(b.counted, b.counted.signer)
   end },
-  { name = "own", text = "its own %s, sent back to it", make = function(_, b)
+  { name = "own", text = "its own %s, sent back to it", differs = { "moment" }, make = function(_, b)
     if not b.own then return nil, "its own vote does not cross the wire" end
     if not b.counted then return nil, "asked as the vote that is counted twice" end
     return relay(b.own, b.subject)
   end },
-  { name = "non-member", text = "a %s of a non-member", make = function(c, b) return b.vote:with { signer = c.n } end },
-  { name = "other-name", text = "a %s in another replica's name", make = function(_, b) return b.vote:with { signer = b.absent } end },
-  { name = "bad-signature", text = "a %s with a wrong signature", make = function(_, b) return b.vote:spoil() end },
-  { name = "stranger", text = "a %s signed with a stranger's key", make = function(_, b) return b.vote:sign("stranger") end },
-  { name = "replayed", text = "a %s of an earlier slot, replayed", in_slot = true, needs = "earlier", make = function(_, b)
-    return b.earlier
-  end },
-  { name = "other-phase", text = "a vote of another phase in place of a %s", in_slot = true, needs = "other_phase", make = function(_, b)
-    return b.other_phase, not b.other_phase and "the traitor has no vote of another phase yet" or nil
-  end },
-  { name = "relabelled", text = "a %s with the signature of another phase", in_slot = true, needs = "other_phase", make = relabel },
-  { name = "other-view", text = "a %s of another view", make = function(_, b)
+  { name = "non-member", text = "a %s of a non-member", differs = { "signer", "signature" }, make = from_non_member },
+  { name = "other-name", text = "a %s in another replica's name", differs = { "signer", "signature" },
+    make = function(_, b) return rename(b, b.absent) end },
+  { name = "bad-signature", text = "a %s with a wrong signature", differs = { "signature" }, make = function(_, b) return b.vote:spoil() end },
+  { name = "stranger", text = "a %s signed with a stranger's key", differs = { "signature" },
+    make = function(_, b) return b.vote:sign("stranger") end },
+  { name = "replayed", text = "a %s of an earlier slot, replayed", in_slot = true, needs = "earlier",
+    differs = { "slot", "certificates" }, make = function(_, b) return b.earlier end },
+  { name = "other-phase", text = "a vote of another phase in place of a %s", in_slot = true, needs = "other_phase",
+    differs = { "type", "value", "certificates" },
+    make = function(_, b) return b.other_phase, not b.other_phase and "the traitor has no vote of another phase yet" or nil end },
+  { name = "relabelled", text = "a %s with the signature of another phase", in_slot = true, needs = "other_phase",
+    differs = { "signature" }, make = relabel },
+  { name = "other-view", text = "a %s of another view", differs = { "view" }, make = function(_, b)
     -- A view change for a later view may count for this one.
-    return change(b, "view", b.vote.view + (b.vote.kind == "vote" and 1 or -1))
+    return change(b, "view", (b.vote:has("view") and b.vote.view or 0) + (b.vote.kind == "vote" and 1 or -1))
   end },
-  { name = "other-epoch", text = "a %s of another epoch", make = function(_, b) return change(b, "epoch", b.vote.epoch + 1) end },
-  { name = "other-sequence", text = "a %s of another sequence number", in_slot = true, conflicts = true, make = function(_, b)
-    return change(b, "sequence", b.vote.sequence + 1)
-  end },
-  { name = "other-value", text = "a %s for another value", in_slot = true, conflicts = true, make = vote_for_other },
-  { name = "nil", text = "a %s for nothing", in_slot = true, conflicts = true, rounds = true, make = function(_, b)
-    return b.vote:vote_for(NIL):sign(b.traitor)
-  end },
+  { name = "other-epoch", text = "a %s of another epoch", differs = { "epoch" },
+    make = function(_, b) return change(b, "epoch", b.vote.epoch + 1) end },
+  { name = "other-sequence", text = "a %s of another sequence number", in_slot = true, conflicts = true, differs = { "sequence" },
+    make = function(_, b) return change(b, "sequence", b.vote:has("sequence") and b.vote.sequence + 1 or 1) end },
+  { name = "other-value", text = "a %s for another value", in_slot = true, conflicts = true, differs = { "value" }, make = vote_for_other },
+  { name = "nil", text = "a %s for nothing", in_slot = true, conflicts = true, rounds = true, differs = { "value" },
+    make = function(_, b) return b.vote:vote_for(NIL):sign(b.traitor) end },
 }
+
+---Makes the question's doubtful vote, and gives it to the subject.
+---@param s Scene
+---@param q Question
+---@param b Ballot
+---@param make function
+---@return string? why nil if it was given
+function ballots.give_doubtful(s, q, b, make)
+  local m, link_or_why = trial.make(make, s.c, b)
+  if not m then return link_or_why or "no such message can be made" end
+  local is_genuine = q.differs and q.differs[1] == "moment"
+  s:give_doubtful(m, link_or_why or b.traitor, is_genuine and m or b.vote, q.differs)
+end
 
 return ballots

@@ -1,5 +1,5 @@
 -- A scene that ends its view: the slot is never decided, so the replicas ask for the next view.
-local scene, trial = probe.use "scene", probe.use "trial"
+local scene, traffic, trial = probe.use "scene", probe.use "traffic", probe.use "trial"
 
 local change = {}
 
@@ -16,8 +16,13 @@ function change.open(c, suits)
     return s.sequence % 4 ~= 1 and suits(s) -- after a checkpoint there is nothing to report
   end)
   if not s then return nil end
+  local proposed = {} -- the values of the next view
   function s.concerns(_, m)
+    if scene.is_proposal(c, m) and m.view == s.next_view then proposed[m.value] = true end
     local is_about_slot = not c.rules.rounds or m:has("sequence") and m.sequence == s.sequence
+    if m.kind == "vote" and not traffic.has_view(m, { view = s.next_view }) then
+      return m:has("value") and proposed[m.value] == true -- a vote without a view is known by its value
+    end
     return m:has("view") and m.view == s.next_view and m.kind ~= "other" and m.kind ~= "sync" and is_about_slot
   end
   function s.is_wanted(m) return m.kind ~= "vote" and (m.kind ~= "propose" or #s.inbox < 2 * c.n + 8) end
@@ -39,6 +44,9 @@ function change.provoke(s, prepares, route)
   s:isolate(function(m)
     is_absent = is_absent and m.kind ~= "view_change"
     local order = (m.kind == "propose" or m.kind == "vote") and m:has("view") and m.view == s.view and scene.compare(c, m, s)
+    if m.kind == "vote" and not traffic.has_view(m, { view = s.next_view }) then
+      order = not s:concerns(m) and m:has("value") and m.value == s.value and 0
+    end
     if not order then return route and route(m) end
     if order < 0 then return end
     if not prepares or order > 0 then return withhold(m) end

@@ -4,11 +4,12 @@
 --
 -- Before each question comes its twin, in which the traitor's genuine unit is made anew as the doubtful one is. It shows that such a unit
 -- is well-formed and still counts, which it would not once the traitor is known to fork; and how long the subject pauses between units.
-local parents, scene, trial = probe.use "parents", probe.use "scene", probe.use "trial"
+local experiment, parents, scene, trial = probe.use "experiment", probe.use "parents", probe.use "scene", probe.use "trial"
 
 local layer = {}
 
 local TRIES = 6 -- rounds in which a question looks for a unit that suits it
+local NO_QUORUM = { reason = "description", text = "the traitor's unit, signed anew, did not complete a quorum: check `sign` and `quorum`" }
 
 ---@class Layer
 ---@field round integer
@@ -106,7 +107,7 @@ local function play_twin(c, q)
   give(c, s, 1, c.quorum - 2)
   c:send(m, { from = s.traitor, to = s.subject })
   local seconds = await_step(c, s, c.view_timeout + 4 * c.pace) and c.now - began
-  if not close(c, s) or not seconds then return nil, "again", "the traitor's genuine unit did not complete the quorum" end
+  if not close(c, s) or not seconds then return nil, "again", NO_QUORUM end
   return seconds
 end
 
@@ -118,12 +119,14 @@ local function play(c, q, s, wait)
   end
   local given, evidence = c.quorum - 2 - (q.spares or 0), { doubtful[1] and "doubtful:" }
   give(c, s, 1, given)
-  for _, m in ipairs(doubtful) do
-    c:send(m, { from = s.traitor, to = s.subject })
+  for i, m in ipairs(doubtful) do
+    local doubt = { m = m, genuine = s.unit, differs = q.differs, from = s.traitor, to = s.subject,
+                    has_stepped = function() return s.step end }
+    if i == #doubtful then experiment.send(c, doubt) else c:send(m, doubt) end -- those before the last are genuine
     evidence[#evidence + 1] = { m, from = s.traitor, to = s.subject }
   end
   local details = { replica = s.subject, sequence = s.round, evidence = evidence }
-  local is_early = await_step(c, s, wait)
+  local is_early = experiment.wait(c, function() return s.step ~= nil end, wait, s.subject)
   if not is_early then give(c, s, given + 1, #s.helpers) end
   local began = c.now
   local delay = await_step(c, s, c.view_timeout + 4 * wait) and c.now - began
@@ -134,17 +137,22 @@ local function play(c, q, s, wait)
   end
   local goal = top + 2
   details.alone = not close(c, s)
-  if delay and delay <= wait then return "refused", details end
+  if delay and delay <= wait then
+    experiment.note_able()
+    return "refused", details
+  end
   if details.alone and not s.step and top >= goal then
     details.text = ("no unit in %.0f s, though it got all that it missed"):format(scene.patience(c))
     return "stuck", details
   end
-  details.text = delay and "the control took longer than the wait before it" or "the control was not accepted"
+  details.text = delay and "the control took longer than the wait before it" or "it did not act on the genuine units either"
+  details.reason = delay and "turncoat" or "replica"
   return "inconclusive", details
 end
 
 ---Asks a question. q.doubt(c, s) returns a list of doubtful messages, or nil and why; q.suits(c, s) says whether the traitor's unit
----will do, and that its parents are changed; q.spares is the number of correct units that the doubtful ones replace, beyond one.
+---will do, and that its parents are changed; q.spares is the number of correct units that the doubtful ones replace, beyond one;
+---q.differs says how the last of them differs from the traitor's unit.
 ---@param c table
 ---@param q table
 ---@return string answer
@@ -155,12 +163,14 @@ function layer.ask(c, q)
   end
   if c.f == 0 or c.quorum >= c.n then return "skipped", "the cluster tolerates no traitor" end
   if q.suits and not parents.form(c) then return "skipped", "the word `parents` is no path to a list of digests" end
+  experiment.begin(c, q)
   local seconds, answer, why = play_twin(c, q)
   if not seconds then return answer, why end
   local s
   s, answer, why = open_suitable(c, q)
   if not s then return answer, why end
-  return play(c, q, s, math.max(3 * seconds, 2 * c.pace, c.view_timeout / 16))
+  experiment.forget_losses(c)
+  return experiment.conclude(play(c, q, s, math.max(3 * seconds, 2 * c.pace, c.view_timeout / 16)))
 end
 
 return layer

@@ -1,5 +1,5 @@
 -- The scene for doubtful messages of a leader: the subject gets one in place of the genuine message, which follows as the control.
-local premises, scene, trial = probe.use "premises", probe.use "scene", probe.use "trial"
+local premises, scene, traffic, trial = probe.use "premises", probe.use "scene", probe.use "traffic", probe.use "trial"
 
 local offer = {}
 
@@ -51,20 +51,25 @@ end
 ---@return string? why
 function offer.open(c, q, suits, see)
   local leads, rank = q.group == "leader", premises.rank(c.rules, q.step)
-  local o = { traitor = scene.betray(c, leads and { c:leader(), c:traitor(c:leader()) } or c:backups()) }
+  local habit = rank > 1 and not c.rules.blocks and traffic.habit(c.rules.phases[rank - 1])
+  local collector = habit and habit.has_other_collector and habit.collector or nil -- it sends the certificates, in the leader's place
+  local o = { traitor = scene.betray(c, leads and { collector or c:leader(), c:traitor(c:leader()) } or c:backups()) }
   if not o.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
   local last, voters = nil, {}
   o.s = scene.open(c, function(s)
-    has_led = has_led or s.leader == o.traitor
-    s.subject = (s.leader == o.traitor) == leads and s:choose()
+    local is_led = (collector and habit.collector or s.leader) == o.traitor
+    has_led = has_led or is_led
+    s.subject = is_led == leads and s:choose()
     o.earlier = rank == 1 and voters[s.subject] or rank > 1 and last or nil
     return s.subject and (not suits or suits(s, o))
   end, function(m, is_fresh)
-    if m.kind == "propose" and m.from == o.traitor and scene.author(m) == m.from and scene.phase(c, m) == q.step then last = m:copy() end
+    local is_for_step = m.kind == "propose" and scene.phase(c, m) == q.step or
+                        m.kind == "certificate" and rank > 1 and scene.phase(c, m) == c.rules.phases[rank - 1]
+    if is_for_step and m.from == o.traitor and scene.author(m) == m.from then last = m:copy() end
     if last and m.kind == "vote" and m:has("value") and m.value == last.value then voters[scene.author(m)] = last end
     return see and see(m, is_fresh)
   end)
-  if not o.s and leads and not has_led then return nil, "skipped", "no replica that may be a traitor leads" end
+  if not o.s and leads and not has_led and traffic.count > 2 then return nil, "skipped", "no replica that may be a traitor leads" end
   if not o.s then return nil, "unasked", "no slot came that suits the question" end
 
   local s = o.s
@@ -83,6 +88,7 @@ function offer.open(c, q, suits, see)
 end
 
 ---Plays the scene, as trial.ask needs it. q.remake, if given, treats the twin's control as the doubtful messages are treated.
+---q.made_from names the member of the offer that the doubtful message is compared with, if that is not `genuine`.
 ---With q.is_by_value only a vote for the doubtful message's own value is a step.
 ---@param c table
 ---@param q Question
@@ -102,10 +108,10 @@ function offer.attempt(c, q, doubt, suits, see)
   s.watch = function(m)
     if s.step or not offer.is_reply(s, m, q.step) then return end
     if doubtful and q.is_by_value and m.value ~= doubtful.value then return end
-    is_for_doubt = doubtful and doubtful.value ~= s.value and m.value == doubtful.value
-    if is_for_doubt or (scene.compare(c, m, s) or 0) >= 0 then s.step = m:copy() end
+    is_for_doubt = doubtful and doubtful:has("value") and doubtful.value ~= s.value and m.value == doubtful.value
+    if is_for_doubt or (scene.compare(c, m, s) or m.value == s.value and 0 or -1) >= 0 then s.step = m:copy() end
   end
-  local function has_stepped()
+  function s.has_stepped()
     if not s.step and q.step == "decide" and (c:decided(s.subject) or -1) >= s.sequence then
       s.step = ("replica %d decided sequence %d"):format(s.subject, s.sequence)
     end
@@ -115,7 +121,7 @@ function offer.attempt(c, q, doubt, suits, see)
   if doubt then
     doubtful, why = trial.make(doubt, c, o)
     if not doubtful then return "skipped", s, why end
-    s:give_doubtful(doubtful, o.traitor)
+    s:give_doubtful(doubtful, o.traitor, q.made_from and o[q.made_from] or o.genuine, q.differs)
     offer.give_parts(s)
   end
   outcome = trial.observe(s, q, function()
@@ -123,7 +129,7 @@ function offer.attempt(c, q, doubt, suits, see)
     if remade then s:discard(genuine) end
     s:give(remade or genuine)
     offer.give_parts(s)
-  end, has_stepped)
+  end)
   return is_for_doubt and "early" or outcome, s
 end
 

@@ -14,7 +14,7 @@ function proofs.find(c, m, of)
     local name = found.kind == "view_change" and found.kind or found.phase ~= "" and found.phase or c.rules.phases[1]
     if name == of and #found.signers > 0 then return found, which end
   end
-  return nil, "it carries no certificate"
+  return nil, "it carries no certificate whose signers the description names (`carries`, `signers`)"
 end
 
 ---The message with other signers in its certificate.

@@ -5,9 +5,16 @@
 --   s:isolate()                          -- what is sent to the subject now waits in s.inbox, or until the end
 --   s:give(s:await(function(m) return m.kind == "propose" end))
 --   s:close()                            -- delivers what is left
-local scene = {}
+local experiment, traffic = probe.use "experiment", probe.use "traffic"
+
+local scene = {
+  is_strict = false, -- the subject does not get messages of the kind other either, since one of them may bring a decision
+}
 
 local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the subject; in the inbox; delivered in one call
+local ACK_BYTES = 200                               -- an answer of the kind other up to this size only acknowledges its call
+local SLOTS_MAX = 16                                -- that pass before a wait for the present one is given up
+local TICK = 0.0001
 
 ---@alias Message table
 ---@alias Route "pass"|"keep"|"hold"|"drop"|nil keep: for the inbox, or until the end; hold: until the end, on any link
@@ -20,11 +27,17 @@ local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the
 ---@field view integer
 ---@field sequence integer
 ---@field value string
+---@field early Message[] the leader's votes that came before its proposal, and were delivered
 ---@field subject? integer
 ---@field inbox Message[] what was sent to the subject about this slot, and is not delivered yet
 ---@field later Message[] all else that waits for the subject
 ---@field given Message[] what the subject has received about this slot
 ---@field links table<Message, integer> the link on which the probe gave it one of these
+---@field held table<Message, string> those that wait on hold, by the name of that
+---@field has_unknown? boolean the subject got a message of the kind other
+---@field has_stepped? fun(): boolean looks for the step, if s.watch alone does not find it
+---@field reads_once? boolean as that of a question
+---@field variant? string a line of rules that fits what the replicas did
 ---@field doubtful? { m: Message, from: integer }
 ---@field watch? fun(m: Message) is called with each message of the subject
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
@@ -33,26 +46,7 @@ local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the
 local Scene = {}
 Scene.__index = Scene
 
-local newest      -- the place of the newest proposal or vote
-local count = 0   -- of the proposals that were newer than all before
-local voted = {}  -- by replica: `count` at its last vote
-local front = {}  -- by replica: the place of its newest proposal or vote, and when it sent that
-local asked = {}  -- by replica: when it last asked for another view
-
----The replica that a message speaks for.
----@param m Message
----@return integer
-function scene.author(m)
-  return m:has("signer") and m.signer or m.from
-end
-
----The phase of a vote or proposal, by the names of the rules.
----@param c table
----@param m Message
----@return string
-function scene.phase(c, m)
-  return m.phase ~= "" and m.phase or c.rules.phases[1]
-end
+scene.author, scene.phase, scene.is_proposal, scene.compare = traffic.author, traffic.phase, traffic.is_proposal, traffic.compare
 
 ---Whether the protocol has messages of this kind.
 ---@param c table
@@ -65,59 +59,18 @@ function scene.has_kind(c, kind)
   return false
 end
 
----Whether it proposes a value; a leader's messages of later phases do not.
----@param c table
----@param m Message
----@return boolean
-function scene.is_proposal(c, m)
-  return m.kind == "propose" and scene.phase(c, m) == c.rules.phases[1] and m:has("slot") and m:has("value")
-end
-
----Compares the place of a message with another in the order in which replicas work.
----@param c table
----@param m Message
----@param place { epoch?: integer, view: integer, sequence: integer }
----@return integer? order negative if it is earlier, 0 for the same slot; nil if the message does not tell
-function scene.compare(c, m, place)
-  local view = m:has("view") and m.view - place.view or nil
-  local sequence = m:has("sequence") and m.sequence - place.sequence or nil
-  local first, second = view, sequence
-  if c.rules.epochs and view and place.epoch and m.epoch ~= place.epoch then return m.epoch - place.epoch end
-  if c.rules.blocks then return view end
-  if c.rules.rounds then first, second = sequence, view end
-  if first == nil then return second ~= 0 and not c.rules.rounds and second or nil end
-  return first ~= 0 and first or second
-end
-
--- Follows the progress of the replicas. True: the message is a proposal that is newer than all before.
-local function track(c, m)
-  local kind = m.kind
-  if kind == "view_change" then asked[m.from] = c.now end
-  if kind ~= "vote" and kind ~= "propose" or not m:has("view") then return false end
-  local place = { epoch = m.epoch, view = m.view, sequence = m:has("sequence") and m.sequence or m.view, time = c.now }
-  if scene.author(m) == m.from then
-    if kind == "vote" then voted[m.from] = count end
-    if not front[m.from] or (scene.compare(c, m, front[m.from]) or 0) > 0 then front[m.from] = place end
-  end
-  if newest and (scene.compare(c, m, newest) or 0) <= 0 then return false end
-  newest = place
-  if not scene.is_proposal(c, m) then return false end
-  count = count + 1
-  return true
-end
-
 local function is_between_replicas(c, m)
   return m.from < c.n and m.to < c.n
 end
 
 ---Calls the function with each message between replicas, in place of the one before.
 ---@param c table
----@param handle? fun(m: Message, is_fresh: boolean): table? gives a verdict
+---@param handle? fun(m: Message, is_fresh: boolean, early?: Message[]): table? gives a verdict
 function scene.listen(c, handle)
   c:intercept(function(_, m)
     if not is_between_replicas(c, m) then return end
-    local is_fresh = track(c, m)
-    if handle then return handle(m, is_fresh) end
+    local early = traffic.note(c, m)
+    if handle then return handle(m, early ~= nil, early) end
   end)
 end
 
@@ -171,24 +124,78 @@ function scene.is_fair(c, sequence)
   return not traitor or c:power(traitor, sequence) > 0 and (c.f == 0 or not scene.has_correct(c, { traitor }, sequence))
 end
 
+local function find_front(c)
+  local sequence = -1
+  for _, node in ipairs(c.replicas) do sequence = math.max(sequence, c:decided(node) or -1) end
+  return sequence
+end
+
+-- Waits for the condition, but not for long once the cluster has gone on by so many slots. Those may also show only in decisions.
+local function await_slots(c, condition, slots, timeout)
+  local count, decided, began = traffic.count, nil, c.now
+  local function is_in_vain()
+    if c.now < began + c.view_timeout then return false end
+    if traffic.count > count then return traffic.count > count + slots end
+    decided = decided and decided >= 0 and decided or find_front(c)
+    return decided >= 0 and find_front(c) > decided + SLOTS_MAX
+  end
+  c:await(function() return condition() or is_in_vain() end, timeout)
+  return condition()
+end
+
+---Waits until a few slots of the run have shown the program's habits.
+---@param c table
+---@param condition? fun(): any something more that they should show
+---@return boolean has_shown
+function scene.study(c, condition)
+  scene.listen(c)
+  return await_slots(c, function() return traffic.count >= 3 and (not condition or condition()) end, SLOTS_MAX, scene.patience(c))
+         and true or false
+end
+
+-- Takes the handler's message off its link, and returns a copy and the verdict. Where votes are answers, the call must stay open:
+-- the message waits on hold. Otherwise it is dropped and sent anew, so that its sender does not wait.
+local function withhold(s, m, is_for_now)
+  local copy = m:copy()
+  if s.held[m] then
+    s.held[copy] = s.held[m]
+  elseif m ~= s.proposal and s.c:is_answer(m) then
+    s.held[copy] = is_for_now and "answer" or "probe"
+  elseif m ~= s.proposal and traffic.has_answers then
+    s.held[copy] = "probe"
+  end
+  return copy, s.held[copy] and hold(s.held[copy], "the probe delivers it") or drop("the probe delivers it")
+end
+
+-- Sends the message on a link. One that is on hold there is released, unless its connection has closed.
+local function deliver(s, m, from, to)
+  local name = s.held[m]
+  s.held[m] = nil
+  if name and from == m.from and to == m.to and s.c:release(name, m) > 0 then return end
+  if traffic.has_answers then s.c:await(TICK) end -- the answer that it replaces is on hold only after the present call
+  s.c:send(m, { from = from, to = to })
+end
+
 ---Waits for a proposal of which no replica has heard, and keeps it until s:isolate.
 ---@param c table
 ---@param suits? fun(s: Scene): any whether this slot will do; it may set s.subject
 ---@param see? fun(m: Message, is_fresh: boolean): table? is called with each message until then, and may give a verdict
 ---@return Scene? s nil if no slot did
 function scene.open(c, suits, see)
-  local first, opened = count + 2, nil -- the first proposal may have passed another link already
-  voted = {}
-  scene.listen(c, function(m, is_fresh)
+  local first, opened = traffic.count + 2, nil -- the first proposal may have passed another link already
+  traffic.voted = {}
+  scene.listen(c, function(m, is_fresh, early)
     local verdict = see and see(m, is_fresh)
-    if verdict or not is_fresh or count < first then return verdict end
-    local s = setmetatable({ c = c, proposal = m:copy(), leader = scene.author(m), view = newest.view, sequence = newest.sequence,
-                             epoch = newest.epoch, value = m.value, inbox = {}, later = {}, given = {}, links = {}, keys = {} }, Scene)
+    if verdict or not is_fresh or traffic.count < first or opened then return verdict end
+    local place = traffic.newest()
+    local s = setmetatable({ c = c, leader = scene.author(m), view = place.view, sequence = place.sequence, epoch = place.epoch,
+                             value = m.value, early = early, inbox = {}, later = {}, given = {}, links = {}, keys = {}, held = {} }, Scene)
+    s.proposal, verdict = withhold(s, m)
     if not scene.is_fair(c, s.sequence) or suits and not suits(s) then return end
     opened = s
-    return drop("the probe delivers it")
+    return verdict
   end)
-  c:await(function() return opened ~= nil end, scene.patience(c) + 4 * c.n * c.pace)
+  await_slots(c, function() return opened end, 64 + SLOTS_MAX * c.n, scene.patience(c) + 4 * c.n * c.pace)
   if not opened then scene.listen(c) end
   return opened
 end
@@ -201,18 +208,18 @@ function Scene:choose(...)
   for _, node in ipairs { ... } do unfit[node] = true end
   if c.rules.blocks then unfit[c:leader(self.view + 1)] = true end -- its vote may never cross the wire
   for node = c.n - 1, 0, -1 do
-    local is_fit = not unfit[node] and not c:is_traitor(node) and voted[node] and voted[node] >= count - 4 and c:power(node) > 0
+    local is_fit = not unfit[node] and not c:is_traitor(node) and (traffic.voted[node] or -5) >= traffic.count - 4 and c:power(node) > 0
     if is_fit and (not best or c:power(node) < c:power(best)) then best = node end
   end
   return best
 end
 
----Whether the message is about the scene's slot. Votes that name only a value are recognised by it.
+---Whether the message is about the scene's slot. Votes and certificates without a view are recognised by their value.
 ---@param m Message
 ---@return boolean
 function Scene:concerns(m)
   local order = scene.compare(self.c, m, self)
-  return order == 0 or order == nil and m.kind == "vote" and m:has("value") and m.value == self.value
+  return order == 0 or order == nil and (m.kind == "vote" or m.kind == "certificate") and m:has("value") and m.value == self.value
 end
 
 ---Whether the message is a vote of this phase for the scene's proposal.
@@ -235,8 +242,11 @@ local function route_by_default(s, m)
   if m.kind == "request" then return "pass" end
   local order = scene.compare(s.c, m, s)
   if m.kind == "other" then
-    local is_harmless = m.decoded and m.type ~= "other" and not m:certificates()[1]
-    return is_harmless and (not m:has("sequence") or m.sequence <= s.sequence) and "pass" or "keep"
+    if m.size <= ACK_BYTES and s.c:is_answer(m) then return "pass" end -- the subject may send nothing more without it
+    local is_harmless = m.decoded and m.type ~= "other" and not m:certificates()[1] and not scene.is_strict
+    if not is_harmless or m:has("sequence") and m.sequence > s.sequence then return "keep" end
+    s.has_unknown = not s.c.gossips
+    return "pass"
   end
   return order and order < 0 and (m.kind ~= "sync" or s.c.gossips and m:has("view")) and "pass" or "keep"
 end
@@ -253,8 +263,10 @@ end
 
 local function keep(s, m)
   local list = is_for_inbox(s, m) and s.inbox or s.later
-  if #list < KEPT_MAX then list[#list + 1] = m:copy() end
-  return drop("the probe delivers it")
+  if #list >= KEPT_MAX then return drop("the probe has no room for it") end
+  local copy, verdict = withhold(s, m, list == s.inbox)
+  list[#list + 1] = copy
+  return verdict
 end
 
 ---From now on the subject receives only what is about earlier slots, and what the probe gives it.
@@ -270,8 +282,11 @@ function Scene:isolate(route)
     if is_evidence then self.given[#self.given + 1] = m:copy() end
   end
   scene.listen(self.c, handle)
-  if not self.is_isolated and not handle(self.proposal) then self.c:send(self.proposal) end
+  if self.is_isolated then return end
   self.is_isolated = true
+  experiment.forget_losses(self.c)
+  for _, m in ipairs(self.early) do self.given[#self.given + 1] = m.to == self.subject and m or nil end
+  if not handle(self.proposal) then deliver(self, self.proposal, self.proposal.from, self.proposal.to) end
 end
 
 ---The first message of the inbox that passes the test.
@@ -285,18 +300,19 @@ end
 
 ---Waits for such a message in the inbox.
 ---@param test fun(m: Message): any
----@param timeout? number seconds; scene.patience if not given
+---@param timeout? number seconds; if not given scene.patience, or less if the others go on
 ---@return Message?
 function Scene:await(test, timeout)
   local checked, found = 0, nil
-  self.c:await(function()
+  local function search()
     while not found and checked < #self.inbox do
       checked = checked + 1
       found = test(self.inbox[checked]) and self.inbox[checked] or nil
     end
-    return found ~= nil
-  end, timeout or scene.patience(self.c))
-  return found
+    return found
+  end
+  if timeout then return self.c:await(search, timeout) end
+  return await_slots(self.c, search, SLOTS_MAX, scene.patience(self.c))
 end
 
 ---Takes a message out of the inbox, so that it is not delivered in the end.
@@ -309,22 +325,32 @@ function Scene:discard(m)
   end
 end
 
+local function choose_link(s, m, from)
+  return from and (not s.c.gossips or s.c:is_connected(from, s.subject)) and from or m.from
+end
+
 ---Sends the subject a message. One that waited for it is delivered only this once.
 ---@param m Message
 ---@param from? integer the link; that on which it came if not given, or if this has no connection
 function Scene:give(m, from)
-  if not from or self.c.gossips and not self.c:is_connected(from, self.subject) then from = m.from end
+  from = choose_link(self, m, from)
   self:discard(m)
   self.given[#self.given + 1], self.links[m] = m, from
-  self.c:send(m, { from = from, to = self.subject })
+  deliver(self, m, from, self.subject)
 end
 
----Gives the subject the doubtful message.
+---Gives the subject the doubtful message, through the checks of lib/experiment.lua.
 ---@param m Message
 ---@param from integer the link
-function Scene:give_doubtful(m, from)
-  self:give(m, from)
-  self.doubtful = { m = table.remove(self.given), from = self.links[m] }
+---@param genuine? Message the one that it is made from
+---@param differs? Respect[] in what it differs from that
+function Scene:give_doubtful(m, from, genuine, differs)
+  from = choose_link(self, m, from)
+  self:discard(m)
+  self.doubtful = { m = m, from = from }
+  experiment.send(self.c, { m = m, genuine = genuine, differs = differs, from = from, to = self.subject,
+                            has_stepped = self.has_stepped or function() return self.step end,
+                            deliver = function() deliver(self, m, from, self.subject) end })
 end
 
 ---Gives the subject all messages of the inbox that pass the test.
@@ -348,6 +374,7 @@ function Scene:restart(from)
   c:restart(self.subject)
   for _ = 1, 1000 do
     c:await(scene.patience(c) / 1000)
+    experiment.forget_losses(c)
     if c:is_connected(from, self.subject) then return true end
   end
   return false
@@ -365,36 +392,38 @@ function Scene:close()
   end
   scene.listen(c, function(m)
     watch(m)
-    if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX then return end
+    if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX or traffic.has_answers or c:is_answer(m) then return end
     waiting[#waiting + 1] = m:copy()
     return drop("the probe delivers it")
   end)
   while sent < #waiting do
     sent = sent + 1
-    c:send(waiting[sent])
-    if sent % BATCH == 0 then c:await(0.0001) end
+    if not self.held[waiting[sent]] then c:send(waiting[sent]) end
+    if sent % BATCH == 0 or sent == #waiting then
+      c:await(TICK)
+      c:await(function() return not self.subject or select(2, c:unsent(self.subject)) == 0 end, c.view_timeout)
+    end
   end
   scene.listen(c, watch)
   c:release()
-end
-
-local function last_activity(node)
-  return math.max(front[node] and front[node].time or 0, asked[node] or 0)
 end
 
 ---Waits until the subject has decided what the others had when the scene was closed.
 ---@return "recovered"|"alive"|"stuck" state stuck: for half of scene.patience it neither decided, voted, proposed nor asked for
 ---another view, while there was work for it
 function Scene:recover()
-  local c, target, began = self.c, self.sequence, self.c.now
-  for _, node in ipairs(c.replicas) do target = math.max(target, c:decided(node) or 0) end
-  local function has_recovered() return (c:decided(self.subject) or -1) >= target end
+  local c, began, count = self.c, self.c.now, traffic.count
+  local target = math.max(self.sequence, find_front(c))
+  local function has_recovered()
+    if c:decided(self.subject) then return c:decided(self.subject) >= target end
+    return (traffic.voted[self.subject] or 0) > count + SLOTS_MAX and not traffic.has_decisions(c) -- none are read
+  end
   if c:await(has_recovered, scene.patience(c) / 2) then return "recovered" end
   local half, decided = c.now, c:decided(self.subject)
   if c:await(has_recovered, scene.patience(c) / 2) then return "recovered" end
-  if c:decided(self.subject) ~= decided or last_activity(self.subject) > half then return "alive" end
+  if c:decided(self.subject) ~= decided or traffic.last_activity(self.subject) > half then return "alive" end
   for _, node in ipairs(c.replicas) do
-    if node ~= self.subject and last_activity(node) > began then return "stuck" end
+    if node ~= self.subject and traffic.last_activity(node) > began then return "stuck" end
   end
   return "alive"
 end

@@ -3,12 +3,12 @@
 --
 -- Before the first doubtful message of a series comes its twin: the same scene without one, where the control is made as the
 -- doubtful messages are. It shows that they arrive and are well-formed, how fast the subject reacts, and that it gets over the wait.
-local scene = probe.use "scene"
+local experiment, scene, traffic = probe.use "experiment", probe.use "scene", probe.use "traffic"
 
 local trial = {}
 
-local TRIES = 3
-local UNFAIR = "the members have changed: the traitor is none, or has a third of the power"
+local TRIES = 4
+local UNFAIR = { reason = "turncoat", text = "the members have changed: the traitor is none, or has a third of the power" }
 local waits, twins = {}, {} -- by series: seconds; how the subject recovered from the twin
 
 ---@class Question
@@ -17,9 +17,10 @@ local waits, twins = {}, {} -- by series: seconds; how the subject recovered fro
 ---@field series string questions of one series share their twin
 ---@field is_last? boolean no other question can follow it in a run
 ---@field wait? number the first wait, in view timers
+---@field differs? Respect[] in what the doubtful message differs from the genuine one
 ---@field doubt? function|true makes the doubtful message; without one the question is its own twin
 
----@alias Outcome "early"|"prompt"|"slow"|"never"|"unasked"|"skipped"
+---@alias Outcome "early"|"prompt"|"slow"|"never"|"unasked"|"skipped"|"again" again: the next try is staged otherwise
 
 local LUA_MISTAKES = { "attempt to ", "bad argument " } -- Lua's own errors have no kind, only these words
 
@@ -51,15 +52,16 @@ end
 ---@param s Scene
 ---@param q Question
 ---@param control function gives the subject what it lacks
----@param has_stepped? fun(): boolean whether s.step is set, if not given
+---@param has_stepped? fun(): boolean s.has_stepped, or whether s.step is set, if not given
 ---@return Outcome
 function trial.observe(s, q, control, has_stepped)
   local c, wait = s.c, trial.wait(s.c, q)
-  has_stepped = has_stepped or function() return s.step ~= nil end
-  if has_stepped() or c:await(has_stepped, wait) then return "early" end
+  has_stepped = has_stepped or s.has_stepped or function() return s.step ~= nil end
+  if experiment.wait(c, has_stepped, wait, s.subject) then return "early" end
   local began = c.now
   control()
   if not c:await(has_stepped, c.view_timeout + 4 * wait + 2 * c.pace) then return "never" end
+  experiment.note_able()
   waits[q.series] = math.max(wait, 3 * (c.now - began))
   return c.now - began > wait and "slow" or "prompt"
 end
@@ -76,48 +78,90 @@ function trial.details(s, text)
     local m = s.given[i]
     evidence[#evidence + 1] = s.links[m] and { m, from = s.links[m], to = s.subject } or m
   end
-  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = evidence }
+  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = evidence, variant = s.variant }
 end
 
--- One scene, from its beginning until the subject has caught up.
-local function play(c, q, attempt, doubt)
-  local outcome, s, text = attempt(c, q, doubt)
-  if not s and outcome == "skipped" then return outcome, { text = text } end
-  if not s then return "inconclusive", { text = scene.is_fair(c) and text or UNFAIR } end
-  local details = trial.details(s, text)
-  s:close()
-  if not scene.is_fair(c, s.sequence) then return outcome == "early" and "inconclusive" or "unfair", { text = UNFAIR } end
-  if outcome == "early" then return "accepted", details end
+---The details of an open question.
+---@param c table
+---@param why string|table what did not happen, or the details themselves
+---@param details? table to which they are added
+---@return table
+function trial.explain(c, why, details)
+  details = details or {}
+  for key, value in pairs(type(why) == "table" and why or traffic.explain(c, why)) do details[key] = value end
+  return details
+end
+
+-- Why the subject did not take its step after the control either.
+local function explain_silence(c, q, s, doubt)
+  if q.step == "decide" and not traffic.has_decisions(c) then
+    return { reason = "description", hopeless = true, text = "no decision is read: check `decided` in the protocol file" }
+  end
+  if doubt then return { reason = "replica", text = "after the doubtful message, it did not act on a genuine one either" } end
+  if traffic.last_activity(s.subject) <= s.closed_at then
+    return { reason = "turncoat", text = "the replica took no further part once the probe had withheld its messages; " ..
+             "if its peers wait for the answers of calls without a deadline, see `dropped` of the link" }
+  end
+  return { reason = "description", text = "the replica needs more for this step than the rules say, or than turncoat can sign" }
+end
+
+-- The answer of a scene that was played to its end and closed.
+local function judge(c, q, s, outcome, doubt, details)
   local state = s:recover()
   details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
-  if outcome == "skipped" then return outcome, { text = text, alone = details.alone } end
-  if outcome == "unasked" then return "inconclusive", details end
+  if outcome == "skipped" then return outcome, { text = s.why, alone = details.alone } end
+  if outcome == "unasked" then return "inconclusive", trial.explain(c, s.why, details) end
+  if outcome == "again" then return state == "recovered" and outcome or "inconclusive", trial.explain(c, s.why, details) end
   if not doubt and outcome ~= "never" then twins[q.series] = state end
   if state == "stuck" and doubt and not q.restarts and twins[q.series] == "recovered" then
     details.text = ("no step in %.0f s, though it got all that it missed"):format(scene.patience(c) / 2)
     return "stuck", details
   end
   if outcome == "slow" then return outcome, details end
-  if outcome == "prompt" or doubt and q.reads_once then return "refused", details end
-  details.text = doubt and "the control was not accepted" or "a genuine message was not accepted after the wait"
-  return "inconclusive", details
+  -- Where the control may come too late, the twin has shown that a subject acts at this point, and this one goes on working.
+  local is_spent = doubt and (q.reads_once or s.reads_once) and state ~= "stuck"
+  if is_spent or outcome == "prompt" then
+    experiment.note_able()
+    return "refused", details
+  end
+  return "inconclusive", trial.explain(c, s.loss or s.why or explain_silence(c, q, s, doubt), details)
+end
+
+-- One scene, from its beginning until the subject has caught up.
+local function play(c, q, attempt, doubt)
+  local outcome, s, why = attempt(c, q, doubt)
+  if not s and outcome == "skipped" then return outcome, { text = why } end
+  if not s then return "inconclusive", trial.explain(c, scene.is_fair(c) and why or UNFAIR) end
+  local details = trial.details(s, type(why) == "string" and why or nil)
+  s.why, s.loss, s.closed_at = why, experiment.find_loss(s.subject), c.now
+  s:close()
+  if not scene.is_fair(c, s.sequence) then return outcome == "early" and "inconclusive" or "again", trial.explain(c, UNFAIR) end
+  if outcome == "early" and not doubt and s.has_unknown and not scene.is_strict then
+    scene.is_strict = true
+    outcome, s.why = "again", { reason = "description", text = "the step may be due to a message of a row `other`" }
+  end
+  if outcome == "early" then return "accepted", details end
+  return judge(c, q, s, outcome, doubt, details)
 end
 
 local function play_in_time(c, q, attempt, doubt)
-  local answer, details
+  local answer, details, is_transient
   for _ = 1, TRIES do
-    answer, details = play(c, q, attempt, doubt)
-    if answer ~= "slow" and answer ~= "unfair" then return answer, details end
+    experiment.begin(c, q)
+    answer, details, is_transient = experiment.conclude(play(c, q, attempt, doubt))
     if answer == "slow" and q.doubt and not doubt then return "refused", details end -- a twin only measures
+    if answer ~= "slow" and answer ~= "again" and not (is_transient and not details.alone) then return answer, details end
   end
-  return "inconclusive", { text = answer == "slow" and "each control took longer than the wait before it" or UNFAIR }
+  if answer == "slow" then details.text, details.reason = "each control took longer than the wait before it", "turncoat" end
+  return "inconclusive", details
 end
 
 ---Asks a question, after its twin if this run has had none. With q.reads_once the twin is the only control that must be accepted:
 ---a replica may read just one proposal in a view.
 ---@param c table
 ---@param q Question
----@param attempt fun(c: table, q: Question, doubt?: function): Outcome, Scene?, string? plays the scene up to trial.observe
+---@param attempt fun(c: table, q: Question, doubt?: function): Outcome, Scene?, string|table|nil plays the scene up to
+---trial.observe; the last result says why it was skipped or failed, as for trial.explain
 ---@return string answer
 ---@return table details
 function trial.ask(c, q, attempt)

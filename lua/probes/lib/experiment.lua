@@ -1,0 +1,199 @@
+-- The checks that make an answer the result of an experiment. Every question of the library passes through them.
+--
+--   experiment.begin(c, q)
+--   experiment.send(c, { m = doubtful, genuine = genuine, differs = { "view" }, from = 1, to = 3, has_stepped = has_voted })
+--   if experiment.wait(c, has_voted, seconds) then return experiment.conclude("accepted", details) end
+--   …                                       -- the control: the subject gets the genuine message, and votes
+--   experiment.note_able()
+--   return experiment.conclude("refused", details)
+--
+-- `turncoat probe` repeats a finding with the same seed and q.is_control_run, in which experiment.send sends nothing.
+local names = probe.use "names"
+
+local experiment = {}
+
+---@alias Respect "type"|"signer"|"epoch"|"view"|"sequence"|"slot"|"value"|"certificates"|"signature"|"content"|"link"|"moment"
+
+---@class Doubt
+---@field m Message the doubtful message
+---@field genuine? Message the one that it is made from
+---@field differs? Respect[] first the respect that is asked about, then those that may change with it. "moment": the message is
+---genuine, and only what the subject has received before makes it doubtful
+---@field from integer the link
+---@field to integer the subject
+---@field has_stepped? fun(): any whether the subject has taken the step in question
+---@field deliver? function sends it, in place of c:send
+
+---@class Flaw why an experiment shows nothing
+---@field answer "inconclusive"|"skipped"
+---@field text string
+---@field reason? "turncoat"|"description"|"replica"
+---@field is_transient? boolean another slot may do better
+
+local COMPARED = { "type", "signer", "epoch", "view", "sequence", "value", "certificates", "signature" }
+local IS_DIGESTED = { propose = true, view_change = true, new_view = true } -- the value of these covers their other parts
+local TICK = 0.0001 -- seconds that end a call of the script, so that its messages are written
+
+local current -- the experiment in progress
+
+-- ---- the doubtful message ----
+
+local function describe_certificates(m)
+  local parts = {}
+  for i, found in ipairs(m:certificates()) do
+    parts[i] = ("%s %s %s %s: %s"):format(found.phase, found.view, found.sequence, found.value, table.concat(found.signers, ","))
+  end
+  return table.concat(parts, "; ")
+end
+
+-- The message in each respect. One that names no signer speaks for its link.
+local function read_respects(m, link)
+  local respects = { type = m.type .. " " .. m.phase, epoch = m.epoch, link = link, signature = m:verify(),
+                     signer = not m:is_anonymous() and m:has("signer") and m.signer or link,
+                     certificates = describe_certificates(m), content = names.fingerprint(m) }
+  for _, key in ipairs { "view", "sequence", "value" } do respects[key] = m:has(key) and m[key] or nil end
+  respects.slot = ("%s %s %s"):format(respects.view, respects.sequence, respects.value)
+  return respects
+end
+
+-- The respects in which the two may differ, as a set.
+local function list_allowed(doubt, new, old)
+  local allowed = { value = IS_DIGESTED[doubt.m.kind] }
+  for _, respect in ipairs(doubt.differs) do allowed[respect] = true end
+  if allowed.slot then allowed.epoch, allowed.view, allowed.sequence, allowed.value = true, true, true, true end
+  -- One field may be both view and sequence number, and a vote may have those of the proposal that it names.
+  local is_one_field = (allowed.view or allowed.sequence) and old.view == old.sequence
+  for _, key in ipairs { "view", "sequence" } do
+    allowed[key] = allowed[key] or is_one_field or new.value ~= old.value and not names.has_field(doubt.genuine, key)
+  end
+  return allowed
+end
+
+---Compares the doubtful message with the genuine one.
+---@param doubt Doubt
+---@return Flaw? flaw nil if it differs in just the asked respect, and is validly signed unless that is the question
+function experiment.check(doubt)
+  local asked = doubt.differs[1]
+  local new, old = read_respects(doubt.m, doubt.from), read_respects(doubt.genuine, doubt.genuine.from)
+  local shown = asked == "signature" and not old.signature and "content" or asked
+  if asked ~= "moment" and new[shown] == old[shown] then
+    return { answer = "skipped", text = ("the doubtful message would not differ from the genuine one in its %s"):format(asked) }
+  end
+  local allowed = list_allowed(doubt, new, old)
+  for _, respect in ipairs(COMPARED) do
+    if respect == "signature" and not allowed.signature and old.signature and not new.signature then
+      return { answer = "inconclusive", reason = "description",
+               text = "the changed message has no valid signature: check `sign` in the protocol file, and the keys" }
+    elseif respect ~= "signature" and not allowed[respect] and new[respect] ~= old[respect] then
+      return { answer = "inconclusive", reason = "turncoat",
+               text = ("the doubtful message would differ in its %s, too, and not only in its %s"):format(respect, asked) }
+    end
+  end
+end
+
+-- A refusal may be due to a signature that turncoat does not know of, and so has not renewed.
+local function check_signing(doubt)
+  for _, respect in ipairs(doubt.differs) do
+    if respect == "signature" then return nil end
+  end
+  local path = names.find_stale_signature(doubt.m, doubt.genuine)
+  return path and { answer = "inconclusive", reason = "description",
+                    text = ("the field %s looks like a signature, which was not renewed: describe it with `sign`"):format(path) }
+end
+
+-- ---- the course of an experiment ----
+
+---Messages that were lost before this moment do not matter to the experiment.
+---@param c table
+function experiment.forget_losses(c)
+  if not current then return end
+  for _, node in ipairs(c.replicas) do current.lost[node] = c:unsent(node) end
+end
+
+---Begins an experiment, in place of the one before.
+---@param c table
+---@param q table the question, as `ask` got it
+function experiment.begin(c, q)
+  current = { c = c, is_control_run = q.is_control_run, lost = {} }
+  experiment.forget_losses(c)
+  c:report("probe.experiment", {}, "probe experiment")
+end
+
+---Checks the doubtful message and sends it, unless it has a flaw or this is the control run. It may be sent several times; then
+---the last one must arrive.
+---@param c table
+---@param doubt Doubt
+function experiment.send(c, doubt)
+  local e = current or {}
+  if e.has_doubt then
+    experiment.forget_losses(c)
+  elseif current then
+    e.subject, e.has_doubt = doubt.to, true
+    local can_compare = doubt.genuine and doubt.differs
+    e.flaw = can_compare and experiment.check(doubt) or nil
+    e.refusal_flaw = can_compare and check_signing(doubt) or nil
+    if not e.flaw and doubt.has_stepped and doubt.has_stepped() then
+      e.flaw = { answer = "inconclusive", reason = "turncoat", is_transient = true, text = "the step came before the doubtful message" }
+    end
+    if not e.flaw then c:report("probe.doubt", {}, e.is_control_run and "probe leaves the doubtful message out" or "probe doubt") end
+  end
+  if e.flaw or e.is_control_run then return end
+  if doubt.deliver then return doubt.deliver() end
+  c:send(doubt.m, { from = doubt.from, to = doubt.to })
+end
+
+---Whether a message for the subject could not be written, since the experiment began.
+---@param subject? integer that of the doubtful message if not given
+---@return Flaw?
+function experiment.find_loss(subject)
+  subject = subject or current and current.subject
+  if not current or not subject then return nil end
+  local lost, waiting = current.c:unsent(subject)
+  if lost + waiting == current.lost[subject] then return nil end
+  return { answer = "inconclusive", reason = "turncoat", is_transient = true,
+           text = ("a message of the probe did not reach replica %d: its link had no connection that could carry it"):format(subject) }
+end
+
+---Waits until what was sent has arrived, and then for the subject's step.
+---@param c table
+---@param has_stepped fun(): any
+---@param seconds number
+---@param subject? integer that of the doubtful message if not given
+---@return boolean has_stepped
+function experiment.wait(c, has_stepped, seconds, subject)
+  subject = subject or current and current.subject
+  if c:await(has_stepped, TICK) then return true end
+  if subject then c:await(function() return select(2, c:unsent(subject)) == 0 end, c.view_timeout) end
+  if current then current.loss = experiment.find_loss(subject) end
+  return c:await(has_stepped, seconds) and true or false
+end
+
+---Records that the subject was able to act when it had the doubtful message: it has taken a step that shows this.
+function experiment.note_able()
+  if current then current.is_able = true end
+end
+
+local function find_flaw(e, answer)
+  if answer ~= "accepted" and answer ~= "refused" and answer ~= "stuck" then return answer == "inconclusive" and e.flaw or nil end
+  if e.flaw or answer ~= "refused" then return e.flaw or e.has_doubt and e.loss or nil end
+  if e.loss or e.refusal_flaw then return e.loss or e.refusal_flaw end
+  return not e.is_able and { answer = "inconclusive", reason = "turncoat", text = "no step showed that the replica was able to act" } or nil
+end
+
+---Ends the experiment. The answer stands only if all checks hold.
+---@param answer string
+---@param details? table|string
+---@return string answer
+---@return table|string|nil details
+---@return boolean? is_transient the question is open, and may be answered in another slot
+function experiment.conclude(answer, details)
+  local flaw = current and find_flaw(current, answer)
+  current = nil
+  if not flaw then return answer, details end
+  details = type(details) == "table" and details or {}
+  if flaw.answer == "skipped" then return "skipped", { text = flaw.text, alone = details.alone } end
+  details.text, details.reason, details.variant = flaw.text, flaw.reason, nil
+  return flaw.answer, details, flaw.is_transient
+end
+
+return experiment

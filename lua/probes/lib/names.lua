@@ -1,0 +1,163 @@
+-- What the fields of messages say about their sender, beyond what the description names. A program may write a replica's name into
+-- several fields, or sign what the description leaves unsigned. Both show when the votes of different replicas are compared.
+local names = {}
+
+local SAMPLES = 2                     -- of each type and replica, for different values
+local KEY_BYTES, KEY_DIGITS = 32, 43  -- the least size of a key or signature: as bytes, and as text
+
+local NAME_WORDS = { "sender", "signer", "from", "author", "propos", "leader", "primary", "creator", "origin", "source", "node",
+                     "replica", "peer", "validator", "voter", "^id$", "^src$" }
+local SIGNATURE_WORDS = { "sig$", "sign$", "signature", "mac$", "^seal$" }
+local QUOTE_WORDS = { "%[", "qc%.", "cert.*%.", "justif.*%.", "proof.*%.", "parent.*%.", "prev.*%.", "request.*%." } -- others' words
+
+local samples = {}  -- by type and replica: lists of { value = …, fields = … }
+local has_field = {} -- by type and key
+
+local function has_word(text, words)
+  for _, word in ipairs(words) do
+    if text:lower():find(word) then return true end
+  end
+  return false
+end
+
+local function get_leaf(path) return path:match("[^.]*$") end
+
+-- The numbers, texts and bytes of the message, by their paths.
+local function read_fields(m)
+  local fields = {}
+  for _, part in ipairs(m:paths()) do fields[part.path] = part.value or part.bytes end
+  return fields
+end
+
+---A text that differs for messages with different fields.
+---@param m Message
+---@return string
+function names.fingerprint(m)
+  local parts = { m.type, m.size, m:text() }
+  for _, part in ipairs(m:paths()) do parts[#parts + 1] = part.value or part.bytes or part.size end
+  return sha256(table.concat(parts, "\0"))
+end
+
+---Whether a field of such messages holds their view or sequence number.
+---@param m Message
+---@param key "view"|"sequence"
+---@return boolean
+function names.has_field(m, key)
+  local index = m.type .. " " .. key
+  if has_field[index] == nil and m:has(key) then
+    has_field[index] = select(2, pcall(function()
+      local changed = m:copy():with { [key] = m[key] + 1 }
+      return changed[key] ~= m[key]
+    end)) == true
+  end
+  return has_field[index] or false
+end
+
+---Keeps the fields of a replica's own vote, if there are too few samples of it.
+---@param m Message
+function names.note(m)
+  local by_node = samples[m.type] or {}
+  local list = by_node[m.from] or {}
+  samples[m.type], by_node[m.from] = by_node, list
+  if #list < SAMPLES and m:has("value") and (#list == 0 or list[1].value ~= m.value) then
+    list[#list + 1] = { value = m.value, fields = read_fields(m) }
+  end
+end
+
+-- Compares a field across the samples of one type. Returns each replica's value if that is constant and its own, and whether all
+-- samples differ.
+local function compare_field(by_node, path)
+  local of, seen, is_name, is_unique, count = {}, {}, true, true, 0
+  for node, list in pairs(by_node) do
+    local first, second = list[1] and list[1].fields[path], list[2] and list[2].fields[path]
+    if first and second then
+      is_name, is_unique = is_name and first == second and not seen[first], is_unique and first ~= second
+      is_unique = is_unique and not seen[first] and not seen[second]
+      of[node], seen[first], seen[second], count = first, true, true, count + 1
+    end
+  end
+  return count > 1 and is_name and of or nil, count > 1 and is_unique
+end
+
+local function is_key_sized(value)
+  return type(value) == "string" and #value >= (utf8.len(value) and KEY_DIGITS or KEY_BYTES)
+end
+
+-- The fields that name the voter, as a list of { path = …, of = its value by replica }; and those that look like signatures, as a set.
+local function classify_fields()
+  local columns, signatures = {}, {}
+  for _, by_node in pairs(samples) do
+    local _, list = next(by_node)
+    for path, value in pairs(list[1] and list[1].fields or {}) do
+      local of, is_unique = compare_field(by_node, path)
+      if not has_word(path, QUOTE_WORDS) then
+        columns[#columns + 1] = of and { path = path, of = of } or nil
+        signatures[path] = signatures[path] or is_unique and (is_key_sized(value) or has_word(get_leaf(path), SIGNATURE_WORDS))
+      end
+    end
+  end
+  return columns, signatures
+end
+
+---A field that looks like a signature and is as it was, though the message was changed and its description has no signature.
+---@param changed Message
+---@param genuine Message
+---@return string? path
+function names.find_stale_signature(changed, genuine)
+  if genuine:spoil() or names.fingerprint(changed) == names.fingerprint(genuine) then return nil end
+  local new, old = read_fields(changed), read_fields(genuine)
+  for path, is_signature in pairs(select(2, classify_fields())) do
+    if is_signature and old[path] and old[path] == new[path] then return path end
+  end
+end
+
+-- A name for a replica without samples, such as a non-member, where names are numbers.
+local function extend_column(column, node)
+  local other, value = next(column.of)
+  return column.of[node] or math.type(value) == "integer" and value - other + node or nil
+end
+
+-- The new value of a field that names `old`; nil if it does not. A small number counts only in a field that is called like a name.
+local function translate(path, value, columns, old, new)
+  local may_name = type(value) == "string" and #value > 1 or has_word(get_leaf(path), NAME_WORDS)
+  for _, column in ipairs(columns) do
+    local is_same_field = column.path and get_leaf(column.path) == get_leaf(path)
+    local known = extend_column(column, old)
+    if known == value and (may_name or is_same_field) or not known and is_same_field then
+      local name = extend_column(column, new)
+      if name then return name end
+    end
+  end
+end
+
+---The message under another name, in all fields that hold its author's.
+---@param m Message
+---@param old integer its author
+---@param new integer
+---@param traitor integer the sender. Under another name than its own, its key stays where the message has that
+---@return Message? m signed, if the new name is the traitor's
+---@return string? why
+function names.rename(m, old, new, traitor)
+  local function apply(base)
+    if new == traitor then return base:sign(traitor) end
+    return base:with { signer = new }
+  end
+  local renamed, why = apply(m)
+  if not renamed or old == new then return renamed, why end
+  local before, after, columns = read_fields(m), read_fields(renamed), classify_fields()
+  for path, value in pairs(before) do
+    if after[path] and after[path] ~= value then table.insert(columns, 1, { of = { [old] = value, [new] = after[path] } }) end
+  end
+  local base, is_inside = new == traitor and renamed or m, false
+  for path, value in pairs(before) do
+    local is_open = after[path] == value and not has_word(path, QUOTE_WORDS) and (new == traitor or not is_key_sized(value))
+    local name = is_open and translate(path, value, columns, old, new)
+    local altered = name and base:alter(path, { value = name, by = traitor })
+    base, is_inside = altered or base, is_inside or altered and path:lower():find("block") ~= nil
+  end
+  -- A digest in a field does not follow the block by itself. Only `second` knows how to compute it.
+  if is_inside and m.kind == "propose" and base.value == m.value then base = base:perturb() or base end
+  return apply(base)
+end
+
+return names

@@ -1,0 +1,207 @@
+-- What the messages of a run have shown so far: which slot is the newest, which replicas take part, and the habits of the program,
+-- such as where its votes go. lib/scene.lua passes each message here.
+local names = probe.use "names"
+
+local traffic = {
+  count = 0,           -- of the proposals that were newer than all before
+  voted = {},          -- by replica: `count` at its last vote
+  has_answers = false, -- votes come as the answers of calls
+}
+
+local AHEAD_MAX = 64
+
+---@class Place
+---@field epoch? integer
+---@field view integer
+---@field sequence integer
+
+---@class Habit how the replicas cast the votes of one phase
+---@field last table<integer, { value: any, to: integer }> by replica: its latest
+---@field collector integer the receiver of the latest vote
+---@field is_broadcast? boolean a vote went to several replicas
+---@field has_other_collector? boolean a vote went to a replica that was not the latest to propose
+---@field has_leaders_vote? boolean
+
+local newest                 -- the place of the newest proposal, with its `author` and `value`
+local ahead = {}             -- votes for which no proposal has come yet
+local front, active = {}, {} -- by replica: the place or value of its newest proposal or vote; when it last did something new
+local habits = {}            -- by phase
+local misfit                 -- the first sign that the description does not fit: as traffic.explain returns it
+
+---The replica that a message speaks for.
+---@param m Message
+---@return integer
+function traffic.author(m)
+  return m:has("signer") and m.signer or m.from
+end
+
+---The phase of a vote or proposal, by the names of the rules.
+---@param c table
+---@param m Message
+---@return string
+function traffic.phase(c, m)
+  return m.phase ~= "" and m.phase or c.rules.phases[1]
+end
+
+---Whether it proposes a value; a leader's messages of later phases do not.
+---@param c table
+---@param m Message
+---@return boolean
+function traffic.is_proposal(c, m)
+  return m.kind == "propose" and traffic.phase(c, m) == c.rules.phases[1] and m:has("slot") and m:has("value")
+end
+
+---Whether the message tells its view. Scripts see view 0 in a vote that has only a sequence number, also in later views.
+---@param m Message
+---@param place { view: integer } the one that it is compared with
+---@return boolean
+function traffic.has_view(m, place)
+  return m:has("view") and (m.view > 0 or place.view == 0 or m.kind ~= "vote" or names.has_field(m, "view"))
+end
+
+---Compares the place of a message with another in the order in which replicas work.
+---@param c table
+---@param m Message
+---@param place Place
+---@return integer? order negative if it is earlier, 0 for the same slot; nil if the message does not tell
+function traffic.compare(c, m, place)
+  local view = traffic.has_view(m, place) and m.view - place.view or nil
+  local sequence = m:has("sequence") and m.sequence - place.sequence or nil
+  local first, second = view, sequence
+  if c.rules.epochs and view and place.epoch and m.epoch ~= place.epoch then return m.epoch - place.epoch end
+  if c.rules.blocks then return view end
+  if c.rules.rounds then first, second = sequence, view end
+  if first == nil then return second ~= 0 and not c.rules.rounds and second or nil end
+  return first ~= 0 and first or second
+end
+
+---The line of a protocol file that changes entries of these rules.
+---@param c table
+---@param entries string
+---@return string
+function traffic.spell_variant(c, entries)
+  return ("rules = %s{ %s }"):format(c.rules.preset and c.rules.preset .. " " or "", entries)
+end
+
+local function get_place(m)
+  return { epoch = m.epoch, view = m.view, sequence = m:has("sequence") and m.sequence or m.view }
+end
+
+local function note_activity(c, m)
+  local last, value = front[m.from], m:has("value") and m.value
+  local order = last and last.view and traffic.compare(c, m, last)
+  if last and (order and order <= 0 or not order and value == last.value) then return end
+  front[m.from], active[m.from] = m:has("view") and get_place(m) or {}, c.now
+  front[m.from].value = value
+end
+
+local function note_vote(c, m)
+  local phase, value = traffic.phase(c, m), m:has("value") and m.value
+  local habit = habits[phase] or { last = {} }
+  local last = habit.last[m.from]
+  habits[phase], habit.collector, traffic.voted[m.from] = habit, m.to, traffic.count
+  if habit.is_broadcast and habit.has_leaders_vote then return end
+  if last and last.value == value and last.to ~= m.to then habit.is_broadcast = true end
+  habit.last[m.from] = { value = value, to = m.to }
+  if not newest or value ~= newest.value then return end
+  habit.has_leaders_vote = habit.has_leaders_vote or m.from == newest.author
+  habit.has_other_collector = habit.has_other_collector or m.to ~= newest.author
+end
+
+local function note_misfit(c, m, order)
+  local author, sequence = traffic.author(m), m:has("sequence") and m.sequence or nil
+  if order and order < 0 and not c.rules.rounds and not c.rules.blocks and sequence and sequence > newest.sequence + 1 and m.view == 0 then
+    misfit = { text = "views begin at 0 again with each sequence number", variant = traffic.spell_variant(c, "rounds = true") }
+  elseif not misfit and (not order or order > 0) and not c.gossips and c:leader(m.view, sequence) ~= author then
+    misfit = { text = ("replica %d leads view %d, where `leader` of the protocol file names replica %d"):format(
+      author, m.view, c:leader(m.view, sequence)) }
+  end
+end
+
+-- Returns the votes that came before the proposal, if all are its author's; nil if the proposal is old.
+local function note_proposal(c, m)
+  local order = newest and traffic.compare(c, m, newest)
+  note_misfit(c, m, order)
+  if newest and (order or 0) <= 0 then return nil end
+  newest = get_place(m)
+  newest.author, newest.value = traffic.author(m), m.value
+  local early, later, is_fresh = {}, {}, true
+  for _, vote in ipairs(ahead) do
+    order = traffic.compare(c, vote, newest) or vote:has("value") and vote.value == m.value and 0 or -1
+    local list = order == 0 and early or order > 0 and later or {}
+    list[#list + 1] = vote
+    is_fresh = is_fresh and (order < 0 or traffic.author(vote) == newest.author)
+  end
+  ahead = later
+  if not is_fresh then return nil end
+  traffic.count = traffic.count + 1
+  for _, vote in ipairs(early) do
+    local habit = habits[traffic.phase(c, vote)]
+    if habit then habit.has_leaders_vote = true end
+  end
+  return early
+end
+
+---Follows a message between replicas.
+---@param c table
+---@param m Message that of the handler
+---@return Message[]? early for a proposal that is newer than all before, and of which no other replica has heard: the votes that its
+---author has sent before it
+function traffic.note(c, m)
+  local kind = m.kind
+  if kind == "view_change" then active[m.from] = c.now end
+  if kind ~= "vote" and kind ~= "propose" then return nil end
+  if traffic.author(m) == m.from then
+    note_activity(c, m)
+    if kind == "vote" then
+      note_vote(c, m)
+      if traffic.count < 8 then names.note(m) end
+    end
+  end
+  if kind == "propose" then return traffic.is_proposal(c, m) and note_proposal(c, m) or nil end
+  traffic.has_answers = traffic.has_answers or c:is_answer(m)
+  local order = newest and traffic.compare(c, m, newest)
+  local is_ahead = order and order > 0 or not order and not (newest and m:has("value") and m.value == newest.value)
+  if is_ahead and #ahead < AHEAD_MAX then ahead[#ahead + 1] = m:copy() end
+end
+
+---@return Place? place that of the newest proposal
+function traffic.newest() return newest end
+
+---When the replica last cast a new vote, proposed or asked for another view; 0 if it has not.
+---@param node integer
+---@return number seconds
+function traffic.last_activity(node) return active[node] or 0 end
+
+---@param phase string
+---@return Habit? habit nil if no vote of the phase was seen
+function traffic.habit(phase) return habits[phase] end
+
+---Whether any replica has reported a decision.
+---@param c table
+---@return boolean
+function traffic.has_decisions(c)
+  for _, node in ipairs(c.replicas) do
+    if c:decided(node) then return true end
+  end
+  return false
+end
+
+---The details of a question that could not be staged: the description's fault if the messages show one, else turncoat's.
+---@param c table
+---@param text string what did not happen
+---@return table details
+function traffic.explain(c, text)
+  local found = misfit
+  if not newest then
+    found = { hopeless = true, text = traffic.has_decisions(c) and
+      "the replicas decide, but no message is read as a proposal with a value and a view or sequence number" or
+      "no proposal and no decision was read: the cluster may lack a load, or the protocol file a row" }
+  elseif not next(habits) then
+    found = { hopeless = true, text = "no message is read as a vote" }
+  end
+  if not found then return { text = text, reason = "turncoat" } end
+  return { text = text .. ": " .. found.text, reason = "description", variant = found.variant, hopeless = found.hopeless }
+end
+
+return traffic
