@@ -32,9 +32,16 @@ local function list_series(list, step, of, rank)
   if rank > 2 then add("other-phase", "of the phase before", of_phase_before) end
 end
 
+-- Whether a row of certificates names its slot as fully as the votes do. Others only prove what another message says.
+local function may_collect(c)
+  local has = {}
+  for _, row in ipairs(c.types) do has[row.kind .. (row.placed and " placed" or "")] = true end
+  return not c.gossips and (has["certificate placed"] or has.certificate and not has["vote placed"])
+end
+
 local function list_questions(c)
   local rules, list = c.rules, {}
-  if not rules.blocks and (c.gossips or not scene.has_kind(c, "certificate")) then return list end
+  if not rules.blocks and not may_collect(c) then return list end
   local carried = rules.blocks and premises.find(rules[rules.phases[1]], "carried")
   if carried and premises.rank(rules, carried.of) then list_series(list, rules.phases[1], carried.of, 1) end
   for rank, phase in ipairs(rules.phases) do
