@@ -45,16 +45,16 @@ void tc_live_log_peek(struct tc_live_source *source, uint64_t size)
     static uint8_t bytes[PEEK_MAX]; /* static: only one thread opens the live world */
     const uint64_t from = size > PEEK_MAX ? size - PEEK_MAX : 0;
     const ssize_t got = live->config.parse_line ? pread(source->fd, bytes, PEEK_MAX, (off_t)from) : 0;
-    const uint8_t *at = bytes, *end = bytes + (got > 0 ? got : 0), *newline;
-    if (from > 0) /* the first line is incomplete */
-        at = (newline = memchr(at, '\n', (size_t)(end - at))) ? newline + 1 : end;
-    for (; (newline = memchr(at, '\n', (size_t)(end - at))); at = newline + 1) {
+    const size_t count = got > 0 ? (size_t)got : 0;
+    for (size_t at = 0, len = 0; at < count; at += len + 1) {
+        len = tc_live_line_length((struct tc_slice){bytes + at, count - at});
+        if (len == 0 || at + len == count || (at == 0 && from > 0)) /* the first and the last line may be incomplete */
+            continue;
         struct tc_observation observation = {.node = source->node, .incarnation = source->incarnation};
         struct tc_error err = {0};
         tc_arena_reset(&live->line_arena);
-        const int result =
-            live->config.parse_line(live->config.line_protocol, (struct tc_slice){at, (size_t)(newline - at)},
-                                    &live->line_arena, &observation, &err);
+        const int result = live->config.parse_line(live->config.line_protocol, (struct tc_slice){bytes + at, len},
+                                                   &live->line_arena, &observation, &err);
         tc_live_log_count(log, result, &observation, &err);
     }
     log->log.executions = log->log.valueless = 0; /* executions before the run do not count */

@@ -204,14 +204,30 @@ static void skip_line(struct tc_live_source *source)
 static void finish_line(struct tc_live_stream *stream, struct tc_slice rest)
 {
     struct tc_live_source *source = &stream->source;
-    const bool is_told = stream->told_len > 0 && stream->told_len == source->line_len &&
-                         (rest.len == 0 || (rest.len == 1 && rest.data[0] == '\r'));
+    const bool is_told = stream->told_len > 0 && stream->told_len == source->line_len && rest.len == 0;
     if (!source->skipping && source->line_len > 0 && !append_line(source, rest))
         skip_line(source);
     if (!source->skipping && !is_told)
         handle_line(stream, source->line_len > 0 ? (struct tc_slice){source->line, source->line_len} : rest);
     source->line_len = stream->told_len = 0;
     source->skipping = false;
+}
+
+size_t tc_live_line_length(struct tc_slice bytes)
+{
+    size_t length = 0;
+    while (length < bytes.len && bytes.data[length] != '\n' && bytes.data[length] != '\r')
+        length++;
+    return length;
+}
+
+/* A line ends with LF, with CR, or with any number of CRs and an LF, which may come in several reads. */
+static void end_line(struct tc_live_stream *stream, struct tc_slice rest, uint8_t end)
+{
+    const bool is_empty = rest.len == 0 && stream->source.line_len == 0 && !stream->source.skipping;
+    if (!is_empty || (end == '\n' && !stream->follows_cr))
+        finish_line(stream, rest);
+    stream->follows_cr = end == '\r' && (!is_empty || stream->follows_cr);
 }
 
 void tc_live_stream_feed(struct tc_live_stream *stream, struct tc_slice bytes)
@@ -232,15 +248,15 @@ void tc_live_stream_feed(struct tc_live_stream *stream, struct tc_slice bytes)
     if (has_mark)
         bytes = (struct tc_slice){bytes.data + sizeof mark, bytes.len - sizeof mark};
     while (bytes.len > 0) {
-        const uint8_t *newline = memchr(bytes.data, '\n', bytes.len);
-        const size_t length = newline ? (size_t)(newline - bytes.data) : bytes.len;
+        const size_t length = tc_live_line_length(bytes);
         const struct tc_slice part = {bytes.data, length};
-        if (newline)
-            finish_line(stream, part);
+        const bool has_end = length < bytes.len;
+        if (has_end)
+            end_line(stream, part, bytes.data[length]);
         else if (!source->skipping && !append_line(source, part))
             skip_line(source);
-        bytes.data += length + (newline != NULL);
-        bytes.len -= length + (newline != NULL);
+        bytes.data += length + has_end;
+        bytes.len -= length + has_end;
     }
 }
 

@@ -18,6 +18,7 @@ struct tc_live_stream {
     uint64_t read_ns;             /* when bytes last came */
     size_t told_len;              /* bytes of the unfinished line that were parsed as if it had ended */
     size_t decision_len;          /* bytes of the latest line with a decision; 0: none yet */
+    bool follows_cr;              /* the last line ended with a CR, to which an LF may still belong */
     bool is_rereading;            /* it began anew, and has not shown a new execution since: known ones are ignored */
     bool is_rewritten;            /* it was truncated, written anew, or took the place of a file that was removed */
     bool has_unread;              /* the parser failed on a line since the last execution: it may have told one */
@@ -42,6 +43,8 @@ static inline struct tc_live_stream *tc_live_stream_of(struct tc_live_source *so
 /* Sets up a zeroed stream without a descriptor. `owner` NULL: it is its own. */
 void tc_live_stream_init(struct tc_live_stream *stream, struct tc_live *live, uint16_t node,
                          struct tc_live_source *owner);
+/* The number of bytes before the first CR or LF; all of them if there is none. */
+size_t tc_live_line_length(struct tc_slice bytes);
 /* Copies and parses the next bytes. Call tc_live_stream_pause when no more can be read for now. */
 void tc_live_stream_feed(struct tc_live_stream *stream, struct tc_slice bytes);
 void tc_live_stream_pause(struct tc_live_stream *stream);

@@ -239,6 +239,27 @@ static void test_a_rotated_log_is_followed(void **state)
     run_free(run);
 }
 
+/* The first line's end comes in two reads. */
+static void test_each_usual_end_of_a_line_counts(void **state)
+{
+    static const char *const ends[] = {"\r", "\r\n", "\r\r\n", "\n\r", "\n"};
+    const int count = sizeof ends / sizeof *ends;
+    char text[1024] = "\n";
+    append(OTHER);
+    struct run *run = run_with_log();
+    run->config.plan = (struct tc_world_plan){.phase_ns = {TC_NEVER_NS, 0, 0, 0}};
+    run_start(run);
+    append("10:00AM INF finalizing commit of block hash=" HASH " height=1\r");
+    await_observed(run, TC_OBS_EXECUTED, 1);
+    for (int i = 0; i < count; i++)
+        snprintf(text + strlen(text), sizeof text - strlen(text),
+                 "10:00AM INF finalizing commit of block hash=" HASH " height=%d%s", i + 2, ends[i]);
+    append(text);
+    await_observed(run, TC_OBS_EXECUTED, 1 + count);
+    run_interrupt(run);
+    run_free(run);
+}
+
 /* Phase `before` lasts 30 ms, and a decision follows each periodic check. On a chain that always decides, the phase
  * waits for two decisions. Phase `during` has none and ends all the same. */
 static void test_phases_last_for_two_decisions(void **state)
@@ -285,6 +306,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_one_log_for_two_replicas_is_reported, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_log_without_hashes_is_reported, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_rotated_log_is_followed, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_each_usual_end_of_a_line_counts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_phases_last_for_two_decisions, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
