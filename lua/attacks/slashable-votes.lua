@@ -10,8 +10,9 @@ end
 local function isolate(m, vote)
   local copy = m:copy()
   copy_signed(copy.fields, vote)
-  for _, name in ipairs(m.type:find("^/eth/v1/") and { "aggregation_bits" } or { "committee_index", "attester_index" }) do
-    copy.fields[name] = vote[name]
+  for _, name in ipairs { "aggregation_bits", "committee_bits", "committee_index", "attester_index" } do
+    local has_member, value = pcall(function() return vote[name] end) -- the fork decides which of them a vote has
+    if has_member and value then copy.fields[name] = value end
   end
   copy.fields.validator, copy.fields.others = vote.validator, {}
   return copy

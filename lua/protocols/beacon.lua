@@ -3,10 +3,13 @@
 --
 -- A vote names its signer only by a place in a committee, and its signature covers the chain's identity. `decode` learns both from
 -- earlier answers, and adds to each vote `validator`, `pubkey` and the `root` of its data. The first vote of a list becomes the message,
--- the rest `others`.
+-- the rest `others`. Votes in SSZ get the members that they have in JSON, and the message gets `is_ssz`.
 
 local VOTES, SLASHINGS = "^/eth/v[12]/beacon/pool/attestations$", "^/eth/v[12]/beacon/pool/attester_slashings$"
 local ATTESTER_DOMAIN = "\1\0\0\0"
+local DATA_SIZE, SIGNATURE_SIZE = 128, 96 -- bytes in SSZ
+local SINGLE_SIZE = 16 + DATA_SIZE + SIGNATURE_SIZE -- of a vote that names its validator
+local BITS_AT = 4 + DATA_SIZE + SIGNATURE_SIZE -- where the bit lists of another vote begin
 local GUESSES_MAX = 4 -- validators that forks have given one place
 local RECENT_MAX = 16384
 
@@ -30,6 +33,8 @@ local function try(read, ...)
   local is_read, result = pcall(read, ...)
   return is_read and result or nil
 end
+
+local function get_member(object, name) return try(function() return object[name] end) end
 
 -- The unsigned numbers of the API stand in quotes. nil above 2^63.
 local function to_number(text) return math.tointeger(tonumber(text)) end
@@ -96,6 +101,64 @@ local function find_signed_bytes(vote)
   return to_bytes(vote.pubkey) .. sha256(hash_data(vote) .. domain)
 end
 
+-- ---- lists of votes in SSZ ----
+
+local DATA_FORMAT = "<i8i8c32i8c32i8c32c96" -- with the signature
+
+local function to_text(bytes) return "0x" .. hex(bytes) end
+
+local function unpack_signed(bytes, at)
+  local slot, index, head, source, source_root, target, target_root, signature = DATA_FORMAT:unpack(bytes, at)
+  return { signature = to_text(signature), data = { slot = slot, index = index, beacon_block_root = to_text(head),
+    source = { epoch = source, root = to_text(source_root) }, target = { epoch = target, root = to_text(target_root) } } }
+end
+
+local function unpack_singles(body)
+  local votes = {}
+  assert(#body % SINGLE_SIZE == 0, "expected whole votes")
+  for at = 1, #body, SINGLE_SIZE do
+    local vote = unpack_signed(body, at + 16)
+    vote.committee_index, vote.attester_index = ("<i8i8"):unpack(body, at)
+    votes[#votes + 1] = vote
+  end
+  return votes
+end
+
+-- Votes with lists of bits differ in length, so the body begins with their offsets, and each vote with that of its `aggregation_bits`.
+local function unpack_with_bits(body)
+  local votes, first = {}, ("<I4"):unpack(body)
+  assert(first > 0 and first % 4 == 0 and first < #body, "expected an offset")
+  for at = 1, first, 4 do
+    local bytes = body:sub(("<I4"):unpack(body, at) + 1, at + 4 < first and ("<I4"):unpack(body, at + 4) or #body)
+    local vote, bits_at = unpack_signed(bytes, 5), ("<I4"):unpack(bytes)
+    assert(bits_at >= BITS_AT and bits_at <= BITS_AT + 8 and bits_at < #bytes, "expected the offset of the bits")
+    vote.committee_bits = bits_at > BITS_AT and to_text(bytes:sub(BITS_AT + 1, bits_at)) or nil
+    vote.aggregation_bits = to_text(bytes:sub(bits_at + 1))
+    votes[#votes + 1] = vote
+  end
+  return votes
+end
+
+local function pack_signed(vote)
+  local data = vote.data
+  return DATA_FORMAT:pack(to_number(data.slot), to_number(data.index), to_bytes(data.beacon_block_root), to_number(data.source.epoch),
+    to_bytes(data.source.root), to_number(data.target.epoch), to_bytes(data.target.root), from_hex((vote.signature:gsub("^0x", ""))))
+end
+
+local function pack_vote(vote)
+  if get_member(vote, "attester_index") then
+    return ("<i8i8"):pack(to_number(vote.committee_index), to_number(vote.attester_index)) .. pack_signed(vote)
+  end
+  local committees = to_bytes(get_member(vote, "committee_bits") or "0x")
+  return ("<I4"):pack(BITS_AT + #committees) .. pack_signed(vote) .. committees .. to_bytes(vote.aggregation_bits)
+end
+
+local function pack_offsets(packed)
+  local offsets, at = {}, 4 * #packed
+  for i, bytes in ipairs(packed) do offsets[i], at = ("<I4"):pack(at), at + #bytes end
+  return table.concat(offsets)
+end
+
 -- ---- bodies ----
 
 local function write_number(text) return ('"%d"'):format(assert(to_number(text))) end
@@ -117,52 +180,65 @@ local function write_signed(vote, is_decoded)
     is_decoded and '"' .. signature:sub(4) or signature)
 end
 
--- The members of a vote. Those of version 2, since Electra, name their validator.
-local function write_vote(vote, is_named, is_decoded)
-  local signed = write_signed(vote, is_decoded)
-  if not is_named then return ('"aggregation_bits":%s,%s'):format(write_bytes(vote.aggregation_bits), signed) end
-  return ('"committee_index":%s,"attester_index":%s,%s'):format(write_number(vote.committee_index), write_number(vote.attester_index),
-    signed)
+-- The members of a vote. Since Electra it names its validator; the form depends on the fork, and not on the version of the path.
+local function write_vote(vote, is_decoded)
+  local signed, committees = write_signed(vote, is_decoded), get_member(vote, "committee_bits")
+  if get_member(vote, "attester_index") then
+    return ('"committee_index":%s,"attester_index":%s,%s'):format(write_number(vote.committee_index), write_number(vote.attester_index),
+      signed)
+  end
+  return ('"aggregation_bits":%s,%s%s'):format(write_bytes(vote.aggregation_bits), signed,
+    committees and ',"committee_bits":' .. write_bytes(committees) or "")
 end
 
 local function write_added(vote, validator)
   return (',"validator":%d,"pubkey":"%s","root":"%s"'):format(validator, public_keys.get(validator) or "", hex(hash_data(vote)))
 end
 
--- nil unless the vote names one member of its committee. The last bit ends the list of bits.
-local function find_place(vote)
-  local bits, set = to_bytes(vote.aggregation_bits), {}
+local function list_set_bits(text)
+  local bits, set = to_bytes(text), {}
   for place = 0, 8 * #bits - 1 do
     if bits:byte(place // 8 + 1) >> place % 8 & 1 == 1 then set[#set + 1] = place end
   end
-  return #set == 2 and ("%s %s %d"):format(vote.data.slot, vote.data.index, set[1]) or nil
+  return set
+end
+
+-- nil unless the vote names one member of one committee by its bits. The last bit ends the list of `aggregation_bits`.
+local function find_place(vote)
+  local members, committees = get_member(vote, "aggregation_bits"), get_member(vote, "committee_bits")
+  members, committees = members and list_set_bits(members) or {}, committees and list_set_bits(committees) or { vote.data.index }
+  return #members == 2 and #committees == 1 and ("%s %s %d"):format(vote.data.slot, committees[1], members[1]) or nil
 end
 
 -- The validators that may have signed a vote, the likeliest first; -1 if none is known.
-local function guess_signers(vote, is_named)
-  return is_named and { to_number(vote.attester_index) } or places.get(find_place(vote)) or { -1 }
+local function guess_signers(vote)
+  local named = get_member(vote, "attester_index")
+  return named and { to_number(named) } or places.get(find_place(vote)) or { -1 }
 end
 
 -- Where forks leave several guesses, the vote stands once for each, and its signature tells which is right.
-local function read_votes(body, is_named)
-  local list, votes = from_json(body).value, {}
+local function read_votes(body)
+  local json = body:find("^%s*%[") and try(from_json, body)
+  local list, votes = json and json.value or try(unpack_with_bits, body) or unpack_singles(body), {}
   for i = 1, #list do
-    for _, validator in ipairs(guess_signers(list[i], is_named)) do
-      votes[#votes + 1] = "{" .. write_vote(list[i], is_named, true) .. write_added(list[i], validator) .. "}"
+    for _, validator in ipairs(guess_signers(list[i])) do
+      votes[#votes + 1] = "{" .. write_vote(list[i], true) .. write_added(list[i], validator) .. "}"
     end
   end
-  return ('%s,"others":[%s]}'):format(votes[1]:sub(1, -2), table.concat(votes, ",", 2))
+  return ('%s%s,"others":[%s]}'):format(votes[1]:sub(1, -2), json and "" or ',"is_ssz":true', table.concat(votes, ",", 2))
 end
 
 -- The message is decoded again before it is signed, and must then have the `validator` that the attack has chosen.
-local function write_votes(m, is_named)
-  local votes, place = {}, not is_named and find_place(m)
+local function write_votes(m)
+  local votes, place, is_ssz = {}, find_place(m), get_member(m, "is_ssz")
   if place and public_keys.get(m.validator) then prefer(place, m.validator) end
   for i = 0, #m.others do
-    local text = "{" .. write_vote(i == 0 and m or m.others[i], is_named) .. "}"
-    if text ~= votes[#votes] then votes[#votes + 1] = text end
+    local vote = i == 0 and m or m.others[i]
+    local written = is_ssz and pack_vote(vote) or "{" .. write_vote(vote) .. "}"
+    if written ~= votes[#votes] then votes[#votes + 1] = written end
   end
-  return "[" .. table.concat(votes, ",") .. "]"
+  if not is_ssz then return "[" .. table.concat(votes, ",") .. "]" end
+  return (get_member(m, "attester_index") and "" or pack_offsets(votes)) .. table.concat(votes)
 end
 
 -- Half of a slashing. Only one that a single validator has signed gets a `validator`.
@@ -179,27 +255,28 @@ local function write_slashing(m, is_decoded)
 end
 
 -- A vote that m:relabel has made a slashing stands in both halves, which the attack then changes.
-local function read_slashing(body, is_named)
-  if not body:find("^%s*%[") then return write_slashing(from_json(body), true) end
-  local vote = from_json(read_votes(body, is_named))
+local function read_slashing(body)
+  local slashing = body:find("^%s*{") and try(from_json, body)
+  if slashing then return write_slashing(slashing, true) end
+  local vote = from_json(read_votes(body))
   local half = { attesting_indices = { vote.validator }, data = vote.data, signature = vote.signature }
   return write_slashing({ attestation_1 = half, attestation_2 = half }, true)
 end
 
-local function is_version_2(path) return path:find("^/eth/v2/") ~= nil end
-
+-- Answers on the path of the votes are objects. Votes that are not read leave safety open.
 local function decode_body(body, c)
-  local path, first = c.path, body:match("^%s*(.?)")
-  if path:find(VOTES) and first ~= "{" then return try(read_votes, body, is_version_2(path)) end
-  if path:find(SLASHINGS) then return try(read_slashing, body, is_version_2(path)) or "{}" end
+  local path, first = c.path:match("^[^?]*"), body:match("^%s*(.?)")
+  if path:find(VOTES) then return try(read_votes, body) or first == "{" and body or nil end
+  if path:find(SLASHINGS) then return try(read_slashing, body) or "{}" end
   if first == "{" then try(learn, path, body) end
   return (first == "{" or first == "[") and body or "{}"
 end
 
 local function encode_body(text, c)
+  local path = c.path:match("^[^?]*")
   if not text:find('"pubkey":', 1, true) then return text end
-  if c.path:find(VOTES) then return write_votes(from_json(text), is_version_2(c.path)) end
-  return c.path:find(SLASHINGS) and write_slashing(from_json(text)) or text
+  if path:find(VOTES) then return write_votes(from_json(text)) end
+  return path:find(SLASHINGS) and write_slashing(from_json(text)) or text
 end
 
 -- ---- rows ----

@@ -3,8 +3,9 @@
 
     mock.py node ID | validators | signer
 
-$MOCK lists variations: v2 (the API since Electra), reshuffled (node 3 has other duties from epoch 5 on), deaf (nodes ignore evidence),
-forked (node 3 has another chain from epoch 3 on), careless (validator 5 votes twice).
+$MOCK lists variations: v2 (the paths of version 2), electra (votes name their validator), committee-bits (they name their committee by a
+bit), ssz (votes are posted in SSZ), garbled (those of node 2 are posted in no form of the API), reshuffled (node 3 has other duties from
+epoch 5 on), deaf (nodes ignore evidence), forked (node 3 has another chain from epoch 3 on), careless (validator 5 votes twice).
 """
 import base64
 import hashlib
@@ -60,7 +61,8 @@ def call(node: int, path: str, body: Any = None) -> Any:
     """Each call has a connection of its own."""
     connection = http.client.HTTPConnection(f"10.6.0.{node + 1}", 9000 if path == "/gossip" else 9596, timeout=2)
     try:
-        connection.request("GET" if body is None else "POST", path, body and json.dumps(body), {"Content-Type": "application/json"})
+        kind, payload = ("octet-stream", body) if isinstance(body, bytes) else ("json", body and json.dumps(body))
+        connection.request("GET" if body is None else "POST", path, payload, {"Content-Type": "application/" + kind})
         return json.load(connection.getresponse()).get("data")
     except (OSError, http.client.HTTPException, ValueError):
         return None
@@ -123,7 +125,8 @@ class Node(http.server.BaseHTTPRequestHandler):
         return None
 
     def do_POST(self) -> None:
-        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
+        payload = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = None if self.path.endswith("/attestations") else json.loads(payload or "null")
         answer = json.dumps({"data": self.find_answer(self.path.split("?")[0].split("/"), body)}).encode()
         self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(answer), answer))
 
@@ -135,9 +138,35 @@ def make_vote(node: int, duty: Any, head_slot: int) -> Any:
     data = {"slot": duty["slot"], "index": "0", "beacon_block_root": find_root(node, head_slot),
             "source": find_checkpoint(node, epoch - 1), "target": {"epoch": str(epoch), "root": find_root(node, epoch * SLOTS)}}
     signer = {"aggregation_bits": f"0x{4 | 1 << int(duty['validator_committee_index']):02x}"}
-    if "v2" in VARIATIONS:
+    if "committee-bits" in VARIATIONS:
+        signer["committee_bits"] = "0x01"
+    if "electra" in VARIATIONS:
         signer = {"committee_index": "0", "attester_index": duty["validator_index"]}
     return {**signer, "data": data, "signature": sign(int(duty["validator_index"]), data)}
+
+
+def pack(value: Any) -> bytes:
+    """SSZ of members with a fixed size."""
+    if isinstance(value, str):
+        return bytes.fromhex(value[2:]) if value.startswith("0x") else int(value).to_bytes(8, "little")
+    return b"".join(pack(member) for member in value.values())
+
+
+def pack_votes(votes: list[Any]) -> bytes:
+    if "electra" in VARIATIONS:
+        return b"".join(pack(vote) for vote in votes)
+    offsets, packed = b"", b""
+    for vote in votes:
+        fixed = pack(vote["data"]) + pack(vote["signature"]) + pack(vote.get("committee_bits", "0x"))
+        offsets += (4 * len(votes) + len(packed)).to_bytes(4, "little")
+        packed += (4 + len(fixed)).to_bytes(4, "little") + fixed + pack(vote["aggregation_bits"])
+    return offsets + packed
+
+
+def write_votes(node: int, votes: list[Any]) -> Any:
+    if node == 2 and "garbled" in VARIATIONS:
+        return {"votes": votes}
+    return pack_votes(votes) if "ssz" in VARIATIONS else votes
 
 
 def run_validators() -> None:
@@ -154,7 +183,7 @@ def run_validators() -> None:
             if "careless" in VARIATIONS:
                 votes += [make_vote(node, duty, slot - 1) for duty in due if duty["validator_index"] == "5" and slot >= 3 * SLOTS]
             if votes:
-                call(node, API + "/beacon/pool/attestations", votes)
+                call(node, API + "/beacon/pool/attestations", write_votes(node, votes))
                 call(node, API + "/validator/aggregate_and_proofs", [{}])
 
 
