@@ -15,6 +15,7 @@
 #include "oracles/facts/certificate.h"
 #include "oracles/facts/offers.h"
 #include "oracles/facts/table.h"
+#include "oracles/facts/unread.h"
 #include "proxy/base/random.h"
 
 #define CARRIERS                                                                                                       \
@@ -209,6 +210,10 @@ static void check_entered_view(struct tc_oracle *o, const struct tc_observation 
     if (tc_protocol_leader(env->protocol, &env->protocol_env, view) == observation->node)
         return;
     offer->reported = true;
+    if (tc_unread_find_offer(env->unread, observation->node, 0)) { /* it may have been a good new view */
+        o->unexplained++;
+        return;
+    }
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
     tc_finding_set_cause(&f, "entered-view");

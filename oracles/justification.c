@@ -2,12 +2,14 @@
  * it sent before and all that were offered to it. The protocol defines the rules (protocol->justifier). This file
  * selects the replicas and collects the evidence.
  *
- * Not judged where traffic bypasses the proxy: a replica may then have received messages that were not seen. */
+ * Not judged where traffic bypasses the proxy: a replica may then have received messages that were not seen. Nor is
+ * it judged if a step lacks its grounds and these may lie in a message that was not read. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "oracles/facts/oracles.h"
+#include "oracles/facts/unread.h"
 
 #define UNJUDGED_MAX                                                                                                   \
     9 /* with more unjudged statements than this for each judged one, the oracle does not judge the run */
@@ -30,8 +32,9 @@ struct tc_oracle {
     struct tc_justifier *justifier;
     const struct tc_observation *now; /* the observation being judged */
     uint64_t breaches, excused;
-    bool has_withheld; /* the attack has kept a message back; that counts as effective only later */
-    bool bypassed;     /* a link was spliced: nothing more is judged */
+    uint64_t unexplained; /* breaches that may rest on messages that were not read */
+    bool has_withheld;    /* the attack has kept a message back; that counts as effective only later */
+    bool bypassed;        /* a link was spliced: nothing more is judged */
 };
 
 static void add_supporting_vote(struct tc_finding *f, const struct tc_oracle_env *env, struct tc_slice frame,
@@ -161,11 +164,24 @@ static void describe_breach(struct tc_finding *f, const struct tc_breach *breach
         tc_text_add(&t, " (%s)", breach->section);
 }
 
+/* Stated rules follow the unread messages of each slot by themselves, and report only what these cannot excuse. */
+static bool may_rest_on_unread(const struct tc_oracle *o, const struct tc_breach *breach)
+{
+    const struct tc_statement *s = breach->statement;
+    const uint64_t sequence = breach->sequence || !s || !s->has_sequence ? breach->sequence : s->sequence;
+    return !breach->is_evident && !o->env->protocol->has_stated_rules &&
+           tc_unread_find_offer(o->env->unread, breach->replica, sequence);
+}
+
 static void take_breach(void *self, const struct tc_breach *breach)
 {
     struct tc_oracle *o = self;
     if (!tc_oracle_judges(o->env, breach->replica) || !o->env->links_complete) {
         o->excused++;
+        return;
+    }
+    if (may_rest_on_unread(o, breach)) {
+        o->unexplained++;
         return;
     }
     o->breaches++;
@@ -286,6 +302,23 @@ static void describe_rules(const struct tc_oracle *o, struct tc_text *t)
         tc_text_add(t, "; rules turned off: %s", off);
 }
 
+/* Steps that the messages seen do not explain. Where unread traffic may hold their grounds, safety stays open, too. */
+static void describe_unexplained(const struct tc_oracle *o, uint64_t count, struct tc_oracle_result *result,
+                                 struct tc_text *t)
+{
+    char traffic[sizeof result->reason];
+    struct tc_text unread = tc_text_begin(traffic, sizeof traffic);
+    result->status = TC_NOT_JUDGED;
+    result->has_failed = tc_unread_describe(o->env->unread, &unread);
+    tc_text_add(t, "the messages that were read do not explain ");
+    tc_text_number(t, count);
+    tc_text_add(t, " step%s of correct replicas, ", count == 1 ? "" : "s");
+    if (result->has_failed)
+        tc_text_add(t, "and turncoat could not read %s; ", traffic);
+    else
+        tc_text_add(t, "so others may take a way past turncoat; ");
+}
+
 static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     result->justifier = o->justifier;
@@ -310,6 +343,11 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         result->status = TC_NOT_JUDGED;
         tc_text_add(&t, "'%s' could carry votes, and has no row: describe it, or name it in rules.ignore; ", hidden);
         why = "they may rest on it";
+    }
+    const uint64_t unexplained = o->unexplained + (ops->unexplained ? ops->unexplained(o->justifier) : 0);
+    if (unexplained > 0) {
+        describe_unexplained(o, unexplained, result, &t);
+        why = "the messages that they depend on were not seen";
     }
     tc_text_number(&t, judged);
     tc_text_add(&t, " statements judged");

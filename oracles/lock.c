@@ -22,6 +22,7 @@
 #include "oracles/facts/chain.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/proofs.h"
+#include "oracles/facts/unread.h"
 #include "proxy/base/random.h"
 
 #define LOCKS_MAX 16 /* kept for one replica: as many as the views by which its links may differ */
@@ -191,9 +192,11 @@ static void judge_vote(struct tc_oracle *o, uint16_t signer, bool spoken, const 
     if (!lock || block->justify_view > lock->at.view)
         return;
     const int extends = tc_chain_extends(o->chain, at->digest, &lock->at);
-    if (extends == 0)
+    /* A message that was not read may have proposed the block with a later certificate. */
+    const bool is_unknown = extends < 0 || (extends == 0 && tc_unread_find_offer(o->env->unread, signer, at->sequence));
+    if (extends == 0 && !is_unknown)
         report_vote(o, signer, spoken, block, lock, now_ns);
-    else if (extends < 0 && spoken && correct)
+    else if (is_unknown && spoken && correct)
         o->unjudged++;
 }
 
@@ -272,7 +275,11 @@ static void judge_prevote(struct tc_oracle *o, uint16_t signer, const struct tc_
         o->unjudged++;
         return;
     }
-    if (!may_be_unlocked(o, lock, at, signer))
+    if (may_be_unlocked(o, lock, at, signer))
+        return;
+    if (tc_unread_find_offer(o->env->unread, signer, at->sequence))
+        o->unjudged++;
+    else
         report_prevote(o, signer, at, lock, now_ns);
 }
 

@@ -24,6 +24,7 @@
 #include <stdlib.h>
 
 #include "oracles/facts/oracles.h"
+#include "oracles/facts/unread.h"
 
 #define SHARE_MIN    0.9 /* share of its votes that a correct replica sends on every edge */
 #define DEVIATIONS   6.0
@@ -32,6 +33,7 @@
 #define MOMENT_NS    UINT64_C(50000000)
 #define WORST        2  /* moments with losses that are not counted */
 #define COPIES_MIN   64 /* sent votes that show whether others get the same ones */
+#define UNREAD_BATCH 10 /* votes that one unread message is taken to hold */
 #define OPEN_MAX     64 /* slots for which votes may still arrive */
 
 struct edge {
@@ -342,6 +344,15 @@ static bool serves_another(const struct tc_oracle *o, uint32_t from)
     return false;
 }
 
+/* The missing votes may be among the messages of the edge that were not read, if these are as many as a tenth of them:
+ * a message may hold several. */
+static bool may_be_unread(const struct tc_oracle *o, uint32_t from, uint32_t to)
+{
+    const struct edge *edge = find_edge(o, from, to);
+    return tc_unread_count_on(o->env->unread, (uint16_t)from, (uint16_t)to) * UNREAD_BATCH >=
+           edge->expected - edge->sent;
+}
+
 static void report_edge(struct tc_oracle *o, uint64_t now_ns, uint16_t from, uint16_t to)
 {
     const struct edge *edge = find_edge(o, from, to);
@@ -388,8 +399,10 @@ static void participation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
             expected += edge->expected;
             sent += edge->sent;
             delivered += edge->delivered;
-            result->compared += edge->expected >= EXPECTED_MIN;
-            if (is_suspicious(edge) && serves_another(o, from))
+            const bool is_short = is_suspicious(edge) && serves_another(o, from);
+            const bool is_open = is_short && may_be_unread(o, from, to);
+            result->compared += edge->expected >= EXPECTED_MIN && !is_open;
+            if (is_short && !is_open)
                 report_edge(o, now_ns, (uint16_t)from, (uint16_t)to);
         }
     }

@@ -28,6 +28,7 @@ enum tc_status {
 struct tc_executions;
 struct tc_pace;
 struct tc_proofs;
+struct tc_unread_account;
 
 /* One message or fact of a finding's evidence. The judge owns copies of the bytes. */
 struct tc_evidence {
@@ -100,6 +101,7 @@ struct tc_oracle_env {
     struct tc_proofs *proofs; /* proofs for the oracle accountability (proofs.h) */
     /* what replicas executed (executions.h); the judge updates it before an oracle receives the execution */
     struct tc_executions *executions;
+    struct tc_unread_account *unread; /* traffic that was not understood (unread.h); NULL in the simulation */
     /* Reports a finding; the judge copies it. Call from observe or finish. The judge drops findings of a safety
      * property against nodes in the Byzantine set. */
     void (*report)(void *judge, const struct tc_finding *finding);
@@ -122,7 +124,7 @@ struct tc_oracle_result {
     char untested[384]; /* why a claim of this property is open, also if it HOLDS; "": `status` and `reason` tell */
     char shown[200];    /* what shows the claim, also if it is NOT_JUDGED; "": `compared` and `unit` */
     bool foreign;       /* not judged because the protocol has nothing that it judges: shown only with --verbose */
-    bool has_failed;    /* it could not judge because of a mistake in its script or description: see `reason` */
+    bool has_failed;    /* it could not judge because of a mistake in its script, or unread messages: see `reason` */
     const struct tc_measure *measures; /* valid as long as the oracle */
     size_t measure_count;
     const struct tc_justifier *justifier; /* by which it judged, valid as long as the oracle; NULL: none */

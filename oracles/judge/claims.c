@@ -6,6 +6,7 @@
 
 #include "internal.h"
 #include "oracles/facts/oracles.h"
+#include "oracles/facts/unread.h"
 
 /* ---- names that the user gives ---- */
 
@@ -130,7 +131,8 @@ static bool has_caught(const struct tc_judge *judge)
 
 static bool wants_evidence(const struct tc_judge *judge)
 {
-    return judge->config.expect_evidence > 0 || is_listed(judge->config.require, "evidence");
+    return (judge->config.expect_evidence > 0 && !tc_lies_prove_nothing(&judge->lies)) ||
+           is_listed(judge->config.require, "evidence");
 }
 
 /* True if the attack has yet to do something that a claim needs. */
@@ -207,6 +209,19 @@ static void add_run(struct tc_judge *judge)
         }
 }
 
+/* A script knows only the messages that were read. If others kept safety open, its reason for an open premise may be
+ * false, so this one comes first. */
+static void add_unread_premise(struct tc_judge *judge, const struct tc_claim *check)
+{
+    char traffic[sizeof check->text];
+    struct tc_text t = tc_text_begin(traffic, sizeof traffic);
+    if (!judge->unread[0] || check->outcome != TC_OPEN || strcmp(check->name, "premise") != 0 ||
+        !tc_unread_describe(judge->env.unread, &t))
+        return;
+    t = add_outcome(judge, "premise", TC_OPEN, NULL);
+    tc_text_add(&t, "the messages that the attack waited for may be among those that were not read: %s", traffic);
+}
+
 static void add_premise_and_checks(struct tc_judge *judge)
 {
     static const char *const unexplained[] = {[TC_SHOWN] = "the attack's check holds",
@@ -218,10 +233,13 @@ static void add_premise_and_checks(struct tc_judge *judge)
     const enum tc_lies_outcome lies = tc_lies_describe(&judge->lies, &text);
     if (lies == TC_LIES_OPEN) /* it explains an open premise of the script, and overrules one that is shown */
         add_text(judge, "premise", TC_OPEN, of_lies);
+    else if (lies == TC_LIES_SHOWN && tc_lies_prove_nothing(&judge->lies)) /* it says why no evidence is claimed */
+        add_text(judge, "premise", TC_SHOWN, of_lies);
     for (size_t i = 0; i < judge->check_count; i++) {
         const struct tc_claim *check = &judge->checks[i];
         const bool is_aside = check->outcome == TC_BROKEN && (is_listed(judge->config.waive, check->name) ||
                                                               is_listed(judge->config.waive, tc_oracle_checks.name));
+        add_unread_premise(judge, check);
         if (!is_aside)
             add_text(judge, check->name, check->outcome, check->text[0] ? check->text : unexplained[check->outcome]);
     }
@@ -346,7 +364,10 @@ static void add_evidence(struct tc_judge *judge)
             tc_nodeset_union(&caught, &judge->subscribers[i].named);
     struct tc_text t = add_outcome(judge, "evidence", tc_nodeset_empty(&caught) ? TC_OPEN : TC_SHOWN, NULL);
     if (tc_nodeset_empty(&caught)) {
-        tc_text_add(&t, "no detector caught the traitor, although the scenario expects it");
+        tc_text_add(&t, "%s",
+                    tc_lies_prove_nothing(&judge->lies)
+                        ? TC_LIES_UNPLACED
+                        : "no detector caught the traitor, although the scenario expects it");
         return;
     }
     tc_text_whos(&t, &caught);

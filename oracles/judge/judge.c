@@ -7,6 +7,7 @@
 #include "oracles/facts/executions.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/proofs.h"
+#include "oracles/facts/unread.h"
 #include "proxy/base/nodeset.h"
 
 static bool is_oracle_disabled(const struct tc_judge_config *config, const struct tc_oracle_class *oracle)
@@ -114,7 +115,9 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
         tc_votes_set_faults(judge->env.votes, &judge->faults, &config->signed_for);
     judge->env.proofs = tc_proofs_new();
     judge->env.executions = tc_executions_new(&judge->env);
-    if (!judge->env.votes || !judge->env.proofs || !judge->env.executions || tc_judge_open_groups(judge) != 0 ||
+    judge->env.unread = config->is_simulated ? NULL : calloc(1, sizeof *judge->env.unread);
+    if (!judge->env.votes || !judge->env.proofs || !judge->env.executions ||
+        (!judge->env.unread && !config->is_simulated) || tc_judge_open_groups(judge) != 0 ||
         make_subscribers(judge) != 0) {
         tc_judge_free(judge);
         return NULL;
@@ -140,6 +143,7 @@ void tc_judge_free(struct tc_judge *judge)
     tc_judge_free_groups(judge->groups);
     tc_executions_free(judge->env.executions);
     tc_proofs_free(judge->env.proofs);
+    free(judge->env.unread);
     tc_votes_free(judge->env.votes);
     free(judge);
 }
@@ -251,6 +255,8 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
     if ((unsigned)observation->kind >= TC_OBS_COUNT)
         return;
     judge->order++;
+    if (judge->env.unread)
+        tc_unread_observe(judge->env.unread, judge->config.protocol, judge->config.env.cluster, observation);
     if (judge->lies.forged)
         tc_lies_observe(&judge->lies, &judge->env, observation);
     if (observation->kind != TC_OBS_MESSAGE)

@@ -114,6 +114,10 @@ void tc_judge_distrust(struct tc_judge *judge, const char *why);
  * what is missing and what to add; that of the first call is copied. */
 void tc_judge_unread(struct tc_judge *judge, const char *why);
 
+/* The account of the traffic that was not understood (oracles/facts/unread.h), owned by the judge; NULL in the
+ * simulation. */
+struct tc_unread_account *tc_judge_unread_account(const struct tc_judge *judge);
+
 /* The decision rate says nothing about the replicas: the oracle `performance` is not judged, for this reason. `why` is
  * borrowed until tc_judge_finish. */
 void tc_judge_ignore_speed(struct tc_judge *judge, const char *why);

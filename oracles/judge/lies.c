@@ -107,6 +107,7 @@ static bool is_lie(const struct tc_lies *lies, const struct tc_message *m)
 static void note_lie(struct tc_lies *lies, const struct tc_protocol *protocol, const struct tc_message *m)
 {
     lies->delivered++;
+    lies->unplaced += m->statement_count > 0 && m->statements[0].kind == TC_KIND_VOTE && !m->statements[0].has_view;
     const char *field = lies->is_taken_up ? NULL : find_stale_signature(protocol, m);
     if (!field)
         return;
@@ -140,6 +141,7 @@ static void note_message(struct tc_lies *lies, const struct tc_oracle_env *env, 
         if (o->message.delivered && !tc_nodeset_has(&env->faults->signed_for, m->to) && is_lie(lies, m))
             note_lie(lies, env->protocol, m);
     } else if (o->message.sent && m->statement_count > 0 && s->kind == TC_KIND_VOTE) {
+        lies->has_views |= s->has_view;
         note_support(lies, s->signer, &s->value, s->has_sequence ? &s->sequence : NULL);
     }
 }
@@ -156,6 +158,11 @@ void tc_lies_observe(struct tc_lies *lies, const struct tc_oracle_env *env, cons
         struct tc_text t = tc_text_begin(lies->refusal, sizeof lies->refusal);
         tc_text_add(&t, "%s", observation->text);
     }
+}
+
+bool tc_lies_prove_nothing(const struct tc_lies *lies)
+{
+    return lies->has_views && lies->delivered > 0 && lies->unplaced == lies->delivered;
 }
 
 enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text *t)
@@ -181,5 +188,7 @@ enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text
     const uint64_t count = lies->delivered - lies->refused;
     tc_text_number(t, count);
     tc_text_add(t, count == 1 ? " forged message reached a correct node" : " forged messages reached correct nodes");
+    if (tc_lies_prove_nothing(lies))
+        tc_text_add(t, "; " TC_LIES_UNPLACED);
     return TC_LIES_SHOWN;
 }

@@ -26,7 +26,9 @@ struct tc_lies {
     uint64_t unsigned_count;   /* delivered lies that kept the signature of another message */
     const char *unsigned_type; /* the first one's row, and its field that looks like a signature */
     char unsigned_field[TC_NAME_MAX];
-    bool is_taken_up; /* a correct replica voted for an unsigned lie, or decided it */
+    uint64_t unplaced; /* delivered lies that are votes without a view */
+    bool has_views;    /* a genuine vote had one */
+    bool is_taken_up;  /* a correct replica voted for an unsigned lie, or decided it */
     uint64_t waiting_count;
     struct tc_lie waiting[TC_LIES_KEPT];
 };
@@ -35,6 +37,14 @@ enum tc_lies_outcome { TC_LIES_NONE = 0 /* nothing was forged */, TC_LIES_SHOWN,
 
 /* Reads any observation. env->faults must be current. */
 void tc_lies_observe(struct tc_lies *lies, const struct tc_oracle_env *env, const struct tc_observation *observation);
+
+#define TC_LIES_UNPLACED                                                                                               \
+    "the forged votes name no view, and no proposal of their values was sent, so they contradict no other vote and "   \
+    "are no evidence"
+
+/* Whether all lies are votes whose view is that of their value, where no replica has seen the value proposed. No
+ * detector can convict their signer. */
+bool tc_lies_prove_nothing(const struct tc_lies *lies);
 
 /* The premise as of now. Appends to `t` what was shown, or what is missing; nothing for TC_LIES_NONE. */
 enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text *t);

@@ -132,6 +132,11 @@ bool tc_judge_is_distrusted(const struct tc_judge *judge, const struct subscribe
     return is_violated;
 }
 
+struct tc_unread_account *tc_judge_unread_account(const struct tc_judge *judge)
+{
+    return judge->env.unread;
+}
+
 void tc_judge_unread(struct tc_judge *judge, const char *why)
 {
     if (!judge || judge->unread[0])

@@ -168,12 +168,18 @@ static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     return rc;
 }
 
+static int check_scheme(const struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
+{
+    const uint32_t schemes = node->id < TC_REPLICAS_MAX ? nodes->session->protocol->key_schemes : 0;
+    return tc_keyring_check_scheme(nodes->session->keys, node->id, schemes, err);
+}
+
 int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
 {
     const char *file = nodes->scenario->cluster.path;
-    if (node->public_key[0] && add_public(nodes, node, err) < 0)
+    if (node->public_key[0] && (add_public(nodes, node, err) < 0 || check_scheme(nodes, node, err) < 0))
         return tc_error_wrap(err, "%s:%u: public_key of replica %u", file, node->address_line, node->id);
-    if (node->key[0] && add_secret(nodes, node, err) < 0)
+    if (node->key[0] && (add_secret(nodes, node, err) < 0 || check_scheme(nodes, node, err) < 0))
         return tc_error_wrap(err, "%s:%u: key of replica %u (%s)", file, node->address_line, node->id, node->key);
     return 0;
 }

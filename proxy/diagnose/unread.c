@@ -1,6 +1,7 @@
 /* Messages between replicas that could not be read, and might be proposals or votes. */
 #include "checks.h"
 
+#include "oracles/facts/unread.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 
@@ -75,6 +76,21 @@ static void check_message(struct tc_run_checks *checks, const struct tc_protocol
         u->buckets[bucket].undecoded += is_new_content(u, found.payload);
 }
 
+/* A message whose path or type says that it holds votes, and of which nothing was read. Clients may post votes, too. */
+static void check_vital(struct tc_run_checks *checks, const struct tc_protocol *p, const struct tc_message *m)
+{
+    struct tc_run_unread *u = &checks->reading;
+    struct tc_unread what;
+    if (u->why[0] || !tc_protocol_find_unread(p, m, &what) || what.weight != TC_UNREAD_VITAL)
+        return;
+    struct tc_text t = tc_text_begin(u->why, sizeof u->why);
+    tc_text_who(&t, m->from);
+    tc_text_add(&t,
+                " sent a %s message in a form of which nothing is read: check `schema` and `decode` with 'turncoat "
+                "protocol --trace'",
+                what.type);
+}
+
 void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observation *observation)
 {
     struct tc_run_unread *u = &checks->reading;
@@ -89,6 +105,9 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
         tc_links_add(&u->changed, m->from, m->to); /* in both directions: the receiver may answer with an error */
     } else if (m && !m->touched && observation->message.sent && is_genuine(checks, m->from, m->to)) {
         check_message(checks, p, m);
+        check_vital(checks, p, m);
+    } else if (m && !m->touched && m->from >= TC_CLIENT_FIRST && m->to < checks->session->cluster.n) {
+        check_vital(checks, p, m);
     } else if (!m && !observation->is_gap && !u->why[0] && is_genuine(checks, observation->node, observation->peer)) {
         const char *failure = tc_audit_get_failures(p).framing;
         if (failure)
@@ -169,6 +188,14 @@ static void excuse_failures(const struct tc_run_checks *checks, const struct tc_
     const struct tc_audit_failures failures = tc_audit_get_failures(p);
     if (failures.vital || failures.decision)
         tc_judge_excuse(judge, failures.vital ? failures.vital : failures.decision);
+}
+
+const char *tc_run_unread_note(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
+{
+    struct tc_text t = tc_text_begin(text, TC_UNREAD_SIZE);
+    tc_text_add(&t, "not read, although they may hold proposals or votes: ");
+    const bool is_expected = checks->pass_through || checks->session->protocol->is_undecoded;
+    return !is_expected && tc_unread_describe(tc_judge_unread_account(checks->session->judge), &t) ? text : NULL;
 }
 
 const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, char text[static TC_UNREAD_SIZE])

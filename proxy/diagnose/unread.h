@@ -38,6 +38,9 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
  * report, in `text`, or NULL. */
 const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, char text[static TC_UNREAD_SIZE]);
 
+/* The note that names the unread traffic which may matter, in `text`; NULL: there is none. Call it after that. */
+const char *tc_run_unread_note(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE]);
+
 /* Each of these returns the reason in `text`, or NULL if everything was read. */
 
 /* unread.c: messages that could not be framed or decoded. */

@@ -115,7 +115,7 @@ static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char t
 static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summary, struct tc_run_info *info)
 {
     static char unused[200], added[200], waivers[240], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
-        description[TC_RUN_DESCRIPTION_MAX];
+        description[TC_RUN_DESCRIPTION_MAX], unread[TC_UNREAD_SIZE];
     const struct tc_run_request *request = run->request;
     for (size_t i = 0; i < sizeof request->notes / sizeof *request->notes; i++)
         tc_run_note(info, TC_NOTE_COMMAND, request->notes[i]);
@@ -134,6 +134,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_note(info, TC_NOTE_UNUSED_MODELS, tc_run_unused_models(run, unused));
     tc_run_note(info, TC_NOTE_TLS, tc_run_tls_note(&run->nodes));
     tc_run_note(info, TC_NOTE_DESCRIPTION_FAILURE, tc_run_description_failure(&run->checks));
+    tc_run_note(info, TC_NOTE_UNDECODED, tc_run_unread_note(&run->checks, unread));
     tc_run_note(info, TC_NOTE_SIGNERS, tc_run_signers_note(&run->checks));
     if (!run->session.script)
         tc_run_note(info, TC_NOTE_DESCRIPTION_FAULT, tc_run_description_fault(&run->checks, description));

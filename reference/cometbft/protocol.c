@@ -218,6 +218,7 @@ const struct tc_protocol tc_cometbft = {
     .commit_word = "precommit",
     .frame = get_frame_len,
     .decode = tc_cometbft_decode,
+    .find_unread = tc_cometbft_find_unread,
     .attribute = tc_cometbft_attribute,
     .encode = tc_cometbft_encode,
     .sign = tc_cometbft_sign,

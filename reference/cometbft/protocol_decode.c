@@ -19,7 +19,9 @@
 #include "protocol_parts.h"
 #include "proxy/base/cursor.h"
 #include "proxy/base/random.h"
+#include "reference/protocol/auditor.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define EVIDENCE_MAX          1024 /* pieces of evidence read from a message */
@@ -320,6 +322,29 @@ int tc_cometbft_decode(const struct tc_protocol *self, struct tc_slice frame, st
     }
     m->decoded = true;
     return 0;
+}
+
+/* Forks and later releases add channels and types. Those of the mempool, of peer exchange and of state sync hold no
+ * votes. Of a long message only the first TC_FRAME_MAX bytes are counted. */
+bool tc_cometbft_find_unread(const struct tc_protocol *self, const struct tc_message *m, struct tc_unread *out)
+{
+    if (m->frame.len < TC_CHANNEL_FRAME_HEAD)
+        return true;
+    struct tc_slice body = {m->frame.data + TC_CHANNEL_FRAME_HEAD, m->frame.len - TC_CHANNEL_FRAME_HEAD};
+    uint8_t channel = m->frame.data[TC_CHANNEL_FRAME_HEAD - 1];
+    uint32_t number = 0;
+    if (channel == TC_CHANNEL_LONG && body.len > 0) {
+        channel = body.data[0];
+        out->bytes = TC_FRAME_MAX;
+        snprintf(out->type, sizeof out->type, "longer than 4 MiB");
+    } else if (read_wrapper(body, &number, &body)) {
+        snprintf(out->type, sizeof out->type, "field %u", (unsigned)number);
+    }
+    snprintf(out->channel, sizeof out->channel, "0x%02x", channel);
+    const uint32_t group = get_group(channel);
+    if (group == TC_COMETBFT_MEMPOOL || group == TC_COMETBFT_PEX || group == TC_COMETBFT_STATESYNC)
+        out->weight = TC_UNREAD_HARMLESS;
+    return true;
 }
 
 /* Encodes one frame: header, wrapper, body. */

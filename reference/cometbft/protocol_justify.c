@@ -38,6 +38,7 @@ const struct tc_justifier_ops tc_cometbft_justifier = {
     .set_time = tc_tendermint_justify_set_time,
     .finish = tc_tendermint_justify_finish,
     .counts = tc_tendermint_justify_counts,
+    .unexplained = tc_tendermint_justify_unexplained,
     .unjudged = "the powers or keys of the validators are not known, or messages were no longer stored",
     .destroy = tc_tendermint_justify_destroy,
 };

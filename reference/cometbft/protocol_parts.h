@@ -40,6 +40,7 @@ int tc_cometbft_row(uint32_t wire_type, uint32_t vote_type);
 /* Members of struct tc_protocol. */
 int tc_cometbft_decode(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
                        struct tc_message *m);
+bool tc_cometbft_find_unread(const struct tc_protocol *self, const struct tc_message *m, struct tc_unread *out);
 int tc_cometbft_encode(const struct tc_protocol *self, const struct tc_message *m, struct tc_arena *arena,
                        struct tc_slice *frame);
 void tc_cometbft_attribute(const struct tc_protocol *self, const struct tc_protocol_env *env, struct tc_message *m);

@@ -10,3 +10,11 @@ struct tc_audit_failures tc_audit_get_failures(const struct tc_protocol *protoco
 {
     return protocol->auditor ? protocol->auditor->failures(protocol) : (struct tc_audit_failures){0};
 }
+
+bool tc_protocol_find_unread(const struct tc_protocol *protocol, const struct tc_message *m, struct tc_unread *out)
+{
+    if (m->decoded && !protocol->has_unknown_messages)
+        return false;
+    *out = (struct tc_unread){.type = "undecoded", .weight = TC_UNREAD_UNKNOWN, .bytes = m->frame.len};
+    return protocol->find_unread ? protocol->find_unread(protocol, m, out) : !m->decoded;
+}

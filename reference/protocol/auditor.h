@@ -30,6 +30,25 @@ struct tc_undecoded {
     struct tc_slice payload; /* borrowed from the frame */
 };
 
+/* Whether a message that was not understood holds proposals, votes or certificates. */
+enum tc_unread_weight {
+    TC_UNREAD_HARMLESS = 0, /* no: by its channel, its type or its size */
+    TC_UNREAD_UNKNOWN,
+    TC_UNREAD_VITAL, /* its path or type says so */
+    TC_UNREAD_WEIGHTS
+};
+
+/* A message that was not understood. The names are printable ASCII. */
+struct tc_unread {
+    char channel[64]; /* a number like "0x50", or the path of a call; "": the link has no channels */
+    char type[48];    /* "undecoded" if nothing tells it */
+    enum tc_unread_weight weight;
+    uint64_t bytes;
+};
+
+/* Whether the message is not understood, with any protocol; then it fills `out`. */
+bool tc_protocol_find_unread(const struct tc_protocol *protocol, const struct tc_message *m, struct tc_unread *out);
+
 /* All functions are required. Those with `text` write their answer there and return it, or return NULL if there is
  * nothing to report. */
 struct tc_auditor {

@@ -122,6 +122,7 @@ struct tc_breach {
      * ordered another value). Copies owned by the justifier, valid until its next call. */
     const struct tc_slice *support;
     size_t support_count;
+    bool is_evident; /* what the replica was seen to send proves it, so no message that was not read can excuse it */
 };
 
 typedef void tc_breach_fn(void *self, const struct tc_breach *breach);
@@ -152,6 +153,9 @@ struct tc_justifier_ops {
     /* The name of a message without a description by which a step was not judged; NULL (returned, or this field): none.
      */
     const char *(*undescribed)(const struct tc_justifier *j);
+    /* The number of decisions that are not judged because the messages that must have led to them were not seen at all.
+     * NULL: the justifier reports those as breaches. */
+    uint64_t (*unexplained)(const struct tc_justifier *j);
     /* The names of the rules that are turned off; "": none. NULL (this field): none can be. */
     const char *(*off)(const struct tc_justifier *j);
     /* The index-th rule that is in force, and to how many steps it was applied. False: there are no more. NULL (this
@@ -183,6 +187,7 @@ enum tc_decision_source {
 
 struct tc_auditor;
 struct tc_editor;
+struct tc_unread;      /* auditor.h */
 struct tc_own_oracles; /* oracles/facts/oracle.h */
 
 struct tc_protocol {
@@ -195,6 +200,7 @@ struct tc_protocol {
     const struct tc_http_options *http;         /* for that transport; NULL: its defaults */
     enum tc_decision_source decided_by;
     struct tc_protocol_files files;
+    uint32_t key_schemes; /* bit set of enum tc_signature_scheme with which replicas sign; 0: not stated */
 
 #define CAPABILITY(name) bool name;
 #include "capabilities.def"
@@ -230,6 +236,10 @@ struct tc_protocol {
      * does not decode (m then is an `other` without statements), TC_ELIMIT if it needs more than the arena or
      * TC_STATEMENTS_MAX. Signatures are not checked. */
     int (*decode)(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena, struct tc_message *m);
+
+    /* Whether a message, decoded or not, is not understood; `out` then says what it is. See tc_protocol_find_unread,
+     * which fills `out` for a message that does not decode first. NULL: that is all that can be said. */
+    bool (*find_unread)(const struct tc_protocol *self, const struct tc_message *m, struct tc_unread *out);
 
     /* Decides whether `m` is part of a message of several frames, which scripts see as one. The protocol updates
      * `so_far`; the caller zeroes it when it forwards the kept frames. Called only for frames of traitors during the

@@ -17,7 +17,7 @@ void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m)
 
 /* ---- messages without a row ---- */
 
-static bool is_ignored(const struct tc_rules *rules, const char *name)
+bool tc_rules_is_ignored(const struct tc_rules *rules, const char *name)
 {
     for (uint32_t i = 0; i < rules->ignored_count; i++)
         if (strcmp(rules->ignored[i], name) == 0)
@@ -34,7 +34,7 @@ static void note_hidden(struct tc_justifier *j, struct replica *to, const struct
         return;
     if (m->touched && (m->statement_count == 0 || m->statements[0].type == 0)) {
         to->unread_at = j->events;
-    } else if (j->reader->name_hidden(j->protocol, m, name) && !is_ignored(j->rules, name)) {
+    } else if (j->reader->name_hidden(j->protocol, m, name) && !tc_rules_is_ignored(j->rules, name)) {
         to->hidden_at = j->events;
         memcpy(to->hidden, name, sizeof name);
     }

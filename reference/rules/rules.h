@@ -101,6 +101,9 @@ struct tc_rules_reader {
     bool (*has_failed)(const struct tc_protocol *protocol);
 };
 
+/* Whether `ignore` declares the messages or fields of this name harmless. */
+bool tc_rules_is_ignored(const struct tc_rules *rules, const char *name);
+
 /* The justifier of env->protocol; all arguments are borrowed for life. NULL if out of memory. */
 struct tc_justifier *tc_rules_create(const struct tc_rules *rules, const struct tc_rules_reader *reader,
                                      const struct tc_protocol_env *env, tc_breach_fn *sink, void *self);

@@ -333,6 +333,12 @@ static enum tc_truth may_decide_slot(struct tc_justifier *j, struct place *at)
     }
     if (!newest)
         best = truth_max(best, tc_rules_meets(j, at, j->rules->decide.premise));
+    struct voices alone = {0};
+    justify_add(&alone.signers, at->replica);
+    /* A replica that is a quorum alone may have decided in a view of which it has sent nothing yet. */
+    if (best == TC_NO && !is_known &&
+        tc_rules_is_quorum(j, slot, TC_STEP(TC_KIND_VOTE, j->rules->last), &alone) == TC_YES)
+        return TC_MAYBE;
     if (best == TC_NO && j->shortfall.premise)
         at->view = j->shortfall.view;
     return best;

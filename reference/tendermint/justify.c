@@ -319,3 +319,8 @@ void tc_tendermint_justify_counts(const struct tc_justifier *j, uint64_t *judged
     *unjudged = j->unjudged;
     *late = j->late;
 }
+
+uint64_t tc_tendermint_justify_unexplained(const struct tc_justifier *j)
+{
+    return j->unexplained;
+}

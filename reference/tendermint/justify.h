@@ -48,6 +48,7 @@ void tc_tendermint_justify_observed(struct tc_justifier *j, const struct tc_obse
 void tc_tendermint_justify_set_time(struct tc_justifier *j, uint64_t now_ns);
 void tc_tendermint_justify_finish(struct tc_justifier *j);
 void tc_tendermint_justify_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late);
+uint64_t tc_tendermint_justify_unexplained(const struct tc_justifier *j);
 void tc_tendermint_justify_destroy(struct tc_justifier *j);
 
 /* The replica requested the block of this height from a peer. If the answer is too long to decode, its decision is not

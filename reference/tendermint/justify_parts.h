@@ -72,6 +72,7 @@ struct tc_justifier {
     struct justify_set newborn; /* replicas that were first heard in round 0 of height 1 */
     uint64_t now_ns;
     uint64_t judged, unjudged, late;
+    uint64_t unexplained;  /* unjudged decisions of which no proposal, or no message at all, was seen */
     struct tc_arena arena; /* of the statement that is reported */
 };
 

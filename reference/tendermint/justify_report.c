@@ -90,7 +90,8 @@ void tc_tendermint_justify_report(struct tc_justifier *j, const struct tc_ballot
                           .section = rules[verdict.rule].section,
                           .time_ns = s ? s->time_ns : steps->decided_ns,
                           .view = s ? s->key.view : 0,
-                          .sequence = h->number};
+                          .sequence = h->number,
+                          .is_evident = verdict.rule == JUSTIFY_UNEXTENDED || verdict.rule == JUSTIFY_OVEREXTENDED};
     char place[32] = "", details[256] = "";
     if (s)
         snprintf(place, sizeof place, ", round %" PRIu64, s->key.view);

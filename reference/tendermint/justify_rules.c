@@ -127,6 +127,50 @@ static struct justify_verdict judge_precommits(const struct tc_justifier *j, con
     return verdict;
 }
 
+/* ---- steps whose grounds were not seen ---- */
+
+static bool is_majority_alone(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica)
+{
+    struct justify_set alone = {{0}};
+    justify_add(&alone, replica);
+    return tc_tendermint_justify_exceeds(j, h->number, &alone, 2);
+}
+
+static bool has_proposal(const struct tc_ballot_slot *h, const struct tc_value *name)
+{
+    for (const struct tc_ballot *b = h->newest; b; b = b->older)
+        if (b->key.step == JUSTIFY_PROPOSAL && tc_ballots_is_same_value(&b->key.value, name))
+            return true;
+    return false;
+}
+
+/* Whether several replicas prevoted for a block of which no proposal was seen. Each prevote may pass by itself, as the
+ * proposer's or as one that follows the majority, but they cannot all be explained so: the proposal took another way.
+ * Only a proposer that is a majority alone can lead the others to its block without it. */
+static bool is_proposed_unseen(const struct tc_justifier *j, const struct tc_ballot_slot *h,
+                               const struct tc_value *block)
+{
+    struct justify_set voters = {{0}};
+    if (has_proposal(h, block))
+        return false;
+    for (uint16_t replica = 0; replica < j->n; replica++)
+        for (const struct justify_said *s = justify_height(h)->of[replica].said; s; s = s->older) {
+            if (s->key.step != JUSTIFY_PREVOTE || !tc_ballots_is_same_value(&s->key.value, block))
+                continue;
+            if (is_majority_alone(j, h, replica) || has_proposal(h, &s->parts))
+                return false;
+            justify_add(&voters, replica);
+        }
+    return justify_count(&voters) > 1;
+}
+
+/* A replica that is a majority alone goes through rounds and decides without any peer. Its votes are gossiped later,
+ * and perhaps only after the run. A precommit for a block would have been its last one. */
+static bool may_have_decided_alone(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica)
+{
+    return is_majority_alone(j, h, replica) && !tc_tendermint_justify_lock(h, replica, UINT64_MAX);
+}
+
 /* ---- a height ---- */
 
 static void judge_said(struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
@@ -140,8 +184,12 @@ static void judge_said(struct tc_justifier *j, const struct tc_ballot_slot *h, u
         j->late += is_early;
         return;
     }
-    j->judged++;
     const struct justify_verdict verdict = judge_statement(j, h, replica, s);
+    if (verdict.rule == JUSTIFY_ALLOWED && s->key.step == JUSTIFY_PREVOTE && is_proposed_unseen(j, h, &s->key.value)) {
+        j->unjudged++;
+        return;
+    }
+    j->judged++;
     if (verdict.rule != JUSTIFY_ALLOWED)
         tc_tendermint_justify_report(j, h, replica, verdict, s);
 }
@@ -155,13 +203,18 @@ static void judge_decision(struct tc_justifier *j, const struct tc_ballot_slot *
         (h->number <= j->early || h->number <= j->replicas[replica].early) && !tc_tendermint_justify_saw_genesis(j);
     const struct justify_verdict verdict = judge_precommits(j, h, replica, &height->of[replica].decided);
     const bool is_allowed = verdict.rule == JUSTIFY_ALLOWED;
-    /* A fetched block can be too long to decode, and its commit with it. Without any
-     * statement about the height, the messages took another way. */
-    const bool is_unseen =
-        !h->newest || (justify_has(&height->asked, replica) && !justify_has(&height->answered, replica));
-    if (h->is_partial || is_early || !tc_tendermint_justify_can_weigh(j, h->number) || (!is_allowed && is_unseen)) {
+    /* A fetched block can be too long to decode, and its commit with it. */
+    const bool is_fetched = justify_has(&height->asked, replica) && !justify_has(&height->answered, replica);
+    if (h->is_partial || is_early || !tc_tendermint_justify_can_weigh(j, h->number) ||
+        (!is_allowed && (is_fetched || may_have_decided_alone(j, h, replica)))) {
         j->unjudged++;
         j->late += is_early;
+        return;
+    }
+    /* Without any statement about the height, the messages took another way. */
+    if (!h->newest || (is_allowed && is_proposed_unseen(j, h, &height->of[replica].decided))) {
+        j->unjudged++;
+        j->unexplained++;
         return;
     }
     j->judged++;

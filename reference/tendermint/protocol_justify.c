@@ -64,5 +64,6 @@ const struct tc_justifier_ops tc_tendermint_justifier = {
     .set_time = tc_tendermint_justify_set_time,
     .finish = tc_tendermint_justify_finish,
     .counts = tc_tendermint_justify_counts,
+    .unexplained = tc_tendermint_justify_unexplained,
     .destroy = tc_tendermint_justify_destroy,
 };

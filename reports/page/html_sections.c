@@ -167,6 +167,24 @@ static void add_run_box(struct tc_doc *boxes, const json_t *result)
     add_count_pair(box, "complaints of replicas", traffic, "complaints");
 }
 
+static void add_unread_box(struct tc_doc *boxes, const json_t *result)
+{
+    const json_t *kinds = json_object_get(json_object_get(result, "unread"), "kinds");
+    if (json_array_size(kinds) == 0)
+        return;
+    const struct box box = add_box(boxes, result, "Traffic that was not read");
+    for (size_t i = 0; i < json_array_size(kinds); i++) {
+        const json_t *kind = json_array_get(kinds, i);
+        const char *channel = tc_json_string(kind, "channel");
+        struct tc_buf *value = add_pair(box, tc_json_string(kind, "type"), NULL);
+        tc_buf_count(value, (uint64_t)tc_json_integer(kind, "messages"));
+        tc_buf_add(value, " messages, ");
+        tc_buf_count(value, (uint64_t)tc_json_integer(kind, "bytes"));
+        tc_buf_format(value, " bytes%s%s; holds votes: %s", *channel ? ", on channel " : "", channel,
+                      tc_json_string(kind, "holds_votes"));
+    }
+}
+
 /* Settings that a protocol without turncoat's own clients does not use. */
 static void add_reference_settings(struct box box, const json_t *c)
 {
@@ -203,6 +221,7 @@ void tc_page_setup(struct tc_doc *root, const json_t *result)
     struct tc_doc *section = tc_doc_section(root, "setup", "Configuration and environment");
     struct tc_doc *boxes = tc_doc_styled(section, TC_DOC_GROUP, "boxes", NULL);
     add_run_box(boxes, result);
+    add_unread_box(boxes, result);
     add_cluster_box(boxes, result);
     const struct box box = add_box(boxes, result, "Machine");
     add_pair(box, "system", tc_json_string(e, "system"));

@@ -3,11 +3,13 @@
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/shell.h"
+#include "proxy/base/worlds.h"
 #include "recorder_parts.h"
 #include "reports/json.h"
 #include "reports/virtual.h"
 #include "reports/words.h"
 #include "signatures.h"
+#include "unread.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -497,6 +499,8 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
     tc_json_set(result, "recoveries_ns", make_recoveries(info, input->metrics));
     tc_json_set(result, "cost", make_cost(protocol, info->cluster));
     tc_json_set(result, "traffic", make_traffic(r, input->stats));
+    if (input->judge && tc_judge_unread_account(input->judge) && tc_world_of(info->world)->has_wire)
+        tc_json_set(result, "unread", tc_unread_json(tc_judge_unread_account(input->judge)));
     tc_json_set(result, "duration_ns", tc_json_time(info->duration_ns));
     tc_json_set(result, "processor_ns", info->processor_ns ? tc_json_time(info->processor_ns) : json_null());
     if (info->virtual_record) {

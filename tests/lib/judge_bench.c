@@ -313,6 +313,15 @@ void bench_message_as(struct bench *b, uint16_t from, uint16_t to, const struct 
     bench_observe(b, o);
 }
 
+void bench_unread(struct bench *b, uint16_t from, uint16_t to)
+{
+    static const uint8_t bytes[64];
+    const struct tc_message m = {
+        .from = from, .to = to, .sender = TC_NODE_NONE, .type = "other", .frame = {bytes, sizeof bytes}};
+    bench_observe(
+        b, (struct tc_observation){.kind = TC_OBS_MESSAGE, .node = from, .peer = to, .message = {&m, true, true}});
+}
+
 void bench_accused(struct bench *b, uint16_t node, uint64_t sequence, char block, const struct toy *statements,
                    size_t count)
 {

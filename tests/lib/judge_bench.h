@@ -67,6 +67,8 @@ void bench_message(struct bench *b, uint16_t from, uint16_t to, const struct toy
 /* The same with a choice of sent, delivered and changed. */
 void bench_message_as(struct bench *b, uint16_t from, uint16_t to, const struct toy *statements, size_t count,
                       bool sent, bool delivered, bool touched);
+/* A message that does not decode, sent and delivered. */
+void bench_unread(struct bench *b, uint16_t from, uint16_t to);
 /* `node` reports that its decided block contains this evidence: two votes embedded in the first statement. */
 void bench_accused(struct bench *b, uint16_t node, uint64_t sequence, char block, const struct toy *statements,
                    size_t count);

@@ -50,6 +50,23 @@ static struct tc_message make_message(const struct tc_protocol *p, const char *t
     return decode_from(p, tc_arena_copy(&arena, slice_of(text)), (uint16_t)node);
 }
 
+/* The key is Ed25519's public key of RFC 8032, section 7.1; one without a format fits each scheme of its size. */
+static void test_a_key_of_another_kind_is_refused(void **state)
+{
+    const uint32_t p256 = make_signed("kind-p256", "ecdsa(\"P-256\", \"sha256\", { %s })", "hex")->key_schemes;
+    const uint32_t ed25519 = make_signed("kind-ed25519", "ed25519 { %s }", "hex")->key_schemes;
+    const struct tc_slice key = slice_of("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a");
+    struct tc_keyring *keys = make_keys();
+    struct tc_error err = {0};
+    assert_int_equal(tc_keyring_add_foreign_public(keys, 1, key, &err), 0);
+    assert_int_equal(tc_keyring_check_scheme(keys, 0, p256, &err), 0);
+    assert_int_equal(tc_keyring_check_scheme(keys, 9, p256, &err), 0); /* it has no key */
+    assert_int_equal(tc_keyring_check_scheme(keys, 1, ed25519, &err), 0);
+    assert_int_equal(tc_keyring_check_scheme(keys, 1, p256, &err), TC_EUSAGE);
+    assert_true(strstr(err.text, "P-256") && strstr(err.text, "Ed25519"));
+    tc_keyring_free(keys);
+}
+
 /* Signs the message as `node`, and changes what is signed. */
 static void check_signature(const struct tc_protocol *p, const struct tc_message *m, uint16_t node)
 {
@@ -226,6 +243,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_signatures),
+        cmocka_unit_test(test_a_key_of_another_kind_is_refused),
         cmocka_unit_test(test_missing_key),
         cmocka_unit_test(test_second),
         cmocka_unit_test(test_no_second),

@@ -18,11 +18,13 @@ static void begin(const char *sign)
 {
     static unsigned count; /* a name is taken once */
     char file[600];
-    (void)snprintf(file, sizeof file,
-                   "local slot = { view = 'view', sequence = 'seq', value = 'digest' }\n"
-                   "return protocol 'p%u' { summary = 's', schema = json {}, frame = delimited '\\n', type = 'type',\n"
-                   "  says = { propose = propose(slot), prepare = vote('prepare', slot) }, %s }",
-                   ++count, sign);
+    (void)snprintf(
+        file, sizeof file,
+        "local slot = { view = 'view', sequence = 'seq', value = 'digest' }\n"
+        "return protocol 'p%u' { summary = 's', schema = json {}, frame = delimited '\\n', type = 'type',\n"
+        "  says = { propose = propose(slot), prepare = vote('prepare', slot),\n"
+        "    commit = vote('commit', { view = 'of value', sequence = 'of value', value = 'digest' }) }, %s }",
+        ++count, sign);
     oracle_env.protocol = describe(file, NULL);
     forged = (struct tc_nodeset){0};
     tc_nodeset_add(&forged, 0);
@@ -121,6 +123,18 @@ static void test_a_signed_lie_may_be_refused(void **state)
     assert_int_equal(judge(), TC_LIES_SHOWN);
 }
 
+static void test_votes_for_a_value_without_a_view_are_no_evidence(void **state)
+{
+    begin("");
+    deliver("propose", 1, 2, 5, 1, PLAIN);
+    deliver("commit", 2, 1, 5, 1, PLAIN);
+    deliver("commit", 0, 1, 5, 2, PLAIN);
+    assert_int_equal(judge(), TC_LIES_SHOWN);
+    assert_true(tc_lies_prove_nothing(&lies));
+    deliver("prepare", 0, 1, 5, 2, PLAIN);
+    assert_false(tc_lies_prove_nothing(&lies));
+}
+
 static void test_signatures_are_known_by_name_and_size(void **state)
 {
     static const struct {
@@ -156,6 +170,7 @@ int main(void)
                                        cmocka_unit_test(test_an_unsigned_lie_counts_once_it_is_voted_for),
                                        cmocka_unit_test(test_an_unsigned_lie_counts_once_it_is_decided),
                                        cmocka_unit_test(test_a_signed_lie_may_be_refused),
+                                       cmocka_unit_test(test_votes_for_a_value_without_a_view_are_no_evidence),
                                        cmocka_unit_test(test_signatures_are_known_by_name_and_size)};
     return cmocka_run_group_tests(tests, open_folder, close_folder);
 }

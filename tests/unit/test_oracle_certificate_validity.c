@@ -132,6 +132,20 @@ static void entering_a_view_on_too_few_view_changes_is_a_breach(void **state)
     bench_close(&b);
 }
 
+static void an_unread_message_may_be_the_good_new_view(void **state)
+{
+    struct bench b;
+    struct toy s[32];
+    for (uint16_t to = 2; to <= 3; to++) {
+        bench_open(&b, 4, 1, NAME);
+        bench_traitor(&b, 1);
+        bench_message(&b, 1, 3, s, new_view(s, 2, false));
+        bench_unread(&b, 0, to);
+        bench_view(&b, 3, 1, true, 0);
+        assert_int_equal(bench_verdict(&b, NAME), to == 3 ? TC_INCONCLUSIVE : TC_VIOLATED);
+    }
+}
+
 static void an_invalid_certificate_in_a_new_view_is_a_breach(void **state)
 {
     struct bench b;
@@ -323,6 +337,7 @@ int main(void)
         cmocka_unit_test(a_long_run_is_judged_to_its_end),
         cmocka_unit_test(a_vote_delivered_before_is_not_verified_again),
         cmocka_unit_test(entering_a_view_on_too_few_view_changes_is_a_breach),
+        cmocka_unit_test(an_unread_message_may_be_the_good_new_view),
         cmocka_unit_test(an_invalid_certificate_in_a_new_view_is_a_breach),
         cmocka_unit_test(ignoring_an_invalid_certificate_holds),
         cmocka_unit_test(checkpoints_of_a_state_need_a_quorum),

@@ -210,6 +210,20 @@ static void a_prevote_against_the_lock_needs_a_quorum_since(void **state)
     assert_int_equal(count_breaches(1, 0, 6), 0); /* another height */
 }
 
+static void the_quorum_may_lie_in_an_unread_message(void **state)
+{
+    struct bench b;
+    for (uint16_t to = 2; to <= 3; to++) {
+        bench_open_config(&b, 4, 1, NAME, rounds_config());
+        vote(&b, TOY_PREPARE, 1, 5, 'a');
+        vote(&b, TOY_COMMIT, 1, 5, 'a');
+        bench_unread(&b, 0, to);
+        vote(&b, TOY_PREPARE, 3, 5, 'b');
+        assert_int_equal(bench_finish(&b, NAME)->finding_total, to != 2);
+        bench_close(&b);
+    }
+}
+
 /* A traitor may name any round: what is compared is what was said, not all rounds between. */
 static void a_prevote_far_from_the_lock_is_judged_at_once(void **state)
 {
@@ -274,6 +288,7 @@ int main(void)
         cmocka_unit_test(extending_the_lock_holds),
         cmocka_unit_test(a_later_certificate_releases_the_lock),
         cmocka_unit_test(a_prevote_against_the_lock_needs_a_quorum_since),
+        cmocka_unit_test(the_quorum_may_lie_in_an_unread_message),
         cmocka_unit_test(a_prevote_far_from_the_lock_is_judged_at_once),
         cmocka_unit_test(a_block_with_two_parents_is_not_judged),
         cmocka_unit_test(forged_votes_do_not_lock),

@@ -43,6 +43,19 @@ static void selective_sending_is_reported(void **state)
     bench_close(&b);
 }
 
+static void missing_votes_may_be_unread_ones(void **state)
+{
+    struct bench b;
+    for (unsigned unread = 1; unread <= 150; unread += 149) {
+        bench_open(&b, 4, 1, NAME);
+        send_votes(&b, 2, true);
+        for (unsigned i = 0; i < unread; i++)
+            bench_unread(&b, 1, 3);
+        assert_int_equal(bench_finish(&b, NAME)->finding_total, unread == 1);
+        bench_close(&b);
+    }
+}
+
 /* 120 of 600 votes are not sent to replica 3, consecutively; or every third one. */
 static enum tc_status judge_missing_votes(bool at_once)
 {
@@ -291,6 +304,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(selective_sending_is_reported),
+        cmocka_unit_test(missing_votes_may_be_unread_ones),
         cmocka_unit_test(consecutive_missing_votes_count_as_one),
         cmocka_unit_test(injected_loss_is_not_the_senders_fault),
         cmocka_unit_test(a_cut_link_is_not_the_senders_fault),

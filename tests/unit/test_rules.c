@@ -338,11 +338,23 @@ static void rules_that_demanded_nothing_are_not_applied(void **state)
     }
 }
 
+/* Replica 1 decides at sequence number 2 before any message about it is seen. */
+static void a_quorum_of_one_may_decide_before_it_sends(void **state)
+{
+    static const char history[] = "0>* " PROPOSE(0, 1, a) "0>* " PREPARE(0, 1, a) "2>* " PREPARE(0, 1, a) "0>* " COMMIT(
+        0, 1, a) "1= 1 a\n1= 2 b\n";
+    const struct outcome alone = judge_history("quorum = function() return 1 end, rules = pbft {}", history);
+    assert_int_equal(alone.breaches, 0);
+    assert_int_equal(alone.unjudged, 1);
+    assert_int_equal(judge_history("quorum = function() return 2 end, rules = pbft {}", history).breaches, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rules_that_demanded_nothing_are_not_applied),
         cmocka_unit_test(each_rule_fires_where_it_must_and_nowhere_else),
+        cmocka_unit_test(a_quorum_of_one_may_decide_before_it_sends),
         cmocka_unit_test(a_finding_says_the_rule_the_need_and_the_offer),
         cmocka_unit_test(what_could_carry_votes_is_named),
         cmocka_unit_test(a_broadcast_is_judged_once),

@@ -107,6 +107,31 @@ static void test_unread_calls_are_reported(void **state)
     assert_int_equal(send_call(TC_CALL_REQUEST, 0, "/vote?from=2", VOTE).statements[0].kind, TC_KIND_VOTE);
 }
 
+static void test_what_is_unread_is_named_and_weighed(void **state)
+{
+    static const struct {
+        enum tc_call_part part;
+        const char *path, *body, *channel; /* NULL: it is understood */
+        enum tc_unread_weight weight;
+    } cases[] = {{TC_CALL_REQUEST, "/vote", VOTE, NULL, 0},
+                 {TC_CALL_ANSWER, "/vote", "", NULL, 0},
+                 {TC_CALL_ANSWER, "/vote", "{\"accepted\":true}", "/vote", TC_UNREAD_HARMLESS},
+                 {TC_CALL_REQUEST, "/ping", "{}", "/ping", TC_UNREAD_HARMLESS},
+                 {TC_CALL_REQUEST, "/block/17/part?x=1", VOTE, "/block/*/part", TC_UNREAD_UNKNOWN},
+                 {TC_CALL_REQUEST, "/vote", "{\"batch\":[" VOTE "]}", "/vote", TC_UNREAD_UNKNOWN},
+                 {TC_CALL_REQUEST, "/vote", "seq=1&digest=a", "/vote", TC_UNREAD_VITAL}};
+    begin(HTTP);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct tc_unread what = {0};
+        const struct tc_message m = send_call(cases[i].part, 0, cases[i].path, cases[i].body);
+        assert_int_equal(tc_protocol_find_unread(run.session.protocol, &m, &what), cases[i].channel != NULL);
+        if (!cases[i].channel)
+            continue;
+        assert_string_equal(what.channel, cases[i].channel);
+        assert_int_equal(what.weight, cases[i].weight);
+    }
+}
+
 static void decide(uint16_t replicas, uint64_t sequence)
 {
     for (uint16_t node = 0; node < replicas; node++) {
@@ -142,6 +167,7 @@ int main(void)
         cmocka_unit_test(test_many_undecoded_messages_are_reported),
         cmocka_unit_test(test_a_connection_that_is_passed_raw_is_reported),
         cmocka_unit_test(test_unread_calls_are_reported),
+        cmocka_unit_test(test_what_is_unread_is_named_and_weighed),
         cmocka_unit_test(test_a_replica_without_decisions_is_reported),
     };
     return cmocka_run_group_tests(tests, open_folder, close_folder);

@@ -245,6 +245,28 @@ static void test_power(void **state)
     tc_powers_free(table);
 }
 
+/* Replica 0 has 70 % of the power, and decides before it has sent anything about the height. */
+static void test_majority_alone(void **state)
+{
+    struct fixture *f = *state;
+    const uint64_t powers[N] = {70, 10, 10, 10};
+    memcpy(f->cluster.powers, powers, sizeof powers);
+    struct tc_powers *table = tc_powers_new(&f->cluster, f->env.keys);
+    f->env.powers = table;
+    propose(f, 1, 1, 0, -1, A);
+    decide(f, 1, 1, A);
+    expect_silence(f, 1);
+    decide(f, 1 << 2, 1, A);
+    expect_breach(f, "decision-without-precommits", 2);
+    f->count = 0;
+    propose(f, 1, 1, 0, -1, A);
+    precommit(f, 1, 1, 0, A);
+    decide(f, 1, 1, B);
+    expect_breach(f, "decision-without-precommits", 0);
+    f->env.powers = NULL;
+    tc_powers_free(table);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -266,6 +288,7 @@ int main(void)
         TEST(test_decision_short_commit),
         TEST(test_decision_unseen),
         TEST(test_power),
+        TEST(test_majority_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

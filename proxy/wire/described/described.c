@@ -177,6 +177,21 @@ static bool is_anything_signed(const struct tc_description *d)
     return false;
 }
 
+/* The schemes for which a replica needs a key. Clients sign requests, and an HMAC takes any secret. */
+static uint32_t find_key_schemes(const struct tc_description *d)
+{
+    uint32_t schemes = 0;
+    for (uint32_t i = 0; i < d->says_count; i++) {
+        const struct tc_signing *signing = &d->says[i].signing;
+        if (!signing->given || signing->by_adapter || d->rows[i + 1].kind == TC_KIND_REQUEST)
+            continue;
+        if (signing->form.scheme == TC_SIGNATURE_HMAC)
+            return 0;
+        schemes |= 1u << signing->form.scheme;
+    }
+    return schemes;
+}
+
 static void reset_state(const struct tc_protocol *self, uint64_t audit_max)
 {
     tc_described_reset(open_protocol(self), audit_max);
@@ -238,6 +253,7 @@ static void add_stated_capabilities(struct tc_protocol *base, const struct tc_de
     base->is_undecoded = d->frame.kind == TC_FRAME_RAW;
     base->is_whole_connection = d->frame.kind == TC_FRAME_CONNECTION;
     base->foreign_keys = is_anything_signed(d);
+    base->key_schemes = find_key_schemes(d);
     base->has_foreign_key_files = !d->is_model;
     base->signs_without_keys = !base->foreign_keys;
     base->hides_decisions = base->decided_by == TC_DECIDED_BY_NOTHING && !has_votes(d);
@@ -326,6 +342,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .quorum = tc_described_quorum,
         .cost = count_messages,
         .recovery_bound_ns = find_recovery_bound,
+        .find_unread = tc_described_find_unread,
         .justifier = description->rules ? &tc_described_justifier : NULL,
         .rules = description->rules ? description->rules->text : NULL,
         .own_oracles = description->own_oracles,

@@ -12,6 +12,7 @@
 #define VOTE_BYTES_MIN      8 /* a shorter message holds no vote */
 #define SIGNATURE_BYTES_MIN 16
 #define LOWER_CASE          0x20 /* the bit in which ASCII letters differ */
+#define FRONT_BYTES_MAX     2    /* that name a channel; more may hold a counter */
 #define DEPTH_MAX           5
 #define ELEMENTS_MAX        4 /* of a list, that are searched; the others are taken to be alike */
 
@@ -163,6 +164,69 @@ static bool name_hidden(const struct tc_protocol *protocol, const struct tc_mess
     if (parts->payload.len < VOTE_BYTES_MIN)
         return false;
     name_message(d, parts, name);
+    return true;
+}
+
+/* ---- the account of unread traffic ---- */
+
+/* The path of a call without its query, with "*" for each part that begins with a digit; else the bytes in front of the
+ * frame's length. */
+static void name_channel(const struct tc_description *d, struct tc_slice frame, struct tc_unread *out)
+{
+    struct tc_http_call call = {0};
+    size_t len = 0;
+    bool is_number = false;
+    if (d->frame.kind == TC_FRAME_CALL && tc_call_read(frame, &call) != 0)
+        return;
+    for (size_t i = 0; i < call.path.len && call.path.data[i] != '?' && len + 1 < sizeof out->channel; i++) {
+        const uint8_t c = call.path.data[i];
+        const bool begins_number = i > 0 && call.path.data[i - 1] == '/' && c >= '0' && c <= '9';
+        is_number = begins_number || (is_number && c != '/');
+        if (begins_number || !is_number)
+            out->channel[len++] = (char)(begins_number ? '*' : c > ' ' && c < 0x7f ? c : '_');
+    }
+    for (size_t i = 0; i < d->frame.before && i < frame.len && i < FRONT_BYTES_MAX; i++)
+        len += (size_t)snprintf(out->channel + len, sizeof out->channel - len, "%s%02x", i ? "" : "0x", frame.data[i]);
+}
+
+/* Whether a proposal or vote has none of the fields by which it is judged. A number that is left out counts as 0, so
+ * only a signature, or a protocol with votes for nil, makes a message without a value and with zeros a real one. */
+static bool is_blank(const struct tc_description *d, const struct tc_statement *s)
+{
+    if ((s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_VOTE) || s->value.state == TC_VALUE_BYTES ||
+        d->says[s->type - 1].value.kind == TC_TERM_NONE)
+        return false;
+    const bool may_be_real = s->signature.len > 0 || d->has_rounds;
+    return (!s->has_view && !s->has_sequence) || (s->view == 0 && s->sequence == 0 && !may_be_real);
+}
+
+bool tc_described_find_unread(const struct tc_protocol *self, const struct tc_message *m, struct tc_unread *out)
+{
+    const struct tc_description *d = tc_described_of(self)->description;
+    const struct tc_statement *s = m->decoded && m->parts && m->statement_count > 0 ? m->statements : NULL;
+    const struct tc_parts *parts = m->parts;
+    if (s && (s->type > 0 ? !is_blank(d, s) : parts->payload.len == 0))
+        return false;
+    const struct tc_undecoded found = tc_described_undecoded(tc_described_of(self), m->frame);
+    const size_t len = s ? parts->payload.len : found.payload.len;
+    const uint32_t row = s ? s->type : found.row;
+    if (len == 0 && found.cause == TC_UNDECODED_OTHER)
+        return false;
+    name_channel(d, m->frame, out);
+    if (row > 0)
+        snprintf(out->type, sizeof out->type, "%s", d->rows[row].name);
+    else if (s)
+        name_message(d, parts, out->type);
+    const bool is_path = s && row == 0 && tc_described_chooser(d)->path.root == TC_PATH_CALL;
+    /* A path without a row may still hold votes, unlike an answer or a path whose row is of another kind. */
+    const bool is_left_out = found.is_left_out && (row > 0 || (parts && parts->call.part == TC_CALL_ANSWER));
+    if (is_left_out || (len < VOTE_BYTES_MIN && found.cause == TC_UNDECODED_OTHER) ||
+        (d->rules && tc_rules_is_ignored(d->rules, out->type)))
+        out->weight = TC_UNREAD_HARMLESS;
+    else if (tc_kind_is_vital(d->rows[row].kind) && (!s || d->plain != TC_PLAIN_PAYLOAD))
+        out->weight = TC_UNREAD_VITAL;
+    if (is_path && out->channel[0] && parts->call.part != TC_CALL_ANSWER) /* without its numbers */
+        snprintf(out->type, sizeof out->type, "%.*s", (int)sizeof out->type - 1, out->channel);
     return true;
 }
 

@@ -1,4 +1,4 @@
-/* The justifier of a description that has rules. */
+/* The justifier of a description that has rules, and what any description leaves unread. */
 #ifndef TC_DESCRIBED_JUSTIFY_H
 #define TC_DESCRIBED_JUSTIFY_H
 
@@ -6,5 +6,9 @@
 
 /* env->protocol must be a described protocol with rules. */
 extern const struct tc_justifier_ops tc_described_justifier;
+
+/* tc_protocol.find_unread: frames that do not decode, messages without a row, and proposals and votes of which nothing
+ * was read. */
+bool tc_described_find_unread(const struct tc_protocol *self, const struct tc_message *m, struct tc_unread *out);
 
 #endif

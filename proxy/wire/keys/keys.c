@@ -5,6 +5,7 @@
 #include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -257,6 +258,34 @@ int tc_keyring_add_foreign(struct tc_keyring *keys, uint32_t node, struct tc_sli
 int tc_keyring_add_foreign_public(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err)
 {
     return tc_keyring_read_foreign(keys, node, text, NULL, true, err);
+}
+
+#define SCHEME_NAMES_SIZE 64
+
+static void name_schemes(uint32_t schemes, char text[static SCHEME_NAMES_SIZE])
+{
+    static const char *const names[TC_SIGNATURE_SCHEMES] = {
+        [TC_SIGNATURE_ED25519] = "Ed25519", [TC_SIGNATURE_P256] = "P-256", [TC_SIGNATURE_SECP256K1] = "secp256k1",
+        [TC_SIGNATURE_HMAC] = "HMAC",       [TC_SIGNATURE_P384] = "P-384", [TC_SIGNATURE_RSA] = "RSA"};
+    text[0] = '\0';
+    for (size_t i = 0, len = 0; i < TC_SIGNATURE_SCHEMES; i++, len = strlen(text))
+        if (schemes >> i & 1u)
+            snprintf(text + len, SCHEME_NAMES_SIZE - len, "%s%s", len > 0 ? " or " : "", names[i]);
+}
+
+int tc_keyring_check_scheme(const struct tc_keyring *keys, uint32_t node, uint32_t schemes, struct tc_error *err)
+{
+    const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
+    char expected[SCHEME_NAMES_SIZE], found[SCHEME_NAMES_SIZE];
+    uint32_t fitting = 0;
+    for (uint32_t i = 0; f && node < TC_NODES_MAX && i < TC_SIGNATURE_SCHEMES; i++)
+        fitting |= (uint32_t)f->nodes[node].can_verify[i] << i;
+    if (schemes == 0 || fitting == 0 || (schemes & fitting) != 0)
+        return 0;
+    name_schemes(schemes, expected);
+    name_schemes(fitting, found);
+    return tc_error_set(err, TC_EUSAGE, "expected a key for %s, with which the protocol's file signs, found one for %s",
+                        expected, found);
 }
 
 /* ---- writing ---- */

@@ -70,6 +70,10 @@ int tc_keyring_read_foreign(struct tc_keyring *keys, uint32_t node, struct tc_sl
 int tc_keyring_add_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 int tc_keyring_add_foreign_public(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 
+/* 0 if node's key is of one of the `schemes`, a bit set of enum tc_signature_scheme, if that is empty, or if it has no
+ * foreign key. Else TC_EUSAGE, with a message that names both kinds. */
+int tc_keyring_check_scheme(const struct tc_keyring *keys, uint32_t node, uint32_t schemes, struct tc_error *err);
+
 #define TC_FOREIGN_TEXT_MAX 2720 /* a key of each scheme, RSA with 8192 bits */
 
 /* node's public keys as tc_keyring_add_foreign_public reads them, in hexadecimal digits; "": there is none. A secret
