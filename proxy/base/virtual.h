@@ -8,6 +8,7 @@
 #define TC_VIRTUAL_FILES_MAX  256
 #define TC_VIRTUAL_MARKS_MAX  128
 #define TC_VIRTUAL_DATE_SIZE  24
+#define TC_VIRTUAL_WHAT_SIZE  48
 
 /* Where real time has reached a run. X(name, word in files, what happened) */
 #define TC_VIRTUAL_EVENTS(X)                                                                                           \
@@ -22,8 +23,17 @@ enum tc_virtual_event_kind { TC_VIRTUAL_EVENTS(TC_VIRTUAL_EVENT_KIND) TC_VIRTUAL
 
 struct tc_virtual_event {
     enum tc_virtual_event_kind kind;
-    char program[16], what[32]; /* what: the system call or the feature; may be "" */
+    char program[16], what[TC_VIRTUAL_WHAT_SIZE]; /* what: the system call or the feature; may be "" */
     uint64_t count, first_ns;
+};
+
+/* The thread that slept in the kernel when the run was ended because its clock stood still. */
+struct tc_virtual_standstill {
+    bool has_happened;
+    uint16_t node;
+    uint32_t thread_id;                          /* in the run's namespace */
+    char thread[16], call[TC_VIRTUAL_WHAT_SIZE]; /* names */
+    uint64_t at_ns;
 };
 
 /* A program that a node executed, or a file that it read and that was there before the run. */
@@ -52,6 +62,11 @@ struct tc_virtual {
     /* With any event the run may not repeat. The last one also counts those that have no room. */
     struct tc_virtual_event events[TC_VIRTUAL_EVENTS_MAX];
     uint32_t event_count;
+    /* What nodes used that may have another outcome than in a live run, although it may well repeat. The kind is
+     * TC_VIRTUAL_UNEMULATED, and the last one also counts those that have no room. */
+    struct tc_virtual_event doubts[TC_VIRTUAL_EVENTS_MAX];
+    uint32_t doubt_count;
+    struct tc_virtual_standstill standstill;
     struct tc_virtual_file files[TC_VIRTUAL_FILES_MAX];
     uint32_t file_count;
     uint64_t other_files; /* one hash of those that have no room; 0: none */

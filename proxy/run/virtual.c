@@ -1,16 +1,19 @@
 /* The virtual world: the live world's functions, in a process under the scheduler of proxy/warp. */
+#include "confirm.h"
 #include "internal.h"
 
 #include "lua/config/protocol_file.h"
 #include "proxy/sockets/listeners.h"
 #include "proxy/warp/warp.h"
+#include "reports/failure.h"
 #include "reports/virtual.h"
 
 #include <stdio.h>
 #include <time.h>
 
-#define CAVEAT_MAX  1200
-#define POLL_MAX_NS UINT64_C(50000000) /* unless --poll asks for more */
+#define CAVEAT_MAX   1200
+#define NOT_FAITHFUL "virtual time is not known to be faithful to "
+#define POLL_MAX_NS  UINT64_C(50000000) /* unless --poll asks for more */
 
 /* What the run in the host hands back. */
 struct outcome {
@@ -50,31 +53,78 @@ static uint64_t get_real_ns(const struct tc_run *run)
     return tc_warp_record()->real_ns;
 }
 
+/* "BEFORE" and what `describe` says of the record. Names of programs and threads are the nodes' own. */
+static const char *format_record(const char *before, void (*describe)(const struct tc_virtual *, struct tc_buf *),
+                                 char text[static CAVEAT_MAX])
+{
+    struct tc_buf raw = {0}, safe = {0};
+    describe(tc_warp_record(), &raw);
+    tc_buf_escape(&safe, TC_ESCAPE_TERMINAL, tc_buf_get(&raw));
+    snprintf(text, CAVEAT_MAX, "%s%s", before, tc_buf_get(&safe));
+    tc_buf_free(&raw);
+    tc_buf_free(&safe);
+    return text;
+}
+
+static int report_standstill(struct tc_error *err)
+{
+    char text[CAVEAT_MAX];
+    return tc_error_set(err, TC_EPOINTLESS, "%s", format_record("", tc_virtual_describe_standstill, text));
+}
+
+/* A run with a replica that spins takes long, so the hint is printed as soon as there is one. */
+static void poll_nodes(struct tc_run *run, uint64_t now_ns)
+{
+    static bool has_hinted;
+    struct tc_error err = {0};
+    char hint[CAVEAT_MAX];
+    tc_run_live_world.poll(run, now_ns);
+    if (!has_hinted && !tc_run_is_quiet(run) && tc_virtual_find_spinning(tc_warp_record())) {
+        has_hinted = true;
+        tc_failure_print(format_record("", tc_virtual_describe_spinning, hint));
+    }
+    if (!tc_warp_record()->standstill.has_happened)
+        return;
+    (void)report_standstill(&err);
+    tc_run_live_world.abort(run, &err);
+}
+
 static int stop_nodes(struct tc_run *run, int ended)
 {
+    const struct tc_virtual *record = tc_warp_record();
+    char why[CAVEAT_MAX];
     tc_warp_end_record();
+    if (run->request->judge && record->standstill.has_happened) {
+        tc_judge_distrust(run->session.judge, format_record("", tc_virtual_describe_standstill, why));
+        tc_judge_unsure(run->session.judge, why);
+    }
+    if (run->request->judge && record->doubt_count > 0)
+        tc_judge_distrust(run->session.judge, format_record(NOT_FAITHFUL, tc_virtual_describe_doubts, why));
     return tc_run_live_world.stop(run, ended);
 }
 
 static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 {
-    static char model[400], caveat[CAVEAT_MAX];
+    static char model[400], caveat[CAVEAT_MAX], doubts[CAVEAT_MAX], hint[CAVEAT_MAX];
     const struct tc_virtual *record = tc_warp_record();
     char date[TC_VIRTUAL_DATE_SIZE];
-    struct tc_buf text = {0};
     tc_run_live_world.add_notes(run, info);
     info->virtual_record = record;
     snprintf(
         model, sizeof model,
-        "%.1f virtual seconds in %.1f real ones, from %s on, with %u processor%s a node and turns of %u µs. Random "
-        "bytes follow from the seed: never use a key that was made in this run",
+        "%.1f virtual seconds in %.1f real ones, from %s on, with %u processor%s a node and turns of %u µs. A thread "
+        "that polls sleeps at least %g ms, and the times of files are real. Random bytes follow from the seed: never "
+        "use a key that was made in this run",
         (double)info->duration_ns / 1e9, (double)record->real_ns / 1e9, tc_virtual_format_date(record->date_s, date),
-        record->processors, record->processors == 1 ? "" : "s", (unsigned)(record->turn_ns / 1000));
+        record->processors, record->processors == 1 ? "" : "s", (unsigned)(record->turn_ns / 1000),
+        (double)record->poll_ns / 1e6);
     tc_run_note(info, TC_NOTE_VIRTUAL_TIME, model);
-    tc_virtual_describe_events(record, &text);
-    snprintf(caveat, sizeof caveat, "this run may not repeat: %s", tc_buf_get(&text));
-    tc_buf_free(&text);
-    info->caveat = record->event_count > 0 ? caveat : NULL;
+    if (record->doubt_count > 0)
+        tc_run_note(info, TC_NOTE_NOT_FAITHFUL, format_record(NOT_FAITHFUL, tc_virtual_describe_doubts, doubts));
+    if (tc_virtual_find_spinning(record))
+        tc_run_note(info, TC_NOTE_SPINNING, format_record("", tc_virtual_describe_spinning, hint));
+    if (record->event_count > 0)
+        info->caveat = format_record("this run may not repeat: ", tc_virtual_describe_events, caveat);
 }
 
 static int run_host(void *request, struct tc_error *err)
@@ -85,13 +135,14 @@ static int run_host(void *request, struct tc_error *err)
     world.prepare = prepare;
     world.computing_ns = get_computing_ns;
     world.real_ns = get_real_ns;
+    world.poll = poll_nodes;
     world.stop = stop_nodes;
     world.add_notes = add_notes;
     tc_supervisor_observe(&observer);
     tc_listeners_follow(tc_warp_read_ports_version);
     const int status = tc_run_here(request, &world, &outcome.result, err);
     outcome.record = *tc_warp_record();
-    return status;
+    return status < 0 && outcome.record.standstill.has_happened ? report_standstill(err) : status;
 }
 
 /* ---- in the caller ---- */
@@ -117,6 +168,8 @@ static int contain(const struct tc_run_request *request, struct tc_run_result *r
         (void)tc_run_junit(request, NULL, err->text);
     *result = outcome.result;
     result->end.virtual_record = &outcome.record;
+    if (status == 0 && !outcome.record.standstill.has_happened)
+        tc_run_confirm_live(request, result);
     return status;
 }
 

@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 /* Real processor time without a trapped call. */
@@ -30,7 +31,7 @@
 #define RESTART_LEAST 512
 #define RESTART_MOST  516
 
-static int64_t read_cpu_ns(const struct tc_warp_thread *t)
+int64_t tc_warp_read_cpu_ns(const struct tc_warp_thread *t)
 {
     struct timespec used = {0};
     clockid_t id;
@@ -56,7 +57,7 @@ enum tc_warp_alarm tc_warp_watch(struct tc_warp_thread *t, uint32_t *asleep)
     *asleep = state == 'S' ? *asleep + 1 : 0;
     if (state != 'R')
         return *asleep >= ASLEEP_TICKS && !tc_warp_is_host(t) ? IS_BLOCKED : NO_ALARM;
-    const int64_t cpu_ns = read_cpu_ns(t);
+    const int64_t cpu_ns = tc_warp_read_cpu_ns(t);
     if (!t->began_cpu_ns) {
         t->began_cpu_ns = cpu_ns;
         t->probe_cpu_ns = t->has_looped && !t->loop_place ? 0 : FIRST_PROBE_NS;
@@ -202,7 +203,7 @@ bool tc_warp_examine(struct tc_warp_thread *t, int *status)
 {
     struct walk w = {t, status, false};
     const bool is_in_call = tc_warp_read_registers(t) >= 0;
-    const int64_t used_ns = read_cpu_ns(t) - t->began_cpu_ns;
+    const int64_t used_ns = tc_warp_read_cpu_ns(t) - t->began_cpu_ns;
     uint64_t place = 0;
     t->call = NULL;
     if (!is_in_call && !tc_warp_is_host(t) && t->slices % PROBE_SLICES == 0)
@@ -238,12 +239,17 @@ bool tc_warp_would_block(struct tc_warp_thread *t)
 void tc_warp_leave_in_kernel(struct tc_warp_thread *t)
 {
     const long number = tc_warp_read_registers(t);
+    char name[WHAT_SIZE];
     int status = 0;
     if (number < 0 || !tc_warp_would_block(t))
         return;
-    tc_warp_count_call(t, number);
+    const bool is_trusted = tc_warp_is_trusted(t, number);
+    if (!is_trusted) /* it was doubted when it began */
+        tc_warp_count(TC_VIRTUAL_UNEMULATED, t->process->name, tc_warp_name_call(number, name));
+    else if (number != SYS_futex) /* futex.c has counted that */
+        tc_warp_count_unemulated(t->process, tc_warp_name_call(number, name));
     /* It is restarted, and stops at the call's entry and, if it is trapped, once more. The next stop is its return. */
-    for (int stops = tc_warp_is_trapped(t, number) ? 2 : 1, signal = 0; stops > 0 && t->state != DEAD;) {
+    for (int stops = tc_warp_is_trapped(t, number) || !is_trusted ? 2 : 1, signal = 0; stops > 0 && t->state != DEAD;) {
         ptrace(PTRACE_SYSCALL, t->tid, 0, signal);
         while (tc_warp_next_event(&status) != t->tid)
             ;

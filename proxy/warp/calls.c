@@ -1,5 +1,5 @@
-/* The table of system calls: those that wait, tell the time, draw random bytes or show the machine. All others go to
- * the kernel unseen. tests/unit/test_warp_calls.c has a test for each row. A change to a handler of a row that is
+/* The table of system calls: those that wait, tell the time, draw random bytes or show the machine. For all others see
+ * trust.c. tests/unit/test_warp_calls.c has a test for each row. A change to a handler of a row that is
  * SHORT must be made in x86_64_shortcut.c, too. */
 #define _GNU_SOURCE
 #include "injectors/process/terminal.h"
@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <seccomp.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
@@ -21,9 +20,8 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 
-#define NUMBERS_MAX 1024
-#define PTS_MAJOR   136 /* the device number of pseudo-terminals */
-#define ALL         UINT32_MAX
+#define PTS_MAJOR 136 /* the device number of pseudo-terminals */
+#define ALL       UINT32_MAX
 
 /* The C library names temporary files with GRND_NONBLOCK, and those of the host must differ from other runs'. */
 static enum tc_warp_next on_random(struct tc_warp_thread *t)
@@ -33,9 +31,32 @@ static enum tc_warp_next on_random(struct tc_warp_thread *t)
     return tc_warp_answer(t, tc_warp_poke_random(t, t->args[0], t->args[1]));
 }
 
+static uint64_t get_all_cores(void)
+{
+    return (UINT64_C(1) << tc_warp.shared->record.processors) - 1;
+}
+
+static struct tc_warp_thread *find_subject(struct tc_warp_thread *t)
+{
+    return (pid_t)t->args[0] ? tc_warp_find_thread((pid_t)t->args[0]) : t;
+}
+
+/* The choice is only shown. It may name cores that the seed has not given the node, as a cluster file does for live. */
+static enum tc_warp_next on_set_affinity(struct tc_warp_thread *t)
+{
+    struct tc_warp_thread *subject = find_subject(t);
+    uint64_t cores = 0;
+    if (!tc_warp_peek(t, t->args[2], &cores, t->args[1] < sizeof cores ? t->args[1] : sizeof cores))
+        return tc_warp_answer(t, -EFAULT);
+    if (subject)
+        subject->cores = cores & get_all_cores();
+    return tc_warp_answer(t, subject ? 0 : -ESRCH);
+}
+
 static enum tc_warp_next on_affinity(struct tc_warp_thread *t)
 {
-    const uint64_t cores = (UINT64_C(1) << tc_warp.shared->record.processors) - 1;
+    const struct tc_warp_thread *subject = find_subject(t);
+    const uint64_t cores = subject && subject->cores ? subject->cores : get_all_cores();
     if (t->args[1] < sizeof cores)
         return tc_warp_answer(t, -EINVAL);
     return tc_warp_answer(t, tc_warp_poke(t, t->args[2], &cores, sizeof cores) ? (long)sizeof cores : -EFAULT);
@@ -54,9 +75,20 @@ static enum tc_warp_next on_sequences(struct tc_warp_thread *t)
     return t->process->has_executed ? tc_warp_answer(t, -ENOSYS) : GO_ON;
 }
 
-static enum tc_warp_next ignore(struct tc_warp_thread *t)
+static enum tc_warp_next refuse(struct tc_warp_thread *t)
 {
-    return tc_warp_answer(t, 0);
+    t->process->refused = t->call->name;
+    return tc_warp_answer(t, -ENOSYS);
+}
+
+/* The kernel does not know that a process is paused. */
+static void check_stopped_children(const struct tc_warp_thread *t)
+{
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++)
+        if (tc_warp.threads[i]->process->is_paused && tc_warp.threads[i]->process->node == t->process->node) {
+            tc_warp_doubt(t->process, "waiting for a child to stop");
+            return;
+        }
 }
 
 /* Calls that wait for a signal or a child. */
@@ -64,14 +96,19 @@ static enum tc_warp_next on_wait(struct tc_warp_thread *t)
 {
     t->retry_ns = NEVER;
     t->result = -EAGAIN;
+    if (t->call->flags && t->args[t->call->flags] & WUNTRACED)
+        check_stopped_children(t);
     if (t->call->flags && t->args[t->call->flags] & WNOHANG)
         return GO_ON;
     return tc_warp_read_timeout(t, FROM_NOW) <= 0 ? GO_ON : ATTEMPT;
 }
 
-/* The host's locks are shared with processes outside. */
+/* A waiter tries again and again, so the kernel sees no deadlock, and the lock may be free between two tries. The
+ * host's locks are shared with processes outside. */
 static enum tc_warp_next on_lock(struct tc_warp_thread *t)
 {
+    if (t->retries == 1)
+        tc_warp_doubt(t->process, "waiting for a file lock");
     t->retry_ns = MS_NS;
     return tc_warp_is_host(t) ? GO_ON : ATTEMPT;
 }
@@ -97,7 +134,7 @@ static enum tc_warp_next on_signalfd(struct tc_warp_thread *t)
 
 static enum tc_warp_next on_unemulated(struct tc_warp_thread *t)
 {
-    tc_warp_count(TC_VIRTUAL_UNEMULATED, t->process->name, t->call->name);
+    tc_warp_count_unemulated(t->process, t->call->name);
     return GO_ON;
 }
 
@@ -151,6 +188,8 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
     }
     if (t->args[1] == COMMAND_SET_MACHINE)
         tc_warp_set_machine(node, &tc_warp.shared->machine);
+    for (uint32_t i = 0; t->args[1] == COMMAND_END_RECORD && i < tc_warp.thread_count; i++)
+        tc_warp_doubt_refusal(tc_warp.threads[i]->process);
     if (t->args[1] == COMMAND_END_RECORD)
         tc_warp.is_recording = false;
     return tc_warp_answer(t, 0);
@@ -196,10 +235,12 @@ static const struct tc_warp_call calls[] = {
     {"recvfrom",           tc_warp_on_read,          .buffer = ONE_BUFFER, .flags = 3, SHORT,
                                                      .only = {3, MSG_DONTWAIT, 0}},
     {"recvmsg",            tc_warp_on_read,          .buffer = MSGHDR, .flags = 2, .only = {2, MSG_DONTWAIT, 0}},
+    {"recvmmsg",           tc_warp_on_read,          .buffer = MMSGHDR, .flags = 3, .only = {3, MSG_DONTWAIT, 0}},
     {"write",              tc_warp_on_write,         .buffer = ONE_BUFFER, SHORT},
     {"writev",             tc_warp_on_write,         .buffer = IOVEC},
     {"sendto",             tc_warp_on_write,         .buffer = ONE_BUFFER, .flags = 3, SHORT},
     {"sendmsg",            tc_warp_on_write,         .buffer = MSGHDR, .flags = 2},
+    {"sendmmsg",           tc_warp_on_write,         .buffer = MMSGHDR, .flags = 3},
     {"sendfile",           tc_warp_on_splice,        .fd = 0},
     {"splice",             tc_warp_on_splice,        .fd = 2, .flags = 5},
     /* sockets */
@@ -210,12 +251,13 @@ static const struct tc_warp_call calls[] = {
     {"accept",             tc_warp_on_read,          .unit = NO_TIME},
     {"accept4",            tc_warp_on_read,          .unit = NO_TIME},
     {"setsockopt",         tc_warp_on_tcp_option,    .only = {1, ALL, IPPROTO_TCP}, SHORT},
+    {"getsockopt",         tc_warp_on_get_tcp_option, .only = {1, ALL, IPPROTO_TCP}},
     /* files */
     {"open",               tc_warp_on_open,          .flags = 1, .only = {1, READ_ONLY, 0}},
     {"openat",             tc_warp_on_open,          .flags = 2, .only = {2, READ_ONLY, 0}},
-    {"pwrite64",           tc_warp_on_disk_write,    .fd = 0},
-    {"pwritev",            tc_warp_on_disk_write,    .fd = 0},
-    {"pwritev2",           tc_warp_on_disk_write,    .fd = 0},
+    {"pwrite64",           tc_warp_on_disk_write,    .buffer = ONE_BUFFER},
+    {"pwritev",            tc_warp_on_disk_write,    .buffer = IOVEC},
+    {"pwritev2",           tc_warp_on_disk_write,    .buffer = IOVEC, .flags = 5},
     {"fallocate",          tc_warp_on_disk_write,    .fd = 0},
     {"copy_file_range",    tc_warp_on_disk_write,    .fd = 2},
     {"fsync",              tc_warp_on_sync,          SHORT},
@@ -245,12 +287,12 @@ static const struct tc_warp_call calls[] = {
     /* the machine */
     {"getrandom",          on_random,                .unit = NO_TIME},
     {"sched_getaffinity",  on_affinity,              .unit = NO_TIME},
-    {"sched_setaffinity",  ignore,                   .unit = NO_TIME},
+    {"sched_setaffinity",  on_set_affinity,          .unit = NO_TIME},
     {"getcpu",             on_core,                  .unit = NO_TIME},
     {"prctl",              on_command,               .only = {0, ALL, COMMAND_OPTION}},
     /* refused as by an old kernel: programs fall back on the calls above */
-    {"io_uring_setup",     NULL,                     .unit = NO_TIME},
-    {"futex_waitv",        NULL,                     .unit = NO_TIME},
+    {"io_uring_setup",     refuse,                   .unit = NO_TIME},
+    {"futex_waitv",        refuse,                   .unit = NO_TIME},
     {"rseq",               on_sequences,             .unit = NO_TIME},
     /* not emulated: they may end by a real timeout */
     {"io_getevents",       on_unemulated,            .unit = NO_TIME},
@@ -289,13 +331,6 @@ bool tc_warp_is_trapped(const struct tc_warp_thread *t, long number)
     return call && t->args[5] != SHORTCUT_MARK && (t->args[call->only.argument] & call->only.mask) == call->only.value;
 }
 
-void tc_warp_count_call(const struct tc_warp_thread *t, long number)
-{
-    char *name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_NATIVE, (int)number);
-    tc_warp_count(TC_VIRTUAL_UNEMULATED, t->process->name, name ? name : "an unknown call");
-    free(name);
-}
-
 static int add_rule(scmp_filter_ctx filter, const struct tc_warp_call *call)
 {
     const int number = seccomp_syscall_resolve_name(call->name);
@@ -305,8 +340,8 @@ static int add_rule(scmp_filter_ctx filter, const struct tc_warp_call *call)
             ? (struct scmp_arg_cmp){call->time, SCMP_CMP_NE, 0, 0}
             : (struct scmp_arg_cmp){call->only.argument, SCMP_CMP_MASKED_EQ, call->only.mask, call->only.value}};
     return number < 0 ? 0
-                      : seccomp_rule_add_array(filter, call->handle ? SCMP_ACT_TRACE(0) : SCMP_ACT_ERRNO(ENOSYS),
-                                               number, 1 + (may_glance(call) || call->only.mask), conditions);
+                      : seccomp_rule_add_array(filter, SCMP_ACT_TRACE(0), number,
+                                               1 + (may_glance(call) || call->only.mask), conditions);
 }
 
 int tc_warp_install_filter(struct tc_error *err)
@@ -324,6 +359,8 @@ int tc_warp_install_filter(struct tc_error *err)
         result = -errno;
     if (result == 0)
         result = seccomp_load(filter);
+    if (result == 0)
+        result = tc_warp_install_trust();
     seccomp_release(filter);
     return result ? tc_error_set(err, TC_EPERMISSION, "virtual time needs seccomp filters: %s", strerror(-result)) : 0;
 }

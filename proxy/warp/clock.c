@@ -15,6 +15,7 @@
 #define READS_MAX      400 /* of one turn: a thread that reads the clock more often waits for it */
 #define HOST_READS_MAX 10000000
 #define TICK_NS        (SECOND_NS / 100) /* the unit of times() */
+#define CLOCK_REMOVED  10                /* an id that Linux no longer has */
 #define YIELDS_FREE    3                 /* in a row, before a thread counts as idle */
 
 int64_t tc_warp_real_ns(void)
@@ -149,7 +150,7 @@ enum tc_warp_next tc_warp_on_clock(struct tc_warp_thread *t)
     const clockid_t id = t->call->unit == TIMESPEC ? (clockid_t)t->args[0] : CLOCK_REALTIME;
     const bool is_wall = is_wall_clock(id);
     const uint64_t address = t->args[t->call->time];
-    if (id > CLOCK_TAI)
+    if (id > CLOCK_TAI || id == CLOCK_REMOVED)
         return GO_ON;
     const int64_t ns = is_processor_clock(id)
                            ? ++t->process->cpu_ns

@@ -10,16 +10,21 @@
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define FLOWS_MAX      16384
 #define NAMESPACES_MAX 1024
 #define SYN_SENT       2
+#define CLOSED         7
 #define LISTEN         10
+#define KEEP_ALIVE     2             /* the timer of an end */
+#define FIRST_PROBE_NS (200 * MS_NS) /* of a closed window; the user timeout counts from there */
 /* Real times. */
-#define DIAL_WAIT_NS   (20 * MS_NS)    /* then a dial is lost, and the kernel will retry it in a second */
-#define READER_WAIT_NS (2 * MS_NS)     /* for more bytes, if the reader has some */
-#define BYTES_WAIT_NS  (3 * SECOND_NS) /* several retransmissions */
+#define DIAL_WAIT_NS   (20 * MS_NS)      /* then a dial is lost, and the kernel will retry it in a second */
+#define READER_WAIT_NS (2 * MS_NS)       /* for more bytes, if the reader has some */
+#define BYTES_WAIT_NS  (3 * SECOND_NS)   /* several retransmissions */
+#define ABORT_WAIT_NS  (125 * SECOND_NS) /* more than the longest pause between two probes */
 #define PAUSE_US       50
 
 struct flow {
@@ -27,6 +32,12 @@ struct flow {
     char program[16];
     size_t spaces[2];  /* where its own end and its peer were last found */
     uint64_t received; /* by the peer, when the flow last waited for its reader */
+    /* TCP_USER_TIMEOUT */
+    int64_t timeout_ns; /* 0: none */
+    int64_t moved_ns;   /* virtual: when the peer last acknowledged bytes */
+    uint64_t acknowledged;
+    pid_t pid; /* the last writer, */
+    int fd;    /* and its descriptor */
     uint8_t family;
     bool is_full, is_late;
 };
@@ -66,7 +77,7 @@ void tc_warp_follow(const struct tc_warp_thread *t, int copy, const void *peer)
 {
     struct sockaddr_in6 own = {0}, other = {0};
     struct tcp_info tcp = {0};
-    struct flow flow = {.id.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}};
+    struct flow flow = {.id.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}, .moved_ns = tc_warp.now_ns};
     if (peer && (getsockopt(copy, IPPROTO_TCP, TCP_INFO, &tcp, &(socklen_t){sizeof tcp}) || tcp.tcpi_state != SYN_SENT))
         return;
     if (getsockname(copy, (struct sockaddr *)&own, &(socklen_t){sizeof own}) ||
@@ -74,13 +85,17 @@ void tc_warp_follow(const struct tc_warp_thread *t, int copy, const void *peer)
         return;
     flow.family = read_address(&own, flow.id.idiag_src, &flow.id.idiag_sport);
     (void)read_address(peer ? peer : &other, flow.id.idiag_dst, &flow.id.idiag_dport);
-    for (size_t i = 0; i < flow_count; i++)
-        if (memcmp(&flows[i].id, &flow.id, sizeof flow.id) == 0)
-            return;
-    if (flow_count == FLOWS_MAX)
+    size_t at = 0;
+    while (at < flow_count && memcmp(&flows[at].id, &flow.id, sizeof flow.id) != 0)
+        at++;
+    if (at == FLOWS_MAX)
         tc_warp_fail(TC_ELIMIT, "virtual time can follow %d connections with bytes under way", FLOWS_MAX);
     memcpy(flow.program, t->process->name, sizeof flow.program);
-    flows[flow_count++] = flow;
+    if (at == flow_count)
+        flows[flow_count++] = flow;
+    flows[at].timeout_ns = tc_warp_read_user_timeout_ns(copy);
+    flows[at].pid = t->process->pid;
+    flows[at].fd = (int)t->args[t->call ? t->call->fd : 0];
 }
 
 static bool look_up(int space, uint8_t family, const struct inet_diag_sockid *id, struct end *end)
@@ -128,6 +143,9 @@ static enum progress examine(struct flow *flow, int64_t waited_ns)
     struct end own, peer;
     if (!find_end(flow, false, &own))
         return ARRIVED;
+    if (own.tcp.tcpi_bytes_acked != flow->acknowledged)
+        flow->moved_ns = tc_warp.now_ns;
+    flow->acknowledged = own.tcp.tcpi_bytes_acked;
     if (own.queues.idiag_state == SYN_SENT)
         return flow->is_late || waited_ns > DIAL_WAIT_NS ? LATE : UNDER_WAY;
     if (own.queues.idiag_wqueue == 0)
@@ -174,4 +192,54 @@ bool tc_warp_settle_flows(void)
     }
     flow_count = kept;
     return is_settled;
+}
+
+/* ---- TCP_USER_TIMEOUT ---- */
+
+/* Only the kernel's timer can end a connection with ETIMEDOUT and without a reset. So the kernel gets the shortest
+ * timeout, and the clock stands still until its next probe or retransmission. False if the connection is still open. */
+static bool abort_socket(int copy)
+{
+    const int64_t end_ns = tc_warp_real_ns() + ABORT_WAIT_NS;
+    struct tcp_info tcp = {0};
+    if (setsockopt(copy, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){1}, sizeof(int)))
+        return false;
+    while (getsockopt(copy, IPPROTO_TCP, TCP_INFO, &tcp, &(socklen_t){sizeof tcp}) == 0 && tcp.tcpi_state != CLOSED &&
+           tcp.tcpi_unacked + tcp.tcpi_notsent_bytes > 0 && !tc_warp.shared->signals && tc_warp_real_ns() < end_ns)
+        (void)poll(&(struct pollfd){copy, 0, 0}, 1, 10);
+    return tcp.tcpi_state == CLOSED;
+}
+
+static void time_out(struct flow *flow)
+{
+    const struct tc_warp_process *p = NULL;
+    struct end own, peer;
+    struct stat file;
+    for (uint32_t i = 0; i < tc_warp.thread_count; i++)
+        p = tc_warp.threads[i]->process->pid == flow->pid ? tc_warp.threads[i]->process : p;
+    if (!p || !find_end(flow, false, &own) || own.queues.idiag_inode == 0) /* it is closed, and has no reader to tell */
+        return;
+    const int copy = tc_warp_borrow(p, flow->fd);
+    if (fstat(copy, &file) || (uint32_t)file.st_ino != own.queues.idiag_inode || !abort_socket(copy))
+        tc_warp_doubt(p, "TCP_USER_TIMEOUT");
+    else if (find_end(flow, true, &peer) && peer.queues.idiag_timer == KEEP_ALIVE) /* only a probe would tell it */
+        tc_warp_doubt(p, "keep-alive after TCP_USER_TIMEOUT");
+    close(copy);
+}
+
+bool tc_warp_time_out_flows(int64_t *next_ns)
+{
+    bool has_ended = false;
+    for (struct flow *flow = flows; flow < flows + flow_count; flow++) {
+        const int64_t due_ns =
+            flow->timeout_ns ? flow->moved_ns + flow->timeout_ns + (flow->is_late ? 0 : FIRST_PROBE_NS) : NEVER;
+        if (due_ns > tc_warp.now_ns) {
+            *next_ns = due_ns < *next_ns ? due_ns : *next_ns;
+            continue;
+        }
+        flow->timeout_ns = 0;
+        time_out(flow);
+        has_ended = true;
+    }
+    return has_ended;
 }

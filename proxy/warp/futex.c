@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <linux/futex.h>
-#include <sys/syscall.h>
 
 #define PAGE_OFFSET 4095
 
@@ -83,7 +82,7 @@ enum tc_warp_next tc_warp_on_futex(struct tc_warp_thread *t)
         (void)wake(t, t->args[4], THREADS_MAX, bits, is_shared);
         return GO_ON;
     default: /* priority inheritance: the thread waits in the kernel */
-        tc_warp_count_call(t, SYS_futex);
+        tc_warp_count_unemulated(t->process, "futex with priority inheritance");
         return GO_ON;
     }
 }

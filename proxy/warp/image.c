@@ -146,7 +146,7 @@ void tc_warp_prepare_image(struct tc_warp_thread *t)
     tc_warp_read_registers(t);
     tc_warp_record_program(t);
     if (!tc_warp_is_native(t)) {
-        tc_warp_count(TC_VIRTUAL_UNEMULATED, p->name, "a 32-bit program");
+        tc_warp_count_unemulated(p, "a 32-bit program");
         return;
     }
     const long page = tc_warp_inject(t, SYS_shmat, (uint64_t[4]){(uint64_t)segment_id, 0, SHM_EXEC});

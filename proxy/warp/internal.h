@@ -17,6 +17,8 @@
 #define NEVER       INT64_MAX
 #define THREADS_MAX 16384
 #define WATCHES_MAX 65536 /* descriptors for which all threads together wait */
+#define NUMBERS_MAX 1024  /* of system calls */
+#define WHAT_SIZE   TC_VIRTUAL_WHAT_SIZE
 #define COUNT(a)    (sizeof(a) / sizeof *(a))
 #define BIT(signal) (UINT64_C(1) << ((signal)-1))
 
@@ -57,6 +59,11 @@ struct tc_warp_deadline {
 };
 #define NO_DEADLINE ((struct tc_warp_deadline){NEVER, false})
 
+/* Real time that was sampled since a virtual time: standstill.c. */
+struct tc_warp_samples {
+    int64_t began_ns, real_ns;
+};
+
 /* A machine: clocks, one processor and a disk, for all processes of a node. */
 struct tc_warp_node {
     uint16_t id;
@@ -84,6 +91,8 @@ struct tc_warp_process {
     uint64_t segv_action[4];               /* the kernel's struct sigaction for SIGSEGV */
     uint64_t seed, random;                 /* of its program; the state of its stream */
     int64_t cpu_ns;                        /* modelled */
+    int64_t sampled_cpu_ns;                /* real, at the last tick of the watchdog */
+    const char *refused;                   /* a call that got ENOSYS, until the process does without it; NULL: none */
     int timer_ids;
     uint64_t page;      /* its address of tc_warp.page; 0: it has no shortcuts */
     uint32_t calls;     /* trapped ones of its program, up to a limit */
@@ -116,17 +125,17 @@ struct tc_warp_thread;
 typedef enum tc_warp_next tc_warp_handler(struct tc_warp_thread *t);
 
 enum tc_warp_unit { NO_TIME, MILLISECONDS, TIMESPEC, TIMEVAL, SECONDS };
-enum tc_warp_buffer { ONE_BUFFER, IOVEC, MSGHDR };
+enum tc_warp_buffer { NO_BUFFER, ONE_BUFFER, IOVEC, MSGHDR, MMSGHDR };
 
 /* A row of the table of system calls. Arguments are numbered from 0. */
 struct tc_warp_call {
     const char *name;
-    tc_warp_handler *handle; /* NULL: the filter answers ENOSYS */
-    uint8_t time;            /* the argument with a time, */
-    enum tc_warp_unit unit;  /* and its form */
-    uint8_t flags;           /* the argument with flags; 0: none */
-    uint8_t mask;            /* the argument with a signal mask; 0: none */
-    uint8_t fd;              /* the argument with the descriptor that is written to */
+    tc_warp_handler *handle;
+    uint8_t time;           /* the argument with a time, */
+    enum tc_warp_unit unit; /* and its form */
+    uint8_t flags;          /* the argument with flags; 0: none */
+    uint8_t mask;           /* the argument with a signal mask; 0: none */
+    uint8_t fd;             /* the argument with the descriptor that is written to */
     enum tc_warp_buffer buffer;
     bool has_shortcut;
     /* The call is trapped only if (argument & mask) == value; without a mask, always. */
@@ -143,6 +152,7 @@ struct tc_warp_thread {
     enum tc_warp_state state;
     uint64_t ticket;                 /* of a node's threads that can run, the one with the lowest does */
     struct tc_warp_node *child_node; /* of its next child process; NULL: its own */
+    uint64_t cores;                  /* bit set that sched_setaffinity has chosen; 0: all */
 
     /* the call in which it is stopped */
     const struct tc_warp_call *call;
@@ -164,6 +174,7 @@ struct tc_warp_thread {
     uint64_t wait_mask;                  /* signals that the call blocks, if has_wait_mask */
     bool has_wait_mask;
     bool is_signalled;  /* a signal may end the wait */
+    bool had_signal;    /* one was queued at the last tc_warp_notice_io_signals */
     bool is_ready;      /* a watch is ready */
     bool is_polling;    /* input or output of its node ends the wait */
     bool calls_handler; /* when a watch is ready, in place of the kernel */
@@ -184,6 +195,10 @@ struct tc_warp_thread {
     uint64_t loop_state;   /* the hash of its state while it stands at that place; else 0 */
     uint32_t loop_changes; /* rounds since the state was last the same */
     bool has_breakpoint;
+
+    /* computing between calls: standstill.c */
+    struct tc_warp_samples computing;
+    bool pays_for_computing;
 };
 
 extern struct tc_warp {
@@ -197,8 +212,9 @@ extern struct tc_warp {
     struct tc_warp_thread *threads[THREADS_MAX];
     uint32_t thread_count, in_kernel_count;
     pid_t host_pid;
-    int host_status; /* of waitpid; -1: it runs */
-    bool has_news;   /* a signal was sent or a thread has died: tc_warp_notice is due */
+    int host_status;     /* of waitpid; -1: it runs */
+    bool has_news;       /* a signal was sent or a thread has died: tc_warp_notice is due */
+    bool has_io_signals; /* a descriptor of a node has an owner, so any turn may have caused SIGIO */
     bool is_recording;
 } tc_warp;
 
@@ -261,6 +277,8 @@ void tc_warp_delay_start(struct tc_warp_node *node);
 bool tc_warp_owes_work(struct tc_warp_thread *t);
 /* The node has written to a TCP connection. */
 void tc_warp_charge_write(const struct tc_warp_node *node);
+/* The node's next turn is so much later. */
+void tc_warp_charge_computing(struct tc_warp_node *node, int64_t ns);
 /* The thread reads or writes. */
 void tc_warp_note_activity(struct tc_warp_thread *t);
 
@@ -281,6 +299,8 @@ pid_t tc_warp_next_event_of(pid_t wanted, int *status);
 void tc_warp_notice(void);
 /* The same for the signals of one thread. */
 void tc_warp_notice_thread(struct tc_warp_thread *t);
+/* Wakes the threads that have got SIGIO or its kin, which the kernel sends without a trapped call. */
+void tc_warp_notice_io_signals(void);
 /* True if a signal would end the thread's wait. Updates is_paused and has_blocked_signal of its process. */
 bool tc_warp_check_signals(struct tc_warp_thread *t);
 bool tc_warp_is_pending(const struct tc_warp_process *p, pid_t tid, int signal);
@@ -293,6 +313,8 @@ struct tc_warp_thread *tc_warp_find_thread(pid_t tid);
 /* ---- busy.c: threads that make no system call ---- */
 
 enum tc_warp_alarm { NO_ALARM, IS_BLOCKED, IS_BUSY, IS_ZOMBIE };
+/* The real processor time of the thread's process; never 0. */
+int64_t tc_warp_read_cpu_ns(const struct tc_warp_thread *t);
 /* Called at the ticks of the watchdog while the thread runs. `asleep` counts ticks, from 0. */
 enum tc_warp_alarm tc_warp_watch(struct tc_warp_thread *t, uint32_t *asleep);
 /* For a thread that IS_BUSY and is stopped: parks it, or leaves it RUNNING. True if it has stopped for another reason,
@@ -309,6 +331,13 @@ void tc_warp_remove_breakpoint(const struct tc_warp_thread *t, struct tc_warp_th
 bool tc_warp_would_block(struct tc_warp_thread *t);
 /* For a thread that IS_BLOCKED and is stopped: leaves it in its call. */
 void tc_warp_leave_in_kernel(struct tc_warp_thread *t);
+
+/* ---- standstill.c: threads that hold the clock ---- */
+
+/* Call it at each tick of the watchdog while the thread runs. It may set the record's `standstill`. */
+void tc_warp_sample(struct tc_warp_thread *t, int64_t tick_ns);
+/* True for the threads of nodes after a standstill. They get no more turns, so that the host can end the run. */
+bool tc_warp_is_frozen(const struct tc_warp_thread *t);
 
 /* ---- clock.c ---- */
 
@@ -339,6 +368,12 @@ void tc_warp_interrupt_sleep(struct tc_warp_thread *t);
 bool tc_warp_fire_timers(int64_t *next_ns);
 /* At exit all; at exec those of timer_create. */
 void tc_warp_forget_timers(const struct tc_warp_process *p, bool all);
+/* Whether a timerfd has expirations that the kernel does not know yet. Reads must then trap. */
+bool tc_warp_has_held_expirations(const struct tc_warp_node *node);
+/* Before a read of this descriptor: passes them on, if it is such a timerfd. */
+void tc_warp_release_expirations(int copy);
+/* If the signal that a thread receives is from a timer, makes it look like the kernel's, and returns true. */
+bool tc_warp_complete_signal(const struct tc_warp_process *p, siginfo_t *info);
 tc_warp_handler tc_warp_on_alarm, tc_warp_on_itimer, tc_warp_on_timerfd, tc_warp_on_timer_create, tc_warp_on_timer,
     tc_warp_on_timer_overrun, tc_warp_on_timer_delete;
 
@@ -377,7 +412,10 @@ enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short even
 
 /* ---- sockets.c, flows.c: ports, and bytes that are under way ---- */
 
-tc_warp_handler tc_warp_on_socket, tc_warp_on_bind, tc_warp_on_listen, tc_warp_on_connect, tc_warp_on_tcp_option;
+tc_warp_handler tc_warp_on_socket, tc_warp_on_bind, tc_warp_on_listen, tc_warp_on_connect, tc_warp_on_tcp_option,
+    tc_warp_on_get_tcp_option;
+/* The TCP_USER_TIMEOUT that the program has set; 0: none. */
+int64_t tc_warp_read_user_timeout_ns(int copy);
 /* Call it when the host has ended. */
 void tc_warp_close_packet_sockets(void);
 /* Prepares tc_warp_read_ports_version. Call it before the host is forked. */
@@ -388,11 +426,14 @@ int tc_warp_protocol(int copy);
 void tc_warp_give_port(int copy);
 /* Call it in a network namespace: flows in it can be followed from now on. */
 void tc_warp_follow_namespace(void);
-/* The thread has dialled `peer`, or (NULL) written to the connection. Follows it until all has arrived. */
+/* The thread has dialled `peer`, or (NULL) written to the connection of its call. Follows it until all has arrived. */
 void tc_warp_follow(const struct tc_warp_thread *t, int copy, const void *peer);
 /* Waits, in real time, until all bytes have arrived or wait for a reader. False if some have not: the clock must then
  * run no faster than real time. */
 bool tc_warp_settle_flows(void);
+/* Ends the connections that have reached their TCP_USER_TIMEOUT; true if there were any. Lowers *next_ns to the time at
+ * which the next one will. */
+bool tc_warp_time_out_flows(int64_t *next_ns);
 
 /* ---- image.c: what a program gets at exec ---- */
 
@@ -440,6 +481,12 @@ uint64_t tc_warp_signal_set(const char *status, const char *name);
 /* ---- record.c ---- */
 
 void tc_warp_count(enum tc_virtual_event_kind kind, const char *program, const char *what);
+/* The process has used something that may have another outcome than in a live run. Only nodes count. */
+void tc_warp_doubt(const struct tc_warp_process *p, const char *what);
+/* Both: real time has reached the run, and may have changed its outcome. */
+void tc_warp_count_unemulated(const struct tc_warp_process *p, const char *what);
+/* Call it when the process or the record ends: counts the call that it was refused and may have needed. */
+void tc_warp_doubt_refusal(struct tc_warp_process *p);
 void tc_warp_count_effect(const struct tc_warp_node *node, enum tc_machine_part part);
 void tc_warp_record_bytes(const struct tc_warp_node *node, const void *bytes, size_t size);
 /* Call it before the clock moves to `next_ns`. */
@@ -453,10 +500,19 @@ tc_warp_handler tc_warp_on_open;
 int tc_warp_install_filter(struct tc_error *err);
 /* The row of a system call's number; NULL: it has none. */
 const struct tc_warp_call *tc_warp_find_call(long number);
-/* Whether the filter stops the thread's call, if that can block. */
+/* Whether the table's filter stops the thread's call, if that can block. */
 bool tc_warp_is_trapped(const struct tc_warp_thread *t, long number);
-/* Counts the call as not emulated. */
-void tc_warp_count_call(const struct tc_warp_thread *t, long number);
+
+/* ---- trust.c: what is known to be faithful ---- */
+
+/* Traps all else in the calling process and its descendants. 0 or a negative errno. */
+int tc_warp_install_trust(void);
+/* Whether the call with the thread's `args` is known to be faithful. */
+bool tc_warp_is_trusted(const struct tc_warp_thread *t, long number);
+/* For each trapped call: counts it as a doubt unless it is faithful. */
+void tc_warp_check_call(const struct tc_warp_thread *t, long number);
+/* Returns `text`. */
+const char *tc_warp_name_call(long number, char text[static WHAT_SIZE]);
 
 /* ---- x86_64.c: what depends on the processor ---- */
 

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -30,6 +31,7 @@ static int borrow_from_thread(const struct tc_warp_process *p, int fd)
         close(pidfd);
         return copy;
     }
+    errno = ESRCH;
     return -1;
 }
 
@@ -38,14 +40,14 @@ int tc_warp_borrow(const struct tc_warp_process *p, int fd)
     int copy = (int)syscall(SYS_pidfd_getfd, p->pidfd, fd, 0);
     if (copy < 0 && errno == ESRCH)
         copy = borrow_from_thread(p, fd);
-    if (copy >= 0 || errno == EBADF)
+    if (copy >= 0 || errno == EBADF || errno == ESRCH) /* the latter: the process is ending */
         return copy;
     if (errno == EMFILE || errno == ENFILE)
         tc_warp_fail(TC_ELIMIT,
                      "virtual time needs a descriptor for each one that a thread waits for: raise ulimit -n");
     if (errno == EPERM || errno == ENOSYS)
         tc_warp_fail(TC_EPERMISSION, "virtual time needs pidfd_getfd: %s", strerror(errno));
-    tc_warp_count(TC_VIRTUAL_UNEMULATED, p->name, "no first thread");
+    tc_warp_count_unemulated(p, "no first thread");
     return -1;
 }
 
@@ -132,8 +134,11 @@ static enum tc_warp_next wait_for_any(struct tc_warp_thread *t, bool (*watch)(st
 
 static bool watch_epoll(struct tc_warp_thread *t)
 {
-    tc_warp_add_watch(t, tc_warp_borrow(t->process, (int)t->args[0]), POLLIN);
-    return (int)t->args[2] > 0;
+    static int stranger = -1; /* it is in no set, which only a set says with ENOENT */
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+    stranger = stranger < 0 ? epoll_create1(EPOLL_CLOEXEC) : stranger;
+    tc_warp_add_watch(t, copy, POLLIN);
+    return (int)t->args[2] > 0 && !(epoll_ctl(copy, EPOLL_CTL_DEL, stranger, NULL) && errno == EINVAL);
 }
 
 /* `revents` is cleared now, in case the call times out. */
@@ -199,6 +204,7 @@ void tc_warp_time_out(struct tc_warp_thread *t)
 
 enum tc_warp_next tc_warp_on_epoll(struct tc_warp_thread *t)
 {
+    t->process->refused = NULL; /* libuv and others try io_uring, and fall back on this */
     return wait_for_any(t, watch_epoll);
 }
 

@@ -14,22 +14,47 @@
 #define PATHS_MAX         65536
 #define PAGE_BYTES        4096
 
-void tc_warp_count(enum tc_virtual_event_kind kind, const char *program, const char *what)
+static void count_in(struct tc_virtual_event *list, uint32_t *count, enum tc_virtual_event_kind kind,
+                     const char *program, const char *what)
 {
-    struct tc_virtual *record = &tc_warp.shared->record;
-    struct tc_virtual_event *e = record->events;
+    struct tc_virtual_event *e = list;
     if (!tc_warp.is_recording)
         return;
-    while (e < record->events + record->event_count && e < record->events + TC_VIRTUAL_EVENTS_MAX - 1 &&
+    while (e < list + *count && e < list + TC_VIRTUAL_EVENTS_MAX - 1 &&
            (e->kind != kind || strcmp(e->program, program) != 0 || strncmp(e->what, what, sizeof e->what - 1) != 0))
         e++;
     if (e->count++ > 0)
         return;
-    record->event_count++;
+    ++*count;
     e->kind = kind;
     e->first_ns = (uint64_t)tc_warp.now_ns;
     snprintf(e->program, sizeof e->program, "%s", program);
     snprintf(e->what, sizeof e->what, "%s", what);
+}
+
+void tc_warp_count(enum tc_virtual_event_kind kind, const char *program, const char *what)
+{
+    count_in(tc_warp.shared->record.events, &tc_warp.shared->record.event_count, kind, program, what);
+}
+
+void tc_warp_doubt(const struct tc_warp_process *p, const char *what)
+{
+    struct tc_virtual *record = &tc_warp.shared->record;
+    if (p->node->id < TC_NODES_MAX)
+        count_in(record->doubts, &record->doubt_count, TC_VIRTUAL_UNEMULATED, p->name, what);
+}
+
+void tc_warp_count_unemulated(const struct tc_warp_process *p, const char *what)
+{
+    tc_warp_count(TC_VIRTUAL_UNEMULATED, p->name, what);
+    tc_warp_doubt(p, what);
+}
+
+void tc_warp_doubt_refusal(struct tc_warp_process *p)
+{
+    if (p->refused)
+        tc_warp_doubt(p, p->refused);
+    p->refused = NULL;
 }
 
 void tc_warp_count_effect(const struct tc_warp_node *node, enum tc_machine_part part)
@@ -165,8 +190,12 @@ enum tc_warp_next tc_warp_on_open(struct tc_warp_thread *t)
     const uint64_t address = t->args[t->call->flags - 1];
     const size_t in_page = PAGE_BYTES - address % PAGE_BYTES;
     char path[512] = "", route[sizeof path + 48];
-    if (!is_recorded(t) || (!tc_warp_peek(t, address, path, sizeof path - 1) &&
-                            (in_page >= sizeof path || !tc_warp_peek(t, address, path, in_page))))
+    if (t->process->node->id >= TC_NODES_MAX || (!tc_warp_peek(t, address, path, sizeof path - 1) &&
+                                                 (in_page >= sizeof path || !tc_warp_peek(t, address, path, in_page))))
+        return GO_ON;
+    if (strcmp(path, "/proc/uptime") == 0) /* it is a real clock */
+        tc_warp_doubt(t->process, path);
+    if (!is_recorded(t))
         return GO_ON;
     if (path[0] == '/' || directory == AT_FDCWD)
         snprintf(route, sizeof route, "/proc/%d/%s/%s", (int)t->tid, path[0] == '/' ? "root" : "cwd", path);

@@ -127,6 +127,11 @@ void tc_warp_charge_write(const struct tc_warp_node *node)
     charged_turn = tc_warp.shared->record.turns;
 }
 
+void tc_warp_charge_computing(struct tc_warp_node *node, int64_t ns)
+{
+    node->paid_until_ns = get_later_ns(node->paid_until_ns, tc_warp.now_ns + BURST_NS) + ns;
+}
+
 /* ---- the choice ---- */
 
 struct choice {
@@ -177,7 +182,7 @@ static struct choice choose(int64_t timers_ns)
     for (uint32_t i = 0; i < tc_warp.thread_count; i++) {
         struct tc_warp_thread *t = tc_warp.threads[i];
         struct tc_warp_node *node = t->process->node;
-        if (t->process->is_paused)
+        if (t->process->is_paused || tc_warp_is_frozen(t))
             continue;
         int64_t at_ns;
         if (can_run(t) && node->id != NODE_HOST) {
@@ -282,7 +287,12 @@ void tc_warp_schedule(void)
             return;
         if (is_stale || !is_settled) {
             is_settled = tc_warp_settle_flows();
+            tc_warp_notice_io_signals();
             tc_warp_poll_watches();
+        }
+        if (tc_warp_time_out_flows(&timers_ns)) {
+            is_stale = true;
+            continue;
         }
         const struct choice c = choose(timers_ns);
         is_stale = c.thread != NULL;

@@ -20,6 +20,12 @@
 #define PORT_COUNT     28232
 #define NAMESPACES_MAX 1024
 
+/* The kernel's TCP_USER_TIMEOUT of a socket holds the options that the program has set and the kernel must not apply.
+ * With SHADOW it is twelve days or more. So an accepted connection inherits them, and they end with the socket. */
+#define SHADOW            (1 << 30)
+#define SHADOW_NO_DELAY   (1 << 29)
+#define SHADOW_TIMEOUT_MS (SHADOW_NO_DELAY - 1)
+
 union address {
     struct sockaddr any;
     struct sockaddr_in v4; /* the port is at the same place in both */
@@ -217,6 +223,19 @@ static socklen_t get_size(const union address *address)
     return address->any.sa_family == AF_INET ? sizeof address->v4 : sizeof address->v6;
 }
 
+/* The ports on which each node has listened, as bit sets. */
+static uint8_t listened[NODE_HOST + 1][(UINT16_MAX + 1) / 8];
+
+/* Connections leave no TIME_WAIT here, which on Linux may keep a restarted replica from its port for a minute. */
+static void check_reuse(const struct tc_warp_thread *t, int copy, uint16_t port)
+{
+    int reuses = 0;
+    if (listened[t->process->node->id][port / 8] >> port % 8 & 1 && tc_warp_protocol(copy) == IPPROTO_TCP &&
+        getsockopt(copy, SOL_SOCKET, SO_REUSEADDR, &reuses, &(socklen_t){sizeof reuses}) == 0 && !reuses &&
+        getsockopt(copy, SOL_SOCKET, SO_REUSEPORT, &reuses, &(socklen_t){sizeof reuses}) == 0 && !reuses)
+        tc_warp_doubt(t->process, "bind without SO_REUSEADDR");
+}
+
 enum tc_warp_next tc_warp_on_bind(struct tc_warp_thread *t)
 {
     union address address;
@@ -231,6 +250,8 @@ enum tc_warp_next tc_warp_on_bind(struct tc_warp_thread *t)
         note_port(copy);
     if (address.v4.sin_port == 0)
         tc_warp_answer(t, bind_next_port(copy, &address, get_size(&address)));
+    else
+        check_reuse(t, copy, address.v4.sin_port);
     close(copy);
     return GO_ON;
 }
@@ -245,20 +266,68 @@ static void prepare_socket(int copy)
 enum tc_warp_next tc_warp_on_listen(struct tc_warp_thread *t)
 {
     const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+    union address address = {0};
     prepare_socket(copy);
     note_port(copy);
+    if (getsockname(copy, &address.any, &(socklen_t){sizeof address}) == 0 && is_internet(&address))
+        listened[t->process->node->id][address.v4.sin_port / 8] |= (uint8_t)(1 << address.v4.sin_port % 8);
     close(copy);
     return GO_ON;
 }
 
-/* Options that would make TCP wait are accepted and not set. */
+/* -1: the socket has no such option. */
+static int read_shadow(int copy)
+{
+    int shadow = 0;
+    return getsockopt(copy, IPPROTO_TCP, TCP_USER_TIMEOUT, &shadow, &(socklen_t){sizeof shadow}) ? -1 : shadow;
+}
+
+int64_t tc_warp_read_user_timeout_ns(int copy)
+{
+    const int shadow = read_shadow(copy);
+    return shadow < SHADOW ? 0 : (shadow & SHADOW_TIMEOUT_MS) * MS_NS;
+}
+
+static void set_shadow(struct tc_warp_thread *t, int bits, int value)
+{
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]), before = read_shadow(copy);
+    const int shadow = SHADOW | (before & ~bits) | (value < bits ? value : bits);
+    if (before >= 0 && setsockopt(copy, IPPROTO_TCP, TCP_USER_TIMEOUT, &shadow, sizeof shadow) == 0)
+        tc_warp_answer(t, 0);
+    if (t->is_answered && bits == SHADOW_TIMEOUT_MS)
+        tc_warp_follow(t, copy, NULL); /* bytes may be waiting already */
+    close(copy);
+}
+
+enum tc_warp_next tc_warp_on_get_tcp_option(struct tc_warp_thread *t)
+{
+    const int option = (int)t->args[2];
+    socklen_t size = 0;
+    if ((option != TCP_NODELAY && option != TCP_USER_TIMEOUT) || !tc_warp_peek(t, t->args[4], &size, sizeof size))
+        return GO_ON;
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]), shadow = read_shadow(copy);
+    const int value = option == TCP_NODELAY ? (shadow & SHADOW_NO_DELAY) != 0 : shadow & SHADOW_TIMEOUT_MS;
+    close(copy);
+    size = size < sizeof value ? size : sizeof value;
+    if (shadow >= 0 && tc_warp_poke(t, t->args[3], &value, size) && tc_warp_poke(t, t->args[4], &size, sizeof size))
+        tc_warp_answer(t, 0);
+    return GO_ON;
+}
+
+/* Options that would make TCP wait in real time are accepted and not set. flows.c applies TCP_USER_TIMEOUT. */
 enum tc_warp_next tc_warp_on_tcp_option(struct tc_warp_thread *t)
 {
     const int option = (int)t->args[2];
     const bool waits = option == TCP_CORK || option == TCP_CONGESTION || option == TCP_DEFER_ACCEPT ||
-                       option == TCP_QUICKACK || option == TCP_USER_TIMEOUT || option == TCP_FASTOPEN_CONNECT;
+                       option == TCP_QUICKACK || option == TCP_FASTOPEN_CONNECT;
     int value = 0;
-    if (waits || (option == TCP_NODELAY && tc_warp_peek(t, t->args[3], &value, sizeof value) && !value))
+    if ((socklen_t)t->args[4] < sizeof value || !tc_warp_peek(t, t->args[3], &value, sizeof value))
+        return waits ? tc_warp_answer(t, 0) : GO_ON;
+    if (option == TCP_USER_TIMEOUT && value >= 0)
+        set_shadow(t, SHADOW_TIMEOUT_MS, value);
+    if (option == TCP_NODELAY)
+        set_shadow(t, SHADOW_NO_DELAY, value ? SHADOW_NO_DELAY : 0);
+    if (waits || (option == TCP_NODELAY && !value))
         tc_warp_answer(t, 0);
     return GO_ON;
 }

@@ -58,6 +58,7 @@ struct tc_warp_thread *tc_warp_add_thread(pid_t tid, struct tc_warp_thread *pare
     t->tid = tid;
     t->process = is_sibling ? parent->process : add_process(tid, parent);
     t->process->threads++;
+    t->cores = parent ? parent->cores : 0;
     tc_warp_make_ready(t);
     tc_warp.threads[tc_warp.thread_count++] = t;
     for (int status; t->state != DEAD && !is_stopped(tid);)
@@ -96,6 +97,7 @@ void tc_warp_thread_executed(struct tc_warp_thread *t)
     memset(p->sites, 0, sizeof p->sites);
     p->page = p->calls = 0;
     tc_warp_forget_timers(p, false);
+    tc_warp_recheck_futexes(p); /* the kernel has released its robust mutexes */
     release_vfork_parent(p);
 }
 
@@ -184,6 +186,7 @@ static void free_thread(struct tc_warp_thread *t)
         return;
     release_vfork_parent(p);
     tc_warp_forget_timers(p, true);
+    tc_warp_doubt_refusal(p);
     close(p->pidfd);
     free(p);
 }
@@ -231,13 +234,40 @@ bool tc_warp_check_signals(struct tc_warp_thread *t)
     return pending & ~(blocked | ignored | BIT(SIGSTOP));
 }
 
+/* Linux resumes most waits after a pause, but not those on an epoll set, for a signal, or with a socket's timeout
+ * (signal(7)), nor a transfer that has begun. */
+static bool is_ended_by_pause(const struct tc_warp_thread *t)
+{
+    if (t->state == ON_KERNEL)
+        return t->retry_ns == NEVER && t->call->unit == TIMESPEC; /* sigtimedwait */
+    if (t->state != ON_FILES || t->call->handle == tc_warp_on_poll || t->call->handle == tc_warp_on_select)
+        return false;
+    return t->call->handle == tc_warp_on_epoll || t->deadline.at_ns != NEVER || t->done > 0;
+}
+
 void tc_warp_notice_thread(struct tc_warp_thread *t)
 {
     const bool is_interrupted = tc_warp_check_signals(t);
+    if (t->process->is_paused && is_ended_by_pause(t)) {
+        tc_warp_close_watches(t);
+        tc_warp_answer(t, t->done ? (long)t->done : -EINTR);
+        tc_warp_make_ready(t);
+    }
     if (t->state == ON_KERNEL || (t->state == ON_FILES && t->process->has_blocked_signal))
         t->is_signalled = true;
     if (t->state == SLEEPING || t->state == ON_FUTEX || t->state == ON_FILES)
         t->is_signalled |= is_interrupted;
+}
+
+void tc_warp_notice_io_signals(void)
+{
+    for (uint32_t i = 0; tc_warp.has_io_signals && i < tc_warp.thread_count; i++) {
+        struct tc_warp_thread *t = tc_warp.threads[i];
+        const bool has_signal = has_queued(t->tid, 0) || has_queued(t->tid, PTRACE_PEEKSIGINFO_SHARED);
+        if (has_signal && (!t->had_signal || tc_warp_check_signals(t))) /* one that is blocked may stay */
+            tc_warp_notice_thread(t);
+        t->had_signal = has_signal;
+    }
 }
 
 void tc_warp_notice(void)

@@ -33,12 +33,14 @@ struct timer {
     union sigval value;
     bool is_stopped; /* it counts processor time */
     int overruns;
+    uint64_t held; /* DESCRIPTOR: expirations while earlier ones were unread */
     struct tc_warp_deadline deadline;
     int64_t interval_ns, floor_ns;
 };
 
 static struct timer timers[TIMERS_MAX];
 static size_t timer_count;
+static bool has_ever_held;
 
 static struct timer *find_timer(const struct tc_warp_process *p, enum kind kind, int id)
 {
@@ -116,19 +118,57 @@ void tc_warp_forget_timers(const struct tc_warp_process *p, bool all)
 
 /* ---- firing ---- */
 
-/* False if the descriptor was closed. */
+static void set_expirations(int copy, uint64_t count)
+{
+    if (ioctl(copy, SET_EXPIRATIONS, &count))
+        tc_warp_fail(TC_EPERMISSION, "virtual time needs a kernel with CONFIG_CHECKPOINT_RESTORE: %s", strerror(errno));
+}
+
+/* A timerfd that is unread wakes no waiter again, which an edge-triggered epoll set would show. So its further
+ * expirations are held until it is read. False if the descriptor was closed. */
 static bool expire_descriptor(struct timer *timer, uint64_t count)
 {
     struct pollfd copy = {borrow_timer(timer, timer->process, timer->fd), POLLIN, 0};
     copy.fd = copy.fd < 0 ? find_duplicate(timer) : copy.fd;
     const bool is_open = copy.fd >= 0;
-    uint64_t unread = 0;
-    if (is_open && timer->interval_ns && poll(&copy, 1, 0) > 0 && read(copy.fd, &unread, sizeof unread) > 0)
-        count += unread;
-    if (is_open && ioctl(copy.fd, SET_EXPIRATIONS, &count))
-        tc_warp_fail(TC_EPERMISSION, "virtual time needs a kernel with CONFIG_CHECKPOINT_RESTORE: %s", strerror(errno));
+    const bool is_unread = is_open && timer->interval_ns && poll(&copy, 1, 0) > 0;
+    if (is_open && !is_unread)
+        set_expirations(copy.fd, timer->held + count);
+    timer->held = is_unread ? timer->held + count : 0;
+    has_ever_held |= is_unread;
     close(copy.fd);
     return is_open;
+}
+
+bool tc_warp_has_held_expirations(const struct tc_warp_node *node)
+{
+    for (size_t i = 0; has_ever_held && i < timer_count; i++)
+        if (timers[i].held && timers[i].process->node == node)
+            return true;
+    return false;
+}
+
+void tc_warp_release_expirations(int copy)
+{
+    struct timer *timer = has_ever_held ? find_timer(NULL, DESCRIPTOR, read_id(copy)) : NULL;
+    uint64_t unread = 0;
+    if (!timer || !timer->held || poll(&(struct pollfd){copy, POLLIN, 0}, 1, 0) <= 0 ||
+        read(copy, &unread, sizeof unread) <= 0)
+        return;
+    set_expirations(copy, unread + timer->held);
+    timer->held = 0;
+}
+
+/* A process cannot send SI_KERNEL, and the overruns may have grown since the signal was sent. */
+bool tc_warp_complete_signal(const struct tc_warp_process *p, siginfo_t *info)
+{
+    const struct timer *timer = info->si_code == SI_TIMER ? find_timer(p, POSIX, info->si_timerid) : NULL;
+    const bool is_alarm = info->si_signo == SIGALRM && info->si_code == SI_QUEUE && info->si_pid == 0;
+    if (timer)
+        info->si_overrun = timer->overruns;
+    if (is_alarm)
+        *info = (siginfo_t){.si_signo = SIGALRM, .si_code = SI_KERNEL};
+    return timer || is_alarm;
 }
 
 static void send_signal(struct timer *timer, uint64_t count)
@@ -204,6 +244,7 @@ static void arm(struct timer *timer, int64_t value_ns, int64_t interval_ns, bool
     timer->interval_ns = interval_ns == NEVER ? 0 : interval_ns;
     timer->floor_ns = 0;
     timer->overruns = 0;
+    timer->held = 0;
 }
 
 /* Calls that set a timer have the new interval and value in the argument `time`, and room for the old ones in the next.

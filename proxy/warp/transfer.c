@@ -15,7 +15,8 @@
 #include <unistd.h>
 
 #define PIECE_BYTES ((size_t)256 << 10)
-#define PARTS_MAX   1024 /* IOV_MAX */
+#define PARTS_MAX   1024 /* IOV_MAX, of buffers and of messages */
+#define PAGE_BYTES  4096
 
 static uint8_t piece[PIECE_BYTES];
 
@@ -47,14 +48,15 @@ static void skip_bytes(struct buffers *b, uint64_t bytes)
     b->parts[b->first].iov_len -= bytes;
 }
 
-/* Without what is done already. NULL: the kernel would refuse them. Static. */
-static struct buffers *read_buffers(const struct tc_warp_thread *t)
+/* Of the call's message with this index, without what is done already. NULL: the kernel would refuse them. Static. */
+static struct buffers *read_message(const struct tc_warp_thread *t, size_t index)
 {
     static struct buffers b;
     struct msghdr header = {.msg_iov = tc_warp_pointer(t->args[1]), .msg_iovlen = t->args[2]};
     b.parts[0] = (struct iovec){tc_warp_pointer(t->args[1]), t->args[2]};
     b.count = 1, b.first = 0, b.size = 0;
-    if (t->call->buffer == MSGHDR && !tc_warp_peek(t, t->args[1], &header, sizeof header))
+    if (t->call->buffer >= MSGHDR &&
+        !tc_warp_peek(t, t->args[1] + index * sizeof(struct mmsghdr), &header, sizeof header))
         return NULL;
     if (t->call->buffer != ONE_BUFFER) {
         b.count = header.msg_iovlen;
@@ -69,6 +71,11 @@ static struct buffers *read_buffers(const struct tc_warp_thread *t)
     b.has_control = header.msg_controllen > 0;
     skip_bytes(&b, t->done);
     return &b;
+}
+
+static struct buffers *read_buffers(const struct tc_warp_thread *t)
+{
+    return read_message(t, 0);
 }
 
 enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short events, long timeout_result)
@@ -154,10 +161,30 @@ static bool is_stream(int copy)
 /* True if the call returns at once although there is nothing to read. */
 static bool reads_nothing(const struct tc_warp_thread *t, int copy, const struct stat *file)
 {
-    if (S_ISSOCK(file->st_mode))
-        return get_flags(t) & (MSG_OOB | MSG_ERRQUEUE);
+    const bool is_accept = t->call->buffer == NO_BUFFER;
+    int listens = 0;
+    getsockopt(copy, SOL_SOCKET, SO_ACCEPTCONN, &listens, &(socklen_t){sizeof listens});
+    if (is_accept || listens)
+        return !is_accept || !listens;
+    if (t->call->flags)
+        return !S_ISSOCK(file->st_mode) || get_flags(t) & (MSG_OOB | MSG_ERRQUEUE);
     const struct buffers *b = read_buffers(t);
-    return t->call->flags || !b || b->size == 0 || (fcntl(copy, F_GETFL) & O_ACCMODE) == O_WRONLY;
+    return !b || b->size == 0 || (fcntl(copy, F_GETFL) & O_ACCMODE) == O_WRONLY;
+}
+
+/* The scheduler waits for the first byte or message only. */
+static void check_further_waits(const struct tc_warp_thread *t, int copy)
+{
+    int queued = 0;
+    if (t->call->buffer == MMSGHDR && (uint32_t)t->args[2] > 1 && !(get_flags(t) & MSG_WAITFORONE))
+        tc_warp_doubt(t->process, "recvmmsg without MSG_WAITFORONE");
+    if (t->call->buffer == MMSGHDR && get_flags(t) & MSG_WAITALL)
+        tc_warp_doubt(t->process, "recvmmsg with MSG_WAITALL");
+    if ((get_flags(t) & (MSG_WAITALL | MSG_PEEK)) != (MSG_WAITALL | MSG_PEEK) || !is_stream(copy))
+        return;
+    const struct buffers *b = read_buffers(t);
+    if (b && ioctl(copy, FIONREAD, &queued) == 0 && (uint64_t)queued < b->size)
+        tc_warp_doubt(t->process, "MSG_PEEK with MSG_WAITALL");
 }
 
 /* Also accept, which waits as a read does. */
@@ -171,9 +198,12 @@ enum tc_warp_next tc_warp_on_read(struct tc_warp_thread *t)
         read_random(t);
     if (S_ISSOCK(file.st_mode))
         tc_warp_note_activity(t);
+    else
+        tc_warp_release_expirations(copy);
     if (t->is_answered || !is_blocking(t, copy) || reads_nothing(t, copy, &file))
         return go_on(copy);
-    if ((get_flags(t) & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL && is_stream(copy))
+    check_further_waits(t, copy);
+    if ((get_flags(t) & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL && t->call->buffer != MMSGHDR && is_stream(copy))
         return read_all(t, copy);
     if (is_ready(copy, POLLIN))
         return go_on(copy);
@@ -185,43 +215,64 @@ enum tc_warp_next tc_warp_on_read(struct tc_warp_thread *t)
 
 /* ---- the disk ---- */
 
-static bool is_disk_full(const struct tc_warp_thread *t, const struct stat *file)
-{
-    const int fd = (int)t->args[t->call->fd];
-    if (!t->process->node->machine.is_full || !S_ISREG(file->st_mode) || fd == STDOUT_FILENO || fd == STDERR_FILENO)
-        return false;
-    tc_warp_count_effect(t->process->node, TC_MACHINE_DISK);
-    return true;
-}
-
-enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
-{
-    struct stat file;
-    if (!t->process->node->machine.is_full)
-        return GO_ON;
-    const int copy = tc_warp_borrow(t->process, (int)t->args[t->call->fd]);
-    if (fstat(copy, &file) == 0 && is_disk_full(t, &file))
-        tc_warp_answer(t, -ENOSPC);
-    return go_on(copy);
-}
-
-/* The files of a run do not outlast it, so nothing is written to a real disk. */
-enum tc_warp_next tc_warp_on_sync(struct tc_warp_thread *t)
+/* The call waits for the node's disk. Unless it fails, it then returns its answer, or the kernel executes it. */
+static enum tc_warp_next wait_for_disk(struct tc_warp_thread *t)
 {
     const struct tc_warp_node *node = t->process->node;
-    if (!t->call->only.mask) { /* all but msync have a descriptor, and the kernel refuses one that is no file's */
-        const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
-        struct stat file;
-        if (fstat(copy, &file) || !(S_ISREG(file.st_mode) || S_ISDIR(file.st_mode)))
-            return go_on(copy);
-        close(copy);
-    }
-    tc_warp_answer(t, node->machine.sync_fails ? -EIO : 0);
+    if (node->machine.sync_fails)
+        tc_warp_answer(t, -EIO);
     if (node->machine.sync_fails || node->machine.sync_ns)
         tc_warp_count_effect(node, TC_MACHINE_DISK);
     if (node->machine.sync_ns == 0)
         return GO_ON;
     return tc_warp_park(t, ON_DISK, tc_warp.now_ns + (int64_t)node->machine.sync_ns);
+}
+
+/* O_SYNC includes O_DSYNC. The flags of a write to a file are those of pwritev2. */
+static bool is_synchronous(const struct tc_warp_thread *t, int copy)
+{
+    return t->call->buffer != NO_BUFFER && (fcntl(copy, F_GETFL) & O_DSYNC || get_flags(t) & (RWF_DSYNC | RWF_SYNC));
+}
+
+enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
+{
+    const struct tc_warp_node *node = t->process->node;
+    const int fd = (int)t->args[t->call->fd];
+    struct stat file;
+    if (!(node->machine.is_full || node->machine.sync_fails || node->machine.sync_ns) || fd == STDOUT_FILENO ||
+        fd == STDERR_FILENO)
+        return GO_ON;
+    const int copy = tc_warp_borrow(t->process, fd);
+    const bool is_file = fstat(copy, &file) == 0 && S_ISREG(file.st_mode), waits = is_file && is_synchronous(t, copy);
+    close(copy);
+    if (!is_file || !node->machine.is_full)
+        return waits ? wait_for_disk(t) : GO_ON;
+    tc_warp_count_effect(node, TC_MACHINE_DISK);
+    return tc_warp_answer(t, -ENOSPC);
+}
+
+/* False if the kernel would refuse the call. msync has an address, and the others have a descriptor. */
+static bool can_sync(const struct tc_warp_thread *t)
+{
+    const struct tc_machine *machine = &t->process->node->machine;
+    struct stat file;
+    if (t->call->only.mask) /* a mapping need not be readable, and must not escape a fault of the disk then */
+        return t->args[0] % PAGE_BYTES == 0 &&
+               (machine->sync_fails || machine->sync_ns || tc_warp_peek(t, t->args[0], &(char){0}, 1));
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
+    const bool is_file = fstat(copy, &file) == 0 &&
+                         (S_ISREG(file.st_mode) || (S_ISDIR(file.st_mode) && !(fcntl(copy, F_GETFL) & O_PATH)));
+    close(copy);
+    return is_file;
+}
+
+/* The files of a run do not outlast it, so nothing is written to a real disk. */
+enum tc_warp_next tc_warp_on_sync(struct tc_warp_thread *t)
+{
+    if (!can_sync(t))
+        return GO_ON;
+    tc_warp_answer(t, 0);
+    return wait_for_disk(t);
 }
 
 /* ---- writing ---- */
@@ -289,7 +340,8 @@ static int write_buffers(struct tc_warp_thread *t, int copy, struct buffers *b, 
 
 static enum tc_warp_next write_stream(struct tc_warp_thread *t, int copy, struct buffers *b, bool is_tcp)
 {
-    const int reason = write_buffers(t, copy, b, is_tcp);
+    /* After some bytes, an error of the socket is left for the next call. */
+    const int reason = t->done && is_ready(copy, 0) ? 0 : write_buffers(t, copy, b, is_tcp);
     if (reason == EAGAIN && is_blocking(t, copy)) {
         t->calls_handler = true;
         return tc_warp_wait_on(t, copy, POLLOUT, -EAGAIN);
@@ -299,15 +351,19 @@ static enum tc_warp_next write_stream(struct tc_warp_thread *t, int copy, struct
     return go_on(copy);
 }
 
-/* The thread sends it itself, and the kernel delivers it within that call. */
-static void prepare_datagram(const struct tc_warp_thread *t, int copy)
+/* The thread sends them itself, and the kernel delivers them within that call. */
+static void prepare_datagrams(const struct tc_warp_thread *t, int copy)
 {
-    const struct buffers *b = read_buffers(t);
-    const ssize_t size =
-        b ? process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts, b->count, 0) : -1;
+    const uint32_t count = t->call->buffer == MMSGHDR ? (uint32_t)t->args[2] : 1;
     tc_warp_give_port(copy);
-    if (size >= 0)
+    for (uint32_t i = 0; i < count && i < PARTS_MAX; i++) {
+        const struct buffers *b = read_message(t, i);
+        const ssize_t size =
+            b ? process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts, b->count, 0) : -1;
+        if (size < 0)
+            return;
         tc_warp_note_sent(t->process->node, piece, (size_t)size);
+    }
 }
 
 enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
@@ -319,10 +375,10 @@ enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
     const int copy = tc_warp_borrow(t->process, fd);
     if (fstat(copy, &file))
         return go_on(copy);
-    if (is_disk_full(t, &file))
-        tc_warp_answer(t, -ENOSPC);
-    if (!S_ISSOCK(file.st_mode) && !S_ISFIFO(file.st_mode))
-        return go_on(copy);
+    if (!S_ISSOCK(file.st_mode) && !S_ISFIFO(file.st_mode)) {
+        close(copy);
+        return tc_warp_on_disk_write(t);
+    }
     const int protocol = S_ISSOCK(file.st_mode) ? tc_warp_protocol(copy) : 0;
     if (S_ISSOCK(file.st_mode))
         tc_warp_note_activity(t);
@@ -331,7 +387,11 @@ enum tc_warp_next tc_warp_on_write(struct tc_warp_thread *t)
         return PARKED;
     }
     if (protocol == IPPROTO_UDP)
-        prepare_datagram(t, copy);
+        prepare_datagrams(t, copy);
+    if (t->call->buffer == MMSGHDR && protocol != IPPROTO_UDP)
+        tc_warp_doubt(t->process, "sendmmsg without UDP");
+    if (t->call->buffer == MMSGHDR)
+        return go_on(copy);
     if (protocol != IPPROTO_TCP && !is_blocking(t, copy))
         return go_on(copy);
     struct buffers *b = read_buffers(t);
@@ -366,7 +426,7 @@ static long splice_once(const struct tc_warp_thread *t, const int ends[static 2]
     sigprocmask(SIG_BLOCK, &all, &mask);
     const ssize_t moved =
         is_splice ? splice(ends[0], given[0], ends[1], given[1], t->args[4], (unsigned)get_flags(t) | SPLICE_F_NONBLOCK)
-                  : sendfile(ends[1], ends[0], given[0], t->args[3]);
+                  : sendfile(ends[1], ends[0], given[0], t->args[3] - t->done);
     const long result = moved < 0 ? -errno : moved;
     sigprocmask(SIG_SETMASK, &mask, NULL);
     for (int i = 0; i < 2; i++) {
@@ -376,8 +436,8 @@ static long splice_once(const struct tc_warp_thread *t, const int ends[static 2]
     return result;
 }
 
-/* The scheduler makes the call, since the kernel gives up on an ATTEMPT before it has transferred anything. Both calls
- * may transfer less than they are asked for. */
+/* The scheduler makes the call, since the kernel gives up on an ATTEMPT before it has transferred anything. splice may
+ * transfer less than it is asked for, but sendfile waits until a blocking socket has taken all. */
 enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
 {
     (void)tc_warp_on_disk_write(t);
@@ -395,12 +455,15 @@ enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
         tc_warp_follow(t, ends[1], NULL);
     }
     close(ends[!is_full]);
-    if (result == -EAGAIN && !(fcntl(late, F_GETFL) & O_NONBLOCK) &&
+    const bool is_partial = !t->call->flags && result > 0 && t->done + (uint64_t)result < t->args[3] && is_full &&
+                            tc_warp_protocol(late) >= 0;
+    t->done += result > 0 ? (uint64_t)result : 0;
+    if ((result == -EAGAIN || is_partial) && !(fcntl(late, F_GETFL) & O_NONBLOCK) &&
         !(get_flags(t) & SPLICE_F_NONBLOCK && fcntl(late, F_GETPIPE_SZ) > 0)) {
         t->calls_handler = true;
         return tc_warp_wait_on(t, late, is_full ? POLLOUT : POLLIN, -EAGAIN);
     }
-    if (result != -EPIPE) /* else the kernel sends SIGPIPE, too */
-        tc_warp_answer(t, result);
+    if (t->done || result != -EPIPE) /* else the kernel sends SIGPIPE, too */
+        tc_warp_answer(t, t->done ? (long)t->done : result);
     return go_on(late);
 }

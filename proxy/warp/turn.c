@@ -20,16 +20,18 @@ struct turn {
     enum tc_warp_alarm alarm;
     bool is_attempting, will_repeat;
     uint32_t calls;
-    int signal; /* to deliver */
+    uint32_t ticks; /* of the watchdog, since the last call */
+    int signal;     /* to deliver */
 };
+
+static int tick_us;
 
 static void set_ticks(bool is_fast)
 {
-    static int current_us;
     const int us = is_fast ? FAST_TICK_US : TICK_US;
-    if (us != current_us)
+    if (us != tick_us)
         setitimer(ITIMER_REAL, &(struct itimerval){{0, us}, {0, us}}, NULL);
-    current_us = us;
+    tick_us = us;
 }
 
 /* A thread that executes a program takes over the id of the process's first thread. */
@@ -50,10 +52,15 @@ static bool run_to_stop(struct turn *turn, int *status)
     ptrace(PTRACE_CONT, t->tid, 0, turn->signal);
     turn->signal = 0;
     turn->alarm = NO_ALARM;
-    uint32_t ticks = 0, asleep = 0;
+    uint32_t asleep = 0;
     pid_t from = tc_warp_next_event_of(t->tid, status);
     for (; !is_own_event(t, from, *status); from = tc_warp_next_event(status)) {
-        if (from > 0 || turn->alarm || turn->is_attempting || ++ticks < 2)
+        if (from > 0 || turn->alarm || turn->is_attempting)
+            continue;
+        tc_warp_sample(t, tick_us * INT64_C(1000));
+        if (tc_warp_is_frozen(t))
+            ptrace(PTRACE_INTERRUPT, t->tid, 0, 0);
+        if (++turn->ticks < 2)
             continue;
         if (tc_warp_has_taken_shortcut())
             t->began_cpu_ns = t->slices = 0;
@@ -96,7 +103,7 @@ static void run_handler(struct turn *turn)
     struct tc_warp_thread *t = turn->thread;
     t->is_answered = t->calls_handler = t->has_wait_mask = false;
     t->retry_ns = t->signal_target = 0;
-    const enum tc_warp_next next = t->call && t->call->handle ? t->call->handle(t) : GO_ON;
+    const enum tc_warp_next next = t->call ? t->call->handle(t) : GO_ON;
     turn->is_attempting = next == ATTEMPT;
     t->is_attempted = false;
     turn->calls++;
@@ -110,8 +117,10 @@ static void read_call(struct tc_warp_thread *t)
     if (ptrace(PTRACE_GET_SYSCALL_INFO, t->tid, sizeof info, &info) <= 0)
         return;
     memcpy(t->args, info.seccomp.args, sizeof t->args);
-    t->call = tc_warp_find_call((long)info.seccomp.nr);
-    tc_warp_add_shortcut(t, (long)info.seccomp.nr, info.instruction_pointer);
+    const long number = (long)info.seccomp.nr;
+    t->call = tc_warp_is_trapped(t, number) ? tc_warp_find_call(number) : NULL;
+    tc_warp_check_call(t, number);
+    tc_warp_add_shortcut(t, number, info.instruction_pointer);
 }
 
 static void handle_call(struct turn *turn)
@@ -123,6 +132,7 @@ static void handle_call(struct turn *turn)
     read_call(t);
     t->is_repeated = turn->will_repeat && t->call == before && memcmp(args, t->args, sizeof args) == 0;
     turn->will_repeat = false;
+    turn->ticks = 0;
     t->began_cpu_ns = t->slices = 0;
     t->yields = t->call == before ? t->yields : 0;
     if (!t->is_repeated) {
@@ -139,6 +149,24 @@ static void handle_call(struct turn *turn)
     run_handler(turn);
 }
 
+/* For sigtimedwait, which takes a signal without a stop. */
+static void complete_taken_signal(const struct tc_warp_thread *t)
+{
+    siginfo_t info;
+    if (tc_warp_get_result(t) > 0 && tc_warp_peek(t, t->args[1], &info, sizeof info) &&
+        tc_warp_complete_signal(t->process, &info))
+        (void)tc_warp_poke(t, t->args[1], &info, sizeof info);
+}
+
+static void deliver_signal(struct turn *turn, int signal)
+{
+    const struct tc_warp_thread *t = turn->thread;
+    siginfo_t info;
+    turn->signal = signal == (SIGTRAP | 0x80) ? 0 : signal;
+    if (ptrace(PTRACE_GETSIGINFO, t->tid, 0, &info) == 0 && tc_warp_complete_signal(t->process, &info))
+        ptrace(PTRACE_SETSIGINFO, t->tid, 0, &info);
+}
+
 static void finish_attempt(struct turn *turn)
 {
     struct tc_warp_thread *t = turn->thread;
@@ -153,6 +181,8 @@ static void finish_attempt(struct turn *turn)
         return;
     }
     tc_warp_read_registers(t);
+    if (t->retry_ns == NEVER && t->call->unit == TIMESPEC)
+        complete_taken_signal(t);
     if (!tc_warp_would_block(t))
         return;
     if (t->retry_ns == 0) {
@@ -193,7 +223,9 @@ static bool handle_stop(struct turn *turn, int *status)
     case PTRACE_EVENT_SECCOMP:
         handle_call(turn);
         break;
-    case PTRACE_EVENT_STOP: /* SIGCONT causes one, too */
+    case PTRACE_EVENT_STOP:                                               /* SIGCONT causes one, too */
+        if (WSTOPSIG(*status) != SIGTRAP && WSTOPSIG(*status) != SIGSTOP) /* only SIGSTOP pauses a process here */
+            tc_warp_doubt(t->process, "being stopped by a terminal's signal");
         if (turn->is_attempting)
             finish_attempt(turn);
         else if (alarm == IS_BLOCKED)
@@ -214,7 +246,7 @@ static bool handle_stop(struct turn *turn, int *status)
         break;
     default:
         if (WSTOPSIG(*status) != SIGSEGV || !tc_warp_handle_fault(t))
-            turn->signal = WSTOPSIG(*status) == (SIGTRAP | 0x80) ? 0 : WSTOPSIG(*status);
+            deliver_signal(turn, WSTOPSIG(*status));
         else if (t->state != DEAD && tc_warp.page->reads >= tc_warp.page->reads_max)
             tc_warp_make_ready(t);
     }
@@ -243,6 +275,8 @@ static void end_wait(struct turn *turn)
         run_handler(turn);
     if (state != ON_FILES)
         return;
+    if (t->call->handle == tc_warp_on_read)
+        tc_warp_release_expirations(t->watches[0].fd);
     tc_warp_close_watches(t);
     tc_warp_write_time_left(t);
     t->is_repeated = true;
@@ -269,6 +303,8 @@ uint32_t tc_warp_take_turn(struct tc_warp_thread *t)
         if (t->state != RUNNING || (!has_stopped && !resume(&turn, &status)))
             break;
         has_stopped = !(t->has_breakpoint && tc_warp_end_round(t, status)) && !handle_stop(&turn, &status);
+        if (t->state == RUNNING && tc_warp_is_frozen(t))
+            tc_warp_make_ready(t);
     }
     for (uint32_t i = 0; t->has_breakpoint && i < tc_warp.thread_count; i++) /* it has ended */
         if (tc_warp.threads[i]->process == t->process)

@@ -35,6 +35,14 @@ void warp_note(const char *format, ...)
     va_end(values);
 }
 
+void warp_note_result(long result)
+{
+    if (result < 0)
+        warp_note("%s ", strerrorname_np(errno));
+    else
+        warp_note("%ld ", result);
+}
+
 void warp_check(const char *file, int line, const char *text, int64_t value, int64_t min, int64_t max)
 {
     if (value >= min && value <= max)
@@ -208,6 +216,16 @@ void warp_connect(int ends[static 2])
     close(listener);
 }
 
+void warp_connect_datagrams(int ends[static 2])
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    for (int i = 0; i < 2; i++)
+        ends[i] = socket(AF_INET, SOCK_DGRAM, 0);
+    check_equal(bind(ends[0], (struct sockaddr *)&address, sizeof address), 0);
+    check_equal(getsockname(ends[0], (struct sockaddr *)&address, &(socklen_t){sizeof address}), 0);
+    check_equal(connect(ends[1], (struct sockaddr *)&address, sizeof address), 0);
+}
+
 int warp_open_file(void)
 {
     const int fd = memfd_create("file", 0);
@@ -257,14 +275,20 @@ static _Noreturn void run_node(void)
     _exit(0);
 }
 
-static int run_host(void *record, struct tc_error *err)
+/* cmocka has handlers, and a shell may ignore some signals. */
+static void reset_signals(void)
 {
     sigset_t none;
-    int status = -1;
-    for (int number = 1; number < SIGRTMIN; number++) /* cmocka has handlers, and a shell may ignore some */
+    for (int number = 1; number < SIGRTMIN; number++)
         signal(number, SIG_DFL);
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
+static int run_host(void *record, struct tc_error *err)
+{
+    int status = -1;
+    reset_signals();
     alarm(HANG_VIRTUAL_S);
     tc_warp_machines.set(0, &current->machine);
     tc_warp_start_node(0);
@@ -294,14 +318,56 @@ static void check_events(const struct warp_case *c, const struct tc_virtual *rec
         fail_msg("the event %s is not counted", c->event);
 }
 
-const struct warp_outcome *warp_run_case(const struct warp_case *c, uint64_t seed)
+static void check_doubts(const struct warp_case *c, const struct tc_virtual *record)
 {
-    static struct warp_outcome outcome;
-    struct tc_error err = {0};
+    for (const struct tc_virtual_event *e = record->doubts; e < record->doubts + record->doubt_count; e++)
+        if (!c->doubt || strcmp(e->what, c->doubt) != 0)
+            fail_msg("unexpected doubt: %s", e->what);
+    if (c->doubt && record->doubt_count == 0)
+        fail_msg("%s is not counted as a doubt", c->doubt);
+}
+
+/* Returns the end from which the notes are read. */
+static int open_notes(void)
+{
     int notes[2];
     assert_int_equal(pipe2(notes, O_NONBLOCK), 0);
     assert_int_equal(dup2(notes[1], NOTES_FD), NOTES_FD);
     close(notes[1]);
+    return notes[0];
+}
+
+const char *warp_run_directly(const struct warp_case *c)
+{
+    static char text[4096];
+    const int notes = open_notes();
+    int status = -1;
+    current = c;
+    const pid_t node = fork();
+    if (node == 0) {
+        setpgid(0, 0);
+        reset_signals();
+        run_node();
+    }
+    alarm(HANG_REAL_S);
+    assert_int_equal(waitid(P_PID, (id_t)node, &(siginfo_t){0}, WEXITED | WNOWAIT), 0);
+    alarm(0);
+    kill(-node, SIGKILL); /* its children */
+    assert_int_equal(waitpid(node, &status, 0), node);
+    close(NOTES_FD);
+    memset(text, 0, sizeof text);
+    assert_true(read(notes, text, sizeof text - 1) > 0);
+    close(notes);
+    if (status != 0)
+        fail_msg("the direct run has ended with the status %#x: %s", (unsigned)status, text);
+    return text;
+}
+
+const struct warp_outcome *warp_run_case(const struct warp_case *c, uint64_t seed)
+{
+    static struct warp_outcome outcome;
+    struct tc_error err = {0};
+    const int notes = open_notes();
     memset(&outcome, 0, sizeof outcome);
     current = c;
     alarm(HANG_REAL_S);
@@ -310,8 +376,8 @@ const struct warp_outcome *warp_run_case(const struct warp_case *c, uint64_t see
                                    &err);
     alarm(0);
     close(NOTES_FD);
-    assert_true(read(notes[0], outcome.notes, sizeof outcome.notes - 1) >= 0);
-    close(notes[0]);
+    assert_true(read(notes, outcome.notes, sizeof outcome.notes - 1) >= 0);
+    close(notes);
     if (status == TC_EPERMISSION)
         skip_because(err.text);
     if (status != 0 || strstr(outcome.notes, FAILURE))
@@ -319,6 +385,7 @@ const struct warp_outcome *warp_run_case(const struct warp_case *c, uint64_t see
     if (seccomp_syscall_resolve_name(c->name) >= 0 && !strstr(outcome.notes, CALLED))
         fail_msg("the case does not call %s", c->name);
     check_events(c, &outcome.record);
+    check_doubts(c, &outcome.record);
     return &outcome;
 }
 

@@ -29,6 +29,7 @@ struct warp_case {
     void (*host)(pid_t node); /* runs in the host, before the node's first turn; may be NULL */
     struct tc_machine machine;
     const char *event, *what; /* the one event that the record must have; NULL: none; `what` NULL: any */
+    const char *doubt;        /* the one thing that the record must count as not faithful; NULL: none */
     bool may_fill_window;     /* it may have the events of TCP, too */
     int signal;               /* that must end the node; 0: it exits */
 };
@@ -54,6 +55,12 @@ int warp_run_suite(const char *suite, const struct warp_case *cases, const struc
 
 /* Fails the cmocka test if the case fails, and skips it where there is no virtual time. Static. */
 const struct warp_outcome *warp_run_case(const struct warp_case *c, uint64_t seed);
+
+/* Runs the case's node in a process outside of virtual time, and returns its notes. Static. */
+const char *warp_run_directly(const struct warp_case *c);
+
+/* The cases of test_warp_differences.c. Each notes what its calls have returned. */
+extern const struct warp_case warp_signal_experiments[], warp_socket_experiments[];
 
 /* The cases of test_warp_calls.c. */
 extern const struct warp_case warp_time_rows[], warp_descriptor_rows[], warp_system_rows[];
@@ -82,6 +89,9 @@ bool warp_is(const char *name);
 /* Adds to the outcome's notes. */
 void warp_note(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+/* Notes the result of a function that sets errno, or that error's name. */
+void warp_note_result(long result);
+
 int64_t warp_ns(struct timespec time);
 struct timespec warp_timespec(int64_t ns);
 int64_t warp_now_ns(clockid_t clock);
@@ -108,6 +118,8 @@ sigset_t warp_block(int signal);
 int warp_listen(int family, int backlog, struct sockaddr_in6 *address);
 /* Two ends of a TCP connection. */
 void warp_connect(int ends[static 2]);
+/* Two UDP sockets, of which the second is connected to the first. */
+void warp_connect_datagrams(int ends[static 2]);
 /* An empty regular file without a name. */
 int warp_open_file(void);
 /* Writes until no more fits; the number of bytes. */

@@ -379,11 +379,56 @@ static void row_setsockopt(void)
     for (int i = 0; i < 2; i++) {
         check_equal(raw("setsockopt", ends[i], IPPROTO_TCP, TCP_NODELAY, &off, sizeof off), 0);
         check_equal(raw("setsockopt", ends[i], IPPROTO_TCP, TCP_CORK, &on, sizeof on), 0);
-        check(get_option(ends[i], IPPROTO_TCP, TCP_NODELAY) && !get_option(ends[i], IPPROTO_TCP, TCP_CORK));
+        warp_write_byte(ends[i]);
+        warp_write_byte(ends[i]);
+        check_equal(recv(ends[!i], (char[2]){0}, 2, MSG_DONTWAIT), 2);
     }
     check_equal(raw("setsockopt", ends[0], IPPROTO_TCP, TCP_KEEPIDLE, &on, sizeof on), 0);
     check_equal(get_option(ends[0], IPPROTO_TCP, TCP_KEEPIDLE), 1);
-    check_equal(raw("setsockopt", ends[0], IPPROTO_TCP, 9999, &on, sizeof on), -ENOPROTOOPT);
+    check_equal(raw("setsockopt", ends[0], IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){-1}, sizeof on), -EINVAL);
+}
+
+/* An accepted connection has the options of its listener, although the kernel applies neither. */
+static void row_getsockopt(void)
+{
+    const int listener = warp_listen(AF_INET, 1, &listening);
+    int value = -1;
+    check_equal(setsockopt(listener, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){500}, sizeof value), 0);
+    dial(AF_INET);
+    const int fd = accept(listener, NULL, NULL);
+    check_equal(get_option(fd, IPPROTO_TCP, TCP_NODELAY), 0);
+    check_equal(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof value), 0);
+    check_equal(get_option(fd, IPPROTO_TCP, TCP_NODELAY), 1);
+    check_equal(raw("getsockopt", fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &value, &(socklen_t){sizeof value}), 0);
+    check_equal(value, 500);
+    check_equal(raw("getsockopt", 999, IPPROTO_TCP, TCP_NODELAY, &value, &(socklen_t){sizeof value}), -EBADF);
+}
+
+static void row_recvmmsg(void)
+{
+    struct iovec part = {(char[8]){0}, 8};
+    struct mmsghdr messages[2] = {{.msg_hdr = {.msg_iov = &part, .msg_iovlen = 1}}};
+    int ends[2];
+    warp_connect_datagrams(ends);
+    warp_after(WARP_HOUR, warp_write_byte, ends[1]);
+    check_equal(raw("recvmmsg", ends[0], messages, 2, MSG_WAITFORONE, NULL), 1);
+    check_passed(WARP_HOUR);
+    set_timeout(ends[0], SO_RCVTIMEO, 3600);
+    check_equal(raw("recvmmsg", ends[0], messages, 1, 0, NULL), -EAGAIN);
+    check_passed(WARP_HOUR);
+}
+
+/* The datagrams go into the hash of the wire. */
+static void row_sendmmsg(void)
+{
+    struct iovec part = {(char[]){"abc"}, 3};
+    struct mmsghdr messages[2] = {[1] = {.msg_hdr = {.msg_iov = &part, .msg_iovlen = 1}}};
+    int ends[2];
+    warp_connect_datagrams(ends);
+    check_equal(raw("sendmmsg", ends[1], messages, 2, 0), 2);
+    check(tc_warp_record()->wire != 0);
+    check_equal(recv(ends[0], (char[8]){0}, 8, 0), 0);
+    check_equal(recv(ends[0], (char[8]){0}, 8, 0), 3);
 }
 
 const struct warp_case warp_descriptor_rows[] = {
@@ -404,12 +449,15 @@ const struct warp_case warp_descriptor_rows[] = {
     {"sendmsg", .node = row_write},
     {"sendfile", .node = row_sendfile},
     {"splice", .node = row_splice},
-    {"socket", .node = row_socket},
+    {"socket", .node = row_socket, .doubt = "getsockopt with TCP_CONGESTION"},
     {"bind", .node = row_bind},
     {"listen", .node = row_listen},
     {"connect", .node = row_connect},
     {"accept", .node = row_accept},
     {"accept4", .node = row_accept},
-    {"setsockopt", .node = row_setsockopt},
+    {"setsockopt", .node = row_setsockopt, .doubt = "setsockopt with TCP_CORK"},
+    {"getsockopt", .node = row_getsockopt},
+    {"recvmmsg", .node = row_recvmmsg},
+    {"sendmmsg", .node = row_sendmmsg},
     {0},
 };

@@ -333,7 +333,7 @@ static void row_unemulated(void)
 
 #define FULL_DISK       .host = mend_disk_in_an_hour, .machine = {.is_full = true}
 #define BAD_DISK        .host = mend_disk_in_an_hour, .machine = {.sync_ns = 600 * WARP_SECOND, .sync_fails = true}
-#define UNEMULATED(row) row, .node = row_unemulated, .event = "not-emulated", .what = row
+#define UNEMULATED(row) row, .node = row_unemulated, .event = "not-emulated", .what = row, .doubt = row
 
 const struct warp_case warp_system_rows[] = {
     {"open", .node = row_open},
@@ -351,8 +351,8 @@ const struct warp_case warp_system_rows[] = {
     {"fstat", .node = row_terminal},
     {"newfstatat", .node = row_terminal},
     {"ioctl", .node = row_terminal},
-    {"flock", .node = row_lock},
-    {"fcntl", .node = row_lock},
+    {"flock", .node = row_lock, .doubt = "waiting for a file lock"},
+    {"fcntl", .node = row_lock, .doubt = "waiting for a file lock"},
     {"wait4", .node = row_wait},
     {"waitid", .node = row_wait},
     {"pause", .node = row_pause},
@@ -371,8 +371,8 @@ const struct warp_case warp_system_rows[] = {
     {"sched_setaffinity", .node = row_affinity},
     {"getcpu", .node = row_getcpu},
     {"prctl", .node = row_prctl},
-    {"io_uring_setup", .node = row_refused},
-    {"futex_waitv", .node = row_refused},
+    {"io_uring_setup", .node = row_refused, .doubt = "io_uring_setup"},
+    {"futex_waitv", .node = row_refused, .doubt = "futex_waitv"},
     {"rseq", .node = row_rseq},
     {UNEMULATED("io_getevents")},
     {UNEMULATED("semtimedop")},

@@ -12,6 +12,7 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/timerfd.h>
+#include <sys/uio.h>
 
 #include <cmocka.h>
 
@@ -182,6 +183,35 @@ static void a_slow_disk_delays_only_the_thread_that_waits(void)
     check_passed(WARP_SECOND);
     pthread_join(writer, NULL);
     check_passed(WARP_HOUR - WARP_SECOND);
+}
+
+static int open_synchronous_file(void)
+{
+    char path[40];
+    snprintf(path, sizeof path, "/proc/self/fd/%d", warp_open_file());
+    return open(path, O_WRONLY | O_DSYNC);
+}
+
+static void a_slow_disk_delays_only_synchronous_writes(void)
+{
+    const int plain = warp_open_file(), synchronous = open_synchronous_file();
+    warp_write_byte(plain);
+    check_passed(0);
+    warp_write_byte(synchronous);
+    check_equal(pwrite(synchronous, "x", 1, 1), 1);
+    check_equal(raw("pwritev2", plain, (&(struct iovec){(char[]){"x"}, 1}), 1, 1, 0, RWF_DSYNC), 1);
+    check_passed(3 * WARP_HOUR);
+    check_equal(lseek(synchronous, 0, SEEK_END), 2);
+}
+
+/* Enough writes for a shortcut. */
+static void a_failing_disk_fails_only_synchronous_writes(void)
+{
+    const int plain = warp_open_file(), synchronous = open_synchronous_file();
+    for (int i = 0; i < 100; i++) {
+        warp_write_byte(plain);
+        check(write(synchronous, "x", 1) == -1 && errno == EIO);
+    }
 }
 
 /* ---- the seed ---- */
@@ -402,6 +432,8 @@ int main(void)
         WARP_CASE(a_full_disk_spares_pipes_sockets_and_the_log, .host = count_refused_writes,
                   .machine = {.is_full = true}),
         WARP_CASE(a_slow_disk_delays_only_the_thread_that_waits, .machine = {.sync_ns = WARP_HOUR}),
+        WARP_CASE(a_slow_disk_delays_only_synchronous_writes, .machine = {.sync_ns = WARP_HOUR}),
+        WARP_CASE(a_failing_disk_fails_only_synchronous_writes, .machine = {.sync_fails = true}),
         WARP_CASE(a_monotonic_deadline_may_be_decades_away, .host = NULL),
         WARP_CASE(a_timerfd_outlives_the_descriptor_that_armed_it, .host = NULL),
         WARP_CASE(a_futex_is_shared_between_nodes, .host = post_from_another_node),

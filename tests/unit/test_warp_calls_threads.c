@@ -376,15 +376,19 @@ static void a_counting_loop_is_preempted(void)
     check_passed(100 * WARP_MS);
 }
 
+#define INHERITANCE "futex with priority inheritance"
+
 int main(void)
 {
     static const struct warp_case cases[] = {
         WARP_CASE(a_futex_wakes_another_process),
         WARP_CASE(a_robust_mutex_reports_the_death_of_its_owner),
-        WARP_CASE(a_mutex_with_priority_inheritance_is_counted, .event = "not-emulated", .what = "futex"),
+        WARP_CASE(a_mutex_with_priority_inheritance_is_counted, .event = "not-emulated", .what = INHERITANCE,
+                  .doubt = INHERITANCE),
         WARP_CASE(a_signal_interrupts_a_futex_or_restarts_it),
-        WARP_CASE(opening_a_fifo_is_counted, .event = "not-emulated", .what = "openat"),
-        WARP_CASE(a_signal_reaches_a_thread_in_the_kernel, .event = "not-emulated", .what = "openat"),
+        WARP_CASE(opening_a_fifo_is_counted, .event = "not-emulated", .what = "openat", .doubt = "openat"),
+        WARP_CASE(a_signal_reaches_a_thread_in_the_kernel, .event = "not-emulated", .what = "openat",
+                  .doubt = "openat"),
         WARP_CASE(a_process_outlives_its_first_thread),
         WARP_CASE(any_thread_can_end_its_process),
         WARP_CASE(a_fault_ends_the_node, .signal = SIGSEGV),

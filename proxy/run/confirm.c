@@ -1,0 +1,95 @@
+#include "confirm.h"
+
+#include "internal.h"
+#include "outcome.h"
+#include "reports/json.h"
+#include "reports/out.h"
+#include "reports/result_read.h"
+#include "reports/screen.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define INTERRUPTED 130 /* exit code */
+
+static bool is_distrusted(const char *dir)
+{
+    struct tc_error err = {0};
+    json_t *result = tc_result_read(dir, &err);
+    const json_t *claim;
+    size_t i;
+    bool is_found = false;
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        is_found |= strcmp(tc_json_string(claim, "cause"), "not-faithful") == 0;
+    }
+    json_decref(result);
+    return is_found;
+}
+
+/* The label is followed by a text that may quote a replica. */
+static void print_line(const char *label, const char *text)
+{
+    struct tc_buf line = {0};
+    tc_buf_add(&line, label);
+    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, text);
+    tc_buf_add(&line, "\n");
+    tc_screen_painted(tc_buf_get(&line));
+    tc_buf_free(&line);
+}
+
+/* `latest` names the run whose verdict is the command's. */
+static void point_latest(const char *dir)
+{
+    char link[600];
+    const char *name = strrchr(dir, '/');
+    if (!name)
+        return;
+    snprintf(link, sizeof link, "%.*s/latest", (int)(name - dir), dir);
+    (void)tc_out_link(link, name + 1, NULL);
+}
+
+static int run_live(const struct tc_run_request *request, struct tc_run_outcome *outcome, struct tc_run_result *result,
+                    const char *virtual_dir, struct tc_error *err)
+{
+    static char note[600], repeat[TC_SHELL_LINE_MAX];
+    struct tc_run_request live = *request;
+    snprintf(note, sizeof note, "this live run checks a halt or a crash of the run in %.512s", virtual_dir);
+    tc_run_repeat(request, repeat, sizeof repeat);
+    memset(outcome, 0, sizeof *outcome);
+    live.world = TC_WORLD(live);
+    live.silent = live.quiet = true;
+    live.terminal = false;
+    live.outcome = outcome;
+    live.monitor = NULL;
+    live.junit_earlier++;
+    live.repeat = repeat;
+    live.notes[1] = note;
+    return tc_run_here(&live, &tc_run_live_world, result, err);
+}
+
+void tc_run_confirm_live(const struct tc_run_request *request, struct tc_run_result *result)
+{
+    static struct tc_run_outcome outcome;
+    struct tc_run_result live = {0};
+    struct tc_error err = {0};
+    if (request->dir || request->is_lean || request->outcome || request->replay || request->is_repetition ||
+        result->exit_code != tc_error_exit(TC_EPOINTLESS) || !is_distrusted(result->dir))
+        return;
+    print_line("\nlive      ", "the scenario runs again in real time, to see whether this also happens there");
+    const int status = run_live(request, &outcome, &live, result->dir, &err);
+    if (status == 0)
+        print_line("live run  ", live.dir);
+    if (status == 0 && outcome.status == TC_VIOLATED && live.exit_code != INTERRUPTED) {
+        print_line("VIOLATED   live, too: ", outcome.findings[0].text);
+        *result = live;
+        return;
+    }
+    point_latest(result->dir);
+    if (status == TC_EINTERRUPTED || live.exit_code == INTERRUPTED)
+        result->exit_code = INTERRUPTED;
+    else if (status < 0 || outcome.doubt[0])
+        print_line("INCONCLUSIVE  the live run could not tell: ", status < 0 ? err.text : outcome.doubt);
+    else
+        print_line("INCONCLUSIVE  ", "the live run had no such halt or crash, so virtual time may have caused it");
+}
