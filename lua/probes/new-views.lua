@@ -27,54 +27,90 @@ local function find_unread(m)
   end
 end
 
--- The subject gets a doubtful new view and a proposal of that view, and then the genuine one.
-local function attempt(c, q)
-  local s, traitor = open(c, q)
-  if not s then return "unasked", nil, "no view came whose next leader suits the question" end
-  local genuine, has_adopted, has_moved_on
+local function is_proposal_after(opening)
+  return function(m) return m.kind == "propose" and m ~= opening end
+end
+
+-- Ends the view, and returns the message that begins the next one. The subject gets the view changes, unless q.is_unasked.
+local function await_opening(c, s, q)
   local everyone = {}
   for _, node in ipairs(c.replicas) do everyone[node] = true end
   change.provoke(s, q.is_prepared and everyone, function(m)
-    if m.to ~= s.subject or not s:concerns(m) then return end
-    if m.kind == "view_change" and not q.is_unasked then return "pass" end
+    if m.to == s.subject and s:concerns(m) and m.kind == "view_change" and not q.is_unasked then return "pass" end
   end)
   s.watch = function(m)
-    has_moved_on = has_moved_on or m.kind == "view_change" and m:has("view") and m.view > s.next_view
+    s.has_moved_on = s.has_moved_on or m.kind == "view_change" and m:has("view") and m.view > s.next_view
     if not (offer.is_reply(s, m, c.rules.phases[1]) and s:concerns(m)) then return end
-    s.step, has_adopted = s.step or m:copy(), has_adopted or m.value == s.value
+    s.step, s.has_adopted = s.step or m:copy(), s.has_adopted or m.value == s.value
   end
-  genuine = s:await(function(m) return change.is_opening(s, m) end)
-  if not genuine then return "unasked", s, ("replica %d did not begin view %d"):format(s.next_leader, s.next_view) end
-  s.given = {}
-
-  local doubtful, why = trial.make(q.make, c, { s = s, genuine = genuine, traitor = traitor })
-  if not doubtful then return "skipped", s, why end
-  local function is_proposal(m) return m.kind == "propose" and m ~= genuine end
-  local proposal = s:await(is_proposal, c.view_timeout / 4) -- something to vote for
-  local is_genuine = doubtful == genuine -- it is doubtful only if it brings no view changes, and the subject has none
   function s.has_stepped()
     local has_entered = not c.rules.rounds and c:view_of(s.subject) == s.next_view -- a round may be that of an earlier height
     if not s.step and has_entered then s.step = ("replica %d entered view %d"):format(s.subject, s.next_view) end
     return s.step ~= nil
   end
+  return s:await(function(m) return change.is_opening(s, m) end)
+end
+
+-- The twin, for a subject that gave up its leader after the doubtful message: whether a step shows after a genuine new view.
+local function shows_step(c)
+  local s = change.open(c, function(s)
+    s.subject = s:choose(s.next_leader)
+    return s.subject
+  end)
+  local genuine = s and await_opening(c, s, {})
+  if genuine then
+    s:give(genuine)
+    s:await(is_proposal_after(genuine), c.view_timeout / 4)
+    s:give_all(is_proposal_after(genuine))
+    c:await(s.has_stepped, c.view_timeout)
+  end
+  local has_stepped = genuine and s.has_stepped()
+  if s then s:close() end
+  return has_stepped
+end
+
+-- An acceptance of the genuine message counts only if that proves nothing: it may hold what the description does not read.
+local function judge_genuine(c, s, genuine)
+  local unread = find_unread(genuine)
+  if not unread then
+    s.variant = traffic.spell_variant(c, 'enter = any { quorum "view_change", proposal }')
+    return "early", s
+  end
+  return "unasked", s, { reason = "description", text =
+    ("the new view's field %s may hold the view changes that the replica checks: describe it with `carries`"):format(unread) }
+end
+
+-- The subject gets a doubtful new view and a proposal of that view, and then the genuine one.
+local function attempt(c, q)
+  local s, traitor = open(c, q)
+  if not s then return "unasked", nil, "no view came whose next leader suits the question" end
+  local genuine = await_opening(c, s, q)
+  if not genuine then return "unasked", s, ("replica %d did not begin view %d"):format(s.next_leader, s.next_view) end
+  s.given = {}
+
+  local doubtful, why = trial.make(q.make, c, { s = s, genuine = genuine, traitor = traitor })
+  if not doubtful then return "skipped", s, why end
+  local is_genuine = doubtful == genuine -- it is doubtful only if it brings no view changes, and the subject has none
+  local proposal = s:await(is_proposal_after(genuine), c.view_timeout / 4) -- something to vote for
   s:give_doubtful(doubtful, is_genuine and s.next_leader or traitor, genuine, is_genuine and { "moment" } or q.differs)
+  proposal = proposal or s:await(is_proposal_after(genuine), c.view_timeout / 4)
   if proposal then s:give(proposal) end
   local outcome = trial.observe(s, q, function()
     s:give_all(function(m) return m.kind == "view_change" end)
+    local remade = q.leads and trial.make(genuine.sign, genuine, traitor)
     s:discard(genuine)
-    s:give(q.leads and trial.make(genuine.sign, genuine, traitor) or genuine, s.next_leader)
-    if proposal then s:give(proposal) end
-    s:give_all(is_proposal)
+    s:give(remade or genuine, s.next_leader)
+    if not proposal then return end -- a vote for a later one could be the doubtful message's doing
+    s:give(proposal)
+    s:give_all(is_proposal_after(genuine))
   end)
-  local unread = outcome == "early" and is_genuine and find_unread(genuine)
-  if unread then
-    return "unasked", s, { reason = "description", text =
-      ("the new view's field %s may hold the view changes that the replica checks: describe it with `carries`"):format(unread) }
-  end
-  if is_genuine and outcome == "early" then s.variant = traffic.spell_variant(c, 'enter = any { quorum "view_change", proposal }') end
+  if outcome == "early" and is_genuine then return judge_genuine(c, s, genuine) end
   -- A replica may work out for itself what the view adopts; and it may give up a leader that has lied.
-  if outcome == "early" and q.is_prepared and c:await(function() return has_adopted end, trial.wait(c, q)) then return "prompt", s end
-  return outcome == "never" and has_moved_on and "prompt" or outcome, s
+  if outcome == "early" and q.is_prepared and c:await(function() return s.has_adopted end, trial.wait(c, q)) then return "prompt", s end
+  if outcome ~= "never" then return outcome, s end
+  s:close()
+  if s.has_moved_on and s:recover() == "recovered" and shows_step(c) then return "prompt", s end
+  return "unasked", s, { reason = "turncoat", text = "no step of the replica showed whether it follows a new view, also a genuine one" }
 end
 
 local function with_signers(fill, is_optional)

@@ -1,24 +1,30 @@
 -- Which proposals does a replica vote for?
 local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
-local experiment, names = probe.use "experiment", probe.use "names"
+local experiment, names, traffic = probe.use "experiment", probe.use "names", probe.use "traffic"
 
 local function sign(_, o) return names.rename(o.genuine, o.s.leader, o.traitor, o.traitor) end
+
+-- The proposal in another slot. It gets another value if a block's digest covers the slot, or if votes name only the value.
+local function move(c, o, key, number)
+  if not names.has_field(o.genuine, key) then return nil, "no field of the message holds its " .. key end
+  local m, habit = o.genuine:with { [key] = number }, traffic.habit(c.rules.phases[1])
+  if not c.rules.blocks and (not habit or names.has_field(habit.sample, key)) then return m:sign(o.traitor) end
+  local other, why = m:perturb()
+  if not other and not c.rules.blocks then return nil, why end
+  return (other or m):sign(o.traitor)
+end
 
 local function for_later_view(c, o)
   if premises.find(c.rules.enter, "proposal") and not scene.has_kind(c, "new_view") then return nil, "a proposal begins its view" end
   for view = o.s.view + 1, o.s.view + 2 * c.n do
-    if c:leader(view, o.s.sequence) == o.traitor then
-      if not names.has_field(o.genuine, "view") then return nil, "no field of the message holds its view" end
-      local m = o.genuine:with { view = view }
-      return (c.rules.blocks and m:perturb() or m):sign(o.traitor) -- a block's digest covers its view
-    end
+    if c:leader(view, o.s.sequence) == o.traitor then return move(c, o, "view", view) end
   end
   return nil, "the traitor leads none of the next views"
 end
 
 local function beyond_window(c, o)
   local window = c.rules.window == true and c.window or c.rules.window
-  return o.genuine:with { sequence = o.s.sequence + window + 1 }:sign(o.traitor)
+  return move(c, o, "sequence", o.s.sequence + window + 1)
 end
 
 local function describe_content(m)

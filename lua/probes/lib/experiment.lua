@@ -46,10 +46,11 @@ local function describe_certificates(m)
   return table.concat(parts, "; ")
 end
 
--- The message in each respect. One that names no signer speaks for its link.
+-- The message in each respect. One without a field for its signer speaks for its link, and can be verified only on its own.
 local function read_respects(m, link)
-  local respects = { type = m.type .. " " .. m.phase, epoch = m.epoch, link = link, signature = m:verify(),
-                     signer = not m:is_anonymous() and m:has("signer") and m.signer or link,
+  local is_named = m:has("signer") and (m.signer ~= m.from or m:with { signer = m.signer })
+  local respects = { type = m.type .. " " .. m.phase, epoch = m.epoch, link = link, signer = is_named and m.signer or link,
+                     signature = m:verify() or not is_named and link ~= m.from,
                      certificates = describe_certificates(m), content = names.fingerprint(m) }
   for _, key in ipairs { "view", "sequence", "value" } do respects[key] = m:has(key) and m[key] or nil end
   respects.slot = ("%s %s %s"):format(respects.view, respects.sequence, respects.value)

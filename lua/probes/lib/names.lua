@@ -25,7 +25,9 @@ local function get_leaf(path) return path:match("[^.]*$") end
 -- The numbers, texts and bytes of the message, by their paths.
 local function read_fields(m)
   local fields = {}
-  for _, part in ipairs(m:paths()) do fields[part.path] = part.value or part.bytes end
+  for _, part in ipairs(m:paths()) do
+    fields[part.path] = part.value or part.bytes or part.absent and part.type == "number" and 0 or nil -- protobuf leaves 0 out
+  end
   return fields
 end
 
@@ -130,6 +132,18 @@ local function translate(path, value, columns, old, new)
   end
 end
 
+-- A copy with one field set, not signed again; the message itself if the field cannot be set.
+local function set_field(m, path, value, traitor)
+  local copy = m:copy()
+  local is_set = pcall(function()
+    local in_envelope = path:match("^envelope%.(.*)")
+    local holder, key = in_envelope and copy.envelope or copy.fields, nil
+    for step in (in_envelope or path):gmatch("[^.%[%]]+") do holder, key = key and holder[key] or holder, tonumber(step) or step end
+    holder[key] = value
+  end)
+  return is_set and copy or m:alter(path, { value = value, by = traitor }) or m -- it also reaches fields inside bytes
+end
+
 ---The message under another name, in all fields that hold its author's.
 ---@param m Message
 ---@param old integer its author
@@ -138,26 +152,57 @@ end
 ---@return Message? m signed, if the new name is the traitor's
 ---@return string? why
 function names.rename(m, old, new, traitor)
-  local function apply(base)
-    if new == traitor then return base:sign(traitor) end
-    return base:with { signer = new }
-  end
-  local renamed, why = apply(m)
+  local renamed, why
+  if new == traitor then renamed = m:sign(traitor) else renamed, why = m:with { signer = new } end
   if not renamed or old == new then return renamed, why end
   local before, after, columns = read_fields(m), read_fields(renamed), classify_fields()
   for path, value in pairs(before) do
     if after[path] and after[path] ~= value then table.insert(columns, 1, { of = { [old] = value, [new] = after[path] } }) end
   end
-  local base, is_inside = new == traitor and renamed or m, false
+  local is_in_block = false
   for path, value in pairs(before) do
     local is_open = after[path] == value and not has_word(path, QUOTE_WORDS) and (new == traitor or not is_key_sized(value))
     local name = is_open and translate(path, value, columns, old, new)
-    local altered = name and base:alter(path, { value = name, by = traitor })
-    base, is_inside = altered or base, is_inside or altered and path:lower():find("block") ~= nil
+    if name then renamed, is_in_block = set_field(renamed, path, name, traitor), is_in_block or has_word(path, { "block" }) end
   end
+  if new ~= traitor then return renamed end
   -- A digest in a field does not follow the block by itself. Only `second` knows how to compute it.
-  if is_inside and m.kind == "propose" and base.value == m.value then base = base:perturb() or base end
-  return apply(base)
+  if is_in_block and m.kind == "propose" and renamed.value == m.value then renamed = renamed:perturb() or renamed end
+  return renamed:sign(traitor)
+end
+
+local function is_members_name(column, value)
+  for _, name in pairs(column.of) do
+    if name == value then return true end
+  end
+  return math.type(value) == "integer"
+end
+
+---Completes m:with_signers, which gives a copied entry its new name in only one field.
+---@param m Message
+---@param node integer the name of that entry
+---@param traitor integer the sender
+---@return Message? m not signed again; nil if no field had to be changed
+function names.rename_entry(m, node, traitor)
+  local entries, renamed = {}, nil -- by the path of an element of a list: its fields that name a replica
+  local columns = classify_fields()
+  for path, value in pairs(read_fields(m)) do
+    local place, inner = path:match("^(.*%])%.(.*)$")
+    for _, column in ipairs(place and columns or {}) do
+      if get_leaf(column.path) == get_leaf(inner) and not is_key_sized(value) then
+        local entry, name = entries[place] or { fields = {} }, extend_column(column, node)
+        entries[place], entry.fields[path] = entry, { value = value, name = name }
+        if value == name or not name and not is_members_name(column, value) then entry.name = value end
+      end
+    end
+  end
+  for _, entry in pairs(entries) do
+    for path, field in pairs(entry.name and entry.fields or {}) do
+      local name = field.name or type(field.value) == type(entry.name) and entry.name
+      if name and name ~= field.value then renamed = set_field(renamed or m, path, name, traitor) end
+    end
+  end
+  return renamed
 end
 
 return names

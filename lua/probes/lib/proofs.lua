@@ -1,5 +1,5 @@
 -- Certificates that fall just short of a quorum. The view changes in a new view count as a certificate here.
-local ballots = probe.use "ballots"
+local ballots, names = probe.use "ballots", probe.use "names"
 
 local proofs = {}
 
@@ -30,7 +30,10 @@ function proofs.change(c, m, of, fill)
   local short = ballots.fall_short(c, function(nodes) return c:is_quorum(nodes, of) end, {}, found.signers)
   local signers = fill(c, short, found.signers)
   if not signers then return nil, "all replicas have signed" end
-  return m:with_signers(signers, which)
+  local changed, why = m:with_signers(signers, which)
+  local renamed = changed and #signers > #short and names.rename_entry(changed, signers[#signers], c.traitors[1])
+  if not renamed then return changed, why end
+  return m:has("signer") and c:is_traitor(m.signer) and renamed:sign(m.signer) or renamed
 end
 
 local function add_absent(c, short, all)

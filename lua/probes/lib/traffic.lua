@@ -17,6 +17,7 @@ local AHEAD_MAX = 64
 
 ---@class Habit how the replicas cast the votes of one phase
 ---@field last table<integer, { value: any, to: integer }> by replica: its latest
+---@field sample Message one of them
 ---@field collector integer the receiver of the latest vote
 ---@field is_broadcast? boolean a vote went to several replicas
 ---@field has_other_collector? boolean a vote went to a replica that was not the latest to propose
@@ -97,7 +98,7 @@ end
 
 local function note_vote(c, m)
   local phase, value = traffic.phase(c, m), m:has("value") and m.value
-  local habit = habits[phase] or { last = {} }
+  local habit = habits[phase] or { last = {}, sample = m:copy() }
   local last = habit.last[m.from]
   habits[phase], habit.collector, traffic.voted[m.from] = habit, m.to, traffic.count
   if habit.is_broadcast and habit.has_leaders_vote then return end
