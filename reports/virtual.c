@@ -171,10 +171,10 @@ const struct tc_virtual_event *tc_virtual_find_spinning(const struct tc_virtual 
 
 void tc_virtual_describe_spinning(const struct tc_virtual *r, struct tc_buf *out)
 {
-    const struct tc_virtual_event *e = tc_virtual_find_spinning(r);
     tc_buf_format(
         out,
         "a thread of %s spins or computes for seconds without waiting, so virtual time is slower than real "
-        "time and may not repeat. If it polls, let it sleep or wait for its descriptors%s; or use --world live",
-        e->program, strcmp(e->program, "java") == 0 ? "; if it computes, give java -Xbatch" : "");
+        "time and may not repeat. If it polls, let it sleep or wait for its descriptors; if it makes keys, make "
+        "them before the run; or use --world live",
+        tc_virtual_find_spinning(r)->program);
 }

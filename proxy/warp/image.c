@@ -7,18 +7,22 @@
 #include <elf.h>
 #include <errno.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/shm.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
-#define PAGE_BYTES   4096
-#define SYMBOLS      (1 + ENTRY_GETRANDOM)
-#define LIBRARY      "linux-vdso.so.1"
-#define VERSION      "LINUX_2.6"
-#define VERSION_HASH 0x3ae75f6 /* ELF's hash of VERSION */
-#define STACK_SKIP   1024      /* bytes below the stack pointer that may be in use */
+#define PAGE_BYTES    4096
+#define SYMBOLS       (1 + ENTRY_GETRANDOM)
+#define LIBRARY       "linux-vdso.so.1"
+#define VERSION       "LINUX_2.6"
+#define VERSION_HASH  0x3ae75f6 /* ELF's hash of VERSION */
+#define BATCH_OPTION  "-Xbatch"
+#define OPTION_OFFSET 2048 /* of that text in the page */
+#define STACK_SKIP    1024 /* bytes below the stack pointer that may be in use */
 
 static const char *const names[ENTRY_COUNT] = {"__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time",
                                                "__vdso_getcpu", "__vdso_getrandom"};
@@ -99,6 +103,7 @@ int tc_warp_make_vdso(struct tc_error *err)
     if ((intptr_t)memory == -1)
         return tc_error_set(err, TC_EPERMISSION, "virtual time needs executable shared memory: %s", strerror(errno));
     tc_warp.page = (struct tc_warp_page *)(void *)memory;
+    memcpy(memory + OPTION_OFFSET, BATCH_OPTION, sizeof BATCH_OPTION);
     tc_warp_copy_code(memory + CODE_OFFSET, entries);
     write_library((struct library *)(void *)(memory + PAGE_BYTES));
     return 0;
@@ -132,6 +137,25 @@ static uint64_t find_auxiliary_vector(const struct tc_warp_thread *t)
     return at + sizeof entry;
 }
 
+/* A JVM interprets a hot loop until a thread of its compiler has had a turn, and a thread that computes does not end
+ * its own. With BATCH_OPTION it waits for the compiler. The option comes first, so that the command's own can undo it,
+ * and twice, since the stack must stay aligned. */
+static void add_batch_option(struct tc_warp_thread *t, uint64_t page)
+{
+    char link[40], program[PATH_MAX] = "";
+    uint64_t words[4]; /* the number of arguments, and the first ones */
+    snprintf(link, sizeof link, "/proc/%d/exe", (int)t->tid);
+    const char *name = readlink(link, program, sizeof program - 1) > 0 ? strrchr(program, '/') : NULL;
+    if (!name || strcmp(name, "/java") != 0 || !tc_warp_peek(t, tc_warp_stack(t), words, 2 * sizeof *words) ||
+        !words[0])
+        return;
+    const uint64_t stack = tc_warp_stack(t) - 2 * sizeof *words;
+    words[0] += 2;
+    words[2] = words[3] = page + OPTION_OFFSET;
+    if (tc_warp_poke(t, stack, words, sizeof words))
+        tc_warp_set_stack(t, stack);
+}
+
 void tc_warp_prepare_image(struct tc_warp_thread *t)
 {
     struct tc_warp_process *p = t->process;
@@ -162,6 +186,8 @@ void tc_warp_prepare_image(struct tc_warp_thread *t)
         if (entry.a_type == AT_RANDOM) /* Go seeds `select` and the order of maps from it */
             (void)tc_warp_poke_random(t, entry.a_un.a_val, 16);
     }
+    if (page > 0)
+        add_batch_option(t, (uint64_t)page);
     tc_warp_trap_features(t);
 }
 

@@ -533,6 +533,7 @@ void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target);
 long tc_warp_read_registers(struct tc_warp_thread *t);
 /* The rest need the registers as they were last read. */
 uint64_t tc_warp_stack(const struct tc_warp_thread *t);
+void tc_warp_set_stack(struct tc_warp_thread *t, uint64_t address);
 uint64_t tc_warp_place(const struct tc_warp_thread *t); /* of its next instruction */
 /* False if the word at that place is no longer `code`. */
 bool tc_warp_set_breakpoint(const struct tc_warp_thread *t, uint64_t place, long code);

@@ -124,6 +124,12 @@ uint64_t tc_warp_stack(const struct tc_warp_thread *t)
     return get_registers(t)->rsp;
 }
 
+void tc_warp_set_stack(struct tc_warp_thread *t, uint64_t address)
+{
+    get_registers(t)->rsp = address;
+    ptrace(PTRACE_POKEUSER, t->tid, offsetof(struct user_regs_struct, rsp), address);
+}
+
 uint64_t tc_warp_place(const struct tc_warp_thread *t)
 {
     return get_registers(t)->rip;
@@ -337,6 +343,7 @@ void tc_warp_copy_code(uint8_t *code, size_t entries[static ENTRY_COUNT]) { abor
 void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target) { abort(); }
 long tc_warp_read_registers(struct tc_warp_thread *t) { abort(); }
 uint64_t tc_warp_stack(const struct tc_warp_thread *t) { abort(); }
+void tc_warp_set_stack(struct tc_warp_thread *t, uint64_t address) { abort(); }
 uint64_t tc_warp_place(const struct tc_warp_thread *t) { abort(); }
 bool tc_warp_set_breakpoint(const struct tc_warp_thread *t, uint64_t place, long code) { abort(); }
 bool tc_warp_clear_breakpoint(struct tc_warp_thread *t, uint64_t place, long code, bool has_trapped) { abort(); }

@@ -1,8 +1,7 @@
 -- Four replicas on a JVM, with the adapter reference/adapters/Adapter.java. For each line of `variants` there is a copy of this
 -- file, NAME.lua, in which these two values are set.
 local description, options = "serialised.lua", ""
--- With -Xbatch a thread waits for the compiler. In virtual time it would else open its keystore in the interpreter, and be preempted.
-local java = "java -Xbatch -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData "
+local java = "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData "
 local function keystore(id) return { certificate = "keys/" .. id .. ".p12", password = "secret" } end
 
 return cluster {
