@@ -200,6 +200,7 @@ static const char valued[] =
     "  v = vote(\"prepare\", { view = \"n\", value = \"x\" }),\n"
     "  f = vote(\"commit\", { view = function(m) return m.n + 1 end, value = function(m) return sha256(m.x) end }),\n"
     "  p = propose { view = \"n\", sequence = \"s\", value = \"x\" },\n"
+    "  w = vote(\"precommit\", { view = \"of value\", sequence = \"s\", value = \"x\" }),\n"
     "  o = vote(\"decide\", { view = \"of value\", sequence = \"of value\", value = \"x\" }) } }\n";
 
 static struct tc_value read_value(const struct tc_protocol *p, const char *type, const char *json)
@@ -247,6 +248,8 @@ static void test_place_of_value(void **state)
     assert_int_equal(m.statements[0].sequence, 8);
     m = decode_from(p, slice_of("{\"t\":\"o\",\"x\":\"unseen\"}\n"), 1);
     assert_false(m.statements[0].has_view || m.statements[0].has_sequence);
+    m = decode_from(p, slice_of("{\"t\":\"w\",\"s\":8,\"x\":\"unseen\"}\n"), 1);
+    assert_true(m.statements[0].has_sequence && m.statements[0].slot == 0); /* it is not of view 0 */
 }
 
 /* ---- functions ---- */

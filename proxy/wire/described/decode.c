@@ -57,8 +57,17 @@ static struct tc_item_source make_source(const struct tc_builder *b, uint32_t ro
         .p = b->p, .parts = b->parts, .arena = b->list.arena, .message = message, .row = row, .counts = b->counts};
 }
 
+static bool has_proposals_with_views(const struct tc_description *d)
+{
+    for (uint32_t i = 0; i < d->says_count; i++)
+        if (d->rows[i + 1].kind == TC_KIND_PROPOSE && d->says[i].view.kind != TC_TERM_NONE)
+            return true;
+    return false;
+}
+
 /* View and sequence, where they may be those of the proposal that the statement names. A value without a proposal has
- * the sequence of its view's proposal, so that a vote for it is found to contradict one for that. */
+ * the sequence of its view's proposal, so that a vote for it is found to contradict one for that. Its view is unknown,
+ * and not 0. */
 static void set_place(struct tc_item_source *from, const struct tc_saying *says, struct tc_statement *s)
 {
     const struct tc_seen *seen = from->p->seen;
@@ -72,6 +81,7 @@ static void set_place(struct tc_item_source *from, const struct tc_saying *says,
         s->view = proposal->view;
     } else {
         s->has_view = tc_item_number(from, TC_ITEM_VIEW, &s->view);
+        from->is_unknown |= says->view.kind == TC_TERM_OF_VALUE && has_proposals_with_views(from->p->description);
     }
     if (says->epoch.kind == TC_TERM_OF_VALUE && proposal) {
         s->has_epoch = proposal->has_epoch;
