@@ -190,6 +190,14 @@ static void excuse_failures(const struct tc_run_checks *checks, const struct tc_
         tc_judge_excuse(judge, failures.vital ? failures.vital : failures.decision);
 }
 
+static void add_unframed(const struct tc_session *session)
+{
+    for (uint16_t from = 0; session->engine && from < session->cluster.n; from++)
+        for (uint16_t to = 0; to < session->cluster.n; to++)
+            tc_unread_add_unframed(tc_judge_unread_account(session->judge), from, to,
+                                   tc_engine_unframed_bytes(session->engine, from, to));
+}
+
 const char *tc_run_unread_note(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
 {
     struct tc_text t = tc_text_begin(text, TC_UNREAD_SIZE);
@@ -201,7 +209,10 @@ const char *tc_run_unread_note(const struct tc_run_checks *checks, char text[sta
 const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, char text[static TC_UNREAD_SIZE])
 {
     const struct tc_protocol *p = checks->session->protocol;
-    if (checks->pass_through || !checks->session->judge)
+    if (!checks->session->judge)
+        return NULL;
+    add_unframed(checks->session);
+    if (checks->pass_through)
         return NULL;
     excuse_failures(checks, p, now_ns);
     if (tc_run_unread_messages(checks, text) || tc_audit_ask(p, TC_AUDIT_UNREAD, text))

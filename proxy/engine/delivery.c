@@ -28,6 +28,11 @@ static void deliver_item(struct tc_engine *e, const struct tc_scheduled *item)
         tc_engine_count_delivery(e, (uint32_t)item->token, false);
         return;
     }
+    if (item->flags & TC_ITEM_OWN) {
+        tc_engine_count_delivery(e, (uint32_t)item->token, tc_engine_own_send(e, lane->from, lane->to, item->bytes));
+        tc_engine_update_lane(e, conn);
+        return;
+    }
     tc_engine_write(e, TC_CONN_PEER(conn), item->bytes);
     if (!(item->flags & TC_ITEM_RAW) && e->config.observe) {
         struct tc_message *m = tc_engine_decode(e, lane, conn, item->bytes, item->flags & TC_ITEM_TOUCHED);

@@ -20,6 +20,7 @@
 /* Flags of scheduled items; the occurrence is in the upper 32 bits. */
 #define TC_ITEM_RAW     1u /* bytes of an unframed lane: not decoded, not observed */
 #define TC_ITEM_TOUCHED 2u
+#define TC_ITEM_OWN     4u /* its lane only times it: it is sent on a connection of its own */
 
 /* ---- a growing array with stable addresses: actions point to its items ---- */
 
@@ -227,7 +228,7 @@ struct tc_engine {
         uint64_t due_ns;                   /* the earliest of the pairs'; TC_NEVER_NS: none */
     } whole;
 
-    uint64_t *unframed; /* chunk.c: bytes outside of frames, [from][to] of the replicas; NULL until the first */
+    uint64_t *unframed; /* lane.c: bytes outside of frames, [from][to] of the replicas; NULL until the first */
 
     /* own.c */
     struct {
@@ -474,6 +475,8 @@ void tc_engine_whole_set_due(struct tc_engine *e, struct tc_pair *pair, uint64_t
 
 /* ---- own.c: connections that turncoat opens for a script's messages ---- */
 
+/* Whether the node is known to read only one message from each connection that it accepts. */
+bool tc_engine_reads_one_message(const struct tc_engine *e, uint16_t node);
 /* Whether the frame (empty: any message) needs such a connection, and can have one. */
 bool tc_engine_own_is_needed(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice frame);
 /* Queues a copy of the frame. False: there is no room. */

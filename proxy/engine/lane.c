@@ -87,11 +87,30 @@ static void stop_framing(struct tc_engine *e, uint32_t conn, struct tc_lane *lan
     tc_engine_observe(e, TC_OBS_SPLICED, lane->from, lane->to)->text = "bytes cannot be framed: passed raw from here";
 }
 
+/* A capture may show the same bytes twice. */
+static void count_unframed(struct tc_engine *e, const struct tc_lane *lane, size_t len)
+{
+    if (lane->from >= TC_REPLICAS_MAX || lane->to >= TC_REPLICAS_MAX || lane->shows == TC_SHOWS_DELIVERED)
+        return;
+    if (!e->unframed)
+        e->unframed = calloc((size_t)TC_REPLICAS_MAX * TC_REPLICAS_MAX, sizeof *e->unframed);
+    e->out_of_memory |= !e->unframed;
+    if (e->unframed)
+        e->unframed[lane->from * TC_REPLICAS_MAX + lane->to] += len;
+}
+
+uint64_t tc_engine_unframed_bytes(const struct tc_engine *e, uint16_t from, uint16_t to)
+{
+    return e->unframed && from < TC_REPLICAS_MAX && to < TC_REPLICAS_MAX ? e->unframed[from * TC_REPLICAS_MAX + to] : 0;
+}
+
 static void forward_raw(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
 {
     struct tc_lane *lane = tc_engine_lane(e, conn);
     if (bytes.len == 0)
         return;
+    if (lane && e->config.observe && tc_engine_pair(e, conn)->carriage != TC_CARRY_SERVICE)
+        count_unframed(e, lane, bytes.len);
     const bool is_whole = lane && lane->raw ? tc_engine_chunk(e, conn, lane, bytes)
                                             : tc_engine_forward_bytes(e, conn, bytes, TC_ITEM_RAW, 0);
     if (!is_whole)

@@ -28,13 +28,14 @@ void tc_engine_own_learn(struct tc_engine *e, const struct tc_pair *pair)
     if (pair->is_own || pair->carriage != TC_CARRY_LINK || pair->from >= TC_REPLICAS_MAX || pair->to >= TC_REPLICAS_MAX)
         return;
     uint8_t *singles = &e->own.singles[pair->to];
-    if (pair->lanes[0].messages > 1)
+    const uint64_t single = e->protocol->hello ? 2 : 1;
+    if (pair->lanes[0].messages > single)
         *singles = 0;
-    else if (pair->lanes[0].messages == 1 && (pair->lanes[0].eof || pair->lanes[1].eof) && *singles < SINGLES_MIN)
+    else if (pair->lanes[0].messages == single && (pair->lanes[0].eof || pair->lanes[1].eof) && *singles < SINGLES_MIN)
         ++*singles;
 }
 
-static bool reads_one_message(const struct tc_engine *e, uint16_t node)
+bool tc_engine_reads_one_message(const struct tc_engine *e, uint16_t node)
 {
     return e->protocol->is_whole_connection || (node < TC_REPLICAS_MAX && e->own.singles[node] == SINGLES_MIN);
 }
@@ -59,10 +60,10 @@ bool tc_engine_own_is_needed(struct tc_engine *e, uint16_t from, uint16_t to, st
         (has_near_lane || !transport))
         return false;
     if (!transport)
-        return reads_one_message(e, to);
+        return tc_engine_reads_one_message(e, to);
     if (frame.len > 0 && get_role(e, frame) != TC_ROLE_REQUEST)
         return false;
-    return reads_one_message(e, to) || (frame.len > 0 && !has_near_lane);
+    return tc_engine_reads_one_message(e, to) || (frame.len > 0 && !has_near_lane);
 }
 
 bool tc_engine_is_answer(void *engine, const struct tc_message *m)
@@ -71,7 +72,7 @@ bool tc_engine_is_answer(void *engine, const struct tc_message *m)
     const struct tc_pair *pair = tc_engine_pair(e, m->conn);
     if (!pair || pair->carriage != TC_CARRY_LINK || pair->to != m->from)
         return false;
-    return pair->transport ? get_role(e, m->frame) == TC_ROLE_ANSWER : reads_one_message(e, pair->to);
+    return pair->transport ? get_role(e, m->frame) == TC_ROLE_ANSWER : tc_engine_reads_one_message(e, pair->to);
 }
 
 /* ---- the queue ---- */
@@ -96,6 +97,8 @@ bool tc_engine_own_send(struct tc_engine *e, uint16_t from, uint16_t to, struct 
         return false;
     *m = (struct tc_own_message){.from = from, .to = to, .len = frame.len};
     memcpy(m->bytes, frame.data, frame.len);
+    if (e->protocol->fit)
+        e->protocol->fit(e->protocol, (struct tc_slice){NULL, 0}, m->bytes, m->len);
     *(e->own.first ? &e->own.last->next : &e->own.first) = m;
     e->own.last = m;
     e->own.count++;

@@ -21,17 +21,29 @@ uint64_t tc_engine_draw_delay_ns(const struct tc_engine *e, const struct tc_mess
     return tc_random_below(hash, window + 1);
 }
 
-static uint64_t make_item_flags(const struct tc_message *m, bool touched)
+/* Whether a further frame behind m would be lost on its connection, and can have one of its own. */
+static bool needs_own_connection(struct tc_engine *e, uint32_t conn, const struct tc_message *m, struct tc_slice frame)
 {
-    return (uint64_t)m->occurrence << 32 | (touched ? TC_ITEM_TOUCHED : 0);
+    return (conn & 1) == 0 && tc_engine_reads_one_message(e, m->to) &&
+           tc_engine_own_is_needed(e, m->from, m->to, frame);
 }
 
-/* Schedules the bytes. False: it reported an overflow, and the caller forwards the message instead. */
-static bool schedule_bytes(struct tc_engine *e, uint32_t conn, const struct tc_message *m, struct tc_slice bytes,
-                           uint64_t due_ns, bool reorder, bool touched, uint32_t pending)
+/* Whether it would be lost, and cannot. A transport refuses by itself what it cannot carry. */
+static bool has_no_room(struct tc_engine *e, uint32_t conn, const struct tc_message *m)
 {
-    int rc =
-        tc_schedule_put(e->schedule, conn + 1, e->now_ns, due_ns, reorder, bytes, pending, make_item_flags(m, touched));
+    const struct tc_pair *pair = tc_engine_pair(e, conn);
+    const bool is_single = e->protocol->is_whole_connection ||
+                           (pair && !pair->transport && (conn & 1) == 0 && tc_engine_reads_one_message(e, m->to));
+    return is_single && !needs_own_connection(e, conn, m, m->frame);
+}
+
+/* Schedules the bytes with these flags of an item. False: it reported an overflow, and the caller forwards the message
+ * instead. */
+static bool schedule_bytes(struct tc_engine *e, uint32_t conn, const struct tc_message *m, struct tc_slice bytes,
+                           uint64_t due_ns, bool reorder, uint64_t flags, uint32_t pending)
+{
+    int rc = tc_schedule_put(e->schedule, conn + 1, e->now_ns, due_ns, reorder, bytes, pending,
+                             (uint64_t)m->occurrence << 32 | flags);
     if (rc == 0)
         return true;
     e->out_of_memory |= rc == TC_EMEMORY;
@@ -54,7 +66,7 @@ static void delay_message(struct tc_engine *e, uint32_t conn, struct tc_message 
     bool reorder = v->verb == TC_REORDER;
     d->asked_ns = tc_engine_draw_delay_ns(e, m, v);
     uint32_t pending = d->asked_ns > 0 ? tc_engine_add_pending(e, d, TC_WAIT_DELIVERY, 1) : 0;
-    if (pending && schedule_bytes(e, conn, m, m->frame, add_delay(e->now_ns, d->asked_ns), reorder, false, pending)) {
+    if (pending && schedule_bytes(e, conn, m, m->frame, add_delay(e->now_ns, d->asked_ns), reorder, 0, pending)) {
         tc_engine_observe_message(e, m, true, false);
         return;
     }
@@ -65,24 +77,30 @@ static void delay_message(struct tc_engine *e, uint32_t conn, struct tc_message 
     tc_engine_forward_message(e, conn, m);
 }
 
-static void write_copy(struct tc_engine *e, uint32_t conn, const struct tc_message *m)
+/* False: there is no room for it. */
+static bool write_copy(struct tc_engine *e, uint32_t conn, const struct tc_message *m)
 {
+    if (needs_own_connection(e, conn, m, m->frame))
+        return tc_engine_own_send(e, m->from, m->to, m->frame);
     tc_engine_write(e, TC_CONN_PEER(conn), m->frame);
     tc_engine_observe_message(e, m, false, true);
+    return true;
 }
 
 static void duplicate_message(struct tc_engine *e, uint32_t conn, struct tc_message *m, const struct tc_verdict *v,
                               struct tc_decision *d)
 {
     uint32_t copies = v->duplicates < TC_DUPLICATES_MAX ? v->duplicates : TC_DUPLICATES_MAX;
+    const uint64_t flags = needs_own_connection(e, conn, m, m->frame) ? TC_ITEM_OWN : 0;
+    if (has_no_room(e, conn, m) && !tc_carries_datagrams(tc_engine_pair(e, conn)->carriage))
+        copies = 0;
     d->count = copies;
     d->asked_ns = v->delay_ns;
     bool waits = tc_schedule_lane_busy(e->schedule, conn + 1);
     tc_engine_forward_message(e, conn, m);
     if (v->delay_ns == 0 && !waits) {
         for (uint32_t i = 0; i < copies; i++)
-            write_copy(e, conn, m);
-        d->effective = copies > 0;
+            d->effective |= write_copy(e, conn, m);
         tc_engine_resolve(e, d);
         return;
     }
@@ -95,7 +113,7 @@ static void duplicate_message(struct tc_engine *e, uint32_t conn, struct tc_mess
         /* Copies are spread evenly over the delay and do not block other messages; without a delay they follow the
          * original in its queue. */
         uint64_t due_ns = add_delay(e->now_ns, v->delay_ns / copies * i);
-        if (!schedule_bytes(e, conn, m, m->frame, due_ns, v->delay_ns > 0, false, pending))
+        if (!schedule_bytes(e, conn, m, m->frame, due_ns, v->delay_ns > 0, flags, pending))
             tc_engine_count_delivery(e, pending, false);
     }
 }
@@ -142,19 +160,30 @@ static void observe_replacement(struct tc_engine *e, uint32_t conn, const struct
     tc_engine_observe_message(e, m, false, true);
 }
 
+/* The number of frames that go on m's connection. Each of the others gets its own. */
+static uint32_t count_shared(struct tc_engine *e, uint32_t conn, const struct tc_message *m, const struct tc_verdict *v)
+{
+    return v->frame_count > 1 && needs_own_connection(e, conn, m, v->frames[1]) ? 1 : v->frame_count;
+}
+
 static void replace_now(struct tc_engine *e, uint32_t conn, struct tc_message *m, const struct tc_verdict *v,
                         struct tc_decision *d)
 {
-    const size_t carried = tc_engine_measure_carried(e, conn, d->bytes);
+    const uint32_t shared = count_shared(e, conn, m, v);
+    const struct tc_slice bytes = {d->bytes.data, shared < v->frame_count ? v->frames[0].len : d->bytes.len};
+    const size_t carried = tc_engine_measure_carried(e, conn, bytes);
     d->effective = true;
-    tc_engine_write(e, TC_CONN_PEER(conn), d->bytes);
+    tc_engine_write(e, TC_CONN_PEER(conn), bytes);
     tc_engine_transport_drop(e, conn, m->frame);
     size_t at = 0;
     /* The first part that is not carried is observed with the note of its refusal. Those after it were never tried. */
-    for (uint32_t i = 0; i < v->frame_count && at <= carried; i++) {
+    for (uint32_t i = 0; i < shared && at <= carried; i++) {
         observe_replacement(e, conn, m, (struct tc_slice){d->bytes.data + at, v->frames[i].len});
         at += v->frames[i].len;
     }
+    for (uint32_t i = shared; i < v->frame_count; i++)
+        if (v->frames[i].len > 0 && !tc_engine_own_send(e, m->from, m->to, v->frames[i]))
+            tc_engine_note_unsent(e, m->from, m->to);
     tc_engine_resolve(e, d);
 }
 
@@ -168,7 +197,7 @@ static void refuse_replacement(struct tc_engine *e, uint32_t conn, struct tc_mes
     tc_engine_resolve(e, d);
 }
 
-/* Where a message takes a whole connection, each receiver gets one of several replacements: not all the same one. */
+/* Where only one message has room, each receiver gets one of several replacements: not all the same one. */
 static void choose_replacement(const struct tc_message *m, const struct tc_verdict *v, struct tc_verdict *one)
 {
     *one = *v;
@@ -211,11 +240,12 @@ static void replace_message(struct tc_engine *e, uint32_t conn, struct tc_messag
         replace_now(e, conn, m, v, d);
         return;
     }
+    const uint32_t shared = count_shared(e, conn, m, v);
     size_t at = 0;
     for (uint32_t i = 0; i < v->frame_count; i++) {
         const struct tc_slice frame = {d->bytes.data + at, v->frames[i].len};
-        bool touched = !is_same_bytes(frame, m->frame);
-        if (!schedule_bytes(e, conn, m, frame, add_delay(e->now_ns, v->delay_ns), false, touched, pending))
+        const uint64_t flags = i >= shared ? TC_ITEM_OWN : is_same_bytes(frame, m->frame) ? 0 : TC_ITEM_TOUCHED;
+        if (!schedule_bytes(e, conn, m, frame, add_delay(e->now_ns, v->delay_ns), false, flags, pending))
             tc_engine_count_delivery(e, pending, false);
         at += frame.len;
     }
@@ -268,7 +298,7 @@ static bool is_vouched_for(const struct tc_engine *e, const struct tc_message *m
 void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m, const struct tc_verdict *v)
 {
     struct tc_verdict one;
-    if (v->verb == TC_REPLACE && e->protocol->is_whole_connection && v->frame_count > 1) {
+    if (v->verb == TC_REPLACE && v->frame_count > 1 && has_no_room(e, conn, m)) {
         choose_replacement(m, v, &one);
         v = &one;
     }
