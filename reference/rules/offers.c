@@ -54,6 +54,28 @@ static void offer(struct tc_ballot *b, uint16_t replica, const struct voices *vo
         justify_add(&b->strange, replica);
 }
 
+static void keep_early_vote(struct tc_justifier *j, uint16_t replica, struct reading *r, uint32_t index, uint32_t step)
+{
+    const struct tc_statement *s = &r->m->statements[index];
+    if (TC_STEP_KIND(step) == TC_KIND_VOTE && s->value.state == TC_VALUE_BYTES && j->reader->lacks_view(j->protocol, s))
+        j->early[j->early_count++ % EARLY_KEPT] =
+            (struct early_vote){step, replica, s->has_sequence, s->sequence, s->value, tc_rules_voices(j, r, index)};
+}
+
+void tc_rules_place_early_votes(struct tc_justifier *j, struct tc_ballot_slot *slot, const struct tc_ballot *proposal)
+{
+    for (uint64_t i = 0; i < j->early_count && i < EARLY_KEPT; i++) {
+        const struct early_vote *vote = &j->early[i];
+        if ((vote->has_sequence && !j->rules->has_blocks && vote->sequence != slot->number) ||
+            !tc_ballots_is_same_value(&vote->value, &proposal->key.value))
+            continue;
+        const struct tc_ballot_key key = {.view = proposal->key.view, .step = vote->step, .value = vote->value};
+        struct tc_ballot *b = tc_ballots_add(j->votes, slot, &key);
+        if (b)
+            offer(b, vote->replica, &vote->voices);
+    }
+}
+
 /* An unsigned proposal that a replica passes on unchanged is still the leader's. */
 static void offer_proposal(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
                            const struct tc_statement *s, struct tc_ballot *b, struct voices *voices)
@@ -116,6 +138,7 @@ static void offer_statement(struct tc_justifier *j, uint16_t replica, struct rea
         to->catch_up_at = j->events;
     if (step == 0)
         return;
+    keep_early_vote(j, replica, r, index, step);
     if (!tc_rules_is_placed(j, s, step) || is_left_out(j, replica, r->m, index)) {
         to->unread_at = j->events;
         return;

@@ -13,6 +13,7 @@
 #define TC_RULES_SLOTS 2048 /* of the store of votes */
 #define LOCKS_KEPT     8    /* of one replica, where blocks form a chain */
 #define EPOCHS_KEPT    4    /* with tc_rules.has_epochs */
+#define EARLY_KEPT     512  /* the latest offered votes without a view */
 #define VIEW_ANY       UINT64_MAX
 
 /* A step of a replica, taken or only supposed. */
@@ -85,6 +86,17 @@ struct slot_notes {
     bool has_steps;    /* a proposal or vote */
     struct members members;
     struct change *changes;
+};
+
+/* An offered vote that names no view. It counts in the view of any later proposal of its value, too: it may have
+ * crossed the wire before that. */
+struct early_vote {
+    uint32_t step;
+    uint16_t replica;
+    bool has_sequence;
+    uint64_t sequence;
+    struct tc_value value;
+    struct voices voices;
 };
 
 struct block_lock {
@@ -165,6 +177,8 @@ struct tc_justifier {
     bool has_signers[TC_RULES_ROWS_MAX];
     bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_proposed_values, has_decided_values;
     char undescribed[TC_RULES_NAME_MAX]; /* the first name by which a step was not judged */
+    struct early_vote early[EARLY_KEPT]; /* a ring */
+    uint64_t early_count;
     struct shortfall shortfall;
     uint32_t budget; /* blocks that the present search may still visit */
     struct replica replicas[];
@@ -248,6 +262,9 @@ uint16_t tc_rules_leader(const struct tc_justifier *j, uint64_t view, uint64_t s
 
 /* Notes that the message's link is observed. */
 void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m);
+
+/* Counts the votes that came before this new proposal of their value as votes of its view. */
+void tc_rules_place_early_votes(struct tc_justifier *j, struct tc_ballot_slot *slot, const struct tc_ballot *proposal);
 
 /* ---- premises.c ---- */
 

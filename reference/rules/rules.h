@@ -97,6 +97,8 @@ struct tc_rules_reader {
     /* What rules->justify leads to in a proposal: a message (`fields`), or else a number. False: nothing. */
     bool (*justify)(const struct tc_protocol *protocol, const struct tc_statement *proposal, const void **fields,
                     int64_t *number);
+    /* Whether the statement's view is only that of the latest proposal of its value. */
+    bool (*lacks_view)(const struct tc_protocol *protocol, const struct tc_statement *s);
     /* Whether a function or the adapter has failed, so that bytes may have passed between replicas unread. */
     bool (*has_failed)(const struct tc_protocol *protocol);
 };

@@ -261,5 +261,6 @@ struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uin
     *kept = block;
     kept->leader = tc_rules_leader(j, s->view, s->sequence);
     b->data = kept;
+    tc_rules_place_early_votes(j, slot, b);
     return b;
 }

@@ -349,12 +349,27 @@ static void a_quorum_of_one_may_decide_before_it_sends(void **state)
     assert_int_equal(judge_history("quorum = function() return 2 end, rules = pbft {}", history).breaches, 1);
 }
 
+/* The vote of replica 2 is seen before the proposal that tells its view. */
+static void a_vote_before_its_proposal_counts(void **state)
+{
+    static const char rules[] = "says = { p = propose(slot), commit = vote('commit', slot), prepare = vote('prepare', "
+                                "{ view = 'of value', sequence = 's', value = 'x' }),"
+                                "vc = view_change { view = 'v' }, nv = new_view { view = 'v' } }, rules = pbft {}";
+#define REST "0>* " PROPOSE(0, 1, a) "1>* " PREPARE(0, 1, a) "1>* " COMMIT(0, 1, a)
+    const struct outcome early = judge_history(rules, "2>* " PREPARE(0, 1, a) REST);
+    assert_int_equal(early.breaches + early.unjudged, 0);
+    assert_int_equal(judge_history(rules, "2>* " PREPARE(0, 1, b) REST).breaches, 1);
+    assert_int_equal(judge_history(rules, "2>* " PREPARE(0, 2, a) REST).breaches, 1);
+#undef REST
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rules_that_demanded_nothing_are_not_applied),
         cmocka_unit_test(each_rule_fires_where_it_must_and_nowhere_else),
         cmocka_unit_test(a_quorum_of_one_may_decide_before_it_sends),
+        cmocka_unit_test(a_vote_before_its_proposal_counts),
         cmocka_unit_test(a_finding_says_the_rule_the_need_and_the_offer),
         cmocka_unit_test(what_could_carry_votes_is_named),
         cmocka_unit_test(a_broadcast_is_judged_once),

@@ -248,6 +248,11 @@ static bool read_justify(const struct tc_protocol *protocol, const struct tc_sta
     return true;
 }
 
+static bool lacks_view(const struct tc_protocol *protocol, const struct tc_statement *s)
+{
+    return s->type > 0 && tc_described_of(protocol)->description->says[s->type - 1].view.kind == TC_TERM_OF_VALUE;
+}
+
 static bool has_failed(const struct tc_protocol *protocol)
 {
     return tc_described_of(protocol)->failure.code != 0;
@@ -256,7 +261,7 @@ static bool has_failed(const struct tc_protocol *protocol)
 static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
 {
     static const struct tc_rules_reader reader = {
-        .name_hidden = name_hidden, .justify = read_justify, .has_failed = has_failed};
+        .name_hidden = name_hidden, .justify = read_justify, .lacks_view = lacks_view, .has_failed = has_failed};
     return tc_rules_create(tc_described_of(env->protocol)->description->rules, &reader, env, sink, self);
 }
 
