@@ -8,7 +8,8 @@
  * the longest wait between two decisions before the attack shows how slow the machine is, the bound is a quarter more
  * than the protocol's own, plus ten such waits and a client's retry interval, so that a halted cluster is recognised
  * within a run of ordinary length. A pause that the protocol makes between two decisions does not count as slowness. A
- * bound that the scenario sets is taken as it is.
+ * bound that the scenario sets is taken as it is. One that turncoat derives has an error (tc_pace_limit_ns), and the
+ * judge follows up a wait that exceeds it.
  *
  * A run that ends during a shorter wait holds, unless that wait is most of the time since the attack began. A chain
  * that decides without requests does not hold if, at the end, it has not decided for two view timers and ten such
@@ -90,6 +91,8 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
     t = tc_finding_fact(&f, o->clock_ns, TC_NODE_NONE);
     tc_text_add(&t, "the wait began; view timer then ");
     tc_text_duration(&t, tc_pace_timeout_ns(o->env->pace, o->env));
+    if (!standstill && !o->miss)
+        o->miss = tc_pace_follow(o->env->pace, o->env, o->clock_ns, o->bound_ns, &f);
     o->env->report(o->env->judge, &f);
 }
 
@@ -100,7 +103,8 @@ static void account_without_decision(struct tc_oracle *o, uint64_t now_ns)
     const uint64_t since_ns = o->gap_ns > o->within_ns ? o->gap_ns : o->within_ns;
     const uint64_t bound_ns = o->own_ns < TC_NEVER_NS / TC_PACE_GUARD ? o->own_ns * TC_PACE_GUARD : TC_NEVER_NS;
     const uint64_t waited_ns = now_ns > since_ns ? now_ns - since_ns : 0;
-    if (!o->beyond && is_due(o) && bound_ns > 0 && waited_ns > bound_ns && waited_ns > o->restless_ns)
+    if (!o->beyond && is_due(o) && bound_ns > 0 && waited_ns > bound_ns && waited_ns > o->restless_ns &&
+        waited_ns > tc_pace_limit_ns(o->env->pace, o->env, bound_ns))
         o->restless_ns = waited_ns;
 }
 
@@ -144,7 +148,7 @@ static void check_clock(struct tc_oracle *o, uint64_t now_ns)
     }
     if (waited > o->longest_ns)
         o->longest_ns = waited;
-    if (waited > o->bound_ns && !o->reported) {
+    if (waited > o->bound_ns && !o->reported && waited > get_limit_ns(o)) {
         o->reported = true; /* one report for each wait */
         report_late_decision(o, now_ns, false);
     }
@@ -155,6 +159,7 @@ static void record_decision(struct tc_oracle *o, uint64_t sequence, uint64_t now
     if (sequence <= o->decided_sequence)
         return;
     o->decided_sequence = sequence;
+    tc_pace_end_miss(o->env, &o->miss, true, now_ns);
     o->env->pace->round = 0;
     if (o->attack_ns == TC_NEVER_NS && o->decisions > 0 && now_ns > o->gap_ns &&
         now_ns - o->gap_ns > o->env->pace->calm_ns)
@@ -261,6 +266,10 @@ void tc_recovery_conclude(struct tc_oracle *o, uint64_t now_ns)
     if (!is_due(o) || now_ns <= o->clock_ns || is_wire_hidden(o))
         return;
     uint64_t waited = now_ns - o->clock_ns;
+    if (!o->env->has_claims && is_judged(o) && !o->reported && waited > o->bound_ns) { /* a capture cannot wait */
+        o->reported = true;
+        report_late_decision(o, now_ns, false);
+    }
     o->away = !is_judged(o) && o->env->faults->away;
     if (!is_judged(o) && !o->away && !o->reported && waited >= 2 * o->env->protocol_env.cluster->view_timeout_ns) {
         o->standstill = true;
@@ -341,6 +350,8 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
     }
     if (!o->ended)
         update_work(o, observation);
+    if (o->ended || o->beyond || (o->miss && tc_work_has_load_ended(o->work) && !has_work(o)))
+        tc_pace_end_miss(o->env, &o->miss, false, now_ns);
 }
 
 /* On a chain, rounds and pending work are read from most of its messages. */
@@ -359,6 +370,7 @@ const struct tc_oracle_class tc_oracle_bounded_recovery = {
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_VIEW) |
                     TC_OBS_BIT(TC_OBS_REQUESTED) | TC_OBS_BIT(TC_OBS_REPLIED) | TC_OBS_BIT(TC_OBS_NODE_UP) |
                     TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_PHASE),
+    .tick = check_clock,
     .kinds = TC_WANT_QUORUM | TC_KIND_BIT(TC_KIND_REQUEST) | TC_KIND_BIT(TC_KIND_REPLY) | TC_KIND_BIT(TC_KIND_PROPOSE) |
              TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_OTHER) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) |
              TC_KIND_BIT(TC_KIND_NEW_VIEW),

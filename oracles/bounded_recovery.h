@@ -13,6 +13,7 @@ struct tc_oracle {
     uint64_t clock_ns;    /* run time at which the present wait began */
     uint64_t given_up_ns; /* length of the last wait if its client gave up, else 0: the next wait begins with it */
     uint64_t bound_ns;    /* bound of the present wait */
+    uint64_t miss;        /* the id of a wait that was reported and still goes on; 0: none */
     uint64_t own_ns;      /* the protocol's own bound, without the allowance for a slow machine */
     uint64_t decided_sequence, decisions, last_decision_ns;
     struct tc_nodeset liveness;
@@ -50,6 +51,12 @@ struct tc_oracle {
 static inline bool is_due(const struct tc_oracle *o)
 {
     return tc_work_state(o->work) == TC_WORK_DUE;
+}
+
+/* The bound of the present wait, with its error. */
+static inline uint64_t get_limit_ns(const struct tc_oracle *o)
+{
+    return tc_pace_limit_ns(o->env->pace, o->env, o->bound_ns ? o->bound_ns : tc_pace_bound_ns(o->env->pace, o->env));
 }
 
 /* True also where the bound is not known: the judge then reports that with the finding. */

@@ -67,8 +67,7 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
     if (!has_work(o) || o->reported || (find_missing_source(o) && o->decisions == 0) ||
         tc_work_has_load_failed(o->work))
         return false;
-    const uint64_t waited_ns = tc_since_ns(now_ns, o->gap_ns),
-                   bound_ns = o->bound_ns ? o->bound_ns : tc_pace_bound_ns(o->env->pace, o->env);
+    const uint64_t waited_ns = tc_since_ns(now_ns, o->gap_ns), bound_ns = get_limit_ns(o);
     const bool is_paused = waited_ns > tc_pace_pause_ns(o->env->pace, o->env);
     const bool is_within = tc_since_ns(now_ns, tc_later_ns(o->clock_ns, o->gap_ns)) <= bound_ns;
     /* The faults stay until the cluster has overcome them once. The bound may begin after the asked time. */
@@ -121,7 +120,7 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
         tc_text_add(t, " with at most f faulty at once, but the set of faulty nodes changed too often to judge it");
     } else if (o->cut_short) {
         tc_text_add(t, "the run ended in the middle of a long wait, ");
-        tc_text_duration(t, o->bound_ns - (o->end_ns - o->clock_ns));
+        tc_text_duration(t, tc_since_ns(get_limit_ns(o), o->end_ns - o->clock_ns));
         tc_text_add(t, " before its bound%s", o->env->wait_advice);
     } else {
         return false;
@@ -163,7 +162,7 @@ static void describe_shown(const struct tc_oracle *o, struct tc_text *t)
     tc_text_duration(t, o->longest_ns);
     tc_text_add(t, " (bound ");
     tc_text_duration(t, tc_pace_bound_ns(o->env->pace, o->env));
-    tc_text_add(t, ")");
+    tc_text_add(t, "%s)", o->longest_ns > tc_pace_bound_ns(o->env->pace, o->env) ? ", missed within its error" : "");
     if (tc_work_has_load_ended(o->work)) {
         tc_text_add(t, "; ");
         tc_work_describe_load(o->work, t);

@@ -31,6 +31,7 @@ struct watch {
     uint64_t key, number, since_ns; /* of the watched request */
     uint64_t last_key, further;     /* the newest request on its connection; how many have followed the watched one */
     uint64_t overtaken;             /* later requests that were served */
+    uint64_t miss;                  /* the id of its wait once that is reported, or 0 */
     uint32_t conn;
     uint16_t client, replica;
     bool is_skipped; /* a later one on its connection was served */
@@ -63,6 +64,11 @@ static void client_progress_release(struct tc_oracle *o)
     tc_answers_free(o->answers);
 }
 
+static uint64_t get_limit_ns(const struct tc_oracle *o)
+{
+    return tc_pace_limit_ns(o->env->pace, o->env, tc_pace_single_bound_ns(o->env->pace, o->env));
+}
+
 static enum standing weigh_watch(const struct tc_oracle *o, const struct watch *w, uint64_t now_ns)
 {
     const struct request *request = tc_table_find(o->requests, w->key);
@@ -72,7 +78,7 @@ static enum standing weigh_watch(const struct tc_oracle *o, const struct watch *
     const bool insists = is_repeated || (!w->is_skipped && w->further >= OTHERS_MIN);
     if (w->overtaken < OTHERS_MIN || waited_ns <= LAG_NS + tc_pace_pause_ns(o->env->pace, o->env))
         return SERVED;
-    if (waited_ns <= bound_ns)
+    if (waited_ns <= get_limit_ns(o))
         return w->is_skipped && (!request || request->repeated_ns <= w->since_ns) ? SERVED : WAITS;
     if (insists && (tc_since_ns(o->served_ns, w->since_ns) > bound_ns || w->is_reported))
         return STARVES;
@@ -106,6 +112,7 @@ static void report_starved(struct tc_oracle *o, struct watch *w, uint64_t now_ns
     t = tc_finding_fact(&f, w->since_ns, w->replica);
     tc_text_add(&t, "received the request");
     w->is_reported = true;
+    w->miss = tc_pace_follow(o->env->pace, o->env, w->since_ns, tc_pace_single_bound_ns(o->env->pace, o->env), &f);
     o->env->report(o->env->judge, &f);
 }
 
@@ -130,8 +137,10 @@ static void record_served(struct tc_oracle *o, const uint8_t value[static TC_VAL
                              tc_since_ns(now_ns, w->since_ns) > tc_pace_single_bound_ns(o->env->pace, o->env) / 2;
         if (standing == STARVES)
             report_starved(o, w, now_ns);
-        if (w->key == key || is_shed)
-            *w = o->watches[--o->watch_count];
+        if (w->key != key && !is_shed)
+            continue;
+        tc_pace_end_miss(o->env, &w->miss, w->key == key, now_ns);
+        *w = o->watches[--o->watch_count];
     }
 }
 
@@ -215,7 +224,8 @@ static void client_progress_observe(struct tc_oracle *o, const struct tc_observa
         record_served(o, observation->client.digest.bytes, observation->time_ns); /* or the client has it ordered */
     } else if (observation->kind == TC_OBS_FAULTS &&
                (observation->faults.active || !tc_nodeset_empty(&observation->faults.missing))) {
-        o->watch_count = 0; /* what an attack makes a replica lose is the client's to send again */
+        while (o->watch_count > 0) /* what an attack makes a replica lose is the client's to send again */
+            tc_pace_end_miss(o->env, &o->watches[--o->watch_count].miss, false, observation->time_ns);
     } else if (observation->kind == TC_OBS_PHASE) {
         o->is_ended = observation->phase.phase == TC_RUN_ENDED;
     }
@@ -239,8 +249,8 @@ static bool client_progress_needs_time(const struct tc_oracle *o, enum tc_run_ph
             now_ns - w->since_ns < get_repeating_ns(o))
             return true;
         /* Just past the bound, the next request that is served decides. */
-        const bool is_near = tc_since_ns(now_ns, w->since_ns) <= tc_pace_single_bound_ns(o->env->pace, o->env) +
-                                                                     LAG_NS + tc_pace_pause_ns(o->env->pace, o->env);
+        const bool is_near =
+            tc_since_ns(now_ns, w->since_ns) <= get_limit_ns(o) + LAG_NS + tc_pace_pause_ns(o->env->pace, o->env);
         const enum standing standing = weigh_watch(o, w, now_ns);
         if (w->since_ns < asked_ns && (standing == WAITS || (standing == UNEXPLAINED && is_near)))
             return true;

@@ -2,20 +2,24 @@
  *
  * A node that logs that it has halted has crashed, whether its process still runs or not. So has a node in which one
  * component panicked, unless turncoat was stopping it: a request may then find a database closed. Kills and stops by
- * turncoat are no crashes, and neither is an exit after the end of the run. A full disk and a planned upgrade stop any
- * replica: once a node has logged one of them, its exit is not reported, but the run shows nothing.
+ * turncoat are no crashes, and neither is an exit after the end of the run.
+ *
+ * A full disk and a planned upgrade stop any replica. Once a node has logged one of them, the failures of that process
+ * are excused until the node decides again; if it never does, the run shows nothing. The same holds for a replica that
+ * was wiped and refuses to start, with an error but without a panic.
  *
  * A replica may end in any way once it has got a disk error that the attack injected: to stop is the safe response.
- * Only a sanitizer's finding is still reported. */
+ * No excuse covers a sanitizer's finding. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "oracles/facts/cause.h"
+#include "oracles/facts/excuses.h"
 #include "oracles/facts/oracles.h"
 #include "proxy/base/random.h"
 
-#define DISK_FULL "had no space left on its disk"
+#define NO_EXCUSE TC_EXCUSE_KINDS
 
 /* What a replica reported when its present incarnation halted. At most one of the texts is set. */
 struct halt {
@@ -23,15 +27,23 @@ struct halt {
     char message[TC_CRASH_MESSAGE_MAX];
 };
 
+/* A stop of a replica that is no bug. */
+struct stop {
+    enum tc_excuse_kind kind;
+    uint32_t life;     /* the process whose failures it covers, as in tc_oracle.lives */
+    uint64_t sequence; /* a decision beyond this one ends it; those up to it may only be reported late */
+    bool is_active;
+};
+
 struct tc_oracle {
     const struct tc_oracle_env *env;
     uint64_t exits, asked, up;
     uint32_t lives[TC_REPLICAS_MAX]; /* highest incarnation counted, plus one; 0 none */
     bool ended;
-    /* static text; why the present incarnation's exit is no bug; NULL: it is one */
-    const char *excuses[TC_REPLICAS_MAX];
-    const char *excuse; /* the first of them, and its node in `excused`; NULL none */
-    uint16_t excused, unread_node;
+    uint64_t decided; /* the highest sequence number */
+    struct stop stops[TC_REPLICAS_MAX];
+    struct tc_nodeset wiped, empty; /* so far; those that have not decided since */
+    uint16_t unread_node;
     uint32_t unread;           /* replicas without a readable log */
     struct tc_nodeset stopped; /* exited, halted or panicked after an injected disk error */
     struct halt halts[TC_REPLICAS_MAX];
@@ -113,29 +125,57 @@ static bool is_sanitizer(const char *text)
     return false;
 }
 
-/* The reason for its exit that a node logs, if that is no bug of the node; else NULL. */
-static const char *find_excuse(const char *text)
+/* The reason for its exit that a node logs, if that is no bug of the node; else NO_EXCUSE. */
+static enum tc_excuse_kind find_logged_excuse(const char *text)
 {
     if (text && strstr(text, "o space left on device")) /* C prints "No", Go "no" */
-        return DISK_FULL;
+        return TC_EXCUSE_DISK_FULL;
     if (text && strstr(text, "UPGRADE \"") && strstr(text, "NEEDED at"))
-        return "stopped for an upgrade that its chain had planned";
-    return NULL;
+        return TC_EXCUSE_PLANNED_STOP;
+    return NO_EXCUSE;
+}
+
+static bool refuses_empty_disk(const struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const bool has_panicked =
+        (observation->text && *observation->text) || (observation->exit.place && *observation->exit.place);
+    return observation->kind == TC_OBS_NODE_EXIT && tc_nodeset_has(&o->empty, observation->node) &&
+           observation->exit.status >= 0 && !observation->exit.is_endless && !has_panicked;
+}
+
+static void begin_stop(struct tc_oracle *o, const struct tc_observation *observation, enum tc_excuse_kind kind)
+{
+    struct stop *stop = &o->stops[observation->node];
+    if (kind == NO_EXCUSE)
+        return;
+    if (!stop->is_active)
+        *stop = (struct stop){.kind = kind, .sequence = o->decided + 1, .is_active = true};
+    stop->life = o->lives[observation->node];
+    tc_excuses_grant(o->env->excuses, observation->node, stop->kind, observation->time_ns);
+}
+
+static void record_decision(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    struct stop *stop = &o->stops[observation->node];
+    if (observation->executed.sequence > o->decided && tc_oracle_judges(o->env, observation->node))
+        o->decided = observation->executed.sequence;
+    if (stop->is_active && observation->executed.sequence > stop->sequence) {
+        stop->is_active = false;
+        tc_excuses_end(o->env->excuses, observation->node, stop->kind, observation->time_ns);
+    }
+    tc_nodeset_remove(&o->empty, observation->node);
 }
 
 /* Whether this exit, halt or panic is no bug, by its own text or by an earlier one of the same incarnation. */
 static bool is_excused(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    const char **excuse = &o->excuses[observation->node];
-    if (!*excuse)
-        *excuse = observation->exit.is_disk_full ? DISK_FULL : find_excuse(observation->text);
-    if (is_sanitizer(observation->text))
-        return false;
-    if (*excuse && !o->excuse) {
-        o->excuse = *excuse;
-        o->excused = observation->node;
-    }
-    return *excuse != NULL;
+    const struct stop *stop = &o->stops[observation->node];
+    begin_stop(o, observation,
+               observation->exit.is_disk_full ? TC_EXCUSE_DISK_FULL : find_logged_excuse(observation->text));
+    if (refuses_empty_disk(o, observation))
+        begin_stop(o, observation, TC_EXCUSE_EMPTY_DISK);
+    return stop->is_active && stop->life == o->lives[observation->node] && !is_sanitizer(observation->text) &&
+           tc_excuses_rely(o->env->excuses, observation->node, stop->kind);
 }
 
 static void record_exit(struct tc_oracle *o, const struct tc_observation *observation)
@@ -166,7 +206,10 @@ static void record_process_start(struct tc_oracle *o, const struct tc_observatio
     if (observation->incarnation + 1 <= *life)
         return;
     *life = observation->incarnation + 1;
-    o->excuses[observation->node] = NULL;
+    if (tc_nodeset_has(&o->env->faults->wiped, observation->node) && !tc_nodeset_has(&o->wiped, observation->node)) {
+        tc_nodeset_add(&o->wiped, observation->node);
+        tc_nodeset_add(&o->empty, observation->node);
+    }
     o->halts[observation->node].place[0] = 0;
     o->halts[observation->node].message[0] = 0;
     o->up++;
@@ -174,11 +217,10 @@ static void record_process_start(struct tc_oracle *o, const struct tc_observatio
 
 static void check_complaint(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    const char **excuse = &o->excuses[observation->node];
     if (is_sanitizer(observation->text))
         report_crash(o, observation, "reports a sanitizer's finding or a failed assertion");
-    else if (!*excuse)
-        *excuse = find_excuse(observation->text);
+    else
+        begin_stop(o, observation, find_logged_excuse(observation->text));
 }
 
 static bool follows_disk_error(const struct tc_oracle *o, const struct tc_observation *observation)
@@ -191,8 +233,18 @@ static void record_disk_stop(struct tc_oracle *o, const struct tc_observation *o
 {
     if (observation->kind == TC_OBS_NODE_EXIT && observation->exit.asked)
         o->asked++;
-    else if (observation->kind != TC_OBS_COMPLAINT)
+    else if (observation->kind != TC_OBS_COMPLAINT &&
+             tc_excuses_rely(o->env->excuses, observation->node, TC_EXCUSE_DISK_ERROR))
         tc_nodeset_add(&o->stopped, observation->node);
+}
+
+static void record_disk_errors(struct tc_oracle *o, uint64_t now_ns)
+{
+    for (uint32_t node = 0; node < o->env->protocol_env.cluster->n; node++)
+        if (tc_nodeset_has(&o->env->faults->disk_failed, node))
+            tc_excuses_grant(o->env->excuses, node, TC_EXCUSE_DISK_ERROR, now_ns);
+        else
+            tc_excuses_end(o->env->excuses, node, TC_EXCUSE_DISK_ERROR, now_ns);
 }
 
 static void crashes_observe(struct tc_oracle *o, const struct tc_observation *observation)
@@ -201,9 +253,15 @@ static void crashes_observe(struct tc_oracle *o, const struct tc_observation *ob
         o->ended |= observation->phase.phase == TC_RUN_ENDED;
         return;
     }
+    if (observation->kind == TC_OBS_FAULTS) {
+        record_disk_errors(o, observation->time_ns);
+        return;
+    }
     if (observation->node >= o->env->protocol_env.cluster->n)
         return;
-    if (observation->kind == TC_OBS_NODE_UP)
+    if (observation->kind == TC_OBS_EXECUTED)
+        record_decision(o, observation);
+    else if (observation->kind == TC_OBS_NODE_UP)
         record_process_start(o, observation);
     else if (observation->kind == TC_OBS_UNREAD)
         o->unread_node = o->unread++ ? o->unread_node : observation->node;
@@ -227,12 +285,6 @@ static void crashes_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracl
     result->compared = o->up;
     snprintf(result->unit, sizeof result->unit, "processes");
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    if (o->excuse) {
-        result->status = TC_INCONCLUSIVE;
-        tc_text_who(&t, o->excused);
-        tc_text_add(&t, " %s: this is no bug of its code, and does not show that there is none", o->excuse);
-        return;
-    }
     if (o->unread > 0) {
         result->status = TC_NOT_JUDGED;
         tc_text_add(&t, "the log of ");
@@ -261,7 +313,8 @@ const struct tc_oracle_class tc_oracle_crashes = {
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_NODE_UP) | TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_COMPLAINT) |
                     TC_OBS_BIT(TC_OBS_HALTED) | TC_OBS_BIT(TC_OBS_PANICKED) | TC_OBS_BIT(TC_OBS_UNREAD) |
-                    TC_OBS_BIT(TC_OBS_PHASE),
+                    TC_OBS_BIT(TC_OBS_PHASE) | TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_EXECUTED),
+    .binds_wiped = true,
     .size = sizeof(struct tc_oracle),
     .observe = crashes_observe,
     .finish = crashes_finish,

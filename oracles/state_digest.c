@@ -73,6 +73,7 @@ const struct tc_oracle_class tc_oracle_state_digest = {
     .summary = "correct replicas are in equal states at equal sequence numbers",
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_STABLE),
+    .binds_wiped = true,
     .size = sizeof(struct tc_oracle),
     .observe = state_digest_observe,
     .finish = state_digest_finish,

@@ -99,7 +99,7 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     lua_settop(r->L, table + 1);
     d->leader = d->leader_proposes ? -1 : read_function(r, file, table, "leader");
     d->second = read_function(r, file, table, "second");
-    tc_read_choice(r, table, "", "loss", losses, 3, &loss);
+    d->is_loss_assumed = !tc_read_choice(r, table, "", "loss", losses, 3, &loss);
     d->loss = loss_of[loss];
     tc_read_choice(r, table, "", "decides", paces, 2, &pace);
     d->declares_always = pace == 1;

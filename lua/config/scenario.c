@@ -16,7 +16,7 @@ static void set_defaults(struct tc_scenario *s)
     s->phase_ns[TC_RUN_BEFORE] = 2 * SECOND;
     s->phase_ns[TC_RUN_DURING] = 5 * SECOND;
     s->phase_ns[TC_RUN_AFTER] = 2 * SECOND;
-    s->max_wait_ns = 120 * SECOND;
+    s->max_wait_ns = TC_NEVER_NS;
     s->traitors_max = -1;
     s->expect_evidence = TC_EXPECT_UNSET;
 }

@@ -244,7 +244,7 @@ struct tc_scenario {
     uint32_t arg_count;
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
     bool is_during_given; /* by the user, in a file outside the library or by an option: the attack is not lengthened */
-    uint64_t max_wait_ns; /* by which the phases together may be lengthened */
+    uint64_t max_wait_ns; /* by which the phases together may be lengthened; TC_NEVER_NS: the cluster's timers say */
     char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */
     int32_t traitors_max;                                        /* -1 = f */
     char traitors_of[TC_NAME_MAX]; /* the organisation from which traitors are taken; "" = any */

@@ -156,6 +156,7 @@ const struct tc_oracle_class tc_oracle_agreement = {
     .summary = "no two correct replicas execute different values at one sequence number",
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_EXECUTED),
+    .binds_wiped = true,
     .size = sizeof(struct tc_oracle),
     .observe = agreement_observe,
     .finish = agreement_finish,

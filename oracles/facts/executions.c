@@ -120,9 +120,10 @@ static bool has_replica(const struct executors *executors, uint16_t replica)
 
 static struct tc_nodeset select_correct(const struct tc_executions *store, const struct executors *executors)
 {
+    const struct tc_faults *faults = store->env->faults;
     struct tc_nodeset correct = {0};
     for (size_t i = 0; i < TC_REPLICAS_MAX / 64; i++)
-        correct.words[i] = executors->replicas[i] & ~store->env->faults->signed_for.words[i];
+        correct.words[i] = executors->replicas[i] & (~faults->signed_for.words[i] | faults->wiped.words[i]);
     return correct;
 }
 
@@ -196,7 +197,7 @@ static void read_checkpoint(struct tc_executions *store, const struct tc_observa
 void tc_executions_begin(struct tc_executions *store, const struct tc_observation *observation)
 {
     assert(!store->has_current);
-    if (!tc_oracle_judges(store->env, observation->node))
+    if (!tc_oracle_binds(store->env, observation->node))
         return;
     assert(observation->node < TC_REPLICAS_MAX);
     if (observation->kind == TC_OBS_NODE_UP)

@@ -25,6 +25,7 @@ enum tc_status {
     TC_VIOLATED
 };
 
+struct tc_excuses;
 struct tc_executions;
 struct tc_pace;
 struct tc_proofs;
@@ -45,6 +46,20 @@ enum tc_property { TC_SAFETY, TC_LIVENESS, TC_DETECTOR, TC_MEASURE };
 
 #define TC_PROPERTY_BIT(property) (UINT32_C(1) << (property))
 
+/* What became of a wait after it had missed its bound. NONE: it goes on. UNKNOWN: it could not be followed for long. */
+enum tc_sequel { TC_SEQUEL_NONE, TC_SEQUEL_UNKNOWN, TC_SEQUEL_RECOVERED, TC_SEQUEL_HALTED };
+
+#define TC_HALT_BOUNDS 4 /* a wait of so many bounds is a halt */
+
+/* A wait that has missed a bound which turncoat derived itself. */
+struct tc_miss {
+    uint64_t id;           /* for tc_oracle_env.end_miss; not 0 */
+    uint64_t since_ns;     /* when the wait began */
+    uint64_t bound_ns;     /* 0: the finding is no such miss */
+    enum tc_sequel sequel; /* set by the judge, like the length of the wait as far as it was followed */
+    uint64_t waited_ns;
+};
+
 /* One finding of an oracle. Code reads its fields; `text`, `because` and the texts of the evidence are only shown. */
 struct tc_finding {
     const char *oracle;
@@ -64,6 +79,7 @@ struct tc_finding {
      * the judge weighs the faulty replicas */
     enum tc_status stated;
     uint64_t view, sequence;
+    struct tc_miss miss;
     struct tc_evidence evidence[TC_EVIDENCE_MAX];
     uint32_t evidence_count;
     struct tc_faults faults; /* in force at that time */
@@ -88,13 +104,14 @@ struct tc_oracle_env {
     bool all_executions;            /* every running replica reports executions */
     bool has_complaints;            /* replicas report messages that they refuse */
     bool has_client_history;
-    bool has_messages;            /* messages are seen */
-    bool links_complete;          /* no traffic bypasses the proxy */
-    bool has_claims;              /* tc_faults.missing is known, and the run can wait for its claims */
-    const char *wait_advice;      /* for finish: ends a reason that more time would have removed */
-    bool has_no_outside_clients;  /* requests can come only from a load that turncoat starts */
-    uint32_t checkpoint_interval; /* of a described protocol, if the cluster file gives it; else 0 */
-    struct tc_pace *pace;         /* the cluster's timers and speed (pace.h); bounded-recovery keeps it current */
+    bool has_messages;                    /* messages are seen */
+    bool links_complete;                  /* no traffic bypasses the proxy */
+    bool has_claims;                      /* tc_faults.missing is known, and the run can wait for its claims */
+    bool is_bound_exact, claims_liveness; /* as in struct tc_judge_config */
+    const char *wait_advice;              /* for finish: ends a reason that more time would have removed */
+    bool has_no_outside_clients;          /* requests can come only from a load that turncoat starts */
+    uint32_t checkpoint_interval;         /* of a described protocol, if the cluster file gives it; else 0 */
+    struct tc_pace *pace; /* the cluster's timers and speed (pace.h); bounded-recovery keeps it current */
     /* the scenario expects a breach with more than f faulty: report a temporary standstill, too */
     bool tell_standstill;
     struct tc_votes *votes;   /* signed values by slot; the judge updates it before an oracle receives the message */
@@ -102,9 +119,12 @@ struct tc_oracle_env {
     /* what replicas executed (executions.h); the judge updates it before an oracle receives the execution */
     struct tc_executions *executions;
     struct tc_unread_account *unread; /* traffic that was not understood (unread.h); NULL in the simulation */
+    struct tc_excuses *excuses;       /* the ledger (excuses.h), which the oracles of all groups share */
     /* Reports a finding; the judge copies it. Call from observe or finish. The judge drops findings of a safety
      * property against nodes in the Byzantine set. */
     void (*report)(void *judge, const struct tc_finding *finding);
+    /* The wait of an earlier finding is over: what it waited for has come, or it is no longer due. */
+    void (*end_miss)(void *judge, uint64_t id, bool has_recovered, uint64_t now_ns);
     void *judge;
 };
 
@@ -147,6 +167,7 @@ struct tc_oracle_class {
     uint32_t kinds;
     /* needs every message: once a connection is spliced, its findings are dropped and it is not judged */
     bool needs_links;
+    bool binds_wiped;      /* a replica that lost its disk has its duties, though it is in the Byzantine set */
     bool needs_simulation; /* other worlds neither run nor list it */
     size_t size;           /* of the class's struct tc_oracle; the judge allocates it, zeroed but for env */
     /* Initialises the struct; NULL if zeroes are enough. False: out of memory; `release` is called nevertheless. */
@@ -157,6 +178,8 @@ struct tc_oracle_class {
     uint32_t (*wants)(const struct tc_oracle *o);
     void (*observe)(struct tc_oracle *o, const struct tc_observation *observation);
     void (*meter)(struct tc_oracle *o, const struct tc_meter *meter); /* NULL: it reads none */
+    /* Time has passed, perhaps without any observation; called before needs_time. NULL: that changes nothing. */
+    void (*tick)(struct tc_oracle *o, uint64_t now_ns);
     void (*finish)(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result);
     /* Whether more time in this phase (`during`, `after`) can settle what is open. The phase has been lengthened since
      * `asked_ns`. NULL: never. */

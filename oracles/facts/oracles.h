@@ -49,6 +49,14 @@ static inline bool tc_oracle_judges(const struct tc_oracle_env *env, uint32_t no
     return tc_group_counts(env->protocol_env.cluster, node) && !tc_nodeset_has(&env->faults->signed_for, node);
 }
 
+/* The same for duties that a replica has also after it has lost its disk: to run, to catch up, and to execute what the
+ * others do. */
+static inline bool tc_oracle_binds(const struct tc_oracle_env *env, uint32_t node)
+{
+    return tc_oracle_judges(env, node) ||
+           (tc_group_counts(env->protocol_env.cluster, node) && tc_nodeset_has(&env->faults->wiped, node));
+}
+
 /* Whether a client begins a get that replicas answer without consensus, so that no execution will name it. */
 static inline bool tc_oracle_is_unordered(const struct tc_oracle_env *env, const struct tc_observation *requested)
 {

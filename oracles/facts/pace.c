@@ -75,6 +75,36 @@ uint64_t tc_pace_single_bound_ns(const struct tc_pace *pace, const struct tc_ora
     return tc_later_ns(env->recovery_bound_ns, find_protocol_bound_ns(pace, env, pace->decisions));
 }
 
+static bool has_error(const struct tc_oracle_env *env, uint64_t bound_ns)
+{
+    return !env->is_bound_exact && bound_ns != env->recovery_bound_ns && bound_ns < TC_NEVER_NS / 2;
+}
+
+uint64_t tc_pace_limit_ns(const struct tc_pace *pace, const struct tc_oracle_env *env, uint64_t bound_ns)
+{
+    if (!has_error(env, bound_ns))
+        return bound_ns;
+    const uint64_t timer_ns = tc_pace_timeout_ns(pace, env), quarter_ns = bound_ns / 4;
+    return bound_ns + quarter_ns + (timer_ns < quarter_ns ? timer_ns : quarter_ns); /* timers may grow without end */
+}
+
+uint64_t tc_pace_follow(struct tc_pace *pace, const struct tc_oracle_env *env, uint64_t since_ns, uint64_t bound_ns,
+                        struct tc_finding *f)
+{
+    if (has_error(env, bound_ns))
+        f->miss = (struct tc_miss){.id = (uint64_t)env->protocol_env.cluster->group << 32 | ++pace->misses,
+                                   .since_ns = since_ns,
+                                   .bound_ns = bound_ns};
+    return f->miss.id;
+}
+
+void tc_pace_end_miss(const struct tc_oracle_env *env, uint64_t *id, bool has_recovered, uint64_t now_ns)
+{
+    if (*id)
+        env->end_miss(env->judge, *id, has_recovered, now_ns);
+    *id = 0;
+}
+
 uint64_t tc_pace_pause_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
 {
     const uint64_t usual_ns = pace->calm_decisions > 1 ? pace->calm_ns : tc_pace_timeout_ns(pace, env) / 4;

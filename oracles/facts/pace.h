@@ -16,6 +16,7 @@ struct tc_pace {
     uint64_t decisions;                   /* number of all decisions */
     /* highest round of the sequence number in progress, where views restart with each sequence number */
     uint64_t round;
+    uint32_t misses; /* waits that the judge was asked to follow up */
     bool attacked;
     bool is_done; /* the load has ended, and no work is left */
 };
@@ -39,6 +40,18 @@ uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env
 /* The bound for one replica or client while the others go on. A scenario's bound is for the cluster: it can only
  * lengthen this one. */
 uint64_t tc_pace_single_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env);
+
+/* The longest wait that is no violation of this bound. A bound that turncoat derives has an error: a quarter of it, and
+ * a view timer that may just have been started, at most another quarter. One that the scenario states has none. */
+uint64_t tc_pace_limit_ns(const struct tc_pace *pace, const struct tc_oracle_env *env, uint64_t bound_ns);
+
+/* Lets the judge follow up the wait of this finding, if turncoat has derived its bound. Returns the id for
+ * env->end_miss, or 0 if there is nothing to follow. */
+uint64_t tc_pace_follow(struct tc_pace *pace, const struct tc_oracle_env *env, uint64_t since_ns, uint64_t bound_ns,
+                        struct tc_finding *f);
+
+/* Calls env->end_miss if `*id` is not 0, and makes it 0. */
+void tc_pace_end_miss(const struct tc_oracle_env *env, uint64_t *id, bool has_recovered, uint64_t now_ns);
 
 /* The time without a decision after which the end of a phase waits for the next one. */
 uint64_t tc_pace_pause_ns(const struct tc_pace *pace, const struct tc_oracle_env *env);

@@ -68,9 +68,13 @@ static void count_finding(const struct tc_judge *judge, const struct tc_finding 
 }
 
 /* A safety property binds correct replicas only: what Byzantine replicas do among themselves is no breach. */
-static bool is_among_traitors(const struct tc_judge *judge, const struct tc_finding *f)
+static bool is_among_traitors(const struct tc_judge *judge, const struct tc_oracle_class *oracle,
+                              const struct tc_finding *f)
 {
-    return tc_nodeset_count(&f->suspects) > 0 && tc_nodeset_subset(&f->suspects, &judge->faults.signed_for);
+    struct tc_nodeset traitors = judge->faults.signed_for;
+    for (size_t i = 0; oracle->binds_wiped && i < TC_NODES_MAX / 64; i++)
+        traitors.words[i] &= ~judge->faults.wiped.words[i];
+    return tc_nodeset_count(&f->suspects) > 0 && tc_nodeset_subset(&f->suspects, &traitors);
 }
 
 static struct subscriber *find_subscriber(struct tc_judge *judge, const char *name)
@@ -188,7 +192,7 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
     struct subscriber *subscriber = find_subscriber(judge, finding->oracle);
     if (!subscriber || (subscriber->judgement.oracle->needs_links && (judge->spliced || judge->has_undecoded)))
         return;
-    if ((finding->property == TC_SAFETY && is_among_traitors(judge, finding)) ||
+    if ((finding->property == TC_SAFETY && is_among_traitors(judge, subscriber->judgement.oracle, finding)) ||
         tc_judge_set_aside(judge, subscriber, finding))
         return;
     store_finding(judge, subscriber, finding);

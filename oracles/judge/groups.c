@@ -71,6 +71,12 @@ static void report_of_group(void *self, const struct tc_finding *finding)
     tc_judge_report(group->whole, &f);
 }
 
+static void end_miss_of_group(void *self, uint64_t id, bool has_recovered, uint64_t now_ns)
+{
+    const struct group *group = self;
+    tc_judge_end_miss(group->whole, id, has_recovered, now_ns);
+}
+
 /* Clients wait for several groups, so their history does not tell which group has work. */
 static int open_group(struct tc_judge *judge, uint32_t number, struct group *group)
 {
@@ -86,6 +92,8 @@ static int open_group(struct tc_judge *judge, uint32_t number, struct group *gro
     if (!(group->judge = tc_judge_new(&config)))
         return TC_EMEMORY;
     group->judge->env.report = report_of_group;
+    group->judge->env.end_miss = end_miss_of_group;
+    group->judge->env.excuses = judge->excuses;
     group->judge->env.judge = group;
     return 0;
 }
@@ -265,6 +273,12 @@ void tc_judge_observe_groups(struct tc_judge *judge, const struct tc_observation
         pass_message(judge, from, observation);
     if (to > 0 && to != from)
         pass_message(judge, to, observation);
+}
+
+void tc_judge_tick_groups(struct tc_judge *judge, uint64_t now_ns)
+{
+    for (uint32_t i = 0; i < judge->groups->count; i++)
+        tc_judge_tick(update_judge(&judge->groups->of[i]), now_ns);
 }
 
 /* ---- results ---- */

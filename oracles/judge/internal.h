@@ -1,5 +1,5 @@
 /* The judge's internals, shared by judge.c (dispatch), findings.c (weighing), links.c (missing messages),
- * claims.c and verdict.c. */
+ * misses.c (what follows a missed bound), claims.c and verdict.c. */
 #ifndef TC_JUDGE_INTERNAL_H
 #define TC_JUDGE_INTERNAL_H
 
@@ -37,7 +37,8 @@ struct tc_judge {
     struct tc_oracle_env env;
     struct tc_faults faults; /* as of the last TC_OBS_FAULTS; oracles read it through env */
     uint32_t n, f;
-    uint64_t decided; /* highest sequence number executed */
+    uint64_t attack_end_ns; /* when the attack last could cause faults; 0: it still can, or there is none */
+    uint64_t decided;       /* highest sequence number executed */
     struct subscriber subscribers[SUBSCRIBERS_MAX];
     size_t subscriber_count;
     struct listener listeners[SUBSCRIBERS_MAX]; /* in the order of `subscribers` */
@@ -69,6 +70,7 @@ struct tc_judge {
         captured_order; /* `order` of the cluster's judge when traitors first held a committee of a group; 0: never */
     tc_judge_listener_fn *listener; /* NULL: none */
     void *listener_self;
+    struct tc_excuses *excuses; /* owned; the oracles of a group use those of the cluster's judge */
     struct tc_pace pace;
     struct tc_lies lies;
     size_t check_count, aside_count, claim_count;
@@ -95,6 +97,12 @@ enum tc_status tc_judge_weigh(const struct tc_judge *judge, const struct tc_find
 /* The number of replicas in the set; Byzantine clients do not count for f. */
 uint32_t tc_judge_replicas_in(const struct tc_judge *judge, const struct tc_nodeset *set);
 
+/* The finding with this status that decides the verdict, or NULL. */
+const struct tc_finding *tc_judge_find_first(const struct tc_judge *judge, enum tc_status status);
+
+/* struct tc_oracle_env.end_miss; the id 0 stands for all. */
+void tc_judge_end_miss(void *self, uint64_t id, bool has_recovered, uint64_t now_ns);
+
 /* ---- claims.c ---- */
 
 void tc_judge_record_check(struct tc_judge *judge, const struct tc_observation *observation);
@@ -113,6 +121,7 @@ void tc_judge_free_groups(struct tc_judge_groups *groups); /* safe on NULL */
 /* The judge that knows the faults and the bound of this group; for 0, `judge` itself. */
 const struct tc_judge *tc_judge_of_group(const struct tc_judge *judge, uint32_t group);
 void tc_judge_observe_groups(struct tc_judge *judge, const struct tc_observation *observation);
+void tc_judge_tick_groups(struct tc_judge *judge, uint64_t now_ns);
 /* needs_time and finish of an oracle that the groups' judges run. Its result is that of the worst group. */
 bool tc_judge_groups_need_time(const struct tc_judge *judge, const struct subscriber *subscriber,
                                enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns);

@@ -103,12 +103,15 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
                                         .has_messages = config->has_messages,
                                         .links_complete = config->links_complete,
                                         .has_claims = config->has_claims,
+                                        .is_bound_exact = config->is_bound_exact,
+                                        .claims_liveness = config->claims_liveness,
                                         .wait_advice = "",
                                         .has_no_outside_clients = config->has_no_outside_clients,
                                         .checkpoint_interval = config->checkpoint_interval,
                                         .pace = &judge->pace,
                                         .tell_standstill = config->expect == TC_EXPECTED,
                                         .report = tc_judge_report,
+                                        .end_miss = tc_judge_end_miss,
                                         .judge = judge};
     judge->env.votes = tc_votes_new(config->protocol, &judge->env.protocol_env);
     if (judge->env.votes)
@@ -116,7 +119,8 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
     judge->env.proofs = tc_proofs_new();
     judge->env.executions = tc_executions_new(&judge->env);
     judge->env.unread = config->is_simulated ? NULL : calloc(1, sizeof *judge->env.unread);
-    if (!judge->env.votes || !judge->env.proofs || !judge->env.executions ||
+    judge->env.excuses = judge->excuses = tc_excuses_new(judge->n);
+    if (!judge->env.votes || !judge->env.proofs || !judge->env.executions || !judge->excuses ||
         (!judge->env.unread && !config->is_simulated) || tc_judge_open_groups(judge) != 0 ||
         make_subscribers(judge) != 0) {
         tc_judge_free(judge);
@@ -142,6 +146,7 @@ void tc_judge_free(struct tc_judge *judge)
     }
     tc_judge_free_groups(judge->groups);
     tc_executions_free(judge->env.executions);
+    tc_excuses_free(judge->excuses);
     tc_proofs_free(judge->env.proofs);
     free(judge->env.unread);
     tc_votes_free(judge->env.votes);
@@ -208,13 +213,25 @@ static void note_spliced(struct tc_judge *judge, const struct tc_observation *ob
     judge->env.links_complete = false;
 }
 
+static void note_faults(struct tc_judge *judge, const struct tc_observation *observation)
+{
+    if (judge->faults.active || observation->faults.active)
+        judge->attack_end_ns = observation->faults.active ? 0 : observation->time_ns;
+    judge->faults = observation->faults;
+    for (uint32_t node = 0; !tc_nodeset_empty(&judge->faults.wiped) && node < judge->n; node++)
+        if (tc_nodeset_has(&judge->faults.wiped, node)) {
+            tc_excuses_grant(judge->env.excuses, node, TC_EXCUSE_WIPED, observation->time_ns);
+            tc_excuses_rely(judge->env.excuses, node, TC_EXCUSE_WIPED);
+        }
+    tc_judge_recount(judge);
+}
+
 /* Updates the judge's own state. */
 static void note_observation(struct tc_judge *judge, const struct tc_observation *observation)
 {
     switch (observation->kind) {
     case TC_OBS_FAULTS:
-        judge->faults = observation->faults;
-        tc_judge_recount(judge);
+        note_faults(judge, observation);
         break;
     case TC_OBS_EXECUTED:
         if (observation->executed.sequence > judge->decided)
@@ -289,6 +306,15 @@ void tc_judge_meter(struct tc_judge *judge, const struct tc_meter *meter)
             judge->subscribers[i].judgement.oracle->meter(judge->subscribers[i].oracle, meter);
 }
 
+void tc_judge_tick(struct tc_judge *judge, uint64_t now_ns)
+{
+    for (size_t i = 0; i < judge->subscriber_count; i++)
+        if (judge->subscribers[i].oracle && judge->subscribers[i].judgement.oracle->tick)
+            judge->subscribers[i].judgement.oracle->tick(judge->subscribers[i].oracle, now_ns);
+    if (judge->groups)
+        tc_judge_tick_groups(judge, now_ns);
+}
+
 void tc_judge_effective(struct tc_judge *judge, uint64_t effective)
 {
     if (effective > judge->faults.effective)
@@ -298,6 +324,27 @@ void tc_judge_effective(struct tc_judge *judge, uint64_t effective)
 void tc_judge_ignore_speed(struct tc_judge *judge, const char *why)
 {
     judge->speed_ignored = why;
+}
+
+uint64_t tc_judge_bound_ns(const struct tc_judge *judge)
+{
+    return tc_pace_single_bound_ns(judge->env.pace, &judge->env);
+}
+
+/* An oracle that has relied on an excuse which is still open has not seen its property hold. */
+static void open_excused_claim(const struct tc_judge *judge, struct tc_judgement *judgement)
+{
+    struct tc_oracle_result *result = &judgement->result;
+    struct tc_excuse excuse;
+    for (size_t cursor = 0; !result->untested[0] && tc_excuses_next(judge->excuses, &cursor, &excuse);) {
+        if (!tc_excuse_is_open(&excuse) || strcmp(tc_excuse_classes[excuse.kind].oracle, judgement->oracle->name) != 0)
+            continue;
+        struct tc_text t = tc_text_begin(result->untested, sizeof result->untested);
+        tc_excuse_describe(&excuse, &t);
+        tc_oracle_not_judged(result, result->untested);
+        if (judgement->oracle->property == TC_SAFETY) /* every run claims safety */
+            result->status = TC_INCONCLUSIVE;
+    }
 }
 
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns)
@@ -312,11 +359,13 @@ void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns)
             subscriber->judgement.oracle->finish(subscriber->oracle, now_ns, &subscriber->judgement.result);
         else
             tc_judge_finish_groups(judge, subscriber, now_ns);
+        open_excused_claim(judge, &subscriber->judgement);
         if (subscriber->judgement.result.has_failed)
             tc_judge_unread(judge, subscriber->judgement.result.reason);
         if (judge->speed_ignored && subscriber->judgement.oracle == &tc_oracle_performance)
             tc_oracle_not_judged(&subscriber->judgement.result, judge->speed_ignored);
     }
+    tc_judge_end_miss(judge, 0, false, now_ns);
     judge->finished = true;
     tc_judge_settle(judge);
 }

@@ -3,6 +3,7 @@
 #ifndef TC_JUDGE_H
 #define TC_JUDGE_H
 
+#include "oracles/facts/excuses.h"
 #include "oracles/facts/oracle.h"
 
 struct tc_judge;
@@ -17,6 +18,8 @@ struct tc_judge_config {
     bool complaints_unread;  /* replicas report executions, but not which signatures they refuse */
     bool has_claims, has_no_outside_clients; /* as in struct tc_oracle_env */
     uint32_t checkpoint_interval;            /* likewise */
+    /* The run does not wait beyond a bound that turncoat derived, so such a bound has no error (tc_pace_limit_ns). */
+    bool is_bound_exact;
     bool claims_liveness; /* progress of the cluster, of each replica and of each client must be shown */
     /* Names with commas between them, valid as long as the judge; NULL: none. Further claims; claims that may stay
      * open, and oracles, rules and checks with findings to set aside. */
@@ -62,7 +65,8 @@ struct tc_claim {
 struct tc_verdict_summary {
     const struct tc_claim *claims; /* worst first; owned by the judge, valid until its next summary */
     size_t claim_count;
-    enum tc_status status; /* of the run: HOLDS, VIOLATED, EXPECTED, THRESHOLD, INCONCLUSIVE */
+    const struct tc_excuses *excuses; /* owned by the judge; NULL: the run had none */
+    enum tc_status status;            /* of the run: HOLDS, VIOLATED, EXPECTED, THRESHOLD, INCONCLUSIVE */
     int exit_code; /* 0 if the outcome equals `expect`, else 1 (breach), 2 (threshold missed) or 3 (inconclusive) */
     bool as_expected;
     const struct tc_finding *first; /* the finding that decides the verdict, or NULL */
@@ -122,9 +126,19 @@ struct tc_unread_account *tc_judge_unread_account(const struct tc_judge *judge);
  * borrowed until tc_judge_finish. */
 void tc_judge_ignore_speed(struct tc_judge *judge, const char *why);
 
+/* Tells the oracles the time. A halted cluster may give no observation at which they would notice a missed bound. */
+void tc_judge_tick(struct tc_judge *judge, uint64_t now_ns);
+
 /* Whether more time in this phase (`during` or `after`), which has been lengthened by `added_ns`, can settle a claim.
  * An attack is not kept up for more than one bound of liveness for its premise. Call tc_judge_effective first. */
 bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, uint64_t now_ns, uint64_t added_ns);
+
+/* Whether the run's first violation is a missed bound that turncoat derived, and more time will show whether the
+ * cluster is halted or recovers late. */
+bool tc_judge_is_confirming(const struct tc_judge *judge, uint64_t now_ns);
+
+/* The bound of liveness that is in force, in nanoseconds. */
+uint64_t tc_judge_bound_ns(const struct tc_judge *judge);
 
 /* Finishes all oracles; call once. The results are valid until free. */
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns);
@@ -156,6 +170,7 @@ uint64_t tc_judge_violations(const struct tc_judge *judge);
  * attack on a described protocol does not begin. */
 bool tc_judge_must_stop(const struct tc_judge *judge);
 
+const char *tc_sequel_name(enum tc_sequel sequel); /* "halted", "recovered-late" or "unknown"; static */
 const char *tc_status_name(enum tc_status status); /* "holds", "caught", "not judged", … static */
 
 #endif

@@ -44,7 +44,7 @@ static bool is_earlier(const struct tc_finding *f, const struct tc_finding *firs
 
 /* The finding that decides the verdict. Of violations it is the earliest, because there the first error happened. Of
  * expected breaches it is that of the first oracle in the table, which describes the loss most plainly. */
-static const struct tc_finding *find_first(const struct tc_judge *judge, enum tc_status status)
+const struct tc_finding *tc_judge_find_first(const struct tc_judge *judge, enum tc_status status)
 {
     const struct tc_finding *first = NULL;
     for (size_t i = 0; i < judge->subscriber_count; i++) {
@@ -320,14 +320,15 @@ static void write_sentence(const struct tc_judge *judge, struct tc_verdict_summa
 void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out)
 {
     tc_judge_list_claims(judge);
-    *out = (struct tc_verdict_summary){.claims = judge->claims, .claim_count = judge->claim_count};
+    *out = (struct tc_verdict_summary){
+        .claims = judge->claims, .claim_count = judge->claim_count, .excuses = judge->env.excuses};
     struct tally tally = make_tally(judge);
     struct tc_text t = tc_text_begin(out->headline, sizeof out->headline);
     const struct tc_claim *uncaught = find_open(judge, true);
     enum tc_status expect = judge->config.expect;
     if (tally.of[TC_VIOLATED] > 0) {
         out->status = TC_VIOLATED;
-        out->first = find_first(judge, TC_VIOLATED);
+        out->first = tc_judge_find_first(judge, TC_VIOLATED);
         describe_violation(&t, judge, out->first);
     } else if (thresholds_missed > 0 && is_known_weakness(judge)) {
         out->status = TC_EXPECTED;
@@ -341,7 +342,7 @@ void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct
         tc_text_add(&t, "%" PRIu32 " threshold%s missed", thresholds_missed, thresholds_missed == 1 ? "" : "s");
     } else if (tally.of[TC_EXPECTED] > 0) {
         out->status = TC_EXPECTED;
-        out->first = find_first(judge, TC_EXPECTED);
+        out->first = tc_judge_find_first(judge, TC_EXPECTED);
         describe_expected_breach(&t, judge, out->first);
     } else if (describe_inconclusive(&t, judge, "")) {
         out->status = TC_INCONCLUSIVE;

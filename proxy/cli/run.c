@@ -79,7 +79,7 @@ int tc_command_apply_times(const struct tc_arguments *a, struct tc_scenario *sce
         result = tc_arguments_time_ns(a, TC_OPTION_AFTER, phase_ns[TC_RUN_AFTER], &phase_ns[TC_RUN_AFTER], err);
     if (result == 0)
         result = tc_arguments_time_ns(a, TC_OPTION_MAX_WAIT, scenario->max_wait_ns, &scenario->max_wait_ns, err);
-    if (result == 0 && scenario->max_wait_ns > 86400 * SECOND_NS)
+    if (result == 0 && tc_arguments_has(a, TC_OPTION_MAX_WAIT) && scenario->max_wait_ns > 86400 * SECOND_NS)
         return tc_error_set(err, TC_EUSAGE, "--max-wait expects at most 86400s, found %s",
                             a->values[TC_OPTION_MAX_WAIT]);
     scenario->is_during_given |= tc_arguments_has(a, TC_OPTION_DURING) || tc_arguments_has(a, TC_OPTION_DURATION);

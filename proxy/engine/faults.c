@@ -101,16 +101,21 @@ static void compute_faults(struct tc_engine *e)
         e->lossy_any = !tc_links_empty(&e->lost);
     }
     struct tc_faults *f = &e->faults;
-    f->signed_for = e->byzantine;
     if (e->config.ledger)
-        tc_nodeset_union(&f->signed_for, &e->config.ledger->signed_for);
+        e->signers = e->config.ledger->signed_for;
+    f->signed_for = e->byzantine;
+    tc_nodeset_union(&f->signed_for, &e->signers);
+    f->liveness = f->signed_for;
+    const bool has_faulty_machine = tc_engine_machine_faults(e);
+    for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
+        f->wiped.words[i] = e->wiped.words[i] & ~f->liveness.words[i];
+    tc_nodeset_union(&f->signed_for, &e->wiped);
+    tc_nodeset_union(&f->liveness, &e->wiped);
     f->down = e->exited;
     tc_nodeset_union(&f->down, &e->paused);
-    f->liveness = f->signed_for;
     tc_nodeset_union(&f->liveness, &f->down);
     if (e->traitors_acted)
         tc_nodeset_union(&f->liveness, &e->traitors);
-    const bool has_faulty_machine = tc_engine_machine_faults(e);
     uint32_t n = e->config.env.cluster ? e->config.env.cluster->n : 0;
     add_unreachable(e, n);
     f->away = e->away_any;
@@ -147,7 +152,7 @@ void tc_engine_faults_recompute(struct tc_engine *e)
     const struct tc_faults *f = &e->faults, *reported = &e->reported;
     if (tc_nodeset_equal(&f->signed_for, &reported->signed_for) &&
         tc_nodeset_equal(&f->liveness, &reported->liveness) && tc_nodeset_equal(&f->down, &reported->down) &&
-        tc_nodeset_equal(&f->missing, &reported->missing) &&
+        tc_nodeset_equal(&f->missing, &reported->missing) && tc_nodeset_equal(&f->wiped, &reported->wiped) &&
         tc_nodeset_equal(&f->disk_failed, &reported->disk_failed) && f->healed_ns == reported->healed_ns &&
         f->active == reported->active && f->away == reported->away && f->is_settling == reported->is_settling)
         return;

@@ -279,7 +279,9 @@ struct tc_engine {
     struct tc_nodeset paused, exited, killed; /* killed: by turncoat, and not running since */
     struct tc_nodeset exit_asked;
     struct tc_nodeset restarting;       /* a restart was ordered, and the new process is not reported yet */
-    struct tc_nodeset byzantine;        /* beside the ledger: wiped, twinned, or an unsigned message was replaced */
+    struct tc_nodeset byzantine;        /* beside the ledger: twinned, or an unsigned message was replaced */
+    struct tc_nodeset wiped;            /* also in the Byzantine set */
+    struct tc_nodeset signers;          /* the ledger's, when `faults` was computed */
     struct tc_nodeset twinned;          /* replicas that have a second process now */
     struct tc_nodeset *twin_nodes;      /* twin.c: by replica, the nodes connected to that; NULL until the first twin */
     const char *const *cannot;          /* tc_engine_set_limits; NULL: not called */
@@ -637,7 +639,7 @@ static inline void tc_engine_faults_update(struct tc_engine *e)
 {
     /* Signatures are added to the ledger without a call of the engine. */
     const struct tc_ledger *ledger = e->config.ledger;
-    if (e->faults_dirty || (ledger && !tc_nodeset_subset(&ledger->signed_for, &e->faults.signed_for)))
+    if (e->faults_dirty || (ledger && !tc_nodeset_subset(&ledger->signed_for, &e->signers)))
         tc_engine_faults_recompute(e);
 }
 

@@ -221,7 +221,7 @@ static void stop_process(struct tc_engine *e, const struct tc_op *op, struct tc_
 {
     bool runs = !tc_nodeset_has(&e->exited, op->node);
     if (op->verb == TC_WIPE)
-        tc_nodeset_add(&e->byzantine, op->node);
+        tc_nodeset_add(&e->wiped, op->node);
     if (op->verb != TC_RESTART)
         tc_nodeset_add(&e->killed, op->node);
     else

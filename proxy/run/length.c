@@ -6,6 +6,8 @@
 
 #define NOTED_NS         UINT64_C(1000000000)
 #define PROLONGED_MAX_NS UINT64_C(3600000000000)
+#define WAIT_LEAST_NS    UINT64_C(120000000000) /* the limits of the default of --max-wait */
+#define WAIT_MOST_NS     UINT64_C(86400000000000)
 
 static uint64_t get_added_ns(const struct tc_run *run)
 {
@@ -19,16 +21,46 @@ static bool is_prolonged(const struct tc_run *run, enum tc_run_phase phase, uint
            !run->scenario->is_during_given && run->added_ns[phase] < PROLONGED_MAX_NS;
 }
 
+/* Unless the user has set it, the limit has room for a missed bound and its follow-up in both phases. It is found once,
+ * because the timers of a halted cluster may grow without end. */
+static uint64_t find_max_wait_ns(const struct tc_run *run)
+{
+    const uint64_t bounds = 2 * (run->request->world->has_virtual_time ? TC_HALT_BOUNDS + 1 : 2);
+    if (run->scenario->max_wait_ns != TC_NEVER_NS)
+        return run->scenario->max_wait_ns;
+    const uint64_t bound_ns = run->session.judge ? tc_judge_bound_ns(run->session.judge) : 0;
+    if (bound_ns > WAIT_MOST_NS / bounds)
+        return WAIT_MOST_NS;
+    return bounds * bound_ns > WAIT_LEAST_NS ? bounds * bound_ns : WAIT_LEAST_NS;
+}
+
+/* Only in virtual time is waiting cheap. A run that leaves no file has no use for the answer, but takes the same course
+ * as one that does up to its last phase. */
+static bool is_confirming(const struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
+{
+    return run->request->world->has_virtual_time && !(run->request->is_lean && phase == TC_RUN_AFTER) &&
+           run->session.judge && tc_judge_is_confirming(run->session.judge, now_ns);
+}
+
+/* An older recording was lengthened by other rules, so in virtual time it repeats only with its own lengths. */
+static bool has_recorded_length(const struct tc_run_request *request)
+{
+    return request->replay || (request->variables && request->header && !request->header->confirms_halts);
+}
+
 static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
 {
     const struct tc_run_request *request = run->request;
-    if (request->replay)
+    if (has_recorded_length(request))
         return request->added_ns && run->added_ns[phase] < request->added_ns[phase];
-    if (!request->has_claims || get_added_ns(run) >= run->scenario->max_wait_ns ||
-        (phase == TC_RUN_DURING && run->scenario->is_during_given))
+    if (!request->has_claims || (phase == TC_RUN_DURING && run->scenario->is_during_given))
         return false;
-    return tc_session_needs_time(&run->session, phase, now_ns,
-                                 run->added_ns[phase] - (phase == TC_RUN_DURING ? run->prolonged_ns : 0));
+    if (run->max_wait_ns == 0)
+        run->max_wait_ns = find_max_wait_ns(run);
+    if (get_added_ns(run) >= run->max_wait_ns)
+        return false;
+    const uint64_t added_ns = run->added_ns[phase] - (phase == TC_RUN_DURING ? run->prolonged_ns : 0);
+    return tc_session_needs_time(&run->session, phase, now_ns, added_ns) || is_confirming(run, phase, now_ns);
 }
 
 static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
@@ -62,7 +94,7 @@ const char *tc_run_length_note(const struct tc_run *run, char text[static 200])
         tc_text_add(&t, "the attack lasted %.1f s longer%s", during_s, after_s > 0 ? ", and " : "");
     if (after_s > 0)
         tc_text_add(&t, "the run waited %.1f s more at its end", after_s);
-    if (get_added_ns(run) >= run->scenario->max_wait_ns)
+    if (run->max_wait_ns > 0 && get_added_ns(run) >= run->max_wait_ns)
         tc_text_add(&t, "; --max-wait allows no more");
     return text;
 }

@@ -39,7 +39,8 @@ struct tc_decisions_header {
     char rule[TC_NAME_MAX];
     uint32_t kinds, calls;
     bool always, goes_on;
-    bool has_claims; /* tc_session_config.has_claims */
+    bool has_claims;     /* tc_session_config.has_claims */
+    bool confirms_halts; /* false in older recordings, whose runs ended as soon as a bound was missed */
 };
 
 /* The last line: the results. */

@@ -54,6 +54,7 @@ bool tc_session_needs_time(struct tc_session *s, enum tc_run_phase phase, uint64
     if (!s->judge)
         return false;
     update_effective(s);
+    tc_judge_tick(s->judge, now_ns);
     return tc_judge_needs_time(s->judge, phase, now_ns, added_ns);
 }
 

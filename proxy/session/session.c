@@ -241,6 +241,8 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
                                      .env = s->env,
                                      .recovery_bound_ns = tc_scenario_recovery_bound_ns(scenario),
                                      .is_simulated = s->config.is_simulated,
+                                     .is_bound_exact =
+                                         s->config.is_bound_exact || (s->config.is_simulated && !s->config.has_claims),
                                      .has_executions = true,
                                      .has_client_history = true,
                                      .has_messages = !s->protocol->is_undecoded,

@@ -196,6 +196,7 @@ struct tc_protocol {
     const struct tc_message_row *rows;
     size_t row_count;
     enum tc_loss loss;
+    bool is_loss_assumed; /* `loss` is TC_LOSS_FINAL only because the description does not state it */
     const struct tc_transport_class *transport; /* for encrypted links; NULL: plain TCP */
     const struct tc_http_options *http;         /* for that transport; NULL: its defaults */
     enum tc_decision_source decided_by;

@@ -37,6 +37,27 @@ static void add_waiver(struct tc_doc *cell, const char *waiver)
     tc_doc_addf(cell, TC_DOC_PARAGRAPH, "to pass without it: %s", waiver)->formats = TC_TERMINAL;
 }
 
+/* The excuses that the claims rely on. A terminal shows only the first few, unless it is verbose. */
+static void add_excuses(struct tc_doc *table, const json_t *result, bool verbose)
+{
+    enum { SHOWN_MAX = 4 };
+    const json_t *excuses = json_object_get(result, "excuses"), *excuse;
+    size_t i;
+    json_array_foreach(excuses, i, excuse)
+    {
+        struct tc_doc *row = tc_doc_row(table);
+        add_word(tc_doc_cell(row, NULL), "excused");
+        if (!verbose && i == SHOWN_MAX) {
+            tc_doc_cell(row, NULL);
+            tc_doc_format(tc_doc_cell(row, NULL), "%zu more: see the report, or --verbose",
+                          json_array_size(excuses) - i);
+            return;
+        }
+        tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(excuse, "kind"));
+        tc_doc_cell(row, tc_json_string(excuse, "text"));
+    }
+}
+
 /* Of a run that ended by an error, only what was found counts. A waiver helps only a run without a breach. */
 void tc_page_claims(struct tc_doc *parent, const json_t *result, bool verbose)
 {
@@ -60,6 +81,7 @@ void tc_page_claims(struct tc_doc *parent, const json_t *result, bool verbose)
         if (*tc_json_string(claim, "waiver") && tc_json_integer(result, "exit") == 3)
             add_waiver(text, tc_json_string(claim, "waiver"));
     }
+    add_excuses(table, result, verbose);
     tc_doc_add(parent, TC_DOC_GAP, NULL);
 }
 

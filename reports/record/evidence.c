@@ -65,6 +65,11 @@ static json_t *make_finding(const struct tc_protocol *protocol, const struct tc_
     json_object_set_new(o, "time_ns", tc_json_time(f->time_ns));
     json_object_set_new(o, "text", tc_json_text(f->text));
     json_object_set_new(o, "because", tc_json_text(f->because));
+    if (f->miss.bound_ns > 0) {
+        json_object_set_new(o, "sequel", tc_json_text(tc_sequel_name(f->miss.sequel)));
+        json_object_set_new(o, "bound_ns", tc_json_time(f->miss.bound_ns));
+        json_object_set_new(o, "waited_ns", tc_json_time(f->miss.waited_ns));
+    }
     json_object_set_new(o, "suspects", tc_json_nodes(&f->suspects));
     json_object_set_new(o, "view", f->has_view ? tc_json_time(f->view) : json_null());
     json_object_set_new(o, "sequence", f->has_sequence ? tc_json_time(f->sequence) : json_null());

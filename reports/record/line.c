@@ -94,6 +94,8 @@ static void add_faults_members(struct tc_buf *t, const struct tc_faults *f)
     add_nodes_member(t, "signed_for", &f->signed_for);
     add_nodes_member(t, "liveness", &f->liveness);
     add_nodes_member(t, "down", &f->down);
+    if (!tc_nodeset_empty(&f->wiped))
+        add_nodes_member(t, "wiped", &f->wiped);
     if (!tc_nodeset_empty(&f->missing))
         add_nodes_member(t, "missing", &f->missing);
     if (!tc_nodeset_empty(&f->disk_failed))

@@ -163,6 +163,7 @@ static void parse_faults(const json_t *line, struct tc_faults *f)
 {
     parse_nodes(line, "signed_for", &f->signed_for);
     parse_nodes(line, "liveness", &f->liveness);
+    parse_nodes(line, "wiped", &f->wiped);
     parse_nodes(line, "down", &f->down);
     parse_nodes(line, "missing", &f->missing);
     parse_nodes(line, "disk_failed", &f->disk_failed);

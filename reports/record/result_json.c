@@ -455,6 +455,37 @@ static void set_verdict(json_t *result, const struct tc_report_input *input)
         set_sentence_parts(result, input, failed);
 }
 
+static json_t *make_excuse(const struct tc_excuse *excuse)
+{
+    const struct tc_excuse_class *class = &tc_excuse_classes[excuse->kind];
+    char text[sizeof((struct tc_claim *)0)->text];
+    struct tc_text t = tc_text_begin(text, sizeof text);
+    json_t *o = json_object(), *duties = json_array();
+    for (uint32_t i = 0; i < TC_DUTY_COUNT; i++)
+        if (class->duties >> i & 1)
+            json_array_append_new(duties, tc_json_text(tc_duty_name(i)));
+    tc_excuse_describe(excuse, &t);
+    tc_json_set(o, "replica", json_integer(excuse->node));
+    tc_json_set(o, "kind", tc_json_text(class->name));
+    tc_json_set(o, "duties", duties);
+    tc_json_set(o, "state", tc_json_text(tc_excuse_state(excuse)));
+    tc_json_set(o, "times", json_integer(excuse->periods));
+    tc_json_set(o, "since_ns", tc_json_time(excuse->since_ns));
+    tc_json_set(o, "end_ns", excuse->end_ns == TC_NEVER_NS ? json_null() : tc_json_time(excuse->end_ns));
+    tc_json_set(o, "until", tc_json_text(class->until));
+    tc_json_set(o, "text", tc_json_text(text));
+    return o;
+}
+
+static json_t *make_excuses(const struct tc_verdict_summary *summary)
+{
+    json_t *list = json_array();
+    struct tc_excuse excuse;
+    for (size_t cursor = 0; summary && summary->excuses && tc_excuses_next(summary->excuses, &cursor, &excuse);)
+        json_array_append_new(list, make_excuse(&excuse));
+    return list;
+}
+
 json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *input)
 {
     const struct tc_run_info *info = input->info;
@@ -472,6 +503,7 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
     tc_json_set(result, "seed", tc_json_text(seed));
     set_verdict(result, input);
     tc_json_set(result, "claims", make_claims(input->summary));
+    tc_json_set(result, "excuses", make_excuses(input->summary));
     tc_json_set(result, "attack", tc_json_text(info->attack));
     tc_json_set(result, "attack_summary", tc_json_text(info->attack_summary));
     tc_json_set(result, "attack_path", tc_json_text(info->attack_path));

@@ -93,6 +93,7 @@ static void a_stop_after_an_injected_disk_error_holds(void **state)
     bench_observe(&b, (struct tc_observation){.kind = TC_OBS_COMPLAINT, .node = 2, .text = "No space left on device"});
     bench_observe(&b, (struct tc_observation){.kind = TC_OBS_HALTED, .node = 2, .text = "no space left on device"});
     end(&b, 2, -6, false, "Assertion `fsync(fd) == 0' failed");
+    fail_disk(&b, TC_NODE_NONE); /* it has started with a working disk */
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_HOLDS);
     assert_int_equal(j->result.compared, 1);

@@ -211,7 +211,7 @@ static void messages_without_a_row_may_be_view_changes(void **state)
     chain_expect(&c, 3, "replicas", TC_OPEN);
 }
 
-static void nothing_is_owed_by_a_traitor_or_once_the_work_is_done(void **state)
+static void a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing(void **state)
 {
     struct chain c;
     chain_init(&c);
@@ -225,7 +225,7 @@ static void nothing_is_owed_by_a_traitor_or_once_the_work_is_done(void **state)
     cut_and_heal(&c);
     chain_steps(&c, 2, OTHERS, OTHERS);
     bench_wait(&c.b, LONG_STEPS * STEP);
-    chain_expect(&c, 0, "replicas", TC_SHOWN);
+    chain_expect(&c, 3, "replicas", TC_OPEN);
 }
 
 int main(void)
@@ -245,7 +245,7 @@ int main(void)
         cmocka_unit_test(a_leader_owes_votes_only_where_leaders_vote),
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
-        cmocka_unit_test(nothing_is_owed_by_a_traitor_or_once_the_work_is_done),
+        cmocka_unit_test(a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

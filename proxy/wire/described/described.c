@@ -310,6 +310,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .rows = description->rows,
         .row_count = description->says_count + 1,
         .loss = description->loss,
+        .is_loss_assumed = description->is_loss_assumed,
         .transport = description->transport,
         .http = &description->http,
         .decided_by = find_decided_by(description),

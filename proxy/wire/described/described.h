@@ -323,6 +323,7 @@ struct tc_description {
     bool declares_always; /* decides = "always": replicas decide also without requests */
     bool is_sparse;       /* sequence numbers have gaps */
     enum tc_loss loss;
+    bool is_loss_assumed;
     const struct tc_own_oracles *own_oracles; /* these three as in struct tc_protocol */
     const char *words, *settings;
     const struct tc_transport_class *transport;

@@ -1,0 +1,106 @@
+/* The state of the oracle replica-progress, for replica_progress.c (the tracks) and replica_progress_standing.c (what
+ * they amount to). */
+#ifndef TC_REPLICA_PROGRESS_H
+#define TC_REPLICA_PROGRESS_H
+
+#include "oracles/facts/oracles.h"
+#include "oracles/facts/pace.h"
+
+#define STEPS_MIN   5                   /* of the others; a replica may end fewer behind without a fault */
+#define LAG_NS      UINT64_C(250000000) /* a log or a query may be this much later than another */
+#define DOWN_FACTOR 3                   /* times a replica's time down: its peers' back-off before they dial again */
+
+enum duty { DECIDING, VOTING, DUTY_COUNT }; /* 1 << duty is its enum tc_duty */
+
+struct track {
+    uint64_t place, view;     /* of its last step: sequence number (or view, where votes have none), and view */
+    uint64_t own_ns;          /* time of that step */
+    uint64_t steps, since_ns; /* of the others since then, and the time of the first */
+    uint64_t trigger_ns;      /* first checkpoint beyond `place` since it was disturbed; 0: none */
+    uint64_t miss;            /* the id of its wait once that is reported, or 0 */
+    bool has_stepped, is_reported;
+    bool is_disturbed, has_lost; /* since it was last level with the others */
+};
+
+struct replica {
+    struct track tracks[DUTY_COUNT];
+    uint64_t disturbed_ns;     /* last time at which it was faulty or lost messages */
+    uint64_t up_ns, start_ns;  /* first start of its process; time from then to its first step */
+    uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
+    uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
+    uint64_t proposed_view;
+    bool is_cut, is_heard; /* it is cut off now; a message of its own has been on a link since */
+    bool was_isolated;     /* since its last vote, a cut has ended during which it was not heard */
+    uint64_t asked_view;   /* highest view that it has asked for */
+    /* Its catching up since its last vote or fault: 1 + the least number of decisions by which it was behind (0: it has
+     * not begun), and the time at which it reached that. */
+    uint64_t least_lag, gained_ns;
+    uint64_t unknown_ns; /* time of its last message that no row describes */
+};
+
+/* The foremost of the correct replicas. */
+struct front {
+    uint64_t place, step_ns;
+    uint64_t recent, old, recent_ns; /* `place` at recent_ns, and at least one lag before that */
+};
+
+struct tc_oracle {
+    const struct tc_oracle_env *env;
+    struct replica replicas[TC_REPLICAS_MAX];
+    struct front fronts[DUTY_COUNT];
+    struct tc_faults faults; /* in force until the present observation */
+    uint64_t view;           /* of the foremost vote */
+    uint64_t busy_ns;        /* last time at which the attack was active, or more than f were faulty */
+    uint64_t proposals;      /* in a row, of `proposer` */
+    uint32_t proposer;
+    uint64_t leader_votes; /* places at which a replica voted beside its own proposal */
+    uint64_t end_ns;       /* 0: the run goes on */
+    bool has_checkpoints, has_view_changes;
+};
+
+static inline uint32_t count_replicas(const struct tc_oracle *o)
+{
+    return o->env->protocol_env.cluster->n;
+}
+
+static inline bool is_busy(const struct tc_oracle *o)
+{
+    return o->faults.active ||
+           tc_bound_of(&o->env->protocol_env, &o->faults.liveness, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND;
+}
+
+/* A wiped replica stays faulty for the cluster, but has its own duties again once it runs. */
+static inline bool is_faulty(const struct tc_oracle *o, uint32_t node)
+{
+    if (tc_nodeset_has(&o->faults.wiped, node))
+        return tc_nodeset_has(&o->faults.down, node) || o->faults.away;
+    return tc_nodeset_has(&o->faults.liveness, node);
+}
+
+static inline bool is_disturbed(const struct tc_oracle *o, uint32_t node)
+{
+    return is_faulty(o, node) || tc_nodeset_has(&o->faults.missing, node);
+}
+
+static inline bool is_far_behind(const struct tc_oracle *o, const struct track *t, uint64_t now_ns)
+{
+    return t->steps >= STEPS_MIN &&
+           tc_since_ns(now_ns, t->since_ns) > 2 * LAG_NS + tc_pace_timeout_ns(o->env->pace, o->env);
+}
+
+static inline bool waits_in_later_view(const struct tc_oracle *o, const struct replica *r)
+{
+    return !o->env->protocol->views_restart && r->asked_view > o->view;
+}
+
+/* Brings the replica's entries in the ledger of excuses up to date. Call it before and after a change of its state. */
+void tc_progress_review(const struct tc_oracle *o, uint32_t node, uint64_t now_ns);
+
+/* Reports the track if it is stuck. */
+void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns);
+
+/* As in struct tc_oracle_class. */
+bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns);
+void tc_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result);
+
+#endif

@@ -1,0 +1,372 @@
+/* What the tracks of replica-progress amount to: whether a replica follows, has an excuse, or is stuck.
+ *
+ * A replica owes nothing if it lost messages that its protocol never sends again. If it was faulty or lost messages, it
+ * owes nothing before the protocol's next checkpoint, for which the run waits, or once the others have no more work. It
+ * owes no vote without voting power, while it asks for a later view than the others vote in, or while it catches up. */
+#include "replica_progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "oracles/facts/excuses.h"
+
+/* What a track amounts to, from best to worst. */
+enum standing { FOLLOWS, FAULTY, LOST, NO_WORK, LATER_VIEW, LAGS, TRAILS, UNSETTLED, UNEXPLAINED, STUCK };
+
+/* Where powers are not known, a replica without a key of its own is a full node. */
+static bool has_power(const struct tc_oracle *o, uint32_t node)
+{
+    const struct tc_protocol_env *env = &o->env->protocol_env;
+    const struct tc_power_set *set = env->powers ? tc_powers_at(env->powers, o->fronts[VOTING].place) : NULL;
+    uint64_t total = 0;
+    if (env->powers)
+        return set ? set->of[node] > 0 : o->replicas[node].tracks[VOTING].has_stepped;
+    for (uint32_t i = 0; i < env->cluster->n; i++)
+        total |= env->cluster->powers[i];
+    return total == 0 || env->cluster->powers[node] > 0;
+}
+
+static uint64_t get_bound_ns(const struct tc_oracle *o, const struct replica *r)
+{
+    const uint64_t restart_ns = r->down_ns && r->tracks[DECIDING].has_lost ? r->start_ns + DOWN_FACTOR * r->down_ns : 0;
+    const uint64_t bound_ns = tc_pace_single_bound_ns(o->env->pace, o->env);
+    return bound_ns < TC_NEVER_NS - restart_ns ? bound_ns + restart_ns : bound_ns;
+}
+
+static uint64_t get_clock_ns(const struct tc_oracle *o, const struct replica *r, const struct track *t)
+{
+    const uint64_t since_ns = t == &r->tracks[VOTING] ? tc_later_ns(t->since_ns, r->gained_ns) : t->since_ns;
+    return tc_later_ns(tc_later_ns(since_ns, t->trigger_ns), tc_later_ns(r->disturbed_ns, o->busy_ns));
+}
+
+/* True if the others still take steps. */
+static bool is_moving(const struct tc_oracle *o, enum duty duty, uint64_t now_ns)
+{
+    const uint64_t most_ns = 2 * tc_pace_timeout_ns(o->env->pace, o->env) + tc_pace_pause_ns(o->env->pace, o->env);
+    return tc_since_ns(now_ns, o->fronts[duty].step_ns) <= most_ns;
+}
+
+/* True if what the replica did may be hidden: it asks for a view in messages that no row describes, or its decisions
+ * are no longer reported while it votes. */
+static bool may_be_hidden(const struct tc_oracle *o, const struct replica *r, enum duty duty)
+{
+    const struct track *votes = &r->tracks[VOTING];
+    if (duty == DECIDING)
+        return !o->env->all_executions && (!votes->has_stepped || votes->steps < STEPS_MIN);
+    if (!votes->has_stepped)
+        return true;
+    /* Where it was cut off, its request for a later view may never have been on the wire. */
+    return o->has_view_changes ? o->env->protocol->hides_views && !o->env->protocol->views_restart && r->was_isolated
+                               : r->unknown_ns > votes->own_ns;
+}
+
+/* The standing of a track with steps of the others, of a replica that owes them once the attack is over. */
+static enum standing weigh_wait(const struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
+{
+    const struct replica *r = &o->replicas[node];
+    const struct track *t = &r->tracks[duty];
+    const uint64_t bound_ns = get_bound_ns(o, r), clock_ns = get_clock_ns(o, r, t);
+    const bool is_held = is_busy(o) || is_disturbed(o, node), is_alone = waits_in_later_view(o, r);
+    const uint64_t waited_ns = is_held ? 0 : tc_since_ns(now_ns, clock_ns);
+    const bool needs_help = t->is_disturbed || is_alone;
+    if (!is_moving(o, duty, now_ns) && (needs_help || t->steps < STEPS_MIN))
+        return t->steps < STEPS_MIN ? FOLLOWS : NO_WORK;
+    if (is_alone && duty == VOTING)
+        return LATER_VIEW;
+    const bool is_due = !needs_help || ((!o->has_checkpoints || t->trigger_ns) &&
+                                        tc_since_ns(o->fronts[duty].step_ns, clock_ns) > bound_ns);
+    if (is_due && waited_ns > tc_pace_limit_ns(o->env->pace, o->env, bound_ns) && t->steps >= STEPS_MIN)
+        return may_be_hidden(o, r, duty) ? UNEXPLAINED : STUCK;
+    if (is_far_behind(o, t, now_ns))
+        return UNSETTLED;
+    return tc_since_ns(now_ns, t->since_ns) > LAG_NS || t->own_ns < r->disturbed_ns ? LAGS : FOLLOWS;
+}
+
+static bool are_votes_seen(const struct tc_oracle *o, uint32_t node)
+{
+    return o->env->links_complete && o->fronts[VOTING].step_ns > 0 && has_power(o, node);
+}
+
+/* True if the replica has not caught up since a fault, and no votes can show whether it takes part again. */
+static bool is_trailing(const struct tc_oracle *o, uint32_t node)
+{
+    const struct track *t = &o->replicas[node].tracks[DECIDING];
+    return t->is_disturbed && tc_since_ns(o->fronts[DECIDING].old, t->place) >= STEPS_MIN && !are_votes_seen(o, node);
+}
+
+static bool is_loss_final(const struct tc_oracle *o)
+{
+    return o->env->protocol->loss == TC_LOSS_FINAL || o->env->protocol_env.cluster->loses_for_good;
+}
+
+static enum tc_excuse_kind get_loss_excuse(const struct tc_oracle *o)
+{
+    const bool is_stated = !o->env->protocol->is_loss_assumed || o->env->protocol_env.cluster->loses_for_good;
+    return is_stated ? TC_EXCUSE_LOST_FOR_GOOD : TC_EXCUSE_LOST;
+}
+
+static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
+{
+    const struct track *t = &o->replicas[node].tracks[duty];
+    const bool is_seen = duty == DECIDING ? t->has_stepped : are_votes_seen(o, node);
+    const bool may_return =
+        o->faults.active || o->faults.away || o->faults.is_settling || tc_nodeset_has(&o->faults.down, node);
+    if (!is_seen || !tc_oracle_binds(o->env, node))
+        return FOLLOWS;
+    if (t->is_reported)
+        return STUCK;
+    enum standing standing = t->steps > 0 ? weigh_wait(o, node, duty, now_ns) : FOLLOWS;
+    if (duty == DECIDING && (standing == FOLLOWS || standing == LAGS) && is_trailing(o, node))
+        standing = TRAILS;
+    if (standing == FOLLOWS)
+        return FOLLOWS;
+    if (t->has_lost && is_loss_final(o) && standing != LATER_VIEW)
+        return standing == LAGS ? FOLLOWS : LOST;
+    if (!may_return && (is_faulty(o, node) || is_busy(o)))
+        return standing == LAGS ? FOLLOWS : FAULTY;
+    return standing;
+}
+
+/* ---- the ledger ---- */
+
+static bool has_excuse(const struct tc_oracle *o, uint32_t node, enum tc_excuse_kind kind, uint64_t now_ns)
+{
+    const struct replica *r = &o->replicas[node];
+    const struct track *decisions = &r->tracks[DECIDING], *votes = &r->tracks[VOTING];
+    switch (kind) {
+    case TC_EXCUSE_FAULTY:
+        return is_faulty(o, node);
+    case TC_EXCUSE_LOST_FOR_GOOD:
+    case TC_EXCUSE_LOST:
+        return is_loss_final(o) && kind == get_loss_excuse(o) &&
+               (decisions->has_lost || (votes->has_lost && votes->steps > 0));
+    case TC_EXCUSE_CHECKPOINT:
+        return o->has_checkpoints && !is_disturbed(o, node) && decisions->is_disturbed && !decisions->trigger_ns;
+    case TC_EXCUSE_CATCHING_UP:
+        return r->least_lag > 1 && tc_since_ns(now_ns, r->gained_ns) <= get_bound_ns(o, r);
+    case TC_EXCUSE_LATER_VIEW:
+        return waits_in_later_view(o, r);
+    default:
+        return false;
+    }
+}
+
+/* The duties in which the replica has been behind for longer than the bound, as a set of enum tc_duty. */
+static uint32_t find_overdue(const struct tc_oracle *o, uint32_t node, uint64_t now_ns)
+{
+    const struct replica *r = &o->replicas[node];
+    uint32_t duties = 0;
+    for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
+        const struct track *t = &r->tracks[duty];
+        if (t->has_stepped && !t->is_reported && t->steps >= STEPS_MIN &&
+            tc_since_ns(now_ns, t->since_ns) > get_bound_ns(o, r))
+            duties |= 1U << duty;
+    }
+    return duties;
+}
+
+void tc_progress_review(const struct tc_oracle *o, uint32_t node, uint64_t now_ns)
+{
+    if (!tc_group_counts(o->env->protocol_env.cluster, node))
+        return;
+    const bool is_bound = tc_oracle_binds(o->env, node);
+    const uint32_t overdue = find_overdue(o, node, now_ns);
+    for (enum tc_excuse_kind kind = TC_EXCUSE_FAULTY; kind <= TC_EXCUSE_LATER_VIEW; kind++) {
+        if (!is_bound || !has_excuse(o, node, kind, now_ns)) {
+            tc_excuses_end(o->env->excuses, node, kind, now_ns);
+            continue;
+        }
+        tc_excuses_grant(o->env->excuses, node, kind, now_ns);
+        if (overdue & tc_excuse_classes[kind].duties)
+            tc_excuses_rely(o->env->excuses, node, kind);
+    }
+}
+
+/* The excuses on which this standing rests, as a set of bits 1 << kind. */
+static uint32_t find_grounds(const struct tc_oracle *o, uint32_t node, enum standing standing, uint64_t now_ns)
+{
+    uint32_t kinds = 0;
+    if (standing == FAULTY)
+        return 1U << TC_EXCUSE_FAULTY;
+    if (standing == LOST)
+        return 1U << get_loss_excuse(o);
+    if (standing == NO_WORK)
+        return 1U << TC_EXCUSE_NO_WORK;
+    if (standing == LATER_VIEW)
+        return 1U << TC_EXCUSE_LATER_VIEW;
+    if (standing == UNSETTLED && has_excuse(o, node, TC_EXCUSE_CHECKPOINT, now_ns))
+        kinds |= 1U << TC_EXCUSE_CHECKPOINT;
+    if ((standing == UNSETTLED || standing == TRAILS) && has_excuse(o, node, TC_EXCUSE_CATCHING_UP, now_ns))
+        kinds |= 1U << TC_EXCUSE_CATCHING_UP;
+    return kinds;
+}
+
+/* At the end of the run only these excuses stay in force: the replica no longer needs the others. */
+static void keep_excuses(const struct tc_oracle *o, uint32_t node, uint32_t kinds, uint64_t now_ns)
+{
+    const uint64_t idle_ns = tc_later_ns(o->fronts[DECIDING].step_ns, o->fronts[VOTING].step_ns);
+    for (enum tc_excuse_kind kind = TC_EXCUSE_FAULTY; kind <= TC_EXCUSE_LATER_VIEW; kind++)
+        if (kinds >> kind & 1) {
+            tc_excuses_grant(o->env->excuses, node, kind, kind == TC_EXCUSE_NO_WORK ? idle_ns : o->busy_ns);
+            tc_excuses_rely(o->env->excuses, node, kind);
+        } else {
+            tc_excuses_end(o->env->excuses, node, kind, now_ns);
+        }
+}
+
+/* ---- findings ---- */
+
+/* "replica 3 has not decided since sequence 7, while the others reached sequence 38" */
+static void describe_track(const struct tc_oracle *o, uint32_t node, enum duty duty, struct tc_text *t)
+{
+    const struct track *track = &o->replicas[node].tracks[duty];
+    const char *verb = duty == DECIDING ? "decided" : "voted";
+    tc_text_who(t, node);
+    if (track->has_stepped) {
+        tc_text_add(t, " has not %s since ", verb);
+        tc_text_sequence(t, o->env->protocol, track->place);
+    } else {
+        tc_text_add(t, " has never %s", verb);
+    }
+    tc_text_add(t, ", while the others reached ");
+    tc_text_sequence(t, o->env->protocol, o->fronts[duty].place);
+}
+
+static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
+{
+    struct replica *r = &o->replicas[node];
+    struct track *track = &r->tracks[duty];
+    struct tc_finding f;
+    tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns);
+    tc_finding_set_cause(&f, duty == DECIDING ? "not-deciding" : "not-voting");
+    tc_nodeset_add(&f.suspects, node);
+    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    describe_track(o, node, duty, &t);
+    t = tc_text_begin(f.because, sizeof f.because);
+    tc_text_add(&t, "it was neither faulty nor cut off for the last ");
+    tc_text_duration(&t, now_ns - get_clock_ns(o, r, track));
+    tc_text_add(&t, " (bound ");
+    tc_text_duration(&t, get_bound_ns(o, r));
+    tc_text_add(&t, ")%s", track->trigger_ns ? ", since a checkpoint beyond its place" : "");
+    if (track->has_lost)
+        tc_text_add(&t, "; it had lost messages, which its protocol sends again (loss = \"final\" says otherwise)");
+    t = tc_finding_fact(&f, track->own_ns, (uint16_t)node);
+    tc_text_add(&t, "its last %s", duty == DECIDING ? "decision" : "vote");
+    r->tracks[DECIDING].is_reported |= r->tracks[DECIDING].steps >= STEPS_MIN;
+    r->tracks[VOTING].is_reported |= r->tracks[VOTING].steps >= STEPS_MIN;
+    track->miss = tc_pace_follow(o->env->pace, o->env, get_clock_ns(o, r, track), get_bound_ns(o, r), &f);
+    o->env->report(o->env->judge, &f);
+}
+
+void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
+{
+    const struct track *t = &o->replicas[node].tracks[duty];
+    if (t->steps < STEPS_MIN || t->is_reported || tc_since_ns(now_ns, t->since_ns) <= LAG_NS)
+        return;
+    tc_progress_review(o, node, now_ns);
+    if (weigh_track(o, node, duty, now_ns) == STUCK)
+        report_stuck(o, node, duty, now_ns);
+}
+
+/* ---- the end ---- */
+
+/* True if more time may end an excuse that would leave the claim open. The run gives it one bound. */
+static bool may_end_excuse(const struct tc_oracle *o, uint32_t node, enum standing standing, uint64_t now_ns,
+                           uint64_t asked_ns)
+{
+    if (standing == TRAILS)
+        return has_excuse(o, node, TC_EXCUSE_CATCHING_UP, now_ns);
+    return (standing == NO_WORK || (standing == LOST && get_loss_excuse(o) == TC_EXCUSE_LOST)) &&
+           o->env->claims_liveness && !o->env->pace->is_done &&
+           now_ns - asked_ns <= get_bound_ns(o, &o->replicas[node]);
+}
+
+bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
+{
+    for (uint32_t node = 0; phase == TC_RUN_AFTER && o->env->has_claims && node < count_replicas(o); node++)
+        for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
+            const enum standing standing = weigh_track(o, node, duty, now_ns);
+            if (standing == UNSETTLED || (standing == LAGS && o->replicas[node].tracks[duty].own_ns < asked_ns) ||
+                may_end_excuse(o, node, standing, now_ns, asked_ns))
+                return true;
+        }
+    return false;
+}
+
+static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty duty, enum standing standing,
+                          struct tc_text *t)
+{
+    const struct track *track = &o->replicas[node].tracks[duty];
+    if (standing == TRAILS) {
+        tc_text_who(t, node);
+        tc_text_add(t, " decides, but has not caught up since its fault: it is at ");
+        tc_text_sequence(t, o->env->protocol, track->place);
+        tc_text_add(t, ", the others at ");
+        tc_text_sequence(t, o->env->protocol, o->fronts[duty].place);
+        return;
+    }
+    describe_track(o, node, duty, t);
+    if (standing == UNSETTLED && o->has_checkpoints && track->is_disturbed && !track->trigger_ns)
+        tc_text_add(t, ", and the run ended before the checkpoint that lets it catch up%s", o->env->wait_advice);
+    else if (standing == UNSETTLED)
+        tc_text_add(t, ", and the run ended before its bound%s", o->env->wait_advice);
+    else if (duty == DECIDING)
+        tc_text_add(t, "; but its decisions may only be unreported");
+    else if (!o->replicas[node].tracks[VOTING].has_stepped)
+        tc_text_add(t, "; if it is not meant to, give it the power 0 in the cluster file: powers = { … }");
+    else
+        tc_text_add(t, "; it may be waiting in a later view: in the protocol file, %s",
+                    o->has_view_changes ? "give `view` to the rows of its other messages"
+                                        : "add a row view_change { … }");
+}
+
+static void describe_shown(const struct tc_oracle *o, bool has_excuses, struct tc_text *t)
+{
+    const bool decides = o->fronts[DECIDING].step_ns > 0,
+               votes = o->fronts[VOTING].step_ns > 0 && o->env->links_complete;
+    tc_text_add(t, "no correct replica fell behind in %s%s%s%s", decides ? "deciding" : "",
+                decides && votes ? " or " : "", votes ? "voting" : "", has_excuses ? " without an excuse" : "");
+}
+
+/* Judges one replica at the end of the run. True if it needs an excuse. */
+static bool finish_replica(struct tc_oracle *o, uint32_t node, uint64_t now_ns, struct tc_oracle_result *result)
+{
+    uint32_t grounds = 0;
+    for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
+        tc_progress_check(o, node, duty, now_ns);
+        const enum standing standing = weigh_track(o, node, duty, now_ns);
+        tc_pace_end_miss(o->env, &o->replicas[node].tracks[duty].miss, false, now_ns);
+        grounds |= find_grounds(o, node, standing, now_ns);
+        if (standing >= TRAILS && standing != STUCK && !result->untested[0]) {
+            struct tc_text open = tc_text_begin(result->untested, sizeof result->untested);
+            describe_open(o, node, duty, standing, &open);
+        }
+    }
+    keep_excuses(o, node, grounds, now_ns);
+    return grounds != 0;
+}
+
+void tc_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
+{
+    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
+    bool has_excuses = false;
+    now_ns = o->end_ns ? o->end_ns : now_ns;
+    result->status = TC_HOLDS;
+    result->compared = tc_group_size(o->env->protocol_env.cluster);
+    snprintf(result->unit, sizeof result->unit, "replicas");
+    result->foreign = !o->env->has_claims;
+    if (!o->fronts[DECIDING].step_ns && (!o->fronts[VOTING].step_ns || !o->env->links_complete)) {
+        tc_oracle_not_judged(result, o->env->has_claims ? "neither decisions nor votes of single replicas were seen"
+                                                        : "it is not known which replicas lost messages");
+        return;
+    }
+    for (uint32_t node = 0; node < count_replicas(o); node++)
+        if (tc_group_counts(o->env->protocol_env.cluster, node))
+            has_excuses |= finish_replica(o, node, now_ns, result);
+    if (result->untested[0]) {
+        tc_oracle_not_judged(result, result->untested);
+        return;
+    }
+    describe_shown(o, has_excuses, &t);
+    snprintf(result->shown, sizeof result->shown, "%.*s", (int)sizeof result->shown - 1, result->reason);
+}

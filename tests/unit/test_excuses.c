@@ -1,0 +1,234 @@
+/* Each excuse has a scope and an end, and one that the run's end finds open leaves its claim open. */
+#include "claims_bench.h"
+
+#define OTHERS 0x7U /* all but replica 3 */
+
+static void report(struct chain *c, enum tc_observation_kind kind, const char *text)
+{
+    struct tc_observation o = {.kind = kind, .node = 3, .text = text};
+    o.exit.status = kind == TC_OBS_NODE_EXIT ? 2 : 0;
+    bench_observe(&c->b, o);
+}
+
+/* Replica 3 is cut off for so many decisions during an attack, which then ends. */
+static void cut_and_heal(struct chain *c, uint32_t steps)
+{
+    chain_begin(c);
+    tc_nodeset_add(&c->b.faults.liveness, 3);
+    tc_nodeset_add(&c->b.faults.missing, 3);
+    chain_attack(c, true);
+    chain_steps(c, steps, OTHERS, OTHERS);
+    c->b.faults.liveness = c->b.faults.missing = (struct tc_nodeset){0};
+    chain_attack(c, false);
+}
+
+/* Replica 3 loses its disk, and is started again. */
+static void wipe(struct chain *c)
+{
+    chain_begin(c);
+    tc_nodeset_add(&c->b.faults.signed_for, 3);
+    tc_nodeset_add(&c->b.faults.wiped, 3);
+    tc_nodeset_add(&c->b.faults.liveness, 3);
+    tc_nodeset_add(&c->b.faults.missing, 3);
+    chain_attack(c, true);
+    report(c, TC_OBS_NODE_UP, "");
+    c->b.faults.missing = (struct tc_nodeset){0};
+    chain_attack(c, false);
+}
+
+/* The others decide `steps` times. Replica 3 never votes, and after every tenth decision fetches `batch` of them. */
+static void follow(struct chain *c, uint64_t *place, uint32_t steps, uint32_t batch)
+{
+    for (uint32_t step = 1; step <= steps; step++) {
+        chain_steps(c, 1, OTHERS, OTHERS);
+        for (uint32_t i = 0; step % 10 == 0 && i < batch && *place < c->height; i++)
+            bench_execute(&c->b, 3, 0, ++*place, 'a');
+    }
+}
+
+/* Finishes and closes the bench. `state`: that of replica 3's excuse of this kind; NULL: the verdict lists none. */
+static void expect(struct chain *c, int exit_code, enum tc_excuse_kind kind, const char *state)
+{
+    const char *found = NULL;
+    struct tc_excuse excuse;
+    if (chain_finish(c) != exit_code)
+        fail_msg("exit %d: %s", c->summary.exit_code, c->summary.sentence);
+    for (size_t cursor = 0; tc_excuses_next(c->summary.excuses, &cursor, &excuse);) {
+        assert_int_equal(excuse.node, 3);
+        assert_true(excuse.since_ns <= excuse.end_ns);
+        found = excuse.kind == kind ? tc_excuse_state(&excuse) : found;
+    }
+    assert_string_equal(found ? found : "none", state ? state : "none");
+    bench_close(&c->b);
+}
+
+static void a_period_is_listed_only_if_relied_on_and_cannot_be_renewed(void **state)
+{
+    struct tc_excuses *ledger = tc_excuses_new(4);
+    struct tc_excuse excuse;
+    size_t cursor = 0;
+    assert_false(tc_excuses_rely(ledger, 1, TC_EXCUSE_LOST));
+    tc_excuses_grant(ledger, 0, TC_EXCUSE_LOST, 5);
+    tc_excuses_grant(ledger, 1, TC_EXCUSE_LOST, 10);
+    tc_excuses_grant(ledger, 1, TC_EXCUSE_LOST, 20);
+    assert_true(tc_excuses_rely(ledger, 1, TC_EXCUSE_LOST));
+    tc_excuses_end(ledger, 1, TC_EXCUSE_LOST, 30);
+    tc_excuses_grant(ledger, 1, TC_EXCUSE_LOST, 40);
+    assert_true(tc_excuses_next(ledger, &cursor, &excuse));
+    assert_true(excuse.node == 1 && excuse.periods == 1 && excuse.since_ns == 10 && excuse.end_ns == 30);
+    assert_false(tc_excuses_next(ledger, &cursor, &excuse));
+    tc_excuses_free(ledger);
+}
+
+static void each_kind_names_an_oracle(void **state)
+{
+    for (size_t kind = 0; kind < TC_EXCUSE_KINDS; kind++) {
+        size_t i = 0;
+        while (tc_oracle_classes[i] && strcmp(tc_oracle_classes[i]->name, tc_excuse_classes[kind].oracle) != 0)
+            i++;
+        assert_non_null(tc_oracle_classes[i]);
+    }
+}
+
+static void a_calm_run_needs_no_excuse(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_begin(&c);
+    chain_steps(&c, LONG_STEPS, ALL, ALL);
+    expect(&c, 0, TC_EXCUSE_FAULTY, NULL);
+}
+
+static void following_without_votes_does_not_renew_the_excuse(void **state)
+{
+    static const uint32_t batches[] = {3, 10, 1000}; /* it falls behind, keeps its distance, or becomes level */
+    for (size_t i = 0; i < sizeof batches / sizeof *batches; i++) {
+        struct chain c;
+        uint64_t place = 25;
+        chain_init(&c);
+        c.protocol.hides_views = false;
+        cut_and_heal(&c, LONG_STEPS);
+        follow(&c, &place, 2 * LONG_STEPS, batches[i]);
+        assert_int_equal(chain_finish(&c), 1);
+        assert_string_equal(c.summary.first->cause, "not-voting");
+        bench_close(&c.b);
+    }
+}
+
+static void a_replica_that_gains_on_the_others_is_waited_for(void **state)
+{
+    for (int arrives = 0; arrives < 2; arrives++) {
+        struct chain c;
+        uint64_t place = 25;
+        chain_init(&c);
+        cut_and_heal(&c, 3 * LONG_STEPS);
+        follow(&c, &place, 5 * LONG_STEPS, 13);
+        assert_true(chain_needs_time(&c, TC_RUN_AFTER, STEP));
+        follow(&c, &place, arrives ? 10 : 0, 1000);
+        chain_steps(&c, arrives ? 5 : 0, ALL, ALL);
+        expect(&c, arrives ? 0 : 3, TC_EXCUSE_CATCHING_UP, arrives ? "ended" : "open");
+    }
+}
+
+static void without_votes_to_see_a_replica_must_become_level(void **state)
+{
+    for (uint32_t batch = 3; batch <= 30; batch *= 10) {
+        struct chain c;
+        uint64_t place = 25;
+        chain_init(&c);
+        c.b.config.links_complete = false;
+        c.protocol.decides_always = true;
+        cut_and_heal(&c, LONG_STEPS);
+        follow(&c, &place, 2 * LONG_STEPS, batch);
+        chain_finish(&c);
+        assert_int_equal(chain_claim(&c, "replicas")->outcome, batch == 3 ? TC_OPEN : TC_SHOWN);
+        bench_close(&c.b);
+    }
+}
+
+static void lost_messages_excuse_for_good_only_where_the_description_says_so(void **state)
+{
+    enum { STATED, ASSUMED, CATCHES_UP };
+    static const char *const states[] = {"lasting", "open", "ended"};
+    for (int how = STATED; how <= CATCHES_UP; how++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.loss = TC_LOSS_FINAL;
+        c.protocol.is_loss_assumed = how != STATED;
+        cut_and_heal(&c, LONG_STEPS);
+        chain_steps(&c, 5, OTHERS, OTHERS);
+        assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, 0), how != STATED);
+        chain_steps(&c, LONG_STEPS, how == CATCHES_UP ? ALL : OTHERS, how == CATCHES_UP ? ALL : OTHERS);
+        assert_false(chain_needs_time(&c, TC_RUN_AFTER, LONG_STEPS * STEP));
+        expect(&c, how == ASSUMED ? 3 : 0, how == STATED ? TC_EXCUSE_LOST_FOR_GOOD : TC_EXCUSE_LOST, states[how]);
+    }
+}
+
+static void a_wiped_replica_may_forget_and_nothing_else(void **state)
+{
+    enum { RECOVERS, PANICS, STAYS_BEHIND, FORKS };
+    static const char *const oracles[] = {NULL, "crashes", "replica-progress", "agreement"};
+    for (int how = RECOVERS; how <= FORKS; how++) {
+        struct chain c;
+        chain_init(&c);
+        wipe(&c);
+        bench_broadcast(&c.b, (struct toy){.type = TOY_COMMIT, .sequence = c.height, .value = 'b', .signer = 3});
+        if (how == PANICS)
+            report(&c, TC_OBS_NODE_EXIT, "panic: cannot restore the state");
+        if (how == FORKS)
+            bench_execute(&c.b, 3, 0, 1, 'b');
+        chain_steps(&c, 2 * LONG_STEPS, how == STAYS_BEHIND ? OTHERS : ALL, how == STAYS_BEHIND ? OTHERS : ALL);
+        if (how == RECOVERS) {
+            expect(&c, 0, TC_EXCUSE_WIPED, "lasting");
+            continue;
+        }
+        assert_int_equal(chain_finish(&c), 1);
+        assert_string_equal(c.summary.first->oracle, oracles[how]);
+        bench_close(&c.b);
+    }
+}
+
+static void a_wiped_replica_that_refuses_to_start_shows_nothing(void **state)
+{
+    for (int has_decided = 0; has_decided < 2; has_decided++) {
+        struct chain c;
+        chain_init(&c);
+        wipe(&c);
+        chain_steps(&c, has_decided, ALL, ALL);
+        report(&c, TC_OBS_NODE_EXIT, "");
+        expect(&c, has_decided ? 1 : 3, TC_EXCUSE_EMPTY_DISK, has_decided ? NULL : "open");
+    }
+}
+
+static void a_planned_stop_is_over_when_the_replica_decides_again(void **state)
+{
+    enum { STAYS_DOWN, GOES_ON, PANICS_LATER };
+    static const int exit_codes[] = {3, 0, 1};
+    for (int how = STAYS_DOWN; how <= PANICS_LATER; how++) {
+        struct chain c;
+        chain_init(&c);
+        chain_begin(&c);
+        report(&c, TC_OBS_HALTED, "CONSENSUS FAILURE!!!: UPGRADE \"v2\" NEEDED at height: 26: ");
+        chain_steps(&c, how == STAYS_DOWN ? 1 : 5, ALL, ALL); /* the first may only be reported late */
+        if (how != GOES_ON)
+            report(&c, TC_OBS_HALTED, "CONSENSUS FAILURE!!!: nil pointer dereference");
+        expect(&c, exit_codes[how], TC_EXCUSE_PLANNED_STOP, how == STAYS_DOWN ? "open" : "ended");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_period_is_listed_only_if_relied_on_and_cannot_be_renewed),
+        cmocka_unit_test(each_kind_names_an_oracle),
+        cmocka_unit_test(a_calm_run_needs_no_excuse),
+        cmocka_unit_test(following_without_votes_does_not_renew_the_excuse),
+        cmocka_unit_test(a_replica_that_gains_on_the_others_is_waited_for),
+        cmocka_unit_test(without_votes_to_see_a_replica_must_become_level),
+        cmocka_unit_test(lost_messages_excuse_for_good_only_where_the_description_says_so),
+        cmocka_unit_test(a_wiped_replica_may_forget_and_nothing_else),
+        cmocka_unit_test(a_wiped_replica_that_refuses_to_start_shows_nothing),
+        cmocka_unit_test(a_planned_stop_is_over_when_the_replica_decides_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
