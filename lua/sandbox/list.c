@@ -280,7 +280,7 @@ static int table_remove(lua_State *L)
     return 1;
 }
 
-/* concat, unpack, move and pack of the library, charged by the length of the list. Upvalue 1: the function. */
+/* concat, unpack and move of the library, charged by the length of the list. Upvalue 1: the function. */
 static int call_paid_by_length(lua_State *L)
 {
     int top = lua_gettop(L);
@@ -306,7 +306,7 @@ void tc_list_open(lua_State *L)
     static const luaL_Reg ours[] = {
         {"sort", table_sort}, {"insert", table_insert}, {"remove", table_remove}, {NULL, NULL}};
     static const luaL_Reg walks[] = {{"pairs", base_pairs}, {"next", base_next}, {NULL, NULL}};
-    static const char *const names[] = {"concat", "unpack", "move", "pack", NULL};
+    static const char *const names[] = {"concat", "unpack", "move", NULL};
     luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
     lua_getfield(L, -1, "table");
     for (const char *const *name = names; *name; name++) {
@@ -314,6 +314,8 @@ void tc_list_open(lua_State *L)
         lua_pushcclosure(L, call_paid_by_length, 1);
         lua_setfield(L, -4, *name);
     }
+    lua_getfield(L, -1, "pack"); /* its arguments are values, not bounds, and the stack limits their number */
+    lua_setfield(L, -4, "pack");
     lua_pop(L, 2);
     tc_lua_register(L, ours);
     lua_pushvalue(L, -2);

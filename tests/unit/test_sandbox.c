@@ -227,6 +227,7 @@ static void patterns_match_as_in_the_manual(void **state)
 
 static void table_functions_work(void **state)
 {
+    check_runs("assert(table.pack('t', 1 << 40)[2] == 1 << 40)");
     check_runs("local t = { 1, 3 } table.insert(t, 2, 2) table.insert(t, 4) assert(table.concat(t, ',') == '1,2,3,4')"
                " assert(table.remove(t, 1) == 1) assert(table.remove(t) == 4) assert(table.concat(t, ',') == '2,3')"
                " assert(table.unpack(t) == 2) assert(table.pack(1, 2).n == 2) assert(table.remove({}) == nil)"
