@@ -94,6 +94,11 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
 /* The first failure of a function of the description, or of the adapter; NULL: none failed. */
 const char *tc_run_description_failure(const struct tc_run_checks *checks);
 
+/* ---- dropped_calls.c ---- */
+
+/* Call it before the verdict: a halt accuses no replica if a correct one still waits for a call that was dropped. */
+void tc_run_dropped_calls_end(struct tc_run_checks *checks);
+
 /* ---- attack_needs.c ---- */
 
 /* Call it once the session has a script. TC_EUSAGE: the protocol or the world lacks what the attack needs; TC_EKEY: the

@@ -221,6 +221,9 @@ bool tc_engine_oldest_partial(const struct tc_engine *e, struct tc_partial_frame
 const struct tc_engine_stats *tc_engine_stats(const struct tc_engine *e);
 /* The bytes from one replica to another that were passed without being split into frames. */
 uint64_t tc_engine_unframed_bytes(const struct tc_engine *e, uint16_t from, uint16_t to);
+/* Finds a replica that is no traitor, and waits for the answer to a dropped call to another replica. False: none does.
+ */
+bool tc_engine_find_waiting_caller(const struct tc_engine *e, uint16_t *caller, uint16_t *target);
 const struct tc_faults *tc_engine_faults(const struct tc_engine *e);
 
 /* Call it when the voting powers in config.env have changed: the next step recomputes the faulty set, which depends on

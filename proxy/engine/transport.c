@@ -214,6 +214,21 @@ void tc_engine_transport_drop(struct tc_engine *e, uint32_t conn, struct tc_slic
     tc_engine_transport_dirty(e, conn, pair);
 }
 
+bool tc_engine_find_waiting_caller(const struct tc_engine *e, uint16_t *caller, uint16_t *target)
+{
+    for (uint32_t i = 0; i < e->pair_count; i++) {
+        const struct tc_pair *pair = e->pairs[i];
+        if (!pair || !pair->open || pair->is_own || !pair->transport || pair->from >= TC_CLIENT_FIRST ||
+            pair->to >= TC_CLIENT_FIRST || tc_nodeset_has(&e->traitors, pair->from) ||
+            !e->config.transport.class->awaits_dropped || !e->config.transport.class->awaits_dropped(pair->transport))
+            continue;
+        *caller = pair->from;
+        *target = pair->to;
+        return true;
+    }
+    return false;
+}
+
 void tc_engine_transport_drop_waiting(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
     const struct tc_lane *lane = &pair->lanes[conn & 1];

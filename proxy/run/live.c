@@ -317,6 +317,7 @@ static int stop_nodes(struct tc_run *run, int ended)
     check_unreachable(run);
     tc_run_links_end(&run->checks);
     tc_run_dials_end(&run->checks);
+    tc_run_dropped_calls_end(&run->checks);
     if (!run->request->is_lean)
         (void)tc_run_describe_cluster(run, NULL); /* again, with the settings that the nodes' processes got */
     tc_run_first_sender_end(&run->checks);

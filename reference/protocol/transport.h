@@ -108,6 +108,8 @@ struct tc_transport_class {
     /* This frame, received on `side`, was dropped, or replaced by those that were sent since; others may be delayed.
      * The next flush writes what follows from it. NULL: nothing does. */
     void (*drop)(struct tc_transport *t, unsigned side, struct tc_slice frame);
+    /* Whether the dialler still waits for the answer to a call that was dropped. NULL: the transport has no calls. */
+    bool (*awaits_dropped)(const struct tc_transport *t);
     /* `side` has sent its last byte, which may complete a frame. Errors as `receive`. NULL: it completes nothing. */
     int (*end)(struct tc_transport *t, unsigned side, struct tc_transport_io *io, struct tc_error *err);
     /* True once both handshakes are finished and frames can be sent; without a handshake from the start. */

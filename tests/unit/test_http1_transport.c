@@ -300,7 +300,9 @@ static void test_dropped_is_silence(void **state)
         end_side(&l, 1);
         expect_got(0, "");
         assert_true(l.io.holds_end[1]);
+        assert_true(tc_http1_transport.awaits_dropped(l.t));
         end_side(&l, 0);
+        assert_false(tc_http1_transport.awaits_dropped(l.t));
         assert_false(l.io.holds_end[1]);
         close_link(&l);
     }

@@ -52,6 +52,11 @@ static void test_dropped_call_is_silence(void **state)
     assert_string_equal(messages(&client, second), "");
     assert_false(client.streams[id].closed || client.streams[second].closed);
     assert_string_equal(messages(&client, third), "0no ");
+    assert_true(tc_http2_transport.awaits_dropped(l.t));
+    nghttp2_submit_rst_stream(client.session, NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
+    nghttp2_submit_rst_stream(client.session, NGHTTP2_FLAG_NONE, second, NGHTTP2_CANCEL);
+    exchange();
+    assert_false(tc_http2_transport.awaits_dropped(l.t));
     finish();
 }
 

@@ -94,6 +94,11 @@ static void http_drop(struct tc_transport *t, unsigned side, struct tc_slice fra
         t->version->drop(t->inner, side, frame);
 }
 
+static bool http_awaits_dropped(const struct tc_transport *t)
+{
+    return t->inner && t->version->awaits_dropped(t->inner);
+}
+
 static int http_end(struct tc_transport *t, unsigned side, struct tc_transport_io *io, struct tc_error *err)
 {
     io->needs_flush = true;
@@ -127,8 +132,8 @@ static void http_destroy(struct tc_transport *t)
 
 #define MEMBERS                                                                                                        \
     .start = http_start, .receive = http_receive, .send = http_send, .flush = http_flush,                              \
-    .drop_waiting = http_drop_waiting, .drop = http_drop, .end = http_end, .open = http_is_open, .peer = http_get_key, \
-    .role = http_get_role, .destroy = http_destroy
+    .drop_waiting = http_drop_waiting, .drop = http_drop, .awaits_dropped = http_awaits_dropped, .end = http_end,      \
+    .open = http_is_open, .peer = http_get_key, .role = http_get_role, .destroy = http_destroy
 
 const struct tc_transport_class tc_http1_transport = {.name = "http", .create = create_http1, MEMBERS};
 const struct tc_transport_class tc_http2_transport = {.name = "http2", .create = create_http2, MEMBERS};

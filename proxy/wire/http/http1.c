@@ -247,6 +247,11 @@ static void http1_drop(struct tc_transport *t, unsigned side, struct tc_slice fr
         tc_websocket_drop(t->socket, side, dropped.stream);
 }
 
+static bool http1_awaits_dropped(const struct tc_transport *t)
+{
+    return t->is_silent && !t->ended[0];
+}
+
 static void http1_drop_waiting(struct tc_transport *t, unsigned side)
 {
     if (t->socket)
@@ -288,6 +293,7 @@ const struct tc_transport_class tc_http1_version = {
     .flush = http1_flush,
     .drop_waiting = http1_drop_waiting,
     .drop = http1_drop,
+    .awaits_dropped = http1_awaits_dropped,
     .end = tc_http1_end,
     .destroy = http1_destroy,
 };

@@ -255,6 +255,15 @@ static void http2_drop_waiting(struct tc_transport *t, unsigned side)
     }
 }
 
+/* A call that was answered by silence has no finished answer. A caller whose deadline passes resets its stream. */
+static bool http2_awaits_dropped(const struct tc_transport *t)
+{
+    for (const struct tc_http2_call *call = t->calls; call && !t->ends[0].has_ended; call = call->next)
+        if (call->is_answered && !call->flows[1].is_finished && !call->is_closed[0])
+            return true;
+    return false;
+}
+
 const struct tc_transport_class tc_http2_version = {
     .create = http2_create,
     .receive = http2_receive,
@@ -262,6 +271,7 @@ const struct tc_transport_class tc_http2_version = {
     .flush = http2_flush,
     .drop_waiting = http2_drop_waiting,
     .drop = http2_drop,
+    .awaits_dropped = http2_awaits_dropped,
     .end = http2_end,
     .destroy = http2_destroy,
 };
