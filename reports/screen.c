@@ -18,10 +18,13 @@ struct stream {
     bool gone;    /* the reader has closed the stream */
     char rest[4]; /* the first bytes of a character that the next write completes */
     size_t rest_len;
+    char line[2]; /* the first two bytes of the present line, apart from blanks; 0: not yet written */
+    char last[2]; /* the two bytes before the next one */
 };
 
 static struct stream out = {.fd = STDOUT_FILENO}, errors = {.fd = STDERR_FILENO};
 static bool progress_shown;
+static bool hides_commands;
 
 static bool is_gone(int fd, int reason)
 {
@@ -89,6 +92,36 @@ static void escape_text(struct stream *s, const char *bytes, size_t len, struct 
     tc_buf_free(&all);
 }
 
+/* GitHub's runner obeys a line that begins with "::" after any blanks, those beyond ASCII too, or contains "##[". */
+static bool completes_command(struct stream *s, char c)
+{
+    bool is_command = c == '[' && s->last[0] == '#' && s->last[1] == '#';
+    if (c == '\n' || c == '\r') {
+        s->line[0] = s->line[1] = 0;
+    } else if (s->line[0] && !s->line[1]) {
+        is_command |= s->line[0] == ':' && c == ':';
+        s->line[1] = 1;
+    } else if (!s->line[0] && (unsigned char)c > ' ' && (unsigned char)c < 0x80) {
+        s->line[0] = c;
+    }
+    s->last[0] = s->last[1];
+    s->last[1] = c;
+    return is_command;
+}
+
+/* As write_screen, but a blank breaks up each workflow command. */
+static bool write_text(struct stream *s, const char *bytes, size_t len)
+{
+    size_t from = 0;
+    for (size_t at = 0; hides_commands && at < len; at++)
+        if (completes_command(s, bytes[at])) {
+            if (!write_screen(s, bytes + from, at - from) || !write_screen(s, " ", 1))
+                return false;
+            from = at;
+        }
+    return write_screen(s, bytes + from, len - from);
+}
+
 /* The write function for fopencookie: 0 is an error. */
 static ssize_t take_printed(void *self, const char *bytes, size_t len)
 {
@@ -96,9 +129,9 @@ static ssize_t take_printed(void *self, const char *bytes, size_t len)
     struct tc_buf clean = {0};
     erase_progress();
     if (s->painted)
-        return write_screen(s, bytes, len) ? (ssize_t)len : 0;
+        return write_text(s, bytes, len) ? (ssize_t)len : 0;
     escape_text(s, bytes, len, &clean);
-    const bool done = !clean.failed && write_screen(s, tc_buf_get(&clean), clean.len);
+    const bool done = !clean.failed && write_text(s, tc_buf_get(&clean), clean.len);
     tc_buf_free(&clean);
     return done ? (ssize_t)len : 0;
 }
@@ -123,6 +156,21 @@ void tc_screen_open(void)
     (void)signal(SIGPIPE, SIG_IGN);
     stdout = stream_open(&out, stdout, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF);
     stderr = stream_open(&errors, stderr, _IOLBF);
+}
+
+void tc_screen_hide_commands(void)
+{
+    hides_commands = true;
+}
+
+void tc_screen_commands(const char *text)
+{
+    const bool hid = hides_commands;
+    fflush(stdout);
+    hides_commands = false;
+    fputs(text, stdout);
+    fflush(stdout);
+    hides_commands = hid;
 }
 
 void tc_screen_painted(const char *text)

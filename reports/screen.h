@@ -9,6 +9,12 @@
  * closed pipe or terminal), the program continues without output. SIGPIPE is ignored for this. */
 void tc_screen_open(void);
 
+/* For GitHub Actions: from now on no text, such as a replica's last output, is read as a workflow command. */
+void tc_screen_hide_commands(void);
+
+/* Prints turncoat's own workflow commands, which are whole lines. */
+void tc_screen_commands(const char *text);
+
 /* Whether standard output still has a reader, as far as is known. */
 bool tc_screen_is_read(void);
 

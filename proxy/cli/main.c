@@ -104,6 +104,8 @@ int main(int argc, char **argv)
     static struct tc_arguments arguments;
     static struct tc_error err;
     tc_screen_open();
+    if (tc_ci_system() == TC_CI_GITHUB)
+        tc_screen_hide_commands();
     tc_frame_set_own_library(find_own_library());
     if (sodium_init() < 0) {
         tc_failure_print("libsodium could not be initialised");

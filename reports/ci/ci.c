@@ -175,7 +175,7 @@ void tc_ci_write(struct tc_ci *ci, const char *command, const char *name)
     struct tc_buf annotations = {0}, summary = {0};
     if (ci->cases && tc_ci_system() == TC_CI_GITHUB) {
         tc_ci_annotations(ci, &annotations);
-        fputs(tc_buf_get(&annotations), stdout);
+        tc_screen_commands(tc_buf_get(&annotations));
         tc_ci_markdown(ci, command, name, &summary);
         append_summary(&summary);
     } else if (ci->cases) {
@@ -205,6 +205,6 @@ void tc_ci_error(const char *text)
     tc_buf_bytes(&file, text, line > 0 ? len : 0);
     tc_ci_annotate(&out, TC_CI_FAILED, "turncoat", tc_buf_get(&file), line, text);
     tc_buf_free(&file);
-    fputs(tc_buf_get(&out), stdout);
+    tc_screen_commands(tc_buf_get(&out));
     tc_buf_free(&out);
 }

@@ -87,6 +87,26 @@ static void turncoats_own_colours_are_kept(void **state)
     assert_string_equal(printed(print_colours), "?[1m\033[32mholds\033[0m?[1m\n");
 }
 
+static void print_commands(void)
+{
+    tc_screen_hide_commands();
+    printf("::error::a\n \t\xc2\xa0::stop-commands::b\nstd::vector #");
+    fflush(stdout);
+    printf("#[error]c\n");
+    tc_screen_painted("::add-mask::d\n");
+    tc_screen_commands("::error::own\n");
+    printf(":");
+    fflush(stdout);
+    printf(":warning::e\n");
+}
+
+static void only_turncoat_gives_workflow_commands(void **state)
+{
+    assert_string_equal(printed(print_commands),
+                        ": :error::a\n \t\xc2\xa0: :stop-commands::b\nstd::vector ## [error]c\n"
+                        ": :add-mask::d\n::error::own\n: :warning::e\n");
+}
+
 static void print_much(void)
 {
     for (int i = 0; i < 10000; i++)
@@ -157,6 +177,7 @@ int main(void)
         cmocka_unit_test(controls_are_replaced_in_both_streams),
         cmocka_unit_test(a_character_may_come_in_pieces),
         cmocka_unit_test(turncoats_own_colours_are_kept),
+        cmocka_unit_test(only_turncoat_gives_workflow_commands),
         cmocka_unit_test(a_closed_pipe_does_not_end_the_program),
         cmocka_unit_test(a_file_does_not_replace_a_closed_stream),
         cmocka_unit_test(a_full_disk_is_an_error),
