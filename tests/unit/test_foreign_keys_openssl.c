@@ -248,6 +248,20 @@ static struct tc_slice write_pkcs12(const char *password, int key_cipher, int ce
     return take_bytes(file);
 }
 
+static void test_pkcs12_without_a_mac(void **state)
+{
+    uint8_t *der = NULL;
+    X509 *certificate = make_certificate(p256);
+    PKCS12 *store = PKCS12_create("secret", "node", p256, certificate, NULL, 0, 0, 0, -1, 0);
+    const int len = i2d_PKCS12(store, &der);
+    assert_true(len > 0 && !PKCS12_mac_present(store));
+    expect_p256((struct tc_slice){der, (size_t)len}, "secret", true);
+    expect_refused((struct tc_slice){der, (size_t)len}, "wrong", "the password does not decrypt it");
+    OPENSSL_free(der);
+    PKCS12_free(store);
+    X509_free(certificate);
+}
+
 static void test_pkcs12(void **state)
 {
     const struct tc_slice file = write_pkcs12("secret", 0, 0);
@@ -306,9 +320,9 @@ static int close_keys(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rsa),    cmocka_unit_test(test_rsa_of_digest), cmocka_unit_test(test_rsa_lengths),
-        cmocka_unit_test(test_ecdsa),  cmocka_unit_test(test_recoverable),   cmocka_unit_test(test_chain),
-        cmocka_unit_test(test_pkcs12), cmocka_unit_test(test_encrypted),
+        cmocka_unit_test(test_rsa),    cmocka_unit_test(test_rsa_of_digest),        cmocka_unit_test(test_rsa_lengths),
+        cmocka_unit_test(test_ecdsa),  cmocka_unit_test(test_recoverable),          cmocka_unit_test(test_chain),
+        cmocka_unit_test(test_pkcs12), cmocka_unit_test(test_pkcs12_without_a_mac), cmocka_unit_test(test_encrypted),
     };
     return cmocka_run_group_tests(tests, open_keys, close_keys);
 }

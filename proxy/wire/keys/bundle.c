@@ -87,19 +87,22 @@ static const char *next_password(const struct reader *r, const char *tried)
     return !tried ? r->password : tried[0] ? "" : NULL;
 }
 
-static bool parse_pkcs12(struct reader *r, PKCS12 *store, const char *password)
+/* OpenSSL 3.0 refuses a password for a store without a MAC, so such a store is given one. */
+static bool parse_pkcs12(struct reader *r, PKCS12 *store, bool has_mac, const char *password)
 {
+    uint8_t salt[8] = {0};
     EVP_PKEY *key = NULL;
     X509 *own = NULL;
     STACK_OF(X509) *others = NULL;
-    const bool is_read = PKCS12_parse(store, password, &key, &own, &others);
+    const bool is_read = (has_mac || PKCS12_set_mac(store, password, -1, salt, sizeof salt, 1, EVP_sha256())) &&
+                         PKCS12_parse(store, password, &key, &own, &others);
     keep_key(&r->out->secret, key);
     if (own)
         keep_certificate(r, own);
     while (sk_X509_num(others) > 0)
         keep_certificate(r, sk_X509_shift(others));
     sk_X509_free(others);
-    if (!is_read && PKCS12_mac_present(store) && PKCS12_verify_mac(store, password, -1))
+    if (!is_read && has_mac && PKCS12_verify_mac(store, password, -1))
         note_obstacle(r, NO_CIPHER);
     return is_read;
 }
@@ -122,9 +125,10 @@ static bool read_protected(struct reader *r, struct tc_slice der)
     if (!store && !sealed)
         return false;
     const bool is_refused = is_costly(der.data, (long)der.len, 0);
+    const bool has_mac = store && PKCS12_mac_present(store);
     bool is_read = false;
     for (const char *password = NULL; !is_refused && !is_read && (password = next_password(r, password));)
-        is_read = store ? parse_pkcs12(r, store, password) : decrypt_pkcs8(r, sealed, password);
+        is_read = store ? parse_pkcs12(r, store, has_mac, password) : decrypt_pkcs8(r, sealed, password);
     if (!is_read)
         note_obstacle(r, is_refused ? COSTLY : LOCKED);
     PKCS12_free(store);
