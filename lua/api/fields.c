@@ -207,6 +207,9 @@ void tc_lua_set_field(lua_State *L, struct tc_fields fields, struct tc_decoded *
     name = field_name(L, fields, name);
     tc_sandbox_charge(L, 20);
     read_field_value(L, fields, name, value, &stored);
+    /* Lua reads an unsigned number from 2^63 on as the negative integer with the same bits. */
+    if (stored.type == TC_FIELD_INT && stored.int_value < 0 && tc_fields_type(fields, name) == TC_FIELD_UINT)
+        stored = (struct tc_field_value){.type = TC_FIELD_UINT, .uint_value = (uint64_t)stored.int_value};
     if (stored.type == TC_FIELD_BYTES)
         tc_sandbox_charge(L, stored.bytes.len / 8);
     tc_lua_mark_changed(decoded);

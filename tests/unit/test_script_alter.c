@@ -94,6 +94,15 @@ static void each_change_gives_its_message(void **state)
     world_free(w);
 }
 
+static void a_large_number_is_written_back_as_it_was_read(void **state)
+{
+    struct world *w = describe(JSON ROWS);
+    handle_line(w, "{'t':'s','n':18446744073709551614,'h':'f9'}", 0,
+                "assert(math.ult(math.maxinteger, m.body.n)) m.body.n = m.body.n + 1 return replace(m)");
+    expect_line(w, "{'t':'s','n':18446744073709551615,'h':'f9'}");
+    world_free(w);
+}
+
 static void what_cannot_be_done_is_refused(void **state)
 {
     struct world *w = describe(JSON ROWS);
@@ -222,6 +231,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_gives_its_message),
+        cmocka_unit_test(a_large_number_is_written_back_as_it_was_read),
         cmocka_unit_test(what_cannot_be_done_is_refused),
         cmocka_unit_test(another_variant_replaces_the_statement),
         cmocka_unit_test(objects_in_text_are_reached),
