@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define NAME_COLUMN 38 /* columns: the length of the longest name in the library */
 
@@ -45,11 +46,20 @@ static void print_script(void *self, const struct tc_script_info *info)
     filter->shown++;
 }
 
+static bool has_attacks(const struct tc_arguments *a)
+{
+    char path[TC_PATH_MAX];
+    snprintf(path, sizeof path, "%s/attacks", tc_command_lua_dir(a));
+    return access(path, R_OK) == 0;
+}
+
 static int list_scripts(const struct tc_arguments *a, const struct tc_protocol *protocol, const char *kind,
                         struct tc_error *err)
 {
     struct filter filter = {a->values[TC_OPTION_TAG], protocol, tc_arguments_has(a, TC_OPTION_NAMES), 0};
     int result = tc_script_each(tc_command_lua_dir(a), kind, print_script, &filter);
+    if (result == TC_EIO && has_attacks(a))
+        result = 0; /* the library of an older version has fewer folders */
     if (result < 0)
         return tc_error_set(err, result == TC_EMEMORY ? result : TC_EUSAGE,
                             "cannot read %s/%s; --lua-dir must be the directory of the library", tc_command_lua_dir(a),
