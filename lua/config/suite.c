@@ -262,6 +262,12 @@ static void refuse_keys(struct tc_reader *r, int table, const char *const *keys,
 /* The suite has a budget of its own, so that key is the first. */
 static const char *const hunt_keys[] = {"budget", "scenario", "runs", "strategy", "corpus", NULL};
 
+bool tc_suite_is_hunt_name(const char *scenario)
+{
+    const char *slash = strrchr(scenario, '/');
+    return strncmp(slash ? slash + 1 : scenario, TC_SUITE_HUNT "-", strlen(TC_SUITE_HUNT "-")) == 0;
+}
+
 /* The entries "probe" and "hunt", and those of scenarios, take different keys. */
 static void check_entry_kind(struct tc_reader *r, int entry, const struct tc_suite_entry *e)
 {
@@ -272,7 +278,7 @@ static void check_entry_kind(struct tc_reader *r, int entry, const struct tc_sui
         refuse_keys(r, entry, run_keys, "no meaning for", e->scenario);
     if (!is_probe)
         refuse_keys(r, entry, probe_keys, "a meaning only for", TC_SUITE_PROBE);
-    if (!is_hunt)
+    if (!is_hunt && !tc_suite_is_hunt_name(e->scenario))
         refuse_keys(r, entry, hunt_keys, "a meaning only for", TC_SUITE_HUNT);
 }
 

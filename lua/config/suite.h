@@ -134,4 +134,8 @@ struct tc_quarantine {
 /* Reads a quarantine file. Errors as tc_scenario_load. */
 int tc_quarantine_load(const char *lua_dir, const char *path, struct tc_quarantine *out, struct tc_error *err);
 
+/* Whether this name or path is that of a scenario for hunts, such as "hunt-pbft". Without an attack, a suite hunts it.
+ */
+bool tc_suite_is_hunt_name(const char *scenario);
+
 #endif

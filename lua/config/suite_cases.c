@@ -55,11 +55,6 @@ static int check_attack(const struct list *l, const struct tc_suite_case *c, con
     char path[512];
     struct tc_script *script = NULL;
     const char *attack = c->attack ? c->attack : scenario->attack;
-    if (!*attack && strncmp(scenario->name, "hunt-", strlen("hunt-")) == 0)
-        return tc_error_set(err, TC_EUSAGE,
-                            "%s has no attack of its own, and a gate does not hunt it unasked: write { \"hunt\", "
-                            "scenario = \"%s\" }, or give the entry attacks",
-                            c->entry->scenario, c->entry->scenario);
     if (strcmp(attack, "none") == 0 || !*attack)
         return c->arg_count == 0 ? 0
                                  : tc_error_set(err, TC_EUSAGE, "%s: args, but there is no attack that takes them",
@@ -136,11 +131,37 @@ static int add_combinations(struct list *l, struct tc_suite_case *c, uint32_t fr
     return rc;
 }
 
+/* A case that hunts; `operand` is "" for the cluster alone. */
+static int add_hunt(struct list *l, const struct tc_suite_entry *e, const char *operand, struct tc_error *err)
+{
+    static struct tc_scenario scenario;
+    static struct tc_suite_case c;
+    char name[TC_SUITE_CASE_MAX];
+    const int rc = *operand ? tc_scenario_load(l->lua_dir, operand, &scenario, err) : 0;
+    if (rc)
+        return rc;
+    const char *of = *operand ? scenario.name : "";
+    const bool is_simulated =
+        *operand && !e->cluster[0] && tc_replica_find(scenario.cluster.protocol) && scenario.cluster.start;
+    if (tc_suite_is_hunt_name(of))
+        of += strlen(TC_SUITE_HUNT "-");
+    c = (struct tc_suite_case){.entry = e, .is_hunt = true};
+    c.world = e->world ? e->world : is_simulated ? TC_WORLD(sim) : TC_WORLD(virtual);
+    snprintf(c.scenario, sizeof c.scenario, "%s", operand);
+    snprintf(c.protocol, sizeof c.protocol, "%s", *operand ? scenario.cluster.protocol : "");
+    snprintf(c.run_name, sizeof c.run_name, TC_SUITE_HUNT "%s%.58s", *of ? "-" : "", of);
+    snprintf(name, sizeof name, TC_SUITE_HUNT "%s%s%s%s", *of ? " " : "", of, e->hunt.strategy[0] ? " strategy=" : "",
+             e->hunt.strategy);
+    return add_case(l, &c, strcmp(e->scenario, TC_SUITE_HUNT) == 0 ? name : scenario.name, err);
+}
+
 /* The cases of one entry on one protocol; `scenario` runs on it. */
 static int add_protocol(struct list *l, const struct tc_suite_entry *e, const struct tc_scenario *scenario,
                         const char *operand, struct tc_error *err)
 {
     static struct tc_suite_case c;
+    if (e->attack_count == 0 && !scenario->attack[0] && tc_suite_is_hunt_name(scenario->name))
+        return add_hunt(l, e, operand, err);
     c = (struct tc_suite_case){.entry = e};
     snprintf(c.scenario, sizeof c.scenario, "%s", operand);
     snprintf(c.run_name, sizeof c.run_name, "%s", scenario->name);
@@ -184,30 +205,6 @@ static int add_probes(struct list *l, const struct tc_suite_entry *e, struct tc_
         rc = add_case(l, &c, c.run_name, err);
     }
     return rc;
-}
-
-/* A case of the entry "hunt"; `operand` is "" for the cluster alone. */
-static int add_hunt(struct list *l, const struct tc_suite_entry *e, const char *operand, struct tc_error *err)
-{
-    static struct tc_scenario scenario;
-    static struct tc_suite_case c;
-    char name[TC_SUITE_CASE_MAX];
-    const int rc = *operand ? tc_scenario_load(l->lua_dir, operand, &scenario, err) : 0;
-    if (rc)
-        return rc;
-    const char *of = *operand ? scenario.name : "";
-    const bool is_simulated =
-        *operand && !e->cluster[0] && tc_replica_find(scenario.cluster.protocol) && scenario.cluster.start;
-    if (strncmp(of, TC_SUITE_HUNT "-", strlen(TC_SUITE_HUNT "-")) == 0)
-        of += strlen(TC_SUITE_HUNT "-");
-    c = (struct tc_suite_case){.entry = e, .is_hunt = true};
-    c.world = e->world ? e->world : is_simulated ? TC_WORLD(sim) : TC_WORLD(virtual);
-    snprintf(c.scenario, sizeof c.scenario, "%s", operand);
-    snprintf(c.protocol, sizeof c.protocol, "%s", *operand ? scenario.cluster.protocol : "");
-    snprintf(c.run_name, sizeof c.run_name, TC_SUITE_HUNT "%s%.58s", *of ? "-" : "", of);
-    snprintf(name, sizeof name, TC_SUITE_HUNT "%s%s%s%s", *of ? " " : "", of, e->hunt.strategy[0] ? " strategy=" : "",
-             e->hunt.strategy);
-    return add_case(l, &c, name, err);
 }
 
 /* One case for the entry's scenario or cluster, or else for the library's hunt of each of its protocols. */

@@ -80,6 +80,10 @@ static void a_suite_holds_hunts(void **state)
     assert_string_equal(cases[3].name, "hunt");
     assert_string_equal(cases[3].world->name, "virtual");
     forget();
+    load("return suite \"a\" { scenarios = { \"hunt-pbft\", { \"hunt-hotstuff\", attacks = \"none\" } } }");
+    assert_true(count == 2 && cases[0].is_hunt && !cases[1].is_hunt);
+    assert_string_equal(cases[0].name, "hunt-pbft");
+    forget();
     refused(1, "return suite \"a\" { scenarios = { { \"correct\", runs = 5 } } }", "only for the entry \"hunt\"");
     refused(1, "return suite \"a\" { runs = 5, scenarios = { \"hunt\" } }", "only in the entry \"hunt\"");
     refused(1, "return suite \"a\" { scenarios = { { \"hunt\", attacks = \"none\" } } }", "no meaning for the entry");
@@ -164,7 +168,6 @@ static void nothing_is_dropped_in_silence(void **state)
     refused(1, "return suite \"a\" { scenarios = { \"correct\" }, attacks = { \"none\", a = 1 } }", "found a key");
     refused(1, "return suite \"a\" { scenarios = { \"correct\" }, seeds = { 1, to = 9 } }", "found a key");
     refused(1, "return suite \"a\" { scenarios = { \"correct\" }, thresholds = { view = {} } }", "an empty list");
-    refused(1, "return suite \"a\" { scenarios = { \"hunt-pbft\" } }", "a gate does not hunt");
     load("return suite \"a\" { protocols = { \"pbft\", \"hotstuff\" }, attacks = \"slow-leader\", args = { start = 0.1 "
          "},"
          "  scenarios = { \"hunt-pbft\", { \"correct\", attacks = \"none\", args = {} } } }");
