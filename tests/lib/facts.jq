@@ -5,6 +5,7 @@
 def list_run_entries:
   (.oracles[]? | del(.findings) + (.findings[]? // {})),
   (.claims[]? | .status = .outcome),
+  (.excuses[]? | .status = .state | .name = .kind),
   (.thresholds[]? | .status = (if .met then "met" elif .met == false then "missed" else "not judged" end) | .name = .metric),
   (.first | objects | .status = "first" | .name = .oracle),
   ([.note_kinds // [], .notes // []] | transpose[] | {status: "note", name: .[0], text: .[1]}),
