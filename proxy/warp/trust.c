@@ -102,9 +102,9 @@ static const struct rule rules[] = {
     /* by sixteens: terminals and queues; FIONBIO; FIOCLEX; network interfaces */
     {"ioctl",           EACH,                 1, MASKED(~0xfU, 0x5400, 0x5410, 0x5420, 0x5450, 0x8910, 0x8920, 0x8930,
                                                         0x8940)},
-    /* TCGETS2, TCSETS2, TCSETSW2, TCSETSF2, FICLONE, FS_IOC_GETFLAGS, FS_IOC_FIEMAP */
-    {"ioctl",           EACH,                 1, ONE_OF(0x802c542a, 0x402c542b, 0x402c542c, 0x402c542d, 0x40049409,
-                                                        0x80086601, 0xc020660b)},
+    /* TCGETS2, TCSETS2, TCSETSW2, TCSETSF2, TIOCGPTN, FICLONE, FS_IOC_GETFLAGS, FS_IOC_GETVERSION, FS_IOC_FIEMAP */
+    {"ioctl",           EACH,                 1, ONE_OF(0x802c542a, 0x402c542b, 0x402c542c, 0x402c542d, 0x80045430,
+                                                        0x40049409, 0x80086601, 0x80087601, 0xc020660b)},
     {"getsockopt",      EACH,                 1, ONE_OF(SOL_SOCKET, SOL_IP, SOL_IPV6, SOL_UDP, SOL_NETLINK)},
     {"getsockopt",      LEVEL(SOL_TCP),       2, ONE_OF(TCP_OPTIONS)},
     {"sendmsg",         EACH,                 2, SEND_FLAGS},
