@@ -181,7 +181,7 @@ end
 local function stage(c, q, b)
   scene.study(c, function() return traffic.habit(q.phase) end)
   local habit, candidates, s = traffic.habit(q.phase), {}, nil
-  if not habit and traffic.count < 3 then return nil, "unasked", "no slot came that suits the question" end
+  if not habit and (traffic.count < 3 or traffic.lacks_votes()) then return nil, "unasked", "no slot came that suits the question" end
   if not habit then return nil, "unasked", { reason = "description", hopeless = true, text = "no message is read as a " .. q.phase } end
   b.is_collected = not q.step or not habit.is_broadcast and not c.gossips
   if b.is_collected and (q.restarts or q.group) then return nil, "skipped", "the votes go to a collector" end

@@ -135,6 +135,7 @@ local function await_slots(c, condition, slots, timeout)
   local count, decided, began = traffic.count, nil, c.now
   local function is_in_vain()
     if c.now < began + c.view_timeout then return false end
+    if traffic.lacks_votes() then return true end
     if traffic.count > count then return traffic.count > count + slots end
     decided = decided and decided >= 0 and decided or find_front(c)
     return decided >= 0 and find_front(c) > decided + SLOTS_MAX

@@ -178,6 +178,10 @@ function traffic.last_activity(node) return active[node] or 0 end
 ---@return Habit? habit nil if no vote of the phase was seen
 function traffic.habit(phase) return habits[phase] end
 
+---Whether several slots have passed without a vote.
+---@return boolean
+function traffic.lacks_votes() return traffic.count > 8 and not next(habits) end
+
 ---Whether any replica has reported a decision.
 ---@param c table
 ---@return boolean
@@ -199,7 +203,7 @@ function traffic.explain(c, text)
       "the replicas decide, but no message is read as a proposal with a value and a view or sequence number" or
       "no proposal and no decision was read: the cluster may lack a load, or the protocol file a row" }
   elseif not next(habits) then
-    found = { hopeless = true, text = "no message is read as a vote" }
+    found = { hopeless = true, text = "no message is read as a vote; a row for the answers of calls needs `answer = true`" }
   end
   if not found then return { text = text, reason = "turncoat" } end
   return { text = text .. ": " .. found.text, reason = "description", variant = found.variant, hopeless = found.hopeless }
