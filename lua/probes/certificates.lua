@@ -26,6 +26,7 @@ local function list_series(list, step, of, rank)
   end
   for i, doubt in ipairs(proofs.doubts) do
     add(doubt.name, "with " .. doubt.text:format(of), with_signers(of, doubt.fill))
+    list[#list].is_short = doubt.name == "short"
     list[#list].unless = i > 2 and series .. "-short" or nil
   end
   if rank > 1 then add("other-slot", "of an earlier slot", of_earlier_slot, function(_, o) return o.earlier end) end

@@ -92,7 +92,8 @@ local function attempt(c, q)
   if not doubtful then return "skipped", s, why end
   local is_genuine = doubtful == genuine -- it is doubtful only if it brings no view changes, and the subject has none
   local proposal = s:await(is_proposal_after(genuine), c.view_timeout / 4) -- something to vote for
-  s:give_doubtful(doubtful, is_genuine and s.next_leader or traitor, genuine, is_genuine and { "moment" } or q.differs)
+  local differs = is_genuine and { "moment" } or proofs.choose_respects(c, q, genuine)
+  s:give_doubtful(doubtful, is_genuine and s.next_leader or traitor, genuine, differs)
   proposal = proposal or s:await(is_proposal_after(genuine), c.view_timeout / 4)
   if proposal then s:give(proposal) end
   local outcome = trial.observe(s, q, function()
@@ -193,7 +194,8 @@ local function list_questions(c)
     if is_carried or i == 1 then
       add(doubt.name, "a new view with " .. doubt.text:format("view change"),
           { make = with_signers(doubt.fill, not is_carried), leads = true, is_unasked = not is_carried,
-            differs = { "certificates" }, unless = i > 2 and "new-view-short" or nil })
+            differs = { "certificates" }, of = "view_change", is_short = doubt.name == "short",
+            unless = i > 2 and "new-view-short" or nil })
     end
   end
   if is_carried and rules.adopts then

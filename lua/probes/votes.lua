@@ -6,6 +6,7 @@ local names, traffic = probe.use "names", probe.use "traffic"
 -- and the control is not signed anew, which tells whether the signature was at fault.
 local stagings = {}
 local NEXT_STAGING = { usual = "others", others = "untouched" }
+local starts_slowly = false -- a subject took no step right after its restart
 local shows_own = {} -- by series: the subject's own vote crossed the wire in the twin
 
 local function vote_as_leader(_, b)
@@ -83,6 +84,19 @@ local function read_leaders_habit(c, q, b)
   return c.rules.proposal_votes or not sends_vote, variant or nil
 end
 
+local function list_counted(s, q, b)
+  return stagings[q.series] and b.implied or ballots.join(b.implied, { s.subject })
+end
+
+-- A collector may call the next replica only when it has an answer. So answers pass as they come, until one more would be a quorum.
+local function is_passed_on(c, s, q, b, m)
+  local author = scene.author(m)
+  if not b.passed or author == b.traitor or b.votes[author] then return false end
+  if c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { author }), q.phase, s.sequence) then return false end
+  b.passed[#b.passed + 1], b.votes[author] = author, m:copy()
+  return true
+end
+
 -- The subject gets the proposal and the votes of earlier phases. Where the proposal counts as the leader's vote, it also gets a vote
 -- that the leader sends beside it, since a program may count either.
 local function route(c, s, q, b, m)
@@ -93,7 +107,9 @@ local function route(c, s, q, b, m)
   if m.kind == "propose" and scene.phase(c, m) == c.rules.phases[1] or s:is_part(m) then return "pass" end
   if m.kind ~= "vote" then return end
   local author, rank = scene.author(m), premises.rank(c.rules, q.phase)
-  if s:is_vote(m, q.phase) then return (b.is_open or author == b.implied[1]) and author ~= b.traitor and "pass" or "keep" end
+  if s:is_vote(m, q.phase) then
+    return ((b.is_open or author == b.implied[1]) and author ~= b.traitor or is_passed_on(c, s, q, b, m)) and "pass" or "keep"
+  end
   if author == b.traitor then b.other_phase = b.other_phase or m:copy() end
   local is_spared = author == b.traitor and q.needs == "other_phase" and not stagings[q.series]
   return (premises.rank(c.rules, scene.phase(c, m)) or rank) < rank and not is_spared and "pass" or "keep"
@@ -119,6 +135,7 @@ local function open(c, q, b)
   end)
   if not s then return nil end
   b.proposal, b.votes, b.other_phase, s.variant = s.proposal, {}, nil, variant
+  b.passed = b.is_collected and traffic.has_answers and not q.by_heads and {} or nil
   watch(c, s, q, b)
   s:isolate(function(m) return route(c, s, q, b, m) end)
   return s
@@ -128,7 +145,7 @@ end
 local function divide(c, s, q, b)
   local function is_quorum(nodes) return c:is_quorum(nodes, q.phase, s.sequence) end
   local others, chosen = {}, nil
-  local counted = stagings[q.series] and b.implied or ballots.join(b.implied, { s.subject })
+  local counted = list_counted(s, q, b)
   local function is_ready()
     local has_all = #b.implied + #others + 2 >= #scene.members(c, s.sequence) + (q.group and 1 or 0)
     local pivot = q.group == "leader" and others[#others] or b.traitor
@@ -153,6 +170,16 @@ local function divide(c, s, q, b)
   return chosen
 end
 
+-- As divide, where the subject has got the answers that came first.
+local function await_last_answer(c, s, q, b)
+  b.vote = s:await(function(m) return s:is_vote(m, q.phase) and scene.author(m) == b.traitor end)
+  local function is_short_by_one()
+    return c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { b.traitor }), q.phase, s.sequence)
+  end
+  b.needs_traitor = true -- the collector may have given up the other calls by the time of the control
+  return b.vote and c:await(is_short_by_one, c.view_timeout) and b.passed or nil
+end
+
 -- Completes the ballot, once the subject has the chosen votes.
 local function complete(c, s, q, b, chosen)
   local has = { [s.subject] = true, [b.traitor] = true, [b.implied[1] or b.traitor] = true }
@@ -164,11 +191,14 @@ local function complete(c, s, q, b, chosen)
   if stagings[q.series] then b.own = nil end -- sent back, it would rightly count
 end
 
--- The subject gets everything again. It must take the slot up as it was, which a replica need not do.
+-- The subject gets everything again. It must take the slot up as it was, which a replica need not do. One that did not may have been
+-- starting still: the next try waits until it repeats its own vote.
 local function repeat_after_restart(c, s, q, b)
   local given = table.move(s.given, 1, #s.given, 1, {})
   c:await(trial.wait(c, q))
   if not s:restart(b.vote.from) then return false end
+  b.own = nil
+  if starts_slowly then c:await(function() return b.own end, scene.patience(c) / 2) end
   c:await(trial.wait(c, q))
   for _, m in ipairs(given) do
     if s:is_vote(m, q.phase) then s:give_doubtful(m, m.from, m, { "moment" }) else s:give(m) end
@@ -176,19 +206,30 @@ local function repeat_after_restart(c, s, q, b)
   return true
 end
 
+-- The replicas that may be the traitor. Of those that answer a collector's calls, the best is the one that completes its quorum.
+local function list_candidates(c, q, b, habit)
+  if q.group == "leader" then return { c:leader() } end
+  local candidates, voters = {}, { habit.collector }
+  for _, node in ipairs(b.is_collected and traffic.has_answers and habit.order or {}) do
+    voters[#voters + 1] = node
+    candidates[#candidates + 1] = c:is_quorum(voters, q.phase) and node or nil
+  end
+  for _, node in ipairs(c:backups()) do
+    candidates[#candidates + 1] = not (q.step and b.is_collected and node == habit.collector) and node or nil
+  end
+  return candidates
+end
+
 -- Chooses the traitor and a slot, in which the subject has one vote too few. Returns the scene, and an outcome with its reason if
 -- the question cannot be asked.
 local function stage(c, q, b)
   scene.study(c, function() return traffic.habit(q.phase) end)
-  local habit, candidates, s = traffic.habit(q.phase), {}, nil
+  local habit, s = traffic.habit(q.phase), nil
   if not habit and (traffic.count < 3 or traffic.lacks_votes()) then return nil, "unasked", "no slot came that suits the question" end
   if not habit then return nil, "unasked", { reason = "description", hopeless = true, text = "no message is read as a " .. q.phase } end
   b.is_collected = not q.step or not habit.is_broadcast and not c.gossips
   if b.is_collected and (q.restarts or q.group) then return nil, "skipped", "the votes go to a collector" end
-  for _, node in ipairs(q.group == "leader" and { c:leader() } or c:backups()) do
-    candidates[#candidates + 1] = not (q.step and b.is_collected and node == habit.collector) and node or nil
-  end
-  b.traitor = scene.betray(c, candidates)
+  b.traitor = scene.betray(c, list_candidates(c, q, b, habit))
   if not b.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
   for _ = 1, c.n do
     s = open(c, q, b)
@@ -200,12 +241,12 @@ local function stage(c, q, b)
   end
   if not s then return nil, "unasked", "no correct replica was sent votes" end
 
-  local chosen = divide(c, s, q, b)
+  local chosen = (b.passed and await_last_answer or divide)(c, s, q, b)
   if not chosen and b.vote then return s, "skipped", "the traitor's vote cannot be the one that is missing" end
   if not chosen then return s, "unasked", ("too few replicas sent a %s while the probe held the others back"):format(q.phase) end
   local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.sequence)
   if q.by_heads and not are_most then return s, "skipped", "most replicas always have most of the power" end
-  for _, node in ipairs(chosen) do s:give(b.votes[node]) end
+  for _, node in ipairs(b.passed and {} or chosen) do s:give(b.votes[node]) end
   complete(c, s, q, b, chosen)
   return s
 end
@@ -217,7 +258,7 @@ local function give_control(s, q, b, doubt)
     return s:give(remade or b.vote, b.traitor)
   end
   b.is_open, s.reads_once = true, b.needs_traitor
-  s:give_all(function(m) return s:is_vote(m, q.phase) and (b.needs_traitor or scene.author(m) ~= b.traitor) end)
+  s:give_all(function(m) return s:is_vote(m, q.phase) and (b.needs_traitor and not b.passed or scene.author(m) ~= b.traitor) end)
 end
 
 -- A twin without a step is staged in the next way. Its outcome then tells what the program needs.
@@ -250,8 +291,9 @@ local function attempt(c, q, doubt)
   end
   outcome = trial.observe(s, q, function() give_control(s, q, b, doubt) end)
   if not doubt then return judge_twin(s, q, outcome) end
-  if q.restarts and outcome == "never" then return "skipped", s, "it does not resume a slot after a restart" end
-  return outcome, s
+  if not q.restarts or outcome ~= "never" then return outcome, s end
+  starts_slowly = not starts_slowly and c:await(function() return b.own end, scene.patience(c) / 4) ~= nil
+  return starts_slowly and "again" or "skipped", s, "it does not resume a slot after a restart"
 end
 
 return probe "votes" {

@@ -9,13 +9,28 @@
 static const char text[] =
     "return protocol \"connections\" { schema = json { }, frame = connection { }, type = \"kind\",\n"
     "  says = { pass = other { }, drop = other { }, delay = other { }, two = other { }, "
-    "half = other { }, hold = other { }, free = other { } } }\n";
+    "half = other { }, hold = other { }, free = other { },\n"
+    "           send = other { }, vote = other { }, forge = other { } } }\n";
+
+static struct tc_unsent unsent; /* of node 1, at the latest message */
 
 /* The message's type is the verdict on it. */
 static int answer(struct fixture *f, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     const char *type = call->kind == TC_CALL_MESSAGE ? call->message->type : "";
-    if (strcmp(type, "drop") == 0) {
+    unsent = call->get_unsent(call->engine, 1);
+    if (strcmp(type, "send") == 0) {
+        plan->ops[plan->op_count++] =
+            (struct tc_op){.verb = TC_SEND, .from = 2, .to = 1, .frame = slice_of(REPLACE("0"))};
+        plan->ops[plan->op_count++] =
+            (struct tc_op){.verb = TC_SEND, .from = 2, .to = 1, .frame = slice_of(REPLACE("1"))};
+    } else if (strcmp(type, "vote") == 0 && call->is_answer(call->engine, call->message)) {
+        plan->verdict.verb = TC_HOLD;
+        plan->verdict.hold_name = TC_HOLD_ANSWER;
+    } else if (strcmp(type, "forge") == 0) {
+        plan->ops[plan->op_count++] =
+            (struct tc_op){.verb = TC_SEND, .from = 1, .to = 0, .frame = slice_of(REPLACE("2"))};
+    } else if (strcmp(type, "drop") == 0) {
         plan->verdict.verb = TC_DROP;
     } else if (strcmp(type, "delay") == 0) {
         plan->verdict.verb = TC_DELAY;
@@ -244,6 +259,63 @@ static void test_a_late_dial_fails(void **state)
     fixture_end(&f);
 }
 
+/* The world's reply to TC_ACT_OPEN. */
+static void open_own(struct fixture *f, uint32_t pair)
+{
+    assert_non_null(strstr(f->trace, "open 2 1\n"));
+    clear_trace(f);
+    step(f, (struct tc_event){.kind = TC_EV_ACCEPTED, .conn = TC_CONN_NEAR(pair), .from = 2, .to = 1, .is_own = true});
+    assert_non_null(strstr(f->trace, "dial"));
+}
+
+static void test_each_message_of_a_script_gets_a_connection_in_turn(void **state)
+{
+    struct fixture f;
+    begin_late(&f, NULL);
+    send_late(&f, 1, MESSAGE("send"));
+    open_own(&f, 2);
+    dialled(&f, 2);
+    expect_received(&f, 2, REPLACE("0"));
+    assert_null(strstr(f.trace, "open"));
+    closed(&f, TC_CONN_FAR(2), false);
+    open_own(&f, 3);
+    dialled(&f, 3);
+    expect_received(&f, 3, REPLACE("1"));
+    send_late(&f, 4, MESSAGE("pass"));
+    assert_int_equal(unsent.lost + unsent.waiting, 0);
+    fixture_end(&f);
+}
+
+static void test_a_message_without_a_connection_is_counted(void **state)
+{
+    struct fixture f;
+    begin_late(&f, NULL);
+    send_late(&f, 1, MESSAGE("send"));
+    open_own(&f, 2);
+    step(&f, (struct tc_event){.kind = TC_EV_DIAL_FAILED, .conn = TC_CONN_FAR(2), .text = "refused"});
+    assert_non_null(strstr(f.trace, "open 2 1\n"));
+    send_late(&f, 4, MESSAGE("pass"));
+    assert_int_equal(unsent.lost, 1);
+    assert_int_equal(unsent.waiting, 1);
+    fixture_end(&f);
+}
+
+static void test_a_message_takes_the_place_of_an_answer_on_hold(void **state)
+{
+    struct fixture f;
+    begin_late(&f, MESSAGE("pass"));
+    send_late(&f, 1, MESSAGE("vote")); /* no answer, so it passes */
+    dialled(&f, 1);
+    say_bytes(&f, TC_CONN_FAR(1), MESSAGE("vote"));
+    closed(&f, TC_CONN_FAR(1), false);
+    assert_int_equal(f.out_len[TC_CONN_NEAR(1)], 0);
+    send_late(&f, 2, MESSAGE("forge"));
+    assert_same_bytes((struct tc_slice){f.out[TC_CONN_NEAR(1)], f.out_len[TC_CONN_NEAR(1)]}, slice_of(REPLACE("2")));
+    assert_non_null(strstr(f.trace, "close 2\n"));
+    assert_null(strstr(f.trace, "open"));
+    fixture_end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +329,9 @@ int main(void)
         cmocka_unit_test(test_a_message_on_hold_keeps_its_connection),
         cmocka_unit_test(test_a_receiver_that_speaks_first),
         cmocka_unit_test(test_a_late_dial_fails),
+        cmocka_unit_test(test_each_message_of_a_script_gets_a_connection_in_turn),
+        cmocka_unit_test(test_a_message_without_a_connection_is_counted),
+        cmocka_unit_test(test_a_message_takes_the_place_of_an_answer_on_hold),
     };
     return cmocka_run_group_tests(tests, open_folder, close_folder);
 }

@@ -401,7 +401,7 @@ static void test_changed(void **state)
     }
 }
 
-/* Scripted requests look like the node's own; their answers are discarded. */
+/* Scripted requests look like the node's own; their answers are handed out, and reach no node. */
 static void test_scripted(void **state)
 {
     for (uint64_t delivery = 0; delivery < DELIVERIES; delivery++) {
@@ -413,6 +413,7 @@ static void test_scripted(void **state)
         say(0, PREPARE);
         expect_got(1, "");
         say(1, NO);
+        assert_non_null(strchr(l.trace, '<'));
         expect_got(1, PREPARE);
         expect_got(0, "");
         send_call(&l, 1, (struct tc_http_call){.part = TC_CALL_REQUEST, .path = text("/commit"), .body = text("{}")});

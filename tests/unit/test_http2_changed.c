@@ -176,7 +176,8 @@ static void test_scripted(void **state)
     assert_string_equal(server.streams[1].headers, ":method=POST :scheme=http :path=/x :authority=localhost "
                                                    "content-type=application/grpc te=trailers |");
     assert_string_equal(messages(&server, 1), "01 ");
-    answer(1, "discarded", "0");
+    answer(1, "own", "0");
+    assert_non_null(strstr(l.trace, "own"));
     const int32_t id = call_path("/x", "a", false);
     exchange();
     send_call(&l, 1, (struct tc_http_call){.part = TC_CALL_REQUEST, .path = text("/x"), .body = text("2")});

@@ -22,7 +22,11 @@
 #define FOUND(t, text)           "{\"oracle\":\"justification\",\"time_ns\":" #t ",\"text\":\"" text "\"}"
 #define VIOLATED(found)                                                                                                \
     "{\"traitors\":[1],\"note_kinds\":[],\"oracles\":[{\"status\":\"violated\",\"findings\":[" found "]}]}"
-#define CLEAN "{\"traitors\":[1]}"
+#define STAGED(t)  QUESTION(t) TABLE(t, "experiment", "")
+#define DOUBTED(t) STAGED(t) TABLE(t, "doubt", "")
+#define HALT       FINDING("bounded-recovery", "\"property\":\"liveness\"")
+#define CRASH      FINDING("crashes", "\"property\":\"liveness\"")
+#define CLEAN      "{\"traitors\":[1]}"
 
 static char dir[] = "/tmp/tc-probe-XXXXXX";
 
@@ -131,6 +135,27 @@ static void test_findings_are_told_apart_by_rule_and_cause(void **state)
     tc_probe_outcome_free(&outcome);
 }
 
+static void test_what_the_staging_causes_is_no_finding(void **state)
+{
+    static const struct {
+        const char *observations, *result, *answers, *reasons, *findings;
+    } rows[] = {
+        {ASKED(10, "refused"), VIOLATED(HALT), "refused", "", ""},
+        {ASKED(20, "refused"), VIOLATED(HALT), "refused", "", "bounded-recovery"},
+        {STAGED(10) PANIC(15, "\"node\":2"), VIOLATED(CRASH), "inconclusive", "replica", ""},
+        {DOUBTED(10) PANIC(15, "\"node\":2"), VIOLATED(CRASH), "stuck", "", ""},
+        {DOUBTED(5) ANSWERED(5, "refused", "") STAGED(10) PANIC(15, "\"node\":2"), VIOLATED(CRASH),
+         "refused inconclusive", " replica", "crashes"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct tc_probe_outcome outcome = read_run(rows[i].observations, rows[i].result);
+        assert_string_equal(join(outcome.answers, "answer"), rows[i].answers);
+        assert_string_equal(join(outcome.answers, "reason"), rows[i].reasons);
+        assert_string_equal(join(outcome.findings, "oracle"), rows[i].findings);
+        tc_probe_outcome_free(&outcome);
+    }
+}
+
 static void test_a_run_without_a_question_is_an_error(void **state)
 {
     struct tc_probe_outcome outcome;
@@ -145,14 +170,22 @@ static void test_a_run_without_a_question_is_an_error(void **state)
 /* ---- lanes ---- */
 
 /* Gets the answers as $0, a letter for each question: r, a, s and i as their words; S and I: stuck and inconclusive
- * only after another question. The options of the run follow. */
-static const char fake_run[] = "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
-                               "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
-                               "  case $(echo \"$0\" | cut -c$q)$later in a*) w=accepted;; s*|S+) w=stuck;;\n"
-                               "    i*|I+) w=inconclusive;; *) w=refused;; esac\n"
-                               "  printf '" ASKED(1, "%s") "' $w\n"
-                                                           "  [ $w = refused ] || break; later=+\n"
-                                                           "done >observations.jsonl\n";
+ * only after another question; d and t: accepted and stuck by a doubtful message; D and T: also without it; h: open and
+ * hopeless. The options of the run follow. */
+#define PRINT_QUESTION "printf '" QUESTION(1) "'"
+#define PRINT_DOUBT    "printf '" TABLE(1, "doubt", "") "'"
+#define PRINT_ANSWER   "printf '" ANSWERED(1, "%s", "%s") "'"
+static const char fake_run[] =
+    "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
+    "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
+    "  letter=$(echo \"$0\" | cut -c$q) more=; " PRINT_QUESTION "\n"
+    "  case $letter in [dDtT]) " PRINT_DOUBT ";; esac\n"
+    "  case $letter${10} in [dt]control=$q) letter=r;; esac\n"
+    "  case $letter$later in [adD]*) w=accepted;; [stT]*|S+) w=stuck;; i*|I+) w=inconclusive;;\n"
+    "    h*) w=inconclusive more=',\"reason\":\"description\",\"hopeless\":true';; *) w=refused;; esac\n"
+    "  " PRINT_ANSWER " $w $more\n"
+    "  [ $w = refused ] || break; later=+\n"
+    "done >observations.jsonl\n";
 
 static struct tc_probe_plan plan;
 
@@ -177,7 +210,8 @@ static json_t *ask(const char *letters, uint32_t jobs, bool can_renew)
                                              .repeat_with = "--seed 1",
                                              .waived = "p/z",
                                              .jobs = jobs,
-                                             .can_renew = can_renew};
+                                             .can_renew = can_renew,
+                                             .can_repeat = can_renew};
     json_t *result = json_object();
     assert_int_equal(tc_probe_ask(&request, &plan, result), 0);
     tc_probe_plan_free(&plan);
@@ -205,6 +239,34 @@ static void test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster(voi
     assert_string_equal(get_member(result, 2, "repeat"), "turncoat probe p --ask a,b,c --seed 1");
     assert_string_equal(get_member(result, 3, "repeat"), "turncoat probe p --ask c,d --seed 1");
     assert_int_equal(tc_json_integer(result, "runs"), 2);
+    json_decref(result);
+}
+
+static void test_a_finding_stands_only_if_its_control_run_lacks_it(void **state)
+{
+    make_plan("rdDtTr");
+    json_t *result = ask("rdDtTr", 1, true);
+    const json_t *questions = json_object_get(result, "questions");
+    assert_string_equal(join(questions, "answer"), "refused accepted inconclusive stuck inconclusive refused");
+    assert_string_equal(join(questions, "reason"), "  turncoat  turncoat ");
+    assert_true(tc_json_true(json_array_get(questions, 1), "confirmed"));
+    assert_false(tc_json_has(json_array_get(questions, 2), "confirmed"));
+    json_decref(result);
+
+    make_plan("D"); /* a cluster that runs already has no second run */
+    result = ask("D", 1, false);
+    assert_string_equal(get_member(result, 0, "answer"), "accepted");
+    assert_int_equal(tc_json_integer(result, "runs"), 1);
+    json_decref(result);
+}
+
+static void test_a_hopeless_question_ends_its_lane_with_its_reason(void **state)
+{
+    make_plan("hrr");
+    json_t *result = ask("hrr", 1, true);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"), "inconclusive not asked not asked");
+    assert_string_equal(join(json_object_get(result, "questions"), "reason"), "description description description");
+    assert_int_equal(tc_json_integer(result, "runs"), 1);
     json_decref(result);
 }
 
@@ -271,7 +333,8 @@ static void test_the_exit_code_is_that_of_the_heaviest_answer(void **state)
 
 static void test_texts_of_users_stay_texts(void **state)
 {
-    static const char *const keys[] = {"probe", "name", "text", "detail", "violation", "because", "run", "repeat"};
+    static const char *const keys[] = {"probe",   "name", "text",   "detail",  "violation",
+                                       "because", "run",  "repeat", "variant", "reason"};
     static const char evil[] = "\"><svg onload=x>\033[2J";
     struct tc_buf page = {0}, junit = {0}, table = {0};
     json_t *question = json_pack("{ss s[s]}", "answer", "accepted", "evidence", evil);
@@ -312,8 +375,11 @@ int main(void)
         cmocka_unit_test(test_answers_are_overruled_by_what_else_happened),
         cmocka_unit_test(test_a_finding_is_unprovoked_by_its_field),
         cmocka_unit_test(test_findings_are_told_apart_by_rule_and_cause),
+        cmocka_unit_test(test_what_the_staging_causes_is_no_finding),
         cmocka_unit_test(test_a_run_without_a_question_is_an_error),
         cmocka_unit_test(test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster),
+        cmocka_unit_test(test_a_finding_stands_only_if_its_control_run_lacks_it),
+        cmocka_unit_test(test_a_hopeless_question_ends_its_lane_with_its_reason),
         cmocka_unit_test(test_a_question_waits_for_the_one_that_it_depends_on),
         cmocka_unit_test(test_a_running_cluster_is_not_asked_after_a_finding),
         cmocka_unit_test(test_the_exit_code_is_that_of_the_heaviest_answer),

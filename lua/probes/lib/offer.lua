@@ -1,5 +1,6 @@
 -- The scene for doubtful messages of a leader: the subject gets one in place of the genuine message, which follows as the control.
-local premises, scene, traffic, trial = probe.use "premises", probe.use "scene", probe.use "traffic", probe.use "trial"
+local premises, proofs, scene = probe.use "premises", probe.use "proofs", probe.use "scene"
+local traffic, trial = probe.use "traffic", probe.use "trial"
 
 local offer = {}
 
@@ -121,7 +122,7 @@ function offer.attempt(c, q, doubt, suits, see)
   if doubt then
     doubtful, why = trial.make(doubt, c, o)
     if not doubtful then return "skipped", s, why end
-    s:give_doubtful(doubtful, o.traitor, q.made_from and o[q.made_from] or o.genuine, q.differs)
+    s:give_doubtful(doubtful, o.traitor, q.made_from and o[q.made_from] or o.genuine, proofs.choose_respects(c, q, o.genuine))
     offer.give_parts(s)
   end
   outcome = trial.observe(s, q, function()

@@ -1,5 +1,5 @@
 -- Certificates that fall just short of a quorum. The view changes in a new view count as a certificate here.
-local ballots, names = probe.use "ballots", probe.use "names"
+local ballots, names, traffic = probe.use "ballots", probe.use "names", probe.use "traffic"
 
 local proofs = {}
 
@@ -17,6 +17,23 @@ function proofs.find(c, m, of)
   return nil, "it carries no certificate whose signers the description names (`carries`, `signers`)"
 end
 
+-- A sender may leave its own entry out, since its message stands for that: it counts where the others need it for a quorum.
+local function list_implied(c, m, of, signers)
+  local author = traffic.author(m)
+  return not c:is_quorum(signers, of) and c:is_quorum(ballots.join(signers, { author }), of) and { author } or {}
+end
+
+---In what a question's message differs from the genuine one. If the sender's own certificate is no quorum, that is doubtful as it is.
+---@param c table
+---@param q Question
+---@param genuine Message
+---@return Respect[]
+function proofs.choose_respects(c, q, genuine)
+  local found = q.is_short and proofs.find(c, genuine, q.of)
+  local is_short = found and not c:is_quorum(ballots.join(found.signers, { traffic.author(genuine) }), q.of)
+  return is_short and { "moment", "certificates" } or q.differs
+end
+
 ---The message with other signers in its certificate.
 ---@param c table
 ---@param m Message
@@ -27,7 +44,8 @@ end
 function proofs.change(c, m, of, fill)
   local found, which = proofs.find(c, m, of)
   if not found then return nil, which end
-  local short = ballots.fall_short(c, function(nodes) return c:is_quorum(nodes, of) end, {}, found.signers)
+  local short = ballots.fall_short(c, function(nodes) return c:is_quorum(nodes, of) end, list_implied(c, m, of, found.signers),
+                                   found.signers)
   local signers = fill(c, short, found.signers)
   if not signers then return nil, "all replicas have signed" end
   local changed, why = m:with_signers(signers, which)

@@ -18,6 +18,7 @@ local AHEAD_MAX = 64
 ---@class Habit how the replicas cast the votes of one phase
 ---@field last table<integer, { value: any, to: integer }> by replica: its latest
 ---@field sample Message one of them
+---@field order integer[] the latest voters, in the order of their votes
 ---@field collector integer the receiver of the latest vote
 ---@field is_broadcast? boolean a vote went to several replicas
 ---@field has_other_collector? boolean a vote went to a replica that was not the latest to propose
@@ -98,11 +99,17 @@ end
 
 local function note_vote(c, m)
   local phase, value = traffic.phase(c, m), m:has("value") and m.value
-  local habit = habits[phase] or { last = {}, sample = m:copy() }
+  local habit = habits[phase] or { last = {}, order = {}, sample = m:copy() }
   local last = habit.last[m.from]
   habits[phase], habit.collector, traffic.voted[m.from] = habit, m.to, traffic.count
   if habit.is_broadcast and habit.has_leaders_vote then return end
   if last and last.value == value and last.to ~= m.to then habit.is_broadcast = true end
+  if not last or last.value ~= value then
+    for i = #habit.order, 1, -1 do
+      if habit.order[i] == m.from then table.remove(habit.order, i) end
+    end
+    habit.order[#habit.order + 1] = m.from
+  end
   habit.last[m.from] = { value = value, to = m.to }
   if not newest or value ~= newest.value then return end
   habit.has_leaders_vote = habit.has_leaders_vote or m.from == newest.author

@@ -18,6 +18,8 @@ local waits, twins = {}, {} -- by series: seconds; how the subject recovered fro
 ---@field is_last? boolean no other question can follow it in a run
 ---@field wait? number the first wait, in view timers
 ---@field differs? Respect[] in what the doubtful message differs from the genuine one
+---@field of? string what its certificate is made of: a phase, or "view_change"
+---@field is_short? boolean that certificate has one signer too few
 ---@field doubt? function|true makes the doubtful message; without one the question is its own twin
 
 ---@alias Outcome "early"|"prompt"|"slow"|"never"|"unasked"|"skipped"|"again" again: the next try is staged otherwise
@@ -111,6 +113,7 @@ local function judge(c, q, s, outcome, doubt, details)
   details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
   if outcome == "skipped" then return outcome, { text = s.why, alone = details.alone } end
   if outcome == "unasked" then return "inconclusive", trial.explain(c, s.why, details) end
+  if outcome == "again" and q.restarts and state ~= "recovered" then return "skipped", { text = s.why, alone = true } end
   if outcome == "again" then return state == "recovered" and outcome or "inconclusive", trial.explain(c, s.why, details) end
   if not doubt and outcome ~= "never" then twins[q.series] = state end
   if state == "stuck" and doubt and not q.restarts and twins[q.series] == "recovered" then
