@@ -104,6 +104,20 @@ static void test_signatures(void **state)
     }
 }
 
+static void test_a_new_signature_keeps_its_prefix(void **state)
+{
+    const struct tc_protocol *p = tc_protocol_find("signed-ed25519");
+    const struct tc_slice line =
+        slice_of("{\"type\":\"vote\",\"view\":1,\"seq\":2,\"digest\":\"" DIGEST "\",\"node\":1,\"sig\":\"0x00\"}\n");
+    struct tc_message out;
+    tc_arena_reset(&arena);
+    const struct tc_message m = decode_from(p, tc_arena_copy(&arena, line), 1);
+    assert_int_equal(p->sign(p, &env, &m, 1, &arena, &out), 0);
+    assert_int_equal(out.statements[0].signature.len, 2 + 128);
+    assert_memory_equal(out.statements[0].signature.data, "0x", 2);
+    assert_int_equal(p->verify(p, &env, &out.statements[0]), 0);
+}
+
 static void test_missing_key(void **state)
 {
     const struct tc_protocol *p = tc_protocol_find("signed-ed25519");
@@ -244,6 +258,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_signatures),
         cmocka_unit_test(test_a_key_of_another_kind_is_refused),
+        cmocka_unit_test(test_a_new_signature_keeps_its_prefix),
         cmocka_unit_test(test_missing_key),
         cmocka_unit_test(test_second),
         cmocka_unit_test(test_no_second),

@@ -67,10 +67,29 @@ static struct tc_slice skip_zeros(struct tc_slice number)
     return number;
 }
 
+/* Puts "0x" in front of the digits, if the present signature has it. */
+static int keep_prefix(const struct tc_signing *signing, const struct tc_parts *parts, struct tc_fields message,
+                       struct tc_slice *digits, struct tc_arena *arena)
+{
+    struct tc_slice present = {NULL, 0};
+    if (tc_path_get_bytes(&signing->into, parts, message, &present) != 0 || present.len < 2 ||
+        memcmp(present.data, "0x", 2) != 0)
+        return 0;
+    uint8_t *text = tc_arena_alloc(arena, digits->len + 2);
+    if (!text)
+        return TC_ELIMIT;
+    memcpy(text, present.data, 2);
+    memcpy(text + 2, digits->data, digits->len);
+    *digits = (struct tc_slice){text, digits->len + 2};
+    return 0;
+}
+
 int tc_signature_set(const struct tc_signing *signing, const struct tc_parts *parts, struct tc_fields message,
                      struct tc_slice signature, struct tc_arena *arena)
 {
     int rc = signing->in_text ? tc_text_encode(signature, signing->in_hex, arena, &signature) : 0;
+    if (rc == 0 && signing->in_text && signing->in_hex)
+        rc = keep_prefix(signing, parts, message, &signature, arena);
     if (rc != 0 || signing->into_s.count == 0)
         return rc != 0 ? rc : set_field(&signing->into, parts, message, signature, signing->in_text, arena);
     const struct tc_slice first = {signature.data, NUMBER_SIZE}, second = {signature.data + NUMBER_SIZE, NUMBER_SIZE};
