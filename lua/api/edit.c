@@ -55,7 +55,8 @@ static int renew_and_close(lua_State *L, struct tc_edit *e, uint16_t signer, con
         rc = editor_of(e)->renew(e);
         rc = rc != 0 ? rc : tc_edit_commit(e);
     }
-    if (rc != 0 || !ledger || !tc_nodeset_has(&ledger->traitors, signer))
+    /* Without its entries, an unsigned certificate may no longer be of any row. */
+    if (rc != 0 || !ledger || !tc_nodeset_has(&ledger->traitors, signer) || e->m.statements[0].kind == TC_KIND_OTHER)
         return tc_lua_edit_close(L, e, what, rc);
     tc_sandbox_charge(L, 1000);
     rc = tc_forge_sign(e->protocol, e->env, ledger, &e->m, signer, e->arena, &made, &err);

@@ -2,6 +2,13 @@
 local offer, premises, proofs, trial = probe.use "offer", probe.use "premises", probe.use "proofs", probe.use "trial"
 local scene, traffic = probe.use "scene", probe.use "traffic"
 
+-- By question, where more differs than the certificate. An empty one may no longer be read as a certificate at all.
+local RESPECTS = {
+  ["empty"]       = { "certificates", "type", "slot" },
+  ["other-slot"]  = { "content", "certificates", "slot" },
+  ["other-phase"] = { "certificates", "type" },
+}
+
 local function with_signers(of, fill)
   return function(c, o) return proofs.change(c, o.genuine, of, fill) end
 end
@@ -13,7 +20,11 @@ end
 
 local function of_earlier_slot(_, o)
   if o.genuine.kind ~= "certificate" then return o.genuine:with_certificate(o.earlier) end
-  return o.earlier -- the certificate is the whole message
+  local head = {} -- the certificate is the whole message: the earlier votes get the head of this slot
+  for _, key in ipairs { "view", "sequence", "value" } do head[key] = o.genuine:has(key) and o.genuine[key] or nil end
+  local m = trial.make(o.earlier.with, o.earlier, head)
+  if not m or m.value ~= o.genuine.value then return o.earlier end
+  return o.genuine:spoil() and m:sign(o.traitor) or m
 end
 
 local function list_series(list, step, of, rank)
@@ -21,7 +32,7 @@ local function list_series(list, step, of, rank)
   local function add(name, text, doubt, suits)
     list[#list + 1] = { name = series .. "-" .. name, text = step .. " on a certificate " .. text, doubt = doubt, suits = suits,
                         group = "leader", series = series, step = step, of = of, reads_once = true, limit = 300,
-                        differs = { "certificates", name == "other-slot" and "slot" or name == "other-phase" and "type" or nil },
+                        differs = RESPECTS[name] or { "certificates" },
                         remake = with_signers(of, proofs.keep) }
   end
   for i, doubt in ipairs(proofs.doubts) do

@@ -291,7 +291,7 @@ local function attempt(c, q, doubt)
   end
   outcome = trial.observe(s, q, function() give_control(s, q, b, doubt) end)
   if not doubt then return judge_twin(s, q, outcome) end
-  if not q.restarts or outcome ~= "never" then return outcome, s end
+  if not q.restarts or outcome ~= "never" then return outcome, s, outcome == "early" and b.remark or nil end
   starts_slowly = not starts_slowly and c:await(function() return b.own end, scene.patience(c) / 4) ~= nil
   return starts_slowly and "again" or "skipped", s, "it does not resume a slot after a restart"
 end

@@ -1,5 +1,5 @@
 /* Connections that turncoat opens itself, each for one message of a script. They serve links without a lasting
- * connection: where a node reads one message from each, or is called over HTTP.
+ * connection: where a node reads one message from each, is called over HTTP, or was never dialled by the sender.
  *
  * Such a pair has no near side. The messages are sent one after the other, so that they keep their order and do not
  * overflow the receiver's backlog. What the receiver answers is shown to the script and the oracles, and goes nowhere.
@@ -35,6 +35,22 @@ void tc_engine_own_learn(struct tc_engine *e, const struct tc_pair *pair)
         ++*singles;
 }
 
+void tc_engine_own_note_first(struct tc_engine *e, const struct tc_lane *lane, enum tc_kind kind)
+{
+    if (lane->from >= TC_REPLICAS_MAX || lane->to >= TC_REPLICAS_MAX)
+        return;
+    tc_nodeset_add(&e->own.dialled[lane->from], lane->to);
+    e->own.has_openings |= kind == TC_KIND_OTHER;
+}
+
+/* Whether `from` would dial `to` for its first message, and has had none so far: a backup, where votes go to the
+ * leader. */
+static bool is_undialled(const struct tc_engine *e, uint16_t from, uint16_t to)
+{
+    const struct tc_nodeset *dialled = &e->own.dialled[from];
+    return e->has_mutual_dials && !e->own.has_openings && !tc_nodeset_empty(dialled) && !tc_nodeset_has(dialled, to);
+}
+
 bool tc_engine_reads_one_message(const struct tc_engine *e, uint16_t node)
 {
     return e->protocol->is_whole_connection || (node < TC_REPLICAS_MAX && e->own.singles[node] == SINGLES_MIN);
@@ -60,7 +76,7 @@ bool tc_engine_own_is_needed(struct tc_engine *e, uint16_t from, uint16_t to, st
         (has_near_lane || !transport))
         return false;
     if (!transport)
-        return tc_engine_reads_one_message(e, to);
+        return tc_engine_reads_one_message(e, to) || (!has_near_lane && is_undialled(e, from, to));
     if (frame.len > 0 && get_role(e, frame) != TC_ROLE_REQUEST)
         return false;
     return tc_engine_reads_one_message(e, to) || (frame.len > 0 && !has_near_lane);

@@ -177,6 +177,7 @@ static void test_scripted(void **state)
                                                    "content-type=application/grpc te=trailers |");
     assert_string_equal(messages(&server, 1), "01 ");
     answer(1, "own", "0");
+    exchange();
     assert_non_null(strstr(l.trace, "own"));
     const int32_t id = call_path("/x", "a", false);
     exchange();

@@ -11,6 +11,7 @@ local ballots = {}
 ---@field counted? Message a vote of another replica that it has
 ---@field own? Message its own vote
 ---@field proposal? Message
+---@field remark? string for the answer, if the doubtful vote is accepted
 ---@field is_collected? boolean the votes go to the subject alone
 ---@field earlier? Message the traitor's vote for an earlier slot
 ---@field other_phase? Message the traitor's vote in another phase of the slot
@@ -89,6 +90,7 @@ ballots.doubts = {
     if b.counted and traffic.has_answers and b.is_collected then return nil, "a call gets one answer" end
     if b.counted then return b.counted, b.counted.from end
     if not b.own then return nil, "a quorum needs only one vote of another replica" end
+    b.remark = "its own, sent back to it, since it has no other"
     return relay(b.own, b.subject)
   end },
   { name = "relayed", text = "the same %s again, on another link", differs = { "moment" }, make = function(_, b)
@@ -97,7 +99,6 @@ ballots.doubts = {
   end },
   { name = "own", text = "its own %s, sent back to it", differs = { "moment" }, make = function(_, b)
     if not b.own then return nil, "its own vote does not cross the wire" end
-    if not b.counted then return nil, "asked as the vote that is counted twice" end
     return relay(b.own, b.subject)
   end },
   { name = "non-member", text = "a %s of a non-member", differs = { "signer", "signature" }, make = from_non_member },

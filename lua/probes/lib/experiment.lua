@@ -92,10 +92,15 @@ function experiment.check(doubt)
   end
 end
 
--- A refusal may be due to a signature that turncoat does not know of, and so has not renewed.
+-- A refusal may be due to a signature that turncoat does not know of, or makes wrongly. A twin shows the latter only for the
+-- genuine message's own signer.
 local function check_signing(doubt)
   for _, respect in ipairs(doubt.differs) do
     if respect == "signature" then return nil end
+  end
+  if doubt.differs[1] == "signer" and doubt.genuine:spoil() and not doubt.genuine:verify() then
+    return { answer = "inconclusive", reason = "description",
+             text = "genuine signatures do not verify: check `sign` in the protocol file, and the keys" }
   end
   local path = names.find_stale_signature(doubt.m, doubt.genuine)
   return path and { answer = "inconclusive", reason = "description",

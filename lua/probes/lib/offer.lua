@@ -109,7 +109,7 @@ function offer.attempt(c, q, doubt, suits, see)
   s.watch = function(m)
     if s.step or not offer.is_reply(s, m, q.step) then return end
     if doubtful and q.is_by_value and m.value ~= doubtful.value then return end
-    is_for_doubt = doubtful and doubtful:has("value") and doubtful.value ~= s.value and m.value == doubtful.value
+    is_for_doubt = doubtful and doubtful.kind == "propose" and doubtful:has("value") and doubtful.value ~= s.value and m.value == doubtful.value
     if is_for_doubt or (scene.compare(c, m, s) or m.value == s.value and 0 or -1) >= 0 then s.step = m:copy() end
   end
   function s.has_stepped()

@@ -373,10 +373,11 @@ function Scene:restart(from)
   c:await(c.view_timeout / 16)
   c:heal()
   c:restart(self.subject)
+  local call_at = traffic.has_answers and c.now + c.view_timeout / 4 -- for a call, turncoat opens a connection itself
   for _ = 1, 1000 do
     c:await(scene.patience(c) / 1000)
     experiment.forget_losses(c)
-    if c:is_connected(from, self.subject) then return true end
+    if c:is_connected(from, self.subject) or call_at and c.now > call_at then return true end
   end
   return false
 end
