@@ -132,12 +132,12 @@ static void describe_kind(const struct tc_unread_kind *kind, struct tc_text *t)
 
 bool tc_unread_describe(const struct tc_unread_account *account, struct tc_text *t)
 {
-    bool is_described[TC_UNREAD_KINDS_MAX] = {false};
+    bool is_named[TC_UNREAD_KINDS_MAX] = {false};
     for (uint32_t count = 0; account; count++) {
         const struct tc_unread_kind *largest = NULL;
         for (uint32_t i = 0; i < account->kind_count; i++) {
             const struct tc_unread_kind *kind = &account->kinds[i];
-            if (!is_described[i] && kind->what.weight != TC_UNREAD_HARMLESS &&
+            if (!is_named[i] && kind->what.weight != TC_UNREAD_HARMLESS &&
                 kind->sum.bytes > (largest ? largest->sum.bytes : 0))
                 largest = kind;
         }
@@ -149,7 +149,7 @@ bool tc_unread_describe(const struct tc_unread_account *account, struct tc_text 
         }
         tc_text_add(t, "%s", count > 0 ? ", " : "");
         describe_kind(largest, t);
-        is_described[largest - account->kinds] = true;
+        is_named[largest - account->kinds] = true;
     }
     return false;
 }
