@@ -60,6 +60,7 @@ static const char *const plain_calls[] = {
 static const int plain_numbers[] = {452, 453, 462};
 
 /* A call that has rules is trusted only if one of them fits. The last of a call's rules for a level names the value. */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the members are in the order of the table's columns */
 struct rule {
     const char *call;
     struct {

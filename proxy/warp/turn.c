@@ -93,8 +93,9 @@ static bool resume(struct turn *turn, int *status)
         t->call = NULL;
         t->deadline = NO_DEADLINE;
         t->has_wait_mask = false;
-        t->began_cpu_ns = t->slices = 0;
     }
+    if (calls > 0 && turn->alarm != IS_BUSY) /* else the watchdog has measured from after those calls */
+        t->began_cpu_ns = t->slices = 0;
     return has_stopped;
 }
 

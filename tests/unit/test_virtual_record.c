@@ -100,6 +100,12 @@ static void a_record_is_read_as_it_was_written(void **state)
         add_event(&then, i % TC_VIRTUAL_EVENT_KINDS, i % 2 ? "futex" : "", 1 + (uint64_t)i);
     then.mark_count = TC_VIRTUAL_MARKS_MAX;
     then.file_count = TC_VIRTUAL_FILES_MAX;
+    then.doubts[0] = then.events[TC_VIRTUAL_UNEMULATED];
+    then.doubt_count = 1;
+    then.standstill.has_happened = true;
+    then.standstill.node = 2, then.standstill.thread_id = 4711, then.standstill.at_ns = 64000000;
+    snprintf(then.standstill.thread, sizeof then.standstill.thread, "worker");
+    snprintf(then.standstill.call, sizeof then.standstill.call, "semtimedop");
     then.real_ns = 99;
     json_t *written = tc_virtual_json(&then);
     tc_virtual_read(written, &now);

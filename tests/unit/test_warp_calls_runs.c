@@ -370,6 +370,29 @@ static void without_namespaces_the_reason_is_named(void **state)
     check_refusal(SCMP_SYS(unshare), "namespace");
 }
 
+/* ---- a JVM ---- */
+
+static void execute_as(const char *name, const char *wanted)
+{
+    char folder[] = "/tmp/turncoat-warp-XXXXXX", command[256], said[64] = "";
+    check(mkdtemp(folder));
+    tc_warp_set_scratch(folder);
+    snprintf(command, sizeof command, "cd %s && cp /bin/echo %s && exec ./%s Main", folder, name, name);
+    FILE *output = popen(command, "r"); /* NOLINT(cert-env33-c) */
+    check(output && fgets(said, sizeof said, output) && pclose(output) == 0);
+    check_equal(strcmp(said, wanted), 0);
+}
+
+static void a_jvm_waits_for_its_compiler(void)
+{
+    execute_as("java", "-Xbatch -Xbatch Main\n");
+}
+
+static void other_programs_keep_their_arguments(void)
+{
+    execute_as("javac", "Main\n");
+}
+
 /* ---- what must not be taken for a halt ---- */
 
 static void a_monotonic_deadline_may_be_decades_away(void)
@@ -434,6 +457,8 @@ int main(void)
         WARP_CASE(a_slow_disk_delays_only_the_thread_that_waits, .machine = {.sync_ns = WARP_HOUR}),
         WARP_CASE(a_slow_disk_delays_only_synchronous_writes, .machine = {.sync_ns = WARP_HOUR}),
         WARP_CASE(a_failing_disk_fails_only_synchronous_writes, .machine = {.sync_fails = true}),
+        WARP_CASE(a_jvm_waits_for_its_compiler, .host = NULL),
+        WARP_CASE(other_programs_keep_their_arguments, .host = NULL),
         WARP_CASE(a_monotonic_deadline_may_be_decades_away, .host = NULL),
         WARP_CASE(a_timerfd_outlives_the_descriptor_that_armed_it, .host = NULL),
         WARP_CASE(a_futex_is_shared_between_nodes, .host = post_from_another_node),
