@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "tests/lib/warp_case.h"
 
+#include <limits.h>
 #include <linux/futex.h>
 #include <semaphore.h>
 #include <setjmp.h>
@@ -356,6 +357,30 @@ static void a_computation_takes_no_virtual_time(void)
     check_range(warp_lap_ns(), 0, WARP_MS);
 }
 
+/* The real time for which the process has computed, in hundredths of a second: the 14th field of this file. */
+static long read_real_user_time(void)
+{
+    char text[512] = "";
+    const int fd = open("/proc/self/stat", O_RDONLY);
+    check(read(fd, text, sizeof text - 1) > 0 && close(fd) == 0);
+    const char *field = strrchr(text, ')');
+    for (int i = 2; field && i < 14; i++)
+        field = strchr(field + 1, ' ');
+    return field ? strtol(field, NULL, 10) : LONG_MAX;
+}
+
+/* Each computation follows a shortcut and is probed. Together they last longer than a single one may. */
+static void short_computations_do_not_add_up(void)
+{
+    const int file = warp_open_file();
+    for (int i = 0; i < 100; i++)
+        warp_write_byte(file);
+    while (read_real_user_time() < 240) {
+        warp_write_byte(file);
+        count_until(100000000);
+    }
+}
+
 /* A JVM saves the flags at each safepoint, and restores them later. */
 static UNCHECKED void probing_leaves_no_trap_flag(void)
 {
@@ -400,6 +425,7 @@ int main(void)
         WARP_CASE(others_can_run_the_code_of_a_busy_loop, .event = "busy-loop"),
         WARP_CASE(a_loop_on_the_clock_ends),
         WARP_CASE(a_computation_takes_no_virtual_time),
+        WARP_CASE(short_computations_do_not_add_up),
         WARP_CASE(probing_leaves_no_trap_flag),
         WARP_CASE(a_counting_loop_is_preempted, .event = "preempted"),
         {0},
