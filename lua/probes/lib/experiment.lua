@@ -76,8 +76,9 @@ end
 function experiment.check(doubt)
   local asked = doubt.differs[1]
   local new, old = read_respects(doubt.m, doubt.from), read_respects(doubt.genuine, doubt.genuine.from)
-  local shown = asked == "signature" and not old.signature and "content" or asked
-  if asked ~= "moment" and new[shown] == old[shown] then
+  -- A signature may not be verifiable, and an unsigned message counts for its link under any name. Their fields show the change.
+  local is_hidden = asked == "signature" and not old.signature or asked == "signer"
+  if asked ~= "moment" and new[asked] == old[asked] and not (is_hidden and new.content ~= old.content) then
     return { answer = "skipped", text = ("the doubtful message would not differ from the genuine one in its %s"):format(asked) }
   end
   local allowed = list_allowed(doubt, new, old)

@@ -148,7 +148,8 @@ end
 ---@param m Message
 ---@param old integer its author
 ---@param new integer
----@param traitor integer the sender. Under another name than its own, its key stays where the message has that
+---@param traitor integer the sender. Under another name than its own, its key stays where the message has that, and so does
+---its name in an envelope: turncoat never poses as the other end of a link
 ---@return Message? m signed, if the new name is the traitor's
 ---@return string? why
 function names.rename(m, old, new, traitor)
@@ -161,7 +162,8 @@ function names.rename(m, old, new, traitor)
   end
   local is_in_block = false
   for path, value in pairs(before) do
-    local is_open = after[path] == value and not has_word(path, QUOTE_WORDS) and (new == traitor or not is_key_sized(value))
+    local is_of_sender = is_key_sized(value) or path:find("^envelope%.")
+    local is_open = after[path] == value and not has_word(path, QUOTE_WORDS) and (new == traitor or not is_of_sender)
     local name = is_open and translate(path, value, columns, old, new)
     if name then renamed, is_in_block = set_field(renamed, path, name, traitor), is_in_block or has_word(path, { "block" }) end
   end
