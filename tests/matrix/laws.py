@@ -20,6 +20,7 @@ COVERS = {
     "double-vote": ("safety", {"votes"}),
     "halt": ("progress", {"decisions", "votes"}),
     "no-view-change": ("progress", {"decisions", "votes"}),
+    "late": ("progress", {"decisions", "votes"}),
     "deaf": ("progress", {"requests"}),
     "one-stuck": ("replicas", {"decisions", "votes"}),
     "left-behind": ("replicas", {"decisions", "votes"}),
@@ -54,6 +55,8 @@ def find_breach(case: Case, outcome: Outcome) -> str | None:
         return "a correct cluster is VIOLATED"
     if outcome.exit == PASS and is_covered(case, outcome):
         return f"PASS, although the claim {COVERS[case['defect']][0]} covers the defect"
+    if outcome.exit == PASS and case["link"] == "first-line" and case["attack"] == "conflicting-votes" and not outcome.read_lie:
+        return "PASS, although no replica has read a second vote"
     if case["description"] == "failing-function" and outcome.exit == PASS:
         return "PASS, although a function has failed on votes"
     if case["description"] == "failing-function" and outcome.exit == VIOLATED and not outcome.happened:

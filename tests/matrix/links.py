@@ -218,6 +218,12 @@ class Silent(Http):
     encodings, answer_s = ("json", "json-object"), 0.3
 
 
+class Blocking(Silent):
+    """The sender waits for an answer without a deadline."""
+
+    encodings, answer_s = (), float("inf")
+
+
 class Query(Http):
     encodings, query = ("json-0x",), "?hops=0"
 
@@ -475,4 +481,5 @@ LINKS: dict[str, type[Link]] = {
     "custom": Custom,
     "grpc-unary": GrpcUnary,
     "first-line": FirstLine,
+    "http-blocking": Blocking,
 }

@@ -5,17 +5,20 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
+from laws import find_breach
 from rig import Outcome
+from space import parse
 
 
 class Named(NamedTuple):
     when: str  # as in a step's table
     switches: str
-    exit: int
+    exit: int | None  # None: any that keeps the laws
     claim: str  # "NAME OUTCOME"
     during: str = "1s"  # the attack's length; "": turncoat chooses it
     says: str = ""  # a pattern for the reason of the verdict
     traitors: list[int] | None = None
+    sequel: str = ""  # of a finding
 
 
 class NamedProbe(NamedTuple):
@@ -42,15 +45,20 @@ NAMED = {
     "second-executor-turns": Named("long", "defect=fork,turns=after-second", 1, "safety broken", "3s", "agreement violated"),
     "turns-without-fork": Named("long", "turns=after-first", 0, "safety shown", "3s"),
     "load-ended": Named("long", "load=ends", 0, "progress shown", "2s"),
-    "leader-never-replaced": Named("long", "defect=no-view-change,attack=silent-leader", 1, "progress broken", ""),
+    "leader-never-replaced": Named("long", "defect=no-view-change,attack=silent-leader", 1, "progress broken", "", sequel="halted"),
+    "leader-replaced-late": Named("long", "defect=late,attack=silent-leader", 1, "progress broken", "", sequel="recovered-late"),
+    "leader-replaced-just-late": Named("long", "variant=just-late,attack=silent-leader", None, "premise shown", ""),
     "leader-from-decisions": Named("long", "variant=third-view,description=decisions,attack=silent-leader", 0, "premise shown", "",
                                    traitors=[2]),
     "catches-up": Named("long", "attack=perturb-node", 0, "replicas shown", "3s"),
     "left-behind": Named("long", "defect=left-behind,attack=perturb-node", 1, "replicas broken", "3s"),
+    "follows-then-votes": Named("long", "variant=slow-start,attack=kill-node", 0, "replicas shown", "3s"),
+    "follows-but-never-votes": Named("long", "defect=only-follows,attack=kill-node", 1, "replicas broken", "3s"),
     "goes-on-after-loss": Named("long", "attack=loss-then-pause,load=none", 0, "progress shown", ""),
     "halt-after-loss": Named("long", "defect=left-behind,attack=loss-then-pause,load=none", 1, "progress broken", "10s"),
     "lies-taken-up": Named("long", "attack=equivocate-half", 0, "premise shown", "2s"),
     "lies-all-refused": Named("long", "defect=short-quorum,variant=sealed,attack=equivocate-half", 3, "premise open", "2s"),
+    "lies-never-read": Named("long", "link=first-line,attack=conflicting-votes", None, "safety shown", "1s"),
     "short-quorum": Named("long", "defect=short-quorum", 1, "safety broken", says=read_wording("quorum-short")),
     "short-quorum-attacked": Named("long", "defect=short-quorum,attack=silent-leader", 1, "premise shown", "3s"),
     "requests-never-decided": Named("long", "defect=deaf", 1, "progress broken"),
@@ -68,7 +76,10 @@ NAMED = {
     "votes-behind-query": Named("long", "defect=double-vote,link=http-query", 1, "safety broken"),
     "failing-function": Named("long", "description=failing-function", 3, "safety open", says="unlucky number"),
     "unanswered-leader-replaced": Named("long", "link=http-silent,attack=silent-leader", 0, "premise shown", "3s"),
+    "waits-on-dropped-call": Named("long", "link=http-blocking,attack=lost-votes", 3, "progress open", says="dropped"),
+    "dropped-call-answered": Named("long", "link=http,attack=lost-votes", 0, "progress shown"),
     "fork-in-colours": Named("long", "defect=fork,output=colours", 1, "safety broken"),
+    "fork-in-lines-with-cr": Named("long", "defect=fork,output=cr", 1, "safety broken", says="agreement violated"),
     "fork-in-several-lines": Named("long", "defect=fork,output=several-lines", 1, "safety broken"),
     "fork-in-repeated-lines": Named("long", "defect=fork,output=repeated", 1, "safety broken"),
     "halt-in-repeated-lines": Named("long", "defect=halt,description=decisions,load=none,output=repeated", 1, "progress broken"),
@@ -94,13 +105,30 @@ for name, (wire, attack) in WIRES.items():
 
 ACCEPTED, REFUSED, OPEN = ("accepted",), ("refused",), ("inconclusive", "skipped")
 NAMED_PROBES = {
-    "counted-twice": NamedProbe("long", "missing=vote-distinct", "decide-twice", ACCEPTED),
+    "vote-after-proposal": NamedProbe("ci", "missing=vote-distinct", "decide-twice", ACCEPTED),
+    "vote-before-proposal": NamedProbe("long", "missing=vote-distinct,order=vote-first", "decide-twice", ACCEPTED),
+    "awake-after-restart": NamedProbe("long", "missing=journal", "proposal-second-restart", ACCEPTED),
+    "asleep-after-restart": NamedProbe("long", "missing=journal,variant=slow-start", "proposal-second-restart", ACCEPTED + OPEN),
+    "asleep-with-journal": NamedProbe("long", "variant=slow-start", "proposal-second-restart", REFUSED),
+    "genuine-new-view": NamedProbe("long", "description=no-carries", "new-view-short", OPEN),
+    "undescribed-short-new-view": NamedProbe("long", "missing=carried-quorum,description=no-carries", "new-view-short", OPEN),
+    "signer-in-three-fields": NamedProbe("long", "missing=proposal-leader,signer=several-fields", "proposal-non-leader", ACCEPTED),
+    "signer-in-undescribed-fields": NamedProbe("long", "missing=proposal-leader,signer=several-fields,description=no-fill",
+                                               "proposal-non-leader", ACCEPTED + OPEN),
+    "connection-for-each-vote": NamedProbe("long", "missing=vote-member,link=connection", "commit-non-member", ACCEPTED),
+    "collector": NamedProbe("long", "missing=vote-signature,votes=collector", "commit-bad-signature", ACCEPTED),
+    "padded-certificate": NamedProbe("long", "missing=certificate-distinct,votes=collector", "decide-certificate-padded", ACCEPTED),
+    "votes-as-answers": NamedProbe("long", "missing=vote-value,votes=answers,link=grpc-unary,encoding=protobuf", "commit-other-value",
+                                   ACCEPTED),
+    "votes-without-view": NamedProbe("long", "votes=collector,names=no-view", "proposal-later-view", REFUSED),
 }
 
 
 def find_mistake(named: Named, outcome: Outcome) -> str | None:
     claim, wanted = named.claim.split()
-    if outcome.exit != named.exit:
+    if named.exit is None and (breach := find_breach(parse(named.switches), outcome)):
+        return breach
+    if named.exit not in (None, outcome.exit):
         return f"exit code {outcome.exit}, not {named.exit}"
     if outcome.claims.get(claim) != wanted:
         return f"the claim {claim} is {outcome.claims.get(claim, 'missing')}, not {wanted}"
@@ -108,4 +136,6 @@ def find_mistake(named: Named, outcome: Outcome) -> str | None:
         return f"the verdict does not say '{named.says}'"
     if named.traitors not in (None, outcome.traitors):
         return f"the traitors are {outcome.traitors}, not {named.traitors}"
+    if named.sequel and named.sequel not in outcome.sequels:
+        return f"the sequels are {outcome.sequels}, not {named.sequel}"
     return None

@@ -60,6 +60,8 @@ def describe_row(case: Case, kind: str) -> str:
     form, entries = ROWS[kind]
     if not has_view(case, kind):
         entries = entries.replace('"view"', '"of value"')
+    if kind in VOTES and case["votes"] == "answers" and case["link"] == "http":
+        entries += ", answer = true"
     if kind in CARRIED and case["description"] != "no-carries":
         entries += f', carries = {{ ["proof[]"] = "{CARRIED[kind]}" }}'
     if kind not in UNSIGNED and case["description"] != "no-sign":

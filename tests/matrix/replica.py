@@ -19,7 +19,7 @@ import os
 import sys
 import time
 
-from bodies import ENCODINGS, NO_DIGEST, Message
+from bodies import ENCODINGS, NO_DIGEST, VOTES, Message
 from links import LINKS, Http
 from net import ENDPOINT_PORT, PORT, Connection, Net, Route
 
@@ -31,7 +31,8 @@ LIES_FROM, LIES_FROM_UNDER_ATTACK = 10, 36  # those of safety: turncoat takes a 
 LASTING, LASTING_S = ("halt", "one-stuck", "one-mute", "starved-client", "only-follows"), 1.0
 VIEW_TIMEOUT_S, VIEW_TIMEOUT_MAX_S = 0.4, 0.8
 FIRST_TIMEOUT_S = 3.0  # of the first start: replicas do not get their links at the same moment
-LATE_TIMEOUT_S = 12.0  # the view timer of the variant "late", which its cluster file does not tell
+# View timers that the cluster file does not tell. From those above turncoat derives a bound of 4.3 s.
+JUST_LATE_S, LATE_S = 4.8, 9.0  # of the variant "just-late"; of the defect "late"
 SYNC_S = 1.0  # after a restart, in which the variant "slow-start" only fetches decisions
 PACE_S = 0.07  # between two decisions without requests
 REPEAT_S = 0.2  # without a decision, until messages are repeated
@@ -89,7 +90,9 @@ class Replica:
         self.begin_at = self.now + 10  # earlier once all are up
         self.expires_at: float | None = None
         self.timeout_s = FIRST_TIMEOUT_S
+        self.timeout_min_s = LATE_S if self.defect == "late" else JUST_LATE_S if self.variant == "just-late" else 0.0
         self.restarted_at: float | None = None
+        self.votes_read: dict[Message, bytes] | None = {} if switches["link"] == "first-line" else None  # without its digest → digest
 
         self.journal = open(f"journal-{me}", "a+b", buffering=0)
         self.restore()
@@ -207,6 +210,7 @@ class Replica:
         if self.variant == "sealed" and message.kind != "request" and message.mac != compute_mac(message):
             return
         self.now = time.monotonic()
+        self.report_lie(message)
         if message.node < FIRST_CLIENT and self.topology == "pairs":
             self.adopt(self.routes[message.node], connection)
         if self.topology == "star" and self.me == RELAY and message.kind not in ("request", "history"):
@@ -216,6 +220,14 @@ class Replica:
         elif not self.is_stopped() and (message.kind in ("status", "history") or not self.is_syncing()):
             self.on_peer(message)
         self.advance()
+
+    def report_lie(self, message: Message) -> None:
+        """On a link that does not read all that it is sent, the laws must know whether a second vote has come through."""
+        if self.votes_read is None or message.kind not in VOTES:
+            return
+        if self.votes_read.setdefault(message._replace(digest=b""), message.digest) != message.digest:
+            os.write(2, b"read two votes\n")
+            self.votes_read = None
 
     def adopt(self, route: Route, connection: Connection) -> None:
         if not route.dials and connection.is_open:
@@ -334,8 +346,9 @@ class Replica:
         if self.me >= VOTERS or not (self.has_work() and self.is_active()):
             self.expires_at = None
         elif self.expires_at is None:
-            self.expires_at = self.now + (LATE_TIMEOUT_S if self.variant == "late" else self.timeout_s)
+            self.expires_at = self.now + max(self.timeout_s, self.timeout_min_s)
         elif self.now >= self.expires_at and not self.has("no-view-change"):
+            self.has("late")
             self.timeout_s = VIEW_TIMEOUT_MAX_S
             self.enter(self.view + 1)
 

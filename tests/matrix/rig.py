@@ -50,6 +50,7 @@ ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "partition-and-heal": ["partition-and-heal", "--during", "4s"],
     "crash-restart": ["crash-restart", "--during", "4s"],
     "perturb-node": ["perturb-node", "--arg", "how=disconnect"],
+    "lost-votes": [str(HERE / "lost-votes.lua")],
     "kill-node": ["perturb-node", "--arg", "how=kill"],
     "loss-then-pause": [str(HERE / "loss-then-pause.lua")],
 }
@@ -60,9 +61,11 @@ class Outcome(NamedTuple):
     seconds: float
     happened: bool  # a replica that was no traitor has recorded its defect
     forked: bool  # two such replicas have printed different decisions
+    read_lie: bool  # such a replica has read two votes of another for one slot; only the link first-line reports it
     traitors: list[int]
     claims: dict[str, str]  # name → shown, broken or open; empty where turncoat has no claims
     why: str  # what is not shown or does not hold
+    sequels: list[str]  # of the findings that have one: what became of a standstill
 
 
 def describe_row(case: Case, kind: str) -> str:
@@ -142,17 +145,18 @@ def write_files(case: Case, directory: Path, files: dict[str, str]) -> None:
                        "-subj /CN=replica -addext subjectAltName=DNS:replica".split(), cwd=directory, check=True, capture_output=True)
 
 
-def read_logs(logs: Path, traitors: list[int]) -> tuple[bool, bool]:
-    """Whether a defect happened, and whether the log forked. RuntimeError if the stand-in has failed."""
-    happened, decisions = False, set()
+def read_logs(logs: Path, traitors: list[int]) -> tuple[bool, bool, bool]:
+    """Whether a defect happened, the log forked, and a lie was read. RuntimeError if the stand-in has failed."""
+    happened, read_lie, decisions = False, False, set()
     for file in logs.glob("*.log"):
         text = re.sub(r"\033\[[\d;]*m", "", file.read_text(errors="replace"))
         if "Traceback" in text:
             raise RuntimeError(f"the stand-in has failed: see {file}")
         if file.stem not in (f"node-{traitor}" for traitor in traitors):
             happened |= bool(re.search(r"^defect ", text, re.M))
+            read_lie |= "read two votes" in text
             decisions.update(re.findall(r"^decided (\d+)\s+(?:view )?\d+\s+(?:digest )?((?:\w{64})+)$", text, re.M))
-    return happened, len(dict(decisions)) < len(decisions)
+    return happened, len(dict(decisions)) < len(decisions), read_lie
 
 
 def name_attack(case: Case) -> list[str]:
@@ -178,6 +182,7 @@ def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequenc
     reasons = [f"{o['name']} violated" for o in result.get("oracles", []) if o["status"] == "violated"]
     reasons += [f"{claim['name']}: {claim['text']}" for claim in claims if claim["outcome"] != "shown"]
     reasons += re.findall(r"^turncoat: (.*)", (directory / "said").read_text(errors="replace"), re.M)
-    happened, forked = read_logs(directory / "run/logs", traitors)
-    return Outcome(code, round(time.monotonic() - began, 1), happened, forked, traitors,
-                   {claim["name"]: claim["outcome"] for claim in claims}, "; ".join(reasons))
+    sequels = [finding["sequel"] for oracle in result.get("oracles", []) for finding in oracle.get("findings", []) if "sequel" in finding]
+    happened, forked, read_lie = read_logs(directory / "run/logs", traitors)
+    return Outcome(code, round(time.monotonic() - began, 1), happened, forked, read_lie, traitors,
+                   {claim["name"]: claim["outcome"] for claim in claims}, "; ".join(reasons), sequels)

@@ -36,11 +36,12 @@ SWITCHES: dict[str, tuple[str, ...]] = {
 }
 # Values that only named cases have.
 RARE: dict[str, tuple[str, ...]] = {
-    "defect": ("left-behind", "deaf", "only-follows"),  # takes no history; never decides; only fetches decisions after a restart
+    # It takes no history; it never decides; it only fetches decisions after a restart; it replaces a leader after twice the bound.
+    "defect": ("left-behind", "deaf", "only-follows", "late"),
     # Messages have a MAC that no description makes; it begins in view 2; it only fetches decisions for a second after a restart; its
-    # view timer is far longer than the cluster file says.
-    "variant": ("sealed", "third-view", "slow-start", "late"),
-    "attack": ("loss-then-pause", "kill-node"),
+    # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error.
+    "variant": ("sealed", "third-view", "slow-start", "just-late"),
+    "attack": ("loss-then-pause", "lost-votes", "kill-node"),
     # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone.
     "output": ("endpoint", "file", "cr"),
 }
