@@ -38,7 +38,7 @@ static void print_line(const char *label, const char *text)
     tc_buf_free(&line);
 }
 
-/* `latest` names the run whose verdict is the command's. */
+/* `latest` names the run that gave the exit code. */
 static void point_latest(const char *dir)
 {
     char link[600];

@@ -24,7 +24,8 @@
  * With SHADOW it is twelve days or more. So an accepted connection inherits them, and they end with the socket. */
 #define SHADOW            (1 << 30)
 #define SHADOW_NO_DELAY   (1 << 29)
-#define SHADOW_TIMEOUT_MS (SHADOW_NO_DELAY - 1)
+#define SHADOW_WAS_READ   (1 << 28) /* its TCP_INFO */
+#define SHADOW_TIMEOUT_MS (SHADOW_WAS_READ - 1)
 
 union address {
     struct sockaddr any;
@@ -299,10 +300,24 @@ static void set_shadow(struct tc_warp_thread *t, int bits, int value)
     close(copy);
 }
 
+/* The ages in TCP_INFO are real. gRPC and libp2p read it once for each connection, for their statistics. A program that
+ * watches a connection by it reads it again. */
+static void note_info(const struct tc_warp_thread *t)
+{
+    const int copy = tc_warp_borrow(t->process, (int)t->args[0]), shadow = read_shadow(copy);
+    if (shadow >= 0 && shadow & SHADOW_WAS_READ)
+        tc_warp_doubt(t->process, "reading TCP_INFO again");
+    else if (shadow >= 0)
+        setsockopt(copy, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){SHADOW | SHADOW_WAS_READ | shadow}, sizeof(int));
+    close(copy);
+}
+
 enum tc_warp_next tc_warp_on_get_tcp_option(struct tc_warp_thread *t)
 {
     const int option = (int)t->args[2];
     socklen_t size = 0;
+    if (option == TCP_INFO)
+        note_info(t);
     if ((option != TCP_NODELAY && option != TCP_USER_TIMEOUT) || !tc_warp_peek(t, t->args[4], &size, sizeof size))
         return GO_ON;
     const int copy = tc_warp_borrow(t->process, (int)t->args[0]), shadow = read_shadow(copy);

@@ -100,6 +100,27 @@ static void options_are_as_they_were_set(void)
     warp_note_result(set_option(socket(AF_INET, SOCK_DGRAM, 0), IPPROTO_TCP, TCP_USER_TIMEOUT, 1));
 }
 
+static void read_state(int times)
+{
+    struct tcp_info info = {0};
+    int ends[2];
+    warp_connect(ends);
+    for (int i = 0; i < times; i++)
+        warp_note_result(getsockopt(ends[0], IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}));
+    warp_note_result(info.tcpi_state);
+    note_option(ends[0], IPPROTO_TCP, TCP_USER_TIMEOUT);
+}
+
+static void the_state_is_read_once(void)
+{
+    read_state(1);
+}
+
+static void the_state_is_watched(void)
+{
+    read_state(2);
+}
+
 static void close_lingering(int seconds)
 {
     int ends[2];
@@ -251,6 +272,8 @@ const struct warp_case warp_socket_experiments[] = {
     WARP_CASE(keep_alives_spare_a_silent_peer),
     WARP_CASE(keep_alives_find_a_peer_that_has_given_up, FULL, .doubt = "keep-alive after TCP_USER_TIMEOUT"),
     WARP_CASE(options_are_as_they_were_set),
+    WARP_CASE(the_state_is_read_once),
+    WARP_CASE(the_state_is_watched, .doubt = "reading TCP_INFO again"),
     WARP_CASE(close_resets),
     WARP_CASE(close_lingers, .doubt = "setsockopt with SO_LINGER"),
     WARP_CASE(a_port_is_reused),
