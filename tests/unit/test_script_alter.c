@@ -98,7 +98,7 @@ static void a_large_number_is_written_back_as_it_was_read(void **state)
 {
     struct world *w = describe(JSON ROWS);
     handle_line(w, "{'t':'s','n':18446744073709551614,'h':'f9'}", 0,
-                "assert(math.ult(math.maxinteger, m.body.n)) m.body.n = m.body.n + 1 return replace(m)");
+                "assert(math.ult(math.maxinteger, m.fields.n)) m.fields.n = m.fields.n + 1 return replace(m)");
     expect_line(w, "{'t':'s','n':18446744073709551615,'h':'f9'}");
     world_free(w);
 }
