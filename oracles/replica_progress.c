@@ -160,8 +160,10 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
         return;
     struct replica *r = &o->replicas[node];
     r->is_heard |= node == m->from;
-    if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->hides_views)
+    if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->hides_views) {
         r->asked_view = tc_later_ns(r->asked_view, s->view);
+        r->was_isolated = false; /* it has told its view since */
+    }
     if (!s || s->kind == TC_KIND_OTHER)
         r->unknown_ns = observation->time_ns;
     else if ((s->kind == TC_KIND_VOTE || s->kind == TC_KIND_PROPOSE) && (s->has_sequence || s->has_view))

@@ -301,7 +301,7 @@ static int shrink_simulated_run(const struct tc_decisions *decisions, const stru
         lengthened.phase_ns[phase] += decisions->end.added_ns[phase];
     const struct tc_trial_setup setup = {.scenario = &lengthened,
                                          .has_claims = decisions->header.has_claims,
-                                         .is_bound_exact = !decisions->header.confirms_halts,
+                                         .is_bound_exact = decisions->header.is_bound_exact,
                                          .lua_dir = request->lua_dir,
                                          .strategy = tc_adversary_find(decisions->header.strategy),
                                          .limits = decisions->header.limits,

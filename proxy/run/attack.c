@@ -181,7 +181,7 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
         add_virtual_options(request, h);
     h->seed = request->seed;
     h->has_claims = request->has_claims;
-    h->confirms_halts = request->has_claims && !run->session.config.is_bound_exact;
+    h->is_bound_exact = run->session.config.is_bound_exact;
     snprintf(h->rule, sizeof h->rule, "%s", tc_run_attack_name(run));
     h->kinds = run->session.handler ? run->session.handler->kinds : 0;
     h->calls = run->session.handler ? run->session.handler->calls : 0;

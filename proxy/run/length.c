@@ -45,7 +45,7 @@ static bool is_confirming(const struct tc_run *run, enum tc_run_phase phase, uin
 /* An older recording was lengthened by other rules, so in virtual time it repeats only with its own lengths. */
 static bool has_recorded_length(const struct tc_run_request *request)
 {
-    return request->replay || (request->variables && request->header && !request->header->confirms_halts);
+    return request->replay || (request->variables && request->header && request->header->is_bound_exact);
 }
 
 static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)

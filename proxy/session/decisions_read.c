@@ -74,7 +74,7 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->always = json_is_true(json_object_get(line, "always"));
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
-    h->confirms_halts = json_is_true(json_object_get(line, "confirms_halts"));
+    h->is_bound_exact = !json_is_true(json_object_get(line, "confirms_halts"));
     if (!tc_world_of(h->world)->can_repeat)
         tc_decisions_error(
             r, TC_EMALFORMED,

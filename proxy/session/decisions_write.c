@@ -100,7 +100,7 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     add_bool(out, "goes_on", h->goes_on);
     if (h->has_claims)
         add_bool(out, "claims", true);
-    if (h->confirms_halts)
+    if (h->has_claims && !h->is_bound_exact)
         add_bool(out, "confirms_halts", true);
     tc_buf_add(out, "}\n");
 }

@@ -129,6 +129,17 @@ static void a_replica_that_was_cut_off_may_have_left_its_view_unseen(void **stat
     }
 }
 
+static void a_replica_that_tells_the_others_view_after_a_cut_owes_its_votes(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    cut_and_heal(&c);
+    bench_broadcast(&c.b, (struct toy){.type = TOY_STEP, .view = 0, .sequence = 1, .signer = 3});
+    chain_steps(&c, LONG_STEPS, ALL, OTHERS);
+    assert_int_equal(chain_finish(&c), 1);
+    bench_close(&c.b);
+}
+
 static void collectors_that_take_turns_owe_their_other_votes(void **state)
 {
     for (int is_mute = 0; is_mute < 2; is_mute++) {
@@ -239,6 +250,7 @@ int main(void)
         cmocka_unit_test(the_cluster_files_interval_tells_where_checkpoints_are),
         cmocka_unit_test(no_vote_is_owed_in_a_later_view_until_the_others_reach_it),
         cmocka_unit_test(a_replica_that_was_cut_off_may_have_left_its_view_unseen),
+        cmocka_unit_test(a_replica_that_tells_the_others_view_after_a_cut_owes_its_votes),
         cmocka_unit_test(collectors_that_take_turns_owe_their_other_votes),
         cmocka_unit_test(a_faulty_set_up_accuses_no_replica),
         cmocka_unit_test(a_replica_that_kept_a_link_during_a_cut_hid_no_view_change),
