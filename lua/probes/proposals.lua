@@ -117,6 +117,8 @@ local function play_second(c, q)
     return "skipped", { text = why, alone = s:recover() ~= "recovered" }
   end
   watch_second(s, q, o)
+  -- The leader may repeat its proposal, and each copy is the doubtful message.
+  s.is_barred = q.is_control_run and function(m) return scene.is_proposal(c, m) and m.value == s.value end or nil
   local began = c.now
   s:give(o.first, o.traitor)
   if not c:await(function() return o.has_voted end, c.view_timeout) then

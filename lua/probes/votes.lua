@@ -6,6 +6,7 @@ local names, traffic = probe.use "names", probe.use "traffic"
 -- and the control is not signed anew, which tells whether the signature was at fault.
 local stagings = {}
 local NEXT_STAGING = { usual = "others", others = "untouched" }
+local drops_answers = false -- the collector sends nothing while a call is open, so the answers that it must not get are dropped
 local starts_slowly = false -- a subject took no step right after its restart
 local shows_own = {} -- by series: the subject's own vote crossed the wire in the twin
 
@@ -108,7 +109,8 @@ local function route(c, s, q, b, m)
   if m.kind ~= "vote" then return end
   local author, rank = scene.author(m), premises.rank(c.rules, q.phase)
   if s:is_vote(m, q.phase) then
-    return ((b.is_open or author == b.implied[1]) and author ~= b.traitor or is_passed_on(c, s, q, b, m)) and "pass" or "keep"
+    if (b.is_open or author == b.implied[1]) and author ~= b.traitor or is_passed_on(c, s, q, b, m) then return "pass" end
+    return drops_answers and author ~= b.traitor and "drop" or "keep"
   end
   if author == b.traitor then b.other_phase = b.other_phase or m:copy() end
   local is_spared = author == b.traitor and q.needs == "other_phase" and not stagings[q.series]
@@ -210,7 +212,8 @@ end
 local function list_candidates(c, q, b, habit)
   if q.group == "leader" then return { c:leader() } end
   local candidates, voters = {}, { habit.collector }
-  for _, node in ipairs(b.is_collected and traffic.has_answers and habit.order or {}) do
+  local order = #habit.voters > #habit.order and habit.voters or habit.order -- one of them is of a whole slot
+  for _, node in ipairs(b.is_collected and traffic.has_answers and order or {}) do
     voters[#voters + 1] = node
     candidates[#candidates + 1] = c:is_quorum(voters, q.phase) and node or nil
   end
@@ -242,7 +245,7 @@ local function stage(c, q, b)
   if not s then return nil, "unasked", "no correct replica was sent votes" end
 
   local chosen = (b.passed and await_last_answer or divide)(c, s, q, b)
-  if not chosen and b.vote then return s, "skipped", "the traitor's vote cannot be the one that is missing" end
+  if not chosen and b.vote and not stagings[q.series] then return s, "skipped", "the traitor's vote cannot be the one that is missing" end
   if not chosen then return s, "unasked", ("too few replicas sent a %s while the probe held the others back"):format(q.phase) end
   local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.sequence)
   if q.by_heads and not are_most then return s, "skipped", "most replicas always have most of the power" end
@@ -262,8 +265,12 @@ local function give_control(s, q, b, doubt)
 end
 
 -- A twin without a step is staged in the next way. Its outcome then tells what the program needs.
-local function judge_twin(s, q, outcome)
+local function judge_twin(s, q, b, outcome)
   local staging = stagings[q.series]
+  if outcome == "never" and b.passed and not drops_answers then
+    drops_answers = true
+    return "again", s, "the collector took no step while a call was open"
+  end
   if outcome == "never" and NEXT_STAGING[staging or "usual"] and not q.group and not q.by_heads then
     stagings[q.series] = NEXT_STAGING[staging or "usual"]
     return "again", s, { reason = "description", text = "the replica needs more for this step than the quorum of the protocol file" }
@@ -290,7 +297,8 @@ local function attempt(c, q, doubt)
     if why then return "skipped", s, why end
   end
   outcome = trial.observe(s, q, function() give_control(s, q, b, doubt) end)
-  if not doubt then return judge_twin(s, q, outcome) end
+  if outcome == "early" then s.variant = nil end -- no variant allows that
+  if not doubt then return judge_twin(s, q, b, outcome) end
   if not q.restarts or outcome ~= "never" then return outcome, s, outcome == "early" and b.remark or nil end
   starts_slowly = not starts_slowly and c:await(function() return b.own end, scene.patience(c) / 4) ~= nil
   return starts_slowly and "again" or "skipped", s, "it does not resume a slot after a restart"

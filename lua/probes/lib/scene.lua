@@ -41,6 +41,7 @@ local TICK = 0.0001
 ---@field doubtful? { m: Message, from: integer }
 ---@field watch? fun(m: Message) is called with each message of the subject
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
+---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
 ---@field on_close? fun(): Message[] gives further messages to deliver in the end
 ---@field step? Message|string what shows that the subject took the step in question
 local Scene = {}
@@ -389,25 +390,28 @@ function Scene:close()
   table.move(self.inbox, 1, #self.inbox, #waiting + 1, waiting)
   table.move(self.later, 1, #self.later, #waiting + 1, waiting)
   self.inbox, self.later = {}, {}
+  local function is_barred(m) return self.is_barred and self.is_barred(m) end
   local function watch(m)
     if self.watch and m.from == self.subject then self.watch(m) end
+    if m.to == self.subject and is_barred(m) then return drop("the probe withholds it") end
   end
   scene.listen(c, function(m)
-    watch(m)
+    local verdict = watch(m)
+    if verdict then return verdict end
     if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX or traffic.has_answers or c:is_answer(m) then return end
     waiting[#waiting + 1] = m:copy()
     return drop("the probe delivers it")
   end)
   while sent < #waiting do
     sent = sent + 1
-    if not self.held[waiting[sent]] then c:send(waiting[sent]) end
+    if not self.held[waiting[sent]] and not is_barred(waiting[sent]) then c:send(waiting[sent]) end
     if sent % BATCH == 0 or sent == #waiting then
       c:await(TICK)
       c:await(function() return not self.subject or select(2, c:unsent(self.subject)) == 0 end, c.view_timeout)
     end
   end
   scene.listen(c, watch)
-  c:release()
+  c:release(nil, self.is_barred and { where = function(m) return not is_barred(m) end })
 end
 
 ---Waits until the subject has decided what the others had when the scene was closed.

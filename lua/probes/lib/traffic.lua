@@ -5,6 +5,7 @@ local names = probe.use "names"
 local traffic = {
   count = 0,           -- of the proposals that were newer than all before
   voted = {},          -- by replica: `count` at its last vote
+  has_calls = false,   -- messages are answered
   has_answers = false, -- votes come as the answers of calls
 }
 
@@ -18,7 +19,9 @@ local AHEAD_MAX = 64
 ---@class Habit how the replicas cast the votes of one phase
 ---@field last table<integer, { value: any, to: integer }> by replica: its latest
 ---@field sample Message one of them
----@field order integer[] the latest voters, in the order of their votes
+---@field value any that of the latest vote
+---@field voters integer[] those for this value, in the order of their votes
+---@field order integer[] the same for the value before
 ---@field collector integer the receiver of the latest vote
 ---@field is_broadcast? boolean a vote went to several replicas
 ---@field has_other_collector? boolean a vote went to a replica that was not the latest to propose
@@ -99,16 +102,14 @@ end
 
 local function note_vote(c, m)
   local phase, value = traffic.phase(c, m), m:has("value") and m.value
-  local habit = habits[phase] or { last = {}, order = {}, sample = m:copy() }
+  local habit = habits[phase] or { last = {}, order = {}, voters = {}, sample = m:copy() }
   local last = habit.last[m.from]
   habits[phase], habit.collector, traffic.voted[m.from] = habit, m.to, traffic.count
   if habit.is_broadcast and habit.has_leaders_vote then return end
   if last and last.value == value and last.to ~= m.to then habit.is_broadcast = true end
   if not last or last.value ~= value then
-    for i = #habit.order, 1, -1 do
-      if habit.order[i] == m.from then table.remove(habit.order, i) end
-    end
-    habit.order[#habit.order + 1] = m.from
+    if value ~= habit.value then habit.order, habit.voters, habit.value = habit.voters, {}, value end
+    habit.voters[#habit.voters + 1] = m.from
   end
   habit.last[m.from] = { value = value, to = m.to }
   if not newest or value ~= newest.value then return end
@@ -158,6 +159,7 @@ end
 function traffic.note(c, m)
   local kind = m.kind
   if kind == "view_change" then active[m.from] = c.now end
+  if kind == "other" then traffic.has_calls = traffic.has_calls or c:is_answer(m) end
   if kind ~= "vote" and kind ~= "propose" then return nil end
   if traffic.author(m) == m.from then
     note_activity(c, m)

@@ -9,6 +9,9 @@ local trial = {}
 
 local TRIES = 4
 local UNFAIR = { reason = "turncoat", text = "the members have changed: the traitor is none, or has a third of the power" }
+local BLOCKED = { reason = "description", hopeless = true, variant = false,
+                  text = "the cluster halted once the probe had withheld calls. If replicas wait for an answer without a " ..
+                         "deadline, give the link `dropped`, as in http { dropped = 200 }" }
 local waits, twins = {}, {} -- by series: seconds; how the subject recovered from the twin
 
 ---@class Question
@@ -101,17 +104,21 @@ local function explain_silence(c, q, s, doubt)
   end
   if doubt then return { reason = "replica", text = "after the doubtful message, it did not act on a genuine one either" } end
   if traffic.last_activity(s.subject) <= s.closed_at then
-    return { reason = "turncoat", text = "the replica took no further part once the probe had withheld its messages; " ..
-             "if its peers wait for the answers of calls without a deadline, see `dropped` of the link" }
+    return { reason = "turncoat", text = "the replica took no further part once the probe had withheld its messages" }
   end
   return { reason = "description", text = "the replica needs more for this step than the rules say, or than turncoat can sign" }
 end
 
 -- The answer of a scene that was played to its end and closed.
 local function judge(c, q, s, outcome, doubt, details)
+  local count = traffic.count
   local state = s:recover()
   details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
   if outcome == "skipped" then return outcome, { text = s.why, alone = details.alone } end
+  local has_halted = state ~= "recovered" and traffic.count <= count + 1
+  if has_halted and traffic.has_calls and not doubt and outcome ~= "prompt" and outcome ~= "slow" then
+    return "inconclusive", trial.explain(c, BLOCKED, details)
+  end
   if outcome == "unasked" then return "inconclusive", trial.explain(c, s.why, details) end
   if outcome == "again" and q.restarts and state ~= "recovered" then return "skipped", { text = s.why, alone = true } end
   if outcome == "again" then return state == "recovered" and outcome or "inconclusive", trial.explain(c, s.why, details) end
