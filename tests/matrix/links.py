@@ -215,7 +215,8 @@ class Silent(Http):
     """A dropped request is not answered, nor is a later one on its connection."""
 
     entries = "link = http {}"
-    encodings, answer_s = ("json", "json-object"), 0.3
+    encodings: tuple[str, ...] = ("json", "json-object")
+    answer_s = 0.3
 
 
 class Blocking(Silent):
