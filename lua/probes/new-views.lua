@@ -12,7 +12,7 @@ local function open(c, q)
   return traitor and change.open(c, function(s)
     s.subject = (s.next_leader == traitor) == (q.leads or false) and s:choose(s.next_leader)
     return s.subject
-  end), traitor
+  end, q.is_prepared), traitor
 end
 
 -- A field of the message that no row reads, and that could prove a quorum: a list, long bytes, or a number of its own.
@@ -21,9 +21,12 @@ local function find_unread(m)
   local long = (m:spoil() and 1 or 0) + (m:has("value") and 1 or 0) -- fields that the row accounts for
   if m:has("sequence") then known[m.sequence] = true end
   for _, part in ipairs(m:paths()) do
+    if part.type == "list" and part.size > 0 then return part.path end
+  end
+  for _, part in ipairs(m:paths()) do
     local is_type = part.path:lower():find("type") or part.path:lower():find("kind")
     long = long - (part.type == "bytes" and part.size > 16 and not is_type and 1 or 0)
-    if part.type == "list" and part.size > 0 or long < 0 or part.value and not known[part.value] and not is_type then return part.path end
+    if long < 0 or part.value and not known[part.value] and not is_type then return part.path end
   end
 end
 
@@ -37,6 +40,7 @@ local function await_opening(c, s, q)
   for _, node in ipairs(c.replicas) do everyone[node] = true end
   change.provoke(s, q.is_prepared and everyone, function(m)
     if m.to == s.subject and s:concerns(m) and m.kind == "view_change" and not q.is_unasked then return "pass" end
+    if traffic.has_answers and m.to ~= s.subject and (m.kind == "new_view" or m.kind == "propose") then s:overhear(m) end
   end)
   s.watch = function(m)
     s.has_moved_on = s.has_moved_on or m.kind == "view_change" and m:has("view") and m.view > s.next_view

@@ -10,7 +10,7 @@ local function open(c, q)
   local s = change.open(c, function(s)
     s.subject = s.next_leader
     return s.subject ~= traitor and s.subject ~= s.leader and (q.prepared ~= "leader" or s.leader ~= traitor)
-  end)
+  end, q.prepared)
   if s then change.provoke(s, q.prepared and { [q.prepared == "leader" and s.leader or traitor] = true }) end
   return s, traitor
 end

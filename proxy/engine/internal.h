@@ -223,9 +223,9 @@ struct tc_engine {
 
     /* whole.c: what nodes do with the connections that they accept */
     struct {
-        struct tc_nodeset greets, waits;   /* writes first; the dialler does */
-        struct tc_nodeset answers, closes; /* after the dialler's message */
-        uint64_t due_ns;                   /* the earliest of the pairs'; TC_NEVER_NS: none */
+        struct tc_nodeset greets, waits;      /* writes first; the dialler does */
+        struct tc_nodeset answers[2], closes; /* after the dialler's message; answers: to a replica, to a client */
+        uint64_t due_ns;                      /* the earliest of the pairs'; TC_NEVER_NS: none */
     } whole;
 
     uint64_t *unframed; /* lane.c: bytes outside of frames, [from][to] of the replicas; NULL until the first */

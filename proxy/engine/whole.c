@@ -16,6 +16,12 @@ void tc_engine_whole_set_due(struct tc_engine *e, struct tc_pair *pair, uint64_t
         e->whole.due_ns = pair->due_ns;
 }
 
+/* A node may answer its clients, and not its peers. */
+static struct tc_nodeset *get_answering(struct tc_engine *e, const struct tc_pair *pair)
+{
+    return &e->whole.answers[pair->from >= TC_CLIENT_FIRST];
+}
+
 static bool has_spoken(const struct tc_pair *pair)
 {
     const struct tc_lane *lane = &pair->lanes[0];
@@ -50,7 +56,7 @@ bool tc_engine_whole_bytes(struct tc_engine *e, uint32_t conn, struct tc_pair *p
         return false;
     }
     if (has_spoken(pair)) {
-        tc_nodeset_add(&e->whole.answers, pair->to);
+        tc_nodeset_add(get_answering(e, pair), pair->to);
         return false;
     }
     if (is_greeted)
@@ -90,7 +96,7 @@ bool tc_engine_whole_end(struct tc_engine *e, uint32_t conn, struct tc_pair *pai
         tc_engine_whole_dial(e, conn, pair);
     if (!is_dropped || ((conn & 1) == 0 && !pair->is_postponed))
         return true;
-    if (tc_nodeset_has(&e->whole.answers, pair->to) || !tc_nodeset_has(&e->whole.closes, pair->to)) {
+    if (tc_nodeset_has(get_answering(e, pair), pair->to) || !tc_nodeset_has(&e->whole.closes, pair->to)) {
         silence_pair(e, conn, pair);
         return false;
     }

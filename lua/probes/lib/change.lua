@@ -9,10 +9,11 @@ local is_absent = false -- no replica asked for the next view, when one had to e
 ---Opens a slot, and names the view after it in s.next_view and its leader in s.next_leader. The inbox is for that view.
 ---@param c table
 ---@param suits fun(s: Scene): any sets s.subject
+---@param is_prepared? any the proposal is to get first votes
 ---@return Scene?
-function change.open(c, suits)
+function change.open(c, suits, is_prepared)
   local s = not is_absent and scene.open(c, function(s)
-    s.next_view, s.next_leader = s.view + 1, c:leader(s.view + 1, s.sequence)
+    s.next_view, s.next_leader, s.loses_proposal = s.view + 1, c:leader(s.view + 1, s.sequence), not is_prepared
     return s.sequence % 4 ~= 1 and suits(s) -- after a checkpoint there is nothing to report
   end)
   if not s then return nil end

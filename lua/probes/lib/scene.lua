@@ -42,6 +42,7 @@ local TICK = 0.0001
 ---@field watch? fun(m: Message) is called with each message of the subject
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
 ---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
+---@field loses_proposal? boolean set by `suits`: the proposal is to reach no replica
 ---@field on_close? fun(): Message[] gives further messages to deliver in the end
 ---@field step? Message|string what shows that the subject took the step in question
 local Scene = {}
@@ -155,15 +156,15 @@ function scene.study(c, condition)
          and true or false
 end
 
--- Takes the handler's message off its link, and returns a copy and the verdict. Where votes are answers, the call must stay open:
--- the message waits on hold. Otherwise it is dropped and sent anew, so that its sender does not wait.
+-- Takes the handler's message off its link, and returns a copy and the verdict. Where votes are answers, they and the calls for
+-- them wait on hold, so that the call stays open. Otherwise it is dropped and sent anew, so that its sender does not wait.
 local function withhold(s, m, is_for_now)
   local copy = m:copy()
   if s.held[m] then
     s.held[copy] = s.held[m]
   elseif m ~= s.proposal and s.c:is_answer(m) then
     s.held[copy] = is_for_now and "answer" or "probe"
-  elseif m ~= s.proposal and traffic.has_answers then
+  elseif m ~= s.proposal and traffic.has_answers and (m.kind == "propose" or m.kind == "certificate") then
     s.held[copy] = "probe"
   end
   return copy, s.held[copy] and hold(s.held[copy], "the probe delivers it") or drop("the probe delivers it")
@@ -195,7 +196,9 @@ function scene.open(c, suits, see)
     s.proposal, verdict = withhold(s, m)
     if not scene.is_fair(c, s.sequence) or suits and not suits(s) then return end
     opened = s
-    return verdict
+    if not s.loses_proposal then return verdict end
+    s.held = {} -- on hold, it would keep its sender waiting
+    return drop("the probe withholds it")
   end)
   await_slots(c, function() return opened end, 64 + SLOTS_MAX * c.n, scene.patience(c) + 4 * c.n * c.pace)
   if not opened then scene.listen(c) end
@@ -289,6 +292,12 @@ function Scene:isolate(route)
   experiment.forget_losses(self.c)
   for _, m in ipairs(self.early) do self.given[#self.given + 1] = m.to == self.subject and m or nil end
   if not handle(self.proposal) then deliver(self, self.proposal, self.proposal.from, self.proposal.to) end
+end
+
+---Puts a message for another replica into the inbox, in case the subject's copy is held up behind one that it must not get.
+---@param m Message
+function Scene:overhear(m)
+  if is_for_inbox(self, m) then self.inbox[#self.inbox + 1] = m:copy() end
 end
 
 ---The first message of the inbox that passes the test.
