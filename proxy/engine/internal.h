@@ -5,9 +5,11 @@
 #include "engine.h"
 #include "injectors/network.h"
 #include "injectors/schedule.h"
+#include "own.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
 #include "reference/protocol/leaders.h"
+#include "whole.h"
 
 #define TC_LANE_BUDGET_DEFAULT    ((size_t)4 << 20)
 #define TC_SCHEDULE_ITEMS_DEFAULT ((size_t)1 << 20)
@@ -221,27 +223,11 @@ struct tc_engine {
     size_t sealing_count, sealing_size;
     uint32_t *link_conn[TC_NODES_MAX]; /* [from][to]: 1 + conn of a lane that serves the link; 0 none; NULL: no row */
 
-    /* whole.c: what nodes do with the connections that they accept */
-    struct {
-        struct tc_nodeset greets, waits;      /* writes first; the dialler does */
-        struct tc_nodeset answers[2], closes; /* after the dialler's message; answers: to a replica, to a client */
-        uint64_t due_ns;                      /* the earliest of the pairs'; TC_NEVER_NS: none */
-    } whole;
+    struct tc_whole whole;
 
     uint64_t *unframed; /* lane.c: bytes outside of frames, [from][to] of the replicas; NULL until the first */
 
-    /* own.c */
-    struct {
-        struct tc_own_message *first, *last; /* those that are not written yet */
-        size_t count, bytes;
-        enum { TC_OWN_IDLE = 0, TC_OWN_ASKED, TC_OWN_DIALLING, TC_OWN_WRITTEN } state; /* of the latest connection */
-        uint32_t conn;                                                                 /* its near side */
-        uint64_t due_ns;                            /* when the next one is opened at the latest; TC_NEVER_NS: idle */
-        uint8_t singles[TC_REPLICAS_MAX];           /* connections in a row on which the replica got one message */
-        struct tc_nodeset dialled[TC_REPLICAS_MAX]; /* by replica: those to which it has opened a connection */
-        bool has_openings; /* a connection began with a message of the kind other, which may be a handshake */
-        struct tc_unsent unsent[TC_REPLICAS_MAX];
-    } own;
+    struct tc_own own;
 
     /* pending messages and decisions */
     struct tc_schedule *schedule;
@@ -463,47 +449,6 @@ void tc_engine_handshakes_end(struct tc_engine *e); /* removes all handshake fau
 /* ---- input.c ---- */
 
 void tc_engine_input(struct tc_engine *e, uint32_t conn, struct tc_slice bytes); /* TC_EV_BYTES */
-
-/* ---- whole.c: messages that take a whole connection ---- */
-
-bool tc_engine_whole_accepted(struct tc_engine *e, struct tc_pair *pair);            /* true: the dial is postponed */
-void tc_engine_whole_dial(struct tc_engine *e, uint32_t conn, struct tc_pair *pair); /* makes up for it */
-/* True: the bytes precede the dialler's message, and were forwarded. */
-bool tc_engine_whole_bytes(struct tc_engine *e, uint32_t conn, struct tc_pair *pair, struct tc_slice bytes);
-/* The lane fed by `conn` has ended and is empty. False: its FIN is not forwarded now; the pair may be closed. */
-bool tc_engine_whole_end(struct tc_engine *e, uint32_t conn, struct tc_pair *pair);
-/* Call it when e->whole.due_ns is reached, and with `ends_silence` when the attack ends. */
-void tc_engine_whole_turn(struct tc_engine *e, bool ends_silence);
-/* The turn after this time looks at the pair again, and closes it if it is silenced or turncoat's own. */
-void tc_engine_whole_set_due(struct tc_engine *e, struct tc_pair *pair, uint64_t after_ns);
-
-/* ---- own.c: connections that turncoat opens for a script's messages ---- */
-
-/* Whether the node is known to read only one message from each connection that it accepts. */
-bool tc_engine_reads_one_message(const struct tc_engine *e, uint16_t node);
-/* Whether the frame (empty: any message) needs such a connection, and can have one. */
-bool tc_engine_own_is_needed(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice frame);
-/* Queues a copy of the frame. False: there is no room. */
-bool tc_engine_own_send(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice frame);
-void tc_engine_own_accepted(struct tc_engine *e, uint32_t conn, struct tc_pair *pair);
-void tc_engine_own_dialled(struct tc_engine *e, uint32_t conn, struct tc_pair *pair); /* conn: the near side */
-void tc_engine_own_learn(struct tc_engine *e, const struct tc_pair *pair);            /* from any pair that closes */
-void tc_engine_own_turn(struct tc_engine *e, const struct tc_event *event);           /* at the end of each step */
-/* The first message from the node that has dialled. */
-void tc_engine_own_note_first(struct tc_engine *e, const struct tc_lane *lane, enum tc_kind kind);
-void tc_engine_own_free(struct tc_engine *e);
-void tc_engine_count_lost(struct tc_engine *e, uint16_t to); /* a message that could not be written */
-/* The functions of these names in struct tc_call. */
-bool tc_engine_is_answer(void *engine, const struct tc_message *m);
-struct tc_unsent tc_engine_get_unsent(void *engine, uint16_t to);
-
-/* op.c: writes a script's frames on the lane fed by `conn`, and observes them. */
-void tc_engine_write_sent(struct tc_engine *e, uint32_t conn, struct tc_slice frames);
-/* op.c: reports and counts a script's message for which there was no connection. */
-void tc_engine_note_unsent(struct tc_engine *e, uint16_t from, uint16_t to);
-/* hold.c: removes the link's newest message that is on hold as TC_HOLD_ANSWER. Returns its connection, or UINT32_MAX if
- * there is none; *frame is valid until the next step. */
-uint32_t tc_engine_take_answer(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice *frame);
 
 /* ---- lane.c: bytes → frames ---- */
 

@@ -109,7 +109,8 @@ function offer.attempt(c, q, doubt, suits, see)
   s.watch = function(m)
     if s.step or not offer.is_reply(s, m, q.step) then return end
     if doubtful and q.is_by_value and m.value ~= doubtful.value then return end
-    is_for_doubt = doubtful and doubtful.kind == "propose" and doubtful:has("value") and doubtful.value ~= s.value and m.value == doubtful.value
+    is_for_doubt = doubtful and doubtful.kind == "propose" and doubtful:has("value") and doubtful.value ~= s.value and
+                   m.value == doubtful.value
     if is_for_doubt or (scene.compare(c, m, s) or m.value == s.value and 0 or -1) >= 0 then s.step = m:copy() end
   end
   function s.has_stepped()
@@ -122,7 +123,7 @@ function offer.attempt(c, q, doubt, suits, see)
   if doubt then
     doubtful, why = trial.make(doubt, c, o)
     if not doubtful then return "skipped", s, why end
-    s:give_doubtful(doubtful, o.traitor, q.made_from and o[q.made_from] or o.genuine, proofs.choose_respects(c, q, o.genuine))
+    s:give_doubtful(doubtful, o.traitor, o[q.made_from or "genuine"], proofs.choose_respects(c, q, o.genuine))
     offer.give_parts(s)
   end
   outcome = trial.observe(s, q, function()
