@@ -94,8 +94,6 @@ static void add_faults_members(struct tc_buf *t, const struct tc_faults *f)
     add_nodes_member(t, "signed_for", &f->signed_for);
     add_nodes_member(t, "liveness", &f->liveness);
     add_nodes_member(t, "down", &f->down);
-    if (!tc_nodeset_empty(&f->wiped))
-        add_nodes_member(t, "wiped", &f->wiped);
     if (!tc_nodeset_empty(&f->missing))
         add_nodes_member(t, "missing", &f->missing);
     if (!tc_nodeset_empty(&f->disk_failed))
@@ -244,6 +242,8 @@ static const char *find_kind(const struct tc_observation *o)
         if (o->exit.is_endless)
             return TC_RECORD_ENDLESS;
         return o->exit.is_disk_full ? TC_RECORD_DISK_FULL : NULL;
+    case TC_OBS_FAULTS:
+        return tc_nodeset_empty(&o->faults.wiped) ? NULL : "wiped";
     default:
         return NULL;
     }
@@ -263,6 +263,8 @@ void tc_record_unhashed_members(struct tc_buf *t, const struct tc_observation *o
         tc_buf_add(t, ",\"table\":");
         tc_buf_add(t, o->note.table);
     }
+    if (o->kind == TC_OBS_FAULTS)
+        add_nodes_member(t, "wiped", &o->faults.wiped);
     tc_buf_add(t, end);
 }
 
