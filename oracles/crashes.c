@@ -30,7 +30,7 @@ struct halt {
 /* A stop of a replica that is no bug. */
 struct stop {
     enum tc_excuse_kind kind;
-    uint32_t life;     /* the process whose failures it covers, as in tc_oracle.lives */
+    uint32_t life;     /* it covers the failures of this process, as in tc_oracle.lives */
     uint64_t sequence; /* a decision beyond this one ends it; those up to it may only be reported late */
     bool is_active;
 };

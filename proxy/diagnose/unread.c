@@ -76,7 +76,7 @@ static void check_message(struct tc_run_checks *checks, const struct tc_protocol
         u->buckets[bucket].undecoded += is_new_content(u, found.payload);
 }
 
-/* A message whose path or type says that it holds votes, and of which nothing was read. Clients may post votes, too. */
+/* A message that holds votes by its path or type, and of which nothing was read. Clients may post votes, too. */
 static void check_vital(struct tc_run_checks *checks, const struct tc_protocol *p, const struct tc_message *m)
 {
     struct tc_run_unread *u = &checks->reading;

@@ -167,7 +167,7 @@ void tc_engine_own_dialled(struct tc_engine *e, uint32_t conn, struct tc_pair *p
     e->own.due_ns = e->now_ns + TURN_NS;
     tc_engine_whole_set_due(e, pair, OPEN_NS);
     tc_engine_write_sent(e, conn, frame);
-    if (!pair->transport) /* a server of HTTP may give up a request whose sender has closed */
+    if (!pair->transport) /* a server of HTTP may give up a request once its sender has closed */
         tc_engine_closed(e, conn, false);
 }
 

@@ -40,7 +40,7 @@ struct tc_decisions_header {
     uint32_t kinds, calls;
     bool always, goes_on;
     bool has_claims;     /* tc_session_config.has_claims */
-    bool is_bound_exact; /* it was read from an older recording, whose run ended as soon as a bound was missed */
+    bool is_bound_exact; /* it was read from an older recording: that run ended as soon as a bound was missed */
 };
 
 /* The last line: the results. */

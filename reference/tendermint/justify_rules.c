@@ -127,7 +127,7 @@ static struct justify_verdict judge_precommits(const struct tc_justifier *j, con
     return verdict;
 }
 
-/* ---- steps whose grounds were not seen ---- */
+/* ---- steps with grounds that were not seen ---- */
 
 static bool is_majority_alone(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica)
 {

@@ -218,7 +218,7 @@ bool tc_described_find_unread(const struct tc_protocol *self, const struct tc_me
     else if (s)
         name_message(d, parts, out->type);
     const bool is_path = s && row == 0 && tc_described_chooser(d)->path.root == TC_PATH_CALL;
-    /* A path without a row may still hold votes, unlike an answer or a path whose row is of another kind. */
+    /* A path without a row may still hold votes, unlike an answer or a path with a row of another kind. */
     const bool is_left_out = found.is_left_out && (row > 0 || (parts && parts->call.part == TC_CALL_ANSWER));
     if (is_left_out || (len < VOTE_BYTES_MIN && found.cause == TC_UNDECODED_OTHER) ||
         (d->rules && tc_rules_is_ignored(d->rules, out->type)))

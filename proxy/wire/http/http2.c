@@ -255,7 +255,7 @@ static void http2_drop_waiting(struct tc_transport *t, unsigned side)
     }
 }
 
-/* A call that was answered by silence has no finished answer. A caller whose deadline passes resets its stream. */
+/* A call that was answered by silence has no finished answer. At its deadline the caller resets the stream. */
 static bool http2_awaits_dropped(const struct tc_transport *t)
 {
     for (const struct tc_http2_call *call = t->calls; call && !t->ends[0].has_ended; call = call->next)
