@@ -52,11 +52,16 @@ local function list_questions(c)
   return list
 end
 
+-- Whether a step is for the slot's value, or for that of a doubtful vote: a replica may take the value from the last vote.
+local function is_for_slot(s, q, part)
+  local other = s.doubtful and q.differs and q.differs[1] == "value" and s.doubtful.m.value
+  return part:has("value") and (part.value == s.value or part.value == other and other ~= NIL)
+end
+
 -- Whether a collector's message shows that it has a quorum: a certificate of the phase, or the call for the next one.
 local function is_certifying(c, s, q, m)
   for _, part in ipairs(m.statements) do
-    local is_for_value = part:has("value") and part.value == s.value
-    if part.kind == "certificate" and is_for_value and scene.phase(c, part) == q.phase then return true end
+    if part.kind == "certificate" and is_for_slot(s, q, part) and scene.phase(c, part) == q.phase then return true end
   end
   return q.step and m.kind == "propose" and scene.phase(c, m) == q.step and s:concerns(m)
 end
@@ -67,7 +72,9 @@ local function watch(c, s, q, b)
     local is_own = scene.author(m) == s.subject
     if is_own and s:is_vote(m, q.phase) then b.own = b.own or m:copy() end
     if s.step then return end
-    if q.step and is_own and s:is_vote(m, q.step) or b.is_collected and is_certifying(c, s, q, m) then s.step = m:copy() end
+    local is_next_vote = is_own and m.kind == "vote" and scene.phase(c, m) == q.step and is_for_slot(s, q, m) and
+                         (scene.compare(c, m, s) or 0) == 0
+    if is_next_vote or b.is_collected and is_certifying(c, s, q, m) then s.step = m:copy() end
   end
   function s.has_stepped()
     if not s.step and q.step == "decide" and (c:decided(s.subject) or -1) >= s.sequence then
