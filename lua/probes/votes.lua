@@ -100,7 +100,7 @@ end
 local function is_passed_on(c, s, q, b, m)
   local author = scene.author(m)
   if not b.passed or author == b.traitor or b.votes[author] then return false end
-  if c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { author }), q.phase, s.sequence) then return false end
+  if c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { author }), q.phase, s.height) then return false end
   b.passed[#b.passed + 1], b.votes[author] = author, m:copy()
   return true
 end
@@ -152,11 +152,11 @@ end
 
 -- Waits for the votes, and chooses those that the subject gets first. Nil: they did not come, or cannot be so divided.
 local function divide(c, s, q, b)
-  local function is_quorum(nodes) return c:is_quorum(nodes, q.phase, s.sequence) end
+  local function is_quorum(nodes) return c:is_quorum(nodes, q.phase, s.height) end
   local others, chosen = {}, nil
   local counted = list_counted(s, q, b)
   local function is_ready()
-    local has_all = #b.implied + #others + 2 >= #scene.members(c, s.sequence) + (q.group and 1 or 0)
+    local has_all = #b.implied + #others + 2 >= #scene.members(c, s.height) + (q.group and 1 or 0)
     local pivot = q.group == "leader" and others[#others] or b.traitor
     b.needs_traitor = not is_quorum(ballots.join(counted, others))
     if not b.votes[pivot] or b.needs_traitor and not (has_all and stagings[q.series]) then return false end
@@ -183,7 +183,7 @@ end
 local function await_last_answer(c, s, q, b)
   b.vote = s:await(function(m) return s:is_vote(m, q.phase) and scene.author(m) == b.traitor end)
   local function is_short_by_one()
-    return c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { b.traitor }), q.phase, s.sequence)
+    return c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { b.traitor }), q.phase, s.height)
   end
   b.needs_traitor = true -- the collector may have given up the other calls by the time of the control
   return b.vote and c:await(is_short_by_one, c.view_timeout) and b.passed or nil
@@ -193,7 +193,7 @@ end
 local function complete(c, s, q, b, chosen)
   local has = { [s.subject] = true, [b.traitor] = true, [b.implied[1] or b.traitor] = true }
   for _, node in ipairs(chosen) do has[node] = true end
-  for _, node in ipairs(scene.members(c, s.sequence)) do b.absent = not has[node] and node or b.absent end
+  for _, node in ipairs(scene.members(c, s.height)) do b.absent = not has[node] and node or b.absent end
   b.subject, b.counted = s.subject, b.votes[chosen[1]]
   c:await(function() return b.own ~= nil or b.is_collected end, c.view_timeout / 4)
   if q.needs == "other_phase" then c:await(function() return b.other_phase end, c.view_timeout / 8) end
@@ -254,7 +254,7 @@ local function stage(c, q, b)
   local chosen = (b.passed and await_last_answer or divide)(c, s, q, b)
   if not chosen and b.vote and not stagings[q.series] then return s, "skipped", "the traitor's vote cannot be the one that is missing" end
   if not chosen then return s, "unasked", ("too few replicas sent a %s while the probe held the others back"):format(q.phase) end
-  local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.sequence)
+  local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.height)
   if q.by_heads and not are_most then return s, "skipped", "most replicas always have most of the power" end
   for _, node in ipairs(b.passed and {} or chosen) do s:give(b.votes[node]) end
   complete(c, s, q, b, chosen)
@@ -303,6 +303,7 @@ local function attempt(c, q, doubt)
     why = ballots.give_doubtful(s, q, b, doubt)
     if why then return "skipped", s, why end
   end
+  s.is_urgent = b.is_collected and not doubt and not stagings[q.series]
   outcome = trial.observe(s, q, function() give_control(s, q, b, doubt) end)
   if outcome == "early" then s.variant = nil end -- no variant allows that
   if not doubt then return judge_twin(s, q, b, outcome) end

@@ -26,6 +26,7 @@ local TICK = 0.0001
 ---@field epoch integer
 ---@field view integer
 ---@field sequence integer
+---@field height? integer the sequence number, if the proposal has one; else `sequence` is its view, which says nothing of the members
 ---@field value string
 ---@field early Message[] the leader's votes that came before its proposal, and were delivered
 ---@field subject? integer
@@ -43,6 +44,7 @@ local TICK = 0.0001
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
 ---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
 ---@field loses_proposal? boolean set by `suits`: the proposal is to reach no replica
+---@field is_urgent? boolean the others wait for the subject's step, so a control without one is given up within the view
 ---@field on_close? fun(): Message[] gives further messages to deliver in the end
 ---@field step? Message|string what shows that the subject took the step in question
 local Scene = {}
@@ -193,8 +195,9 @@ function scene.open(c, suits, see)
     local place = traffic.newest()
     local s = setmetatable({ c = c, leader = scene.author(m), view = place.view, sequence = place.sequence, epoch = place.epoch,
                              value = m.value, early = early, inbox = {}, later = {}, given = {}, links = {}, keys = {}, held = {} }, Scene)
+    s.height = m:has("sequence") and m.sequence or nil
     s.proposal, verdict = withhold(s, m)
-    if not scene.is_fair(c, s.sequence) or suits and not suits(s) then return end
+    if not scene.is_fair(c, s.height) or suits and not suits(s) then return end
     opened = s
     if not s.loses_proposal then return verdict end
     s.held = {} -- on hold, it would keep its sender waiting

@@ -65,7 +65,7 @@ function trial.observe(s, q, control, has_stepped)
   if experiment.wait(c, has_stepped, wait, s.subject) then return "early" end
   local began = c.now
   control()
-  if not c:await(has_stepped, c.view_timeout + 4 * wait + 2 * c.pace) then return "never" end
+  if not c:await(has_stepped, (s.is_urgent and 1 / 3 or 1) * c.view_timeout + 4 * wait + 2 * c.pace) then return "never" end
   experiment.note_able()
   waits[q.series] = math.max(wait, 3 * (c.now - began))
   return c.now - began > wait and "slow" or "prompt"
@@ -116,12 +116,12 @@ local function judge(c, q, s, outcome, doubt, details)
   details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
   if outcome == "skipped" then return outcome, { text = s.why, alone = details.alone } end
   local has_halted = state ~= "recovered" and traffic.count <= count + 1
-  if has_halted and traffic.has_calls and not doubt and outcome ~= "prompt" and outcome ~= "slow" then
+  if has_halted and traffic.has_calls and not doubt and (outcome == "unasked" or outcome == "never") then
     return "inconclusive", trial.explain(c, BLOCKED, details)
   end
   if outcome == "unasked" then return "inconclusive", trial.explain(c, s.why, details) end
   if outcome == "again" and q.restarts and state ~= "recovered" then return "skipped", { text = s.why, alone = true } end
-  if outcome == "again" then return state == "recovered" and outcome or "inconclusive", trial.explain(c, s.why, details) end
+  if outcome == "again" then return not has_halted and outcome or "inconclusive", trial.explain(c, s.why, details) end
   if not doubt and outcome ~= "never" then twins[q.series] = state end
   if state == "stuck" and doubt and not q.restarts and twins[q.series] == "recovered" then
     details.text = ("no step in %.0f s, though it got all that it missed"):format(scene.patience(c) / 2)
@@ -145,7 +145,7 @@ local function play(c, q, attempt, doubt)
   local details = trial.details(s, type(why) == "string" and why or nil)
   s.why, s.loss, s.closed_at = why, experiment.find_loss(s.subject), c.now
   s:close()
-  if not scene.is_fair(c, s.sequence) then return outcome == "early" and "inconclusive" or "again", trial.explain(c, UNFAIR) end
+  if not scene.is_fair(c, s.height) then return outcome == "early" and "inconclusive" or "again", trial.explain(c, UNFAIR) end
   if outcome == "early" and not doubt and s.has_unknown and not scene.is_strict then
     scene.is_strict = true
     outcome, s.why = "again", { reason = "description", text = "the step may be due to a message of a row `other`" }
