@@ -97,8 +97,9 @@ static void each_change_gives_its_message(void **state)
 static void a_large_number_is_written_back_as_it_was_read(void **state)
 {
     struct world *w = describe(JSON ROWS);
-    handle_line(w, "{'t':'s','n':18446744073709551614,'h':'f9'}", 0,
-                "assert(math.ult(math.maxinteger, m.fields.n)) m.fields.n = m.fields.n + 1 return replace(m)");
+    handle_line(
+        w, "{'t':'s','n':18446744073709551614,'h':'f9'}", 0,
+        "assert(math.ult(math.maxinteger, m.fields.n)) m = m:copy() m.fields.n = m.fields.n + 1 return replace(m)");
     expect_line(w, "{'t':'s','n':18446744073709551615,'h':'f9'}");
     world_free(w);
 }

@@ -94,7 +94,7 @@ static bool parse_pkcs12(struct reader *r, PKCS12 *store, bool has_mac, const ch
     EVP_PKEY *key = NULL;
     X509 *own = NULL;
     STACK_OF(X509) *others = NULL;
-    const bool is_read = (has_mac || PKCS12_set_mac(store, password, -1, salt, sizeof salt, 1, EVP_sha256())) &&
+    const bool is_read = (has_mac || PKCS12_set_mac(store, password, -1, salt, sizeof salt, 1, NULL)) &&
                          PKCS12_parse(store, password, &key, &own, &others);
     keep_key(&r->out->secret, key);
     if (own)
