@@ -115,6 +115,8 @@ NAMED_PROBES = {
     "signer-in-three-fields": NamedProbe("long", "missing=proposal-leader,signer=several-fields", "proposal-non-leader", ACCEPTED),
     "signer-in-undescribed-fields": NamedProbe("long", "missing=proposal-leader,signer=several-fields,description=no-fill",
                                                "proposal-non-leader", ACCEPTED + OPEN),
+    "forged-entry-in-three-fields": NamedProbe("all", "missing=carried-member,signer=several-fields", "new-view-non-member",
+                                               ACCEPTED + OPEN),
     "connection-for-each-vote": NamedProbe("long", "missing=vote-member,link=connection", "commit-non-member", ACCEPTED),
     "collector": NamedProbe("long", "missing=vote-signature,votes=collector", "commit-bad-signature", ACCEPTED),
     "padded-certificate": NamedProbe("long", "missing=certificate-distinct,votes=collector", "decide-certificate-padded", ACCEPTED),
