@@ -119,6 +119,15 @@ int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
     return result < 0 ? result : tc_run_settings(nodes, err);
 }
 
+/* True if turncoat starts the replicas by their commands, and knows the directory with the state of none. */
+static bool lacks_data(const struct tc_run_nodes *nodes)
+{
+    for (uint32_t node = 0; node < nodes->session->cluster.n; node++)
+        if (nodes->scenario->cluster.nodes[node].start.data[0])
+            return false;
+    return tc_run_has_commands(nodes);
+}
+
 /* Why this cannot be done to the replicas; NULL: it can. */
 static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb verb)
 {
@@ -127,6 +136,8 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
         return nodes->world->has_machines ? NULL : "it needs --world virtual";
     if (verb == TC_TWIN)
         return tc_run_twin_obstacle(nodes);
+    if (verb == TC_WIPE && lacks_data(nodes))
+        return "the cluster file does not name the directory to empty: add data = …";
     if (!processes || verb < TC_PAUSE || verb == TC_HANDSHAKE)
         return NULL;
     if (verb == TC_WIPE || (verb == TC_RESTART && !tc_adopted_can_start(processes->adopted)))
@@ -142,6 +153,9 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
     if (info && info->processes & 1u << TC_TWIN && tc_run_twin_obstacle(nodes))
         return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot start a replica a second time: %s", info->name,
                             tc_run_twin_obstacle(nodes));
+    if (info && info->processes & 1u << TC_WIPE && lacks_data(nodes))
+        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot wipe a replica: %s", info->name,
+                            find_obstacle(nodes, TC_WIPE));
     if (nodes->processes)
         tc_run_start_again(nodes, nodes->processes->adopted);
     const int result = nodes->processes ? check_attack(nodes, nodes->processes, err) : 0;
