@@ -20,6 +20,7 @@
 #include "proxy/base/random.h"
 
 #define NO_EXCUSE TC_EXCUSE_KINDS
+#define SIGNALLED 128 /* a shell exits with this plus the signal that ended its command */
 
 /* What a replica reported when its present incarnation halted. At most one of the texts is set. */
 struct halt {
@@ -140,7 +141,8 @@ static bool refuses_empty_disk(const struct tc_oracle *o, const struct tc_observ
     const bool has_panicked =
         (observation->text && *observation->text) || (observation->exit.place && *observation->exit.place);
     return observation->kind == TC_OBS_NODE_EXIT && tc_nodeset_has(&o->empty, observation->node) &&
-           observation->exit.status >= 0 && !observation->exit.is_endless && !has_panicked;
+           observation->exit.status >= 0 && observation->exit.status < SIGNALLED && !observation->exit.is_endless &&
+           !has_panicked;
 }
 
 static void begin_stop(struct tc_oracle *o, const struct tc_observation *observation, enum tc_excuse_kind kind)

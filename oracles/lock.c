@@ -473,7 +473,9 @@ static void lock_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_r
     tc_text_number(&t, o->locks);
     tc_text_add(&t, " lock%s", o->locks == 1 ? "" : "s");
     if (o->unjudged)
-        tc_text_add(&t, ", %" PRIu64 " %ss not (their block or its ancestors are not known)", o->unjudged, what);
+        tc_text_add(&t,
+                    ", %" PRIu64 " %ss not (their block, its ancestors or a message to their signer could not be read)",
+                    o->unjudged, what);
 }
 
 const struct tc_oracle_class tc_oracle_lock = {

@@ -39,6 +39,11 @@ static void advance_front(struct tc_oracle *o, uint32_t leader, enum duty duty, 
         front->old = front->recent;
         front->recent = front->place;
         front->recent_ns = now_ns;
+        if (tc_since_ns(now_ns, front->due_ns) >= tc_pace_single_bound_ns(o->env->pace, o->env)) {
+            front->overdue = front->due;
+            front->due = front->place;
+            front->due_ns = now_ns;
+        }
     }
     if (interval && place / interval > front->place / interval)
         record_checkpoint(o, place / interval * interval, now_ns);
@@ -88,7 +93,7 @@ static void record_step(struct tc_oracle *o, uint32_t node, enum duty duty, uint
         t->is_disturbed = t->has_lost = false;
     if (duty == DECIDING)
         record_catching_up(o, node, is_level, now_ns);
-    else
+    else if (is_level)
         r->least_lag = 0;
     if (was_behind)
         tc_progress_review(o, node, now_ns);
@@ -201,6 +206,7 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
 
 static void record_process(struct replica *r, const struct tc_observation *observation)
 {
+    r->has_left = observation->kind == TC_OBS_NODE_EXIT && !observation->exit.asked;
     if (observation->kind == TC_OBS_NODE_EXIT)
         r->exit_ns = observation->time_ns;
     else if (r->exit_ns)
@@ -250,6 +256,7 @@ const struct tc_oracle_class tc_oracle_replica_progress = {
     .init = replica_progress_init,
     .wants = replica_progress_wants,
     .observe = replica_progress_observe,
+    .tick = tc_progress_tick,
     .finish = tc_progress_finish,
     .needs_time = tc_progress_needs_time,
 };

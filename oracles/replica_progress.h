@@ -30,10 +30,11 @@ struct replica {
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
     uint64_t proposed_view;
     bool is_cut, is_heard; /* it is cut off now; a message of its own has been on a link since */
+    bool has_left;         /* its process has exited unasked, and no other has started */
     bool was_isolated;     /* since its last vote, a cut has ended during which it was not heard */
     uint64_t asked_view;   /* highest view that it has asked for */
-    /* Its catching up since its last vote or fault: 1 + the least number of decisions by which it was behind (0: it has
-     * not begun), and the time at which it reached that. */
+    /* Its catching up since its last fault, or its last vote that was level: 1 + the least number of decisions by which
+     * it was behind (0: it has not begun), and the time at which it reached that. */
     uint64_t least_lag, gained_ns;
     uint64_t unknown_ns; /* time of its last message that no row describes */
 };
@@ -42,6 +43,7 @@ struct replica {
 struct front {
     uint64_t place, step_ns;
     uint64_t recent, old, recent_ns; /* `place` at recent_ns, and at least one lag before that */
+    uint64_t due, overdue, due_ns;   /* `place` at due_ns, and at least one bound before that */
 };
 
 struct tc_oracle {
@@ -69,11 +71,12 @@ static inline bool is_busy(const struct tc_oracle *o)
            tc_bound_of(&o->env->protocol_env, &o->faults.liveness, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND;
 }
 
-/* A wiped replica stays faulty for the cluster, but has its own duties again once it runs. */
+/* A wiped replica stays faulty for the cluster, but has its own duties again once no fault of a process, link or
+ * machine is left. */
 static inline bool is_faulty(const struct tc_oracle *o, uint32_t node)
 {
     if (tc_nodeset_has(&o->faults.wiped, node))
-        return tc_nodeset_has(&o->faults.down, node) || o->faults.away;
+        return o->faults.healed_ns == TC_NEVER_NS;
     return tc_nodeset_has(&o->faults.liveness, node);
 }
 
@@ -100,6 +103,7 @@ void tc_progress_review(const struct tc_oracle *o, uint32_t node, uint64_t now_n
 void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns);
 
 /* As in struct tc_oracle_class. */
+void tc_progress_tick(struct tc_oracle *o, uint64_t now_ns);
 bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns);
 void tc_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result);
 

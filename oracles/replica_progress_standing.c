@@ -87,11 +87,22 @@ static bool are_votes_seen(const struct tc_oracle *o, uint32_t node)
     return o->env->links_complete && o->fronts[VOTING].step_ns > 0 && has_power(o, node);
 }
 
-/* True if the replica has not caught up since a fault, and no votes can show whether it takes part again. */
+/* True if the replica still takes steps, but those that the others took more than a bound ago; or if it has not become
+ * level since a fault, and no votes can show that it takes part. */
 static bool is_trailing(const struct tc_oracle *o, uint32_t node)
 {
-    const struct track *t = &o->replicas[node].tracks[DECIDING];
-    return t->is_disturbed && tc_since_ns(o->fronts[DECIDING].old, t->place) >= STEPS_MIN && !are_votes_seen(o, node);
+    const struct track *t = &o->replicas[node].tracks[DECIDING], *votes = &o->replicas[node].tracks[VOTING];
+    const struct front *front = &o->fronts[DECIDING];
+    if (!are_votes_seen(o, node))
+        return tc_since_ns(t->is_disturbed ? front->old : front->overdue, t->place) >= STEPS_MIN;
+    return tc_since_ns(front->overdue, t->place) >= STEPS_MIN && votes->place < o->fronts[VOTING].old;
+}
+
+/* True if the replica has exited by itself, and the end of the attack has not started it again within the bound. */
+static bool is_gone(const struct tc_oracle *o, const struct replica *r, uint64_t now_ns)
+{
+    return r->has_left && !o->faults.active &&
+           tc_since_ns(now_ns, tc_later_ns(r->exit_ns, o->busy_ns)) > get_bound_ns(o, r);
 }
 
 static bool is_loss_final(const struct tc_oracle *o)
@@ -120,6 +131,8 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
         standing = TRAILS;
     if (standing == FOLLOWS)
         return FOLLOWS;
+    if (is_gone(o, &o->replicas[node], now_ns))
+        return UNEXPLAINED;
     if (t->has_lost && is_loss_final(o) && standing != LATER_VIEW)
         return standing == LAGS ? FOLLOWS : LOST;
     if (!may_return && (is_faulty(o, node) || is_busy(o)))
@@ -268,6 +281,13 @@ void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint6
         report_stuck(o, node, duty, now_ns);
 }
 
+void tc_progress_tick(struct tc_oracle *o, uint64_t now_ns)
+{
+    for (uint32_t node = 0; !o->end_ns && node < count_replicas(o); node++)
+        for (enum duty duty = 0; duty < DUTY_COUNT; duty++)
+            tc_progress_check(o, node, duty, now_ns);
+}
+
 /* ---- the end ---- */
 
 /* True if more time may end an excuse that would leave the claim open. The run gives it one bound. */
@@ -299,14 +319,16 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
     const struct track *track = &o->replicas[node].tracks[duty];
     if (standing == TRAILS) {
         tc_text_who(t, node);
-        tc_text_add(t, " decides, but has not caught up since its fault: it is at ");
+        tc_text_add(t, " decides, but stays far behind: it is at ");
         tc_text_sequence(t, o->env->protocol, track->place);
         tc_text_add(t, ", the others at ");
         tc_text_sequence(t, o->env->protocol, o->fronts[duty].place);
         return;
     }
     describe_track(o, node, duty, t);
-    if (standing == UNSETTLED && o->has_checkpoints && track->is_disturbed && !track->trigger_ns)
+    if (o->replicas[node].has_left)
+        tc_text_add(t, "; it has exited, and was not started again");
+    else if (standing == UNSETTLED && o->has_checkpoints && track->is_disturbed && !track->trigger_ns)
         tc_text_add(t, ", and the run ended before the checkpoint that lets it catch up%s", o->env->wait_advice);
     else if (standing == UNSETTLED)
         tc_text_add(t, ", and the run ended before its bound%s", o->env->wait_advice);

@@ -105,17 +105,16 @@ static void compute_faults(struct tc_engine *e)
         e->signers = e->config.ledger->signed_for;
     f->signed_for = e->byzantine;
     tc_nodeset_union(&f->signed_for, &e->signers);
-    f->liveness = f->signed_for;
-    const bool has_faulty_machine = tc_engine_machine_faults(e);
     for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
-        f->wiped.words[i] = e->wiped.words[i] & ~f->liveness.words[i];
+        f->wiped.words[i] = e->wiped.words[i] & ~f->signed_for.words[i];
     tc_nodeset_union(&f->signed_for, &e->wiped);
-    tc_nodeset_union(&f->liveness, &e->wiped);
     f->down = e->exited;
     tc_nodeset_union(&f->down, &e->paused);
+    f->liveness = f->signed_for;
     tc_nodeset_union(&f->liveness, &f->down);
     if (e->traitors_acted)
         tc_nodeset_union(&f->liveness, &e->traitors);
+    const bool has_faulty_machine = tc_engine_machine_faults(e);
     uint32_t n = e->config.env.cluster ? e->config.env.cluster->n : 0;
     add_unreachable(e, n);
     f->away = e->away_any;

@@ -167,6 +167,13 @@ static void a_slow_turn_and_sync_must_end(void **state)
     expect_settling(6 * SECOND);
 }
 
+static void a_faulty_machine_does_not_make_a_wiped_replica_a_traitor(void **state)
+{
+    act(TC_SLOW_SYNC, SECOND, 0);
+    act(TC_WIPE, 0, 0);
+    assert_true(tc_nodeset_has(&tc_engine_faults(f->e)->wiped, 2));
+}
+
 static void a_replica_that_exited_after_a_disk_error_is_restarted(void **state)
 {
     act(TC_FAIL_SYNC, 0, 0);
@@ -246,6 +253,7 @@ int main(void)
         TEST(no_run_waits_for_a_clock_that_was_far_ahead),
         TEST(a_clock_that_was_behind_is_right_at_once),
         TEST(a_slow_turn_and_sync_must_end),
+        TEST(a_faulty_machine_does_not_make_a_wiped_replica_a_traitor),
         TEST(a_replica_that_exited_after_a_disk_error_is_restarted),
         TEST(so_is_one_that_still_runs),
         TEST(so_is_one_with_an_error_just_before_the_end),

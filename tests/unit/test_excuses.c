@@ -146,6 +146,22 @@ static void without_votes_to_see_a_replica_must_become_level(void **state)
     }
 }
 
+static void stale_votes_do_not_show_that_a_replica_is_back(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    cut_and_heal(&c, LONG_STEPS);
+    for (uint64_t place = 26; place < 36; place++) {
+        chain_steps(&c, 8, OTHERS, OTHERS);
+        bench_broadcast(&c.b, (struct toy){.type = TOY_COMMIT, .sequence = place, .value = 'a', .signer = 3});
+        bench_execute(&c.b, 3, 0, place, 'a');
+    }
+    assert_false(chain_needs_time(&c, TC_RUN_AFTER, LONG_STEPS * STEP));
+    assert_int_equal(chain_finish(&c), 3);
+    assert_int_equal(chain_claim(&c, "replicas")->outcome, TC_OPEN);
+    bench_close(&c.b);
+}
+
 static void lost_messages_excuse_for_good_only_where_the_description_says_so(void **state)
 {
     enum { STATED, ASSUMED, CATCHES_UP };
@@ -190,13 +206,21 @@ static void a_wiped_replica_may_forget_and_nothing_else(void **state)
 
 static void a_wiped_replica_that_refuses_to_start_shows_nothing(void **state)
 {
-    for (int has_decided = 0; has_decided < 2; has_decided++) {
+    enum { REFUSES, HAS_DECIDED, SIGNALLED };
+    for (int how = REFUSES; how <= SIGNALLED; how++) {
         struct chain c;
+        struct tc_observation exited = {.kind = TC_OBS_NODE_EXIT, .node = 3, .text = ""};
+        exited.exit.status = how == SIGNALLED ? 128 + 11 : 1;
         chain_init(&c);
         wipe(&c);
-        chain_steps(&c, has_decided, ALL, ALL);
-        report(&c, TC_OBS_NODE_EXIT, "");
-        expect(&c, has_decided ? 1 : 3, TC_EXCUSE_EMPTY_DISK, has_decided ? NULL : "open");
+        chain_steps(&c, how == HAS_DECIDED, ALL, ALL);
+        bench_observe(&c.b, exited);
+        tc_nodeset_add(&c.b.faults.down, 3);
+        c.b.faults.healed_ns = TC_NEVER_NS;
+        chain_faults(&c);
+        chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+        assert_false(chain_needs_time(&c, TC_RUN_AFTER, 0));
+        expect(&c, how == REFUSES ? 3 : 1, TC_EXCUSE_EMPTY_DISK, how == REFUSES ? "open" : NULL);
     }
 }
 
@@ -225,6 +249,7 @@ int main(void)
         cmocka_unit_test(following_without_votes_does_not_renew_the_excuse),
         cmocka_unit_test(a_replica_that_gains_on_the_others_is_waited_for),
         cmocka_unit_test(without_votes_to_see_a_replica_must_become_level),
+        cmocka_unit_test(stale_votes_do_not_show_that_a_replica_is_back),
         cmocka_unit_test(lost_messages_excuse_for_good_only_where_the_description_says_so),
         cmocka_unit_test(a_wiped_replica_may_forget_and_nothing_else),
         cmocka_unit_test(a_wiped_replica_that_refuses_to_start_shows_nothing),

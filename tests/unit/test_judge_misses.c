@@ -95,6 +95,18 @@ static void a_stuck_replica_is_followed_too(void **state)
     }
 }
 
+static void a_stuck_replica_is_noticed_between_the_steps_of_the_others(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    const uint64_t bound_ns = begin(&c);
+    chain_steps(&c, (uint32_t)(bound_ns / STEP), OTHERS, OTHERS);
+    assert_false(tc_judge_is_confirming(c.b.judge, c.b.now_ns));
+    stand_still(&c, 2 * bound_ns / 3);
+    assert_true(tc_judge_is_confirming(c.b.judge, c.b.now_ns));
+    expect_sequel(&c, "replica-progress", TC_SEQUEL_UNKNOWN);
+}
+
 static void a_distrusted_world_shows_no_halt_or_crash_but_a_fork(void **state)
 {
     enum { NOTHING, HALT, CRASH, FORK };
@@ -125,6 +137,7 @@ int main(void)
         cmocka_unit_test(a_standstill_is_followed_until_it_ends_or_is_a_halt),
         cmocka_unit_test(a_cluster_that_needs_the_end_of_a_long_attack_was_halted),
         cmocka_unit_test(a_stuck_replica_is_followed_too),
+        cmocka_unit_test(a_stuck_replica_is_noticed_between_the_steps_of_the_others),
         cmocka_unit_test(a_distrusted_world_shows_no_halt_or_crash_but_a_fork),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
