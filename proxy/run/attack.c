@@ -181,7 +181,6 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
         add_virtual_options(request, h);
     h->seed = request->seed;
     h->has_claims = request->has_claims;
-    h->is_bound_exact = run->session.config.is_bound_exact;
     snprintf(h->rule, sizeof h->rule, "%s", tc_run_attack_name(run));
     h->kinds = run->session.handler ? run->session.handler->kinds : 0;
     h->calls = run->session.handler ? run->session.handler->calls : 0;
@@ -237,6 +236,8 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
                                      .observations = seen.observations,
                                      .exit_code = exit_code,
                                      .virtual_record = run->virtual_record};
+    end->confirms_halts = !run->session.config.is_bound_exact &&
+                          (run->virtual_record || (summary->first && summary->first->miss.bound_ns > 0));
     memcpy(end->added_ns, run->added_ns, sizeof end->added_ns);
     snprintf(end->verdict, sizeof end->verdict, "%s", tc_status_name(summary->status));
     if (summary->first) {

@@ -50,7 +50,10 @@ struct tc_decisions_end {
     uint64_t added_ns[TC_RUN_PHASE_COUNT]; /* by how much the phases were lengthened */
     int exit_code;
     char verdict[32], oracle[TC_NAME_MAX], rule[96]; /* oracle, rule: of the first violation; "": none */
-    const struct tc_virtual *virtual_record;         /* NULL: none */
+    /* Bounds had an error, and a miss was followed up. It is set only where a replay must know that: in virtual time,
+     * and if the first violation is such a miss. Other recordings stay as older versions wrote them. */
+    bool confirms_halts;
+    const struct tc_virtual *virtual_record; /* NULL: none */
 };
 
 /* ---- writing ---- */

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "decisions_internal.h"
 
+#include "oracles/facts/oracle.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
@@ -74,11 +75,18 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->always = json_is_true(json_object_get(line, "always"));
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
-    h->is_bound_exact = !json_is_true(json_object_get(line, "confirms_halts"));
     if (!tc_world_of(h->world)->can_repeat)
         tc_decisions_error(
             r, TC_EMALFORMED,
             "expected the faults of a simulated run, or of one with --world virtual: a live one does not repeat");
+}
+
+static bool is_of_liveness(const char *oracle)
+{
+    for (size_t i = 0; tc_oracle_classes[i]; i++)
+        if (strcmp(tc_oracle_classes[i]->name, oracle) == 0)
+            return tc_oracle_classes[i]->property == TC_LIVENESS;
+    return false;
 }
 
 static void read_end(struct tc_decisions_reader *r, const json_t *line)
@@ -96,7 +104,10 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     tc_decisions_text(r, line, "verdict", end->verdict, sizeof end->verdict);
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);
-    if (!tc_world_of(r->out->header.world)->has_machines)
+    const bool is_virtual = tc_world_of(r->out->header.world)->has_machines;
+    end->confirms_halts = json_is_true(json_object_get(line, "confirms_halts"));
+    r->out->header.is_bound_exact = !end->confirms_halts && (is_virtual || is_of_liveness(end->oracle));
+    if (!is_virtual)
         return;
     (void)tc_decisions_hash(r, json_object_get(line, "virtual"), "wire");
     tc_virtual_read(json_object_get(line, "virtual"), &r->out->virtual_record);

@@ -100,8 +100,6 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     add_bool(out, "goes_on", h->goes_on);
     if (h->has_claims)
         add_bool(out, "claims", true);
-    if (h->has_claims && !h->is_bound_exact)
-        add_bool(out, "confirms_halts", true);
     tc_buf_add(out, "}\n");
 }
 
@@ -125,6 +123,8 @@ void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *en
     add_text(out, "verdict", end->verdict);
     add_text(out, "oracle", end->oracle);
     add_text(out, "rule", end->rule);
+    if (end->confirms_halts)
+        add_bool(out, "confirms_halts", true);
     if (end->added_ns[TC_RUN_DURING])
         add_number(out, "added_during_ns", end->added_ns[TC_RUN_DURING]);
     if (end->added_ns[TC_RUN_AFTER])
