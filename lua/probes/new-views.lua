@@ -20,10 +20,14 @@ local function find_unread(m)
   local known = { [0] = true, [m.view] = true, [scene.author(m)] = true, [scene.author(m) + 1] = true }
   local long = (m:spoil() and 1 or 0) + (m:has("value") and 1 or 0) -- fields that the row accounts for
   if m:has("sequence") then known[m.sequence] = true end
+  local parts = {}
   for _, part in ipairs(m:paths()) do
+    if not part.path:lower():find("request") then parts[#parts + 1] = part end -- a client's request holds no view changes
+  end
+  for _, part in ipairs(parts) do
     if part.type == "list" and part.size > 0 then return part.path end
   end
-  for _, part in ipairs(m:paths()) do
+  for _, part in ipairs(parts) do
     local is_type = part.path:lower():find("type") or part.path:lower():find("kind")
     long = long - (part.type == "bytes" and part.size > 16 and not is_type and 1 or 0)
     if long < 0 or part.value and not known[part.value] and not is_type then return part.path end

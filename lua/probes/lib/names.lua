@@ -180,14 +180,34 @@ local function is_members_name(column, value)
   return math.type(value) == "integer"
 end
 
+-- Adds the fields in which each entry of the genuine message has its signer's number, as when too few votes were seen to compare.
+local function add_entry_columns(columns, genuine, signers)
+  local by_path = {}
+  for path, value in pairs(read_fields(genuine)) do
+    local list, place, inner = path:match("^(.*)%[(%d+)%]%.(.*)$")
+    local signer = list and math.type(value) == "integer" and signers[tonumber(place)]
+    if signer then
+      local column = by_path[list .. inner] or { path = inner, of = {}, offset = value - signer, count = 0 }
+      by_path[list .. inner], column.of[signer] = column, value
+      column.count = column.count + (value - signer == column.offset and 1 or 0)
+    end
+  end
+  for _, column in pairs(by_path) do
+    if column.count == #signers and #signers > 1 then columns[#columns + 1] = column end
+  end
+end
+
 ---Completes m:with_signers, which gives a copied entry its new name in only one field.
 ---@param m Message
+---@param genuine Message the one that it is made from
+---@param signers integer[] of the genuine entries, in their order
 ---@param node integer the name of that entry
 ---@param traitor integer the sender
 ---@return Message? m not signed again; nil if no field had to be changed
-function names.rename_entry(m, node, traitor)
+function names.rename_entry(m, genuine, signers, node, traitor)
   local entries, renamed = {}, nil -- by the path of an element of a list: its fields that name a replica
   local columns = classify_fields()
+  add_entry_columns(columns, genuine, signers)
   for path, value in pairs(read_fields(m)) do
     local place, inner = path:match("^(.*%])%.(.*)$")
     for _, column in ipairs(place and columns or {}) do

@@ -49,7 +49,7 @@ function proofs.change(c, m, of, fill)
   local signers = fill(c, short, found.signers)
   if not signers then return nil, "all replicas have signed" end
   local changed, why = m:with_signers(signers, which)
-  local renamed = changed and #signers > #short and names.rename_entry(changed, signers[#signers], c.traitors[1])
+  local renamed = changed and #signers > #short and names.rename_entry(changed, m, found.signers, signers[#signers], c.traitors[1])
   if not renamed then return changed, why end
   return m:has("signer") and c:is_traitor(m.signer) and renamed:sign(m.signer) or renamed
 end
