@@ -44,10 +44,19 @@ static uint64_t measure_distance(uint64_t a, uint64_t b)
     return a > b ? a - b : b - a;
 }
 
-/* The tally of a statement; a new one replaces that of the view farthest from the replica's. NULL: its own view is the
- * farthest. */
-static struct tc_tally *find_tally(struct tc_tallies *list, const struct tc_stand *r, const struct tc_statement *st,
-                                   uint8_t step)
+/* True if the tally has the replica's latest own vote of its phase, which may be what it is locked on. */
+static bool is_latest_vote(const struct tc_tallies *list, const struct tc_tally *tally, uint32_t node)
+{
+    bool is_latest = tally->step < TC_STANDING_STEPS && tally->step % 2 == 1 && tc_nodeset_has(&tally->got, node);
+    for (const struct tc_tally *t = list->items; is_latest && t < list->items + list->count; t++)
+        is_latest = t->step != tally->step || t->view <= tally->view || !tc_nodeset_has(&t->got, node);
+    return is_latest;
+}
+
+/* The tally of a statement; a new one replaces that of the view farthest from the replica's, but not the replica's
+ * latest votes. NULL: its own view is the farthest. */
+static struct tc_tally *find_tally(struct tc_tallies *list, const struct tc_stand *r, uint32_t node,
+                                   const struct tc_statement *st, uint8_t step)
 {
     static const struct tc_value no_value;
     const struct tc_value *value = step < TC_STANDING_STEPS ? &st->value : &no_value;
@@ -58,10 +67,13 @@ static struct tc_tally *find_tally(struct tc_tallies *list, const struct tc_stan
             return t;
     uint32_t at = list->count;
     if (at == TC_STANDING_TALLIES) {
-        at = 0;
-        for (uint32_t i = 1; i < list->count; i++)
-            at = measure_distance(list->items[i].view, own) > measure_distance(list->items[at].view, own) ? i : at;
-        const bool has_room = measure_distance(list->items[at].view, own) > measure_distance(view, own);
+        uint64_t farthest = measure_distance(view, own);
+        for (uint32_t i = 0; i < list->count; i++)
+            if (measure_distance(list->items[i].view, own) > farthest && !is_latest_vote(list, &list->items[i], node)) {
+                farthest = measure_distance(list->items[i].view, own);
+                at = i;
+            }
+        const bool has_room = at < list->count;
         widen_range(&list->dropped_min, &list->dropped_end, has_room ? list->items[at].view : view);
         if (!has_room)
             return NULL;
@@ -124,7 +136,7 @@ static struct tc_tally *place_statement(struct tc_standing *s, struct tc_stand *
         s->steps[step].type = st->type;
     s->steps[step].is_direct |= st->origin != TC_ORIGIN_EMBEDDED || st->kind == TC_KIND_VOTE;
     struct tc_tallies *list = is_of_view || !st->has_sequence ? &r->views : find_slot(r, st->sequence);
-    return list ? find_tally(list, r, st, step) : NULL;
+    return list ? find_tally(list, r, (uint32_t)(r - s->replicas), st, step) : NULL;
 }
 
 /* Follows the replica's view by its own proposals, votes and view changes. Some protocols name the view that a replica
