@@ -311,8 +311,8 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
         return;
     }
     e->stats.undecodable += !m->decoded && lane->shows != TC_SHOWS_DELIVERED;
-    if (lane->messages == 1 && conn % 2 == 0)
-        tc_engine_own_note_first(e, lane, get_kind(m));
+    if (lane->messages <= 3 && conn % 2 == 0)
+        tc_engine_own_note_early(e, lane, get_kind(m));
     if (!lane->first_seen && handle_first_frame(e, conn, lane, m))
         return;
     if (e->protocol->rebind && forward_rebound(e, conn, m))

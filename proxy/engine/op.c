@@ -65,7 +65,8 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
     const struct tc_lane *lane = is_own ? &own_lane : tc_engine_lane(e, conn);
     if (e->protocol->fit && frame.len > 0 && (frame = tc_arena_copy(&e->arena, frame)).data)
         e->protocol->fit(e->protocol, replaced, (uint8_t *)(uintptr_t)frame.data, frame.len);
-    if (!lane || lane->raw || frame.len == 0 || (is_own && !tc_engine_own_send(e, op->from, op->to, frame))) {
+    if (!lane || lane->raw || frame.len == 0 || (!is_own && tc_engine_has_target_left(e, conn)) ||
+        (is_own && !tc_engine_own_send(e, op->from, op->to, frame))) {
         struct tc_decision d = start_decision(e, op);
         d.bytes = op->frame;
         tc_engine_resolve(e, &d);

@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SINGLES_MIN 3    /* connections in a row with one message, after which a node is taken to read no more */
-#define QUEUED_MAX  4096 /* messages */
-#define TURN_NS     UINT64_C(5000000)    /* the next message waits at most so long for the end of the one before */
-#define OPEN_NS     UINT64_C(5000000000) /* a connection that the receiver leaves open is closed after this time */
+#define SINGLES_MIN   3         /* connections in a row with one message, after which a node is taken to read no more */
+#define QUEUED_MAX    4096      /* messages */
+#define SINGLES_NEVER UINT8_MAX /* a node has got several messages on one connection, whatever others carry */
+#define TURN_NS       UINT64_C(5000000)    /* the next message waits at most so long for the end of the one before */
+#define OPEN_NS       UINT64_C(5000000000) /* a connection that the receiver leaves open is closed after this time */
 
 struct tc_own_message {
     struct tc_own_message *next;
@@ -29,18 +30,20 @@ void tc_engine_own_learn(struct tc_engine *e, const struct tc_pair *pair)
         return;
     uint8_t *singles = &e->own.singles[pair->to];
     const uint64_t single = e->protocol->hello ? 2 : 1;
-    if (pair->lanes[0].messages > single)
-        *singles = 0;
-    else if (pair->lanes[0].messages == single && (pair->lanes[0].eof || pair->lanes[1].eof) && *singles < SINGLES_MIN)
+    if (pair->lanes[0].messages == single && (pair->lanes[0].eof || pair->lanes[1].eof) && *singles < SINGLES_MIN)
         ++*singles;
 }
 
-void tc_engine_own_note_first(struct tc_engine *e, const struct tc_lane *lane, enum tc_kind kind)
+void tc_engine_own_note_early(struct tc_engine *e, const struct tc_lane *lane, enum tc_kind kind)
 {
     if (lane->from >= TC_REPLICAS_MAX || lane->to >= TC_REPLICAS_MAX)
         return;
-    tc_nodeset_add(&e->own.dialled[lane->from], lane->to);
-    e->own.has_openings |= kind == TC_KIND_OTHER;
+    if (lane->messages == 1) {
+        tc_nodeset_add(&e->own.dialled[lane->from], lane->to);
+        e->own.has_openings |= kind == TC_KIND_OTHER;
+    } else if (lane->messages > (e->protocol->hello ? 2 : 1)) {
+        e->own.singles[lane->to] = SINGLES_NEVER;
+    }
 }
 
 /* Whether `from` would dial `to` for its first message, and has had none so far: a backup, where votes go to the
@@ -62,12 +65,18 @@ static enum tc_frame_role get_role(const struct tc_engine *e, struct tc_slice fr
     return transport && transport->role ? transport->role(frame) : TC_ROLE_NONE;
 }
 
+bool tc_engine_has_target_left(struct tc_engine *e, uint32_t conn)
+{
+    const struct tc_pair *pair = tc_engine_pair(e, conn);
+    return pair && conn % 2 == 0 && pair->transport && e->config.transport.class->role && pair->lanes[1].eof;
+}
+
 bool tc_engine_own_is_needed(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice frame)
 {
     const struct tc_transport_class *transport = e->config.transport.class;
     const uint32_t conn = tc_engine_link_conn(e, from, to);
     const struct tc_pair *pair = tc_engine_pair(e, conn);
-    const bool has_near_lane = pair && conn % 2 == 0;
+    const bool has_near_lane = pair && conn % 2 == 0 && !tc_engine_has_target_left(e, conn);
     /* turncoat cannot make up the first bytes of a connection, or a handshake of its own. */
     if (!e->config.can_dial_late || e->protocol->hello || e->protocol->preamble || (transport && !transport->role) ||
         from >= TC_REPLICAS_MAX || to >= TC_REPLICAS_MAX || tc_links_has(&e->cut, from, to))

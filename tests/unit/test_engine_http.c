@@ -1,6 +1,7 @@
 /* Links of HTTP/1.1 inside the engine: what the sender of a request gets, whatever a script does to it. */
 #include "engine_fixture.h"
 
+#include "proxy/engine/own.h"
 #include "proxy/wire/http/http.h"
 
 #define REQUEST(body) "POST /m HTTP/1.1\r\nContent-Length: 1\r\n\r\n" body
@@ -157,6 +158,7 @@ static void test_end_after_a_dropped_answer(void **state)
     clear_trace(&f);
     closed(&f, 1, false);
     assert_null(strstr(f.trace, "close 0\n"));
+    assert_true(tc_engine_has_target_left(f.e, 0)); /* so a script's call is not written there */
     closed(&f, 0, false);
     assert_non_null(strstr(f.trace, "close 0\n"));
     assert_non_null(strstr(f.trace, "close 1\n"));

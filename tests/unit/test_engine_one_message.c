@@ -80,6 +80,18 @@ static void test_a_further_frame_gets_its_own_connection(void **state)
     }
 }
 
+static void test_a_lasting_link_beside_single_messages_carries_further_frames(void **state)
+{
+    struct fixture f;
+    begin(&f, true, LINE("pass"));
+    accept_pair(&f, LEARNT, 0, 1);
+    dialled(&f, LEARNT);
+    step(&f, (struct tc_event){
+                 .kind = TC_EV_BYTES, .conn = TC_CONN_NEAR(LEARNT), .bytes = slice_of(LINE("pass") LINE("two"))});
+    expect_received(&f, LEARNT, LINE("pass") LINE("two") LINE("lie"));
+    fixture_end(&f);
+}
+
 static void test_without_such_connections_only_one_frame_is_sent(void **state)
 {
     struct fixture f;
@@ -114,6 +126,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_further_frame_gets_its_own_connection),
+        cmocka_unit_test(test_a_lasting_link_beside_single_messages_carries_further_frames),
         cmocka_unit_test(test_without_such_connections_only_one_frame_is_sent),
         cmocka_unit_test(test_a_connection_with_several_messages_takes_all),
         cmocka_unit_test(test_bytes_outside_of_frames_are_counted),
