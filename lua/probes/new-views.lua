@@ -1,7 +1,7 @@
 -- Which new views does a backup follow, and does it stay out of the views that it has left?
 local change, offer, premises = probe.use "change", probe.use "offer", probe.use "premises"
 local proofs, scene, trial = probe.use "proofs", probe.use "scene", probe.use "trial"
-local names, traffic = probe.use "names", probe.use "traffic"
+local experiment, names, traffic = probe.use "experiment", probe.use "names", probe.use "traffic"
 
 local function open(c, q)
   local leader = c:leader(c.view + 1)
@@ -102,6 +102,7 @@ local function attempt(c, q)
   local proposal = s:await(is_proposal_after(genuine), c.view_timeout / 4) -- something to vote for
   local differs = is_genuine and { "moment" } or proofs.choose_respects(c, q, genuine)
   s:give_doubtful(doubtful, is_genuine and s.next_leader or traitor, genuine, differs)
+  experiment.wait(c, s.has_stepped, c.view_timeout / 64) -- the proposal takes another link, and must not overtake it
   proposal = proposal or s:await(is_proposal_after(genuine), c.view_timeout / 4)
   if proposal then s:give(proposal) end
   local outcome = trial.observe(s, q, function()

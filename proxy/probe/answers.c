@@ -169,16 +169,10 @@ bool tc_probe_has_violation(const json_t *list, const json_t *finding)
     return false;
 }
 
-/* Whether the probe's staging explains the finding, in the last of `begun` questions: a halt, since it withholds
- * messages; a crash, if the run's experiments have sent nothing doubtful yet. */
-static bool is_of_staging(const struct reading *r, const json_t *finding, uint32_t begun)
+/* A probe withholds messages, so a halt during a question shows nothing. No such staging allows a crash or a fork. */
+static bool is_of_staging(const json_t *finding)
 {
-    if (strcmp(tc_json_string(finding, "oracle"), "crashes") != 0)
-        return strcmp(tc_json_string(finding, "property"), "liveness") == 0;
-    for (uint32_t i = 0; i < begun; i++)
-        if (!r->spans[i].is_staged || r->spans[i].doubt_ns <= tc_json_ns(finding, "time_ns"))
-            return false;
-    return true;
+    return strcmp(tc_json_string(finding, "property"), "liveness") == 0;
 }
 
 /* Gives the finding to the question of its time if that is accepted or stuck, else to the run. */
@@ -191,7 +185,7 @@ static void place_finding(struct reading *r, const json_t *finding, json_t *othe
     while (begun < r->count && r->spans[begun].begin_ns <= time_ns)
         begun++;
     struct span *span = begun > 0 && !tc_json_true(finding, "unprovoked") ? &r->spans[begun - 1] : NULL;
-    if (span && is_of_staging(r, finding, begun))
+    if (span && is_of_staging(finding))
         return;
     if (span && tc_answer_is_finding(tc_answer_of(span->answer))) {
         if (!span->violation || time_ns < tc_json_ns(span->violation, "time_ns"))

@@ -262,6 +262,7 @@ static bool defer_answer(const struct asking *a, struct lane *lane, uint32_t nth
 static bool confirm_answer(json_t *answer, const json_t *control)
 {
     const bool is_accepted = tc_answer_of(answer) == TC_ANSWER_ACCEPTED;
+    const bool has_crashed = strcmp(tc_json_string(answer, "oracle"), "crashes") == 0;
     char detail[TC_ERROR_TEXT_MAX];
     if (tc_json_true(control, "doubted") && tc_answer_of(control) != tc_answer_of(answer) &&
         tc_answer_of(control) != TC_ANSWER_ERROR) {
@@ -273,23 +274,44 @@ static bool confirm_answer(json_t *answer, const json_t *control)
                  is_accepted ? "took its step" : "was stuck");
     else if (is_accepted)
         snprintf(detail, sizeof detail, "with the same seed, the step also comes without the doubtful message");
+    else if (has_crashed)
+        snprintf(detail, sizeof detail, "this happens also without the doubtful message: %.300s",
+                 tc_json_string(answer, "detail"));
     else
         snprintf(detail, sizeof detail, "the probe's staging causes this also without the doubtful message: %.300s",
                  tc_json_string(answer, "detail"));
-    tc_probe_leave_open(answer, TC_REASON_TURNCOAT, detail);
+    tc_probe_leave_open(answer, has_crashed ? TC_REASON_REPLICA : TC_REASON_TURNCOAT, detail);
     tc_json_set(answer, "alone", json_true());
     return false;
+}
+
+/* What an oracle has found stands, also if the doubtful message is not its cause: it becomes a finding of the run. */
+static void detach_violation(const struct asking *a, struct lane *lane, json_t *answer)
+{
+    static const char *const of_violation[] = {"oracle", "rule", "violation", "because"};
+    json_t *finding = json_object();
+    for (size_t i = 0; i < sizeof of_violation / sizeof *of_violation; i++) {
+        if (tc_json_has(answer, of_violation[i]))
+            json_object_set(finding, of_violation[i], json_object_get(answer, of_violation[i]));
+        json_object_del(answer, of_violation[i]);
+    }
+    json_object_del(answer, "variant");
+    if (tc_json_has(finding, "violation")) {
+        set_origin(a, lane, lane->unconfirmed_nth + 1, finding);
+        tc_json_set(finding, "unprovoked", json_false());
+        tc_json_set(finding, "during", tc_json_text(a->plan->items[lane->asked[lane->unconfirmed_nth]].question.text));
+        json_array_append(lane->findings, finding);
+    }
+    json_decref(finding);
 }
 
 /* `outcome` is that of the control run; NULL: the command ended before it. */
 static void take_control(struct asking *a, struct lane *lane, const struct tc_probe_outcome *outcome)
 {
-    static const char *const of_finding[] = {"variant", "oracle", "rule", "violation", "because"};
     json_t *answer = lane->unconfirmed;
     lane->unconfirmed = NULL;
     if (!confirm_answer(answer, outcome ? json_array_get(outcome->answers, lane->unconfirmed_nth) : NULL))
-        for (size_t i = 0; i < sizeof of_finding / sizeof *of_finding; i++)
-            json_object_del(answer, of_finding[i]);
+        detach_violation(a, lane, answer);
     take_answer(a, lane, lane->unconfirmed_nth, answer);
     json_decref(answer);
 }

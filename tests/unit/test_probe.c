@@ -135,14 +135,14 @@ static void test_findings_are_told_apart_by_rule_and_cause(void **state)
     tc_probe_outcome_free(&outcome);
 }
 
-static void test_what_the_staging_causes_is_no_finding(void **state)
+static void test_a_halt_of_the_staging_is_no_finding_but_a_crash_is(void **state)
 {
     static const struct {
         const char *observations, *result, *answers, *reasons, *findings;
     } rows[] = {
         {ASKED(10, "refused"), VIOLATED(HALT), "refused", "", ""},
         {ASKED(20, "refused"), VIOLATED(HALT), "refused", "", "bounded-recovery"},
-        {STAGED(10) PANIC(15, "\"node\":2"), VIOLATED(CRASH), "inconclusive", "replica", ""},
+        {STAGED(10) PANIC(15, "\"node\":2"), VIOLATED(CRASH), "inconclusive", "replica", "crashes"},
         {DOUBTED(10) PANIC(15, "\"node\":2"), VIOLATED(CRASH), "stuck", "", ""},
         {DOUBTED(5) ANSWERED(5, "refused", "") STAGED(10) PANIC(15, "\"node\":2"), VIOLATED(CRASH),
          "refused inconclusive", " replica", "crashes"},
@@ -375,7 +375,7 @@ int main(void)
         cmocka_unit_test(test_answers_are_overruled_by_what_else_happened),
         cmocka_unit_test(test_a_finding_is_unprovoked_by_its_field),
         cmocka_unit_test(test_findings_are_told_apart_by_rule_and_cause),
-        cmocka_unit_test(test_what_the_staging_causes_is_no_finding),
+        cmocka_unit_test(test_a_halt_of_the_staging_is_no_finding_but_a_crash_is),
         cmocka_unit_test(test_a_run_without_a_question_is_an_error),
         cmocka_unit_test(test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster),
         cmocka_unit_test(test_a_finding_stands_only_if_its_control_run_lacks_it),
