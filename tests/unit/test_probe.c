@@ -25,7 +25,7 @@
 #define STAGED(t)  QUESTION(t) TABLE(t, "experiment", "")
 #define DOUBTED(t) STAGED(t) TABLE(t, "doubt", "")
 #define HALT       FINDING("bounded-recovery", "\"property\":\"liveness\"")
-#define CRASH      FINDING("crashes", "\"property\":\"liveness\"")
+#define CRASH      FINDING("crashes", "\"property\":\"safety\"")
 #define CLEAN      "{\"traitors\":[1]}"
 
 static char dir[] = "/tmp/tc-probe-XXXXXX";

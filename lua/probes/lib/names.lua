@@ -184,9 +184,9 @@ end
 local function add_entry_columns(columns, genuine, signers)
   local by_path = {}
   for path, value in pairs(read_fields(genuine)) do
-    local list, place, inner = path:match("^(.*)%[(%d+)%]%.(.*)$")
+    local list, place, inner = path:match("^([^%[]*)%[(%d+)%]%.([^%[]*)$")
     local signer = list and math.type(value) == "integer" and signers[tonumber(place)]
-    if signer then
+    if signer and (value == signer or value == signer + 1) then -- replicas are numbered from 0 or from 1
       local column = by_path[list .. inner] or { path = inner, of = {}, offset = value - signer, count = 0 }
       by_path[list .. inner], column.of[signer] = column, value
       column.count = column.count + (value - signer == column.offset and 1 or 0)
