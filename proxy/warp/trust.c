@@ -234,7 +234,7 @@ static const char *describe(const struct tc_warp_thread *t, long number, char te
 /* close waits only with a time to linger, and then in real time. */
 static bool is_linger_without_time(const struct tc_warp_thread *t, long number)
 {
-    struct linger linger;
+    struct linger linger = {0};
     return number == SYS_setsockopt && (int)t->args[1] == SOL_SOCKET && (int)t->args[2] == SO_LINGER &&
            tc_warp_peek(t, t->args[3], &linger, sizeof linger) && !(linger.l_onoff && linger.l_linger);
 }
