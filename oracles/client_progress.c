@@ -231,6 +231,14 @@ static void client_progress_observe(struct tc_oracle *o, const struct tc_observa
     }
 }
 
+/* A bound may pass between two served requests, and the run may end there. */
+static void client_progress_tick(struct tc_oracle *o, uint64_t now_ns)
+{
+    for (uint32_t i = 0; i < o->watch_count; i++)
+        if (!o->watches[i].is_reported && weigh_watch(o, &o->watches[i], now_ns) == STARVES)
+            report_starved(o, &o->watches[i], now_ns);
+}
+
 /* The time for which a client must repeat a request before that is a doubt. */
 static uint64_t get_repeating_ns(const struct tc_oracle *o)
 {
@@ -291,6 +299,7 @@ static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct 
                                          : "no request of a client was seen with its value");
         return;
     }
+    client_progress_tick(o, now_ns);
     struct tc_text shown = tc_text_begin(result->shown, sizeof result->shown);
     tc_text_number(&shown, o->served);
     tc_text_add(&shown, " requests were %s, and none was passed over for long",
@@ -332,6 +341,7 @@ const struct tc_oracle_class tc_oracle_client_progress = {
     .init = client_progress_init,
     .wants = client_progress_wants,
     .observe = client_progress_observe,
+    .tick = client_progress_tick,
     .finish = client_progress_finish,
     .needs_time = client_progress_needs_time,
     .release = client_progress_release,

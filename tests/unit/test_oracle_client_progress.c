@@ -50,6 +50,24 @@ static void an_unserved_request_is_judged_by_what_its_client_does(void **state)
     }
 }
 
+static void a_run_that_ends_between_two_served_requests_is_judged(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    chain_open(&c);
+    serve_other(&c);
+    send_request(&c, 4, '!');
+    for (int step = 1; step <= 28; step++) { /* past the bound, but within its error */
+        serve_other(&c);
+        send_request(&c, 4, '!');
+    }
+    assert_int_equal(tc_judge_violations(c.b.judge), 0);
+    bench_wait(&c.b, 8 * STEP);
+    assert_int_equal(chain_finish(&c), 1);
+    assert_int_equal(chain_claim(&c, "clients")->outcome, TC_BROKEN);
+    bench_close(&c.b);
+}
+
 static void the_end_waits_for_a_request_that_is_passed_over(void **state)
 {
     struct chain c;
@@ -97,6 +115,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_unserved_request_is_judged_by_what_its_client_does),
+        cmocka_unit_test(a_run_that_ends_between_two_served_requests_is_judged),
         cmocka_unit_test(the_end_waits_for_a_request_that_is_passed_over),
         cmocka_unit_test(a_repeated_request_is_no_pass_where_it_is_not_seen_what_is_served),
         cmocka_unit_test(requests_that_no_decision_names_are_not_claimed),
