@@ -90,7 +90,7 @@ static int context_release(lua_State *L)
         op->name = name ? tc_plan_text(L, name) : NULL;
         op->frame = ids;
     }
-    lua_pushinteger(L, (lua_Integer)(ids.len / TC_HELD_ID_SIZE + is_own));
+    lua_pushinteger(L, (lua_Integer)(ids.len / TC_HELD_ID_SIZE) + is_own);
     return has_selector;
 }
 

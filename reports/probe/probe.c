@@ -1,6 +1,7 @@
 /* The verdict of `turncoat probe`. */
 #include "probe.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define INTERRUPTED 130
@@ -25,6 +26,7 @@ enum tc_answer tc_answer_of(const json_t *question)
 const char *tc_reason_name(enum tc_reason reason)
 {
     static const char *const names[TC_REASONS] = {"turncoat", "description", "replica"};
+    assert(reason < TC_REASONS);
     return names[reason];
 }
 

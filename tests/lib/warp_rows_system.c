@@ -333,7 +333,7 @@ static void row_unemulated(void)
 
 #define FULL_DISK       .host = mend_disk_in_an_hour, .machine = {.is_full = true}
 #define BAD_DISK        .host = mend_disk_in_an_hour, .machine = {.sync_ns = 600 * WARP_SECOND, .sync_fails = true}
-#define UNEMULATED(row) row, .node = row_unemulated, .event = "not-emulated", .what = row, .doubt = row
+#define UNEMULATED(row) row, .node = row_unemulated, .event = "not-emulated", .what = (row), .doubt = (row)
 
 const struct warp_case warp_system_rows[] = {
     {"open", .node = row_open},

@@ -128,14 +128,14 @@ static void test_unread_traffic_beside_explained_steps_raises_no_doubt(void **st
 static void test_the_excuse_has_a_scope(void **state)
 {
     static const struct {
-        uint8_t channel;
-        uint16_t to;
         int64_t after; /* the height after which the unread message comes */
         enum tc_status status;
-    } rows[] = {{FOREIGN, 3, 7, TC_NOT_JUDGED},
-                {MEMPOOL, 3, 7, TC_VIOLATED},
-                {FOREIGN, 2, 7, TC_VIOLATED},
-                {FOREIGN, 3, 1, TC_VIOLATED}};
+        uint16_t to;
+        uint8_t channel;
+    } rows[] = {{7, TC_NOT_JUDGED, 3, FOREIGN},
+                {7, TC_VIOLATED, 3, MEMPOOL},
+                {7, TC_VIOLATED, 2, FOREIGN},
+                {1, TC_VIOLATED, 3, FOREIGN}};
     struct fixture *f = *state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         begin_run(f);

@@ -111,15 +111,15 @@ static void test_what_is_unread_is_named_and_weighed(void **state)
 {
     static const struct {
         enum tc_call_part part;
-        const char *path, *body, *channel; /* NULL: it is understood */
         enum tc_unread_weight weight;
-    } cases[] = {{TC_CALL_REQUEST, "/vote", VOTE, NULL, 0},
-                 {TC_CALL_ANSWER, "/vote", "", NULL, 0},
-                 {TC_CALL_ANSWER, "/vote", "{\"accepted\":true}", "/vote", TC_UNREAD_HARMLESS},
-                 {TC_CALL_REQUEST, "/ping", "{}", "/ping", TC_UNREAD_HARMLESS},
-                 {TC_CALL_REQUEST, "/block/17/part?x=1", VOTE, "/block/*/part", TC_UNREAD_UNKNOWN},
-                 {TC_CALL_REQUEST, "/vote", "{\"batch\":[" VOTE "]}", "/vote", TC_UNREAD_UNKNOWN},
-                 {TC_CALL_REQUEST, "/vote", "seq=1&digest=a", "/vote", TC_UNREAD_VITAL}};
+        const char *path, *body, *channel; /* NULL: it is understood */
+    } cases[] = {{TC_CALL_REQUEST, 0, "/vote", VOTE, NULL},
+                 {TC_CALL_ANSWER, 0, "/vote", "", NULL},
+                 {TC_CALL_ANSWER, TC_UNREAD_HARMLESS, "/vote", "{\"accepted\":true}", "/vote"},
+                 {TC_CALL_REQUEST, TC_UNREAD_HARMLESS, "/ping", "{}", "/ping"},
+                 {TC_CALL_REQUEST, TC_UNREAD_UNKNOWN, "/block/17/part?x=1", VOTE, "/block/*/part"},
+                 {TC_CALL_REQUEST, TC_UNREAD_UNKNOWN, "/vote", "{\"batch\":[" VOTE "]}", "/vote"},
+                 {TC_CALL_REQUEST, TC_UNREAD_VITAL, "/vote", "seq=1&digest=a", "/vote"}};
     begin(HTTP);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tc_unread what = {0};
