@@ -9,8 +9,6 @@ addresses = table.concat(addresses, " ")
 
 return cluster {
   protocol = "hotstuff-rs", n = n, view_timeout = 1, view_timeout_max = 1,
-  -- A replica that is behind tries to fetch blocks every 5 s, from a replica that it picks at random, and some tries fetch nothing.
-  recovery_bound = 60,
   address = address,
   key     = function(id) return "keys/" .. id + 1 .. ".key" end,
   start   = function(id) return ("./hotstuff-rs-replica run %d keys data/%d %s"):format(id + 1, id + 1, addresses) end,
