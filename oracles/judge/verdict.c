@@ -128,13 +128,21 @@ static void add_faulty(struct tc_text *t, const struct tc_judge *judge, const st
         tc_text_add(t, " in group %" PRIu32, cluster->group);
 }
 
+/* A wiped replica is in the Byzantine set, but is no traitor: it runs its own program. */
+static void add_byzantine(struct tc_text *t, const struct tc_judge *judge, const struct tc_faults *faults,
+                          uint64_t sequence)
+{
+    const char *what = tc_nodeset_empty(&faults->wiped) ? "traitor" : "faulty replica";
+    add_faulty(t, judge, &faults->signed_for, what, sequence);
+}
+
 static void add_blame(struct tc_text *t, const struct tc_judge *judge, const struct tc_finding *f)
 {
     judge = tc_judge_of_group(judge, f->group);
     if (f->property == TC_LIVENESS)
         add_faulty(t, judge, &f->faults.liveness, "faulty replica", f->undecided);
     else
-        add_faulty(t, judge, &f->faults.signed_for, "traitor", f->has_sequence ? f->sequence : f->undecided);
+        add_byzantine(t, judge, &f->faults, f->has_sequence ? f->sequence : f->undecided);
 }
 
 static void add_signed_for_none(struct tc_text *t, const struct tc_judge *judge)
@@ -248,7 +256,7 @@ static void describe_holds(struct tc_text *t, const struct tc_judge *judge, cons
         add_signed_for_none(t, judge);
     } else {
         tc_text_add(t, "with ");
-        add_faulty(t, judge, &judge->faults.signed_for, "traitor", TC_SEQUENCE_LATEST);
+        add_byzantine(t, judge, &judge->faults, TC_SEQUENCE_LATEST);
     }
     if (tally->of[TC_NOT_JUDGED] > 0)
         tc_text_add(t, ", %" PRIu32 " of %zu oracles not judged", tally->of[TC_NOT_JUDGED], judge->subscriber_count);

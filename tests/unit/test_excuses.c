@@ -1,4 +1,5 @@
 /* Each excuse has a scope and an end, and one that the run's end finds open leaves its claim open. */
+#include "../lib/wording.h"
 #include "claims_bench.h"
 
 #define OTHERS 0x7U /* all but replica 3 */
@@ -200,6 +201,7 @@ static void a_wiped_replica_may_forget_and_nothing_else(void **state)
         }
         assert_int_equal(chain_finish(&c), 1);
         assert_string_equal(c.summary.first->oracle, oracles[how]);
+        assert_wording(c.summary.blame);
         bench_close(&c.b);
     }
 }
