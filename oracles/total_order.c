@@ -71,6 +71,8 @@ static void report_gap(struct tc_oracle *o, const struct tc_observation *observa
         tc_text_add(&t,
                     observation->executed.sequence > last ? ": what lies between is missing" : ": its log went back");
     }
+    if (observation->executed.sequence > last && o->env->protocol->may_hide_transfers)
+        tc_text_add(&t, ". If it adopted a checkpoint, let `decided` report that with origin = \"transferred\"");
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64 ", incarnation %" PRIu32, observation->executed.sequence,
                 observation->incarnation);

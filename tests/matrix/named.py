@@ -67,6 +67,7 @@ NAMED = {
     "waits-alone": Named("long", "variant=waits-alone", 0, "replicas shown", "8s"),
     "no-power": Named("long", "variant=powerless", 0, "replicas shown", "8s"),
     "catches-up-at-checkpoint": Named("long", "variant=checkpoints,attack=perturb-node", 0, "replicas shown", "3s"),
+    "adopts-a-state": Named("long", "output=adopted,attack=perturb-node", 0, "safety shown", "3s"),
     "left-behind-at-checkpoint": Named("long", "defect=left-behind,variant=checkpoints,attack=perturb-node", 1, "replicas broken", "3s"),
     "output-in-a-file": Named("long", "defect=fork,output=file", 3, "safety open", says="replica 2"),
     "misspelt-field": Named("long", "description=misspelt-field", 3, "safety open", says="seq_number"),

@@ -92,6 +92,7 @@ class Replica:
         self.timeout_s = FIRST_TIMEOUT_S
         self.timeout_min_s = LATE_S if self.defect == "late" else JUST_LATE_S if self.variant == "just-late" else 0.0
         self.restarted_at: float | None = None
+        self.has_skipped = False  # its latest decision was fetched, and not printed
         self.votes_read: dict[Message, bytes] | None = {} if switches["link"] == "first-line" else None  # without its digest → digest
 
         self.journal = open(f"journal-{me}", "a+b", buffering=0)
@@ -295,9 +296,14 @@ class Replica:
         if self.is_voter():
             self.send(self.standing("view_change"))
 
-    def decide(self, view: int, digest: bytes) -> None:
+    def decide(self, view: int, digest: bytes, is_fetched: bool = False) -> None:
         decision = self.record("history", view, digest)
-        self.print_decision(decision)
+        is_skipped = is_fetched and self.output == "adopted"
+        if not is_skipped:
+            if self.has_skipped:
+                os.write(1, f"adopted {decision.seq - 1}\n".encode())
+            self.print_decision(decision)
+        self.has_skipped = is_skipped
         request, asker = self.pending.pop(digest, None), self.askers.pop(digest, None)
         if request and asker:
             self.answer(asker, request)
@@ -326,7 +332,7 @@ class Replica:
             if kind == "history" or (kind == "commit" and has_quorum):
                 if kind == "commit" and len(authors) < QUORUM:
                     self.has("short-quorum")
-                self.decide(view, digest)
+                self.decide(view, digest, kind == "history")
                 return True
             is_acceptable = kind == "propose" and leader in authors and (not self.lock[0] or self.lock[1] == digest)
             vote = "prepare" if is_acceptable else "commit" if kind == "prepare" and has_quorum else None

@@ -39,6 +39,10 @@ FROM_LOG = """log("^decided (%d+) (%d+) (%x+)", function(seq, view, digest)
     return { sequence = tonumber(seq), view = tonumber(view), value = from_hex(digest) }
   end)"""
 FROM_LINES = FROM_LOG.replace(" (%d+) (%x+)", r"\n  view (%d+)\n  digest (%x+)").replace("end)", "end, { lines = 3 })")
+FROM_ADOPTED = """log("^(%a+) (%d+) ?(%d*) ?(%x*)", function(word, seq, view, digest)
+    if word == "adopted" then return { sequence = tonumber(seq), origin = "transferred" } end
+    return { sequence = tonumber(seq), view = tonumber(view), value = from_hex(digest) }
+  end)"""
 FROM_ENDPOINT = """endpoint("/decisions", function(body)
     local given, list = from_json(body).decisions, {}
     for i = 1, #given do list[i] = { sequence = given[i].seq, view = given[i].view, value = from_hex(given[i].digest) } end
@@ -94,7 +98,7 @@ def describe(case: Case) -> str:
         f'loss = "{"final" if case["variant"] == "lossy" else "retransmitted"}"',
     ]
     if description != "messages":
-        decided = {"endpoint": FROM_ENDPOINT, "several-lines": FROM_LINES}.get(case["output"], FROM_LOG)
+        decided = {"endpoint": FROM_ENDPOINT, "several-lines": FROM_LINES, "adopted": FROM_ADOPTED}.get(case["output"], FROM_LOG)
         entries.append("decided = " + (decided.replace("^decided", "^decidde") if description == "misspelt-log" else decided))
     if description != "decisions":
         kinds = ("propose", *VOTES) if description == "votes" else ROWS

@@ -42,8 +42,9 @@ RARE: dict[str, tuple[str, ...]] = {
     # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error.
     "variant": ("sealed", "third-view", "slow-start", "just-late"),
     "attack": ("loss-then-pause", "lost-votes", "kill-node"),
-    # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone.
-    "output": ("endpoint", "file", "cr"),
+    # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone; one line stands for
+    # all decisions that were fetched.
+    "output": ("endpoint", "file", "cr", "adopted"),
 }
 VALUES = {switch: values + RARE.get(switch, ()) for switch, values in SWITCHES.items()}
 DEFAULT: Case = {switch: values[0] for switch, values in SWITCHES.items()}

@@ -28,6 +28,20 @@ static void a_gap_is_a_breach(void **state)
     bench_close(&b);
 }
 
+static void a_gap_that_may_be_a_transfer_says_how_to_report_one(void **state)
+{
+    struct tc_protocol described = toy_protocol;
+    described.may_hide_transfers = true;
+    struct bench b;
+    bench_open_config(&b, 4, 1, NAME, (struct tc_judge_config){.protocol = &described, .has_executions = true});
+    bench_execute(&b, 1, 0, 1, 'a');
+    bench_execute(&b, 1, 0, 3, 'c');
+    const struct tc_judgement *j = bench_finish(&b, NAME);
+    assert_int_equal(j->status, TC_VIOLATED);
+    assert_wording(j->findings[0].text);
+    bench_close(&b);
+}
+
 static void a_step_back_is_a_breach(void **state)
 {
     struct bench b;
@@ -222,6 +236,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_gap_is_a_breach),
+        cmocka_unit_test(a_gap_that_may_be_a_transfer_says_how_to_report_one),
         cmocka_unit_test(a_step_back_is_a_breach),
         cmocka_unit_test(a_log_on_a_full_disk_may_have_gaps_but_not_go_back),
         cmocka_unit_test(different_operations_are_a_breach),

@@ -56,8 +56,10 @@ static void fill_execution(const struct tc_described *p, const struct tc_answer 
     *out = (struct tc_observation){.kind = TC_OBS_EXECUTED, .node = TC_NODE_NONE, .text = ""};
     out->executed.view = answer->view;
     out->executed.sequence = answer->sequence;
-    out->executed.origin = TC_EXEC_EXECUTED;
+    out->executed.origin = answer->is_transferred ? TC_EXEC_TRANSFERRED : TC_EXEC_EXECUTED;
     out->executed.state = answer->state;
+    if (!answer->has_value)
+        return;
     set_decided_value(p, answer, &out->executed.value);
     tc_members_decide(p, &out->executed.value, answer->sequence);
 }
@@ -203,7 +205,7 @@ static void tell_decisions(struct tc_rpc *rpc, const struct tc_answer *all, size
     const bool reports = rpc->has_answered || rpc->from_start; /* else these decisions are older than the run */
     for (size_t i = 0; i < count; i++) {
         const uint64_t sequence = all[i].sequence;
-        const bool skips = rpc->next > 0 && sequence > rpc->next;
+        const bool skips = rpc->next > 0 && sequence > rpc->next && !all[i].is_transferred;
         struct tc_observation o;
         if (rpc->told[sequence % TOLD_KEPT] > sequence || sequence == UINT64_MAX)
             continue;

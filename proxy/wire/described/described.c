@@ -241,6 +241,7 @@ void tc_described_set_capabilities(struct tc_protocol *protocol)
     protocol->trusts_links = true;
     protocol->has_partial_signatures = true;
     protocol->hides_views = true;
+    protocol->may_hide_transfers = true;
     protocol->may_buffer_output = true;
     protocol->may_repeat_decisions = true;
 }

@@ -235,6 +235,7 @@ struct tc_answer {
     struct tc_slice bytes;   /* in the arena of the call; of TC_ANSWER_NONE: the reason, perhaps empty */
     struct tc_slice packed;  /* tc_scope.packs: its first or second result, if that is a table, as MessagePack */
     bool has_view, has_sequence, is_prefix;
+    bool is_transferred, has_value;      /* of a decision; only one that came from a peer may lack its value */
     uint64_t view, sequence;             /* of a decision */
     struct tc_value state;               /* of a decision: the digest of the state after it */
     struct tc_answer *next;              /* another decision; NULL: no more */
