@@ -141,11 +141,14 @@ static void record_vote(struct tc_oracle *o, uint32_t node, const struct tc_stat
     } else if (place < r->proposed && view == r->proposed_view && place >= r->voted) {
         o->leader_votes++;
     }
+    if (s->kind == TC_KIND_VOTE)
+        tc_progress_record_phase(o, node, s, place, now_ns);
     /* Also behind its own proposal: votes may count in larger units than proposals, such as epochs. */
     const bool is_new_vote = s->kind == TC_KIND_VOTE && place >= r->voted;
     if (is_new_vote)
         r->voted = place + 1;
     if (!t->has_stepped || is_new_vote || place > t->place || view > t->view) {
+        tc_progress_end_silence(o, node, view, now_ns);
         record_step(o, node, VOTING, tc_later_ns(place, t->place), now_ns);
         t->view = view;
     }
@@ -190,6 +193,8 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
         r->was_isolated |= r->is_cut && !is_cut && !r->is_heard;
         r->is_heard &= r->is_cut;
         r->is_cut = is_cut;
+        if (is_disturbed(o, node))
+            tc_progress_owe_phases(r);
         for (int duty = 0; duty < DUTY_COUNT && is_disturbed(o, node); duty++) {
             struct track *t = &r->tracks[duty];
             r->disturbed_ns = now_ns;

@@ -1,5 +1,5 @@
-/* The state of the oracle replica-progress, for replica_progress.c (the tracks) and replica_progress_standing.c (what
- * they amount to). */
+/* The state of the oracle replica-progress, for replica_progress.c (the tracks), replica_progress_phases.c (the votes
+ * of each phase) and replica_progress_standing.c (what they amount to). */
 #ifndef TC_REPLICA_PROGRESS_H
 #define TC_REPLICA_PROGRESS_H
 
@@ -22,8 +22,17 @@ struct track {
     bool is_disturbed, has_lost; /* since it was last level with the others */
 };
 
+/* A replica's votes of one phase. */
+struct phase_track {
+    uint64_t missed, since_ns; /* places at which others have voted while it owes a vote, and the time of the first */
+    bool has_voted;
+    bool is_checked; /* its first signature was not wrong, so a wrong one is no mistake of the description */
+    bool is_owed;    /* it has cast no usable vote since its last fault */
+};
+
 struct replica {
     struct track tracks[DUTY_COUNT];
+    struct phase_track phases[TC_PHASE_COUNT];
     uint64_t disturbed_ns;     /* last time at which it was faulty or lost messages */
     uint64_t up_ns, start_ns;  /* first start of its process; time from then to its first step */
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
@@ -37,6 +46,7 @@ struct replica {
      * it was behind (0: it has not begun), and the time at which it reached that. */
     uint64_t least_lag, gained_ns;
     uint64_t unknown_ns; /* time of its last message that no row describes */
+    uint64_t silent_ns;  /* length of a time without votes that exceeded the bound, and has no explanation; 0: none */
 };
 
 /* The foremost of the correct replicas. */
@@ -50,10 +60,11 @@ struct tc_oracle {
     const struct tc_oracle_env *env;
     struct replica replicas[TC_REPLICAS_MAX];
     struct front fronts[DUTY_COUNT];
-    struct tc_faults faults; /* in force until the present observation */
-    uint64_t view;           /* of the foremost vote */
-    uint64_t busy_ns;        /* last time at which the attack was active, or more than f were faulty */
-    uint64_t proposals;      /* in a row, of `proposer` */
+    uint64_t places[TC_PHASE_COUNT]; /* of the foremost vote of each phase */
+    struct tc_faults faults;         /* in force until the present observation */
+    uint64_t view;                   /* of the foremost vote */
+    uint64_t busy_ns;                /* last time at which the attack was active, or more than f were faulty */
+    uint64_t proposals;              /* in a row, of `proposer` */
     uint32_t proposer;
     uint64_t leader_votes; /* places at which a replica voted beside its own proposal */
     uint64_t end_ns;       /* 0: the run goes on */
@@ -98,6 +109,20 @@ static inline bool waits_in_later_view(const struct tc_oracle *o, const struct r
 
 /* Brings the replica's entries in the ledger of excuses up to date. Call it before and after a change of its state. */
 void tc_progress_review(const struct tc_oracle *o, uint32_t node, uint64_t now_ns);
+
+/* Call it before the replica's next vote, of this view, enters its track. A silence beyond the bound is then entered in
+ * the ledger if a later view explains it, and otherwise leaves the claim open. */
+void tc_progress_end_silence(struct tc_oracle *o, uint32_t node, uint64_t view, uint64_t now_ns);
+
+/* Reads a vote that the replica has sent for this place, before it enters the track of votes. */
+void tc_progress_record_phase(struct tc_oracle *o, uint32_t node, const struct tc_statement *vote, uint64_t place,
+                              uint64_t now_ns);
+
+/* The replica has had a fault: it owes a usable vote in each phase in which it has voted. */
+void tc_progress_owe_phases(struct replica *r);
+
+/* The first of r->phases in which the replica has owed a vote for many places; NULL: there is none. */
+const struct phase_track *tc_progress_find_debt(const struct replica *r);
 
 /* Reports the track if it is stuck. */
 void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns);

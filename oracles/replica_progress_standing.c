@@ -11,7 +11,7 @@
 #include "oracles/facts/excuses.h"
 
 /* What a track amounts to, from best to worst. */
-enum standing { FOLLOWS, FAULTY, LOST, NO_WORK, LATER_VIEW, LAGS, TRAILS, UNSETTLED, UNEXPLAINED, STUCK };
+enum standing { FOLLOWS, FAULTY, LOST, NO_WORK, LATER_VIEW, LAGS, TRAILS, OWES_PHASE, UNSETTLED, UNEXPLAINED, STUCK };
 
 /* Where powers are not known, a replica without a key of its own is a full node. */
 static bool has_power(const struct tc_oracle *o, uint32_t node)
@@ -129,6 +129,8 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
     enum standing standing = t->steps > 0 ? weigh_wait(o, node, duty, now_ns) : FOLLOWS;
     if (duty == DECIDING && (standing == FOLLOWS || standing == LAGS) && is_trailing(o, node))
         standing = TRAILS;
+    if (duty == VOTING && (standing == FOLLOWS || standing == LAGS) && tc_progress_find_debt(&o->replicas[node]))
+        standing = waits_in_later_view(o, &o->replicas[node]) ? LATER_VIEW : OWES_PHASE;
     if (standing == FOLLOWS)
         return FOLLOWS;
     if (is_gone(o, &o->replicas[node], now_ns))
@@ -192,6 +194,20 @@ void tc_progress_review(const struct tc_oracle *o, uint32_t node, uint64_t now_n
         tc_excuses_grant(o->env->excuses, node, kind, now_ns);
         if (overdue & tc_excuse_classes[kind].duties)
             tc_excuses_rely(o->env->excuses, node, kind);
+    }
+}
+
+void tc_progress_end_silence(struct tc_oracle *o, uint32_t node, uint64_t view, uint64_t now_ns)
+{
+    struct replica *r = &o->replicas[node];
+    const struct track *t = &r->tracks[VOTING];
+    if (t->steps < STEPS_MIN || !t->has_stepped || weigh_track(o, node, VOTING, now_ns) != UNEXPLAINED)
+        return;
+    if (view > t->view) {
+        tc_excuses_grant(o->env->excuses, node, TC_EXCUSE_LATER_VIEW, t->since_ns);
+        tc_excuses_rely(o->env->excuses, node, TC_EXCUSE_LATER_VIEW);
+    } else {
+        r->silent_ns = tc_since_ns(now_ns, get_clock_ns(o, r, t));
     }
 }
 
@@ -294,6 +310,9 @@ void tc_progress_tick(struct tc_oracle *o, uint64_t now_ns)
 static bool may_end_excuse(const struct tc_oracle *o, uint32_t node, enum standing standing, uint64_t now_ns,
                            uint64_t asked_ns)
 {
+    const struct phase_track *debt = standing == OWES_PHASE ? tc_progress_find_debt(&o->replicas[node]) : NULL;
+    if (debt)
+        return tc_since_ns(now_ns, debt->since_ns) <= get_bound_ns(o, &o->replicas[node]);
     if (standing == TRAILS)
         return has_excuse(o, node, TC_EXCUSE_CATCHING_UP, now_ns);
     return (standing == NO_WORK || (standing == LOST && get_loss_excuse(o) == TC_EXCUSE_LOST)) &&
@@ -313,10 +332,39 @@ bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
     return false;
 }
 
+static const char *get_view_advice(const struct tc_oracle *o)
+{
+    return o->has_view_changes ? "give `view` to the rows of its other messages" : "add a row view_change { … }";
+}
+
+static void describe_silence(const struct tc_oracle *o, uint32_t node, struct tc_text *t)
+{
+    tc_text_who(t, node);
+    tc_text_add(t, " did not vote for ");
+    tc_text_duration(t, o->replicas[node].silent_ns);
+    tc_text_add(t, ", which is longer than its bound; it may have waited in a later view: in the protocol file, %s",
+                get_view_advice(o));
+}
+
+static void describe_debt(const struct tc_oracle *o, uint32_t node, const struct phase_track *debt, struct tc_text *t)
+{
+    tc_text_who(t, node);
+    tc_text_add(t,
+                " votes again after its fault, but in %" PRIu64 " slots it has cast no %s vote that a quorum can use: "
+                "its votes of that phase are missing, for old slots, or wrongly signed",
+                debt->missed,
+                tc_protocol_phase_name(o->env->protocol, (enum tc_phase)(debt - o->replicas[node].phases)));
+}
+
 static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty duty, enum standing standing,
                           struct tc_text *t)
 {
     const struct track *track = &o->replicas[node].tracks[duty];
+    const struct phase_track *debt = standing == OWES_PHASE ? tc_progress_find_debt(&o->replicas[node]) : NULL;
+    if (debt) {
+        describe_debt(o, node, debt, t);
+        return;
+    }
     if (standing == TRAILS) {
         tc_text_who(t, node);
         tc_text_add(t, " decides, but stays far behind: it is at ");
@@ -337,9 +385,7 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
     else if (!o->replicas[node].tracks[VOTING].has_stepped)
         tc_text_add(t, "; if it is not meant to, give it the power 0 in the cluster file: powers = { … }");
     else
-        tc_text_add(t, "; it may be waiting in a later view: in the protocol file, %s",
-                    o->has_view_changes ? "give `view` to the rows of its other messages"
-                                        : "add a row view_change { … }");
+        tc_text_add(t, "; it may be waiting in a later view: in the protocol file, %s", get_view_advice(o));
 }
 
 static void describe_shown(const struct tc_oracle *o, bool has_excuses, struct tc_text *t)
@@ -363,6 +409,10 @@ static bool finish_replica(struct tc_oracle *o, uint32_t node, uint64_t now_ns, 
             struct tc_text open = tc_text_begin(result->untested, sizeof result->untested);
             describe_open(o, node, duty, standing, &open);
         }
+    }
+    if (o->replicas[node].silent_ns && !result->untested[0]) {
+        struct tc_text open = tc_text_begin(result->untested, sizeof result->untested);
+        describe_silence(o, node, &open);
     }
     keep_excuses(o, node, grounds, now_ns);
     return grounds != 0;

@@ -1,5 +1,4 @@
 /* Each excuse has a scope and an end, and one that the run's end finds open leaves its claim open. */
-#include "../lib/wording.h"
 #include "claims_bench.h"
 
 #define OTHERS 0x7U /* all but replica 3 */
@@ -113,6 +112,60 @@ static void following_without_votes_does_not_renew_the_excuse(void **state)
         assert_int_equal(chain_finish(&c), 1);
         assert_string_equal(c.summary.first->cause, "not-voting");
         bench_close(&c.b);
+    }
+}
+
+static void after_a_fault_a_replica_owes_a_usable_vote_in_each_phase(void **state)
+{
+    enum { USABLE, ONLY_PREPARES, OLD_SLOT, FORGED, LEADS, RESUMES };
+    for (int how = USABLE; how <= RESUMES; how++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.foreign_keys = true;
+        cut_and_heal(&c, LONG_STEPS);
+        for (int step = 0; step < 2 * LONG_STEPS; step++) {
+            const bool commits = how == USABLE || how == OLD_SLOT || how == FORGED;
+            chain_steps(&c, 1, ALL, OTHERS);
+            bench_broadcast(&c.b, (struct toy){.type = commits        ? TOY_COMMIT
+                                                       : how == LEADS ? TOY_PROPOSE
+                                                                      : TOY_PREPARE,
+                                               .sequence = how == OLD_SLOT ? c.height - LONG_STEPS : c.height,
+                                               .value = 'a',
+                                               .signer = 3,
+                                               .forged = how == FORGED});
+        }
+        chain_steps(&c, how == RESUMES, ALL, ALL);
+        const bool is_open = how == ONLY_PREPARES || how == OLD_SLOT || how == FORGED;
+        chain_expect(&c, is_open ? 3 : 0, "replicas", is_open ? TC_OPEN : TC_SHOWN);
+    }
+}
+
+static void the_run_does_not_end_on_a_vote_for_an_old_slot(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    cut_and_heal(&c, LONG_STEPS);
+    chain_steps(&c, 1, ALL, OTHERS);
+    bench_broadcast(&c.b,
+                    (struct toy){.type = TOY_COMMIT, .sequence = c.height - LONG_STEPS, .value = 'a', .signer = 3});
+    assert_true(chain_needs_time(&c, TC_RUN_AFTER, STEP));
+    chain_steps(&c, 1, ALL, ALL);
+    chain_expect(&c, 0, "replicas", TC_SHOWN);
+}
+
+static void a_long_silence_is_not_forgotten_at_the_next_vote(void **state)
+{
+    for (uint64_t view = 0; view < 2; view++) {
+        struct chain c;
+        chain_init(&c);
+        cut_and_heal(&c, LONG_STEPS);
+        chain_steps(&c, 2 * LONG_STEPS, ALL, OTHERS);
+        c.view = view;
+        chain_steps(&c, LONG_STEPS, ALL, ALL);
+        if (view > 0)
+            expect(&c, 0, TC_EXCUSE_LATER_VIEW, "ended");
+        else
+            chain_expect(&c, 3, "replicas", TC_OPEN);
     }
 }
 
@@ -248,6 +301,9 @@ int main(void)
         cmocka_unit_test(a_period_is_listed_only_if_relied_on_and_cannot_be_renewed),
         cmocka_unit_test(each_kind_names_an_oracle),
         cmocka_unit_test(a_calm_run_needs_no_excuse),
+        cmocka_unit_test(the_run_does_not_end_on_a_vote_for_an_old_slot),
+        cmocka_unit_test(after_a_fault_a_replica_owes_a_usable_vote_in_each_phase),
+        cmocka_unit_test(a_long_silence_is_not_forgotten_at_the_next_vote),
         cmocka_unit_test(following_without_votes_does_not_renew_the_excuse),
         cmocka_unit_test(a_replica_that_gains_on_the_others_is_waited_for),
         cmocka_unit_test(without_votes_to_see_a_replica_must_become_level),
