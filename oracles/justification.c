@@ -345,7 +345,9 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         why = "they may rest on it";
     }
     const uint64_t unexplained = o->unexplained + (ops->unexplained ? ops->unexplained(o->justifier) : 0);
-    if (unexplained > 0) {
+    if (unexplained > 0 && hidden) {
+        result->has_failed = true;
+    } else if (unexplained > 0) {
         describe_unexplained(o, unexplained, result, &t);
         why = "the messages that they depend on were not seen";
     }

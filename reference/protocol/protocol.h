@@ -153,7 +153,7 @@ struct tc_justifier_ops {
     /* The name of a message without a description by which a step was not judged; NULL (returned, or this field): none.
      */
     const char *(*undescribed)(const struct tc_justifier *j);
-    /* The number of decisions that are not judged because the messages that must have led to them were not seen at all.
+    /* The number of steps that are not judged because the messages that must have led to them were not seen or read.
      * NULL: the justifier reports those as breaches. */
     uint64_t (*unexplained)(const struct tc_justifier *j);
     /* The names of the rules that are turned off; "": none. NULL (this field): none can be. */

@@ -173,6 +173,8 @@ struct tc_justifier {
     uint64_t first_view;           /* the lowest */
     uint64_t committed;            /* the highest number with a vote of the last phase or a decision */
     uint64_t decided;              /* the highest sequence number of a decision */
+    uint64_t explained;            /* the highest number of a decision that needs no message without a row */
+    uint64_t unexplained;          /* steps beyond that number which need one */
     /* What messages were seen to hold. Until then the description may lack it, so its absence proves nothing. */
     bool has_signers[TC_RULES_ROWS_MAX];
     bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_proposed_values, has_decided_values;

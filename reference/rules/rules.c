@@ -98,6 +98,11 @@ void tc_rules_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *u
     *late = j->late;
 }
 
+uint64_t tc_rules_unexplained(const struct tc_justifier *j)
+{
+    return j->unexplained;
+}
+
 const char *tc_rules_undescribed(const struct tc_justifier *j)
 {
     return j->undescribed[0] ? j->undescribed : NULL;

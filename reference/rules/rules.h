@@ -116,6 +116,7 @@ void tc_rules_delivered(struct tc_justifier *j, uint16_t replica, const struct t
 void tc_rules_observed(struct tc_justifier *j, const struct tc_observation *observation);
 void tc_rules_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late);
 const char *tc_rules_undescribed(const struct tc_justifier *j);
+uint64_t tc_rules_unexplained(const struct tc_justifier *j);
 const char *tc_rules_off(const struct tc_justifier *j);
 bool tc_rules_use(const struct tc_justifier *j, size_t index, const char **name, uint64_t *applied);
 void tc_rules_destroy(struct tc_justifier *j);

@@ -39,7 +39,7 @@
 #define CHANGE(v)                "{'t':'vc','v':" #v "}\n"
 
 struct outcome {
-    uint64_t breaches, judged, unjudged, late;
+    uint64_t breaches, judged, unjudged, late, unexplained;
     char rule[32], cause[32], text[512], section[320], undescribed[64]; /* of the first breach */
     uint16_t replica;
 };
@@ -155,6 +155,7 @@ static inline struct outcome trial_end(struct trial *t)
     const char *undescribed = ops->undescribed(t->justifier);
     ops->counts(t->justifier, &t->outcome.judged, &t->outcome.unjudged, &t->outcome.late);
     snprintf(t->outcome.undescribed, sizeof t->outcome.undescribed, "%s", undescribed ? undescribed : "");
+    t->outcome.unexplained = ops->unexplained(t->justifier);
     ops->destroy(t->justifier);
     free_rules(t->protocol);
     return t->outcome;

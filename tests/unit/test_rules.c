@@ -211,6 +211,24 @@ static void what_could_carry_votes_is_named(void **state)
     assert_string_equal(judge_history(PBFT, PREPARED "1>3 {'t':'bundle'}\n3= 1 a\n").undescribed, "bundle");
     assert_string_equal(judge_history(PBFT, PREPARED "1>3 {'t':'ping','votes':[{'v':0}]}\n3= 1 a\n").undescribed,
                         "ping.votes");
+    assert_string_equal(judge_history(PBFT, PREPARED "1>3 {'t':'ping','also':{'t':'commit'}}\n3= 1 a\n").undescribed,
+                        "ping.also");
+    assert_string_equal(
+        judge_history(PBFT, PREPARED "1>3 " STATEMENT("prepare", 0, 1, a) ",'more':[{'t':'commit'}]}\n3= 1 a\n")
+            .undescribed,
+        "prepare.more");
+    assert_int_equal(
+        judge_history(PBFT, PREPARED "1>3 " STATEMENT("prepare", 0, 1, a) ",'more':[{'t':'ping'}]}\n3= 1 a\n").breaches,
+        1);
+}
+
+static void a_hidden_ground_leaves_a_step_unexplained_unless_it_catches_up(void **state)
+{
+    assert_int_equal(judge_history(PBFT, PREPARED "1>3 {'t':'bundle'}\n3= 1 a\n").unexplained, 1);
+    const struct outcome caught_up = judge_history(
+        PBFT, PREPARED "1>0 " COMMIT(0, 1, a) "2>0 " COMMIT(0, 1, a) "0= 1 a\n1>3 {'t':'bundle'}\n3= 1 a\n");
+    assert_string_equal(caught_up.undescribed, "bundle");
+    assert_int_equal(caught_up.unexplained, 0);
 }
 
 static void a_broadcast_is_judged_once(void **state)
@@ -372,6 +390,7 @@ int main(void)
         cmocka_unit_test(a_vote_before_its_proposal_counts),
         cmocka_unit_test(a_finding_says_the_rule_the_need_and_the_offer),
         cmocka_unit_test(what_could_carry_votes_is_named),
+        cmocka_unit_test(a_hidden_ground_leaves_a_step_unexplained_unless_it_catches_up),
         cmocka_unit_test(a_broadcast_is_judged_once),
         cmocka_unit_test(slots_that_began_before_the_observation_are_not_judged),
         cmocka_unit_test(a_log_may_be_ahead_of_a_capture),

@@ -14,7 +14,8 @@
 #define LOWER_CASE          0x20 /* the bit in which ASCII letters differ */
 #define FRONT_BYTES_MAX     2    /* that name a channel; more may hold a counter */
 #define DEPTH_MAX           5
-#define ELEMENTS_MAX        4 /* of a list, that are searched; the others are taken to be alike */
+#define FIELDS_MAX          64 /* of a vote, that are searched */
+#define ELEMENTS_MAX        4  /* of a list, that are searched; the others are taken to be alike */
 
 /* ---- messages without a row ---- */
 
@@ -130,11 +131,49 @@ static size_t count_votes(struct tc_fields fields, int depth, const char **name)
     return all;
 }
 
+/* Whether a nested message has the type of a row of votes, in the field that names types. */
+static bool has_vote_type(const struct tc_description *d, const struct tc_parts *parts, struct tc_fields nested)
+{
+    const struct tc_term *by = tc_described_chooser(d);
+    struct tc_field_value type;
+    char name[TC_RULES_NAME_MAX];
+    if (by->path.root != TC_PATH_MESSAGE || tc_path_get(&by->path, parts, nested, &type) != 0)
+        return false;
+    write_value(&type, name);
+    for (size_t row = 1; row <= d->says_count; row++)
+        if (d->rows[row].kind == TC_KIND_VOTE && strcmp(d->rows[row].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* The field in which a vote, or a message of a row `other`, has further votes that no row reads; NULL: none. In
+ * a vote only a list counts, since a single message may be the vote's own body. */
+static const char *find_nested_vote(const struct tc_description *d, const struct tc_message *m)
+{
+    const struct tc_statement *s = m->statements;
+    if ((s->kind != TC_KIND_VOTE && s->kind != TC_KIND_OTHER) || m->statement_count > 1 || !s->fields.base ||
+        d->rules->is_catch_up[s->type] || tc_described_chooser(d)->kind != TC_TERM_PATH)
+        return NULL;
+    for (size_t i = 0; i < tc_fields_count(s->fields) && i < FIELDS_MAX; i++) {
+        const char *field = tc_fields_name(s->fields, i);
+        struct tc_field_value value;
+        if (tc_fields_get(s->fields, field, 0, &value) == 0 && value.message.base &&
+            has_vote_type(d, m->parts, value.message) &&
+            (s->kind == TC_KIND_OTHER || tc_fields_repeated(s->fields, field)))
+            return field;
+    }
+    return NULL;
+}
+
 /* Whether the message holds more that looks like votes than it has embedded statements. */
 static bool name_field(const struct tc_description *d, const struct tc_message *m, char name[static TC_RULES_NAME_MAX])
 {
     const struct tc_statement *s = m->statements;
-    const char *field = "";
+    const char *field = "", *nested = find_nested_vote(d, m);
+    if (nested) {
+        snprintf(name, TC_RULES_NAME_MAX, "%.23s.%.23s", m->type, nested);
+        return true;
+    }
     const bool is_vote = s->kind == TC_KIND_VOTE || s->kind == TC_KIND_REQUEST || s->kind == TC_KIND_REPLY ||
                          (s->kind == TC_KIND_PROPOSE && (s->phase == TC_PHASE_NONE || s->phase == d->rules->first));
     if (is_vote || !s->fields.base || d->rules->is_catch_up[s->type] || !tc_nodeset_empty(&s->signers))
@@ -272,6 +311,7 @@ const struct tc_justifier_ops tc_described_justifier = {
     .observed = tc_rules_observed,
     .counts = tc_rules_counts,
     .undescribed = tc_rules_undescribed,
+    .unexplained = tc_rules_unexplained,
     .off = tc_rules_off,
     .use = tc_rules_use,
     .unjudged = "they may rest on messages that were not understood or no longer stored, or on an unknown leader, "
