@@ -110,6 +110,8 @@ void tc_engine_observe_message(struct tc_engine *e, const struct tc_message *m, 
     const struct tc_observation *o = tc_engine_observe_frame(e, m, sent, delivered);
     if (sent && e->config.verify_all)
         request_verification(e, m, o);
+    if (delivered && m->touched)
+        tc_engine_note_dead_receiver(e, m);
 }
 
 /* Index of the message's set in the largest table. Consecutive sequence numbers of one link get consecutive sets, so

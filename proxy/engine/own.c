@@ -5,6 +5,7 @@
  * overflow the receiver's backlog. What the receiver answers is shown to the script and the oracles, and goes nowhere.
  */
 #include "internal.h"
+#include "note.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -106,6 +107,17 @@ void tc_engine_count_lost(struct tc_engine *e, uint16_t to)
 {
     if (to < TC_REPLICAS_MAX)
         e->own.unsent[to].lost++;
+}
+
+void tc_engine_note_dead_receiver(struct tc_engine *e, const struct tc_message *m)
+{
+    const struct tc_pair *pair = tc_engine_pair(e, m->conn);
+    if (!pair || !pair->is_stale || !pair->lanes[pair->to == m->to].eof)
+        return;
+    struct tc_observation *note = tc_engine_note(e, TC_NOTE_NO_EFFECT, m->from, m->to);
+    note->not_carried = true;
+    note->text = "a message of the attack was written to the connection of a process that had been stopped";
+    tc_engine_count_lost(e, m->to);
 }
 
 struct tc_unsent tc_engine_get_unsent(void *engine, uint16_t to)

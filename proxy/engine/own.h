@@ -24,6 +24,9 @@ bool tc_engine_reads_one_message(const struct tc_engine *e, uint16_t node);
 /* Whether `conn` is a caller's side of a connection that its target has closed. The caller may keep it open while it
  * waits for a dropped call, but no further call on it arrives. */
 bool tc_engine_has_target_left(struct tc_engine *e, uint32_t conn);
+/* Counts an attack's message as lost if it was written to a connection of a stopped process. Such a connection stays
+ * half open, also beyond a restart, until something is written to it. */
+void tc_engine_note_dead_receiver(struct tc_engine *e, const struct tc_message *m);
 /* Whether the frame (empty: any message) needs such a connection, and can have one. */
 bool tc_engine_own_is_needed(struct tc_engine *e, uint16_t from, uint16_t to, struct tc_slice frame);
 /* Queues a copy of the frame. False: there is no room. */

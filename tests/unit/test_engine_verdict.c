@@ -249,6 +249,20 @@ static void test_send(void **state)
     fixture_end(&f);
 }
 
+static void test_send_to_a_killed_process_is_lost(void **state)
+{
+    for (int is_killed = 0; is_killed < 2; is_killed++) { /* else the receiver has only stopped writing */
+        struct fixture f;
+        begin(&f);
+        if (is_killed)
+            run_op(&f, (struct tc_op){.verb = TC_KILL, .node = 1});
+        closed(&f, 1, false);
+        run_op(&f, (struct tc_op){.verb = TC_SEND, .from = 0, .to = 1, .frame = frame_of(&f, "V009")});
+        assert_int_equal(strstr(f.trace, "note 0 1 ") != NULL, is_killed);
+        fixture_end(&f);
+    }
+}
+
 static void test_sever_and_heal(void **state)
 {
     struct fixture f;
@@ -438,6 +452,7 @@ int main(void)
         cmocka_unit_test(test_a_delayed_replacement_is_copied),
         cmocka_unit_test(test_hold_and_release),
         cmocka_unit_test(test_send),
+        cmocka_unit_test(test_send_to_a_killed_process_is_lost),
         cmocka_unit_test(test_sever_and_heal),
         cmocka_unit_test(test_partition_takes_effect_with_a_connection),
         cmocka_unit_test(test_kill_and_wipe),
