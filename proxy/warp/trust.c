@@ -80,7 +80,7 @@ struct rule {
 #define MASKED(mask, ...)  mask, (const uint32_t[]){__VA_ARGS__}, COUNT(((const uint32_t[]){__VA_ARGS__}))
 #define ONE_OF(...)        MASKED(ALL, __VA_ARGS__)
 #define FLAGS(flags)       MASKED(~(uint32_t)(flags), 0)
-#define SEND_FLAGS         FLAGS(MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE | MSG_EOR | MSG_CONFIRM | MSG_DONTROUTE)
+#define SEND_FLAGS         FLAGS(MSG_DONTWAIT | MSG_NOSIGNAL | MSG_EOR | MSG_CONFIRM | MSG_DONTROUTE)
 #define RECEIVE_FLAGS      FLAGS(MSG_DONTWAIT | MSG_NOSIGNAL | MSG_PEEK | MSG_WAITALL | MSG_WAITFORONE | MSG_TRUNC | \
                                  MSG_CMSG_CLOEXEC | MSG_ERRQUEUE)
 #define CLOCKS             ONE_OF(CLOCK_REALTIME, CLOCK_MONOTONIC, CLOCK_BOOTTIME, CLOCK_TAI)
@@ -143,7 +143,7 @@ static const struct {
     NAMED("setsockopt", SOL_TCP, TCP_CORK),             NAMED("setsockopt", SOL_TCP, TCP_DEFER_ACCEPT),
     NAMED("setsockopt", SOL_TCP, TCP_CONGESTION),       NAMED("setsockopt", SOL_TCP, TCP_FASTOPEN_CONNECT),
     NAMED("setsockopt", SOL_TCP, TCP_SYNCNT),           NAMED("setsockopt", SOL_TCP, TCP_LINGER2),
-    NAMED("getsockopt", SOL_TCP, TCP_CONGESTION),
+    NAMED("getsockopt", SOL_TCP, TCP_CONGESTION),       NAMED("send", 0, MSG_MORE),
     NAMED("send", 0, MSG_ZEROCOPY),                     NAMED("send", 0, MSG_FASTOPEN),
     NAMED("send", 0, MSG_OOB),                          NAMED("recv", 0, MSG_OOB),
     NAMED("clone", 0, CLONE_UNTRACED),                  NAMED("timerfd_settime", 0, TFD_TIMER_CANCEL_ON_SET),

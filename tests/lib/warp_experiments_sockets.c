@@ -243,6 +243,11 @@ static void a_write_has_no_copy(void)
     send_with_flag(MSG_ZEROCOPY);
 }
 
+static void a_write_announces_more(void)
+{
+    send_with_flag(MSG_MORE);
+}
+
 static void a_write_is_urgent(void)
 {
     send_with_flag(MSG_OOB);
@@ -284,6 +289,7 @@ const struct warp_case warp_socket_experiments[] = {
     WARP_CASE(a_batch_waits_for_one_datagram),
     WARP_CASE(a_batch_waits_for_all_datagrams, .doubt = "recvmmsg without MSG_WAITFORONE"),
     WARP_CASE(sendfile_sends_all, FULL),
+    WARP_CASE(a_write_announces_more, .doubt = "sendto with MSG_MORE"),
     WARP_CASE(a_write_has_no_copy, .doubt = "sendto with MSG_ZEROCOPY"),
     WARP_CASE(a_write_is_urgent, .doubt = "sendto with MSG_OOB"),
     WARP_CASE(a_socket_has_timestamps, .doubt = "setsockopt with SO_TIMESTAMPNS"),
