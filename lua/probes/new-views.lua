@@ -200,12 +200,10 @@ local function list_questions(c)
   if rules.leaves and not rules.rounds then add("old", "the new view of a past view", { attempt = attempt_rewind }) end
   if premises.find(rules.enter, "proposal") then return list end -- backups take the leader's word
   for i, doubt in ipairs(proofs.doubts) do
-    if is_carried or i == 1 then
-      add(doubt.name, "a new view with " .. doubt.text:format("view change"),
-          { make = with_signers(doubt.fill, not is_carried), leads = true, is_unasked = not is_carried,
-            differs = { "certificates" }, of = "view_change", is_short = doubt.name == "short",
-            unless = i > 2 and "new-view-short" or nil })
-    end
+    add(doubt.name, "a new view with " .. doubt.text:format("view change"),
+        { make = with_signers(doubt.fill, not is_carried and i == 1), leads = true, is_unasked = not is_carried,
+          differs = { "certificates" }, of = "view_change", is_short = doubt.name == "short",
+          unless = i > (is_carried and 2 or 1) and "new-view-short" or nil })
   end
   if is_carried and rules.adopts then
     add("omits", "a new view that omits what was prepared", { make = omit_report, leads = true, is_prepared = true,

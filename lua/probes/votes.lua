@@ -1,6 +1,6 @@
 -- Which votes does a replica count? It gets one vote fewer than a quorum, and then a doubtful one.
 local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
-local names, traffic = probe.use "names", probe.use "traffic"
+local change, names, traffic = probe.use "change", probe.use "names", probe.use "traffic"
 
 -- By series: how it is staged after a twin without a step. "others": the subject's own vote is not counted. "untouched": the same,
 -- and the control is not signed anew, which tells whether the signature was at fault.
@@ -35,7 +35,21 @@ local function list_series(c, list, phase, step)
   -- A collector that restarts has lost its view along with the votes.
   if step then add("restart", "the same %s before and after a restart", { doubt = true, restarts = true }) end
   if rules.proposal_votes and phase == rules.phases[1] then
-    add("leader", "the leader's %s beside its proposal", { group = "leader", differs = { "signer" }, doubt = vote_as_leader })
+    add("leader", "the leader's %s beside its proposal",
+        { group = "leader", by_leader = true, differs = { "signer" }, doubt = vote_as_leader })
+  end
+end
+
+-- These need a view change first, so they come last, in a run of their own.
+local function list_earlier_views(rules, list)
+  local changes_views = premises.find(rules.enter, "quorum", "view_change") or premises.find(rules.enter, "carried", "view_change")
+  if rules.blocks or rules.rounds or not changes_views then return end
+  for _, phase in ipairs(rules.phases) do
+    local step = premises.step_after(rules, phase)
+    list[#list + 1] = step and {
+      name = step .. "-earlier-view", text = ("%s %s of an earlier view"):format(phase:match("^[aeiou]") and "an" or "a", phase),
+      phase = phase, step = step, series = step, limit = 600, group = "earlier-view", unless = step .. "-other-view",
+      doubt = ballots.from_earlier_view, differs = { "view" }, needs_later_view = true } or nil
   end
 end
 
@@ -49,6 +63,7 @@ local function list_questions(c)
       list_series(c, list, phase, step)
     end
   end
+  list_earlier_views(c.rules, list)
   return list
 end
 
@@ -137,8 +152,8 @@ local function open(c, q, b)
     if q.needs == "earlier" and not b.earlier then return false end
     s.subject = not b.is_collected and s:choose() or nil
     b.implied = (leader_votes or has_early_vote(s, q)) and { s.leader } or {}
-    local may_lead = q.group == "leader" or not b.implied[1]
-    return (s.subject or b.is_collected) and (s.leader == b.traitor and may_lead or s.leader ~= b.traitor and not q.group)
+    local may_lead = q.by_leader or not b.implied[1]
+    return (s.subject or b.is_collected) and (s.leader == b.traitor and may_lead or s.leader ~= b.traitor and not q.by_leader)
   end, function(m)
     if m.kind == "vote" and scene.author(m) == b.traitor and scene.phase(c, m) == q.phase then b.earlier = m:copy() end
   end)
@@ -156,15 +171,15 @@ local function divide(c, s, q, b)
   local others, chosen = {}, nil
   local counted = list_counted(s, q, b)
   local function is_ready()
-    local has_all = #b.implied + #others + 2 >= #scene.members(c, s.height) + (q.group and 1 or 0)
-    local pivot = q.group == "leader" and others[#others] or b.traitor
+    local has_all = #b.implied + #others + 2 >= #scene.members(c, s.height) + (q.by_leader and 1 or 0)
+    local pivot = q.by_leader and others[#others] or b.traitor
     b.needs_traitor = not is_quorum(ballots.join(counted, others))
     if not b.votes[pivot] or b.needs_traitor and not (has_all and stagings[q.series]) then return false end
     if q.by_heads and not has_all then return false end
     if q.by_heads then
       chosen = ballots.fall_short(c, is_quorum, counted, ballots.join(others, { pivot }))
     else
-      chosen = ballots.fall_short(c, is_quorum, counted, table.move(others, 1, #others - (q.group and 1 or 0), 1, {}), pivot)
+      chosen = ballots.fall_short(c, is_quorum, counted, table.move(others, 1, #others - (q.by_leader and 1 or 0), 1, {}), pivot)
     end
     b.vote = b.votes[pivot]
     return chosen ~= nil or has_all
@@ -217,7 +232,7 @@ end
 
 -- The replicas that may be the traitor. Of those that answer a collector's calls, the best is the one that completes its quorum.
 local function list_candidates(c, q, b, habit)
-  if q.group == "leader" then return { c:leader() } end
+  if q.by_leader then return { c:leader() } end
   local candidates, voters = {}, { habit.collector }
   local order = #habit.voters > #habit.order and habit.voters or habit.order -- one of them is of a whole slot
   for _, node in ipairs(b.is_collected and traffic.has_answers and order or {}) do
@@ -238,7 +253,7 @@ local function stage(c, q, b)
   if not habit and (traffic.count < 3 or traffic.lacks_votes()) then return nil, "unasked", "no slot came that suits the question" end
   if not habit then return nil, "unasked", { reason = "description", hopeless = true, text = "no message is read as a " .. q.phase } end
   b.is_collected = not q.step or not habit.is_broadcast and not c.gossips
-  if b.is_collected and (q.restarts or q.group) then return nil, "skipped", "the votes go to a collector" end
+  if b.is_collected and (q.restarts or q.by_leader) then return nil, "skipped", "the votes go to a collector" end
   b.traitor = scene.betray(c, list_candidates(c, q, b, habit))
   if not b.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
   for _ = 1, c.n do
@@ -262,7 +277,7 @@ local function stage(c, q, b)
 end
 
 local function give_control(s, q, b, doubt)
-  if not doubt and not q.group and not q.by_heads then
+  if not doubt and not q.by_leader and not q.by_heads then
     local remade = stagings[q.series] ~= "untouched" and trial.make(b.vote.sign, b.vote, b.traitor)
     if remade then s:discard(b.vote) end
     return s:give(remade or b.vote, b.traitor)
@@ -278,7 +293,7 @@ local function judge_twin(s, q, b, outcome)
     drops_answers = true
     return "again", s, "the collector took no step while a call was open"
   end
-  if outcome == "never" and NEXT_STAGING[staging or "usual"] and not q.group and not q.by_heads then
+  if outcome == "never" and NEXT_STAGING[staging or "usual"] and not q.by_leader and not q.by_heads then
     stagings[q.series] = NEXT_STAGING[staging or "usual"]
     return "again", s, { reason = "description", text = "the replica needs more for this step than the quorum of the protocol file" }
   end
@@ -312,9 +327,16 @@ local function attempt(c, q, doubt)
   return starts_slowly and "again" or "skipped", s, "it does not resume a slot after a restart"
 end
 
+local function ask(c, q)
+  if q.needs_later_view and c.view == 0 and not change.pass_view(c) then
+    return "skipped", { text = "the cluster did not change its view", alone = true }
+  end
+  return trial.ask(c, q, attempt)
+end
+
 return probe "votes" {
   summary   = "Which votes does a replica count towards a quorum?",
   tags      = { "quick" },
   questions = list_questions,
-  ask       = function(c, q) return trial.ask(c, q, attempt) end,
+  ask       = ask,
 }

@@ -25,7 +25,7 @@ SIGNATURES = "bad-signature stranger other-name"
 BALLOTS = f"too-few twice relayed own non-member other-view {SIGNATURES}"  # asked of votes and of view changes
 SHORT = "short padded non-member other-name"  # proofs with a good entry too few
 
-OF_VOTES = votes(f"{BALLOTS} replayed other-phase relabelled other-sequence other-value restart")
+OF_VOTES = votes(f"{BALLOTS} replayed other-phase relabelled other-sequence other-value earlier-view restart")
 OF_CERTIFICATES = certificates(f"none empty other-slot {SHORT}") | {"decide-certificate-other-phase"}
 OF_PROPOSALS = name_all("proposal", "non-leader bad-signature stranger other-digest past-slot beyond-window later-view second "
                                     "second-restart")
@@ -56,7 +56,8 @@ CHECKS = {
     "vote-own": Check(votes("own")),
     "vote-member": Check(votes("non-member")),
     "vote-signature": Check(votes(f"{SIGNATURES} relabelled")),
-    "vote-view": Check(votes("other-view")),
+    "vote-view": simplest(votes("other-view"), votes("earlier-view")),
+    "vote-past": Check(votes("earlier-view")),
     "vote-sequence": Check(votes("other-sequence")),
     "vote-value": Check(votes("other-value")),
     "vote-slot": Check(votes("replayed other-sequence other-value")),
@@ -111,8 +112,8 @@ SWITCHES: dict[str, tuple[str, ...]] = {
     "signer": ("one-field", "several-fields"),
     "load": ("none", "steady"),
     # What the protocol file leaves out: nothing; what certificates, view changes and new views carry; signatures; the further
-    # fields of the signer; the second proposal.
-    "description": ("full", "no-carries", "no-sign", "no-fill", "no-second"),
+    # fields of the signer; the second proposal; the rule that a new view must carry its view changes.
+    "description": ("full", "no-carries", "no-sign", "no-fill", "no-second", "no-carried-rule"),
 }
 DEFAULT: Case = {switch: values[0] for switch, values in SWITCHES.items()}
 USUAL = 0.6  # the chance that a sample leaves a switch of the shape at its default, without drawing its value
@@ -139,7 +140,7 @@ def list_questions(case: Case) -> frozenset[str]:
     else:  # the collector's own votes do not cross the wire, and no commit exists before its first certificate
         absent = votes("own restart") | name_all("commit", "other-phase relabelled")
     if case["names"] == "no-view":
-        absent |= votes("other-view")
+        absent |= votes("other-view earlier-view")
     return QUESTIONS - absent - CHECKS[case["missing"]].hides
 
 

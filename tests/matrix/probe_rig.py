@@ -92,7 +92,7 @@ def describe(case: Case) -> str:
     is_json, description = case["encoding"] == "json", case["description"]
     absent = ("prepared", "committed") * (case["votes"] == "to-all") + ("request", "reply") * (case["load"] == "none")
     says = "".join(f"    {describe_row(case, kind)},\n" for kind in ROWS if kind not in absent)
-    enter = "quorum" if description == "no-carries" else "carried"
+    enter = "quorum" if description in ("no-carries", "no-carried-rule") else "carried"
     entries = [
         'summary = "the stand-in of the matrix of verdicts, with signatures"',
         'schema = json {}, type = "kind"' if is_json else 'schema = proto { "stand-in.proto" }, message = "Message"',

@@ -26,7 +26,7 @@ SCOPES = {  # kind → the first word of its checks
 }
 UNCOMPARED = {  # missing check → the fields in which a vote or certificate is taken to agree with the replica's own prepare
     "vote-view": ("view",), "vote-sequence": ("seq",), "vote-value": ("digest",), "vote-slot": ("seq", "digest"), "vote-phase": ("kind",),
-    "certificate-slot": ("view", "seq", "digest"),
+    "vote-past": ("view",), "certificate-slot": ("view", "seq", "digest"),
 }
 SHARED = {"certificate": "vote", "carried": "change"}  # a quorum has one size, whether its messages come singly or in a proof
 
@@ -190,7 +190,7 @@ class SignedReplica(Replica):
         """Also a certificate that is proved."""
         self.note(vote)
         own, is_certificate = self.said.get("prepare"), vote.kind not in VOTES
-        if not own or self.missing.startswith("certificate") != is_certificate:
+        if not own or self.missing.startswith("certificate") != is_certificate or (self.lacks("vote-past") and vote.view > own.view):
             return
         taken = vote._replace(**{field: getattr(own, field) for field in UNCOMPARED.get(self.missing, ())})
         if taken != vote:

@@ -128,6 +128,15 @@ ballots.doubts = {
     make = function(_, b) return b.vote:vote_for(NIL):sign(b.traitor) end },
 }
 
+---The traitor's vote, signed for the view before its own.
+---@param b Ballot
+---@return Message? vote
+---@return string? why if there is none
+function ballots.from_earlier_view(_, b)
+  if b.vote:has("view") and b.vote.view == 0 then return nil, "the slot is in the first view" end
+  return change(b, "view", b.vote:has("view") and b.vote.view - 1 or 0)
+end
+
 ---Makes the question's doubtful vote, and gives it to the subject.
 ---@param s Scene
 ---@param q Question
