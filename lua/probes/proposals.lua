@@ -68,14 +68,15 @@ end
 
 -- A replica that has just started may not vote yet, so it gets the proposal again and again: until it has shown that it takes part,
 -- by a new vote or by leaving the view, and once more after that.
-local function offer_until_awake(c, o, wait)
-  local deadline = c.now + scene.patience(c) / 2
+local function offer_until_awake(c, o, least)
+  local deadline, wait = c.now + scene.patience(c) / 2, least
   repeat
     local was_awake = o.is_awake
     if offer_second(c, o, wait) then return true end
+    if was_awake then return false end
     wait = math.max(wait, math.min(2 * wait, c.view_timeout / 4))
-  until was_awake or c.now > deadline
-  return false
+  until c.now > deadline
+  return offer_second(c, o, least)
 end
 
 local function watch_second(s, q, o)
@@ -91,15 +92,16 @@ local function watch_second(s, q, o)
   end
 end
 
--- After a restart, a subject without a sign of life must vote at once when it gets the later slots.
-local function await_waking(c, o)
-  local s, closed_at = o.s, c.now
-  c:await(function() return o.is_awake end, math.max(c.view_timeout, 4 * c.pace))
+-- After a restart, a subject without a sign of life must vote at once when it gets the later slots. A later vote does not show
+-- that it was awake at the last offer.
+local function await_waking(c, o, wait)
+  local s = o.s
+  c:await(function() return o.is_awake end, wait)
   local was_awake = o.is_awake
   local state = s:recover()
   if s.step or was_awake and state == "recovered" then return nil end
   if state ~= "recovered" then return "it does not work after a restart" end
-  return ("after a restart it votes only once it has caught up, which took %.1f s"):format(c.now - closed_at)
+  return ("it took no part for %.1f s after its restart, and may not have read the proposal"):format(scene.patience(c) / 2)
 end
 
 -- The control comes first here: the subject votes for one proposal, and then gets the other.
@@ -133,7 +135,7 @@ local function play_second(c, q)
   local details = trial.details(s)
   s:close()
   details.alone = true -- it voted for a value that was not decided, and the leader may lose its view over it
-  why = q.restarts and await_waking(c, o)
+  why = q.restarts and await_waking(c, o, wait)
   if s.step then return "accepted", trial.details(s, "it voted for both, once it had caught up") end
   if why then return "skipped", { text = why, alone = true } end
   experiment.note_able()

@@ -102,9 +102,11 @@ local function explain_silence(c, q, s, doubt)
   if q.step == "decide" and not traffic.has_decisions(c) then
     return { reason = "description", hopeless = true, text = "no decision is read: check `decided` in the protocol file" }
   end
-  if doubt then return { reason = "replica", text = "after the doubtful message, it did not act on a genuine one either" } end
-  if traffic.last_activity(s.subject) <= s.closed_at then
+  if not doubt and traffic.last_activity(s.subject) <= s.closed_at then
     return { reason = "turncoat", text = "the replica took no further part once the probe had withheld its messages" }
+  end
+  if doubt or s.doubtful then
+    return { reason = "replica", text = "after the doubtful message, it did not act on a genuine one either" }
   end
   return { reason = "description", text = "the replica needs more for this step than the rules say, or than turncoat can sign" }
 end
