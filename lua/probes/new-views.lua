@@ -126,7 +126,11 @@ end
 local function with_signers(fill, is_optional)
   return function(c, o)
     if is_optional and not proofs.find(c, o.genuine, "view_change") then return o.genuine end
-    return proofs.change(c, o.genuine, "view_change", fill)
+    local changed, why = proofs.change(c, o.genuine, "view_change", fill)
+    if changed and o.genuine:has("view") and not (changed:has("view") and changed.view == o.genuine.view) then
+      return nil, "a new view names its view only in its view changes"
+    end
+    return changed, why
   end
 end
 
