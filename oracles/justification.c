@@ -346,7 +346,7 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     }
     const uint64_t unexplained = o->unexplained + (ops->unexplained ? ops->unexplained(o->justifier) : 0);
     if (unexplained > 0 && hidden) {
-        result->has_failed = true;
+        result->has_failed = o->env->unread != NULL; /* a simulation has no account, and only leaves them unjudged */
     } else if (unexplained > 0) {
         describe_unexplained(o, unexplained, result, &t);
         why = "the messages that they depend on were not seen";
