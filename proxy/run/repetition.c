@@ -157,6 +157,9 @@ static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&events));
     } else if (then->environment != now->environment)
         tc_buf_add(out, "the environment variables, which differ from those of the recording");
+    else if (!r->then->confirms_halts)
+        tc_buf_add(out, "the older turncoat that made the recording: it imitated signals, timers and TCP's timeouts "
+                        "differently, and started a JVM without -Xbatch; or another path of the cluster's directory");
     else if (then->file_count && now->file_count && strcmp(then->files[0].path, now->files[0].path) != 0)
         tc_buf_add(out, "the cluster's directory, which has another path: shells pass it on as PWD");
     else

@@ -151,8 +151,14 @@ static int contain(const struct tc_run_request *request, struct tc_run_result *r
 {
     const struct tc_cluster_spec *cluster = &request->scenario->cluster;
     struct tc_run_request copy = *request;
-    const struct tc_warp_config config = {request->seed, request->date_s, run_host,          &copy,
-                                          &outcome,      sizeof outcome,  request->variables};
+    const struct tc_warp_config config = {.seed = request->seed,
+                                          .date_s = request->date_s,
+                                          .host = run_host,
+                                          .self = &copy,
+                                          .result = &outcome,
+                                          .result_size = sizeof outcome,
+                                          .variables = request->variables,
+                                          .resumes_all_waits = request->header && request->header->is_bound_exact};
     int status;
     outcome.result = (struct tc_run_result){.exit_code = -1};
     tc_recorder_fix_date(time(NULL));

@@ -212,9 +212,10 @@ extern struct tc_warp {
     struct tc_warp_thread *threads[THREADS_MAX];
     uint32_t thread_count, in_kernel_count;
     pid_t host_pid;
-    int host_status;     /* of waitpid; -1: it runs */
-    bool has_news;       /* a signal was sent or a thread has died: tc_warp_notice is due */
-    bool has_io_signals; /* a descriptor of a node has an owner, so any turn may have caused SIGIO */
+    int host_status;        /* of waitpid; -1: it runs */
+    bool has_news;          /* a signal was sent or a thread has died: tc_warp_notice is due */
+    bool has_io_signals;    /* a descriptor of a node has an owner, so any turn may have caused SIGIO */
+    bool resumes_all_waits; /* as in struct tc_warp_config */
     bool is_recording;
 } tc_warp;
 

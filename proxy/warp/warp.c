@@ -166,6 +166,7 @@ static void draw_settings(const struct tc_warp_config *config)
     (void)uname(&kernel);
     record->date_s = config->date_s;
     record->poll_ns = MS_NS;
+    tc_warp.resumes_all_waits = config->resumes_all_waits;
     record->processors = processors[tc_random_mix_text(tc_warp.seed, "processors") % COUNT(processors)];
     record->turn_ns = 1000 * turns_us[tc_random_mix_text(tc_warp.seed, "turn") % COUNT(turns_us)];
     nodes_environment = tc_warp_settle_environment(config->variables, record);

@@ -20,6 +20,7 @@ struct tc_warp_config {
     /* NULL, or `variables` of a recording. Even the number and the length of variables change the schedule of a Go
      * program, so nodes then get only these: with today's value, or a stand-in of the same length if there is none. */
     const char *variables;
+    bool resumes_all_waits; /* a pause interrupts no call, unlike on Linux: older recordings repeat only so */
 };
 
 /* Runs the host and returns its result and error. The caller must have one thread. SIGINT, SIGTERM and SIGHUP are
