@@ -27,6 +27,16 @@ local function goes_on(c, same_leader)
   end
 end
 
+-- Whether the silent replica's turn lay between the last proposal of another leader and this one. Where leaders
+-- rotate, a silent replica may fall behind, and then it never makes the proposal that would show that it led.
+local function has_missed_turn(c, proposer, view)
+  local s = c.state
+  local before = s.proposed_view
+  local is_in_turn = view >= 0 and c:leader(view) == proposer
+  s.proposed_view = is_in_turn and view >= s.view and view or nil
+  return is_in_turn and before and view > before and c:is_traitor(c:leader(view - 1))
+end
+
 return attack "silent-leader" {
   summary  = "The leader of the current view falls silent for good; the others must replace it.",
   source   = "Castro & Liskov, Practical Byzantine Fault Tolerance, OSDI'99, section 4.4 (view changes)",
@@ -55,6 +65,8 @@ return attack "silent-leader" {
         s.view, s.sequence = view, math.max(sequence or 0, s.sequence or 0)
       elseif s.led and (view > s.view or (sequence or 0) > s.sequence) then
         is_replaced(c, ("replica %d took over"):format(m.from))
+      elseif has_missed_turn(c, m.from, view) then
+        is_replaced(c, ("its view %d had no proposal, and replica %d took over"):format(view - 1, m.from))
       else
         s.proposes = true
         goes_on(c, view == s.view)

@@ -63,6 +63,29 @@ static void test_a_silent_backup_shows_nothing(void **state)
     world_free(w);
 }
 
+static void test_a_missed_turn_shows_the_premise_without_a_stall(void **state)
+{
+    struct world *w = begin("silent-leader", 4);
+    pass(w, make_slot(w, "pre-prepare", 3, 2, 3, 3, 1)); /* late: replica 0 has proposed in view 4 already */
+    for (uint64_t view = 5; view < 8; view++)
+        pass(w, make_slot(w, "pre-prepare", view % 4, 0, view, view, 1));
+    assert_int_equal(premise, TC_OPEN);
+    pass(w, make_slot(w, "pre-prepare", 1, 2, 9, 8, 1));
+    assert_int_equal(premise, TC_SHOWN);
+    assert_int_equal(replacement, TC_SHOWN);
+    world_free(w);
+}
+
+static void test_a_turn_that_another_replica_missed_shows_nothing(void **state)
+{
+    struct world *w = begin("silent-leader", 0);
+    pass(w, make_slot(w, "pre-prepare", 2, 1, 0, 1, 1)); /* against the rule, replica 2 leads view 0 */
+    pass(w, make_slot(w, "pre-prepare", 1, 2, 1, 2, 1));
+    pass(w, make_slot(w, "pre-prepare", 3, 2, 3, 3, 1));
+    assert_int_equal(premise, TC_OPEN);
+    world_free(w);
+}
+
 static void test_without_proposals_the_views_of_decisions_tell(void **state)
 {
     struct world *w = begin("silent-leader", 2);
@@ -130,6 +153,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_silent_leader_must_lead_and_be_replaced),
                                        cmocka_unit_test(test_a_silent_backup_shows_nothing),
+                                       cmocka_unit_test(test_a_missed_turn_shows_the_premise_without_a_stall),
+                                       cmocka_unit_test(test_a_turn_that_another_replica_missed_shows_nothing),
                                        cmocka_unit_test(test_without_proposals_the_views_of_decisions_tell),
                                        cmocka_unit_test(test_without_views_a_stall_tells),
                                        cmocka_unit_test(test_a_second_proposal_must_be_voted_for),
