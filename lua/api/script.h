@@ -19,6 +19,7 @@ struct tc_script_arg {
     char help[256];
     bool has_min, has_max; /* a number outside of them is refused when the script is loaded */
     double min, max;
+    double timers, starts; /* unless it is given, it lasts at least so many view timers and times to start */
 };
 
 /* The declarations of an attack. Owned by the script. */
@@ -62,6 +63,7 @@ struct tc_script_config {
     size_t arg_count;
     const char *const *organisations; /* of each replica, "" for none; must outlive the script. NULL: not known */
     const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
+    uint64_t start_time_ns;           /* of a replica; 0: the time until the first phase */
     uint64_t steps_max;               /* instructions for each call; 0 = 10 million */
     size_t memory_max;                /* bytes; 0 = 64 MiB */
 };

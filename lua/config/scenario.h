@@ -169,6 +169,7 @@ struct tc_cluster_spec {
     bool view_timeout_given;          /* set in the file, so the value that nodes report is ignored */
     uint64_t recovery_bound_ns;       /* if the scenario has none; 0 = the protocol's */
     uint64_t ready_timeout_ns;        /* only with commands; 0 = the default */
+    uint64_t start_time_ns;           /* from a replica's start until it takes part; 0 = the run measures it */
     bool decision_timeout_given;      /* set in the file: */
     uint64_t decision_timeout_ns;     /* for the first decision; 0 = it is not awaited */
     uint32_t vote_extensions;         /* CometBFT: first height with vote extensions; 0 none */
@@ -243,6 +244,7 @@ struct tc_scenario {
     char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value */
     uint32_t arg_count;
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
+    bool is_before_given; /* in a file outside the library */
     bool is_during_given; /* by the user, in a file outside the library or by an option: the attack is not lengthened */
     uint64_t max_wait_ns; /* by which the phases together may be lengthened; TC_NEVER_NS: the cluster's timers say */
     char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */

@@ -382,6 +382,7 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
     tc_read_seconds(r, table, "", "view_timeout_max", 0.001, 86400, &cluster->view_timeout_max_ns);
     tc_read_seconds(r, table, "", "recovery_bound", 0, 86400, &spec->recovery_bound_ns);
     tc_read_seconds(r, table, "", "ready_timeout", 0.001, 86400, &spec->ready_timeout_ns);
+    tc_read_seconds(r, table, "", "start_time", 0, 3600, &spec->start_time_ns);
     spec->decision_timeout_given =
         tc_read_seconds(r, table, "", "decision_timeout", 0, 86400, &spec->decision_timeout_ns);
     if (tc_read_choice(r, table, "", "authentication", ways, 2, &way))

@@ -29,7 +29,10 @@ static uint64_t udp_since_ns; /* when a replica first had its port for UDP alone
 static uint64_t get_timeout_ns(const struct tc_run_nodes *nodes)
 {
     const uint64_t given_ns = nodes->scenario->cluster.ready_timeout_ns;
-    return given_ns ? given_ns : READY_TIMEOUT_NS;
+    const uint64_t slow_ns = 3 * nodes->scenario->cluster.start_time_ns;
+    if (given_ns > 0)
+        return given_ns;
+    return slow_ns > READY_TIMEOUT_NS ? slow_ns : READY_TIMEOUT_NS;
 }
 
 static void record_process(void *self, uint16_t node, int pid)
