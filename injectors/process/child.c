@@ -79,7 +79,7 @@ static void store_strings(struct tc_process_child *child, const struct tc_proces
     for (size_t i = 0; i < command->mount_count; i++) {
         const char *at = take_string(&strings);
         child->mounts[i] =
-            (struct tc_process_mount){(enum tc_process_mount_kind)(at[0] - '0'), at + 1, take_string(&strings)};
+            (struct tc_process_mount){(enum tc_process_mount_kind)(at[0] - '0'), at + 1, take_string(&strings), NULL};
     }
 }
 

@@ -10,15 +10,29 @@
 
 /* A directory or file that the process sees in place of the machine's. */
 enum tc_process_mount_kind {
-    TC_MOUNT_CHANGES, /* the machine's directory `at`; what the process writes there goes to `by`/changes */
-    TC_MOUNT_SOCKETS, /* the same, and the Unix sockets that are bound below `at` can be reached, but not replaced */
-    TC_MOUNT_SHARED,  /* as the last, but one copy for all processes, which tc_mounts_open has mounted */
-    TC_MOUNT_FILE,    /* the file or directory `by` in place of `at`, if there is one */
-    TC_MOUNT_WIPED    /* the directory `by` in place of `at`, from the first wipe on */
+    TC_MOUNT_CHANGES,  /* the machine's directory `at`; what the process writes there goes to `by`/changes */
+    TC_MOUNT_SOCKETS,  /* the same, and the Unix sockets that are bound below `at` can be reached, but not replaced */
+    TC_MOUNT_SHARED,   /* as the last, but one copy for all processes, which tc_mounts_open has mounted */
+    TC_MOUNT_FILE,     /* the file or directory `by` in place of `at`, if there is one */
+    TC_MOUNT_WIPED,    /* the directory `by` in place of `at`, from the first wipe on; a missing `at` is made */
+    TC_MOUNT_BIND,     /* the file or directory `by` at `at`; either is made if it is missing, `by` as a directory */
+    TC_MOUNT_READ_ONLY /* the same, and the process cannot write there */
 };
 struct tc_process_mount {
     enum tc_process_mount_kind kind;
-    const char *at, *by; /* absolute paths */
+    const char *at, *by; /* absolute paths. `at` is "" for the root directory, which must then be the first mount */
+    const char *from;    /* of a copy: the machine's directory that it shows, "" for all files; NULL: `at` */
+};
+
+#define TC_PROCESS_MOUNTS_MAX 128
+#define TC_PROCESS_GROUPS_MAX 32
+
+/* What a process has in place of turncoat's user, hostname and environment. {0}: nothing. */
+struct tc_process_identity {
+    bool has_user;
+    uint32_t user, group, groups[TC_PROCESS_GROUPS_MAX], group_count;
+    bool has_own_environment; /* it inherits no variable */
+    char hostname[65];
 };
 
 /* The namespaces in which the shared copies are mounted (mounts.h). */
@@ -32,6 +46,8 @@ struct tc_process_files {
 #define TC_PROCESS_BESIDE_MAX 16
 /* Begins the line on a node's standard error that names a command of `beside` that failed. */
 #define TC_PROCESS_BESIDE_FAILED "turncoat: the command \""
+/* The line on a node's standard error once its health check has succeeded. */
+#define TC_PROCESS_HEALTHY "turncoat: the health check has succeeded"
 
 /* What to execute and where. Strings and lists are copied; NULL or zero: as turncoat's own. */
 struct tc_process_spec {
@@ -41,10 +57,13 @@ struct tc_process_spec {
      * other. One that fails ends the node with its status. */
     const char *const *beside;
     size_t beside_count;
-    bool has_terminal;       /* its standard output looks like a terminal (terminal.h) */
-    int listen_fd;           /* bound socket, inherited as fd 3, kept for restarts; -1: none */
-    const char *stderr_path; /* output is appended; "": /dev/null; NULL: a pipe, as standard output */
-    const char *data_dir;    /* emptied by a wipe; "": none */
+    const char *const *health;   /* like argv: repeated beside the first incarnation until it succeeds; NULL: none */
+    uint64_t health_interval_ns; /* the longest wait between two tries */
+    struct tc_process_identity identity; /* only with `files` */
+    bool has_terminal;                   /* its standard output looks like a terminal (terminal.h) */
+    int listen_fd;                       /* bound socket, inherited as fd 3, kept for restarts; -1: none */
+    const char *stderr_path;             /* output is appended; "": /dev/null; NULL: a pipe, as standard output */
+    const char *data_dir;                /* emptied by a wipe; "": none */
     const char *directory;
     const char *stop;                      /* line for the shell that asks it to end; in place of SIGTERM */
     const char *const *environment;        /* NAME=value, added to turncoat's; NULL-terminated */

@@ -7,7 +7,6 @@
 #define TC_PROCESS_PACKET_MAX      (288 * 1024) /* a command with all its strings */
 #define TC_PROCESS_ARGS_MAX        2048         /* of all commands of a node */
 #define TC_PROCESS_ENVIRONMENT_MAX 1024
-#define TC_PROCESS_MOUNTS_MAX      16
 
 enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_PROCESS_SCRATCH };
 

@@ -36,11 +36,48 @@
 #define TC_COMMAND_MAX       65536 /* bytes of a command with its arguments; of those beside it together; of variables */
 #define TC_COMMAND_WORDS_MAX 1024  /* arguments of a command; of those beside it together; variables */
 #define TC_BESIDE_MAX        16
+#define TC_MOUNTS_MAX        64 /* of one process */
+#define TC_SETUP_MAX         16
 
 /* A further command of a process. */
 struct tc_beside_spec {
     uint32_t argument_count;
     const char *command;
+};
+
+/* Texts in a row, each with its NUL. */
+struct tc_texts {
+    uint32_t count;
+    const char *row; /* of tc_start_keep; NULL: not given, which differs from an empty list */
+};
+
+/* An entry of `mounts`. At most one of source, volume and content is not NULL; with none it is an unnamed volume. */
+struct tc_mount_spec {
+    const char *target; /* absolute */
+    const char *source; /* relative to the cluster file */
+    const char *volume, *content;
+    bool is_read_only;
+};
+
+/* What a process has of a container. The pointers are those of tc_start_keep; NULL: not given. */
+struct tc_container_spec {
+    const char *image; /* a name, or a path relative to the cluster file */
+    struct {
+        const char *context;    /* relative to the cluster file; NULL: there is no `build` */
+        const char *dockerfile; /* relative to the context */
+        const char *target;
+        struct tc_texts args; /* NAME=value */
+    } build;
+    struct tc_texts entrypoint;
+    const char *user, *workdir;
+    const struct tc_mount_spec *mounts;
+    uint32_t mount_count;
+    struct tc_texts names; /* the first is its hostname */
+    /* tc_images_resolve sets the rest, and completes command, environment, user and workdir. */
+    bool is_resolved;
+    const char *root;        /* the unpacked image; NULL: it runs on this machine's programs */
+    struct tc_texts volumes; /* the paths that the image declares as volumes */
+    struct tc_texts copies;  /* without a root: absolute source and destination of each COPY, in turn */
 };
 
 /* How a process of a foreign cluster is started. Texts in a row each end with a NUL. The pointers are those of
@@ -58,7 +95,25 @@ struct tc_start_spec {
     char ready[TC_PATH_MAX]; /* text in its output, or a path that begins with / and answers over HTTP */
     uint16_t ready_port;     /* 0 = that of its address */
     uint32_t line;           /* of `start` in the cluster file */
+    struct tc_container_spec container;
+    struct tc_texts healthy; /* the command that succeeds once it is ready */
+    uint64_t healthy_interval_ns;
+    struct tc_nodeset after; /* the replicas that must be ready before it starts */
 };
+
+static inline bool tc_start_has_image(const struct tc_start_spec *start)
+{
+    return start->container.image || start->container.build.context;
+}
+
+/* True if it has a command, or will have one after tc_images_resolve. */
+static inline bool tc_start_is_given(const struct tc_start_spec *start)
+{
+    return start->argument_count > 0 || start->container.entrypoint.count > 0 || tc_start_has_image(start);
+}
+
+/* True if all replicas of its `after` are among `ready`. */
+bool tc_start_is_due(const struct tc_start_spec *start, const struct tc_nodeset *ready);
 
 /* A copy of `size` bytes that lasts as long as the process; equal ones are shared. NULL: out of memory. Not
  * thread-safe. */
@@ -148,8 +203,10 @@ struct tc_cluster_spec {
     char protocol[TC_NAME_MAX];
     bool start;    /* reference { … }: turncoat starts replicas of its own */
     bool commands; /* cluster { … }: turncoat starts the replicas by their commands; else they run already */
-    enum tc_cluster_network network; /* only with commands */
-    struct tc_start_spec clients;    /* only with commands: what sends requests */
+    enum tc_cluster_network network;          /* only with commands */
+    struct tc_start_spec clients;             /* only with commands: what sends requests */
+    struct tc_start_spec setup[TC_SETUP_MAX]; /* only with commands: each runs to its end before the replicas start */
+    uint32_t setup_count;
     struct tc_tls_spec client_tls;
     char client_address[TC_ADDRESS_MAX]; /* host:port at which replicas dial the clients; "" = not given */
     uint16_t client_ports[TC_PORTS_MAX]; /* on which the clients listen; 0 = no more */

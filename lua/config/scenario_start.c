@@ -1,5 +1,7 @@
-/* Reads how the replicas of a foreign cluster are started: start, beside, stop, directory, environment, data, ready. */
+/* Reads how the replicas of a foreign cluster are started: their commands, containers and readiness. */
 #include "scenario_read.h"
+
+#include "proxy/base/nodeset.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -99,7 +101,10 @@ static void read_command(struct tc_reader *r, int table, const char *path, struc
     if (r->code)
         return;
     snprintf(full, sizeof full, "%s.start", path);
-    if (lua_getfield(r->L, table, "start") != LUA_TNIL) {
+    const int type = lua_getfield(r->L, table, "start");
+    if (type == LUA_TTABLE && lua_rawlen(r->L, -1) == 0 && tc_start_is_given(start)) {
+        start->command = ""; /* the entrypoint gets no arguments */
+    } else if (type != LUA_TNIL) {
         const struct tc_beside_spec read = append_command(r, full, begin_row());
         start->argument_count = read.argument_count;
         start->command = read.command;
@@ -119,7 +124,7 @@ static void read_beside(struct tc_reader *r, int table, const char *path, struct
     struct row *row = begin_row();
     if (count > TC_BESIDE_MAX)
         tc_read_fail(r, full, "%s: expected at most %d commands, found %zu", full, TC_BESIDE_MAX, count);
-    if (count > 0 && start->argument_count == 0)
+    if (count > 0 && !tc_start_is_given(start))
         tc_read_fail(r, full, "%s: expected a start beside which these commands run, found none", full);
     for (size_t i = 1; i <= count && !r->code; i++) {
         if (lua_rawgeti(r->L, -1, (lua_Integer)i) == LUA_TSTRING && lua_tostring(r->L, -1)[0] == '-')
@@ -130,22 +135,23 @@ static void read_beside(struct tc_reader *r, int table, const char *path, struct
     lua_pop(r->L, 1);
 }
 
-static void read_stop(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+/* A string of tc_start_keep; NULL: it is not given. */
+static const char *read_text(struct tc_reader *r, int table, const char *path, const char *key)
 {
     struct row *row = begin_row();
-    if (!tc_read_string(r, table, path, "stop", row->bytes, sizeof row->bytes))
-        return;
+    if (!tc_read_string(r, table, path, key, row->bytes, sizeof row->bytes))
+        return NULL;
     row->used = strlen(row->bytes) + 1;
-    start->stop = keep_row(r, path, row, 0);
+    return keep_row(r, path, row, 0);
 }
 
-static void read_environment(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+static struct tc_texts read_variables(struct tc_reader *r, int table, const char *path, const char *key)
 {
     char full[160];
     struct row *row = begin_row();
-    snprintf(full, sizeof full, "%s.environment", path);
-    if (!tc_read_table(r, table, path, "environment", "a table like { LOG = \"debug\" }"))
-        return;
+    snprintf(full, sizeof full, "%s.%s", path, key);
+    if (!tc_read_table(r, table, path, key, "a table like { LOG = \"debug\" }"))
+        return (struct tc_texts){0};
     const int variables = lua_gettop(r->L);
     const size_t count = tc_lua_keys(r->L, variables);
     for (size_t i = 1; i <= count && !r->code; i++) {
@@ -162,9 +168,9 @@ static void read_environment(struct tc_reader *r, int table, const char *path, s
         append_text(r, full, row, "names with values");
         lua_pop(r->L, 2);
     }
-    start->environment = keep_row(r, full, row, 0);
-    start->environment_count = start->environment ? row->count : 0;
     lua_settop(r->L, variables - 1);
+    const char *kept = keep_row(r, full, row, 0);
+    return (struct tc_texts){kept ? row->count : 0, kept};
 }
 
 /* A port, a path for HTTP, or a text in the output. */
@@ -203,18 +209,233 @@ void tc_ports_read(struct tc_reader *r, int table, const char *path, uint16_t po
     lua_pop(r->L, 1);
 }
 
+/* ---- containers ---- */
+
+/* Pushes the list under `key`, or nil. Returns its length; 0 after an error. */
+static size_t push_list(struct tc_reader *r, int table, const char *path, const char *key, const char *expected,
+                        size_t max)
+{
+    char full[160];
+    snprintf(full, sizeof full, "%s%s%s", path, *path ? "." : "", key);
+    if (!tc_read_table(r, table, path, key, expected)) {
+        lua_pushnil(r->L);
+        return 0;
+    }
+    tc_read_list(r, lua_gettop(r->L), full);
+    const size_t count = lua_rawlen(r->L, -1);
+    if (count > max)
+        tc_read_fail(r, full, "%s: expected at most %zu entries, found %zu", key, max, count);
+    return r->code ? 0 : count;
+}
+
+static struct tc_texts read_texts(struct tc_reader *r, int table, const char *path, const char *key)
+{
+    static const char expected[] = "a list of strings";
+    char full[160];
+    struct row *row = begin_row();
+    snprintf(full, sizeof full, "%s.%s", path, key);
+    const size_t count = push_list(r, table, path, key, expected, TC_COMMAND_WORDS_MAX);
+    for (size_t i = 1; i <= count; i++) {
+        lua_rawgeti(r->L, -1, (lua_Integer)i);
+        append_text(r, full, row, expected);
+    }
+    const char *kept = lua_isnil(r->L, -1) ? NULL : keep_row(r, full, row, 0);
+    lua_pop(r->L, 1);
+    return (struct tc_texts){kept ? row->count : 0, kept};
+}
+
+/* As read_text, for a path or a name. "" counts as not given. */
+static const char *read_name(struct tc_reader *r, int table, const char *path, const char *key)
+{
+    char name[TC_PATH_MAX];
+    return tc_read_string(r, table, path, key, name, sizeof name) && name[0] ? read_text(r, table, path, key) : NULL;
+}
+
+static bool is_plain_name(const char *name, size_t len_max)
+{
+    const size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
+    return len > 0 && len <= len_max && !name[len];
+}
+
+static void read_build(struct tc_reader *r, int table, const char *path, struct tc_container_spec *container)
+{
+    static const char *const keys[] = {"context", "dockerfile", "target", "args"};
+    char full[160];
+    if (!tc_read_table(r, table, path, "build", "a table like { context = \".\" }"))
+        return;
+    const int build = lua_gettop(r->L);
+    snprintf(full, sizeof full, "%s.build", path);
+    tc_read_keys(r, build, full, "build", keys, sizeof keys / sizeof *keys);
+    const char *context = read_name(r, build, full, "context"), *dockerfile = read_name(r, build, full, "dockerfile");
+    container->build.context = context ? context : ".";
+    container->build.dockerfile = dockerfile ? dockerfile : "Dockerfile";
+    container->build.target = read_name(r, build, full, "target");
+    container->build.args = read_variables(r, build, full, "args");
+    lua_pop(r->L, 1);
+}
+
+/* The table at the top of the stack. */
+static void read_mount(struct tc_reader *r, const char *path, struct tc_mount_spec *mount)
+{
+    static const char *const keys[] = {"target", "source", "volume", "content", "read_only"};
+    const int table = lua_gettop(r->L);
+    tc_read_keys(r, table, path, "a mount", keys, sizeof keys / sizeof *keys);
+    mount->target = read_name(r, table, path, "target");
+    mount->source = read_name(r, table, path, "source");
+    mount->volume = read_name(r, table, path, "volume");
+    mount->content = read_text(r, table, path, "content");
+    if (lua_getfield(r->L, table, "read_only") != LUA_TNIL && !lua_isboolean(r->L, -1))
+        tc_read_mistake(r, path, "true or false for read_only", -1);
+    mount->is_read_only = lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+    if (!mount->target || mount->target[0] != '/')
+        tc_read_fail(r, path, "mounts: expected an absolute path as target, found %s",
+                     mount->target ? mount->target : "nothing");
+    else if (!!mount->source + !!mount->volume + !!mount->content > 1)
+        tc_read_fail(r, path, "mounts: %s: expected one of source, volume and content, found several", mount->target);
+    else if (mount->volume && !is_plain_name(mount->volume, 200))
+        tc_read_fail(r, path, "mounts: expected a volume's name of letters, digits and ._-, found %s", mount->volume);
+}
+
+static void read_mounts(struct tc_reader *r, int table, const char *path, struct tc_container_spec *container)
+{
+    static const char expected[] = "a list like { { source = \"./keys\", target = \"/keys\" } }";
+    char full[160];
+    struct tc_mount_spec mounts[TC_MOUNTS_MAX];
+    memset(mounts, 0, sizeof mounts); /* tc_start_keep compares the padding, too */
+    snprintf(full, sizeof full, "%s.mounts", path);
+    const size_t count = push_list(r, table, path, "mounts", expected, TC_MOUNTS_MAX);
+    for (size_t i = 0; i < count && !r->code; i++) {
+        if (lua_rawgeti(r->L, -1, (lua_Integer)i + 1) == LUA_TTABLE)
+            read_mount(r, full, &mounts[i]);
+        else
+            tc_read_mistake(r, full, expected, -1);
+        lua_pop(r->L, 1);
+    }
+    lua_pop(r->L, 1);
+    container->mounts = (const void *)tc_start_keep((const char *)mounts, count * sizeof *mounts);
+    if (!container->mounts)
+        tc_read_fail(r, full, "mounts: no memory");
+    container->mount_count = r->code ? 0 : (uint32_t)count;
+}
+
+static void read_container(struct tc_reader *r, int table, const char *path, struct tc_container_spec *container)
+{
+    container->image = read_name(r, table, path, "image");
+    read_build(r, table, path, container);
+    container->entrypoint = read_texts(r, table, path, "entrypoint");
+    container->user = read_name(r, table, path, "user");
+    container->workdir = read_name(r, table, path, "workdir");
+    if (container->workdir && container->workdir[0] != '/')
+        tc_read_fail(r, path, "workdir: expected an absolute path, found %s", container->workdir);
+    read_mounts(r, table, path, container);
+    container->names = read_texts(r, table, path, "names");
+    const char *name = container->names.row;
+    for (uint32_t i = 0; i < container->names.count; i++, name += strlen(name) + 1)
+        if (!is_plain_name(name, TC_ADDRESS_MAX - 1))
+            tc_read_fail(r, path, "names: expected host names, found \"%.200s\"", name);
+}
+
+/* ---- the order of starts ---- */
+
+static void read_healthy(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+{
+    static const char *const keys[] = {"command", "interval"};
+    char full[160];
+    if (!tc_read_table(r, table, path, "healthy", "a table like { command = \"./node --ping\", interval = 1 }"))
+        return;
+    const int healthy = lua_gettop(r->L);
+    snprintf(full, sizeof full, "%s.healthy", path);
+    tc_read_keys(r, healthy, full, "healthy", keys, sizeof keys / sizeof *keys);
+    start->healthy_interval_ns = UINT64_C(1000000000);
+    tc_read_seconds(r, healthy, full, "interval", 0.001, 86400, &start->healthy_interval_ns);
+    lua_getfield(r->L, healthy, "command");
+    const struct tc_beside_spec read = append_command(r, full, begin_row());
+    start->healthy = (struct tc_texts){read.argument_count, read.command};
+    lua_pop(r->L, 2);
+}
+
+static void read_after(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+{
+    static const char expected[] = "a list of replicas' ids like { 0, 1 }";
+    char full[160];
+    snprintf(full, sizeof full, "%s.after", path);
+    const size_t count = push_list(r, table, path, "after", expected, TC_REPLICAS_MAX);
+    for (size_t i = 1; i <= count; i++) {
+        lua_rawgeti(r->L, -1, (lua_Integer)i);
+        const lua_Integer id = lua_isinteger(r->L, -1) ? lua_tointeger(r->L, -1) : -1;
+        if (id >= 0 && id < TC_REPLICAS_MAX)
+            tc_nodeset_add(&start->after, (uint32_t)id);
+        else
+            tc_read_mistake(r, full, expected, -1);
+        lua_pop(r->L, 1);
+    }
+    lua_pop(r->L, 1);
+}
+
+bool tc_start_is_due(const struct tc_start_spec *start, const struct tc_nodeset *ready)
+{
+    for (uint32_t id = 0; id < TC_REPLICAS_MAX; id++)
+        if (tc_nodeset_has(&start->after, id) && !tc_nodeset_has(ready, id))
+            return false;
+    return true;
+}
+
+/* ---- processes ---- */
+
 void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
 {
     char full[160];
     snprintf(full, sizeof full, "%s.start", path);
     *start = (struct tc_start_spec){.line = tc_source_line(r->source, full, r->line)};
+    read_container(r, table, path, &start->container);
     read_command(r, table, path, start);
     read_beside(r, table, path, start);
-    read_stop(r, table, path, start);
+    start->stop = read_text(r, table, path, "stop");
     tc_read_string(r, table, path, "directory", start->directory, sizeof start->directory);
-    read_environment(r, table, path, start);
+    const struct tc_texts environment = read_variables(r, table, path, "environment");
+    start->environment = environment.row;
+    start->environment_count = environment.count;
     tc_read_string(r, table, path, "data", start->data, sizeof start->data);
     read_ready(r, table, path, start);
+    read_healthy(r, table, path, start);
+    read_after(r, table, path, start);
+}
+
+static void read_setup(struct tc_reader *r, int cluster, struct tc_cluster_spec *spec)
+{
+    static const char expected[] = "a list like { { start = \"./make-keys\" } }";
+    static const char *const keys[] = {"start",      "directory", "environment", "image",  "build",
+                                       "entrypoint", "user",      "workdir",     "mounts", "names"};
+    const size_t count = push_list(r, cluster, "", "setup", expected, TC_SETUP_MAX);
+    spec->setup_count = 0;
+    if (count > 0 && !spec->commands)
+        tc_read_fail(r, "setup", "setup: expected replicas with a start or an image, found none");
+    for (size_t i = 1; i <= count && !r->code; i++) {
+        struct tc_start_spec *step = &spec->setup[spec->setup_count++];
+        if (lua_rawgeti(r->L, -1, (lua_Integer)i) != LUA_TTABLE)
+            tc_read_mistake(r, "setup", expected, -1);
+        tc_read_keys(r, lua_gettop(r->L), "setup", "a step of setup", keys, sizeof keys / sizeof *keys);
+        tc_start_read(r, lua_gettop(r->L), "setup", step);
+        if (!tc_start_is_given(step))
+            tc_read_fail(r, "setup", "setup[%zu]: expected a start or an image, found neither", i);
+        lua_pop(r->L, 1);
+    }
+    lua_pop(r->L, 1);
+}
+
+/* Each round adds the replicas that wait only for those of earlier rounds. */
+static void check_order(struct tc_reader *r, const struct tc_cluster_spec *spec)
+{
+    struct tc_nodeset started = {0};
+    for (uint32_t round = 0; round < spec->cluster.n; round++)
+        for (uint32_t i = 0; i < spec->cluster.n; i++)
+            if (tc_start_is_due(&spec->nodes[i].start, &started))
+                tc_nodeset_add(&started, i);
+    for (uint32_t i = 0; i < spec->cluster.n; i++)
+        if (!tc_nodeset_has(&started, i))
+            tc_read_fail(r, "after", "after: replica %u would never start: expected ids from 0 to %u without a cycle",
+                         i, spec->cluster.n - 1);
 }
 
 void tc_start_check(struct tc_reader *r, int cluster, struct tc_cluster_spec *spec)
@@ -223,11 +444,14 @@ void tc_start_check(struct tc_reader *r, int cluster, struct tc_cluster_spec *sp
     int network = TC_NETWORK_LAB;
     uint32_t started = 0;
     for (uint32_t i = 0; i < spec->cluster.n; i++)
-        started += spec->nodes[i].start.argument_count > 0;
+        started += tc_start_is_given(&spec->nodes[i].start);
     for (uint32_t i = 0; i < spec->cluster.n && started > 0 && !r->code; i++)
-        if (spec->nodes[i].start.argument_count == 0)
+        if (!tc_start_is_given(&spec->nodes[i].start))
             tc_read_fail(r, "replicas", "replica %u has no start, others have: expected one for each, or for none", i);
     spec->commands = started > 0 && !spec->start;
+    read_setup(r, cluster, spec);
+    if (spec->commands)
+        check_order(r, spec);
     tc_read_choice(r, cluster, "", "network", networks, 2, &network);
     spec->network = (enum tc_cluster_network)network;
     if (!r->code && spec->start && started > 0)

@@ -402,21 +402,21 @@ static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor
     for (uint32_t i = 0; i < start->beside_count; i++)
         next = tc_start_list(start->beside[i].command, start->beside[i].argument_count, next);
     for (size_t i = 0; i < c->temporary_count; i++)
-        mounts[count++] = (struct tc_process_mount){TC_MOUNT_SHARED, temporary[i].at, temporary[i].by};
+        mounts[count++] = (struct tc_process_mount){TC_MOUNT_SHARED, temporary[i].at, temporary[i].by, NULL};
     const int status = files->mount_fd < 0 ? tc_mounts_open(mounts, count, user_fd, files, err) : 0;
     if (status < 0)
         return status;
     for (size_t i = 0; i < view->changed_count; i++)
         mounts[count++] = (struct tc_process_mount){view->changed[i].is_named ? TC_MOUNT_CHANGES : TC_MOUNT_SOCKETS,
-                                                    view->changed[i].at, view->changed[i].by};
+                                                    view->changed[i].at, view->changed[i].by, NULL};
     if (view->data[0])
-        mounts[count++] =
-            (struct tc_process_mount){twin && twin->is_wiped ? TC_MOUNT_FILE : TC_MOUNT_WIPED, view->data, view->wiped};
+        mounts[count++] = (struct tc_process_mount){twin && twin->is_wiped ? TC_MOUNT_FILE : TC_MOUNT_WIPED, view->data,
+                                                    view->wiped, NULL};
     snprintf(hosts, sizeof hosts, "%s/hosts", c->scratch);
     snprintf(resolver, sizeof resolver, "%s/resolv.conf", c->scratch);
     if (net_fd >= 0) {
-        mounts[count++] = (struct tc_process_mount){TC_MOUNT_FILE, "/etc/hosts", hosts};
-        mounts[count++] = (struct tc_process_mount){TC_MOUNT_FILE, "/etc/resolv.conf", resolver};
+        mounts[count++] = (struct tc_process_mount){TC_MOUNT_FILE, "/etc/hosts", hosts, NULL};
+        mounts[count++] = (struct tc_process_mount){TC_MOUNT_FILE, "/etc/resolv.conf", resolver, NULL};
     }
     const struct tc_process_spec spec = {
         .node = process,

@@ -53,7 +53,7 @@ static void test_a_kernel_that_cannot_protect_is_refused(void **state)
 
 static void test_a_copy_that_cannot_be_mounted_is_named(void **state)
 {
-    const struct tc_process_mount shared = {TC_MOUNT_SHARED, "/proc/none", "/proc/none-changes/0"};
+    const struct tc_process_mount shared = {TC_MOUNT_SHARED, "/proc/none", "/proc/none-changes/0", NULL};
     struct tc_process_files files;
     struct tc_error err = {0};
     if (run_in_child(can_make_namespace) != 0)
