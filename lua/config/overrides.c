@@ -1,4 +1,5 @@
 #include "overrides.h"
+#include "lua/compose/compose.h"
 #include "scenario_read.h"
 
 #include <math.h>
@@ -152,6 +153,7 @@ static int read_parameter(lua_State *L)
 void tc_overrides_open_api(lua_State *L)
 {
     tc_api_open(L);
+    tc_compose_open(L);
     tc_lua_register(L, (const luaL_Reg[]){{"parameter", read_parameter}, {NULL, NULL}});
     lua_getfield(L, -1, "reference");
     lua_rawsetp(L, LUA_REGISTRYINDEX, &overrides);

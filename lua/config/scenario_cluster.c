@@ -463,9 +463,9 @@ static void read_byte_size(struct tc_reader *r, int table, struct tc_cluster_spe
 /* Beside its own entries a cluster may have those of a replica, for all of them. */
 static void read_keys(struct tc_reader *r, int table, const char *kind)
 {
-    const char *known[96];
+    const char *known[128];
     size_t count = tc_api_names(TC_API_CLUSTER, known, 64);
-    count += tc_api_names(TC_API_REPLICA, known + count, 32);
+    count += tc_api_names(TC_API_REPLICA, known + count, 64);
     tc_read_keys(r, table, "", kind, known, count);
 }
 
@@ -477,6 +477,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     uint32_t before_line = r->line;
     r->source = tc_declared_source(r->L, table, &r->line);
     spec->start = kind && strcmp(kind, "reference") == 0;
+    tc_cluster_extend(r, table, spec);
     read_keys(r, table, kind ? kind : "a cluster");
     char protocol[TC_PATH_MAX], schemas[TC_PATH_MAX] = "";
     tc_read_string(r, table, "", "schemas", schemas, sizeof schemas);
@@ -529,5 +530,6 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     if (!r->code) {
         r->source = before;
         r->line = before_line;
+        r->bases[0] = NULL;
     }
 }

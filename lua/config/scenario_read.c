@@ -28,28 +28,42 @@ static void format_path(const char *path, char out[static 200])
     out[used] = 0;
 }
 
+/* The file and line of the key that `path` leads to: of the reader's file and its bases, the first with that word. */
+static const struct tc_source *find_source(const struct tc_reader *r, const char *path, uint32_t *line)
+{
+    const char *dot = strrchr(path, '.'), *key = dot ? dot + 1 : path;
+    const struct tc_source *source = r->source;
+    for (size_t i = 0; i < TC_BASES_MAX && r->bases[i] && !tc_source_uses(source, key); i++)
+        if (tc_source_uses(r->bases[i], key))
+            source = r->bases[i];
+    *line = tc_source_line(source, path, source == r->source ? r->line : 1);
+    return source;
+}
+
 void tc_read_mistake(struct tc_reader *r, const char *path, const char *expected, int found)
 {
     char name[200];
+    uint32_t line;
     if (r->code)
         return;
     format_path(path, name);
-    r->code = tc_error_set(r->err, TC_EUSAGE, "%s:%u: %s: expected %s, found %s", r->source->path,
-                           tc_source_line(r->source, path, r->line), name, expected,
+    const struct tc_source *source = find_source(r, path, &line);
+    r->code = tc_error_set(r->err, TC_EUSAGE, "%s:%u: %s: expected %s, found %s", source->path, line, name, expected,
                            found ? tc_lua_found(r->L, found) : "nothing");
 }
 
 void tc_read_fail(struct tc_reader *r, const char *path, const char *format, ...)
 {
     char text[512];
+    uint32_t line;
     va_list arguments;
     if (r->code)
         return;
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    r->code =
-        tc_error_set(r->err, TC_EUSAGE, "%s:%u: %s", r->source->path, tc_source_line(r->source, path, r->line), text);
+    const struct tc_source *source = find_source(r, path, &line);
+    r->code = tc_error_set(r->err, TC_EUSAGE, "%s:%u: %s", source->path, line, text);
 }
 
 void tc_read_keys(struct tc_reader *r, int table, const char *path, const char *what, const char *const *known,

@@ -7,12 +7,15 @@
 #include "lua/api/internal.h"
 #include "scenario.h"
 
+#define TC_BASES_MAX 8
+
 struct tc_reader {
     lua_State *L;
     const struct tc_source *source; /* of the table being read */
     uint32_t line;                  /* line of the table's declaration */
     int code;                       /* 0, or the code of the first error */
     struct tc_error *err;
+    const struct tc_source *bases[TC_BASES_MAX]; /* the files that a cluster extends, outermost first; NULL: no more */
 };
 
 /* config_file.c: runs the file and leaves its table on the stack of the new sandbox. The caller closes the sandbox and
@@ -55,6 +58,9 @@ bool tc_read_choice(struct tc_reader *r, int table, const char *path, const char
 
 /* Pushes the table under `key` and returns true; nothing is pushed otherwise. */
 bool tc_read_table(struct tc_reader *r, int table, const char *path, const char *key, const char *expected);
+
+/* scenario_extends.c: completes the cluster at `table` with the entries of the files that it builds on. */
+void tc_cluster_extend(struct tc_reader *r, int table, struct tc_cluster_spec *spec);
 
 /* scenario_cluster.c: sets the defaults; reads the declared cluster or reference table at `table`. */
 void tc_scenario_cluster_defaults(struct tc_cluster_spec *spec, struct tc_load *load);

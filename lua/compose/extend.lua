@@ -1,0 +1,174 @@
+-- Completes a cluster's table with the files that it builds on. Each file is a layer; later layers win.
+local host = ...
+local paths = host.import("paths")
+
+local LAYERS_MAX, REPLICAS_MAX = 8, 128
+local DIRECTORY_FILES = { "cluster.lua", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml" }
+
+---@class Layer
+---@field entries table what the file says
+---@field prefix string its folder, relative to that of the first file
+---@field folder string its folder, relative to the working directory
+
+local function refuse(key, format, ...)
+  error({ key = key, text = key .. ": " .. format:format(...) })
+end
+
+local function copy(from)
+  local to = {}
+  for key, value in pairs(from) do to[key] = value end
+  return to
+end
+
+local function always() return true end
+local function exists(name, layer) return host.find(paths.join(layer.folder, name:match("^[^#]*"))) end
+
+-- Where paths are. A function tells whether a text is one; "*" stands for each entry of a list.
+local PATHS = {
+  key = always, log = always, home = always, directory = always, data = always, schemas = always, rpc_ca = always,
+  image = exists,
+  protocol = function(name) return name:find("/") or name:find("%.lua$") end,
+  public_key = function(name, layer) return name:find("[.#]") or exists(name, layer) end,
+  tls = { certificate = always, key = always, ca = always, client_certificate = always, client_key = always },
+  build = { context = always },
+  mounts = { ["*"] = { source = always } },
+  adapter = { directory = always },
+}
+PATHS.load, PATHS.setup = PATHS, { ["*"] = PATHS }
+
+-- The value with its paths relative to the first file. Values of a wrong type are left to the reader in C.
+local function rebase(value, rule, layer)
+  if type(rule) == "function" and type(value) == "string" and value ~= "" and rule(value, layer) then
+    return paths.join(layer.prefix, value)
+  end
+  if type(rule) ~= "table" or type(value) ~= "table" then return value end
+  local rebased = {}
+  for key, entry in pairs(value) do rebased[key] = rebase(entry, rule[key] or rule["*"], layer) end
+  return rebased
+end
+
+-- Adds entries to a replica, the load or another process. It runs beside the file that first says how it starts.
+local function add_process(process, entries, layer)
+  for key, value in pairs(rebase(entries, PATHS, layer)) do
+    if key == "environment" and type(value) == "table" and type(process[key]) == "table" then
+      process[key] = copy(process[key])
+      for name, text in pairs(value) do process[key][name] = text or nil end
+    else
+      process[key] = value or nil
+    end
+  end
+  if process.start or process.image or process.build then process.directory = process.directory or layer.prefix end
+  return process
+end
+
+local function add_entry(whole, key, value, layer)
+  if key == "adapter" and type(value) == "string" then value = { start = value } end
+  if key ~= "load" and key ~= "adapter" and key ~= "setup" then
+    whole[key] = rebase(value, PATHS[key], layer)
+  elseif type(value) ~= "table" then
+    whole[key] = value or nil
+  elseif key == "setup" then
+    whole.setup = {}
+    for i, step in pairs(value) do whole.setup[i] = type(step) == "table" and add_process({}, step, layer) or step end
+  else
+    whole[key] = add_process(key == "load" and type(whole.load) == "table" and whole.load or {}, value, layer)
+  end
+end
+
+-- The tables of a layer's `replicas` by id.
+local function index_replicas(list)
+  local by_id = {}
+  if list ~= nil and type(list) ~= "table" then refuse("replicas", "expected a list, found a %s", type(list)) end
+  for place, replica in pairs(list or {}) do
+    local id = type(replica) == "table" and math.type(place) == "integer" and (replica.id or place - 1)
+    if math.type(id) ~= "integer" or id < 0 or id >= REPLICAS_MAX then
+      refuse("replicas", "expected a list of tables with ids from 0 to %d", REPLICAS_MAX - 1)
+    end
+    if by_id[id] then refuse("replicas", "id %d is given twice", id) end
+    by_id[id] = replica
+  end
+  return by_id
+end
+
+local function merge_replicas(layers, n, is_replica_key)
+  local replicas, listed = {}, {}
+  local count = math.min(math.tointeger(n or 0) or 0, REPLICAS_MAX)
+  for i, layer in ipairs(layers) do
+    listed[i] = index_replicas(layer.entries.replicas)
+    for id in pairs(listed[i]) do count = math.max(count, id + 1) end
+  end
+  for id = 0, count - 1 do
+    replicas[id + 1] = {}
+    for i, layer in ipairs(layers) do
+      local entries = copy(listed[i][id] or {})
+      for key, value in pairs(layer.entries) do
+        if is_replica_key[key] and entries[key] == nil then
+          if type(value) == "function" then value = value(id) end
+          entries[key] = value
+        end
+      end
+      add_process(replicas[id + 1], entries, layer)
+    end
+  end
+  return replicas
+end
+
+-- The file that `extends` of this layer names, relative to the first file.
+local function find_base(layer)
+  local name = layer.entries.extends
+  if type(name) ~= "string" then refuse("extends", "expected the path of a cluster file, found a %s", type(name)) end
+  if layer.entries.compose then refuse("extends", "expected either extends or compose, found both") end
+  local path = paths.join(layer.folder, name)
+  local kind = host.find(path)
+  if not kind then refuse("extends", "there is no file %s", path) end
+  if kind == "file" then return paths.join(layer.prefix, name) end
+  for _, file in ipairs(DIRECTORY_FILES) do
+    if host.find(paths.join(path, file)) then return paths.join(layer.prefix, paths.join(name, file)) end
+  end
+  refuse("extends", "expected a cluster.lua or a Compose file in %s, found none", path)
+end
+
+-- Returns the layers, the innermost first, and adds the tables of the files to `bases`, the outermost first.
+local function load_layers(own, folder, bases)
+  local layers = { { entries = own, prefix = ".", folder = folder } }
+  while layers[1].entries.extends ~= nil do
+    if #layers == LAYERS_MAX then
+      refuse("extends", "more than %d files build on each other; does one extend itself?", LAYERS_MAX)
+    end
+    local file = find_base(layers[1])
+    local prefix = paths.folder(file)
+    bases[#bases + 1] = load(file)
+    table.insert(layers, 1, { entries = bases[#bases], prefix = prefix, folder = paths.join(folder, prefix) })
+  end
+  return layers
+end
+
+local function extend(own, file, is_replica_key, result)
+  local layers = load_layers(own, paths.folder(file), result.bases)
+  local whole, schemas = {}, nil
+  for _, layer in ipairs(layers) do
+    for key, value in pairs(layer.entries) do
+      if not is_replica_key[key] then add_entry(whole, key, value, layer) end
+    end
+    schemas = layer.entries.protocol and layer.prefix or schemas
+  end
+  whole.schemas = whole.schemas or schemas
+  whole.replicas = merge_replicas(layers, whole.n, is_replica_key)
+  for key in pairs(copy(own)) do own[key] = nil end
+  for key, value in pairs(whole) do own[key] = value end
+end
+
+---@param own table the cluster, which is changed in place
+---@param file string the path of its file
+---@param is_replica_key table<string, boolean> the keys that a cluster has on behalf of its replicas
+---@return { bases: table[], refusal: string?, key: string? } # a refusal without a key begins with its file and line
+return function(own, file, is_replica_key)
+  local result = { bases = {} }
+  local is_done, why = pcall(extend, own, file, is_replica_key, result)
+  if not is_done and type(why) == "table" and why.text then
+    result.refusal, result.key = why.text, why.key
+  elseif not is_done then
+    result.refusal = tostring(why)
+  end
+  return result
+end
