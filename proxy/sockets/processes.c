@@ -209,7 +209,7 @@ bool tc_process_user(pid_t pid, struct tc_process_user *user)
     if (!users || !groups || !more || sscanf(users, " %*u %u", &user->user) != 1 ||
         sscanf(groups, " %*u %u", &user->group) != 1)
         return false;
-    while (user->group_count < TC_PROCESS_GROUPS_MAX) {
+    while (user->group_count < TC_ACCOUNT_GROUPS_MAX) {
         more += strspn(more, " \t");
         const unsigned long group = strtoul(more, &end, 10);
         if (*more == '\n' || end == more)

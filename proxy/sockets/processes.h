@@ -52,12 +52,12 @@ bool tc_process_link(pid_t pid, const char *name, char *path, size_t size);
  * ended. */
 uint64_t tc_process_started(pid_t pid);
 
-#define TC_PROCESS_GROUPS_MAX 64
+#define TC_ACCOUNT_GROUPS_MAX 64
 
 /* With whose rights a process runs. */
 struct tc_process_user {
     uid_t user;
-    gid_t group, groups[TC_PROCESS_GROUPS_MAX]; /* the supplementary ones; further ones are left out */
+    gid_t group, groups[TC_ACCOUNT_GROUPS_MAX]; /* the supplementary ones; further ones are left out */
     size_t group_count;
 };
 

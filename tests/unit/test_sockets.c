@@ -134,8 +134,8 @@ static void test_a_shared_listener_belongs_to_the_youngest(void **state)
 static void test_a_process_has_its_users_rights(void **state)
 {
     struct tc_process_user user;
-    gid_t groups[TC_PROCESS_GROUPS_MAX];
-    const int count = getgroups(TC_PROCESS_GROUPS_MAX, groups);
+    gid_t groups[TC_ACCOUNT_GROUPS_MAX];
+    const int count = getgroups(TC_ACCOUNT_GROUPS_MAX, groups);
     assert_true(tc_process_user(getpid(), &user));
     assert_int_equal(user.user, geteuid());
     assert_int_equal(user.group, getegid());
