@@ -3,7 +3,7 @@
 --   turncoat gate turncoat-suite.lua     runs the same on this machine
 --
 -- 'turncoat help suite' explains all entries, and 'turncoat help ci' the workflow.
-return suite "ci" {
+return suite "NAME" {
   summary = "Attacks, probes and a short hunt on the project's own replicas.",
   cluster = "FILE",
   world   = "virtual", -- a seed repeats a run, and a busy runner changes no verdict. Needs x86-64; elsewhere write "live"
