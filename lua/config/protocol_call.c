@@ -123,11 +123,11 @@ static void take_decision(lua_State *L, int table, struct tc_arena *arena, struc
     if (lua_getfield(L, table, "state") == LUA_TSTRING)
         tc_value_read_bytes(take_bytes(L, -1, arena), &out->state);
     else if (!lua_isnil(L, -1))
-        luaL_error(L, "state: expected the bytes of a digest, found %s", tc_lua_found(L, -1));
+        luaL_error(L, "state: expected a digest or a text, found %s", tc_lua_found(L, -1));
     out->is_transferred =
         lua_getfield(L, table, "origin") == LUA_TSTRING && strcmp(lua_tostring(L, -1), "transferred") == 0;
     out->has_value = lua_getfield(L, table, "value") != LUA_TNIL;
-    if (out->is_transferred && !out->has_value)
+    if (!out->has_value)
         return;
     if (lua_istable(L, -1)) {
         out->is_prefix = true;

@@ -8,13 +8,18 @@
 #include <string.h>
 
 #include "agreement.h"
+#include "derived.h"
 #include "executions.h"
 #include "overlap.h"
 #include "proofs.h"
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
-    struct tc_nodeset executed, valueless; /* replicas that reported an execution with a value; without one */
+    struct tc_nodeset executed; /* replicas with an execution that can be compared */
+    struct {
+        uint64_t count, first; /* executions that cannot be; the sequence number of the first */
+    } unknown[TC_REPLICAS_MAX];
+    uint64_t by_state; /* executions with a state in place of their value */
 };
 
 static void add_execution_fact(struct tc_finding *f, const struct tc_execution_fact *fact)
@@ -50,12 +55,33 @@ static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, 
     tc_text_who(&t, b->node);
     tc_text_add(&t, " executed ");
     tc_text_value(&t, &b->value);
+    if (tc_derived_count(o->env->derived) > 0)
+        tc_text_add(&t, " (values derived from messages)");
     add_execution_fact(&f, a);
     add_execution_fact(&f, b);
     tc_agreement_explain(o->env, a, b, &f);
     const struct tc_fork fork = {.time_ns = b->time_ns, .sequence = b->sequence, .across_views = a->view != b->view};
     tc_proofs_fork(o->env->proofs, &fork);
     o->env->report(o->env->judge, &f);
+}
+
+/* A state stands in for an unknown value, unless earlier executions have none or another one. The oracle state-digest
+ * reports states that differ. */
+static void record_valueless(struct tc_oracle *o, const struct tc_execution_report *report)
+{
+    const struct tc_execution_fact *fact = &report->fact;
+    const struct tc_value *state = &report->executed.state;
+    struct tc_precedent earlier;
+    const bool is_comparable =
+        tc_executions_find_precedent(o->env->executions, fact->sequence, TC_ASPECT_STATE, &earlier)
+            ? tc_values_equal(&earlier.executed->state, state)
+            : !tc_executions_find_precedent(o->env->executions, fact->sequence, TC_ASPECT_VALUE, &earlier);
+    if (state->state == TC_VALUE_BYTES && is_comparable) {
+        tc_nodeset_add(&o->executed, fact->node);
+        o->by_state++;
+    } else if (o->unknown[fact->node].count++ == 0) {
+        o->unknown[fact->node].first = fact->sequence;
+    }
 }
 
 static void agreement_observe(struct tc_oracle *o, const struct tc_observation *observation)
@@ -66,7 +92,7 @@ static void agreement_observe(struct tc_oracle *o, const struct tc_observation *
     const struct tc_execution_fact *fact = &report->fact;
     if (fact->value.state == TC_VALUE_ABSENT) {
         if (report->executed.source == TC_SOURCE_EXECUTION)
-            tc_nodeset_add(&o->valueless, fact->node);
+            record_valueless(o, report);
         return;
     }
     tc_nodeset_add(&o->executed, fact->node);
@@ -108,18 +134,25 @@ static bool describe_split(const struct tc_oracle *o, struct tc_text *t)
     return true;
 }
 
-/* Names the correct replicas that executed, and never with a value. False if there are none. */
+/* Names the correct replicas with a decision that could not be compared. False if there are none. */
 static bool describe_valueless(const struct tc_oracle *o, struct tc_text *t)
 {
     struct tc_nodeset unread = {0};
-    for (uint32_t i = 0; i < o->env->protocol_env.cluster->n; i++)
-        if (tc_nodeset_has(&o->valueless, i) && !tc_nodeset_has(&o->executed, i) && tc_oracle_judges(o->env, i))
-            tc_nodeset_add(&unread, i);
+    uint64_t count = 0, first = UINT64_MAX;
+    for (uint32_t i = 0; i < o->env->protocol_env.cluster->n; i++) {
+        if (o->unknown[i].count == 0 || !tc_oracle_judges(o->env, i))
+            continue;
+        tc_nodeset_add(&unread, i);
+        count += o->unknown[i].count;
+        first = o->unknown[i].first < first ? o->unknown[i].first : first;
+    }
     if (tc_nodeset_empty(&unread))
         return false;
-    tc_text_add(t, "the decisions of ");
+    tc_text_add(t, "neither output nor messages tell the value of %" PRIu64 " decision%s of ", count,
+                count == 1 ? "" : "s");
     tc_text_whos(t, &unread);
-    tc_text_add(t, " have no value to compare; let `decided` return a value");
+    tc_text_add(t, ", first at sequence %" PRIu64 "; let `decided` return a `value`, or a `state` such as the request",
+                first);
     return true;
 }
 
@@ -146,6 +179,10 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
     tc_text_add(&t, "%" PRIu32 " replicas, ", tc_nodeset_count(&o->executed));
     tc_text_number(&t, counts.shared);
     tc_text_add(&t, " sequence numbers compared");
+    if (tc_derived_count(o->env->derived) > 0)
+        tc_text_add(&t, ", %" PRIu64 " values derived from messages", tc_derived_count(o->env->derived));
+    if (o->by_state > 0)
+        tc_text_add(&t, ", %" PRIu64 " decisions only by their state", o->by_state);
     if (counts.late)
         tc_text_add(&t, ", %" PRIu64 " executions not: they came more than %d sequence numbers late", counts.late,
                     TC_SEQUENCES_COMPARED);

@@ -127,13 +127,15 @@ static struct tc_nodeset select_correct(const struct tc_executions *store, const
     return correct;
 }
 
-/* The correct replicas that reported a value. */
+/* The correct replicas that reported a value, or a state in its place. */
 static struct tc_nodeset collect_deciders(const struct tc_executions *store, const struct row *row)
 {
     struct tc_nodeset deciders = {0};
     for (const struct executors *executors = &row->earliest; executors; executors = executors->next) {
         const struct tc_nodeset correct = select_correct(store, executors);
-        if (has_aspect(&executors->executed, TC_ASPECT_VALUE))
+        const struct tc_executed *executed = &executors->executed;
+        if (has_aspect(executed, TC_ASPECT_VALUE) ||
+            (executed->source == TC_SOURCE_EXECUTION && has_aspect(executed, TC_ASPECT_STATE)))
             tc_nodeset_union(&deciders, &correct);
     }
     return deciders;
@@ -167,7 +169,8 @@ static uint64_t advance_log(struct tc_executions *store, const struct tc_observa
     if (is_continued && observation->executed.origin == TC_EXEC_REPLAYED && sequence < end->sequence)
         return TC_NO_PREDECESSOR;
     /* Such a line stands for the decisions between two answers of an endpoint. */
-    const bool is_unshown = store->env->protocol->has_gaps && observation->executed.value.state == TC_VALUE_ABSENT;
+    const bool is_unshown = store->env->protocol->has_gaps && observation->executed.origin == TC_EXEC_TRANSFERRED &&
+                            observation->executed.value.state == TC_VALUE_ABSENT;
     *end = (struct log_end){.sequence = sequence, .incarnation = observation->incarnation, .is_known = !is_unshown};
     return predecessor;
 }

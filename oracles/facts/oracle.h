@@ -118,6 +118,7 @@ struct tc_oracle_env {
     struct tc_proofs *proofs; /* proofs for the oracle accountability (proofs.h) */
     /* what replicas executed (executions.h); the judge updates it before an oracle receives the execution */
     struct tc_executions *executions;
+    struct tc_derived *derived;       /* values of decisions that state none (derived.h); NULL: none are derived */
     struct tc_unread_account *unread; /* traffic that was not understood (unread.h); NULL in the simulation */
     struct tc_excuses *excuses;       /* the ledger (excuses.h), which the oracles of all groups share */
     /* Reports a finding; the judge copies it. Call from observe or finish. The judge drops findings of a safety

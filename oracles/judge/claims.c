@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "internal.h"
+#include "oracles/facts/derived.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/unread.h"
 
@@ -341,6 +342,8 @@ static void add_safety(struct tc_judge *judge)
         tc_text_number(&t, core->judgement.result.compared);
         tc_text_add(&t, " ");
         tc_text_words(&t, judge->config.protocol, core->judgement.result.unit);
+        if (tc_derived_count(judge->env.derived) > 0)
+            tc_text_add(&t, ", with values derived from messages");
     }
 }
 

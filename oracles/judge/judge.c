@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "internal.h"
+#include "oracles/facts/derived.h"
 #include "oracles/facts/executions.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/proofs.h"
@@ -120,8 +121,10 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
     judge->env.executions = tc_executions_new(&judge->env);
     judge->env.unread = config->is_simulated ? NULL : calloc(1, sizeof *judge->env.unread);
     judge->env.excuses = judge->excuses = tc_excuses_new(judge->n);
-    if (!judge->env.votes || !judge->env.proofs || !judge->env.executions || !judge->excuses ||
-        (!judge->env.unread && !config->is_simulated) || tc_judge_open_groups(judge) != 0 ||
+    const bool can_derive = config->protocol->has_partial_rows && config->has_executions && !config->is_simulated;
+    judge->env.derived = can_derive ? tc_derived_new(&judge->env) : NULL;
+    if ((can_derive && !judge->env.derived) || !judge->env.votes || !judge->env.proofs || !judge->env.executions ||
+        !judge->excuses || (!judge->env.unread && !config->is_simulated) || tc_judge_open_groups(judge) != 0 ||
         make_subscribers(judge) != 0) {
         tc_judge_free(judge);
         return NULL;
@@ -146,6 +149,7 @@ void tc_judge_free(struct tc_judge *judge)
     }
     tc_judge_free_groups(judge->groups);
     tc_executions_free(judge->env.executions);
+    tc_derived_free(judge->env.derived);
     tc_excuses_free(judge->excuses);
     tc_proofs_free(judge->env.proofs);
     free(judge->env.unread);
@@ -272,6 +276,8 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
     if ((unsigned)observation->kind >= TC_OBS_COUNT)
         return;
     judge->order++;
+    if (judge->env.derived && !judge->groups)
+        observation = tc_derived_observe(judge->env.derived, observation);
     if (judge->env.unread)
         tc_unread_observe(judge->env.unread, judge->config.protocol, judge->config.env.cluster, observation);
     if (judge->lies.forged)

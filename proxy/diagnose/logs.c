@@ -65,7 +65,7 @@ void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observati
         u->voted_count++;
     }
     if (observation->kind != TC_OBS_EXECUTED || observation->node >= TC_REPLICAS_MAX ||
-        observation->executed.value.state == TC_VALUE_ABSENT)
+        (observation->executed.origin == TC_EXEC_TRANSFERRED && observation->executed.value.state == TC_VALUE_ABSENT))
         return;
     tc_nodeset_add(&u->deciders, observation->node);
     if (observation->executed.sequence < u->decided)
