@@ -136,7 +136,9 @@ struct tc_script {
     const char *traitors_of;
     struct tc_script_checked checks[TC_CHECKS_MAX];
     uint32_t check_count;
-    uint64_t check_reasons; /* reports that changed only the reason of a check */
+    uint64_t check_reasons;  /* reports that changed only the reason of a check */
+    bool is_protocol_file;   /* the sandbox runs its functions, and no attack */
+    bool was_member_unknown; /* the member that such a function read last is not in its message, not even as null */
 };
 
 static inline struct tc_script *tc_script_of(lua_State *L)

@@ -157,19 +157,20 @@ static void read_frame_functions(struct tc_reader *r, struct tc_protocol_file *f
 
 void tc_protocol_frame(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    static const char *const kinds[] = {"length", "varint", "delimited", "connection", "custom"};
-    static const enum tc_frame_kind kind_of[] = {TC_FRAME_LENGTH, TC_FRAME_VARINT, TC_FRAME_DELIMITED,
-                                                 TC_FRAME_CONNECTION, TC_FRAME_FUNCTION};
+    static const char *const kinds[] = {"length", "varint", "delimited", "connection", "custom", "values"};
+    static const enum tc_frame_kind kind_of[] = {TC_FRAME_LENGTH,     TC_FRAME_VARINT,   TC_FRAME_DELIMITED,
+                                                 TC_FRAME_CONNECTION, TC_FRAME_FUNCTION, TC_FRAME_VALUES};
     struct tc_frame_shape *shape = &file->description.frame;
     int kind = 4;
     read_link(r, file, table);
-    if (!tc_read_table(r, table, "", "frame",
-                       "length { bytes = 4 }, varint { }, delimited \"\\n\", connection { } or custom { size = "
-                       "function(bytes) … end }"))
+    if (!tc_read_table(
+            r, table, "", "frame",
+            "length { bytes = 4 }, varint { }, delimited \"\\n\", values { }, connection { } or custom { size = "
+            "function(bytes) … end }"))
         return;
     const int frame = lua_gettop(r->L);
     tc_protocol_keys(r, frame, "frame", "frame", TC_API_FRAME);
-    tc_read_choice(r, frame, "frame", "made", kinds, 5, &kind);
+    tc_read_choice(r, frame, "frame", "made", kinds, 6, &kind);
     if (file->description.transport)
         tc_read_fail(r, "frame", "frame: messages over %s have no frame of their own",
                      shape->kind == TC_FRAME_CALL ? "HTTP" : "link = adapter { }");
@@ -178,6 +179,11 @@ void tc_protocol_frame(struct tc_reader *r, struct tc_protocol_file *file, int t
         read_delimiter(r, frame, shape);
     else
         read_length(r, file, frame, shape);
+    const struct tc_description *d = &file->description;
+    const bool has_values = d->codec && d->codec->syntax && d->plain <= TC_PLAIN_BYTES;
+    if (shape->kind == TC_FRAME_VALUES && (!has_values || d->head_codec || shape->before || shape->trailer))
+        tc_read_fail(r, "frame",
+                     "frame: values { } needs schema = json { } or msgpack { }, and has no bytes around a value");
     read_frame_functions(r, file, frame);
     lua_settop(r->L, frame - 1);
 }
@@ -222,12 +228,17 @@ static const void *find_type(struct tc_reader *r, struct tc_protocol_file *file,
     return type;
 }
 
-/* "Batch.data", "Message.payload", "Request": each type, and the field with the bytes of the next one. */
+/* "Batch.data", "Message.payload", "Request": each type, and the field with the bytes of the next one. JSON and
+ * MessagePack have no types: "payload". */
 static void read_layer(struct tc_reader *r, struct tc_protocol_file *file, const char *text)
 {
     struct tc_description *d = &file->description;
     char name[256];
     const void *type = NULL;
+    if (d->codec->describes_itself) {
+        tc_protocol_path(r, file, "layers", text, &d->layers[d->layer_count++].next);
+        return;
+    }
     snprintf(name, sizeof name, "%s", text);
     size_t len = strlen(name);
     while (!(type = d->codec->find(d->schema, name)) && len > 0) {
@@ -303,12 +314,14 @@ void tc_protocol_layers(struct tc_reader *r, struct tc_protocol_file *file, int 
         d->method_type = find_method_type;
     if (!tc_read_table(r, table, "", "layers", "a list like { \"Message.payload\", \"Request\" }"))
         return;
-    const size_t count = tc_protocol_strings(r, file, lua_gettop(r->L), layers, TC_LAYERS_MAX);
+    const uint32_t unnamed = d->codec && d->codec->describes_itself; /* the innermost layer has no entry */
+    const size_t count = tc_protocol_strings(r, file, lua_gettop(r->L), layers, TC_LAYERS_MAX - unnamed);
     if (!d->codec)
         tc_read_fail(r, "layers", "layers: expected schema = … beside it, which says how messages are encoded");
     d->layer_count = 0;
     for (size_t i = 0; d->codec && i < count && !r->code; i++)
         read_layer(r, file, layers[i]);
+    d->layer_count += unnamed;
     lua_pop(r->L, 1);
 }
 

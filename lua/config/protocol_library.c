@@ -81,23 +81,6 @@ static int convert_text(lua_State *L)
     return rc == 0 ? 1 : luaL_error(L, "expected %s, found other characters", in_hex ? "hexadecimal digits" : "base64");
 }
 
-/* encode(m.field): its bytes; of JSON the exact text that came, unless it was changed. */
-static int encode_fields(lua_State *L)
-{
-    const struct tc_protocol_file *file = tc_protocol_file_of(L);
-    const struct tc_description *d = &file->description;
-    struct tc_slice bytes = {NULL, 0};
-    const struct tc_fields fields = tc_lua_check_fields(L, 1);
-    if (!file->arena || !d->codec)
-        return luaL_error(L, "encode is for functions that get a message");
-    const int rc = d->codec->encode(d->schema, fields, (struct tc_slice){NULL, 0}, file->arena, &bytes);
-    if (rc != 0)
-        return luaL_error(L, "encode: %s", tc_error_text(rc));
-    tc_sandbox_charge(L, 50 + bytes.len / 8);
-    lua_pushlstring(L, (const char *)bytes.data, bytes.len);
-    return 1;
-}
-
 /* decode("Type", bytes), or decode(bytes) where the encoding has no types: fields that can be changed. */
 static int decode_fields(lua_State *L)
 {
@@ -123,7 +106,7 @@ static int decode_fields(lua_State *L)
 /* from_json(text): its members as fields. */
 static int read_json(lua_State *L)
 {
-    const struct tc_protocol_file *file = tc_protocol_file_of(L);
+    struct tc_protocol_file *file = tc_protocol_file_of(L);
     struct tc_fields fields;
     const struct tc_slice text = tc_protocol_check_bytes(L, 1);
     if (!file->arena)
@@ -131,7 +114,7 @@ static int read_json(lua_State *L)
     const struct tc_slice copy = tc_arena_copy(file->arena, text);
     if (!copy.data || tc_json_codec.decode(NULL, NULL, copy, file->arena, &fields, NULL) != 0)
         return luaL_error(L, "expected JSON, found other text");
-    tc_lua_push_fields(L, fields, NULL);
+    tc_lua_push_fields(L, fields, &file->made);
     return 1;
 }
 
@@ -151,7 +134,7 @@ void tc_protocol_open_api(lua_State *L)
         "request",   "propose",    "vote",   "certificate", "new_view", "view_change", "checkpoint", "reply",
         "sync",      "other",      "tcp",    "http",        "grpc",     "websocket",   "length",     "varint",
         "delimited", "connection", "custom", "proto",       "json",     "msgpack",     "layout",     "adapter",
-        "ed25519",   "ecdsa",      "rsa",    "hmac",        "endpoint", "call",        "bitmap"};
+        "ed25519",   "ecdsa",      "rsa",    "hmac",        "endpoint", "call",        "bitmap",     "values"};
     static const struct {
         const char *name;
         bool encodes, in_hex;
@@ -159,7 +142,8 @@ void tc_protocol_open_api(lua_State *L)
         {"hex", true, true}, {"from_hex", false, true}, {"base64", true, false}, {"from_base64", false, false}};
     static const luaL_Reg functions[] = {{"hash", push_hash},
                                          {"crc32", push_crc},
-                                         {"encode", encode_fields},
+                                         {"encode", tc_protocol_encode},
+                                         {"without", tc_protocol_without},
                                          {"decode", decode_fields},
                                          {"prefix", make_prefix},
                                          {"from_json", read_json},
@@ -180,5 +164,6 @@ void tc_protocol_open_api(lua_State *L)
     tc_lua_register(L, functions);
     tc_protocol_context_open(L);
     tc_rules_open(L);
+    tc_script_of(L)->is_protocol_file = true;
     tc_sandbox_of(L)->second_prelude = TC_PROTOCOL_PRELUDE;
 }

@@ -81,8 +81,6 @@ void tc_protocol_term(struct tc_reader *r, struct tc_protocol_file *file, int ta
 int tc_protocol_function(struct tc_reader *r, struct tc_protocol_file *file, const char *key);
 /* Keeps the function under `key` of the table; 0: there is none. */
 int tc_protocol_entry(struct tc_reader *r, struct tc_protocol_file *file, int table, const char *key);
-/* Reads `sign` of the table at `table`. */
-void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing);
 /* Reads `null` of the table. */
 void tc_protocol_null(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_value *null);
 /* Where an entry stands: in `says` (NULL), or in `carries`. */
@@ -154,6 +152,8 @@ size_t tc_protocol_strings(struct tc_reader *r, struct tc_protocol_file *file, i
 
 /* ---- protocol_scheme.c ---- */
 
+/* Reads `sign` of the table at `table`. */
+void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing);
 /* Reads the kind of signature that the table of ed25519, ecdsa, rsa or hmac stands for. */
 void tc_protocol_scheme(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signature_form *form);
 
@@ -197,6 +197,12 @@ static inline struct tc_protocol_file *tc_protocol_file_of(lua_State *L)
 
 /* The string at `arg`, charged by its length; raises if it is none. */
 struct tc_slice tc_protocol_check_bytes(lua_State *L, int arg);
+
+/* ---- protocol_encode.c ---- */
+
+/* The Lua functions encode(m, options) and without(fields, options). */
+int tc_protocol_encode(lua_State *L);
+int tc_protocol_without(lua_State *L);
 
 /* ---- protocol_facts.c ---- */
 

@@ -1,4 +1,4 @@
-/* Reads what the messages of a protocol file say: rows, fields, signatures. */
+/* Reads what the messages of a protocol file say: rows and fields. */
 #include "protocol_read.h"
 #include "proxy/base/names.h"
 #include "proxy/wire/described/parts.h"
@@ -83,7 +83,8 @@ static const char *find_path_root(const struct tc_protocol_file *file, const cha
     }
     for (uint8_t i = 0; i < d->layer_count; i++) {
         const ProtobufCMessageDescriptor *type = d->layers[i].type;
-        if (type && (rest = skip_word(text, type->name)) && *rest) {
+        const char *name = type ? type->name : i == 0 && d->layer_count > 1 ? "envelope" : NULL;
+        if (name && (rest = skip_word(text, name)) && *rest) {
             path->root = TC_PATH_LAYER;
             path->layer = i;
             return rest;
@@ -158,63 +159,6 @@ void tc_protocol_term(struct tc_reader *r, struct tc_protocol_file *file, int ta
     else if (type != LUA_TNIL)
         tc_read_mistake(r, tc_protocol_key(file, key).text, "a field's name or a function", -1);
     lua_pop(r->L, 1);
-}
-
-/* ---- signatures ---- */
-
-/* into = "signature", or { "sig.r", "sig.s" }. */
-static void read_signature_fields(struct tc_reader *r, struct tc_protocol_file *file, int sign,
-                                  struct tc_signing *signing)
-{
-    const bool is_pair = !r->code && lua_getfield(r->L, sign, "into") == LUA_TTABLE;
-    const bool is_ecdsa = signing->form.scheme == TC_SIGNATURE_P256 || signing->form.scheme == TC_SIGNATURE_SECP256K1;
-    struct tc_path *const fields[] = {&signing->into, &signing->into_s};
-    const int into = lua_gettop(r->L);
-    for (int i = 0; i <= (int)is_pair && !r->code; i++) {
-        if (is_pair)
-            lua_rawgeti(r->L, into, i + 1);
-        if (lua_type(r->L, -1) != LUA_TSTRING || (is_pair && (!is_ecdsa || signing->in_text)))
-            tc_read_fail(r, tc_protocol_key(file, "").text,
-                         "sign: expected into = \"…\", the field that holds the signature, or of ecdsa "
-                         "{ \"…\", \"…\" }, the fields of its two numbers");
-        else
-            tc_protocol_path(r, file, "into", lua_tostring(r->L, -1), fields[i]);
-    }
-    signing->form.is_raw |= is_pair;
-    lua_settop(r->L, sign);
-}
-
-void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing)
-{
-    static const char *const forms[] = {"bytes", "hex", "base64"};
-    int text = 0;
-    const bool is_unsigned = lua_getfield(r->L, table, "sign") == LUA_TBOOLEAN && !lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
-    if (is_unsigned) {
-        *signing = (struct tc_signing){0};
-        return;
-    }
-    if (!tc_read_table(r, table, "", "sign", "ed25519 { … }, ecdsa { … }, rsa { … }, hmac { … } or adapter { … }"))
-        return;
-    const int sign = lua_gettop(r->L);
-    const size_t len = strlen(file->where);
-    snprintf(file->where + len, sizeof file->where - len, "sign.");
-    tc_protocol_keys(r, sign, "sign", "sign", TC_API_SIGN);
-    *signing = (struct tc_signing){.given = true};
-    signing->by_adapter = tc_protocol_is_adapter(r, sign);
-    if (!signing->by_adapter)
-        tc_protocol_scheme(r, file, sign, &signing->form);
-    tc_protocol_term(r, file, sign, "over", &signing->over);
-    tc_read_choice(r, sign, "sign", "as", forms, 3, &text);
-    signing->in_text = text > 0;
-    signing->in_hex = text == 1;
-    signing->fill = tc_protocol_entry(r, file, sign, "fill");
-    read_signature_fields(r, file, sign, signing);
-    if (!r->code && signing->over.kind == TC_TERM_NONE)
-        tc_read_fail(r, tc_protocol_key(file, "").text,
-                     "sign: expected over = …, a field or a function that gives the signed bytes");
-    file->where[len] = '\0';
-    lua_settop(r->L, sign - 1);
 }
 
 /* ---- rows ---- */

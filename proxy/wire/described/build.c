@@ -153,7 +153,7 @@ static const struct tc_saying *find_certificate(const struct tc_description *d, 
             (!says->signing.given || says->signing.into.root == TC_PATH_MESSAGE) && says->value.kind == TC_TERM_PATH &&
             is_writable(&says->value) && is_writable(&says->view) && is_writable(&says->sequence) &&
             is_writable(&says->epoch) && says->phase.kind != TC_TERM_FUNCTION && says->signing.into_s.count == 0 &&
-            (!says->signing.given || says->signing.into.is_list))
+            !says->signing.numbers && (!says->signing.given || says->signing.into.is_list))
             return says;
     }
     return NULL;

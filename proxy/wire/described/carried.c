@@ -67,6 +67,8 @@ static void visit_value(void *self, uint32_t element, const struct tc_field_valu
     const bool is_text = value->type == TC_FIELD_BYTES || value->type == TC_FIELD_STRING;
     if (v->rc != 0 || (is_text && value->bytes.len == 0) || (value->type == TC_FIELD_MESSAGE && !value->message.base))
         return;
+    if (value->type == TC_FIELD_STRING && tc_slices_equal(value->bytes, (struct tc_slice){(const uint8_t *)"null", 4}))
+        return; /* an empty place in a list of JSON */
     struct tc_builder inner = *v->b;
     inner.depth++;
     v->rc = inner.depth > DEPTH_MAX ? TC_ELIMIT : add_value(&inner, v->carried->row, *value, v->carrier);

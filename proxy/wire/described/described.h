@@ -86,7 +86,12 @@ struct tc_signing {
     struct tc_path into;   /* the field with the signature; a list: those of a certificate's signers */
     struct tc_path into_s; /* ECDSA in two fields: `into` has the number r, this one s; count 0: no */
     bool in_text, in_hex;  /* that field is text: base64, or hexadecimal digits */
-    int fill;              /* a function that sets what depends on other fields, before signing; 0: none */
+    enum {
+        TC_NUMBERS_BYTES = 0, /* how r and s of ECDSA are written */
+        TC_NUMBERS_DECIMAL,
+        TC_NUMBERS_JSON /* `into` holds the object {"R": …, "S": …}, or its text */
+    } numbers;
+    int fill; /* a function that sets what depends on other fields, before signing; 0: none */
 };
 
 /* Signers as one bit for each replica. */
@@ -146,6 +151,7 @@ enum tc_frame_kind {
     TC_FRAME_DELIMITED,  /* ends with given bytes */
     TC_FRAME_CONNECTION, /* one message a connection */
     TC_FRAME_FUNCTION,   /* as long as the function `size` says */
+    TC_FRAME_VALUES,     /* values of JSON or MessagePack, one after the other */
     TC_FRAME_CALL        /* of an HTTP transport: proxy/wire/http/call.h */
 };
 

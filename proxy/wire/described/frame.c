@@ -1,6 +1,7 @@
 /* Frames: what stands around the payload of a message in the byte stream. */
 #include "parts.h"
 #include "proxy/wire/schema/msgpack_codec.h"
+#include "proxy/wire/schema/tree.h"
 
 #include <string.h>
 
@@ -131,6 +132,9 @@ int64_t tc_described_frame(const struct tc_protocol *self, struct tc_slice in)
         return measure_length(shape, in, &front);
     case TC_FRAME_DELIMITED:
         return measure_delimited(shape, in);
+    case TC_FRAME_VALUES:
+        size = in.len > 0 ? tc_described_of(self)->description->codec->syntax->measure(in) : 0;
+        return size > 0 ? size : size == 0 ? TC_FRAME_PARTIAL : TC_FRAME_MALFORMED;
     case TC_FRAME_CALL:
         return tc_call_frame(in);
     case TC_FRAME_CONNECTION:
@@ -195,11 +199,27 @@ static int ask_close(struct tc_described *p, const struct tc_parts *parts, struc
                              "expected the bytes of a frame as its result");
 }
 
+/* Sets the bytes in front of the payload, apart from a length, and returns those behind it. The spaces between values
+ * of JSON are no part of them. */
+static inline size_t measure_margins(const struct tc_description *d, struct tc_slice frame, size_t *front)
+{
+    size_t end = frame.len;
+    *front = 0;
+    if (d->frame.kind != TC_FRAME_VALUES || !d->codec->syntax->skip)
+        return d->frame.kind == TC_FRAME_DELIMITED ? d->frame.end_len : d->frame.trailer;
+    while (end > 0 && frame.data[end - 1] <= ' ')
+        end--;
+    while (*front < end && frame.data[*front] <= ' ')
+        ++*front;
+    return frame.len - end;
+}
+
 int tc_parts_open(struct tc_described *p, struct tc_slice frame, struct tc_arena *arena, struct tc_parts *parts)
 {
     const struct tc_description *d = p->description;
     const struct tc_frame_shape *shape = &d->frame;
-    size_t front = 0, back = shape->kind == TC_FRAME_DELIMITED ? shape->end_len : shape->trailer;
+    size_t front;
+    const size_t back = measure_margins(d, frame, &front);
     parts->frame = parts->payload = frame;
     if (shape->open > 0)
         return ask_open(p, arena, parts);
@@ -260,8 +280,8 @@ int tc_parts_close(struct tc_described *p, const struct tc_parts *parts, struct 
 {
     const struct tc_description *d = p->description;
     const struct tc_frame_shape *shape = &d->frame;
-    const size_t back = shape->kind == TC_FRAME_DELIMITED ? shape->end_len : shape->trailer;
-    struct tc_slice head = {NULL, 0};
+    struct tc_slice head = {parts->frame.data, 0};
+    const size_t back = measure_margins(d, parts->frame, &head.len);
     int rc = 0;
     if (shape->open > 0 || shape->close > 0)
         return ask_close(p, parts, payload, arena, frame);

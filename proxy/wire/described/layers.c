@@ -126,6 +126,19 @@ static int read_body(struct tc_described *p, struct tc_arena *arena, struct tc_p
     return d->codec->decode(d->schema, type, body->bytes, arena, &body->fields, NULL);
 }
 
+/* The layers behind the first one, where the encoding describes itself. */
+static int read_wrapped(const struct tc_description *d, struct tc_arena *arena, struct tc_parts *parts)
+{
+    for (uint32_t i = 1; i < d->layer_count; i++) {
+        const int rc =
+            tc_wrapped_get(&d->layers[i - 1].next, parts, parts->layers[i - 1].fields, arena, &parts->layers[i]);
+        if (rc != 0)
+            return rc == TC_ENOT_FOUND ? 0 : rc;
+        parts->layer_count = i + 1;
+    }
+    return 0;
+}
+
 /* Decodes the layers that the parts do not have yet; `bytes` are those of the next one. */
 static int read_layers(const struct tc_description *d, const void *type, struct tc_slice bytes, struct tc_arena *arena,
                        struct tc_parts *parts)
@@ -137,6 +150,8 @@ static int read_layers(const struct tc_description *d, const void *type, struct 
         if (rc != 0)
             return rc;
         parts->layer_count = i + 1;
+        if (d->codec->describes_itself)
+            return read_wrapped(d, arena, parts);
         if (i + 1 < d->layer_count && tc_path_get_bytes(&d->layers[i].next, parts, layer->fields, &bytes) != 0)
             return 0; /* this message holds no other */
         type = d->layers[i + 1 < d->layer_count ? i + 1 : i].type;
@@ -195,6 +210,8 @@ static int read_from_message(const struct tc_description *d, struct tc_fields me
     memset(parts->layers, 0, sizeof parts->layers);
     parts->layers[at].fields = message;
     parts->layer_count = at + 1;
+    if (d->codec->describes_itself)
+        return read_wrapped(d, arena, parts);
     if (at + 1 == d->layer_count || tc_path_get_bytes(&d->layers[at].next, parts, message, &bytes) != 0)
         return 0;
     return read_layers(d, d->layers[at + 1].type, bytes, arena, parts);
@@ -260,7 +277,9 @@ int tc_parts_write(struct tc_described *p, const struct tc_parts *parts, struct 
         struct tc_field_value old;
         const struct tc_fields outer = parts->layers[i - 1].fields;
         rc = tc_path_get(&d->layers[i - 1].next, parts, outer, &old);
-        if (rc == 0 && !tc_slices_equal(old.bytes, bytes))
+        if (d->codec->describes_itself)
+            rc = tc_wrapped_set(&d->layers[i - 1].next, parts, outer, bytes, arena);
+        else if (rc == 0 && !tc_slices_equal(old.bytes, bytes))
             rc = tc_path_set(&d->layers[i - 1].next, parts, outer,
                              &(struct tc_field_value){.type = old.type, .bytes = bytes}, arena);
         if (rc != 0)

@@ -201,6 +201,16 @@ bool tc_path_has_list(const struct tc_path *path, const struct tc_parts *parts, 
 /* The path with `element` in place of TC_PATH_EVERY. */
 struct tc_path tc_path_at(const struct tc_path *path, uint32_t element);
 
+/* ---- wrapped.c ---- */
+
+/* Decodes the message of JSON or MessagePack that a field holds. TC_ENOT_FOUND: the field is absent or empty;
+ * TC_EMALFORMED, TC_ELIMIT. */
+int tc_wrapped_get(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields outer,
+                   struct tc_arena *arena, struct tc_layer *inner);
+/* Stores the new bytes of that message; an object was changed where it stands. Errors as tc_fields_set. */
+int tc_wrapped_set(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields outer,
+                   struct tc_slice bytes, struct tc_arena *arena);
+
 /* ---- signature.c ---- */
 
 /* The signature as its signer made it, or as text (tc_signing.in_text). `element`: which one, where there are several.

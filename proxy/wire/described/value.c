@@ -214,27 +214,33 @@ static size_t adapt_base64(struct tc_slice present, uint8_t *text, size_t len)
     return len;
 }
 
+int tc_text_encode_like(struct tc_slice bytes, bool in_hex, struct tc_slice present, struct tc_arena *arena,
+                        struct tc_slice *out)
+{
+    const struct tc_slice digits = skip_0x(present);
+    const size_t front = present.len - digits.len;
+    uint8_t *text = tc_arena_zalloc(arena, 2 * bytes.len + 4);
+    if (!text)
+        return TC_ELIMIT;
+    if (in_hex) {
+        memcpy(text, present.data, front);
+        encode_hex(bytes.data, bytes.len, has_upper(digits), text + front);
+        *out = (struct tc_slice){text, front + 2 * bytes.len};
+    } else {
+        encode_base64(bytes.data, bytes.len, text);
+        *out = (struct tc_slice){text, adapt_base64(present, text, (bytes.len + 2) / 3 * 4)};
+    }
+    return 0;
+}
+
 int tc_value_write(struct tc_slice digest, const struct tc_field_value *present, struct tc_arena *arena,
                    struct tc_field_value *out)
 {
     const enum form form = find_form(present->bytes);
-    const struct tc_slice digits = skip_0x(present->bytes);
-    const size_t front = present->bytes.len - digits.len;
     *out = (struct tc_field_value){.type = present->type, .bytes = digest};
     if (form == FORM_PLAIN)
         return present->type == TC_FIELD_BYTES ? 0 : TC_EUNSUPPORTED;
-    uint8_t *text = tc_arena_zalloc(arena, 2 * digest.len + 4);
-    if (!text)
-        return TC_ELIMIT;
-    if (form == FORM_HEX) {
-        memcpy(text, present->bytes.data, front);
-        encode_hex(digest.data, digest.len, has_upper(digits), text + front);
-        out->bytes = (struct tc_slice){text, front + 2 * digest.len};
-    } else {
-        encode_base64(digest.data, digest.len, text);
-        out->bytes = (struct tc_slice){text, adapt_base64(present->bytes, text, (digest.len + 2) / 3 * 4)};
-    }
-    return 0;
+    return tc_text_encode_like(digest, form == FORM_HEX, present->bytes, arena, &out->bytes);
 }
 
 int tc_text_encode(struct tc_slice bytes, bool in_hex, struct tc_arena *arena, struct tc_slice *text)

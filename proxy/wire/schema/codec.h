@@ -18,8 +18,9 @@ struct tc_codec_fault {
 };
 
 struct tc_codec_class {
-    const char *name;      /* "protobuf", "json", "borsh" … */
-    bool describes_itself; /* it has no schema and no types; a member that is 0 may be left out */
+    const char *name;               /* "protobuf", "json", "borsh" … */
+    bool describes_itself;          /* it has no schema and no types; a member that is 0 may be left out */
+    const struct tc_syntax *syntax; /* of such an encoding (tree.h); else NULL */
 
     /* The type with this name: the full one, or its end where only one type has it ("Vote" for "hotstuffpb.Vote").
      * A `const ProtobufCMessageDescriptor *`; NULL: no such type, or several. */
@@ -51,5 +52,8 @@ struct tc_codec_class {
 
 /* Whether `name` is the full name of a type, or its end after a dot or "::". For codec_class.find. */
 bool tc_codec_names(const char *full, const char *name);
+
+/* The syntax of a message's descriptor; NULL: it is not one of JSON or MessagePack. */
+const struct tc_syntax *tc_tree_syntax(const void *descriptor);
 
 #endif

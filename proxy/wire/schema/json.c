@@ -255,6 +255,27 @@ static struct tc_slice read_string(const struct tc_tree *value, struct tc_arena 
     return unescape(value->text, arena);
 }
 
+/* Only objects and arrays are messages of a stream: a number does not tell where it ends. */
+static int64_t measure(struct tc_slice stream)
+{
+    const uint8_t *end = stream.data + stream.len, *at = skip_spaces(stream.data, end);
+    bool is_in_string = false;
+    size_t depth = 0;
+    if (at < end && *at != '{' && *at != '[')
+        return -1;
+    for (; at < end; at++) {
+        if (*at == '"')
+            is_in_string = !is_in_string;
+        else if (is_in_string)
+            at += *at == '\\' && at + 1 < end;
+        else if (*at == '{' || *at == '[')
+            depth++;
+        else if ((*at == '}' || *at == ']') && --depth == 0)
+            return skip_spaces(at + 1, end) - stream.data;
+    }
+    return 0;
+}
+
 /* ---- writing ---- */
 
 static void put_head(struct tc_output *out, enum tc_tree_kind kind, size_t count)
@@ -289,6 +310,8 @@ static void put(struct tc_output *out, unsigned kinds, const struct tc_field_val
         snprintf(text, sizeof text, "%" PRId64, value->int_value);
     else if (value->type == TC_FIELD_UINT)
         snprintf(text, sizeof text, "%" PRIu64, value->uint_value);
+    else if (kinds == TC_TREE_FLOAT)
+        tc_output_put(out, value->bytes.data, value->bytes.len);
     else
         put_string(out, value->bytes);
     tc_output_put(out, text, strlen(text));
@@ -301,6 +324,7 @@ static const struct tc_syntax syntax = {.object_name = "json.object",
                                         .comma = ",",
                                         .colon = ":",
                                         .array_end = "]",
+                                        .object_end = "}",
                                         .null = "null",
                                         .empty_object = "{}",
                                         .skip = skip_spaces,
@@ -308,6 +332,7 @@ static const struct tc_syntax syntax = {.object_name = "json.object",
                                         .scan_gap = scan_gap,
                                         .scan_key = scan_key,
                                         .read = read_string,
+                                        .measure = measure,
                                         .put_head = put_head,
                                         .put = put};
 
@@ -325,6 +350,7 @@ static struct tc_codec_fault explain(const struct tc_schema *schema, const void 
 
 const struct tc_codec_class tc_json_codec = {.name = "json",
                                              .describes_itself = true,
+                                             .syntax = &syntax,
                                              .find = tc_tree_find,
                                              .decode = decode,
                                              .encode = tc_tree_encode,

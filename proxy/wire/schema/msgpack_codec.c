@@ -13,7 +13,7 @@
 #define FLOAT_SIZE    32  /* bytes of a double in decimal digits, with the NUL */
 #define KEY_BYTES_MAX 128 /* of a bin that names a field */
 
-enum { FIXMAP = 0x80, FIXARRAY = 0x90, FIXSTR = 0xa0, ARRAY16 = 0xdc, ARRAY32, MAP16, MAP32 };
+enum { FIXMAP = 0x80, FIXARRAY = 0x90, FIXSTR = 0xa0, UNUSED = 0xc1, ARRAY16 = 0xdc, ARRAY32, MAP16, MAP32 };
 
 /* ---- reading ---- */
 
@@ -140,6 +140,21 @@ static bool scan_key(struct tc_scanner *s, unsigned depth, bool is_kept, struct 
     return true;
 }
 
+static int64_t measure(struct tc_slice stream)
+{
+    struct tc_scanner s = tc_tree_scanner(NULL, stream, 0, NULL);
+    for (uint64_t left = 1; left > 0; left--) {
+        struct tc_tree value = {0};
+        if (s.at == s.end)
+            return 0;
+        if (!scan(&s, &value))
+            return *s.at == UNUSED || value.number > TC_LARGE_FRAME_MAX ? -1 : 0;
+        if (value.kind & (TC_TREE_OBJECT | TC_TREE_ARRAY))
+            left += (value.kind == TC_TREE_OBJECT ? 2 : 1) * value.number;
+    }
+    return s.at - stream.data;
+}
+
 /* ---- writing: errors stay in the output ---- */
 
 static int write_bytes(void *out, const char *bytes, size_t len)
@@ -192,12 +207,14 @@ static const struct tc_syntax syntax = {.object_name = "msgpack.map",
                                         .comma = "",
                                         .colon = "",
                                         .array_end = "",
+                                        .object_end = "",
                                         .null = "\xc0",
                                         .empty_object = "\x80",
                                         .scan = scan,
                                         .scan_gap = scan_gap,
                                         .scan_key = scan_key,
                                         .read = read_content,
+                                        .measure = measure,
                                         .put_head = put_head,
                                         .put = put};
 
@@ -215,6 +232,7 @@ static struct tc_codec_fault explain(const struct tc_schema *schema, const void 
 
 const struct tc_codec_class tc_msgpack_codec = {.name = "msgpack",
                                                 .describes_itself = true,
+                                                .syntax = &syntax,
                                                 .find = tc_tree_find,
                                                 .decode = decode,
                                                 .encode = tc_tree_encode,

@@ -43,3 +43,8 @@ int tc_output_finish(struct tc_output *out, struct tc_slice *bytes)
     out->data = NULL;
     return out->rc;
 }
+
+void tc_output_word(struct tc_output *out, const char *word)
+{
+    tc_output_put(out, word, strlen(word));
+}

@@ -18,6 +18,9 @@ struct tc_output {
 /* Appends; false after an error. */
 bool tc_output_put(struct tc_output *out, const void *data, size_t len);
 
+/* Appends a string without its NUL. */
+void tc_output_word(struct tc_output *out, const char *word);
+
 /* Remembers an error unless there is one; returns false. */
 bool tc_output_fail(struct tc_output *out, int rc);
 

@@ -59,7 +59,7 @@ struct tc_syntax {
     const char *object_name, *bare_name; /* of descriptors */
     bool has_variants;                   /* values of several kinds in one field stay values; else they are text */
     bool has_counts;                     /* objects and arrays begin with the number of their parts */
-    const char *comma, *colon, *array_end, *null, *empty_object;
+    const char *comma, *colon, *array_end, *object_end, *null, *empty_object;
 
     /* The first byte at or after `at` that is no space; NULL: the encoding has no spaces. */
     const uint8_t *(*skip)(const uint8_t *at, const uint8_t *end);
@@ -73,6 +73,10 @@ struct tc_syntax {
     /* What a field holds for a string, bytes, a float or an extension; borrowed, or in `arena`. Data NULL: it is full.
      */
     struct tc_slice (*read)(const struct tc_tree *value, struct tc_arena *arena);
+
+    /* The bytes of the value with which a stream begins, with the spaces around it; the value is not checked. 0: it is
+     * not complete; -1: no message begins so. */
+    int64_t (*measure)(struct tc_slice stream);
 
     /* Writes the beginning of an object or array. */
     void (*put_head)(struct tc_output *out, enum tc_tree_kind kind, size_t count);
@@ -118,13 +122,41 @@ struct tc_codec_fault tc_tree_explain(const struct tc_syntax *syntax, struct tc_
 const ProtobufCMessageDescriptor *tc_tree_make_type(const struct tc_syntax *syntax, struct tc_tree *values,
                                                     bool is_bare, struct tc_arena *arena, struct tc_arena *scratch);
 
-/* The syntax of a descriptor; NULL: it was not made here. */
-const struct tc_syntax *tc_tree_syntax(const ProtobufCMessageDescriptor *type);
-
 /* Whether the message is no object but a value alone. The descriptor must have a syntax. */
 bool tc_tree_is_bare(const ProtobufCMessageDescriptor *type);
 
-/* ---- tree_decode.c, tree_encode.c: the functions of a codec ---- */
+/* ---- tree_replace.c ---- */
+
+/* Makes the value in `text` the member `name`, whatever its field takes and also if it has no field. It is encoded so,
+ * but reads as absent except through tc_tree_follow, and copies of the message share it. `text` must live as long as
+ * `arena`. TC_EMALFORMED, TC_ELIMIT. */
+int tc_tree_replace(struct tc_fields fields, const char *name, struct tc_slice text, struct tc_arena *arena);
+
+/* If the member was replaced, changes the arguments to the field that holds it now, and returns true. The message may
+ * be of any encoding. */
+bool tc_tree_follow(struct tc_fields *fields, const char **name);
+
+/* The replaced members of a message; `index` is below their count. */
+struct tc_tree_replacement {
+    const char *name;
+    struct tc_fields bare;
+};
+size_t tc_tree_replacement_count(struct tc_fields fields);
+struct tc_tree_replacement tc_tree_replacement(struct tc_fields fields, size_t index);
+
+/* ---- tree_decode.c, tree_encode.c ---- */
+
+/* Decodes any value, also an object, as the field "value" of a message, which borrows `text`. */
+int tc_tree_decode_bare(const struct tc_syntax *syntax, struct tc_slice text, struct tc_arena *arena,
+                        struct tc_fields *out);
+
+/* Whether the message came as JSON with a space behind its first colon or comma. */
+bool tc_tree_is_spaced(struct tc_fields fields);
+
+/* Writes the key of a member. */
+void tc_tree_put_name(const struct tc_syntax *syntax, struct tc_output *out, const char *name);
+
+/* ---- the functions of a codec ---- */
 
 int tc_tree_decode(const struct tc_syntax *syntax, const void *type, struct tc_slice bytes, struct tc_arena *arena,
                    struct tc_fields *out, size_t *used);

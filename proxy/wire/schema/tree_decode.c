@@ -12,6 +12,7 @@
 struct maker {
     const struct tc_syntax *syntax;
     struct tc_arena *arena;
+    bool is_bare; /* also an object becomes the field "value" */
 };
 
 static int make_message(const struct maker *m, const ProtobufCMessageDescriptor *type, const struct tc_tree *value,
@@ -136,7 +137,7 @@ static int decode_source(const struct maker *m, const ProtobufCMessageDescriptor
     ProtobufCMessage *message;
     if (!tc_tree_scan(&s, 0, &value) || !tc_tree_scan_end(&s))
         return s.rc;
-    const bool is_bare = value.kind != TC_TREE_OBJECT;
+    const bool is_bare = m->is_bare || value.kind != TC_TREE_OBJECT;
     if (type && (tc_tree_syntax(type) != m->syntax || tc_tree_is_bare(type) != is_bare))
         return TC_EMALFORMED;
     if (!type)
@@ -166,7 +167,17 @@ int tc_tree_decode(const struct tc_syntax *syntax, const void *type, struct tc_s
     if (!source.data)
         return TC_ELIMIT;
     tc_arena_init(&scratch, 2 * TC_MESSAGE_ARENA_MAX);
-    const int rc = decode_source(&(struct maker){syntax, arena}, type, source, &scratch, out);
+    const int rc = decode_source(&(struct maker){syntax, arena, false}, type, source, &scratch, out);
+    tc_arena_free(&scratch);
+    return rc;
+}
+
+int tc_tree_decode_bare(const struct tc_syntax *syntax, struct tc_slice text, struct tc_arena *arena,
+                        struct tc_fields *out)
+{
+    struct tc_arena scratch;
+    tc_arena_init(&scratch, 2 * TC_MESSAGE_ARENA_MAX);
+    const int rc = decode_source(&(struct maker){syntax, arena, true}, NULL, text, &scratch, out);
     tc_arena_free(&scratch);
     return rc;
 }

@@ -9,12 +9,9 @@ struct writer {
     struct tc_output out;
     struct tc_arena scratch; /* members of the objects that were read */
     struct tc_arena text;    /* one string at a time */
+    struct tc_slice comma;   /* where the source has none to go by */
+    unsigned depth;          /* replacements around the present value */
 };
-
-static void put_word(struct writer *w, const char *word)
-{
-    tc_output_put(&w->out, word, strlen(word));
-}
 
 static void put_slice(struct writer *w, struct tc_slice bytes)
 {
@@ -97,7 +94,7 @@ static void put_value(struct writer *w, const struct value *value, const struct 
     if (same)
         put_slice(w, same->text);
     else if (value->kinds == TC_TREE_NULL)
-        put_word(w, w->syntax->null);
+        tc_output_word(&w->out, w->syntax->null);
     else if (value->kinds == TC_TREE_TEXT)
         put_text(w, value->is.bytes);
     else if (value->is.type == TC_FIELD_MESSAGE)
@@ -114,8 +111,8 @@ static void put_list(struct writer *w, struct tc_fields fields, const ProtobufCF
     const size_t had = old ? old->count : 0;
     struct tc_tree_elements nears = tc_tree_elements(w->syntax, old);
     struct tc_tree_elements fars = tc_tree_elements(w->syntax, had != count ? old : NULL);
-    struct tc_slice gap = slice_of(w->syntax->comma); /* as in the old array, or as between its last elements */
-    const uint8_t *last = NULL;                       /* the end of the old element before */
+    struct tc_slice gap = w->comma; /* as in the old array, or as between its last elements */
+    const uint8_t *last = NULL;     /* the end of the old element before */
     for (size_t i = count; i < had; i++)
         (void)tc_tree_next(&fars);
     put_head(w, TC_TREE_ARRAY, count, old);
@@ -138,10 +135,25 @@ static void put_list(struct writer *w, struct tc_fields fields, const ProtobufCF
 
 /* ---- members ---- */
 
+/* False: the member was not replaced. */
+static bool put_replacement(struct writer *w, struct tc_fields fields, const char *name)
+{
+    if (!tc_tree_follow(&fields, &name))
+        return false;
+    if (++w->depth > TC_TREE_DEPTH_MAX)
+        tc_output_fail(&w->out, TC_ELIMIT);
+    else
+        put_message(w, fields, (struct tc_slice){NULL, 0});
+    w->depth--;
+    return true;
+}
+
 /* The value of a field; `old`: the member that was read, or NULL. */
 static void put_field(struct writer *w, struct tc_fields fields, const ProtobufCFieldDescriptor *field,
                       const struct tc_tree *old)
 {
+    if (put_replacement(w, fields, field->name))
+        return;
     if (field->label != PROTOBUF_C_LABEL_REPEATED) {
         const struct value value = get_value(fields, field, 0);
         put_value(w, &value, is_same(w, &value, old) ? old : NULL);
@@ -170,7 +182,7 @@ static bool read_object(struct writer *w, struct tc_fields fields, struct tc_sli
     *object = (struct object){.members = tc_arena_zalloc(&w->scratch, type->n_fields * sizeof(struct tc_tree *))};
     if (!object->members || !tc_tree_scan(&s, 0, &object->value))
         return tc_output_fail(&w->out, object->members ? s.rc : TC_ELIMIT);
-    if (is_bare == (object->value.kind == TC_TREE_OBJECT))
+    if (!is_bare && object->value.kind != TC_TREE_OBJECT)
         return tc_output_fail(&w->out, TC_EUSAGE);
     if (is_bare)
         object->members[0] = &object->value;
@@ -185,28 +197,50 @@ static bool read_object(struct writer *w, struct tc_fields fields, struct tc_sli
     return true;
 }
 
-static bool is_new(struct tc_fields fields, const struct object *object, unsigned index)
+/* The name of a field, or behind these of a replacement, if the source has no member for its value; else NULL. */
+static const char *get_new_name(struct tc_fields fields, const struct object *object, size_t index)
 {
-    return !object->members[index] && tc_fields_length(fields, tc_fields_name(fields, index)) > 0;
+    const size_t count = tc_fields_count(fields);
+    const char *name = index < count ? tc_fields_name(fields, index) : tc_tree_replacement(fields, index - count).name;
+    const char *inner = name;
+    if (index >= count)
+        return tc_fields_find(fields, name) ? NULL : name;
+    return !object->members[index] && (tc_fields_length(fields, name) > 0 || tc_tree_follow(&fields, &inner)) ? name
+                                                                                                              : NULL;
 }
 
-/* Fields that the source has no member for, behind its last member and spaced as that one is. */
+/* Writes up to the value of a member that the source lacks, spaced as its last member is. */
+static void put_new_key(struct writer *w, struct tc_fields fields, const char *name, const struct object *object,
+                        bool is_first)
+{
+    const ProtobufCFieldDescriptor *field = tc_fields_find(fields, name);
+    const struct tc_tree *last = object->last, *before = last ? object->before : NULL;
+    const struct tc_slice indent =
+        last ? between(object->value.text.data + object->value.head, last->key.data) : slice_of("");
+    if (!is_first)
+        put_slice(w, before           ? between(end_of(before), last->key.data)
+                     : indent.len > 0 ? slice_of(w->syntax->comma)
+                                      : w->comma);
+    if (!before)
+        put_slice(w, indent);
+    if (field)
+        put_slice(w, TC_TREE_KEY(field));
+    else
+        tc_tree_put_name(w->syntax, &w->out, name);
+    put_slice(w, last ? between(last->key.data + last->key.len, last->text.data) : slice_of(w->syntax->colon));
+}
+
 static void put_new_members(struct writer *w, struct tc_fields fields, const struct object *object)
 {
-    const ProtobufCMessageDescriptor *type = fields.descriptor;
-    const struct tc_tree *last = object->last, *before = last ? object->before : NULL;
-    bool is_first = !last;
-    for (unsigned i = 0; i < type->n_fields; i++) {
-        if (!is_new(fields, object, i))
+    bool is_first = !object->last;
+    for (size_t i = 0; i < tc_fields_count(fields) + tc_tree_replacement_count(fields); i++) {
+        const char *name = get_new_name(fields, object, i);
+        if (!name)
             continue;
-        if (!is_first)
-            put_slice(w, before ? between(end_of(before), last->key.data) : slice_of(w->syntax->comma));
-        if (last && !before)
-            put_slice(w, between(object->value.text.data + object->value.head, last->key.data));
+        put_new_key(w, fields, name, object, is_first);
         is_first = false;
-        put_slice(w, TC_TREE_KEY(&type->fields[i]));
-        put_slice(w, last ? between(last->key.data + last->key.len, last->text.data) : slice_of(w->syntax->colon));
-        put_field(w, fields, &type->fields[i], NULL);
+        if (!put_replacement(w, fields, name))
+            put_field(w, fields, tc_fields_find(fields, name), NULL);
     }
 }
 
@@ -216,8 +250,8 @@ static const uint8_t *put_members(struct writer *w, struct tc_fields fields, con
     const ProtobufCMessageDescriptor *type = fields.descriptor;
     const uint8_t *from = object->value.text.data + object->value.head;
     size_t count = object->value.count;
-    for (unsigned i = 0; i < type->n_fields; i++)
-        count += is_new(fields, object, i);
+    for (size_t i = 0; i < type->n_fields + tc_tree_replacement_count(fields); i++)
+        count += get_new_name(fields, object, i) != NULL;
     put_head(w, TC_TREE_OBJECT, count, &object->value);
     for (const struct tc_tree *member = object->value.first; member && w->out.rc == 0; member = member->next) {
         const bool is_field = member->field > 0 && object->members[member->field - 1] == member;
@@ -249,12 +283,30 @@ static void put_message(struct writer *w, struct tc_fields fields, struct tc_sli
 
 /* ---- interface ---- */
 
+void tc_tree_put_name(const struct tc_syntax *syntax, struct tc_output *out, const char *name)
+{
+    syntax->put(out, TC_TREE_STRING, &(struct tc_field_value){.type = TC_FIELD_STRING, .bytes = slice_of(name)});
+}
+
+bool tc_tree_is_spaced(struct tc_fields fields)
+{
+    const struct tc_slice source = tc_json_source(fields);
+    if (source.len == 0 || !tc_tree_syntax(fields.descriptor)->skip)
+        return false;
+    for (size_t i = 0; i + 1 < source.len; i++)
+        if (source.data[i] == ':' || source.data[i] == ',')
+            return source.data[i + 1] == ' ';
+    return false;
+}
+
 /* False: no message of such an encoding. */
 static bool open_writer(struct writer *w, struct tc_fields fields, struct tc_arena *arena)
 {
     *w = (struct writer){.syntax = tc_tree_syntax(fields.descriptor), .out = {.arena = arena}};
     tc_arena_init(&w->scratch, 2 * TC_MESSAGE_ARENA_MAX);
     tc_arena_init(&w->text, TC_MESSAGE_ARENA_MAX);
+    if (w->syntax)
+        w->comma = slice_of(tc_tree_is_spaced(fields) ? ", " : w->syntax->comma);
     return (fields.base && w->syntax) || tc_output_fail(&w->out, TC_EUSAGE);
 }
 
@@ -267,6 +319,8 @@ static int close_writer(struct writer *w, struct tc_slice *bytes)
 
 int tc_json_member(struct tc_fields fields, const char *name, struct tc_arena *arena, struct tc_slice *text)
 {
+    const struct tc_fields outer = fields;
+    tc_tree_follow(&fields, &name);
     const ProtobufCFieldDescriptor *field = tc_fields_find(fields, name);
     const struct tc_slice source = tc_json_source(fields);
     struct object object = {0};
@@ -274,7 +328,7 @@ int tc_json_member(struct tc_fields fields, const char *name, struct tc_arena *a
     *text = (struct tc_slice){NULL, 0};
     if (!field)
         return TC_ENOT_FOUND;
-    if (open_writer(&w, fields, arena) && (source.len == 0 || read_object(&w, fields, source, &object))) {
+    if (open_writer(&w, outer, arena) && (source.len == 0 || read_object(&w, fields, source, &object))) {
         const struct tc_tree *member = object.members ? object.members[field->id - 1] : NULL;
         if (member || tc_fields_length(fields, name) > 0)
             put_field(&w, fields, field, member);

@@ -53,8 +53,9 @@ static const struct plain {
 
 static const char package[] = "tree";
 
-const struct tc_syntax *tc_tree_syntax(const ProtobufCMessageDescriptor *type)
+const struct tc_syntax *tc_tree_syntax(const void *descriptor)
 {
+    const ProtobufCMessageDescriptor *type = descriptor;
     return type && type->package_name == package ? type->reserved2 : NULL;
 }
 
