@@ -67,6 +67,8 @@ endif()
 # ---- what steps start ----
 file(GLOB TC_ZOO_SOURCES CONFIGURE_DEPENDS zoo/*.c)
 tc_program(zoo ${TC_ZOO_SOURCES})
+add_executable(compose_services EXCLUDE_FROM_ALL differential/compose/services.c)
+target_link_libraries(compose_services PRIVATE lua_compose PkgConfig::JANSSON)
 add_executable(dialler EXCLUDE_FROM_ALL targets/dialler.c)
 add_executable(tunnel EXCLUDE_FROM_ALL targets/tunnel.c)
 target_link_libraries(tunnel PRIVATE PkgConfig::SSL)

@@ -1,8 +1,9 @@
 -- Completes a cluster's table with the files that it builds on. Each file is a layer; later layers win.
 local host = ...
-local paths = host.import("paths")
+local paths, copy = host.import("paths"), host.import("nodes").copy
 
 local LAYERS_MAX, REPLICAS_MAX = 8, 128
+local SECRET_BYTES_MIN = 5 -- shorter values are ids and ports
 local DIRECTORY_FILES = { "cluster.lua", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml" }
 
 ---@class Layer
@@ -12,12 +13,6 @@ local DIRECTORY_FILES = { "cluster.lua", "compose.yaml", "compose.yml", "docker-
 
 local function refuse(key, format, ...)
   error({ key = key, text = key .. ": " .. format:format(...) })
-end
-
-local function copy(from)
-  local to = {}
-  for key, value in pairs(from) do to[key] = value end
-  return to
 end
 
 local function always() return true end
@@ -49,6 +44,7 @@ end
 
 -- Adds entries to a replica, the load or another process. It runs beside the file that first says how it starts.
 local function add_process(process, entries, layer)
+  if entries.image then process.build = nil end
   for key, value in pairs(rebase(entries, PATHS, layer)) do
     if key == "environment" and type(value) == "table" and type(process[key]) == "table" then
       process[key] = copy(process[key])
@@ -129,7 +125,7 @@ local function find_base(layer)
 end
 
 -- Returns the layers, the innermost first, and adds the tables of the files to `bases`, the outermost first.
-local function load_layers(own, folder, bases)
+local function load_layers(own, folder, bases, files)
   local layers = { { entries = own, prefix = ".", folder = folder } }
   while layers[1].entries.extends ~= nil do
     if #layers == LAYERS_MAX then
@@ -137,14 +133,34 @@ local function load_layers(own, folder, bases)
     end
     local file = find_base(layers[1])
     local prefix = paths.folder(file)
-    bases[#bases + 1] = load(file)
+    bases[#bases + 1], files[#files + 1] = load(file), paths.join(folder, file)
     table.insert(layers, 1, { entries = bases[#bases], prefix = prefix, folder = paths.join(folder, prefix) })
   end
   return layers
 end
 
+local function has_addresses(layers)
+  for _, layer in ipairs(layers) do
+    if layer.entries.address or (index_replicas(layer.entries.replicas)[0] or {}).address then return true end
+  end
+  return false
+end
+
+local function add_compose_layer(layers, result)
+  local base = layers[1]
+  local made = host.import("cluster")(base.entries.compose, base.folder, has_addresses(layers))
+  local prefix = paths.join(base.prefix, paths.folder(made.first))
+  table.insert(layers, 1, { entries = made.entries, prefix = prefix, folder = made.project.folder })
+  table.move(made.project.files, 1, #made.project.files, #result.files + 1, result.files)
+  result.notes = made.notes
+  for name, value in pairs(made.project.values) do
+    if #value >= SECRET_BYTES_MIN then table.insert(result.secrets, name .. "=" .. value) end
+  end
+end
+
 local function extend(own, file, is_replica_key, result)
-  local layers = load_layers(own, paths.folder(file), result.bases)
+  local layers = load_layers(own, paths.folder(file), result.bases, result.files)
+  if layers[1].entries.compose ~= nil then add_compose_layer(layers, result) end
   local whole, schemas = {}, nil
   for _, layer in ipairs(layers) do
     for key, value in pairs(layer.entries) do
@@ -161,9 +177,10 @@ end
 ---@param own table the cluster, which is changed in place
 ---@param file string the path of its file
 ---@param is_replica_key table<string, boolean> the keys that a cluster has on behalf of its replicas
----@return { bases: table[], refusal: string?, key: string? } # a refusal without a key begins with its file and line
+---@return { bases: table[], files: string[], notes: string[], secrets: string[], refusal: string?, key: string? }
+--- A refusal without a key begins with its file and line
 return function(own, file, is_replica_key)
-  local result = { bases = {} }
+  local result = { bases = {}, files = {}, notes = {}, secrets = {} }
   local is_done, why = pcall(extend, own, file, is_replica_key, result)
   if not is_done and type(why) == "table" and why.text then
     result.refusal, result.key = why.text, why.key

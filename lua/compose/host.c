@@ -5,6 +5,7 @@
 #include "lua/sandbox/extend.h"
 #include "lua/sandbox/sandbox.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -55,6 +56,24 @@ static int find_file(lua_State *L)
     return 2;
 }
 
+/* host.list(path): the names in a directory as keys; of a large one, those that fit into 16 KiB. */
+static int list_directory(lua_State *L)
+{
+    char names[16384];
+    size_t used = 0;
+    DIR *directory = opendir(luaL_checkstring(L, 1));
+    for (const struct dirent *entry; directory && used + NAME_MAX < sizeof names && (entry = readdir(directory));)
+        used += (size_t)snprintf(names + used, sizeof names - used, "%s", entry->d_name) + 1;
+    if (directory)
+        closedir(directory);
+    lua_newtable(L);
+    for (size_t at = 0; at < used; at += strlen(names + at) + 1) {
+        lua_pushboolean(L, true);
+        lua_setfield(L, -2, names + at);
+    }
+    return 1;
+}
+
 /* host.getenv(name): the value or nil. */
 static int get_variable(lua_State *L)
 {
@@ -81,8 +100,9 @@ static int import_module(lua_State *L)
 
 void tc_compose_open(lua_State *L)
 {
-    static const luaL_Reg functions[] = {{"read", read_file},       {"find", find_file},       {"getenv", get_variable},
-                                         {"import", import_module}, {"yaml", tc_compose_yaml}, {NULL, NULL}};
+    static const luaL_Reg functions[] = {
+        {"read", read_file},       {"list", list_directory},  {"find", find_file}, {"getenv", get_variable},
+        {"import", import_module}, {"yaml", tc_compose_yaml}, {NULL, NULL}};
     lua_newtable(L);
     lua_pushvalue(L, -2);
     luaL_setfuncs(L, functions, 1);

@@ -525,7 +525,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     if (!r->code && !spec->start && lua_isnil(r->L, -1))
         tc_read_fail(r, "", "a cluster needs its replicas: replicas = { { id = 0, address = \"127.0.0.1:7000\" }, … }");
     lua_pop(r->L, 1);
-    if (r->source != before)
+    if (r->source != before || spec->base_files)
         snprintf(spec->path, sizeof spec->path, "%s", r->source->path);
     if (!r->code) {
         r->source = before;

@@ -22,13 +22,34 @@ static void read_bases(struct tc_reader *r, int result)
     }
 }
 
+/* The list of texts under `key`, as a row that ends with an empty text. */
+static const char *keep_texts(struct tc_reader *r, int result, const char *key)
+{
+    luaL_Buffer row;
+    lua_getfield(r->L, result, key);
+    const int list = lua_gettop(r->L);
+    luaL_buffinit(r->L, &row);
+    for (size_t i = 1; i <= lua_rawlen(r->L, list); i++) {
+        lua_rawgeti(r->L, list, (lua_Integer)i);
+        luaL_addvalue(&row);
+        luaL_addchar(&row, '\0');
+    }
+    luaL_pushresult(&row);
+    const char *kept = tc_start_keep(lua_tostring(r->L, -1), lua_rawlen(r->L, -1) + 1);
+    if (!kept)
+        tc_read_fail(r, "", "out of memory");
+    lua_pop(r->L, 2);
+    return kept;
+}
+
 void tc_cluster_extend(struct tc_reader *r, int table, struct tc_cluster_spec *spec)
 {
     lua_State *L = r->L;
     struct tc_sandbox *box = tc_sandbox_of(L);
     const struct tc_source *running = box->source;
     const int result = lua_gettop(L) + 1;
-    const bool has_base = lua_getfield(L, table, "extends") != LUA_TNIL;
+    const bool has_base =
+        lua_getfield(L, table, "extends") != LUA_TNIL || lua_getfield(L, table, "compose") != LUA_TNIL;
     lua_settop(L, result - 1);
     if (has_base && spec->start)
         tc_read_fail(r, "", "only cluster { … } builds on other files, reference { … } does not");
@@ -44,6 +65,9 @@ void tc_cluster_extend(struct tc_reader *r, int table, struct tc_cluster_spec *s
     lua_call(L, 3, 1);
     box->source = running;
     read_bases(r, result);
+    spec->base_notes = keep_texts(r, result, "notes");
+    spec->base_files = keep_texts(r, result, "files");
+    spec->base_secrets = keep_texts(r, result, "secrets");
     const bool has_key = lua_getfield(L, result, "key") == LUA_TSTRING;
     const bool is_refused = lua_getfield(L, result, "refusal") == LUA_TSTRING;
     if (is_refused && has_key)

@@ -222,6 +222,27 @@ static int read_source_text(FILE *file, struct tc_source *source, struct tc_erro
     return rc;
 }
 
+static bool is_yaml(const char *path)
+{
+    const char *ending = strrchr(path, '.');
+    return ending && (strcasecmp(ending, ".yml") == 0 || strcasecmp(ending, ".yaml") == 0);
+}
+
+/* A Compose file stands for the cluster file that only names it, so it is accepted wherever a cluster file is. */
+static int name_compose_file(struct tc_source *source, struct tc_error *err)
+{
+    const size_t size = 4 * sizeof source->path + 64;
+    const char *slash = strrchr(source->path, '/');
+    source->text = malloc(size);
+    if (!source->text)
+        return tc_error_set(err, TC_EMEMORY, "%s: out of memory", source->path);
+    source->len = (size_t)snprintf(source->text, size, "return cluster { compose = '");
+    for (const char *at = slash ? slash + 1 : source->path; *at; at++)
+        source->len += (size_t)snprintf(source->text + source->len, size - source->len, "\\x%02x", (unsigned char)*at);
+    source->len += (size_t)snprintf(source->text + source->len, size - source->len, "' }");
+    return 0;
+}
+
 int tc_source_read(const char *path, struct tc_source *source, struct tc_error *err)
 {
     *source = (struct tc_source){0};
@@ -231,7 +252,7 @@ int tc_source_read(const char *path, struct tc_source *source, struct tc_error *
     if (!file)
         return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : classify_read_error(errno), "%s: %s", path,
                             strerror(errno));
-    int rc = read_source_text(file, source, err);
+    int rc = is_yaml(path) ? name_compose_file(source, err) : read_source_text(file, source, err);
     fclose(file);
     return rc ? rc : tc_source_scan(source, err);
 }

@@ -9,6 +9,7 @@
 #include "reports/virtual.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #define CAVEAT_MAX   1200
@@ -36,6 +37,8 @@ static int prepare(struct tc_run *run, struct tc_error *err)
     if (run->request->is_lean)
         tc_warp_omit_files();
     tc_warp_record_file(run->scenario->cluster.path, false);
+    for (const char *file = run->scenario->cluster.base_files; file && *file; file += strlen(file) + 1)
+        tc_warp_record_file(file, false);
     tc_warp_record_file(run->scenario->cluster.program, true); /* it may be a script */
     tc_warp_record_file(tc_protocol_file_path(run->session.protocol), false);
     run->nodes.machines = &tc_warp_machines;
