@@ -126,7 +126,7 @@ endfunction()
 
 tc_folder(proxy/base CORE LIBS m)
 tc_folder(reference/protocol CORE USES proxy/base LIBS schemas PkgConfig::SODIUM)
-tc_folder(proxy/wire/keys CORE USES reference/protocol LIBS PkgConfig::SODIUM PkgConfig::SSL)
+tc_folder(proxy/wire/keys CORE USES reference/protocol LIBS PkgConfig::SODIUM PkgConfig::SSL PkgConfig::YAML)
 tc_folder(reference/rules CORE USES reference/protocol)
 tc_folder(reference/replica CORE USES reference/protocol)
 tc_folder(reference/pbft CORE USES reference/replica)

@@ -47,6 +47,27 @@ static bool read_hash(const char *word, struct tc_signature_form *form)
     return form->hash != TC_SIGNATURE_NAMED || tc_signature_can_use(form->scheme, true, word);
 }
 
+static void read_hmac(struct tc_reader *r, const struct tc_protocol_file *file, int table,
+                      struct tc_signature_form *form)
+{
+    form->scheme = TC_SIGNATURE_HMAC;
+    for (int i = 1; lua_rawgeti(r->L, table, i) == LUA_TSTRING; i++, lua_pop(r->L, 1)) {
+        const char *word = lua_tostring(r->L, -1);
+        if (strcmp(word, "text") == 0)
+            form->secret = TC_SECRET_TEXT;
+        else if (strcmp(word, "hex") == 0)
+            form->secret = TC_SECRET_HEX;
+        else if (strcmp(word, "base64") == 0)
+            form->secret = TC_SECRET_BASE64;
+        else if (strcmp(word, "sha256") != 0)
+            tc_read_fail(
+                r, tc_protocol_key(file, "").text,
+                "hmac: expected \"sha256\", or the form of the secret: \"text\", \"hex\" or \"base64\"; found \"%s\"",
+                word);
+    }
+    lua_pop(r->L, 1);
+}
+
 /* What is wrong with the words together; NULL: nothing. */
 static const char *find_conflict(const struct tc_signature_form *form, bool has_two_fields)
 {
@@ -67,7 +88,7 @@ void tc_protocol_scheme(struct tc_reader *r, struct tc_protocol_file *file, int 
     *form = (struct tc_signature_form){.scheme = TC_SIGNATURE_ED25519, .peer = TC_NODE_NONE};
     const bool is_rsa = strcmp(made, "rsa") == 0;
     if (strcmp(made, "hmac") == 0)
-        form->scheme = TC_SIGNATURE_HMAC;
+        read_hmac(r, file, table, form);
     if (!is_rsa && strcmp(made, "ecdsa") != 0)
         return;
     form->scheme = is_rsa ? TC_SIGNATURE_RSA : TC_SIGNATURE_P256;

@@ -269,6 +269,7 @@ static int add_own_key(struct tc_run_nodes *nodes, const struct tc_cluster_node 
         tc_run_key_missing(nodes, node->id, path);
         return 0;
     }
+    tc_run_key_check_mode(nodes, node->id, path);
     int result = tc_key_read(path, seed, err);
     if (result == 0)
         result = tc_keyring_add_secret(nodes->session->keys, node->id, seed);

@@ -1,13 +1,11 @@
 /* Keys for protocols that are not turncoat's, from the files in which their programs keep them. */
 #include "keys.h"
 
-#include "proxy/base/clean.h"
 #include "proxy/tls/tls.h"
 #include "proxy/wire/keys/keys.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +14,9 @@
 
 #define KEY_FILE_MAX (1u << 20) /* bytes; a configuration file may hold much beside the key */
 
-/* The text of a key, and whether others than its owner may read the file that it is from. */
 struct key_text {
     uint8_t *bytes;
     size_t len;
-    mode_t mode;
 };
 
 static void free_text(struct key_text *text)
@@ -52,64 +48,19 @@ static int read_file(const char *path, struct key_text *text, struct tc_error *e
         else if (errno != EINTR)
             rc = tc_error_set(err, TC_EKEY, "cannot read it: %s", strerror(errno));
     }
-    text->mode = rc == 0 ? st.st_mode & 07777 : 0;
     close(fd);
     return rc;
 }
 
-/* Follows names, and places in lists from 0, as in "keys[2].private" or "keys.2.private". */
-static const json_t *find_field(const json_t *in, const char *field)
-{
-    char name[TC_PATH_MAX];
-    while (in && *field) {
-        field += *field == '[';
-        const size_t len = strcspn(field, ".[]");
-        snprintf(name, sizeof name, "%.*s", (int)len, field);
-        in = json_is_array(in) && strspn(name, "0123456789") == len ? json_array_get(in, strtoul(name, NULL, 10))
-                                                                    : json_object_get(in, name);
-        field += len + (field[len] == ']');
-        field += *field == '.';
-    }
-    return in;
-}
-
-/* True for a list of numbers from 0 to 255, as serde writes bytes. */
-static bool is_byte_list(const json_t *list)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *item = json_array_get(list, i);
-        if (!json_is_integer(item) || json_integer_value(item) < 0 || json_integer_value(item) > UINT8_MAX)
-            return false;
-    }
-    return json_array_size(list) > 0;
-}
-
-/* Replaces the text of a JSON file by that of one of its fields. */
+/* Replaces the text of a file by that of one of its fields. */
 static int take_field(struct key_text *text, const char *field, struct tc_error *err)
 {
-    json_error_t mistake; /* its text quotes the file, perhaps the key */
-    struct tc_slice clean = {text->bytes, text->len};
-    if (tc_clean("its text", &clean, err) < 0)
-        return TC_EUSAGE;
-    json_t *root = json_loadb((const char *)clean.data, clean.len, JSON_DECODE_ANY, &mistake);
-    if (!root)
-        return tc_error_set(err, TC_EUSAGE, "expected JSON, found a mistake in line %d", mistake.line);
-    const json_t *value = find_field(root, field);
-    int rc = 0;
-    if (is_byte_list(value)) {
-        explicit_bzero(text->bytes, text->len);
-        text->len = json_array_size(value); /* shorter than the file */
-        for (size_t i = 0; i < text->len; i++)
-            text->bytes[i] = (uint8_t)json_integer_value(json_array_get(value, i));
-    } else if (!json_is_string(value)) {
-        rc = tc_error_set(err, TC_EUSAGE, "expected a text in its field \"%s\", found %s", field,
-                          value ? "something else" : "no such field (places in lists count from 0)");
-    } else {
-        explicit_bzero(text->bytes, text->len);
-        text->len = json_string_length(value); /* shorter than the file */
-        memcpy(text->bytes, json_string_value(value), text->len);
-    }
-    json_decref(root);
+    struct key_text value = {malloc(text->len + 1), 0};
+    if (!value.bytes)
+        return tc_error_set(err, TC_EMEMORY, "no memory for it");
+    const int rc = tc_key_field_read((struct tc_slice){text->bytes, text->len}, field, value.bytes, &value.len, err);
+    free_text(text);
+    *text = value;
     return rc;
 }
 
@@ -149,6 +100,29 @@ static int add_public(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     return rc;
 }
 
+/* A secret of HMAC need not be a key. */
+static int add_secret_text(const struct tc_session *session, const struct tc_cluster_node *node, struct tc_slice text,
+                           struct tc_error *err)
+{
+    const bool is_hmac = (session->protocol->key_schemes >> TC_SIGNATURE_HMAC & 1u) && !node->key_password[0] &&
+                         tc_keyring_add_hmac(session->keys, node->id, text) == 0;
+    const int rc =
+        tc_keyring_read_foreign(session->keys, node->id, text, node->key_password, false, is_hmac ? NULL : err);
+    return is_hmac ? 0 : rc;
+}
+
+void tc_run_key_check_mode(struct tc_run_nodes *nodes, uint16_t node, const char *path)
+{
+    struct stat st;
+    const char *slash = strrchr(path, '/'); /* the folder may differ between the runs of a gate */
+    if (nodes->key_warning[0] || stat(path, &st) != 0 || (st.st_mode & 077) == 0)
+        return;
+    snprintf(nodes->key_warning, sizeof nodes->key_warning,
+             "other users have access to the secret key of replica %u (%.100s, mode %04o): chmod 600 the keys, unless "
+             "they are only for tests",
+             node, slash ? slash + 1 : path, (unsigned)st.st_mode & 07777);
+}
+
 static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
 {
     char path[TC_PATH_MAX];
@@ -158,12 +132,9 @@ static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     if (rc == 0 && is_absent)
         tc_run_key_missing(nodes, node->id, path);
     else if (rc == 0)
-        rc = tc_keyring_read_foreign(nodes->session->keys, node->id, (struct tc_slice){text.bytes, text.len},
-                                     node->key_password, false, err);
-    if (rc == 0 && (text.mode & 077) != 0 && !node->key_password[0] &&
-        tc_keyring_has_secret(nodes->session->keys, node->id))
-        rc = tc_error_set(err, TC_EKEY, "expected mode 0600, found %04o: others could read the key; chmod 600 it",
-                          (unsigned)text.mode);
+        rc = add_secret_text(nodes->session, node, (struct tc_slice){text.bytes, text.len}, err);
+    if (rc == 0 && !node->key_password[0] && tc_keyring_has_secret(nodes->session->keys, node->id))
+        tc_run_key_check_mode(nodes, node->id, path);
     free_text(&text);
     return rc;
 }

@@ -13,12 +13,15 @@ int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err);
 int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protocol *protocol, struct tc_keyring *keys,
                      struct tc_error *err);
 
-/* Loads the keys of a replica, for protocols with foreign ones. A key may be a file, or FILE#FIELD of a JSON file
- * (proxy/wire/keys/README.md); public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
+/* Loads the keys of a replica, for protocols with foreign ones. A key may be a file, or FILE#FIELD of a configuration
+ * file (proxy/wire/keys/README.md); public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
 int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err);
 
 /* Keeps the error for a missing key file: it matters only if the attack signs. */
 void tc_run_key_missing(struct tc_run_nodes *nodes, uint16_t node, const char *path);
+
+/* Sets nodes->key_warning, unless it is set, if other users have access to this file with a secret key. */
+void tc_run_key_check_mode(struct tc_run_nodes *nodes, uint16_t node, const char *path);
 
 /* ---- peers.c: encrypted peer links ---- */
 

@@ -22,6 +22,7 @@ struct tc_run_nodes {
 
     /* First key file of the cluster file that does not exist; an error only for attacks that sign. */
     struct tc_error key_missing;
+    char key_warning[256]; /* about the first secret key that is not private; "": none */
     /* Encrypted links: the key with which turncoat authenticates as each replica; secret. */
     uint8_t (*peer_keys)[64];
     struct tc_run_tls *tls;       /* certificates of links with TLS; NULL: there are none */

@@ -11,24 +11,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define KEY_FILE_MAX 32768 /* keys of ML-DSA take 10 KB */
 
-/* Reads a key file, and returns its length. TC_EKEY: it does not exist or other users can read it. */
+/* Reads a key file, and returns its length. TC_EKEY: it cannot be opened. */
 static int read_key(const char *path, uint8_t text[static KEY_FILE_MAX], struct tc_error *err)
 {
-    struct stat st;
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return tc_error_set(err, TC_EKEY, "%s: cannot read the key: %s", path, strerror(errno));
-    if (fstat(fd, &st) < 0 || (st.st_mode & 077) != 0) {
-        close(fd);
-        return tc_error_set(err, TC_EKEY,
-                            "%s: expected mode 0600, found %04o: other users can read the key; chmod 600 it", path,
-                            (unsigned)st.st_mode & 07777);
-    }
     const ssize_t len = read(fd, text, KEY_FILE_MAX);
     close(fd);
     return len > 0 ? (int)len : 0;
@@ -41,6 +33,7 @@ static int read_link_key(struct tc_run_nodes *nodes, uint16_t node, const char *
     const struct tc_identity_class *class = nodes->driver->identities;
     snprintf(path, sizeof path, "%s/%s", home, class->link_file);
     const int len = read_key(path, text, err);
+    tc_run_key_check_mode(nodes, node, path);
     if (len >= 0 && class->parse((struct tc_slice){text, (size_t)len}, nodes->peer_keys[node]) < 0)
         return tc_error_set(err, TC_EUSAGE, "%s: expected %s", path, class->expected);
     return len < 0 ? len : 0;
@@ -65,6 +58,7 @@ static int read_signing_key(struct tc_run_nodes *nodes, uint16_t node, uint8_t t
     const int len = read_key(path, text, err);
     if (len < 0)
         return len;
+    tc_run_key_check_mode(nodes, node, path);
     const struct tc_slice read = {text, (size_t)len};
     if (nodes->driver->identities->add_secret(nodes->session->keys, node, read, err) < 0)
         return tc_error_wrap(err, "%s", path);

@@ -1,6 +1,7 @@
 /* Links with TLS: the certificates with which turncoat stands for each node, and what nodes say against them. */
 #include "proxy/tls/tls.h"
 #include "injectors/network.h"
+#include "keys.h"
 #include "tls.h"
 
 #include <stdio.h>
@@ -39,6 +40,8 @@ static int open_identity(struct tc_run_nodes *nodes, uint32_t node, const struct
     if (result)
         return tc_error_wrap(err, "%s:%u: tls of %s", cluster->path[0] ? cluster->path : nodes->scenario->path,
                              spec->line, owner);
+    if (node < TC_CLIENT_FIRST && !spec->password[0])
+        tc_run_key_check_mode(nodes, (uint16_t)node, files.key ? files.key : files.certificate);
     if (note[0] && !tls->note[0])
         snprintf(tls->note, sizeof tls->note, "verifying nodes will refuse the certificate of %s: %s", owner, note);
     return 0;

@@ -132,6 +132,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_note(info, TC_NOTE_LEFT_OUT, tc_run_left_out(&run->checks, left_out));
     tc_run_note(info, TC_NOTE_SILENCE, describe_silences(run, info->duration_ns, silent));
     tc_run_note(info, TC_NOTE_UNUSED_MODELS, tc_run_unused_models(run, unused));
+    tc_run_note(info, TC_NOTE_KEY_MODE, run->nodes.key_warning);
     tc_run_note(info, TC_NOTE_TLS, tc_run_tls_note(&run->nodes));
     tc_run_note(info, TC_NOTE_DESCRIPTION_FAILURE, tc_run_description_failure(&run->checks));
     tc_run_note(info, TC_NOTE_UNREAD, tc_run_unread_note(&run->checks, unread));

@@ -7,7 +7,7 @@
  *     "nodes": [ { "id": 0, "public_key": "hex", "address": "127.0.0.1:7000" }, … clients without address ] }
  *
  * `address` is the one to which *this* node connects (the proxy's listener, if there is one). A key file holds the
- * secret seed as 64 hexadecimal digits, mode 0600. */
+ * secret seed as 64 hexadecimal digits. */
 #ifndef TC_CONFIG_H
 #define TC_CONFIG_H
 
@@ -32,8 +32,8 @@ int tc_node_config_parse(const char *name, const char *text, struct tc_node_conf
 /* Writes the file; everything that read needs is in it. TC_EIO, TC_EMEMORY. */
 int tc_node_config_write(const char *path, const struct tc_node_config *config, struct tc_error *err);
 
-/* Reads a key file: TC_EKEY if it is missing, unreadable or readable by others (which mode was expected), TC_EUSAGE if
- * it does not hold 64 hex digits. Never prints the key. */
+/* Reads a key file: TC_EKEY if it is missing or unreadable, TC_EUSAGE if it does not hold 64 hex digits. Never prints
+ * the key. */
 int tc_key_read(const char *path, uint8_t seed[static TC_SECRET_SEED_SIZE], struct tc_error *err);
 /* As tc_key_read, into a keyring, which also gets the public keys of the configuration. TC_EKEY also if the
  * configuration (`config_path` in messages) has another key for `node`. */

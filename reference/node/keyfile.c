@@ -57,11 +57,6 @@ int tc_key_read(const char *path, uint8_t seed[static TC_SECRET_SEED_SIZE], stru
         return tc_error_set(err, TC_EKEY, "%s: cannot read the key: expected a file, found a directory or the like",
                             path);
     }
-    if ((st.st_mode & 077) != 0) {
-        close(fd);
-        return tc_error_set(err, TC_EKEY, "%s: expected mode 0600, found %04o: others could read the key; chmod 600 it",
-                            path, (unsigned)st.st_mode & 07777);
-    }
     int len = read_whole(fd, text, sizeof text);
     close(fd);
     if (len < 0)

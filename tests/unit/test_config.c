@@ -164,11 +164,10 @@ static void test_keys(void **state)
     assert_memory_equal(in, out, sizeof in);
 
     assert_int_equal(chmod(path, 0640), 0);
-    assert_int_equal(tc_key_read(path, out, &err), TC_EKEY);
-    assert_non_null(strstr(err.text, "0600"));
-    assert_non_null(strstr(err.text, "0640"));
-    assert_int_equal(tc_key_write(path, in, &err), 0); /* restricts the mode of an existing file */
     assert_int_equal(tc_key_read(path, out, &err), 0);
+    assert_int_equal(tc_key_write(path, in, &err), 0); /* restricts the mode of an existing file */
+    assert_int_equal(stat(path, &st), 0);
+    assert_int_equal(st.st_mode & 07777, 0600);
 }
 
 static void test_broken_keys_are_rejected(void **state)

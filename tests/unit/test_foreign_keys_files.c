@@ -2,6 +2,7 @@
 #include "keys_fixture.h"
 #include "proxy/attach/keys.h"
 
+#include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -9,6 +10,11 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+
+#define LISTED                                                                                                         \
+    "[247, 213, 95, 201, 96, 138, 78, 142, 13, 209, 132, 74, 242, 74, 116, 129, 157, 112, 154, 213, 159, 113, 197, "   \
+    "180, 26, 230, 110, 141, 200, 147, 92, 237]"
+#define DIGITS "0101010101010101010101010101010101010101010101010101010101010101"
 
 static char dir[] = "/tmp/turncoat-keys-XXXXXX";
 static struct tc_scenario scenario;
@@ -33,6 +39,7 @@ static int read_keys(const char *key, const char *public_key, struct tc_error *e
     struct tc_cluster_node *node = &scenario.cluster.nodes[0];
     *err = (struct tc_error){0};
     nodes.key_missing = (struct tc_error){0};
+    nodes.key_warning[0] = '\0';
     tc_keyring_free(session.keys);
     session.keys = tc_keyring_new(TC_SCHEME_ED25519);
     session.cluster.n = 1;
@@ -49,6 +56,9 @@ static void test_accepted(void **state)
     } cases[] = {
         {"node.pem", "", true},
         {"node.hex", "", true},
+        {"open.pem", "", true},
+        {"open.json#private_key", "", true},
+        {"bare.json", "", true},
         {"node.json#private_key", "", true},
         {"all.json#nodes.1.key", "", true},
         {"all.json#nodes[1].key", "", true},
@@ -70,6 +80,7 @@ static void test_accepted(void **state)
         if (read_keys(cases[i].key, cases[i].public_key, &err) < 0)
             fail_msg("%s", err.text);
         assert_int_equal(tc_keyring_has_secret(session.keys, 0), cases[i].is_secret);
+        assert_int_equal(strstr(nodes.key_warning, "mode 0644") != NULL, strncmp(cases[i].key, "open", 4) == 0);
         if (cases[i].is_secret)
             assert_int_equal(tc_sign_exact(session.keys, 0, &form, text_of("x"), &arena, &signature), 0);
         assert_int_equal(tc_verify_exact(session.keys, 0, &form, text_of("x"), signature), 0);
@@ -85,13 +96,11 @@ static void test_refused(void **state)
         int code;
         const char *expected;
     } cases[] = {
-        {"open.pem", "", TC_EKEY, "key of replica 0 (open.pem): expected mode 0600, found 0644"},
-        {"open.json#private_key", "", TC_EKEY, "expected mode 0600"},
         {"node.json#key", "", TC_EUSAGE, "expected a text in its field \"key\", found no such field"},
         {"all.json#nodes", "", TC_EUSAGE, "found something else"},
         {"all.json#nodes[2].key", "", TC_EUSAGE, "places in lists count from 0"},
         {"all.json#nodes[]]", "", TC_EUSAGE, "expected a text"},
-        {"node.pem#key", "", TC_EUSAGE, "expected JSON, found a mistake in line 1"},
+        {"node.pem#key", "", TC_EUSAGE, "no such field"},
         {"node.json", "", TC_EUSAGE, "expected a key"},
         {".", "", TC_EUSAGE, "expected a file"},
         {"", "absent.crt", TC_EUSAGE, "expected hexadecimal digits, base64 or a file, found \"absent.crt\""},
@@ -103,6 +112,37 @@ static void test_refused(void **state)
         if (!strstr(err.text, cases[i].expected) || strstr(err.text, P256_SECRET))
             fail_msg("%s", err.text);
     }
+}
+
+/* The beginnings of the codes for "x" were computed with Python's hmac. */
+static void test_secrets_of_hmac(void **state)
+{
+    static const struct {
+        const char *text, *key;
+        enum tc_secret_form form;
+        uint32_t code;
+    } cases[] = {
+        {"s 1\r\n", "secret", TC_SECRET_ANY, 0x70452138}, {"S=" DIGITS "-long", "secret#S", TC_SECRET_ANY, 0xf0abd0ce},
+        {DIGITS, "secret", TC_SECRET_ANY, 0x9a652569},    {DIGITS, "secret", TC_SECRET_TEXT, 0x78885707},
+        {"6162", "secret", TC_SECRET_HEX, 0xcfd87359},    {"YWI=", "secret", TC_SECRET_BASE64, 0xcfd87359},
+    };
+    struct tc_arena arena;
+    struct tc_slice code;
+    struct tc_error err;
+    tc_arena_init(&arena, 4096);
+    protocol.key_schemes = 1u << TC_SIGNATURE_HMAC;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct tc_signature_form form = {.scheme = TC_SIGNATURE_HMAC, .secret = cases[i].form};
+        write_file("secret", cases[i].text, 0600);
+        assert_int_equal(read_keys(cases[i].key, "", &err), 0);
+        assert_true(tc_keyring_has_secret(session.keys, 0));
+        assert_int_equal(tc_sign_exact(session.keys, 0, &form, text_of("x"), &arena, &code), 0);
+        assert_memory_equal(code.data, &(uint32_t){htonl(cases[i].code)}, 4);
+    }
+    write_file("secret", "\n", 0600);
+    assert_int_equal(read_keys("secret", "", &err), TC_EUSAGE);
+    protocol.key_schemes = 0;
+    tc_arena_free(&arena);
 }
 
 /* JSON keeps PEM in one line. */
@@ -127,17 +167,15 @@ static int make_files(void **state)
     write_json("node.json", "certificate", p256_certificate, 0600);
     write_json("open.json", "certificate", p256_certificate, 0644);
     write_file("all.json", "{ \"nodes\": [ {}, { \"key\": \"0x" P256_SECRET "\" } ] }", 0600);
-    write_file("list.json",
-               "\xef\xbb\xbf[[0, [247, 213, 95, 201, 96, 138, 78, 142, 13, 209, 132, 74, 242, 74, 116, 129, 157, 112, "
-               "154, 213, 159, 113, 197, 180, 26, 230, 110, 141, 200, 147, 92, 237]]]\r\n",
-               0600);
+    write_file("list.json", "\xef\xbb\xbf[[0, " LISTED "]]\r\n", 0600);
+    write_file("bare.json", LISTED "\n", 0600);
     return 0;
 }
 
 static int remove_files(void **state)
 {
-    static const char *const names[] = {"node.pem",  "open.pem",  "node.crt", "node.hex",
-                                        "node.json", "open.json", "all.json", "list.json"};
+    static const char *const names[] = {"node.pem",  "open.pem", "node.crt",  "node.hex",  "node.json",
+                                        "open.json", "all.json", "list.json", "bare.json", "secret"};
     char path[128];
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         snprintf(path, sizeof path, "%s/%s", dir, names[i]);
@@ -149,6 +187,7 @@ static int remove_files(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_accepted), cmocka_unit_test(test_refused)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_accepted), cmocka_unit_test(test_refused),
+                                       cmocka_unit_test(test_secrets_of_hmac)};
     return cmocka_run_group_tests(tests, make_files, remove_files);
 }

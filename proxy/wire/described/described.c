@@ -177,7 +177,7 @@ static bool is_anything_signed(const struct tc_description *d)
     return false;
 }
 
-/* The schemes for which a replica needs a key. Clients sign requests, and an HMAC takes any secret. */
+/* The schemes for which a replica needs a key. Clients sign requests. */
 static uint32_t find_key_schemes(const struct tc_description *d)
 {
     uint32_t schemes = 0;
@@ -185,8 +185,6 @@ static uint32_t find_key_schemes(const struct tc_description *d)
         const struct tc_signing *signing = &d->says[i].signing;
         if (!signing->given || signing->by_adapter || d->rows[i + 1].kind == TC_KIND_REQUEST)
             continue;
-        if (signing->form.scheme == TC_SIGNATURE_HMAC)
-            return 0;
         schemes |= 1u << signing->form.scheme;
     }
     return schemes;

@@ -187,6 +187,8 @@ static int sign_as_stranger(struct tc_edit *e)
     int rc = keys ? 0 : TC_EMEMORY;
     if (rc == 0 && (!e->env->keys || tc_keyring_foreign(e->env->keys) || signing->form.scheme != TC_SIGNATURE_ED25519))
         rc = tc_keyring_add_foreign(keys, node, secret, &err);
+    if (rc == 0 && signing->form.scheme == TC_SIGNATURE_HMAC)
+        rc = tc_keyring_add_shared(keys, TC_NODE_NONE, TC_NODE_NONE, secret);
     if (rc == 0)
         rc = tc_described_sign_with(e->protocol, e->env, keys, &e->m, node, e->arena, &made);
     tc_keyring_free(keys);

@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "bundle.h"
+#include "fields.h"
 
 #include "proxy/base/clean.h"
 
@@ -286,13 +287,12 @@ static bool is_text(struct tc_slice text)
     return true;
 }
 
-/* `to` has room for text.len bytes. Base64 may have the usual alphabet or that of URLs. */
-static bool decode_text(struct tc_slice text, uint8_t *to, size_t *len)
+bool tc_bundle_decode(struct tc_slice text, bool in_hex, uint8_t *to, size_t *len)
 {
     const char *digits = (const char *)text.data;
     const size_t prefix = text.len > 2 && digits[0] == '0' && (digits[1] | 0x20) == 'x' ? 2 : 0;
-    if (sodium_hex2bin(to, text.len, digits + prefix, text.len - prefix, ": \t\r\n", len, NULL) == 0)
-        return true;
+    if (in_hex)
+        return sodium_hex2bin(to, text.len, digits + prefix, text.len - prefix, ": \t\r\n", len, NULL) == 0;
     const bool is_url = memchr(digits, '-', text.len) || memchr(digits, '_', text.len);
     while (text.len > 0 && digits[text.len - 1] == '=')
         text.len--;
@@ -324,9 +324,14 @@ static int read_text(struct reader *r, struct tc_slice text, struct tc_error *er
     uint8_t *decoded = OPENSSL_zalloc(text.len);
     if (!decoded)
         return tc_error_set(err, TC_EMEMORY, "no memory for a key");
-    const int rc = decode_text(text, decoded, &len) ? read_binary(r, (struct tc_slice){decoded, len}, err)
-                   : text.data[0] == '{' || text.data[0] == '['
-                       ? tc_error_set(err, TC_EUSAGE, EXPECTED "; found JSON: name its field, as in FILE#private_key")
+    const bool is_decoded = tc_bundle_decode(text, true, decoded, &len) ||
+                            tc_bundle_decode(text, false, decoded, &len) ||
+                            (text.data[text.len - 1] == ']' && tc_key_field_read(text, "", decoded, &len, NULL) == 0);
+    const bool has_fields = memchr(text.data, '=', text.len) || memchr(text.data, ':', text.len) || text.data[0] == '[';
+    const int rc = is_decoded ? read_binary(r, (struct tc_slice){decoded, len}, err)
+                   : has_fields
+                       ? tc_error_set(err, TC_EUSAGE, EXPECTED "; found %s: name its field, as in FILE#private_key",
+                                      text.data[0] == '{' ? "JSON" : "other text")
                        : tc_error_set(err, TC_EUSAGE, EXPECTED "; found %zu characters of other text", text.len);
     OPENSSL_clear_free(decoded, text.len);
     return rc;

@@ -2,7 +2,8 @@
  *
  * The content decides, not a name or a PEM label, since programs choose those freely. DER may be PKCS#8 (also
  * encrypted), SEC1, PKCS#1, a public key, X.509 certificates or PKCS#12. It may stand in PEM, and both in hexadecimal
- * digits or base64. Bytes without any format are kept as they are, if they have the length of a key. */
+ * digits, base64 or a JSON list of bytes. Bytes without any format are kept as they are, if they have the length of a
+ * key. */
 #ifndef TC_BUNDLE_H
 #define TC_BUNDLE_H
 
@@ -32,5 +33,9 @@ struct tc_bundle {
 int tc_bundle_read(struct tc_slice bytes, const char *password, bool needs_secret, struct tc_bundle *out,
                    struct tc_error *err);
 void tc_bundle_free(struct tc_bundle *bundle); /* wipes the keys */
+
+/* Decodes hexadecimal digits, or base64 of either alphabet, into `to`, which has room for text.len bytes. False: the
+ * text is something else. */
+bool tc_bundle_decode(struct tc_slice text, bool in_hex, uint8_t *to, size_t *len);
 
 #endif

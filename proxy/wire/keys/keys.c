@@ -1,4 +1,5 @@
 /* Stores the keys of foreign protocols in a keyring, and writes their public halves down. */
+#define _GNU_SOURCE
 #include "bundle.h"
 #include "ring.h"
 
@@ -36,7 +37,8 @@ static void free_foreign(struct tc_foreign_keys *f)
 
 static bool has_secret(const struct tc_foreign_keys *f, uint32_t node)
 {
-    return node < TC_NODES_MAX && (f->nodes[node].has_secret || f->of_all.len > 0 || tc_nodeset_has(&f->paired, node));
+    return node < TC_NODES_MAX && (f->nodes[node].has_secret || f->own[node][TC_SECRET_ANY].len > 0 ||
+                                   f->of_all.len > 0 || tc_nodeset_has(&f->paired, node));
 }
 
 /* The keyring's foreign keys, made at the first call. NULL: out of memory. */
@@ -280,7 +282,7 @@ int tc_keyring_check_scheme(const struct tc_keyring *keys, uint32_t node, uint32
     uint32_t fitting = 0;
     for (uint32_t i = 0; f && node < TC_NODES_MAX && i < TC_SIGNATURE_SCHEMES; i++)
         fitting |= (uint32_t)f->nodes[node].can_verify[i] << i;
-    if (schemes == 0 || fitting == 0 || (schemes & fitting) != 0)
+    if (schemes == 0 || (schemes >> TC_SIGNATURE_HMAC & 1u) || fitting == 0 || (schemes & fitting) != 0)
         return 0;
     name_schemes(schemes, expected);
     name_schemes(fitting, found);
@@ -323,6 +325,48 @@ void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char 
 
 /* ---- secrets of HMAC ---- */
 
+static void set_secret(struct tc_shared_secret *to, struct tc_slice secret)
+{
+    memset(to, 0, sizeof *to);
+    if (secret.len > sizeof to->bytes)
+        crypto_hash_sha256(to->bytes, secret.data, secret.len);
+    else
+        memcpy(to->bytes, secret.data, secret.len);
+    to->len = secret.len > sizeof to->bytes ? 32 : (uint8_t)secret.len;
+}
+
+/* Bytes with control characters are no text, and stay whole. */
+static struct tc_slice trim_text(struct tc_slice text)
+{
+    for (size_t i = 0; i < text.len; i++)
+        if (text.data[i] < '\t' || (text.data[i] > '\r' && text.data[i] < ' '))
+            return text;
+    if (text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0)
+        text = (struct tc_slice){text.data + 3, text.len - 3};
+    while (text.len > 0 && (text.data[text.len - 1] == '\n' || text.data[text.len - 1] == '\r'))
+        text.len--;
+    return text;
+}
+
+int tc_keyring_add_hmac(struct tc_keyring *keys, uint32_t node, struct tc_slice text)
+{
+    size_t len;
+    text = trim_text(text);
+    if (text.len == 0 || node >= TC_NODES_MAX || memmem(text.data, text.len, "-----BEGIN ", 11))
+        return TC_EUSAGE;
+    struct tc_foreign_keys *f = open_foreign(keys);
+    uint8_t *decoded = f ? OPENSSL_zalloc(text.len) : NULL;
+    if (!decoded)
+        return TC_EMEMORY;
+    set_secret(&f->own[node][TC_SECRET_ANY], text);
+    set_secret(&f->own[node][TC_SECRET_TEXT], text);
+    for (int form = TC_SECRET_HEX; form <= TC_SECRET_BASE64; form++)
+        if (tc_bundle_decode(text, form == TC_SECRET_HEX, decoded, &len))
+            set_secret(&f->own[node][form], (struct tc_slice){decoded, len});
+    OPENSSL_clear_free(decoded, text.len);
+    return 0;
+}
+
 int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struct tc_slice secret)
 {
     const uint32_t low = a < b ? a : b, high = a < b ? b : a;
@@ -337,12 +381,7 @@ int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struc
     if (!is_of_all && !f->pairs[low])
         return TC_EMEMORY;
     struct tc_shared_secret *to = is_of_all ? &f->of_all : &f->pairs[low][high];
-    memset(to, 0, sizeof *to);
-    if (secret.len > sizeof to->bytes)
-        crypto_hash_sha256(to->bytes, secret.data, secret.len);
-    else
-        memcpy(to->bytes, secret.data, secret.len);
-    to->len = secret.len > sizeof to->bytes ? 32 : (uint8_t)secret.len;
+    set_secret(to, secret);
     if (!is_of_all) {
         tc_nodeset_add(&f->paired, a);
         tc_nodeset_add(&f->paired, b);

@@ -7,8 +7,18 @@
 #ifndef TC_KEYS_H
 #define TC_KEYS_H
 
+#include "fields.h"
 #include "proxy/base/arena.h"
 #include "reference/protocol/crypto.h"
+
+/* How the text of a node's key becomes its secret of HMAC. */
+enum tc_secret_form {
+    TC_SECRET_ANY = 0, /* the secret key that it stands for, else as TC_SECRET_TEXT */
+    TC_SECRET_TEXT,
+    TC_SECRET_HEX,
+    TC_SECRET_BASE64,
+    TC_SECRET_FORMS
+};
 
 enum tc_signature_scheme {
     TC_SIGNATURE_ED25519 = 0,
@@ -43,6 +53,7 @@ struct tc_signature_form {
     enum tc_signature_s s;       /* ECDSA alone */
     bool is_raw;                 /* ECDSA: r then s, 64 bytes (P-384: 96); else DER */
     uint16_t peer;               /* HMAC: the other node of the pair; TC_NODE_NONE: the secret of all */
+    enum tc_secret_form secret;
     enum tc_signature_recovery recovery;
     bool is_pss;        /* RSA: PSS, which needs a hash; else PKCS#1 v1.5 */
     bool is_digest;     /* the bytes are a digest of `hash` already */
@@ -70,8 +81,8 @@ int tc_keyring_read_foreign(struct tc_keyring *keys, uint32_t node, struct tc_sl
 int tc_keyring_add_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 int tc_keyring_add_foreign_public(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);
 
-/* 0 if node's key is of one of the `schemes`, a bit set of enum tc_signature_scheme, if that is empty, or if it has no
- * foreign key. Else TC_EUSAGE, with a message that names both kinds. */
+/* 0 if node's key is of one of the `schemes`, a bit set of enum tc_signature_scheme, if that is empty or has HMAC, or
+ * if it has no foreign key. Else TC_EUSAGE, with a message that names both kinds. */
 int tc_keyring_check_scheme(const struct tc_keyring *keys, uint32_t node, uint32_t schemes, struct tc_error *err);
 
 #define TC_FOREIGN_TEXT_MAX 2720 /* a key of each scheme, RSA with 8192 bits */
@@ -83,6 +94,11 @@ void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char 
 /* The HMAC secret that nodes a and b share, in either order; a = b = TC_NODE_NONE: that of all. Any length but 0.
  * TC_EUSAGE, TC_EMEMORY. No other thread may use the keyring meanwhile. */
 int tc_keyring_add_shared(struct tc_keyring *keys, uint32_t a, uint32_t b, struct tc_slice secret);
+
+/* Makes bytes of any length the node's own HMAC secret, in each form that they can be read in. Of a text, the
+ * byte-order mark and the line ends behind it are left out. TC_EUSAGE: they are empty or PEM, or there is no such node;
+ * TC_EMEMORY. */
+int tc_keyring_add_hmac(struct tc_keyring *keys, uint32_t node, struct tc_slice text);
 
 /* Signs `bytes` as node, into `arena`. 0; TC_EKEY without a secret key for this scheme; TC_ELIMIT if the arena is full;
  * TC_EMEMORY. An HMAC takes the secret of the pair, else that of all, else the node's own key. A keyring

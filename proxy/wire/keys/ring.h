@@ -31,6 +31,7 @@ struct tc_shared_secret {
 struct tc_foreign_keys {
     struct tc_curve *curves[TC_CURVE_COUNT];
     struct tc_foreign_key nodes[TC_NODES_MAX];
+    struct tc_shared_secret own[TC_NODES_MAX][TC_SECRET_FORMS];
     struct tc_shared_secret of_all;
     struct tc_shared_secret *pairs[TC_NODES_MAX]; /* TC_NODES_MAX each, by the higher node; NULL: none */
     struct tc_nodeset paired;                     /* nodes with a secret in `pairs` */

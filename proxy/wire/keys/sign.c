@@ -31,17 +31,21 @@ static enum tc_curve_name get_curve(enum tc_signature_scheme scheme)
                                          : TC_CURVE_SECP256K1;
 }
 
-static int make_hmac(const struct tc_foreign_keys *f, uint32_t node, uint32_t peer, struct tc_slice bytes,
-                     uint8_t mac[static 32])
+static int make_hmac(const struct tc_foreign_keys *f, uint32_t node, const struct tc_signature_form *form,
+                     struct tc_slice bytes, uint8_t mac[static 32])
 {
+    const uint32_t peer = form->peer;
     const uint32_t low = node < peer ? node : peer, high = node < peer ? peer : node;
     const struct tc_shared_secret *shared = high < TC_NODES_MAX && f->pairs[low] ? &f->pairs[low][high] : &f->of_all;
     crypto_auth_hmacsha256_state state;
     if (shared->len == 0)
         shared = &f->of_all;
+    const bool is_key = form->secret == TC_SECRET_ANY && f->nodes[node].secret_len > 0;
+    if (shared->len == 0 && !is_key)
+        shared = &f->own[node][form->secret];
     if (shared->len > 0)
         crypto_auth_hmacsha256_init(&state, shared->bytes, shared->len);
-    else if (f->nodes[node].secret_len > 0)
+    else if (is_key)
         crypto_auth_hmacsha256_init(&state, f->nodes[node].secret, f->nodes[node].secret_len);
     else
         return TC_EKEY;
@@ -132,7 +136,7 @@ int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_
     if (node >= TC_NODES_MAX)
         return TC_EKEY;
     const int rc = !f                                  ? sign_own(keys, node, form, bytes, out, &len)
-                   : form->scheme == TC_SIGNATURE_HMAC ? make_hmac(f, node, form->peer, bytes, out)
+                   : form->scheme == TC_SIGNATURE_HMAC ? make_hmac(f, node, form, bytes, out)
                                                        : sign_bytes(f, &f->nodes[node], form, bytes, out, &len);
     if (rc < 0)
         return rc;
@@ -190,7 +194,7 @@ int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct t
         return verify_own(keys, node, form, bytes, signature);
     if (form->scheme != TC_SIGNATURE_HMAC)
         return verify_bytes(f, &f->nodes[node], form, bytes, signature);
-    const int rc = make_hmac(f, node, form->peer, bytes, mac);
+    const int rc = make_hmac(f, node, form, bytes, mac);
     if (rc < 0)
         return rc;
     return signature.len == sizeof mac && sodium_memcmp(mac, signature.data, sizeof mac) == 0 ? 0 : TC_ESIGNATURE;
