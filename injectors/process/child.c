@@ -3,7 +3,10 @@
 #include "child.h"
 
 #include "group.h"
+#include "health.h"
 #include "mounts.h"
+#include "paths.h"
+#include "rights.h"
 #include "terminal.h"
 
 #include <errno.h>
@@ -31,7 +34,8 @@ static bool is_valid_spawn(const struct tc_process_command *command)
     for (size_t i = 0; i <= command->beside_count; i++)
         arguments += command->lengths[i];
     return arguments == command->argument_count &&
-           strings == 4u + command->argument_count + command->environment_count + 2u * command->mount_count &&
+           strings == 4u + command->argument_count + command->environment_count + command->health_count +
+                          3u * command->mount_count &&
            command->strings[command->string_bytes - 1] == '\0';
 }
 
@@ -52,7 +56,8 @@ static void replace_descriptor(int *kept, int fd)
 /* The number of pointers in the lists of arguments and variables. */
 static size_t count_pointers(const struct tc_process_command *command)
 {
-    return (size_t)command->argument_count + command->beside_count + 1 + command->environment_count;
+    return (size_t)command->argument_count + command->beside_count + 1 + command->health_count + 1 +
+           command->environment_count;
 }
 
 static void store_strings(struct tc_process_child *child, const struct tc_process_command *command, char **list)
@@ -71,6 +76,10 @@ static void store_strings(struct tc_process_child *child, const struct tc_proces
             *list++ = take_string(&strings);
         *list++ = NULL;
     }
+    child->health = list;
+    for (size_t i = 0; i < command->health_count; i++)
+        *list++ = take_string(&strings);
+    *list++ = NULL;
     child->environment = list;
     child->environment_count = command->environment_count;
     for (size_t i = 0; i < command->environment_count; i++)
@@ -78,8 +87,9 @@ static void store_strings(struct tc_process_child *child, const struct tc_proces
     child->mount_count = command->mount_count;
     for (size_t i = 0; i < command->mount_count; i++) {
         const char *at = take_string(&strings);
+        const char *by = take_string(&strings);
         child->mounts[i] =
-            (struct tc_process_mount){(enum tc_process_mount_kind)(at[0] - '0'), at + 1, take_string(&strings), NULL};
+            (struct tc_process_mount){(enum tc_process_mount_kind)(at[0] - '0'), at + 1, by, take_string(&strings)};
     }
 }
 
@@ -99,6 +109,8 @@ bool tc_process_child_store(struct tc_process_child *child, const struct tc_proc
         return false;
     store_strings(child, command, texts);
     child->is_client = command->node >= TC_CLIENT_FIRST;
+    child->identity = command->identity;
+    child->health_interval_ns = command->health_interval_ns;
     child->has_terminal = command->has_terminal;
     child->address_length = sizeof child->address;
     if (child->listen_fd >= 0 &&
@@ -132,13 +144,29 @@ static void enter_namespaces(const struct tc_process_child *child, const struct 
     struct tc_error err = {0};
     if (files->user_fd >= 0 && setns(files->user_fd, CLONE_NEWUSER))
         give_up("enter the laboratory with", child->commands[0][0], errno);
-    if (child->mount_count > 0 && tc_mounts_enter(files, child->mounts, child->mount_count, child->wiped, &err) < 0) {
+    if (child->mount_count > 0 &&
+        tc_mounts_enter(files, child->mounts, child->mount_count, child->wiped, &child->identity, &err) < 0) {
         dprintf(STDERR_FILENO, "turncoat: %s\n", err.text);
         _exit(127);
     }
+    if (child->mount_count > 0 && !child->mounts[0].at[0]) /* in a root of its own */
+        (void)tc_path_make(open("/", O_PATH), child->directory, true);
     /* The network comes last, because the mounts look for the machine's Unix sockets. */
     if (net_fd >= 0 && setns(net_fd, CLONE_NEWNET))
         give_up("enter the laboratory with", child->commands[0][0], errno);
+}
+
+static void take_identity(const struct tc_process_child *child)
+{
+    const struct tc_process_identity *identity = &child->identity;
+    if (identity->hostname[0] && (unshare(CLONE_NEWUTS) || sethostname(identity->hostname, strlen(identity->hostname))))
+        give_up("set the hostname", identity->hostname, errno);
+    if (child->net_fd >= 0 && (identity->has_user || identity->hostname[0]))
+        tc_rights_open_ports();
+    if (identity->has_user && !tc_rights_become(identity))
+        give_up("change the user for", child->commands[0][0], errno);
+    if (identity->has_own_environment)
+        clearenv();
 }
 
 /* ---- executing ---- */
@@ -179,6 +207,7 @@ _Noreturn void tc_process_child_execute(const struct tc_process_child *child, in
     const int net_fd = duplicate_high(child->net_fd);
     set_up_descriptors(child, output_fd, errors_fd);
     enter_namespaces(child, &files, net_fd);
+    take_identity(child);
     close_range(child->listen_fd >= 0 ? 4 : 3, ~0u, 0);
     /* The child is killed with the supervisor, which may have exited between fork and prctl. Entering a user namespace
      * would undo this. */
@@ -189,6 +218,8 @@ _Noreturn void tc_process_child_execute(const struct tc_process_child *child, in
         give_up("change to the directory", child->directory, errno);
     for (size_t i = 0; i < child->environment_count; i++)
         putenv(child->environment[i]);
+    if (child->health[0] && child->incarnation == 1)
+        tc_process_health_start(child->health, child->health_interval_ns);
     if (child->has_terminal)
         tc_terminal_hide_from_static();
     char *const *arguments = child->beside_count > 0 ? tc_process_group_start(child) : child->commands[0];
@@ -202,6 +233,7 @@ _Noreturn void tc_process_child_stop(struct tc_process_child *child, pid_t super
     char *const arguments[] = {shell, option, (char *)(uintptr_t)child->stop, NULL};
     child->commands[0] = arguments;
     child->beside_count = 0;
+    child->health = (char *const[]){NULL};
     child->stderr_path = "";
     child->listen_fd = -1;
     tc_process_child_execute(child, open("/dev/null", O_WRONLY), -1, supervisor_pid);

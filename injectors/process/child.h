@@ -19,6 +19,9 @@ struct tc_process_child {
     socklen_t address_length;
     char **texts; /* one allocation: the lists below, then the strings that all members point to */
     char *const *commands[1 + TC_PROCESS_BESIDE_MAX]; /* each NULL-terminated */
+    char *const *health;                              /* likewise; empty: none */
+    uint64_t health_interval_ns;
+    struct tc_process_identity identity;
     char *const *environment;
     struct tc_process_mount mounts[TC_PROCESS_MOUNTS_MAX];
     size_t beside_count, environment_count, mount_count;

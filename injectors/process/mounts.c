@@ -3,6 +3,7 @@
 
 #include "overlay.h"
 #include "pass.h"
+#include "paths.h"
 #include "rights.h"
 #include "wire.h"
 
@@ -17,6 +18,7 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -107,10 +109,58 @@ static int clone_tree(const char *path, struct tc_error *err)
     return tree < 0 ? report_errno(err, "mount", path) : tree;
 }
 
+bool tc_mounts_is_kernels(const char *path)
+{
+    static const char *const folders[] = {"/dev", "/proc", "/sys"};
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+        const size_t len = strlen(folders[i]);
+        if (strncmp(path, folders[i], len) == 0 && (path[len] == '/' || path[len] == '\0'))
+            return true;
+    }
+    return false;
+}
+
+/* As tc_path_make; a new directory becomes the owner's. */
+static int make_owned(int root, const char *path, const struct tc_process_identity *owner)
+{
+    int fd = tc_path_open(root, path, O_PATH);
+    if (fd >= 0)
+        return fd;
+    fd = tc_path_make(root, path, true);
+    if (fd >= 0 && owner->has_user)
+        (void)!fchownat(fd, "", owner->user, owner->group, AT_EMPTY_PATH);
+    return fd;
+}
+
+/* The changes may be on a file system that is mounted noexec. Only root can undo that. */
+static void allow_programs(int tree)
+{
+    struct mount_attr programs = {.attr_clr = MOUNT_ATTR_NOEXEC};
+    (void)mount_setattr(tree, "", AT_EMPTY_PATH, &programs, sizeof programs);
+}
+
+/* No link is followed: one that a node has made could lead to the machine's files, which are still writable. */
+static int clone_bound(const struct tc_process_mount *one, const struct tc_process_identity *owner,
+                       struct tc_error *err)
+{
+    struct mount_attr rights = {.attr_set = one->kind == TC_MOUNT_READ_ONLY ? MOUNT_ATTR_RDONLY : 0};
+    const int source = make_owned(AT_FDCWD, one->by, owner);
+    const int tree =
+        source < 0 ? -1 : open_tree(source, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE | AT_EMPTY_PATH);
+    if (tree < 0 || mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &rights, sizeof rights))
+        return report_errno(err, "open the source of", one->at);
+    allow_programs(tree);
+    close(source);
+    return tree;
+}
+
 /* The descriptor of what the process will see at `one->at`, or an error. */
-static int prepare_tree(const struct tc_process_mount *one, bool is_user, struct tc_error *err)
+static int prepare_tree(const struct tc_process_mount *one, bool is_user, const struct tc_process_identity *owner,
+                        struct tc_error *err)
 {
     char view[PATH_MAX];
+    if (one->kind == TC_MOUNT_BIND || one->kind == TC_MOUNT_READ_ONLY)
+        return clone_bound(one, owner, err);
     if (one->kind == TC_MOUNT_FILE || one->kind == TC_MOUNT_WIPED)
         return clone_tree(one->by, err);
     const int status = one->kind != TC_MOUNT_SHARED ? tc_overlay_mount(one, is_user, err) : 0;
@@ -118,11 +168,29 @@ static int prepare_tree(const struct tc_process_mount *one, bool is_user, struct
     return status < 0 ? status : clone_tree(view, err);
 }
 
-static int attach_tree(int tree, const char *path, struct tc_error *err)
+/* The machine's files must be read-only by now, since a missing mount point is made. */
+static int attach_tree(int tree, int root, const char *path, struct tc_error *err)
 {
-    return move_mount(tree, "", AT_FDCWD, path, MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS)
-               ? report_errno(err, "mount a copy at", path)
-               : 0;
+    struct statx st;
+    const int point =
+        statx(tree, "", AT_EMPTY_PATH, STATX_TYPE, &st) ? -1 : tc_path_make(root, path, S_ISDIR(st.stx_mode));
+    if (point < 0 || move_mount(tree, "", point, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH))
+        return report_errno(err, "mount a copy at", path);
+    close(point);
+    return 0;
+}
+
+/* The new root covers the old one, because a process in a mere chroot cannot enter a user namespace. */
+static int change_root(int root, struct tc_error *err)
+{
+    const int dev = clone_tree("/dev", err), sys = clone_tree("/sys", err);
+    if (dev < 0 || sys < 0)
+        return TC_EIO;
+    allow_programs(root);
+    if (move_mount(root, "", AT_FDCWD, "/", MOVE_MOUNT_F_EMPTY_PATH) || fchdir(root) || chroot("."))
+        return report_errno(err, "change", "the root directory");
+    const int status = attach_tree(dev, root, "/dev", err);
+    return status < 0 ? status : attach_tree(sys, root, "/sys", err);
 }
 
 /* /proc/PID/root, cwd and fd of a process outside lead to writable mounts. The kernel opens them to a program that has
@@ -136,10 +204,13 @@ static int drop_capabilities(struct tc_error *err)
 }
 
 int tc_mounts_enter(const struct tc_process_files *files, const struct tc_process_mount *mounts, size_t count,
-                    bool is_wiped, struct tc_error *err)
+                    bool is_wiped, const struct tc_process_identity *owner, struct tc_error *err)
 {
     assert(count <= TC_PROCESS_MOUNTS_MAX);
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+    const bool has_root = count > 0 && !mounts[0].at[0];
+    /* In virtual time turncoat itself is in an ordinary user's namespace. */
+    const bool is_user = files->user_fd >= 0 || (has_root && geteuid() != 0);
     int trees[TC_PROCESS_MOUNTS_MAX];
     /* setns() changes to the namespace's root directory, which is not turncoat's if that runs in a chroot. */
     if (setns(files->mount_fd, CLONE_NEWNS) || fchdir(files->root_fd) || chroot(".") || unshare(CLONE_NEWNS))
@@ -151,7 +222,7 @@ int tc_mounts_enter(const struct tc_process_files *files, const struct tc_proces
         trees[i] = -1;
         if ((one->kind == TC_MOUNT_WIPED && !is_wiped) || (one->kind == TC_MOUNT_FILE && access(one->at, F_OK)))
             continue;
-        trees[i] = prepare_tree(one, files->user_fd >= 0, err);
+        trees[i] = prepare_tree(one, is_user, owner, err);
         if (trees[i] < 0)
             return trees[i];
     }
@@ -160,9 +231,15 @@ int tc_mounts_enter(const struct tc_process_files *files, const struct tc_proces
         return proc;
     if (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only))
         return report_errno(err, "protect", "the machine's files");
-    int status = attach_tree(proc, "/proc", err);
-    for (size_t i = 0; status == 0 && i < count; i++)
+    const int root = has_root ? trees[0] : open("/", O_PATH | O_CLOEXEC);
+    int status = has_root ? change_root(root, err) : 0;
+    if (status == 0)
+        status = attach_tree(proc, root, "/proc", err);
+    for (size_t i = has_root; status == 0 && i < count; i++) {
         if (trees[i] >= 0)
-            status = attach_tree(trees[i], mounts[i].at, err);
+            status = attach_tree(trees[i], root, mounts[i].at, err);
+        else if (mounts[i].kind == TC_MOUNT_WIPED && make_owned(root, mounts[i].at, owner) < 0)
+            status = report_errno(err, "make", mounts[i].at);
+    }
     return status < 0 ? status : drop_capabilities(err);
 }

@@ -8,6 +8,9 @@
 
 #include "process.h"
 
+/* The subdirectory of a mount's `by` at which its copy is mounted. */
+#define TC_OVERLAY_VIEW "view"
+
 /* Makes the namespace with the copies of `shared`, which are all TC_MOUNT_SHARED, in a short-lived child process.
  * user_fd: the user namespace that the nodes will enter, borrowed; -1: none, and one is made if this user needs it.
  * The caller owns the descriptors in *out, and releases them by tc_mounts_close. After an error they are all -1.
@@ -20,12 +23,17 @@ int tc_mounts_open(const struct tc_process_mount *shared, size_t count, int user
 /* Closes the descriptors that are not -1, and sets them to -1. Processes in the namespace keep their mounts. */
 void tc_mounts_close(struct tc_process_files *files);
 
+/* True for /dev, /proc and /sys and what is below them. A copy of the root directory leaves them out, and a process
+ * with a root of its own gets the machine's. */
+bool tc_mounts_is_kernels(const char *path);
+
 /* Gives the calling process its view, with `mounts` applied in their order, at most TC_PROCESS_MOUNTS_MAX. The process
  * must have one thread and be in the user namespace of `files` already, if there is one. It must change its working
- * directory and close its descriptors afterwards. is_wiped: mounts of kind TC_MOUNT_WIPED apply.
+ * directory and close its descriptors afterwards. is_wiped: mounts of kind TC_MOUNT_WIPED apply. `owner` gets the
+ * directories that are made for it to write in.
  *
  * 0; TC_EIO with the reason; TC_EMEMORY. After an error the machine's files may be writable: the process must exit. */
 int tc_mounts_enter(const struct tc_process_files *files, const struct tc_process_mount *mounts, size_t count,
-                    bool is_wiped, struct tc_error *err);
+                    bool is_wiped, const struct tc_process_identity *owner, struct tc_error *err);
 
 #endif

@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "overlay.h"
 
+#include "mounts.h"
+
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
@@ -21,9 +23,10 @@
 
 struct builder {
     const struct tc_process_mount *copy;
+    const char *from; /* the directory that is copied; "": the root */
     bool is_user;
     char scratch[PATH_MAX]; /* the parent of copy->by */
-    char *points;           /* the mount points below copy->at, each NUL-terminated */
+    char *points;           /* the mount points below `from`, each NUL-terminated */
     size_t points_len;
     off_t copied_bytes;
 };
@@ -47,10 +50,10 @@ static bool find_entry(const struct builder *b, const char *directory, const cha
     errno = ENAMETOOLONG;
     if (snprintf(entry->source, PATH_MAX, "%s%s%s", directory, *name ? "/" : "", name) >= PATH_MAX)
         return false;
-    const char *below = entry->source + strlen(b->copy->at);
+    const char *below = entry->source + strlen(b->from);
     return snprintf(entry->changes, PATH_MAX, "%s/changes%s", by, below) < PATH_MAX &&
            snprintf(entry->view, PATH_MAX, "%s/" TC_OVERLAY_VIEW "%s", by, below) < PATH_MAX &&
-           lstat(entry->source, &entry->st) == 0;
+           lstat(*entry->source ? entry->source : "/", &entry->st) == 0;
 }
 
 /* ---- mount points ---- */
@@ -62,7 +65,7 @@ static int list_points(struct builder *b, struct tc_error *err)
         return tc_error_set(err, TC_EIO, "cannot read /proc/self/mounts: %s", strerror(errno));
     FILE *points = open_memstream(&b->points, &b->points_len);
     for (const struct mntent *row; points && (row = getmntent(table));)
-        if (is_below(row->mnt_dir, b->copy->at) && !is_below(row->mnt_dir, b->scratch))
+        if (is_below(row->mnt_dir, b->from) && !is_below(row->mnt_dir, b->scratch))
             fwrite(row->mnt_dir, 1, strlen(row->mnt_dir) + 1, points);
     endmntent(table);
     return points && fclose(points) == 0 ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the list of mounts");
@@ -204,12 +207,13 @@ static bool make_directory(const struct entry *entry)
 static bool rebuild_directory(struct builder *b, const char *directory)
 {
     struct entry entry;
-    DIR *listing = opendir(directory);
+    DIR *listing = opendir(*directory ? directory : "/");
     if (!listing)
         return false;
     for (const struct dirent *row; (row = readdir(listing));) {
         if (strcmp(row->d_name, ".") == 0 || strcmp(row->d_name, "..") == 0 ||
-            !find_entry(b, directory, row->d_name, &entry) || strcmp(entry.source, b->scratch) == 0)
+            !find_entry(b, directory, row->d_name, &entry) || strcmp(entry.source, b->scratch) == 0 ||
+            (!*directory && tc_mounts_is_kernels(entry.source)))
             continue;
         if (!S_ISDIR(entry.st.st_mode))
             add_file(b, &entry);
@@ -242,7 +246,7 @@ static void mount_sockets(const struct builder *b)
     while (fgets(line, sizeof line, table)) {
         const char *bound = strstr(line, " /");
         line[strcspn(line, "\n")] = '\0';
-        if (bound && realpath(bound + 1, path) && is_below(path, b->copy->at) && find_entry(b, path, "", &entry) &&
+        if (bound && realpath(bound + 1, path) && is_below(path, b->from) && find_entry(b, path, "", &entry) &&
             S_ISSOCK(entry.st.st_mode) && !is_mount_point(entry.view))
             mount_read_only(&entry);
     }
@@ -252,7 +256,7 @@ static void mount_sockets(const struct builder *b)
 static bool mount_copy(struct builder *b)
 {
     struct entry top = {0};
-    if (!find_entry(b, b->copy->at, "", &top) || !make_directory(&top) || (mkdir(top.view, 0700) && errno != EEXIST))
+    if (!find_entry(b, b->from, "", &top) || !make_directory(&top) || (mkdir(top.view, 0700) && errno != EEXIST))
         return false;
     if (!has_mounts_below(b, top.source)) {
         if (mount_overlay(b, &top))
@@ -266,13 +270,13 @@ static bool mount_copy(struct builder *b)
 
 int tc_overlay_mount(const struct tc_process_mount *copy, bool is_user, struct tc_error *err)
 {
-    assert(copy->at[0] == '/' && copy->by[0] == '/');
-    struct builder b = {.copy = copy, .is_user = is_user};
+    assert(copy->by[0] == '/');
+    struct builder b = {.copy = copy, .from = copy->from ? copy->from : copy->at, .is_user = is_user};
     snprintf(b.scratch, sizeof b.scratch, "%.*s", (int)(strrchr(copy->by, '/') - copy->by), copy->by);
     int status = list_points(&b, err);
     if (status == 0 && !mount_copy(&b))
-        status = tc_error_set(err, TC_EIO, "cannot mount a copy of %s with its changes in %s: %s", copy->at, b.scratch,
-                              strerror(errno));
+        status = tc_error_set(err, TC_EIO, "cannot mount a copy of %s with its changes in %s: %s",
+                              *b.from ? b.from : "/", b.scratch, strerror(errno));
     if (status == 0 && copy->kind != TC_MOUNT_CHANGES)
         mount_sockets(&b);
     free(b.points);

@@ -9,14 +9,11 @@
 
 #include "process.h"
 
-/* The subdirectory of a mount's `by` at which its copy is mounted. */
-#define TC_OVERLAY_VIEW "view"
-
-/* Mounts the copy of `copy->at` at `copy->by`/view, in the caller's mount namespace, which must be private. The changes
- * to `at`/PATH are in `by`/changes/PATH, which must exist for the empty PATH; those of earlier calls are kept. Nothing
- * in the parent directory of `by` is copied. Unless its kind is TC_MOUNT_CHANGES, the copy also leads to the Unix
- * sockets that are bound below `at` now, in the caller's network namespace. is_user: the caller is in a user namespace
- * that turncoat made.
+/* Mounts the copy of `copy->from`, or else of `at`, at `copy->by`/view, in the caller's mount namespace, which must be
+ * private. The changes to `at`/PATH are in `by`/changes/PATH, which must exist for the empty PATH; those of earlier
+ * calls are kept. Nothing in the parent directory of `by` is copied. Unless its kind is TC_MOUNT_CHANGES, the copy also
+ * leads to the Unix sockets that are bound below `at` now, in the caller's network namespace. is_user: the caller is in
+ * a user namespace that turncoat made.
  *
  * 0; TC_EIO with the path and the reason; TC_EMEMORY. Mounts made before an error stay: leave the namespace. */
 int tc_overlay_mount(const struct tc_process_mount *copy, bool is_user, struct tc_error *err);

@@ -194,8 +194,10 @@ static bool append_mounts(struct tc_process_command *command, const struct tc_pr
 {
     bool fits = spec->mount_count <= TC_PROCESS_MOUNTS_MAX;
     for (size_t i = 0; fits && i < spec->mount_count; i++) {
-        const char kind[] = {(char)('0' + spec->mounts[i].kind), 0};
-        fits = append_string(command, kind, spec->mounts[i].at) && append_string(command, "", spec->mounts[i].by);
+        const struct tc_process_mount *one = &spec->mounts[i];
+        const char kind[] = {(char)('0' + one->kind), 0};
+        fits = append_string(command, kind, one->at) && append_string(command, "", one->by) &&
+               append_string(command, "", one->from ? one->from : one->at);
     }
     command->mount_count = (uint16_t)spec->mount_count;
     return fits;
@@ -208,6 +210,7 @@ static bool append_spec(struct tc_process_command *command, const struct tc_proc
            append_string(command, "", spec->data_dir ? spec->data_dir : "") &&
            append_string(command, "", spec->directory ? spec->directory : "") &&
            append_string(command, "", spec->stop ? spec->stop : "") && append_commands(command, spec) &&
+           append_list(command, spec->health, TC_PROCESS_ARGS_MAX, &command->health_count) &&
            append_list(command, spec->environment, TC_PROCESS_ENVIRONMENT_MAX, &command->environment_count) &&
            append_mounts(command, spec);
 }
@@ -224,6 +227,8 @@ int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_proces
         return tc_error_set(err, TC_EMEMORY, "no memory to start a process");
     command->op = TC_PROCESS_SPAWN;
     command->node = spec->node;
+    command->identity = spec->identity;
+    command->health_interval_ns = spec->health_interval_ns;
     command->has_terminal = spec->has_terminal;
     for (size_t i = 0; i < TC_PROCESS_DESCRIPTORS_MAX; i++) {
         if (offered[i] < 0)

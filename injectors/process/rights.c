@@ -3,10 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/types.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static bool write_line(const char *path, const char *text)
@@ -46,20 +47,39 @@ static int refuse(struct tc_error *err)
     return tc_error_set(err, TC_EPERMISSION, "namespaces for the replicas are not permitted here: %s", remedy);
 }
 
-int tc_rights_unshare(int namespaces, struct tc_error *err)
+/* Enters a new user namespace, in which the process has this user and group, and the other `namespaces`. */
+static bool enter_as(int namespaces, unsigned user, unsigned group)
 {
     char users[64], groups[64];
-    const unsigned user = geteuid(), group = getegid();
+    snprintf(users, sizeof users, "%u %u 1", user, geteuid());
+    snprintf(groups, sizeof groups, "%u %u 1", group, getegid());
+    return unshare(CLONE_NEWUSER | namespaces) == 0 && write_line("/proc/self/setgroups", "deny") &&
+           write_line("/proc/self/uid_map", users) && write_line("/proc/self/gid_map", groups);
+}
+
+int tc_rights_unshare(int namespaces, struct tc_error *err)
+{
     if (unshare(namespaces) == 0)
         return 0;
     if (errno != EPERM)
         return tc_error_set(err, TC_EIO, "cannot make a namespace: %s", strerror(errno));
-    if (unshare(CLONE_NEWUSER | namespaces))
-        return refuse(err);
-    snprintf(users, sizeof users, "%u %u 1", user, user);
-    snprintf(groups, sizeof groups, "%u %u 1", group, group);
-    if (!write_line("/proc/self/setgroups", "deny") || !write_line("/proc/self/uid_map", users) ||
-        !write_line("/proc/self/gid_map", groups))
-        return refuse(err);
-    return 1;
+    return enter_as(namespaces, geteuid(), getegid()) ? 1 : refuse(err);
+}
+
+bool tc_rights_become(const struct tc_process_identity *identity)
+{
+    if (setgroups(identity->group_count, identity->groups) || setgid(identity->group))
+        return enter_as(0, identity->user, identity->group);
+    /* Programs open their pipes again as /dev/stdout. A device, such as /dev/null, keeps its owner. */
+    for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++) {
+        struct stat st;
+        if (fstat(fd, &st) == 0 && (S_ISFIFO(st.st_mode) || isatty(fd)))
+            (void)!fchown(fd, identity->user, identity->group);
+    }
+    return setuid(identity->user) == 0;
+}
+
+void tc_rights_open_ports(void)
+{
+    (void)write_line("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
 }

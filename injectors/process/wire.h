@@ -14,8 +14,9 @@ enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_
  * three of a tc_process_files. */
 #define TC_PROCESS_DESCRIPTORS_MAX 5
 
-/* A command. SPAWN: `strings` holds stderr_path, data_dir, directory, stop, the arguments of each command, the
- * environment, and for each mount its kind (one digit) with `at`, then `by`; each NUL-terminated. SCRATCH: the path. */
+/* A command. SPAWN: `strings` holds stderr_path, data_dir, directory, stop, the arguments of each command and of the
+ * health check, the environment, and for each mount its kind (one digit) with `at`, then `by` and `from`; each
+ * NUL-terminated. SCRATCH: the path. */
 struct tc_process_command {
     enum tc_process_op op;
     enum tc_verb verb;
@@ -23,6 +24,9 @@ struct tc_process_command {
     uint16_t argument_count, environment_count, mount_count;
     uint16_t beside_count,
         lengths[1 + TC_PROCESS_BESIDE_MAX]; /* arguments of each command; argument_count is their sum */
+    uint16_t health_count;                  /* arguments */
+    uint64_t health_interval_ns;
+    struct tc_process_identity identity;
     bool has_terminal;
     uint16_t attached; /* bit i: descriptor i is attached */
     uint32_t string_bytes;

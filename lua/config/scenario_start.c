@@ -386,9 +386,13 @@ bool tc_start_is_due(const struct tc_start_spec *start, const struct tc_nodeset 
 void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
 {
     char full[160];
-    snprintf(full, sizeof full, "%s.start", path);
-    *start = (struct tc_start_spec){.line = tc_source_line(r->source, full, r->line)};
+    *start = (struct tc_start_spec){0};
     read_container(r, table, path, &start->container);
+    snprintf(full, sizeof full, "%s.%s", path,
+             start->container.image           ? "image"
+             : start->container.build.context ? "build"
+                                              : "start");
+    start->line = tc_source_line(r->source, full, r->line);
     read_command(r, table, path, start);
     read_beside(r, table, path, start);
     start->stop = read_text(r, table, path, "stop");

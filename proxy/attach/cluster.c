@@ -277,14 +277,18 @@ static int add_own_key(struct tc_run_nodes *nodes, const struct tc_cluster_node 
     return result;
 }
 
+int tc_run_node_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err)
+{
+    return nodes->session->protocol->has_foreign_key_files ? tc_run_foreign_key(nodes, node, err)
+                                                           : add_own_key(nodes, node, err);
+}
+
 int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     if (nodes->launch)
         return tc_launch_keys(nodes->launch, nodes->session->keys, err);
     for (uint32_t i = 0; i < nodes->session->cluster.n; i++) {
-        const struct tc_cluster_node *node = &nodes->scenario->cluster.nodes[i];
-        const int result = nodes->session->protocol->has_foreign_key_files ? tc_run_foreign_key(nodes, node, err)
-                                                                           : add_own_key(nodes, node, err);
+        const int result = tc_run_node_key(nodes, &nodes->scenario->cluster.nodes[i], err);
         if (result < 0)
             return result;
     }

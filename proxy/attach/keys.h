@@ -9,6 +9,9 @@
 /* Loads all public and the available secret keys into session->keys. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
 int tc_run_keys(struct tc_run_nodes *nodes, struct tc_error *err);
 
+/* The same for one replica of a cluster file. */
+int tc_run_node_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err);
+
 /* Adds the keys that the cluster file names to `keys`, for messages that no run has sent. Errors as tc_run_keys. */
 int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protocol *protocol, struct tc_keyring *keys,
                      struct tc_error *err);

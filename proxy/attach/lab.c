@@ -82,6 +82,15 @@ static int find_client_address(struct tc_run_lab *lab, const struct tc_cluster_s
                         spec->path, spec->nodes[0].address, spec->client_address);
 }
 
+static int add_names(struct tc_run_lab *lab, const struct tc_start_spec *start, uint32_t member, struct tc_error *err)
+{
+    const char *name = start->container.names.row;
+    int status = 0;
+    for (uint32_t i = 0; status == 0 && i < start->container.names.count; i++, name += strlen(name) + 1)
+        status = tc_lab_names_alias(&lab->names, name, &lab->endpoints[member], err);
+    return status;
+}
+
 static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *spec, struct tc_error *err)
 {
     struct tc_lab_member members[TC_LAB_MEMBERS_MAX] = {0};
@@ -90,6 +99,12 @@ static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *s
         status = find_client_address(lab, spec, err);
     for (uint32_t i = 0; i <= lab->n; i++)
         members[i].address = lab->endpoints[i];
+    for (uint32_t i = 0; status == 0 && i < lab->n; i++)
+        status = add_names(lab, &spec->nodes[i].start, i, err);
+    if (status == 0)
+        status = add_names(lab, &spec->clients, lab->n, err);
+    for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
+        status = add_names(lab, &spec->setup[i], lab->n, err);
     if (status == 0)
         status = tc_lab_open(members, lab->n + 1, &lab->lab, err);
     return status < 0 ? status : tc_lab_names_write(&lab->names, tc_commands_scratch(lab->commands), err);
@@ -255,7 +270,7 @@ int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *addre
 
 /* ---- processes ---- */
 
-static int start_process(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
+int tc_run_lab_start_node(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
     struct tc_run_lab *lab = nodes->lab;
     int user_fd = -1, net_fd = -1;
@@ -268,17 +283,8 @@ const char *tc_run_lab_scratch(const struct tc_run_lab *lab)
     return tc_commands_scratch(lab->commands);
 }
 
-int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err)
-{
-    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
-    int status = 0;
-    for (uint16_t node = 0; status == 0 && node < spec->cluster.n; node++)
-        status = start_process(nodes, node, err);
-    return status;
-}
-
 int tc_run_lab_start_clients(void *self, struct tc_error *err)
 {
     struct tc_run_nodes *nodes = self;
-    return nodes->scenario->cluster.clients.argument_count > 0 ? start_process(nodes, TC_CLIENT_FIRST, err) : 0;
+    return nodes->scenario->cluster.clients.argument_count > 0 ? tc_run_lab_start_node(nodes, TC_CLIENT_FIRST, err) : 0;
 }

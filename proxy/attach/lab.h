@@ -60,7 +60,17 @@ int tc_run_lab_socket(void *nodes, uint16_t node, const struct tc_endpoint *addr
 /* The directory with the replicas' changes, which the supervisor removes at the end. */
 const char *tc_run_lab_scratch(const struct tc_run_lab *lab);
 
-/* Starts the replicas. */
+/* How long the replicas may take to be ready, and each step of `setup` to end. */
+uint64_t tc_run_lab_timeout_ns(const struct tc_run_nodes *nodes);
+
+/* Runs the steps of `setup`, in the clients' network. Call it once the supervisor runs, before anything else reads its
+ * events. TC_EUNREACHABLE with the step's last output; errors of tc_commands_start and tc_commands_end_step. */
+int tc_run_lab_setup(struct tc_run_nodes *nodes, struct tc_error *err);
+
+/* Starts one process, as tc_commands_start. */
+int tc_run_lab_start_node(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err);
+
+/* Starts the replicas whose `after` holds and that were not started before. */
 int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err);
 
 /* The clients' command follows when all are ready: ready.c. {0} for a cluster without commands. */

@@ -3,7 +3,9 @@
 #define _GNU_SOURCE
 #include "processes.h"
 
+#include "lab.h"
 #include "proxy/base/names.h"
+#include "proxy/cluster/commands.h"
 #include "proxy/net/loop.h"
 #include "settings.h"
 #include "twins.h"
@@ -122,8 +124,8 @@ int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
 /* True if turncoat starts the replicas by their commands, and knows the directory with the state of none. */
 static bool lacks_data(const struct tc_run_nodes *nodes)
 {
-    for (uint32_t node = 0; node < nodes->session->cluster.n; node++)
-        if (nodes->scenario->cluster.nodes[node].start.data[0])
+    for (uint16_t node = 0; tc_run_has_commands(nodes) && node < nodes->session->cluster.n; node++)
+        if (tc_commands_can_wipe(tc_run_lab_commands(nodes->lab), node))
             return false;
     return tc_run_has_commands(nodes);
 }

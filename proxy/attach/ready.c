@@ -1,7 +1,10 @@
-/* Whether the replicas that were started by commands are ready: each listens on a port, answers over HTTP, or has
- * printed a text. */
+/* Whether the replicas that were started by commands are ready: each listens on a port, answers over HTTP, has
+ * printed a text, or passes its health check. */
 #define _GNU_SOURCE
+#include "keys.h"
 #include "lab.h"
+#include "proxy/base/nodeset.h"
+#include "proxy/cluster/commands.h"
 #include "proxy/live/start.h"
 #include "proxy/sockets/processes.h"
 
@@ -21,12 +24,14 @@
 /* There is one run at a time. */
 static struct watch {
     int pid;      /* 0: not started yet */
-    bool is_done; /* it was ready */
-    int http_fd;  /* a question under way; 0: none */
+    bool is_done; /* it has printed its text */
+    bool is_started;
+    int http_fd; /* a question under way; 0: none */
 } watches[TC_REPLICAS_MAX];
+static struct tc_nodeset ready_replicas;
 static uint64_t udp_since_ns; /* when a replica first had its port for UDP alone; 0: none had */
 
-static uint64_t get_timeout_ns(const struct tc_run_nodes *nodes)
+uint64_t tc_run_lab_timeout_ns(const struct tc_run_nodes *nodes)
 {
     const uint64_t given_ns = nodes->scenario->cluster.ready_timeout_ns;
     const uint64_t slow_ns = 3 * nodes->scenario->cluster.start_time_ns;
@@ -62,7 +67,8 @@ static void check_line(void *self, uint16_t node, struct tc_slice line)
     const struct tc_run_nodes *nodes = self;
     if (node >= nodes->session->cluster.n || watches[node].is_done)
         return;
-    const char *text = nodes->scenario->cluster.nodes[node].start.ready;
+    const struct tc_start_spec *start = &nodes->scenario->cluster.nodes[node].start;
+    const char *text = start->healthy.count > 0 && !start->ready[0] ? TC_PROCESS_HEALTHY : start->ready;
     for (size_t at = 0; text[0] && text[0] != '/' && at < line.len && !watches[node].is_done; at++)
         watches[node].is_done = line.data[at] == (uint8_t)text[0] && is_text_at(line, at, text);
 }
@@ -128,7 +134,7 @@ static void describe_ports(uint16_t node, char text[static 200])
 /* Replicas that have both UDP and TCP may open the UDP socket first, so that one counts only after a while. */
 static bool check_port(const struct tc_run_nodes *nodes, uint16_t node, uint16_t port, char text[static 200])
 {
-    const uint64_t now_ns = tc_live_now_ns(nodes->live), timeout_ns = get_timeout_ns(nodes);
+    const uint64_t now_ns = tc_live_now_ns(nodes->live), timeout_ns = tc_run_lab_timeout_ns(nodes);
     struct ports ports;
     read_ports(node, false, NULL, &ports);
     if (has_port(&ports, port)) {
@@ -230,6 +236,10 @@ static bool check_replica(struct tc_run_nodes *nodes, uint16_t node, char text[s
         snprintf(text, 200, "it did not print \"%.150s\"", start->ready);
         return false;
     }
+    if (start->healthy.count > 0 && !start->ready_port) {
+        snprintf(text, 200, "its health check did not succeed");
+        return false;
+    }
     return check_port(nodes, node, start->ready_port ? start->ready_port : get_port(nodes, node), text);
 }
 
@@ -241,15 +251,68 @@ static void check_udp(struct tc_run_nodes *nodes, uint16_t node)
         tc_live_start_mark_udp(nodes->live, node);
 }
 
+int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err)
+{
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    int status = 0;
+    for (uint16_t node = 0; status == 0 && node < spec->cluster.n; node++) {
+        if (watches[node].is_started || !tc_start_is_due(&spec->nodes[node].start, &ready_replicas))
+            continue;
+        watches[node].is_started = true;
+        status = tc_run_lab_start_node(nodes, node, err);
+    }
+    return status;
+}
+
+/* A key that the machine lacks may be among the replica's own files by now. */
+static int read_late_key(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
+{
+    struct tc_cluster_node inside = nodes->scenario->cluster.nodes[node];
+    const char *given = nodes->scenario->cluster.nodes[node].key, *field = strchrnul(given, '#');
+    char path[TC_PATH_MAX];
+    if (!*given || !nodes->key_missing.code || tc_keyring_has_secret(nodes->session->keys, node))
+        return 0;
+    inside.key[field - given] = '\0';
+    tc_commands_inner_path(tc_run_lab_commands(nodes->lab), node, inside.key, path);
+    snprintf(inside.key, sizeof inside.key, "/proc/%d/root%s%s", watches[node].pid, path, field);
+    return tc_run_node_key(nodes, &inside, err);
+}
+
+static void mark_ready(struct tc_run_nodes *nodes, uint16_t node)
+{
+    struct tc_error err = {0};
+    tc_nodeset_add(&ready_replicas, node);
+    if (read_late_key(nodes, node, &err) < 0 || tc_run_lab_start(nodes, &err) < 0)
+        tc_live_abort(nodes->live, &err);
+}
+
+/* True if a replica waits for this one, or its key is still to be read. */
+static bool is_awaited(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    for (uint32_t other = 0; other < nodes->session->cluster.n; other++)
+        if (tc_nodeset_has(&nodes->scenario->cluster.nodes[other].start.after, node))
+            return true;
+    return nodes->key_missing.code != 0;
+}
+
+/* Names the first replica that runs and is not ready. Those after it are looked at only if they are awaited. */
 static bool check_all(void *self, uint16_t *node, char text[static 200])
 {
     struct tc_run_nodes *nodes = self;
-    for (*node = 0; *node < nodes->session->cluster.n; ++*node) {
-        struct watch *watch = &watches[*node];
-        watch->is_done = watch->is_done || check_replica(nodes, *node, text);
-        if (!watch->is_done)
-            return false;
+    char unused[200];
+    bool is_named = false;
+    for (uint16_t id = 0; id < nodes->session->cluster.n; id++) {
+        if (tc_nodeset_has(&ready_replicas, id) || (is_named && !is_awaited(nodes, id)))
+            continue;
+        if (watches[id].is_done || check_replica(nodes, id, is_named ? unused : text)) {
+            mark_ready(nodes, id);
+        } else if (!is_named) {
+            *node = id;
+            is_named = watches[id].is_started;
+        }
     }
+    if (tc_nodeset_count(&ready_replicas) < nodes->session->cluster.n)
+        return false;
     for (uint32_t other = 0; other < nodes->session->cluster.n; other++)
         check_udp(nodes, (uint16_t)other);
     return true;
@@ -258,9 +321,10 @@ static bool check_all(void *self, uint16_t *node, char text[static 200])
 struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes)
 {
     memset(watches, 0, sizeof watches);
+    ready_replicas = (struct tc_nodeset){0};
     udp_since_ns = 0;
     if (!tc_run_has_commands(nodes))
         return (struct tc_live_starting){0};
     return (struct tc_live_starting){nodes,     record_process,           check_line,
-                                     check_all, tc_run_lab_start_clients, get_timeout_ns(nodes)};
+                                     check_all, tc_run_lab_start_clients, tc_run_lab_timeout_ns(nodes)};
 }

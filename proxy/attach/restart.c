@@ -95,6 +95,8 @@ static int start_again(void *self, uint16_t node, struct tc_error *err)
     const char *log = nodes->logs[node];
     struct start start = {.log = log[0] && !tc_is_pattern(log) ? log : "/dev/null",
                           .user = &tc_run_process(nodes, node)->user};
+    if (tc_start_has_image(how) || how->container.entrypoint.count > 0)
+        return tc_error_set(err, TC_EUNSUPPORTED, "an image is started only in a laboratory");
     find_home(&start);
     tc_start_list(how->command, how->argument_count, start.arguments);
     tc_start_list(how->environment, how->environment_count, start.environment);

@@ -4,6 +4,7 @@
 #include "command.h"
 #include "proxy/cluster/open.h"
 #include "proxy/cluster/program.h"
+#include "proxy/images/images.h"
 #include "proxy/run/tally.h"
 #include "sweep.h"
 
@@ -157,6 +158,8 @@ static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, stru
                             "--bug expects turncoat's own reference replicas; this cluster has other programs");
     if (*bug)
         snprintf(scenario->cluster.bug, sizeof scenario->cluster.bug, "%s", bug);
+    if (!tc_arguments_has(a, TC_OPTION_INTERCEPT) && tc_images_resolve(&scenario->cluster, err) < 0)
+        return err->code;
     return tc_arguments_has(a, TC_OPTION_PROGRAM)
                ? tc_cluster_program(&scenario->cluster, a->values[TC_OPTION_PROGRAM], err)
                : 0;

@@ -6,10 +6,12 @@
 #include "injectors/process/process.h"
 #include "lua/config/scenario.h"
 
+#define TC_SETUP_FIRST (TC_NODES_MAX - TC_SETUP_MAX) /* the number of the first step of `setup` as a node */
+
 struct tc_commands;
 
-/* Finds the directories and makes room for their changes. TC_EUSAGE with file and line: a directory does not exist;
- * TC_EIO, TC_EMEMORY. */
+/* Call tc_images_resolve first. Finds the directories and makes room for their changes. TC_EUSAGE with file and line: a
+ * directory does not exist; TC_EIO, TC_EMEMORY. */
 int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands **out, struct tc_error *err);
 
 /* Where turncoat finds the log of replica `node` if that writes it itself. It begins empty, as do all files that match
@@ -17,11 +19,24 @@ int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands *
 int tc_commands_log(const struct tc_commands *commands, uint16_t node, char out[static TC_PATH_MAX],
                     struct tc_error *err);
 
-/* Starts one process: a replica, or TC_CLIENT_FIRST for the clients' command. It enters the namespaces, if there are
+/* Starts one process: a replica, a step of `setup`, or TC_CLIENT_FIRST for the clients' command. It enters the
+ * namespaces, if there are
  * (-1: none), where the files "hosts" and "resolv.conf" of the scratch directory are those of /etc. user_fd must
  * be the same in each call. The first call mounts the shared copies, and has the errors of tc_mounts_open. */
 int tc_commands_start(struct tc_commands *commands, struct tc_supervisor *supervisor, uint16_t node, int user_fd,
                       int net_fd, struct tc_error *err);
+
+/* After the step of `setup` with this node's number has ended: gives the processes that follow what it has written in
+ * its directories. TC_ELIMIT: more than 1 GiB; TC_EIO with the path. */
+int tc_commands_end_step(struct tc_commands *commands, uint16_t step, struct tc_error *err);
+
+/* The absolute path at which the node sees a file that the cluster file names. A path in the source of one of its
+ * mounts leads to that mount. In an image, another relative path begins at the working directory. */
+void tc_commands_inner_path(const struct tc_commands *commands, uint16_t node, const char *named,
+                            char out[static TC_PATH_MAX]);
+
+/* True if the replica has `data` or a volume of its own. */
+bool tc_commands_can_wipe(const struct tc_commands *commands, uint16_t node);
 
 /* Copies what the replica has written so far, and the temporary directories, for a second process that shares no file
  * with the others. Once for each replica. is_wiped: its `data` was wiped. TC_ELIMIT: more than 1 GiB; TC_EIO with the

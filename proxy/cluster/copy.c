@@ -1,9 +1,13 @@
 #define _GNU_SOURCE
 #include "copy.h"
 
+#include "injectors/process/paths.h"
+#include "injectors/process/process.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -79,6 +83,11 @@ static bool make_entry(const FTSENT *entry, const char *to, uint64_t *room_bytes
     const struct stat *st = entry->fts_statp;
     if (!take_room(room_bytes, ENTRY_BYTES))
         return false;
+    if (unlink(to) && errno == EISDIR) {
+        if (entry->fts_info == FTS_D)
+            return true;
+        tc_process_remove_directory(to);
+    }
     switch (entry->fts_info) {
     case FTS_D:
         return mkdir(to, S_IRWXU) == 0;
@@ -116,6 +125,11 @@ int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, stru
     char root[PATH_MAX], path[PATH_MAX];
     char *const roots[] = {root, NULL};
     (void)snprintf(root, sizeof root, "%s", from);
+    (void)snprintf(path, sizeof path, "%s", to);
+    const int parent = tc_path_make(AT_FDCWD, dirname(path), true);
+    if (parent < 0)
+        return tc_error_set(err, TC_EIO, "cannot copy %s to %s: %s", from, to, strerror(errno));
+    close(parent);
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
     if (!walk)
         return tc_error_set(err, TC_EIO, "cannot copy %s: %s", from, strerror(errno));

@@ -5,7 +5,8 @@
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 
-/* Copies the directory `from` to `to`, which must not exist, with permissions, times, extended attributes, holes, the
+/* Copies the directory or file `from` to `to`, whose parents are made and must be no links. Directories that exist are
+ * merged, and other entries replaced. It copies with permissions, times, extended attributes, holes, the
  * marks of removed files and, for root, owners. Sockets and entries that vanish meanwhile are left out; hard links
  * become separate files. The bytes of data are taken from *room_bytes. TC_ELIMIT: that is used up; TC_EIO with the
  * path. What was copied before an error stays. */

@@ -36,8 +36,11 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
                             info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
     if (!needs_keys(checks))
         return 0;
+    /* A replica that turncoat starts may still make its key; tc_run_traitor_keys checks that. */
+    const bool may_come = tc_run_has_commands(checks->nodes) && checks->nodes->key_missing.code;
     for (uint32_t node = 0; node < checks->session->cluster.n; node++)
-        if (tc_keyring_has_secret(checks->session->keys, node))
+        if (tc_keyring_has_secret(checks->session->keys, node) ||
+            (may_come && checks->scenario->cluster.nodes[node].key[0]))
             return 0;
     return tc_error_set(err, TC_EKEY,
                         "attack '%s' needs the secret keys of its traitors, but no replica's key is available: %s%s%s",

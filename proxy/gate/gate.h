@@ -59,6 +59,11 @@ void tc_gate_describe_replicas(const struct tc_gate_request *request, const stru
 void tc_gate_describe_own(const char *protocol, const char *bug, const char *world, char *text, size_t size);
 /* Whether the case's runs must take place alone: they measure real time, or all keep their state in one `data_dir`. */
 bool tc_gate_is_exclusive(const struct tc_gate_request *request, const struct tc_suite_case *what);
+
+/* Builds and unpacks the images of the case's cluster, once for all runs. Sets *note, if it is NULL, to that of
+ * tc_images_note. Errors as tc_images_resolve. */
+int tc_gate_prepare_images(const struct tc_gate_request *request, const struct tc_suite_case *what, const char **note,
+                           struct tc_error *err);
 /* Finds out whether request->against has the same bytes as the program of each of the case's replicas. TC_EUSAGE: it
  * cannot take the place of that program, or the program's file is not found; errors of loading the cluster. */
 int tc_gate_check_against(const struct tc_gate_request *request, const struct tc_suite_case *what, bool *is_identical,

@@ -30,6 +30,7 @@ static int add_runs(const struct tc_gate_request *request, uint32_t at, struct t
 int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err)
 {
     int status = 0;
+    const char *images_note = NULL;
     result->cases = calloc(request->case_count + 1, sizeof *result->cases);
     if (!result->cases)
         return tc_error_set(err, TC_EMEMORY, "out of memory");
@@ -40,12 +41,16 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
         snprintf(result->cases[i].protocol, sizeof result->cases[i].protocol, "%s", c->protocol);
         if (tc_gate_count_planned(request, i) == 0)
             continue;
+        if (tc_gate_prepare_images(request, c, &images_note, err) < 0)
+            return err->code;
         const bool has_jobs = c->is_probe || c->is_hunt;
         result->cases[i].is_exclusive = has_jobs || tc_gate_is_exclusive(request, c);
         result->cases[i].file = tc_script_is_path(c->entry->scenario) ? c->entry->scenario : NULL;
         if (!has_jobs)
             tc_gate_describe_replicas(request, c, result->cases[i].whose, sizeof result->cases[i].whose);
     }
+    if (images_note)
+        tc_gate_note(result, "%s", images_note);
     for (uint32_t i = 0; i < request->suite->note_count; i++)
         tc_gate_note(result, "%s", request->suite->notes[i]);
     for (int real_time = 0; real_time < 2; real_time++)

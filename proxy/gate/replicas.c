@@ -6,6 +6,7 @@
 #include "proxy/cluster/open.h"
 #include "proxy/cluster/program.h"
 #include "proxy/driver/launcher.h"
+#include "proxy/images/images.h"
 #include "reference/registry.h"
 
 #include <stdio.h>
@@ -20,7 +21,23 @@ static struct tc_cluster_spec *load_cluster(const struct tc_gate_request *reques
         return NULL;
     if (c->entry->cluster[0] && tc_cluster_replace(request->library, c->entry->cluster, false, &scenario, err) < 0)
         return NULL;
-    return &scenario.cluster;
+    return tc_images_resolve(&scenario.cluster, err) < 0 ? NULL : &scenario.cluster;
+}
+
+int tc_gate_prepare_images(const struct tc_gate_request *request, const struct tc_suite_case *what, const char **note,
+                           struct tc_error *err)
+{
+    static struct tc_scenario scenario;
+    struct tc_error ignored = {0}; /* the runs report it */
+    const char *file = what->entry->cluster;
+    if (!what->world->has_processes ||
+        (*file ? tc_cluster_open(request->library, file, false, &scenario.cluster, &ignored)
+               : tc_scenario_load(request->library, what->scenario, &scenario, &ignored)) < 0)
+        return 0;
+    const int status = tc_images_resolve(&scenario.cluster, err);
+    if (!*note)
+        *note = tc_images_note(&scenario.cluster);
+    return status;
 }
 
 /* NULL: the replicas of a reference cluster are turncoat itself. */

@@ -52,6 +52,26 @@ int tc_lab_names_find(struct tc_lab_names *names, const char *text, struct tc_en
     return tc_endpoint_parse(numeric, out, err);
 }
 
+int tc_lab_names_alias(struct tc_lab_names *names, const char *name, const struct tc_endpoint *address,
+                       struct tc_error *err)
+{
+    for (size_t i = 0; i < names->count; i++)
+        if (strcmp(names->hosts[i], name) == 0)
+            return 0;
+    if (names->alias_count == TC_LAB_ALIASES_MAX)
+        return tc_error_set(err, TC_ELIMIT, "names: expected at most %d in a cluster", TC_LAB_ALIASES_MAX);
+    names->aliases[names->alias_count++] = (struct tc_lab_alias){name, address};
+    return 0;
+}
+
+static void write_alias(FILE *file, const struct tc_lab_alias *alias)
+{
+    char text[TC_ENDPOINT_TEXT_MAX];
+    tc_endpoint_text(alias->address, text);
+    const char *host = text + (text[0] == '[');
+    fprintf(file, "%.*s %s\n", (int)strcspn(host, host == text ? ":" : "]"), host, alias->name);
+}
+
 /* Programs look up the machine's own name, too. */
 static void copy_machine_hosts(FILE *file)
 {
@@ -89,6 +109,8 @@ int tc_lab_names_write(const struct tc_lab_names *names, const char *directory, 
         format_address(i, address);
         fprintf(hosts, "%s %s\n", address, names->hosts[i]);
     }
+    for (size_t i = 0; i < names->alias_count; i++)
+        write_alias(hosts, &names->aliases[i]);
     copy_machine_hosts(hosts);
     const int status = close_file(hosts, path, err);
     FILE *resolver = status == 0 ? create_file(directory, "resolv.conf", path, err) : NULL;

@@ -9,6 +9,7 @@
 #include "proxy/attach/tls.h"
 #include "proxy/diagnose/follow.h"
 #include "proxy/diagnose/links.h"
+#include "proxy/images/images.h"
 
 #include "proxy/base/nodeset.h"
 
@@ -34,9 +35,9 @@ static int open_processes(struct tc_run *run, struct tc_error *err)
         snprintf(run->dir, sizeof run->dir, "%s", tc_run_lab_scratch(run->nodes.lab));
     if (result == 0 && (run->scenario->cluster.start || has_commands)) {
         result = tc_supervisor_start(&run->nodes.supervisor, err);
-        return result < 0 || !has_commands
-                   ? result
-                   : tc_supervisor_scratch(run->nodes.supervisor, tc_run_lab_scratch(run->nodes.lab), err);
+        if (result == 0 && has_commands)
+            result = tc_supervisor_scratch(run->nodes.supervisor, tc_run_lab_scratch(run->nodes.lab), err);
+        return result == 0 && has_commands ? tc_run_lab_setup(&run->nodes, err) : result;
     }
     if (result == 0)
         result = tc_run_places(&run->nodes, err);
@@ -342,6 +343,8 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 {
     struct tc_metrics_now now;
     tc_metrics_now(run->session.metrics, info->duration_ns, &now);
+    if (tc_images_note(&run->scenario->cluster))
+        tc_run_note(info, TC_NOTE_NO_ENGINE, tc_images_note(&run->scenario->cluster));
     if (tc_run_has_commands(&run->nodes) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
         !info->error[0] && !tc_protocol_expects_decisions(run->session.protocol))
         tc_run_note(info, TC_NOTE_NO_LOAD,

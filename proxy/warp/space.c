@@ -99,7 +99,7 @@ static int compare_texts(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* These describe the shell and its terminal. Even their length would move a program's memory. */
+/* These describe the shell and its terminal, or the command. Even their length would move a program's memory. */
 static bool is_shells(const char *variable)
 {
     static const char *const prefixes[] = {"_=",
@@ -125,7 +125,8 @@ static bool is_shells(const char *variable)
                                            "SUDO_COMMAND=",
                                            "XDG_SESSION_ID=",
                                            "GPG_TTY=",
-                                           "NO_COLOR="};
+                                           "NO_COLOR=",
+                                           "TURNCOAT_IMAGES="};
     for (size_t i = 0; i < COUNT(prefixes); i++)
         if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0)
             return true;

@@ -1,0 +1,59 @@
+#define _GNU_SOURCE
+#include "health.h"
+
+#include "process.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#define SECOND_NS     UINT64_C(1000000000)
+#define FIRST_WAIT_NS (SECOND_NS / 10)
+#define TRY_S         10 /* after which a command that hangs is ended */
+
+/* The exit code, as a shell gives it. */
+static int try_command(char *const *arguments)
+{
+    int status;
+    const pid_t pid = fork();
+    if (pid == 0) {
+        const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+        alarm(TRY_S);
+        if (null >= 0 && dup2(null, STDOUT_FILENO) >= 0 && dup2(null, STDERR_FILENO) >= 0)
+            execvp(arguments[0], arguments);
+        _exit(127);
+    }
+    if (pid < 0 || waitpid(pid, &status, 0) < 0)
+        return 126;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+static void repeat_command(char *const *arguments, uint64_t interval_ns)
+{
+    int last = -1;
+    for (uint64_t wait_ns = FIRST_WAIT_NS; last != 0; wait_ns *= 2) {
+        wait_ns = wait_ns < interval_ns ? wait_ns : interval_ns;
+        nanosleep(&(struct timespec){(time_t)(wait_ns / SECOND_NS), (long)(wait_ns % SECOND_NS)}, NULL);
+        const int code = try_command(arguments);
+        if (code != 0 && code != last)
+            dprintf(STDERR_FILENO, "turncoat: the health check ended with exit code %d%s\n", code,
+                    code == 127 ? ": its program was not found" : "");
+        last = code;
+    }
+    dprintf(STDERR_FILENO, TC_PROCESS_HEALTHY "\n");
+}
+
+/* It forks twice, so that the node's program has no child that it does not know. */
+void tc_process_health_start(char *const *arguments, uint64_t interval_ns)
+{
+    const pid_t pid = fork();
+    if (pid == 0) {
+        if (fork() == 0)
+            repeat_command(arguments, interval_ns);
+        _exit(0);
+    }
+    if (pid > 0)
+        waitpid(pid, NULL, 0);
+}

@@ -1,0 +1,318 @@
+/* Completes the entries of a process from its image, or without an engine from its Dockerfile. */
+#define _GNU_SOURCE
+#include "internal.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+/* ---- texts ---- */
+
+/* Texts in a row, while they are collected. */
+struct row {
+    char bytes[TC_COMMAND_MAX];
+    size_t used; /* more than there is room for: it has overflowed */
+    uint32_t count;
+};
+
+static void add_joined(struct row *row, const char *first, const char *between, const char *last)
+{
+    const size_t room = row->used < sizeof row->bytes ? sizeof row->bytes - row->used : 0;
+    row->used += (size_t)snprintf(room ? row->bytes + row->used : NULL, room, "%s%s%s", first, between, last) + 1;
+    row->count++;
+}
+
+static void add_texts(struct row *row, struct tc_texts texts)
+{
+    for (; texts.count > 0; texts.count--, texts.row += strlen(texts.row) + 1)
+        add_joined(row, texts.row, "", "");
+}
+
+static void add_list(struct row *row, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        add_joined(row, tc_image_text(json_array_get(list, i)), "", "");
+}
+
+static int keep_row(const struct row *row, const char *what, const char **kept, uint32_t *count, struct tc_error *err)
+{
+    if (row->used > sizeof row->bytes || row->count >= TC_COMMAND_WORDS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "%s: expected less than %d bytes in %d texts, found more", what,
+                            TC_COMMAND_MAX, TC_COMMAND_WORDS_MAX);
+    *kept = tc_start_keep(row->bytes, row->used);
+    *count = *kept ? row->count : 0;
+    return *kept ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for %s", what);
+}
+
+/* Sets *kept, unless it is set or the text is empty. */
+static int keep_default(const char *text, const char **kept, struct tc_error *err)
+{
+    if (*kept || !*text)
+        return 0;
+    if (strlen(text) >= TC_PATH_MAX)
+        return tc_error_set(err, TC_EUSAGE, "%.60s…: expected less than %d bytes", text, TC_PATH_MAX);
+    *kept = tc_start_keep(text, strlen(text) + 1);
+    return *kept ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for %s", text);
+}
+
+static void set_variable(json_t *variables, const char *pair)
+{
+    const size_t len = strcspn(pair, "=");
+    if (pair[len])
+        json_object_setn_new_nocheck(variables, pair, len, json_string_nocheck(pair + len + 1));
+}
+
+static void set_variables(json_t *variables, struct tc_texts pairs)
+{
+    for (; pairs.count > 0; pairs.count--, pairs.row += strlen(pairs.row) + 1)
+        set_variable(variables, pairs.row);
+}
+
+/* ---- settings ---- */
+
+/* An entrypoint of the cluster file also cancels the image's command. */
+static int set_command(struct tc_start_spec *start, const json_t *settings, struct tc_error *err)
+{
+    const struct tc_texts entrypoint = start->container.entrypoint;
+    struct row row = {0};
+    if (!entrypoint.row)
+        add_list(&row, json_object_get(settings, "Entrypoint"));
+    else if (entrypoint.row[0])
+        add_texts(&row, entrypoint);
+    if (start->command)
+        add_texts(&row, (struct tc_texts){start->argument_count, start->command});
+    else if (!entrypoint.row)
+        add_list(&row, json_object_get(settings, "Cmd"));
+    if (row.count > 0)
+        return keep_row(&row, "the command", &start->command, &start->argument_count, err);
+    return tc_error_set(
+        err, TC_EUSAGE, "%s",
+        start->container.root
+            ? "it has no command: give one"
+            : "neither docker nor podman works here, and no command is known: start one of them, name an archive of "
+              "'docker save' as the image, or give a command for this machine's programs");
+}
+
+/* The machine's folders follow those that were meant for the image. */
+static void extend_path(json_t *variables)
+{
+    const char *own = tc_image_text(json_object_get(variables, "PATH")), *machine = getenv("PATH");
+    own += strspn(own, ":");
+    const char *between = *own && own[strlen(own) - 1] != ':' ? ":" : "";
+    json_object_set_new(variables, "PATH",
+                        json_sprintf("%s%s%s:" TC_IMAGES_PROGRAMS, own, between, machine ? machine : DEFAULT_PATH));
+}
+
+static int set_environment(struct tc_start_spec *start, const json_t *settings, struct tc_error *err)
+{
+    const struct tc_container_spec *container = &start->container;
+    const json_t *list = json_object_get(settings, "Env");
+    struct tc_process_identity identity;
+    struct row row = {0};
+    char home[TC_PATH_MAX];
+    if (container->root && tc_images_find_user(container->root, container->user, &identity, home, err) < 0)
+        return TC_EUSAGE;
+    json_t *variables =
+        container->root ? json_pack("{ss so}", "PATH", DEFAULT_PATH, "HOME", json_string_nocheck(home)) : json_object();
+    for (size_t i = 0; i < json_array_size(list); i++)
+        set_variable(variables, tc_image_text(json_array_get(list, i)));
+    json_object_update(variables, json_object_get(settings, "Variables"));
+    set_variables(variables, (struct tc_texts){start->environment_count, start->environment});
+    if (!container->root)
+        extend_path(variables);
+    for (void *at = json_object_iter(variables); at; at = json_object_iter_next(variables, at))
+        add_joined(&row, json_object_iter_key(at), "=", tc_image_text(json_object_iter_value(at)));
+    json_decref(variables);
+    return keep_row(&row, "the environment", &start->environment, &start->environment_count, err);
+}
+
+static int apply_settings(struct tc_start_spec *start, const json_t *settings, struct tc_error *err)
+{
+    struct tc_container_spec *container = &start->container;
+    json_t *volumes = json_object_get(settings, "Volumes");
+    struct row row = {0};
+    for (void *at = json_object_iter(volumes); at; at = json_object_iter_next(volumes, at))
+        add_joined(&row, "", "/", json_object_iter_key(at));
+    if (keep_row(&row, "the volumes", &container->volumes.row, &container->volumes.count, err) < 0 ||
+        keep_default(tc_image_text(json_object_get(settings, "WorkingDir")), &container->workdir, err) < 0 ||
+        keep_default(tc_image_text(json_object_get(settings, "User")), &container->user, err) < 0)
+        return err->code;
+    if (!container->workdir && (container->root || container->copies.count > 0))
+        container->workdir = "/";
+    if (!container->root) /* the machine does not have the image's users */
+        container->user = NULL;
+    else if (!container->user)
+        container->user = "0";
+    return set_environment(start, settings, err);
+}
+
+/* ---- without an engine ---- */
+
+static bool is_directory(const char *path)
+{
+    struct stat st;
+    return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+/* A source that does not exist is left out: the command may not need it. */
+static void add_copy(struct row *row, const char *context, const char *source, const char *target, const char *workdir)
+{
+    char pattern[3 * PATH_MAX], real[PATH_MAX];
+    glob_t matches = {0};
+    size_t len = 0;
+    for (const char *at = context; *at; at++)
+        len += (size_t)snprintf(pattern + len, 3, "%s%c", strchr("*?[\\", *at) ? "\\" : "", *at);
+    snprintf(pattern + len, sizeof pattern - len, "/%s", source);
+    (void)glob(pattern, 0, NULL, &matches);
+    const bool is_folder = strspn(basename(target), ".") == strlen(basename(target)) || matches.gl_pathc > 1 ||
+                           strcmp(target, workdir) == 0 || is_directory(target);
+    for (size_t i = 0; i < matches.gl_pathc; i++) {
+        if (!realpath(matches.gl_pathv[i], real))
+            continue;
+        add_joined(row, real, "", "");
+        add_joined(row, target, "/", is_folder && !is_directory(real) ? basename(matches.gl_pathv[i]) : "");
+    }
+    globfree(&matches);
+}
+
+static int read_dockerfile(struct tc_container_spec *container, const char *context, const char *path,
+                           json_t **settings, struct tc_error *err)
+{
+    struct tc_error mistake = {0};
+    struct row row = {0};
+    size_t len;
+    char *text = tc_image_read(AT_FDCWD, path, &len, err);
+    if (!text)
+        return TC_EUSAGE;
+    json_t *args = json_object();
+    set_variables(args, container->build.args);
+    const int status = tc_dockerfile_read((struct tc_slice){(const uint8_t *)text, len}, container->build.target, args,
+                                          settings, &mistake);
+    json_decref(args);
+    free(text);
+    if (status < 0)
+        return tc_error_set(err, status, "%s:%s", path, mistake.text);
+    const json_t *copies = json_object_get(*settings, "Copies");
+    for (size_t i = 0; i < json_array_size(copies); i++) {
+        const json_t *pair = json_array_get(copies, i);
+        add_copy(&row, context, tc_image_text(json_array_get(pair, 0)), tc_image_text(json_array_get(pair, 1)),
+                 tc_image_text(json_object_get(*settings, "WorkingDir")));
+    }
+    return keep_row(&row, "the paths of COPY", &container->copies.row, &container->copies.count, err);
+}
+
+/* ---- finding the image ---- */
+
+static void join_path(const char *folder, const char *name, char out[static PATH_MAX])
+{
+    snprintf(out, PATH_MAX, "%s%s%s", *name == '/' ? "" : folder, *name == '/' ? "" : "/", name);
+}
+
+/* True if `image` is "PATH" or "PATH:TAG". A project often has a folder or a program with the name of its image. */
+static bool find_file(const char *folder, const char *image, struct tc_image_source *source)
+{
+    char name[TC_PATH_MAX], path[PATH_MAX], marker[PATH_MAX];
+    join_path(folder, image, path);
+    const size_t len = access(path, F_OK) == 0 ? strlen(image) : strcspn(image, ":");
+    snprintf(name, sizeof name, "%.*s", (int)len, image);
+    join_path(folder, name, path);
+    join_path(path, "oci-layout", marker);
+    const char *ending = strrchr(basename(name), '.');
+    const bool is_archive = ending && (strcmp(ending, ".tar") == 0 || access(path, F_OK) == 0);
+    if (*name != '.' && *name != '/' && !is_archive && access(marker, F_OK))
+        return false;
+    memcpy(source->path, path, sizeof path);
+    source->tag = image[len] ? image + len + 1 : "";
+    return true;
+}
+
+static int build_image(const char *folder, struct tc_container_spec *container, struct tc_image_built *built,
+                       json_t **settings, struct tc_error *err)
+{
+    char path[PATH_MAX], context[PATH_MAX], dockerfile[PATH_MAX];
+    join_path(folder, container->build.context, path);
+    if (!realpath(path, context))
+        return tc_error_set(err, TC_EUSAGE, "expected a folder at %s: %s", path, strerror(errno));
+    join_path(context, container->build.dockerfile, path);
+    if (!realpath(path, dockerfile))
+        return tc_error_set(err, TC_EUSAGE, "expected a Dockerfile at %s: %s", path, strerror(errno));
+    const int status = tc_image_engine_build(container, context, dockerfile, built, err);
+    return status < 0 || built->engine[0] ? status : read_dockerfile(container, context, dockerfile, settings, err);
+}
+
+static int find_image(const char *file, struct tc_container_spec *container, json_t **settings, struct tc_error *err)
+{
+    struct tc_image_source source = {.tag = ""};
+    char folder[TC_PATH_MAX], root[PATH_MAX];
+    const char *slash = strrchr(file, '/');
+    int status = 0;
+    snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - file) : 1, slash ? file : ".");
+    if (!container->image || !find_file(folder, container->image, &source))
+        status = container->build.context ? build_image(folder, container, &source.built, settings, err)
+                                          : tc_image_engine_find(container->image, &source.built, err);
+    if (status < 0 || (!source.path[0] && !source.built.engine[0]))
+        return status;
+    status = tc_image_cache_get(&source, root, settings, err);
+    return status < 0 ? status : keep_default(root, &container->root, err);
+}
+
+static int resolve_start(const char *file, struct tc_start_spec *start, struct tc_error *err)
+{
+    struct tc_container_spec *container = &start->container;
+    json_t *settings = NULL;
+    const bool has_image = tc_start_has_image(start);
+    if (container->is_resolved || (!has_image && container->entrypoint.count == 0))
+        return 0;
+    int status = has_image ? find_image(file, container, &settings, err) : 0;
+    if (status == 0 && has_image)
+        status = apply_settings(start, settings, err);
+    if (status == 0)
+        status = set_command(start, settings, err);
+    json_decref(settings);
+    container->is_resolved = status == 0;
+    if (status == 0)
+        return 0;
+    for (char *at = err->text; *at; at++) /* it may quote the image */
+        if (iscntrl((unsigned char)*at) && *at != '\n')
+            *at = '?';
+    if (container->image)
+        return tc_error_wrap(err, "%s:%u: image %s", file, start->line, container->image);
+    return tc_error_wrap(err, "%s:%u: %s", file, start->line, has_image ? "build" : "entrypoint");
+}
+
+int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    int status = 0;
+    if (!spec->commands)
+        return 0;
+    for (uint32_t i = 0; status == 0 && i < spec->cluster.n; i++)
+        status = resolve_start(spec->path, &spec->nodes[i].start, err);
+    for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
+        status = resolve_start(spec->path, &spec->setup[i], err);
+    return status < 0 ? status : resolve_start(spec->path, &spec->clients, err);
+}
+
+static bool lacks_image(const struct tc_start_spec *start)
+{
+    return tc_start_has_image(start) && start->container.is_resolved && !start->container.root;
+}
+
+const char *tc_images_note(const struct tc_cluster_spec *spec)
+{
+    bool is_lacking = lacks_image(&spec->clients);
+    for (uint32_t i = 0; i < spec->cluster.n; i++)
+        is_lacking |= lacks_image(&spec->nodes[i].start);
+    for (uint32_t i = 0; i < spec->setup_count; i++)
+        is_lacking |= lacks_image(&spec->setup[i]);
+    return is_lacking ? "neither docker nor podman works here, so commands run on this machine's programs and not in "
+                        "their images; a Dockerfile's RUN and COPY --from are left out"
+                      : NULL;
+}
