@@ -150,7 +150,7 @@ local function infer_replicas(project, containers, options)
   local replicas, rivals = roles.find_replicas(list_free(containers))
   if not replicas or rivals then
     local why = rivals and ("%s, or %s"):format(join_names(replicas), join_names(rivals))
-      or ("no two of the active services (%s) are alike"):format(join_names(containers))
+      or ("no two of the active services (%s) look like replicas of one program"):format(join_names(containers))
     nodes.refuse(project, "cannot tell which services are the replicas: %s; %s", why, advise(options, 'replicas = { "NAME", … }'))
   end
   for _, replica in ipairs(replicas) do replica.role = "replica" end
@@ -285,7 +285,7 @@ end
 ---@param given string|table the entry `compose`
 ---@param folder string of the cluster file
 ---@param has_addresses boolean the cluster file has the replicas' addresses
----@return { entries: table, first: string, notes: string[], project: Project } # `first`: the first file, as it is named
+---@return { entries: table, plan: table, first: string, notes: string[], project: Project } # `first`: the first file, as it is named
 return function(given, folder, has_addresses)
   local options = nodes.copy(read_options(given, folder), { has_addresses = has_addresses })
   local project = read_project(options)
@@ -295,5 +295,5 @@ return function(given, folder, has_addresses)
   local entries = { protocol = "tcp", replicas = {}, setup = {}, load = plan.load and make_load(plan) }
   for place in ipairs(plan.replicas) do entries.replicas[place] = make_replica(plan, place - 1, options) end
   for i, container in ipairs(plan.setup) do entries.setup[i] = make_process(container) end
-  return { entries = entries, first = options.first, notes = describe(project, plan, options), project = project }
+  return { entries = entries, plan = plan, first = options.first, notes = describe(project, plan, options), project = project }
 end

@@ -18,10 +18,16 @@ end
 local function always() return true end
 local function exists(name, layer) return host.find(paths.join(layer.folder, name:match("^[^#]*"))) end
 
+-- A project often has a folder or a program with the name of its image. A path may be followed by ":TAG".
+local function is_image_file(image, layer)
+  local name = image:match("^[^:]*")
+  return name:find("^%.") or name:find("%.tar$") or exists(name .. "/oci-layout", layer) or name:find("%.%w+$") and exists(name, layer)
+end
+
 -- Where paths are. A function tells whether a text is one; "*" stands for each entry of a list.
 local PATHS = {
   key = always, log = always, home = always, directory = always, data = always, schemas = always, rpc_ca = always,
-  image = exists,
+  image = is_image_file,
   protocol = function(name) return name:find("/") or name:find("%.lua$") end,
   public_key = function(name, layer) return name:find("[.#]") or exists(name, layer) end,
   tls = { certificate = always, key = always, ca = always, client_certificate = always, client_key = always },
@@ -155,12 +161,24 @@ local function add_compose_layer(layers, result)
   result.notes = made.notes
   for name, value in pairs(made.project.values) do
     if #value >= SECRET_BYTES_MIN then table.insert(result.secrets, name .. "=" .. value) end
+    for word in value:gmatch("[^%s'\"\\;&|<>]+") do -- a command splits a value into words
+      if #word >= SECRET_BYTES_MIN and word ~= value then table.insert(result.secrets, name .. "=" .. word) end
+    end
+  end
+  return made.plan
+end
+
+-- Later messages name `file`. If that is the Compose file itself, they get the line of the service from this metatable.
+local function mark_line(process, container, file)
+  local name, line = container.service.at:match("^(.*):(%d+)$")
+  if type(process) == "table" and select(2, host.find(name)) == select(2, host.find(file)) then
+    setmetatable(process, { line = tonumber(line) })
   end
 end
 
 local function extend(own, file, is_replica_key, result)
   local layers = load_layers(own, paths.folder(file), result.bases, result.files)
-  if layers[1].entries.compose ~= nil then add_compose_layer(layers, result) end
+  local plan = layers[1].entries.compose ~= nil and add_compose_layer(layers, result) or { replicas = {} }
   local whole, schemas = {}, nil
   for _, layer in ipairs(layers) do
     for key, value in pairs(layer.entries) do
@@ -170,6 +188,8 @@ local function extend(own, file, is_replica_key, result)
   end
   whole.schemas = whole.schemas or schemas
   whole.replicas = merge_replicas(layers, whole.n, is_replica_key)
+  for i, container in ipairs(plan.replicas) do mark_line(whole.replicas[i], container, file) end
+  if plan.load then mark_line(whole.load, plan.load, file) end
   for key in pairs(copy(own)) do own[key] = nil end
   for key, value in pairs(whole) do own[key] = value end
 end

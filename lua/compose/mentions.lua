@@ -123,8 +123,8 @@ end
 --- The ports of EXPOSE in its Dockerfile.
 ---@type fun(process: table): integer[]
 function mentions.exposed(process)
-  local ports = {}
-  local text = process.build and host.read(paths.join(process.build.context, process.build.dockerfile)) or ""
+  local ports, build = {}, process.build or {}
+  local text = build.dockerfile and host.read(paths.join(build.context, build.dockerfile)) or ""
   for line in ("\n" .. text:upper()):gmatch("\n[ \t]*EXPOSE([^\n#]*)") do
     for digits in line:gmatch("%s([1-9]%d*)") do ports[#ports + 1] = tonumber(digits) <= 65535 and tonumber(digits) or nil end
   end

@@ -196,7 +196,8 @@ return function(request)
     folder = paths.folder(request.files[1]), here = (select(2, host.find(".")) or "") .. "/", parsed = 0,
     services = {}, inactive = {}, scopes = {}, ignored = {}, files = {}, texts = {}, values = {}, unset = {},
   }, Project)
-  local scope = self:open_scope(self.folder, request.env_files or {}, { lookup = host.getenv, depth = 0 }, request)
+  local function getenv(name) return host.getenv(name) or name == "PWD" and paths.clean(self.here) or nil end
+  local scope = self:open_scope(self.folder, request.env_files or {}, { lookup = getenv, depth = 0 }, request)
   self.name = self:find_name(request.files, scope, request)
   local whole = self:merge_files(request.files, scope, request)
   self.top, self.at = whole.map, (whole.map.services or whole).at

@@ -14,7 +14,7 @@ local function get_stem(container) return (container.service.name:gsub("%d+", ""
 local function get_program(container)
   local process = container.service.process
   local build = process.build
-  return build and table.concat({ build.context, build.dockerfile, build.target }, " ") or process.image or ""
+  return build and table.concat({ build.context, build.dockerfile or "", build.target }, " ") or process.image or ""
 end
 
 -- Its image and the words of its command before the first long option, without what differs between replicas.
@@ -29,7 +29,10 @@ local function is_tool(container)
   return has_any((container.service.name .. " " .. (container.service.process.image or "")):lower(), TOOL_WORDS)
 end
 
-local function is_called_client(container) return has_any(container.service.name:lower(), CLIENT_WORDS) end
+local function is_called_client(container)
+  local name = container.service.name:lower()
+  return has_any(name, CLIENT_WORDS) or name:find("%f[%a]cli%f[%A]")
+end
 
 local function filter(list, keeps)
   local kept = {}
@@ -61,11 +64,12 @@ local function complete_group(group, candidates)
   end)
 end
 
--- The best group is one whose members all name each other; then one in which some do; then names and size count.
+-- The best group is one in which most name each member; then one in which any does; then names and size count.
 local function rate_group(group)
   local named = #filter(group, function(container) return count_diallers(container, group) > 0 end)
+  local known = #filter(group, function(container) return 2 * count_diallers(container, group) > #group end)
   local called = #filter(group, function(container) return has_any(container.service.name:lower(), REPLICA_WORDS) end)
-  return (named == #group and named > 2 and 4000 or named > 0 and 2000 or 0) + (2 * called > #group and 1000 or 0) + #group
+  return (known == #group and known > 2 and 4000 or named > 0 and 2000 or 0) + (2 * called > #group and 1000 or 0) + #group
 end
 
 ---@param candidates Container[] in their natural order
@@ -73,8 +77,7 @@ end
 ---@return Container[]? rivals others that fit as well
 function roles.find_replicas(candidates)
   local groups, best, rival, best_rate = {}, nil, nil, 0
-  local likely = filter(candidates, function(container) return not is_called_client(container) and not is_tool(container) end)
-  candidates = #likely >= 2 and likely or candidates
+  candidates = filter(candidates, function(container) return not is_called_client(container) and not is_tool(container) end)
   group_by(candidates, get_stem, groups)
   group_by(candidates, get_launch, groups)
   if #groups == 0 then group_by(candidates, get_program, groups) end

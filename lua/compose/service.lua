@@ -69,7 +69,7 @@ local function read_build(service, node, scope)
   if not context:find("^/") then lack(service, node, "its build context is remote, and turncoat downloads nothing") end
   return {
     context = context,
-    dockerfile = read_name(map.dockerfile, "build.dockerfile") or "Dockerfile",
+    dockerfile = read_name(map.dockerfile, "build.dockerfile") or not map.dockerfile_inline and "Dockerfile" or nil,
     target = read_name(map.target, "build.target"),
     args = read_assignments(map.args, "build.args", scope.lookup, {}),
   }
@@ -196,6 +196,10 @@ local function read_network(project, service, map)
 end
 
 local function read_dependencies(service, map)
+  for _, key in ipairs({ "network_mode", "ipc", "pid" }) do
+    local name = (nodes.text(map[key], key) or ""):match("^service:(.*)")
+    if name then service.depends_on[name] = { at = map[key].at, condition = "service_started" } end
+  end
   for _, key in ipairs({ "links", "volumes_from" }) do
     for _, text in ipairs(nodes.texts(map[key], key)) do
       local name, rest = text:match("^([^:]*):?(.*)")

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "proxy/hunt/hunt.h"
 #include "command.h"
+#include "lua/config/compose_output.h"
 #include "proxy/base/random.h"
 
 #include "reference/registry.h"
@@ -317,6 +318,7 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
     else
         printf("started from %s", request->scenario->cluster.path);
     printf("%s%s · %s\n", *result->bug ? " · seeded bug " : "", result->bug, request->run->world->label);
+    tc_compose_print_notes(&request->scenario->cluster);
     printf("strategy ");
     for (uint32_t i = 0; i < result->strategy_count; i++)
         printf("%s %s", i ? "," : "", result->strategies[i].name);

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "proxy/probe/probe.h"
 #include "command.h"
+#include "lua/config/compose_output.h"
 
 #include "proxy/base/virtual.h"
 #include "proxy/gate/gate.h"
@@ -177,6 +178,8 @@ static void describe_subject(const struct parts *p, struct tc_buf *out)
         tc_buf_format(out, " with the seeded bug %s", spec->bug);
     if (spec->program[0])
         tc_buf_format(out, ", program %s", spec->program);
+    if (tc_compose_join_notes(spec)[0])
+        tc_buf_format(out, ". %s", tc_compose_join_notes(spec));
 }
 
 /* The members of the result that are known before the first run. */

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "gate.h"
 
+#include "lua/config/compose_output.h"
 #include "proxy/cluster/driver.h"
 #include "proxy/cluster/open.h"
 #include "proxy/cluster/program.h"
@@ -60,15 +61,17 @@ static int find_program(const struct tc_gate_request *request, const struct tc_c
 }
 
 /* The command of the first replica. */
-static const char *quote_command(const struct tc_start_spec *start, char line[static TC_SHELL_LINE_MAX])
+static const char *quote_command(const struct tc_cluster_spec *spec, char line[static TC_SHELL_LINE_MAX])
 {
     static const char shell[] = "/bin/sh\0-c";
+    const struct tc_start_spec *start = &spec->nodes[0].start;
     const char *word = start->command;
+    char shown[TC_SHELL_LINE_MAX];
     if (start->argument_count == 3 && memcmp(word, shell, sizeof shell) == 0)
-        return word + sizeof shell;
+        return tc_compose_hide_secrets(spec, word + sizeof shell, line, TC_SHELL_LINE_MAX);
     line[0] = '\0';
     for (uint32_t i = 0; i < start->argument_count; i++, word += strlen(word) + 1)
-        tc_shell_add(line, TC_SHELL_LINE_MAX, word);
+        tc_shell_add(line, TC_SHELL_LINE_MAX, tc_compose_hide_secrets(spec, word, shown, sizeof shown));
     return line;
 }
 
@@ -94,7 +97,7 @@ void tc_gate_describe_replicas(const struct tc_gate_request *request, const stru
     const char *bug = request->bug ? request->bug : spec->bug;
     if (spec->commands)
         (void)snprintf(text, size, "yours, of %s (%s), started as: %s", file, spec->protocol,
-                       quote_command(&spec->nodes[0].start, line));
+                       quote_command(spec, line));
     else if (!spec->start)
         (void)snprintf(text, size, "yours, of %s (%s), not started by turncoat", file, spec->protocol);
     else if (find_launcher(spec))

@@ -1,6 +1,7 @@
 /* `turncoat run --dry-run`: prints which address each node must dial and to which node turncoat forwards, without
  * starting anything. */
 #include "internal.h"
+#include "lua/config/compose_output.h"
 #include "proxy/attach/keys.h"
 
 #include <stdio.h>
@@ -39,12 +40,13 @@ static void show_peers(struct tc_run *run)
 /* Prints how the replicas of a laboratory are started. They dial the addresses that they are configured with. */
 static int show_laboratory(const struct tc_cluster_spec *spec)
 {
+    tc_compose_print_notes(spec);
     printf("replica   address                   is started by\n");
     for (uint32_t i = 0; i < spec->cluster.n; i++) {
-        char line[TC_SHELL_LINE_MAX] = "";
+        char line[TC_SHELL_LINE_MAX] = "", shown[TC_SHELL_LINE_MAX];
         const char *argument = spec->nodes[i].start.command;
         for (uint32_t k = 0; k < spec->nodes[i].start.argument_count; k++, argument += strlen(argument) + 1)
-            tc_shell_add(line, sizeof line, argument);
+            tc_shell_add(line, sizeof line, tc_compose_hide_secrets(spec, argument, shown, sizeof shown));
         printf("%7u   %-25s %s\n", i, spec->nodes[i].address, line);
     }
     printf("Each replica gets a network of its own, where turncoat has the addresses of the others.\n");

@@ -1,5 +1,6 @@
 /* The end of a run: thresholds, verdict and report. */
 #include "internal.h"
+#include "lua/config/compose_output.h"
 #include "measure.h"
 #include "proxy/attach/tls.h"
 #include "proxy/base/nodeset.h"
@@ -133,6 +134,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_note(info, TC_NOTE_SILENCE, describe_silences(run, info->duration_ns, silent));
     tc_run_note(info, TC_NOTE_UNUSED_MODELS, tc_run_unused_models(run, unused));
     tc_run_note(info, TC_NOTE_KEY_MODE, run->nodes.key_warning);
+    tc_run_note(info, TC_NOTE_ASSUMED, tc_compose_join_notes(&run->scenario->cluster));
     tc_run_note(info, TC_NOTE_TLS, tc_run_tls_note(&run->nodes));
     tc_run_note(info, TC_NOTE_DESCRIPTION_FAILURE, tc_run_description_failure(&run->checks));
     tc_run_note(info, TC_NOTE_UNREAD, tc_run_unread_note(&run->checks, unread));

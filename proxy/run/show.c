@@ -1,5 +1,6 @@
 /* Output on the terminal during a run. */
 #include "internal.h"
+#include "lua/config/compose_output.h"
 #include "proxy/attach/tls.h"
 #include "proxy/base/pattern.h"
 #include "proxy/diagnose/links.h"
@@ -80,8 +81,7 @@ void tc_run_show_head(const struct tc_run *run, const char *how)
         printf("%s %s · ", tc_run_has_commands(&run->nodes) ? "started from" : "already running,",
                scenario->cluster.path);
     printf("%s\n", how);
-    for (const char *note = scenario->cluster.base_notes; note && *note; note += strlen(note) + 1)
-        printf("%-9s %s\n", note == scenario->cluster.base_notes ? "compose" : "", note);
+    tc_compose_print_notes(&scenario->cluster);
     if (tc_run_links_text(&run->nodes)[0])
         printf("links     %s\n", tc_run_links_text(&run->nodes));
     tc_run_signatures_show(run);

@@ -35,7 +35,7 @@ def convert_volume(project: Table, volume: Table) -> Table:
         if "bind" in definition.get("driver_opts", {}).get("o", ""):
             mount["source"] = definition["driver_opts"]["device"]
         else:
-            mount["volume"] = definition["name"].removeprefix(project["name"] + "_")
+            mount["volume"] = definition.get("name", volume["source"]).removeprefix(project["name"] + "_")
     return mount
 
 

@@ -1,0 +1,6 @@
+services:
+  part:
+    image: tool:$TAG
+    command: $FROM_SHELL
+    volumes: [".:/here"]
+    environment: { GONE: 1, KEPT: 2 }
