@@ -266,9 +266,9 @@ int tc_out_read(const char *dir, const char *name, size_t bytes_max, struct tc_b
             continue;
         if (got < 0)
             rc = tc_error_set(err, TC_EIO, "%s: %s", path, strerror(errno));
-        else if (text->len + (size_t)got > bytes_max)
+        else if (text->len + (size_t)got > bytes_max || text->len + (size_t)got >= TC_BUF_MAX)
             rc = tc_error_set(err, TC_ELIMIT, "%s: larger than %zu bytes", path, bytes_max);
-        if (got <= 0 || rc != 0)
+        if (got <= 0 || rc != 0 || text->failed)
             break;
         tc_buf_bytes(text, piece, (size_t)got);
     }

@@ -3,6 +3,7 @@
 #include "score.h"
 
 #include "proxy/base/nodeset.h"
+#include "proxy/base/random.h"
 #include "reports/csv.h"
 #include "reports/out.h"
 #include "reports/record/labels.h"
@@ -17,11 +18,24 @@
 /* The texts, then the numbers; the features follow. */
 enum column { CASE, ATTACK, RUN, WINDOW, BEGIN, END, REPLICA, LABEL, FEATURES, COLUMNS = FEATURES + TC_FEATURE_COUNT };
 
+/* Rows are collected up to the next header, and then sorted. */
+struct row {
+    uint64_t key; /* a hash of case, attack and run */
+    size_t texts; /* where these three begin in reader.texts */
+    uint64_t line;
+    uint64_t first_line;    /* of all rows with this key */
+    uint32_t copy;          /* earlier rows with this key, window and replica: a run may have been made twice */
+    double values[COLUMNS]; /* from WINDOW on */
+};
+
 struct reader {
     struct tc_scores *scores;
     struct tc_csv csv;
-    int at[COLUMNS];          /* the field of each column */
-    double values[COLUMNS];   /* of the present row, from WINDOW on */
+    int at[COLUMNS]; /* the field of each column */
+    struct row *rows;
+    size_t row_count;
+    struct tc_buf texts;      /* each ends with a NUL */
+    const double *values;     /* of the row that is being added to its run */
     struct tc_score_run *run; /* the last of `scores`, while it takes rows; else NULL */
     uint32_t replica;         /* the one that would be next in the present window */
 };
@@ -83,7 +97,7 @@ static int end_run(struct reader *r, struct tc_error *err)
     return status;
 }
 
-static int begin_run(struct reader *r, struct tc_error *err)
+static int begin_run(struct reader *r, const char *text, struct tc_error *err)
 {
     struct tc_scores *s = r->scores;
     if (s->run_count == TC_SCORE_RUNS_MAX)
@@ -94,20 +108,9 @@ static int begin_run(struct reader *r, struct tc_error *err)
     s->runs = runs;
     r->run = memset(&runs[s->run_count++], 0, sizeof *runs);
     char *const texts[] = {r->run->name, r->run->attack, r->run->seed};
-    for (int column = CASE; column <= RUN; column++)
-        snprintf(texts[column], TC_SCORE_TEXT_MAX, "%s", tc_csv_text(&r->csv, r->at[column]));
+    for (int column = CASE; column <= RUN; column++, text += strlen(text) + 1)
+        snprintf(texts[column], TC_SCORE_TEXT_MAX, "%s", text);
     return 0;
-}
-
-static bool continues_run(const struct reader *r)
-{
-    if (!r->run)
-        return false;
-    const char *const texts[] = {r->run->name, r->run->attack, r->run->seed};
-    for (int column = CASE; column <= RUN; column++)
-        if (strncmp(texts[column], tc_csv_text(&r->csv, r->at[column]), TC_SCORE_TEXT_MAX - 1) != 0)
-            return false;
-    return r->values[WINDOW] > 0 || r->values[REPLICA] > 0;
 }
 
 static int begin_window(struct reader *r, struct tc_error *err)
@@ -116,8 +119,8 @@ static int begin_window(struct reader *r, struct tc_error *err)
     const struct tc_score_window *last = run->window_count ? &run->windows[run->window_count - 1] : NULL;
     if (last && end_window(r, err) < 0)
         return TC_EMALFORMED;
-    if (last && ((uint64_t)r->values[WINDOW] < last->index || r->values[BEGIN] < last->end_s))
-        return refuse(&r->csv, "expected the windows of a run in the order of time", err);
+    if (last && r->values[BEGIN] < last->end_s)
+        return refuse(&r->csv, "expected the windows of a run to be numbered in the order of time", err);
     struct tc_score_window *windows = grow(run->windows, run->window_count, sizeof *windows);
     if (!windows)
         return tc_error_set(err, TC_EMEMORY, "%s: no memory for its windows", r->csv.name);
@@ -132,7 +135,7 @@ static int add_row(struct reader *r, struct tc_error *err)
 {
     struct tc_score_run *run = r->run;
     if ((uint64_t)r->values[REPLICA] != r->replica || r->replica == TC_REPLICAS_MAX)
-        return refuse(&r->csv, "expected the replicas of each window in the order 0, 1, 2 …, at most 128", err);
+        return refuse(&r->csv, "expected the replicas 0, 1, 2 … once in each window, at most 128", err);
     if (r->scores->row_count++ == TC_SCORE_ROWS_MAX)
         return tc_error_set(err, TC_ELIMIT, "%s: expected at most %d rows in all", r->csv.name, TC_SCORE_ROWS_MAX);
     struct tc_features *features = grow(run->features, run->row_count, sizeof *features);
@@ -150,23 +153,83 @@ static int add_row(struct reader *r, struct tc_error *err)
 
 static int read_row(struct reader *r, struct tc_error *err)
 {
-    const double *v = r->values;
-    int status = 0;
+    struct row row = {.line = r->csv.line, .texts = r->texts.len};
+    const double *v = row.values;
     for (int column = WINDOW; column < COLUMNS; column++) {
         if ((size_t)r->at[column] >= r->csv.count)
             return refuse(&r->csv, "the row has fewer fields than the header", err);
-        if (tc_csv_number(&r->csv, r->at[column], get_column_name(column), &r->values[column], err) < 0)
+        if (tc_csv_number(&r->csv, r->at[column], get_column_name(column), &row.values[column], err) < 0)
             return TC_EMALFORMED;
     }
     if (!is_whole(v[WINDOW]) || !is_whole(v[REPLICA]) || !(v[BEGIN] < v[END]))
         return refuse(&r->csv, "expected whole numbers for window and replica, and begin_s before end_s", err);
     if (!isnan(v[LABEL]) && (!is_whole(v[LABEL]) || v[LABEL] > 1))
         return refuse(&r->csv, "label: expected 0 or 1", err);
-    if (!continues_run(r) && ((status = end_run(r, err)) < 0 || (status = begin_run(r, err)) < 0))
-        return status;
-    if (r->run->window_count == 0 || r->run->windows[r->run->window_count - 1].index != (uint64_t)v[WINDOW])
-        status = begin_window(r, err);
-    return status < 0 ? status : add_row(r, err);
+    for (int column = CASE; column <= RUN; column++) {
+        const char *text = tc_csv_text(&r->csv, r->at[column]);
+        row.key = tc_random_mix_text(tc_random_mix(row.key, strlen(text)), text);
+        tc_buf_bytes(&r->texts, text, strlen(text) + 1);
+    }
+    struct row *rows = r->texts.failed ? NULL : grow(r->rows, r->row_count, sizeof *rows);
+    if (!rows)
+        return tc_error_set(err, TC_EMEMORY, "%s: no memory for its rows", r->csv.name);
+    r->rows = rows;
+    rows[r->row_count++] = row;
+    return 0;
+}
+
+static int compare_rows(const void *one, const void *other)
+{
+    const struct row *a = one, *b = other;
+    const uint64_t pairs[][2] = {{a->first_line, b->first_line},
+                                 {a->key, b->key},
+                                 {a->copy, b->copy},
+                                 {(uint64_t)a->values[WINDOW], (uint64_t)b->values[WINDOW]},
+                                 {(uint64_t)a->values[REPLICA], (uint64_t)b->values[REPLICA]},
+                                 {a->line, b->line}};
+    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
+        if (pairs[i][0] != pairs[i][1])
+            return pairs[i][0] < pairs[i][1] ? -1 : 1;
+    return 0;
+}
+
+/* Sorts by run, window and replica. Runs keep the order of their first rows. */
+static void sort_rows(struct row *rows, size_t count)
+{
+    qsort(rows, count, sizeof *rows, compare_rows);
+    rows->first_line = rows->line;
+    for (struct row *row = rows + 1; row < rows + count; row++) {
+        const struct row *last = row - 1;
+        row->first_line = row->key == last->key ? last->first_line : row->line;
+        if (row->key == last->key && (uint64_t)row->values[WINDOW] == (uint64_t)last->values[WINDOW] &&
+            (uint64_t)row->values[REPLICA] == (uint64_t)last->values[REPLICA])
+            row->copy = last->copy + 1;
+    }
+    qsort(rows, count, sizeof *rows, compare_rows);
+}
+
+/* Makes runs of the collected rows. A repeated row begins another run only at window 0. */
+static int add_runs(struct reader *r, struct tc_error *err)
+{
+    int status = 0;
+    if (r->row_count > 0)
+        sort_rows(r->rows, r->row_count);
+    for (size_t i = 0; status == 0 && i < r->row_count; i++) {
+        const struct row *row = &r->rows[i];
+        const bool is_first = i == 0 || row->key != row[-1].key || row->copy != row[-1].copy;
+        if (is_first && (status = end_run(r, err)) == 0)
+            status = begin_run(r, r->texts.data + row->texts, err);
+        r->csv.line = row->line;
+        r->values = row->values;
+        if (status == 0 && is_first && row->copy > 0 && row->values[WINDOW] > 0)
+            status = refuse(&r->csv, "an earlier row has the same run, window and replica", err);
+        if (status == 0 && (is_first || row->values[WINDOW] > row[-1].values[WINDOW]))
+            status = begin_window(r, err);
+        if (status == 0)
+            status = add_row(r, err);
+    }
+    r->row_count = 0;
+    return status < 0 ? status : end_run(r, err);
 }
 
 static int read_header(struct reader *r, struct tc_error *err)
@@ -176,7 +239,7 @@ static int read_header(struct reader *r, struct tc_error *err)
             return tc_error_set(err, TC_EMALFORMED,
                                 "%s:%" PRIu64 ": expected the header of " TC_LABELS_FILE ", found no column '%s'",
                                 r->csv.name, r->csv.line, get_column_name(column));
-    return end_run(r, err);
+    return add_runs(r, err);
 }
 
 int tc_scores_parse(struct tc_scores *s, const char *name, struct tc_slice text, struct tc_error *err)
@@ -186,13 +249,19 @@ int tc_scores_parse(struct tc_scores *s, const char *name, struct tc_slice text,
     for (bool is_first = true; status == 0 && (status = tc_csv_next(&r.csv, err)) > 0; is_first = false)
         status = is_first || strcasecmp(tc_csv_text(&r.csv, r.at[WINDOW]), "window") == 0 ? read_header(&r, err)
                                                                                           : read_row(&r, err);
-    return status < 0 ? status : end_run(&r, err);
+    if (status == 0)
+        status = add_runs(&r, err);
+    free(r.rows);
+    tc_buf_free(&r.texts);
+    return status;
 }
 
 static int read_file(struct tc_scores *s, const char *path, struct tc_error *err)
 {
     struct tc_buf text = {0};
     int status = tc_out_read(*path == '/' ? "" : ".", path + (*path == '/'), TC_BUF_MAX, &text, err);
+    if (status == TC_ELIMIT)
+        status = tc_error_set(err, TC_EUSAGE, "%s: larger than 64 MiB; divide its runs among several files", path);
     if (status == 0)
         status = tc_scores_parse(s, path, (struct tc_slice){(const uint8_t *)tc_buf_get(&text), text.len}, err);
     tc_buf_free(&text);
@@ -249,7 +318,58 @@ static int compare_index(const void *index, const void *window)
     return (a > b) - (a < b);
 }
 
-static int read_naming(struct tc_score_run *run, const struct tc_csv *csv, const int at[static 2], struct tc_error *err)
+/* 1 or 0; -1: the field is no flag. An empty one is 0. */
+static int read_flag(const struct tc_csv *csv, int index)
+{
+    static const char *const words[] = {"0", "1", "0.0", "1.0", "false", "true", "no", "yes", ""};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasecmp(tc_csv_text(csv, index), words[i]) == 0)
+            return (int)(i % 2);
+    return -1;
+}
+
+/* Whether the command has added this column to those of its input. One without a name holds row numbers. */
+static bool is_added(const char *name)
+{
+    for (int column = WINDOW; column < COLUMNS; column++)
+        if (column != LABEL && strcasecmp(name, get_column_name(column)) == 0)
+            return false;
+    return *name != 0;
+}
+
+/* Finds the added column that holds only flags; `*found` stays -1 if there is none. */
+static int find_flags(struct tc_score_run *run, const struct tc_csv *header, int *found, struct tc_error *err)
+{
+    bool has_flags[TC_CSV_FIELDS_MAX] = {false}, has_others[TC_CSV_FIELDS_MAX] = {false};
+    struct tc_csv csv = *header;
+    int status;
+    while ((status = tc_csv_next(&csv, err)) > 0) {
+        for (int i = 0; i < (int)csv.count; i++) {
+            has_others[i] = has_others[i] || read_flag(&csv, i) < 0;
+            has_flags[i] |= csv.fields[i][0] != 0;
+        }
+    }
+    for (int i = 0; status == 0 && i < (int)header->count; i++) {
+        const char *name = header->fields[i];
+        const bool is_flags = has_flags[i] && !has_others[i];
+        if (!is_added(name) || (*found >= 0 && !is_flags))
+            continue;
+        if (*found >= 0)
+            return tc_error_set(err, TC_EMALFORMED,
+                                "%s: expected at most one column of 0 and 1, found '%.40s' and '%.40s'", header->name,
+                                header->fields[*found], name);
+        if (is_flags)
+            *found = i;
+        if (is_flags || has_others[i])
+            snprintf(run->note, sizeof run->note, "your detector's column '%.40s' %s", name,
+                     is_flags ? "says which of its rows name a replica"
+                              : "is ignored, as it is not 0 or 1: each of its rows names a replica");
+    }
+    return status;
+}
+
+/* `at`: the fields of window, replica and flag; the last may be -1. */
+static int read_naming(struct tc_score_run *run, const struct tc_csv *csv, const int at[static 3], struct tc_error *err)
 {
     double window, replica;
     if (tc_csv_number(csv, at[0], "window", &window, err) < 0 ||
@@ -261,21 +381,22 @@ static int read_naming(struct tc_score_run *run, const struct tc_csv *csv, const
     struct tc_score_window *w = bsearch(&index, run->windows, run->window_count, sizeof *w, compare_index);
     if (!w || replica >= run->n)
         return refuse(csv, w ? "the input has no such replica" : "the input has no such window", err);
-    tc_nodeset_add(&w->named[TC_SCORE_COMMAND], (uint32_t)replica);
+    if (at[2] < 0 || read_flag(csv, at[2]) == 1)
+        tc_nodeset_add(&w->named[TC_SCORE_COMMAND], (uint32_t)replica);
     return 0;
 }
 
 int tc_score_run_answer(struct tc_score_run *run, struct tc_slice text, struct tc_error *err)
 {
     struct tc_csv csv;
-    int at[2] = {0, 1}, status = tc_csv_open(&csv, "its output", text, err);
+    int at[3] = {0, 1, -1}, status = tc_csv_open(&csv, "its output", text, err);
     bool has_header = false;
     for (bool is_first = true; status == 0 && (status = tc_csv_next(&csv, err)) > 0; is_first = false) {
         if (is_first && tc_csv_find(&csv, "window") >= 0) {
             at[0] = tc_csv_find(&csv, "window");
             at[1] = tc_csv_find(&csv, "replica");
             has_header = true;
-            status = 0;
+            status = find_flags(run, &csv, &at[2], err);
         } else if (!has_header && csv.count != 2) {
             status = refuse(&csv, "expected WINDOW,REPLICA, or a header with these two among its columns", err);
         } else {

@@ -39,6 +39,7 @@ struct tc_score_run {
     size_t window_count, row_count;
     struct tc_score_window *windows; /* by ascending index */
     struct tc_features *features;    /* n for each window */
+    char note[160];                  /* how further columns of the command's output were read; "": it has none */
     bool has_traitors, lacks_labels;
     bool is_judged[TC_SCORE_DETECTOR_COUNT]; /* that detector has filled `named` */
 };
@@ -53,8 +54,8 @@ struct tc_scores {
 
 void tc_scores_free(struct tc_scores *s);
 
-/* Adds the runs in the text of one windows.csv, or of several that were joined. `name` is for errors: TC_EMALFORMED
- * with the line, TC_EUSAGE (UTF-16), TC_ELIMIT, TC_EMEMORY. After one, `s` can only be freed. */
+/* Adds the runs in the text of one windows.csv, or of several that were joined, with rows in any order. `name` is for
+ * errors: TC_EMALFORMED with the line, TC_EUSAGE (UTF-16), TC_ELIMIT, TC_EMEMORY. After one, `s` can only be freed. */
 int tc_scores_parse(struct tc_scores *s, const char *name, struct tc_slice text, struct tc_error *err);
 
 /* The same for a file, or for every windows.csv below a directory; symbolic links in it are not followed. Also

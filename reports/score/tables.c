@@ -233,6 +233,12 @@ static void add_notes(const struct tc_scores *s, struct tc_doc *root)
         tc_doc_pair(notes, "note",
                     "logistic is trained on other attacks with other seeds: give it runs of two attacks, "
                     "each with the same two seeds or more");
+    for (size_t r = 0; r < s->run_count; r++) {
+        if (s->runs[r].note[0]) {
+            tc_doc_pair(notes, "note", s->runs[r].note);
+            break;
+        }
+    }
     if (s->unlabelled > 0)
         tc_doc_format(tc_doc_pair(notes, "note", NULL), "runs that are left out, because their labels are empty: %zu",
                       s->unlabelled);

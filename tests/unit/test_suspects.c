@@ -161,7 +161,8 @@ static void files_are_read_as_spreadsheets_save_them_or_refused(void **state)
         {HEADER "c,a,1,0,0,1,1,9,0,0,0,0,0,0,0\n", "w:2: expected the replicas"},
         {HEADER "c,a,1,0,0,1,0,9,0,x,0,0,0,0,0\n", "w:2: missing: expected a number"},
         {HEADER "c,a,1,0,0,1,0,9,0,0,0,0,0,0,2\n", "w:2: label"},
-        {HEADER "c,a,1,2,2,3,0,9,0,0,0,0,0,0,0\nc,a,1,1,1,2,0,9,0,0,0,0,0,0,0\n", "w:3: expected the windows"},
+        {HEADER "c,a,1,2,2,3,0,9,0,0,0,0,0,0,0\nc,a,1,3,1,2,0,9,0,0,0,0,0,0,0\n", "w:3: expected the windows"},
+        {HEADER "c,a,1,2,2,3,0,9,0,0,0,0,0,0,0\nc,a,1,2,2,3,0,9,0,0,0,0,0,0,0\n", "w:3: an earlier row"},
         {HEADER "\"c,a", "w:2: a quote"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tc_scores s = {0};
