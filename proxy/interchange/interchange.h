@@ -62,8 +62,9 @@ struct tc_interchange_result {
     int exit_code; /* 1: violated; 3: no record, or two that may be one; else 0 */
 };
 
-/* Adds the records of a file or pipe; `path` must live as long as `history`. TC_EUSAGE, with the place in the file: it
- * cannot be read, is malformed, exceeds a limit, or is of another chain than the first. TC_EMEMORY. */
+/* Adds the records of a file or pipe, plain or gzipped; `path` must live as long as `history`. TC_EUSAGE, with the
+ * place in the file: it cannot be read, is malformed, exceeds a limit, or is of another chain than the first.
+ * TC_EMEMORY. */
 int tc_interchange_read(struct tc_interchange *history, const char *path, struct tc_error *err);
 
 /* Takes O(n log n) steps, and reorders the records. TC_EMEMORY. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zlib.h>
 
 #define SHOWN_MAX 40 /* characters of a wrong value in a message */
 
@@ -271,8 +272,18 @@ static int scan_file(struct reader *r)
     return r->at == r->end ? 0 : refuse_text(r, "expected the end of the file; name several files one by one");
 }
 
+static int check_end(gzFile file, struct tc_error *err)
+{
+    int code;
+    gzerror(file, &code);
+    if (code == Z_OK)
+        return 0;
+    return tc_error_set(err, TC_EUSAGE, "%s",
+                        code == Z_ERRNO ? strerror(errno) : "its gzip data is damaged or cut off");
+}
+
 /* The caller frees *text, also after an error. */
-static int read_stream(FILE *file, char **text, size_t *len, struct tc_error *err)
+static int read_stream(gzFile file, char **text, size_t *len, struct tc_error *err)
 {
     size_t room = 0;
     while (*len < TC_INTERCHANGE_FILE_MAX) {
@@ -280,9 +291,9 @@ static int read_stream(FILE *file, char **text, size_t *len, struct tc_error *er
         if (!larger)
             return tc_error_set(err, TC_EMEMORY, "out of memory");
         *text = larger;
-        *len += fread(*text + *len, 1, room - *len, file);
+        *len += gzfread(*text + *len, 1, room - *len, file);
         if (*len < room)
-            return ferror(file) ? tc_error_set(err, TC_EUSAGE, "%s", strerror(errno)) : 0;
+            return check_end(file, err);
     }
     return tc_error_set(err, TC_EUSAGE, "expected less than 1 GiB; export fewer keys into each file");
 }
@@ -291,11 +302,11 @@ int tc_interchange_read(struct tc_interchange *history, const char *path, struct
 {
     char *text = NULL;
     size_t len = 0;
-    FILE *file = fopen(path, "rbe");
+    gzFile file = gzopen(path, "rbe"); /* it reads plain files, too */
     if (!file)
         return tc_error_set(err, TC_EUSAGE, "%s: %s", path, strerror(errno));
     int rc = read_stream(file, &text, &len, err);
-    (void)fclose(file);
+    (void)gzclose(file);
     if (rc == 0)
         rc = scan_file(&(struct reader){
             .history = history, .path = path, .text = text, .at = text, .end = text + len, .err = err});

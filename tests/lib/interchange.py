@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """interchange.py TURNCOAT DIRECTORY: 'turncoat check' on interchange files of EIP-3076, which are written into the directory."""
+import gzip
 import itertools
 import json
 import os
+import pathlib
 import random
 import re
 import subprocess
@@ -92,6 +94,21 @@ def test_long_history() -> None:
     expect(check([make_file(make_entry(1, votes + [(0, 50001, None)], []))]), 1, "surround-vote, 49,999 times.*and 49,989 others")
 
 
+def test_folders() -> None:
+    os.makedirs("folder/new")
+    expect(check([], "folder"), 64, "found no .json or .json.gz")
+    packed = gzip.compress(make_file(make_entry(1, [(1, 2, 6)], [])).encode())
+    pathlib.Path("folder/new/b.json.gz").write_bytes(packed)
+    pathlib.Path("folder/a.JSON").write_text(make_file(make_entry(1, [(1, 2, 5)], [])))
+    for other in "folder/._a.json", "folder/notes.txt":
+        pathlib.Path(other).write_text("no history")
+    expect(check([], "folder/new/b.json.gz"), 0, "1 vote")
+    expect(check([], "folder"), 1, "2 files.*VIOLATED +double-vote.*folder/new/b.json.gz")
+    for damaged in packed[:-4], packed[:-8] + bytes(8):
+        pathlib.Path("folder/new/b.json.gz").write_bytes(damaged)
+        expect(check([], "folder"), 64, "b.json.gz: its gzip data is damaged")
+
+
 def test_forms() -> None:
     text = make_file(make_entry(1, [(1, 2, 5)], [(9, 6)]))
     expect(check([text.replace("\n", "\r\n")], encoding="utf-8-sig", ending=".txt"), 0, "1 vote, 1 block")
@@ -122,5 +139,6 @@ def test_forms() -> None:
 test_rules()
 test_random_histories()
 test_long_history()
+test_folders()
 test_forms()
 sys.exit(problems > 0)
