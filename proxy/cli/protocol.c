@@ -259,6 +259,10 @@ static int open_protocol(const struct tc_arguments *a, const char *trace, struct
         return err->code;
     if (tc_protocol_file_examine(protocol, &t->protocol, err) != 0)
         return err->code;
+    /* The run beside the trace may have had another protocol, whose settings this one lacks. */
+    const bool has_settings = cluster || (has_cluster && protocol->settings);
+    if (has_settings && tc_protocol_apply_settings(&t->protocol->base, &scenario.cluster.cluster, err) != 0)
+        return err->code;
     if (tc_arguments_has(a, TC_OPTION_ADAPTER) && !has_cluster)
         return tc_error_set(err, TC_EUSAGE, "--adapter: expected --cluster FILE, which names it");
     if (tc_arguments_has(a, TC_OPTION_ADAPTER) &&
