@@ -56,6 +56,7 @@ static void check_message(struct tc_run_checks *checks, const struct tc_protocol
     const char *failure = p->auditor->message_failure(m);
     const struct tc_slice front = p->auditor->front(p, m->frame);
     const size_t bucket = front.len > 0 ? tc_random_fold_bytes(1, front) % TC_UNREAD_BUCKETS : 0;
+    u->framed_bytes += m->frame.len;
     u->has_failed |= failure != NULL;
     if (failure && !u->why[0])
         snprintf(u->why, sizeof u->why, "a message of replica %u was forwarded unread: %s", m->from, failure);
@@ -155,22 +156,43 @@ const char *tc_run_unread_messages(const struct tc_run_checks *checks, char text
     return text;
 }
 
-/* Whether a function of the frame holds bytes back, since it finds no end of their message. */
+/* Whether most bytes between replicas were left over when their connections ended, while a row lacks its messages. */
+static bool is_misframed(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
+{
+    const struct tc_session *session = checks->session;
+    const struct tc_protocol *p = find_judged(checks);
+    uint64_t bytes = 0;
+    if (!p || !session->engine || checks->reading.why[0] || !find_empty_row(p))
+        return false;
+    for (uint16_t from = 0; from < session->cluster.n; from++)
+        for (uint16_t to = 0; to < session->cluster.n; to++)
+            bytes += is_genuine(checks, from, to) ? tc_engine_unframed_bytes(session->engine, from, to) : 0;
+    snprintf(text, TC_UNREAD_SIZE,
+             "`frame` finds no message in %" PRIu64
+             " bytes between replicas; if each message has a connection of its own, write frame = connection {}",
+             bytes);
+    return bytes > checks->reading.framed_bytes;
+}
+
+/* Whether the frame holds bytes back, since it finds no end of their message. Unless it has functions, that counts only
+ * if it has never found one. */
 static bool is_stalled(const struct tc_run_checks *checks, const struct tc_protocol *p, uint64_t now_ns,
                        char text[static TC_UNREAD_SIZE])
 {
     struct tc_partial_frame held;
     char shown[2 * SHOWN_BYTES + 1] = "";
-    if (!p->auditor || !p->auditor->may_stall(p) || !checks->session->engine ||
+    const bool has_functions = p->auditor && p->auditor->may_stall(p);
+    const bool has_no_frames = find_judged(checks) && checks->reading.framed_bytes == 0;
+    if ((!has_functions && !has_no_frames) || !checks->session->engine ||
         !tc_engine_oldest_partial(checks->session->engine, &held) || now_ns < held.since_ns + STALLED_NS)
         return false;
     for (size_t i = 0; i < held.bytes.len && i < SHOWN_BYTES; i++)
         snprintf(shown + 2 * i, 3, "%02x", held.bytes.data[i]);
     snprintf(text, TC_UNREAD_SIZE,
-             "the functions of `frame` find no end of a message in %zu bytes (%s%s) of replica %u, which have not "
+             "%s no end of a message in %zu bytes (%s%s) of replica %u, which have not "
              "reached replica %u since %.1f s",
-             held.bytes.len, shown, held.bytes.len > SHOWN_BYTES ? "…" : "", held.from, held.to,
-             (double)held.since_ns / 1e9);
+             has_functions ? "the functions of `frame` find" : "`frame` finds", held.bytes.len, shown,
+             held.bytes.len > SHOWN_BYTES ? "…" : "", held.from, held.to, (double)held.since_ns / 1e9);
     return true;
 }
 
@@ -183,6 +205,8 @@ static void excuse_failures(const struct tc_run_checks *checks, const struct tc_
         tc_judge_unread(judge, text);
         tc_judge_excuse(judge, text);
     }
+    if (is_misframed(checks, text))
+        tc_judge_unread(judge, text);
     if (checks->reading.has_failed)
         tc_judge_excuse(judge, checks->reading.why);
     const struct tc_audit_failures failures = tc_audit_get_failures(p);

@@ -21,11 +21,12 @@ struct tc_run_unread {
     struct {
         uint64_t decoded, undecoded;
     } buckets[TC_UNREAD_BUCKETS];
+    uint64_t framed_bytes;             /* of all of them */
     uint64_t recent[TC_UNREAD_RECENT]; /* hashes of messages that did not decode */
     uint32_t recent_next;
     bool has_failed; /* a function or the adapter, on such a message */
     /* logs.c */
-    struct tc_nodeset deciders;       /* replicas of which a decision was read, with its value */
+    struct tc_nodeset deciders;       /* replicas of which a decision was read */
     uint64_t decided, voted;          /* 1 + the highest sequence number of decisions; of votes */
     uint64_t voted_count;             /* how often `voted` rose */
     uint64_t missed[TC_REPLICAS_MAX]; /* sequence numbers that others decided while the replica was reachable */
