@@ -4,7 +4,9 @@ on: [push, pull_request]
 permissions:
   contents: read
 env:
-  TURNCOAT_SOURCE: third_party/turncoat # turncoat's sources in your checkout: a submodule or a copy
+  TURNCOAT_REPOSITORY: ""               # the git URL that you cloned turncoat from; empty: its sources are in your checkout
+  TURNCOAT_REF: HEAD                    # the tag, branch or full commit id to fetch from there
+  TURNCOAT_SOURCE: third_party/turncoat # where its sources are fetched to, or where you keep them as a submodule or a copy
   REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
   REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
   REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare its timings with the base branch
@@ -17,6 +19,14 @@ jobs:
         with:
           submodules: recursive
 
+      - name: Fetch turncoat
+        run: |
+          if [ -n "$TURNCOAT_REPOSITORY" ]; then
+            git init -q --bare .turncoat/git
+            git --git-dir .turncoat/git fetch -q --depth 1 -- "$TURNCOAT_REPOSITORY" "$TURNCOAT_REF"
+            git --git-dir .turncoat/git archive --prefix "$TURNCOAT_SOURCE/" FETCH_HEAD | tar -xf -
+          fi
+          test -d "$TURNCOAT_SOURCE/reports/ci" || { echo "expected TURNCOAT_REPOSITORY, or turncoat's sources in $TURNCOAT_SOURCE"; exit 64; }
       - id: package
         uses: actions/cache/restore@v5
         with:
@@ -24,7 +34,6 @@ jobs:
           key: turncoat-package-ubuntu-24.04-${{ hashFiles(format('{0}/**', env.TURNCOAT_SOURCE)) }}
       - name: Install turncoat
         run: |
-          test -d "$TURNCOAT_SOURCE/reports/ci" || { echo "TURNCOAT_SOURCE: expected turncoat's sources in $TURNCOAT_SOURCE"; exit 64; }
           sudo apt-get update -q
           echo "$REPLICA_PACKAGES" | xargs sudo apt-get install -y -q --no-install-recommends
           bash "$TURNCOAT_SOURCE/reports/ci/install-package" .turncoat/package

@@ -5,7 +5,9 @@ turncoat:
   image: debian:12
   timeout: 90m
   variables:
-    TURNCOAT_SOURCE: third_party/turncoat # turncoat's sources in your checkout: a submodule or a copy
+    TURNCOAT_REPOSITORY: ""               # the git URL that you cloned turncoat from; empty: its sources are in your checkout
+    TURNCOAT_REF: HEAD                    # the tag, branch or full commit id to fetch from there
+    TURNCOAT_SOURCE: third_party/turncoat # where its sources are fetched to, or where you keep them as a submodule or a copy
     REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
     REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
     REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare its timings with the base branch
@@ -16,10 +18,15 @@ turncoat:
     paths: [.turncoat/package, .turncoat/corpus]
     when: always
   script:
-    - |
-      test -d "$TURNCOAT_SOURCE/reports/ci" || { echo "TURNCOAT_SOURCE: expected turncoat's sources in $TURNCOAT_SOURCE"; exit 64; }
     - apt-get update -q
-    - echo "$REPLICA_PACKAGES" | xargs apt-get install -y -q --no-install-recommends ${REPLICA_PROGRAM:+git ca-certificates}
+    - echo "$REPLICA_PACKAGES ${TURNCOAT_REPOSITORY:+git ca-certificates}" | xargs apt-get install -y -q --no-install-recommends ${REPLICA_PROGRAM:+git ca-certificates}
+    - |
+      if [ -n "$TURNCOAT_REPOSITORY" ]; then
+        git init -q --bare .turncoat/git
+        git --git-dir .turncoat/git fetch -q --depth 1 -- "$TURNCOAT_REPOSITORY" "$TURNCOAT_REF"
+        git --git-dir .turncoat/git archive --prefix "$TURNCOAT_SOURCE/" FETCH_HEAD | tar -xf -
+      fi
+      test -d "$TURNCOAT_SOURCE/reports/ci" || { echo "expected TURNCOAT_REPOSITORY, or turncoat's sources in $TURNCOAT_SOURCE"; exit 64; }
     - bash "$TURNCOAT_SOURCE/reports/ci/install-package" .turncoat/package
     - export BASE_BRANCH="${CI_MERGE_REQUEST_TARGET_BRANCH_NAME:-$CI_DEFAULT_BRANCH}"
     - bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua --junit junit.xml

@@ -242,8 +242,8 @@ static int write_workflow(const char *lua_dir, bool is_github, const char *clust
         status = write_file(lua_dir, SUITE_FILE, &suite, err);
     if (status < 0)
         return status;
-    printf("next      put turncoat's sources into third_party/turncoat, as a submodule or a copy\n"
-           "          set REPLICA_PACKAGES and REPLICA_BUILD in %s\n"
+    printf("next      in %s, set REPLICA_PACKAGES and REPLICA_BUILD,\n"
+           "          and TURNCOAT_REPOSITORY to the git URL that you cloned turncoat from\n"
            "          add out/ and .turncoat/ to .gitignore\n",
            workflow.path);
     if (is_included)
