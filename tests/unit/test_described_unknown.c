@@ -148,7 +148,7 @@ static void test_the_beginning_of_a_long_digest_names_it(void **state)
     }
 }
 
-static void test_only_a_transfer_may_lack_its_value(void **state)
+static void test_a_decision_may_lack_its_value(void **state)
 {
     struct tc_described *p =
         describe_json("block = propose { " SLOT " }", "decided = log('(%a+) (%x*)', function(origin, d) return { "
@@ -163,7 +163,9 @@ static void test_only_a_transfer_may_lack_its_value(void **state)
     assert_int_equal(o.executed.value.state, TC_VALUE_BYTES);
     assert_int_equal(tc_described_line(p, slice_of("executed a1"), &arena, &o, &err), 1);
     assert_int_equal(o.executed.origin, TC_EXEC_EXECUTED);
-    assert_int_equal(tc_described_line(p, slice_of("executed "), &arena, &o, &err), TC_ESCRIPT);
+    assert_int_equal(tc_described_line(p, slice_of("executed "), &arena, &o, &err), 1);
+    assert_int_equal(o.executed.origin, TC_EXEC_EXECUTED);
+    assert_int_equal(o.executed.value.state, TC_VALUE_ABSENT);
 }
 
 static void test_numbers_are_read_or_unknown(void **state)
@@ -328,7 +330,7 @@ int main(void)
         cmocka_unit_test(test_a_vote_is_made_in_each_spelling),
         cmocka_unit_test(test_fields_functions_and_decisions_agree),
         cmocka_unit_test(test_the_beginning_of_a_long_digest_names_it),
-        cmocka_unit_test(test_only_a_transfer_may_lack_its_value),
+        cmocka_unit_test(test_a_decision_may_lack_its_value),
         cmocka_unit_test(test_numbers_are_read_or_unknown),
         cmocka_unit_test(test_misspelt_names_are_reported),
         cmocka_unit_test(test_votes_of_another_type_are_reported),
