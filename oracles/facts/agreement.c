@@ -182,7 +182,7 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
     if (tc_derived_count(o->env->derived) > 0)
         tc_text_add(&t, ", %" PRIu64 " values derived from messages", tc_derived_count(o->env->derived));
     if (o->by_state > 0)
-        tc_text_add(&t, ", %" PRIu64 " decisions only by their state", o->by_state);
+        tc_text_add(&t, ", %" PRIu64 " compared only by state", o->by_state);
     if (counts.late)
         tc_text_add(&t, ", %" PRIu64 " executions not: they came more than %d sequence numbers late", counts.late,
                     TC_SEQUENCES_COMPARED);
