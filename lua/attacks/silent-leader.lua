@@ -9,6 +9,21 @@ local function has_led(c, why)
   c:check("replacement", nil, ("no other replica took over from replica %d while it was silent"):format(c.traitors[1]))
 end
 
+-- Backups suspect a leader only if they know of a request that waits. turncoat does not pass the request on: a correct backup
+-- may ignore one that its client would never send there.
+local function note_client(c, m)
+  local s = c.state
+  s.is_load_spread = s.is_load_spread or not c:is_traitor(m.to)
+  s.has_load = true
+end
+
+local function explain_load(c)
+  local s = c.state
+  if not s.led or s.replaced or not s.has_load or s.is_load_spread then return end
+  c:check("replacement", nil, ("no other replica took over, but clients sent only to replica %d: let the client of `load` send " ..
+    "each request to all replicas, at once or after a timeout"):format(c.traitors[1]))
+end
+
 local function is_replaced(c, how)
   has_led(c, "was replaced while it was silent")
   c.state.replaced = true
@@ -58,6 +73,7 @@ return attack "silent-leader" {
 
   on_message = function(c, m, a)
     local s = c.state
+    if m.from >= c.n and m.to < c.n then note_client(c, m) end
     if not s.replaced and not s.is_apart[m.from] and (m.kind == "propose" or m.kind == "new_view") and is_own(m) then
       local view, sequence = m:has("view") and m.view or 0, m:has("sequence") and m.sequence or nil
       if c:is_traitor(m.from) then
@@ -90,4 +106,6 @@ return attack "silent-leader" {
     end
     s.decided, s.last = e.sequence, e.view
   end,
+
+  on_end = explain_load,
 }

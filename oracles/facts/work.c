@@ -51,8 +51,8 @@ static const struct {
     [REQUESTS] = {TC_WORK_DUE, NULL},
     [ENDED] = {TC_WORK_NONE, NULL},
     [ALL_DECIDED] = {TC_WORK_NONE, "every request that was seen is decided or answered"},
-    [LOST] = {TC_WORK_UNKNOWN,
-              "the requests that wait reached only faulty replicas, and their clients did not send them to others"},
+    [LOST] = {TC_WORK_UNKNOWN, "the requests that wait reached only faulty replicas: let the client of `load` send "
+                               "each request to all replicas, at once or after a timeout"},
     [CUT_OFF] = {TC_WORK_NONE, "the load is cut off from the replicas"},
     [LOAD] = {TC_WORK_DUE, "the load runs, and the replicas had been deciding steadily"},
     [BOUND] = {TC_WORK_DUE, "a recovery_bound is stated"},
@@ -85,6 +85,7 @@ struct tc_work {
     /* Decisions since the load was cut off from some replicas, or since the last view change, if that was later. */
     uint64_t cut_decisions, cut_first_ns;
     struct tc_nodeset contacts; /* replicas that received a message of the load since the last decision */
+    struct tc_nodeset reached;  /* the same since the run began */
     struct tc_nodeset faulty;   /* as of the last change */
     enum load load;
     int load_status; /* exit code, or minus the signal */
@@ -213,8 +214,10 @@ static void record_served(struct tc_work *w, const struct tc_value *value)
 static void record_values(struct tc_work *w, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
-    if (m->from == TC_CLIENT_FIRST && m->to < TC_CLIENT_FIRST && observation->message.delivered && !m->touched)
+    if (m->from == TC_CLIENT_FIRST && m->to < TC_CLIENT_FIRST && observation->message.delivered && !m->touched) {
         tc_nodeset_add(&w->contacts, m->to);
+        tc_nodeset_add(&w->reached, m->to);
+    }
     if (m->statement_count == 0 || m->touched)
         return;
     if (m->statements[0].kind == TC_KIND_VIEW_CHANGE || m->statements[0].kind == TC_KIND_NEW_VIEW)
@@ -318,6 +321,15 @@ static bool has_enough_contacts(const struct tc_work *w)
            !tc_nodeset_empty(&w->contacts) && tc_nodeset_count(&w->env->faults->liveness) == 1;
 }
 
+/* True if the load talks only to replicas that are faulty now, such as a silent leader. Without exact requests, one
+ * that waits may have come before the last decision. */
+static bool has_only_faulty_contacts(const struct tc_work *w, bool is_exact)
+{
+    const struct tc_nodeset *contacts = is_exact ? &w->contacts : &w->reached;
+    return (!is_exact || w->held == 0) && !tc_nodeset_empty(contacts) &&
+           tc_nodeset_subset(contacts, &w->env->faults->liveness);
+}
+
 /* For requests that may be hidden. */
 static enum reason infer_reason(const struct tc_work *w)
 {
@@ -334,7 +346,7 @@ static enum reason infer_reason(const struct tc_work *w)
         return ALL_DECIDED;
     if (tc_nodeset_has(&w->env->faults->liveness, TC_CLIENT_FIRST) && !has_enough_contacts(w))
         return CUT_OFF;
-    if (is_exact && w->held == 0 && w->sent < INSISTING)
+    if ((is_exact && w->held == 0 && w->sent < INSISTING) || has_only_faulty_contacts(w, is_exact))
         return LOST;
     if (w->load == LOAD_RUNS)
         return is_steady(w) ? LOAD : UNSTEADY;

@@ -192,8 +192,8 @@ static void a_standstill_that_the_loads_end_cuts_off_is_no_pass(void **state)
 static void replies_tell_whether_a_load_that_runs_still_waits(void **state)
 {
     enum { ANSWERED, WITH_FAULTY, INSISTS, WITH_CORRECT };
-    static const int exit_codes[] = {0, 3, 1, 1};
-    static const enum tc_outcome outcomes[] = {TC_SHOWN, TC_OPEN, TC_BROKEN, TC_BROKEN};
+    static const int exit_codes[] = {0, 3, 3, 1};
+    static const enum tc_outcome outcomes[] = {TC_SHOWN, TC_OPEN, TC_OPEN, TC_BROKEN};
     for (int how = ANSWERED; how <= WITH_CORRECT; how++) {
         struct chain c;
         chain_init(&c);
