@@ -155,6 +155,7 @@ struct tc_call {
     struct tc_unsent (*get_unsent)(void *engine, uint16_t to); /* NULL: there are none */
     void *engine;                                              /* their first argument */
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
+    uint64_t start_time_ns;                   /* that a replica needs to start; 0: not known */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_message *message;         /* MESSAGE, HEAR */
     const struct tc_observation *observation; /* DECIDE, VIEW, TRANSFER */

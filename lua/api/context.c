@@ -32,6 +32,7 @@ enum field {
     F_SETTINGS,
     F_WINDOW,
     F_VIEW_TIMEOUT,
+    F_START_TIME,
     F_RECOVERY_BOUND
 };
 
@@ -58,6 +59,7 @@ static const struct {
               {"settings", F_SETTINGS},
               {"window", F_WINDOW},
               {"view_timeout", F_VIEW_TIMEOUT},
+              {"start_time", F_START_TIME},
               {"recovery_bound", F_RECOVERY_BOUND}};
 
 struct tc_script *tc_script_running(lua_State *L)
@@ -364,6 +366,24 @@ static void push_words(lua_State *L, const struct tc_script *script, enum field 
     lua_setfield(L, LUA_REGISTRYINDEX, key);
 }
 
+/* The fields that are times. */
+static uint64_t get_time_ns(const struct tc_script *script, enum field field)
+{
+    const struct tc_cluster *cluster = script->env.cluster;
+    switch (field) {
+    case F_NOW:
+        return script->call->now_ns;
+    case F_PACE:
+        return script->call->pace_ns;
+    case F_START_TIME:
+        return script->call->start_time_ns;
+    case F_RECOVERY_BOUND:
+        return script->protocol->recovery_bound_ns(script->protocol, cluster, cluster->view_timeout_ns);
+    default:
+        return cluster->view_timeout_ns;
+    }
+}
+
 static void push_context_field(lua_State *L, struct tc_script *script, enum field field)
 {
     const struct tc_cluster *cluster = script->env.cluster;
@@ -381,10 +401,11 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
         lua_pushinteger(L, (lua_Integer)script->call->view);
         break;
     case F_NOW:
-        lua_pushnumber(L, (lua_Number)script->call->now_ns / 1e9);
-        break;
     case F_PACE:
-        lua_pushnumber(L, (lua_Number)script->call->pace_ns / 1e9);
+    case F_VIEW_TIMEOUT:
+    case F_START_TIME:
+    case F_RECOVERY_BOUND:
+        lua_pushnumber(L, (lua_Number)get_time_ns(script, field) / 1e9);
         break;
     case F_STATE:
         tc_lua_push_state(L);
@@ -416,14 +437,6 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
         break;
     case F_WINDOW:
         lua_pushinteger(L, cluster->window);
-        break;
-    case F_VIEW_TIMEOUT:
-        lua_pushnumber(L, (lua_Number)cluster->view_timeout_ns / 1e9);
-        break;
-    case F_RECOVERY_BOUND:
-        lua_pushnumber(
-            L,
-            (lua_Number)script->protocol->recovery_bound_ns(script->protocol, cluster, cluster->view_timeout_ns) / 1e9);
         break;
     case F_TYPES:
         tc_lua_push_types(L);

@@ -152,6 +152,8 @@ struct tc_script *tc_script_running(lua_State *L);
 /* script_load.c: reads the attack table at `index` into script->info and finds its handlers. */
 int tc_script_check(struct tc_script *script, struct tc_error *err);
 int tc_script_set_args(struct tc_script *script, const char *const *args, size_t count, struct tc_error *err);
+/* When the attack begins: raises the defaults in the table at `args` by their `timers` and `starts`. May raise. */
+void tc_script_fit_times(lua_State *L, struct tc_script *script, int args);
 
 /* ---- script_processes.c ---- */
 

@@ -63,7 +63,6 @@ struct tc_script_config {
     size_t arg_count;
     const char *const *organisations; /* of each replica, "" for none; must outlive the script. NULL: not known */
     const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
-    uint64_t start_time_ns;           /* of a replica; 0: the time until the first phase */
     uint64_t steps_max;               /* instructions for each call; 0 = 10 million */
     size_t memory_max;                /* bytes; 0 = 64 MiB */
 };

@@ -252,6 +252,15 @@ static const char *read_range(lua_State *L, int table, int given, struct tc_scri
     return NULL;
 }
 
+/* Reads `timers` or `starts` of the declaration at `table`. False: it is no fitting number. */
+static bool read_multiple(lua_State *L, int table, const char *key, double *to)
+{
+    const int type = lua_getfield(L, table, key);
+    *to = type == LUA_TNUMBER ? lua_tonumber(L, -1) : 0;
+    lua_pop(L, 1);
+    return type == LUA_TNIL || (*to > 0 && *to <= 1000);
+}
+
 /* args = { share = { 1/2, "help" } }: stores the defaults in tc.args, and name, text and help in info, sorted by
  * name. */
 static int declare_args(struct tc_script *script, struct tc_error *err)
@@ -281,6 +290,9 @@ static int declare_args(struct tc_script *script, struct tc_error *err)
         snprintf(arg->name, sizeof arg->name, "%s", name);
         snprintf(arg->help, sizeof arg->help, "%s", lua_tostring(L, -1));
         const char *wrong = read_range(L, table + 3, table + 4, arg);
+        if (!read_multiple(L, table + 3, "timers", &arg->timers) ||
+            !read_multiple(L, table + 3, "starts", &arg->starts))
+            wrong = "timers and starts above 0 and at most 1000";
         if (wrong)
             return report_mistake(script, err, path, wrong, table + 4);
         snprintf(arg->value, sizeof arg->value, "%s", luaL_tolstring(L, table + 4, NULL));
@@ -467,6 +479,11 @@ static int set_argument(lua_State *L)
     if (check_range(job, L, name, equals + 1))
         return 0;
     lua_setfield(L, 2, name);
+    for (uint32_t i = 0; i < job->script->info.arg_count; i++) {
+        struct tc_script_arg *arg = &job->script->info.args[i];
+        if (strcmp(arg->name, name) == 0)
+            arg->timers = arg->starts = 0;
+    }
     return 0;
 }
 

@@ -79,7 +79,7 @@ return attack "amnesia" {
         s.view, s.slot, s.value, s.killed, s.told = m.view, m.slot, m.value, false, 0
         s.second, s.left = second:sign(s.traitor), s.left - 1
         s.first = m:copy()
-        c:after(3, function(c) s.view = nil end)
+        c:after(math.max(3, 1.5 * c.view_timeout, 2 * c.start_time), function(c) s.view = nil end)
       end
       -- No other replica receives it, and the view decides nothing more.
       if m.view ~= s.view then return end

@@ -6,7 +6,7 @@ return attack "conflicting-proposals" {
   args     = {
     traitor = { -1, "the validator that proposes twice; -1: the first replica that may", min = -1 },
     victim  = { -1, "the replica that is cut off with the second block; -1: the traitor's next peer" },
-    cut     = { 1.5, "seconds until the cut heals", min = 0.1 },
+    cut     = { 1.5, "seconds until the cut heals", min = 0.1, timers = 1.5 },
   },
   traitors = function(c, a)
     if a.traitor < 0 then a.traitor = c:traitor(0) end

@@ -3,7 +3,7 @@ return attack "crash-restart" {
   source   = "narwhal issue 488 (votes that a restart forgot); Castro & Liskov, TOCS'02, section 4.3",
   tags     = { "durability", "liveness", "crash" },
   args     = {
-    up   = { 0.6, "mean seconds between a restart and the next kill", min = 0 },
+    up   = { 0.6, "mean seconds between a restart and the next kill", min = 0, starts = 3 },
     down = { 0.2, "mean seconds that a replica is down", min = 0 },
   },
   expect   = { safety = true, liveness = true },

@@ -6,7 +6,7 @@ return attack "forge-new-view" {
   needs    = { "propose in new_view" },
   args     = {
     most  = { 16, "how many of the last re-proposals are forged", min = 0 },
-    pause = { 3.0, "the present leader is stopped until the new view comes, at most so many seconds", min = 0 },
+    pause = { 3.0, "the present leader is stopped until the new view comes, at most so many seconds", min = 0, timers = 3 },
   },
   traitors = function(c) return { c:leader(c.view + 1) } end,
   expect   = { safety = true, evidence = true },

@@ -46,7 +46,7 @@ return attack "forge-prepared" {
   needs    = { "propose in view_change", "view_change in new_view", "propose in new_view" },
   args     = {
     mask  = { false, "one certificate is broken and nothing else is claimed; if not, all claims are made up" },
-    pause = { 3.0, "the present leader is stopped until the new view comes, at most so many seconds", min = 0 },
+    pause = { 3.0, "the present leader is stopped until the new view comes, at most so many seconds", min = 0, timers = 3 },
   },
   traitors = function(c) return { c:leader(c.view + 1) } end,
   expect   = { safety = true, evidence = true },

@@ -7,7 +7,7 @@ return attack "forking" {
   args     = {
     depth   = { 1, "how many certificates it goes back", min = 1, max = 6 },
     genesis = { false, "goes back to the very beginning, where no certificate is needed" },
-    excuse  = { 1.5, "the proposals of the leader before it are delayed by so many seconds, so that a timeout excuses the old certificate; 0: no excuse", min = 0, max = 60 },
+    excuse  = { 1.5, "the proposals of the leader before it are delayed by so many seconds, so that a timeout excuses the old certificate; 0: no excuse", min = 0, max = 60, timers = 1.5 },
   },
   traitors = function(c) return { fixed_leader(c) or c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },

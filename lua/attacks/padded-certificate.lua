@@ -46,7 +46,7 @@ return attack "padded-certificate" {
   kinds    = { "propose", "new_view" },
   needs    = { "certificate in propose or view_change in new_view" },
   args     = {
-    pause = { 3.0, "where only new views have certificates: the present leader is stopped until the new view comes, at most so many seconds", min = 0 },
+    pause = { 3.0, "where only new views have certificates: the present leader is stopped until the new view comes, at most so many seconds", min = 0, timers = 3 },
   },
   traitors = function(c) return { fixed_leader(c) or c:leader(c.view + 1) } end,
   expect   = { safety = true },

@@ -6,7 +6,7 @@ return attack "perturb-node" {
   args     = {
     how    = { "kill", "disconnect, pause, kill or restart" },
     victim = { 3, "the replica", min = 0 },
-    down   = { 2.0, "seconds that it lasts (restart: from when it is asked to end until it is started again)", min = 0 },
+    down   = { 2.0, "seconds that it lasts (restart: from when it is asked to end until it is started again)", min = 0, timers = 1.5 },
   },
   expect   = { safety = true, liveness = true },
   processes = function(a)

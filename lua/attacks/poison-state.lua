@@ -5,8 +5,8 @@ return attack "poison-state" {
   kinds    = { "sync" },
   protocols = { "pbft", "hotstuff", "chained-hotstuff", "tendermint" },
   args     = {
-    cut   = { 0.8, "seconds that it is cut off", min = 0 },
-    every = { 2.4, "seconds from one cut to the next", min = 0.1 },
+    cut   = { 0.8, "seconds that it is cut off", min = 0, timers = 1.6 },
+    every = { 2.4, "seconds from one cut to the next", min = 0.1, timers = 4.8 },
     late  = { 0.02, "seconds that the false state comes after the first true one", min = 0 },
   },
   traitors = function(c) return { c:backups(c.view)[1] } end,

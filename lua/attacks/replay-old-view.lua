@@ -6,7 +6,7 @@ return attack "replay-old-view" {
   args     = {
     changes = { 2, "how many leaders, one after another, are stopped so that there are old views", min = 0 },
     record  = { 0.3, "seconds of ordinary work before each stop", min = 0 },
-    pause   = { 3.0, "a leader is stopped until the view changes, at most so many seconds", min = 0 },
+    pause   = { 3.0, "a leader is stopped until the view changes, at most so many seconds", min = 0, timers = 3 },
     every   = { 0.1, "seconds between two rounds of replay", min = 0.001 },
     burst   = { 60, "messages in a round, at most 200", min = 1, max = 200 },
   },

@@ -4,8 +4,8 @@ return attack "slow-leader" {
   tags     = { "performance", "liveness", "delay" },
   kinds    = { "propose" },
   args     = {
-    start  = { 0.05, "first delay, seconds", min = 0.001, max = 86400 },
-    most   = { 10.0, "longest delay that is tried, seconds", min = 0.001, max = 86400 },
+    start  = { 0.05, "first delay, seconds", min = 0.001, max = 86400, timers = 0.01 },
+    most   = { 10.0, "longest delay that is tried, seconds", min = 0.001, max = 86400, timers = 2 },
     grain  = { 0.005, "the search ends when the bounds are this near, seconds", min = 0.0001 },
     settle = { 0.3, "how long each delay is watched beyond its own length, seconds", min = 0, max = 3600 },
   },

@@ -4,10 +4,10 @@ return attack "timer-desync" {
   tags     = { "liveness", "view-change", "delay" },
   kinds    = { "propose", "view_change", "new_view" },
   args     = {
-    lag   = { 0.35, "how much later the others hear it, seconds; just below the view timer hurts most", min = 0, max = 60 },
+    lag   = { 0.35, "how much later the others hear it, seconds; just below the view timer hurts most", min = 0, max = 60, timers = 0.7 },
     share = { 1/2, "share of the others that hear it late, 0 to 1", min = 0, max = 1 },
-    cut   = { 0.7, "a leader other than the traitor is silenced now and then for so many seconds, so that timers run out; 0: never", min = 0, max = 60 },
-    every = { 2.0, "seconds between two such silences", min = 0.1, max = 3600 },
+    cut   = { 0.7, "a leader other than the traitor is silenced now and then for so many seconds, so that timers run out; 0: never", min = 0, max = 60, timers = 1.4 },
+    every = { 2.0, "seconds between two such silences", min = 0.1, max = 3600, timers = 4 },
   },
   traitors = function(c) return { c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },

@@ -4,7 +4,7 @@ return attack "withheld-votes" {
   tags     = { "liveness", "performance", "delay" },
   kinds    = { "vote" },
   args     = {
-    delay = { 0.25, "how late the votes come, seconds", min = 0.001, max = 60 },
+    delay = { 0.25, "how late the votes come, seconds", min = 0.001, max = 60, timers = 0.5 },
     share = { 0.5, "share of the decisions for which they are withheld, 0 to 1", min = 0, max = 1 },
     never = { false, "the traitor's own votes do not come at all" },
   },

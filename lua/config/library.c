@@ -117,10 +117,27 @@ void tc_scenario_take_phases(const char *lua_dir, struct tc_scenario *scenario)
     if (!scenario->attack[0] || tc_script_find(lua_dir, "attacks", scenario->attack, path, &ignored) < 0 ||
         describe_attack(lua_dir, path, &info, &ignored) < 0)
         return;
-    for (int phase = 0; phase < TC_RUN_ENDED; phase++)
-        if (info.phase_ns[phase] != TC_NEVER_NS)
-            scenario->phase_ns[phase] = info.phase_ns[phase];
+    for (int phase = 0; phase < TC_RUN_ENDED; phase++) {
+        if (info.phase_ns[phase] == TC_NEVER_NS)
+            continue;
+        scenario->phase_ns[phase] = info.phase_ns[phase];
+        scenario->has_fixed_phases = true;
+    }
     scenario->is_during_given &= info.phase_ns[TC_RUN_DURING] == TC_NEVER_NS;
+}
+
+/* A decision fits into the phase before the attack, and a timer can run out during it. The claims decide how long the
+ * last phase is. */
+void tc_scenario_fit_phases(struct tc_scenario *scenario)
+{
+    const uint64_t timer_ns = scenario->cluster.cluster.view_timeout_ns;
+    const uint64_t least_ns[TC_RUN_ENDED] = {[TC_RUN_BEFORE] = timer_ns / 4, [TC_RUN_DURING] = timer_ns + timer_ns / 4};
+    for (int phase = 0; phase < TC_RUN_ENDED && !scenario->has_fixed_phases; phase++) {
+        if (scenario->phase_ns[phase] == 0 || scenario->phase_ns[phase] >= least_ns[phase])
+            continue;
+        scenario->phase_ns[phase] = least_ns[phase];
+        scenario->has_fitted_phases = true;
+    }
 }
 
 /* The scenario in the file at `path`; the file of an attack gives the attack's default scenario. */

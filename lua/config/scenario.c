@@ -28,6 +28,7 @@ static void read_phases(struct tc_reader *r, struct tc_scenario *s)
         return;
     int table = lua_gettop(r->L);
     tc_read_keys(r, table, "phases", "phases", known, 3);
+    s->has_fixed_phases = true;
     for (int i = 0; i < 3; i++)
         if (tc_read_seconds(r, table, "phases", known[i], 0, 86400, &s->phase_ns[i]) && i == TC_RUN_DURING)
             s->is_during_given = true;
@@ -263,7 +264,8 @@ static int load_path(const char *lua_dir, const char *path, struct tc_scenario *
         job.is_implied = false;
         snprintf(out->name, sizeof out->name, "%s", box.declared_name);
         rc = tc_config_read(&box, read_scenario, &reader, &job, err);
-        out->is_during_given &= !is_in_library(lua_dir, path);
+        if (is_in_library(lua_dir, path))
+            out->is_during_given = out->has_fixed_phases = false;
     } else if (kind && strcmp(kind, "attack") == 0) {
         snprintf(out->name, sizeof out->name, "%s", box.declared_name);
         snprintf(out->attack, sizeof out->attack, "%s", path);

@@ -305,7 +305,8 @@ struct tc_scenario {
     char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value */
     uint32_t arg_count;
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
-    bool is_before_given; /* in a file outside the library */
+    bool has_fixed_phases;  /* an attack or a file outside the library states them, so they do not follow the timers */
+    bool has_fitted_phases; /* tc_scenario_fit_phases has lengthened one */
     bool is_during_given; /* by the user, in a file outside the library or by an option: the attack is not lengthened */
     uint64_t max_wait_ns; /* by which the phases together may be lengthened; TC_NEVER_NS: the cluster's timers say */
     char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */
@@ -345,6 +346,9 @@ int tc_cluster_load(const char *lua_dir, const char *path, struct tc_cluster_spe
 /* Replaces the scenario's phases by those that its attack states. An attack that does not load changes nothing: the run
  * reports it. */
 void tc_scenario_take_phases(const char *lua_dir, struct tc_scenario *scenario);
+
+/* Lengthens the default phases for a cluster with a long view timer. */
+void tc_scenario_fit_phases(struct tc_scenario *scenario);
 
 /* Finds the file of a name: NAME itself if it is an existing path, else lua_dir/KIND/NAME.lua, for the kinds "attacks",
  * "scenarios" and "suites". TC_ENOT_FOUND with the nearest names as a hint. */

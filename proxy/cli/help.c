@@ -56,9 +56,15 @@ static void print_attack(const struct tc_script_info *info, const char *run)
     }
     printf("keys      %s\n",
            info->needs_keys ? "the traitors' secret keys are needed, to sign for them" : "none needed");
-    for (uint32_t i = 0; i < info->arg_count; i++)
-        printf("%s --arg %s=%s   %s\n", i ? "         " : "arguments", info->args[i].name, info->args[i].value,
-               info->args[i].help);
+    for (uint32_t i = 0; i < info->arg_count; i++) {
+        const struct tc_script_arg *arg = &info->args[i];
+        printf("%s --arg %s=%s   %s", i ? "         " : "arguments", arg->name, arg->value, arg->help);
+        if (arg->timers > 0)
+            printf("; by default at least %g × view_timeout", arg->timers);
+        if (arg->starts > 0)
+            printf("; by default at least %g × start_time", arg->starts);
+        printf("\n");
+    }
     const char *const asserted[] = {
         get_expectation(info->expect_safety, "safety holds", "safety is violated"),
         get_expectation(info->expect_liveness, "the correct replicas keep deciding", "the cluster halts"),

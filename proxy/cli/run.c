@@ -189,6 +189,8 @@ int tc_command_apply_with(const struct tc_arguments *a, const char *lua_dir, con
         result = tc_command_apply_attack(a, attack && strcmp(attack, "none") == 0 ? "" : attack, scenario, err);
     if (result == 0 && attack)
         tc_scenario_take_phases(lua_dir, scenario);
+    if (result == 0 && !scenario->cluster.start)
+        tc_scenario_fit_phases(scenario);
     if (result == 0)
         result = tc_command_apply_times(a, scenario, err);
     if (result == 0)

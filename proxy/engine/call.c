@@ -186,6 +186,7 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .is_answer = tc_engine_is_answer,
                                  .get_unsent = tc_engine_get_unsent,
                                  .engine = e,
+                                 .start_time_ns = e->config.start_time_ns,
                                  .pace_ns = e->pace_ns ? e->pace_ns : e->longest_ns,
                                  .traitors = &e->traitors,
                                  .message = m,
@@ -236,6 +237,9 @@ void tc_engine_phase(struct tc_engine *e, enum tc_run_phase phase)
     bool leaves = e->attacking && phase != TC_RUN_DURING;
     bool enters = !e->attacking && phase == TC_RUN_DURING;
     e->phase = phase;
+    if (e->config.measures_start)
+        e->config.start_time_ns = e->now_ns;
+    e->config.measures_start = false;
     tc_engine_report_unfinished(e);
     tc_engine_observe(e, TC_OBS_PHASE, TC_NODE_NONE, TC_NODE_NONE)->phase.phase = phase;
     if (leaves)

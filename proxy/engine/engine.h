@@ -172,6 +172,8 @@ struct tc_engine_config {
     /* A link on which the attack has caused no fault for this long works again, if the protocol retransmits; see
      * quiet.c. 0: only the end of the attack restores links, and tc_faults.missing stays empty. */
     uint64_t quiet_ns;
+    uint64_t start_time_ns;    /* that a replica needs to start; 0: not known */
+    bool measures_start;       /* the time until the first phase takes its place */
     size_t lane_budget_bytes;  /* per lane, scheduled and queued together; 0 = 4 MiB */
     size_t schedule_items_max; /* 0 = 1 Mi */
     size_t schedule_bytes_max; /* 0 = 256 MiB */

@@ -92,6 +92,22 @@ static void add_unreachable(struct tc_engine *e, uint32_t n)
     tc_links_unreachable(&e->linked, broken, n, set ? set->of : NULL, &e->faults.liveness);
 }
 
+/* Adds the replicas that are still starting, after tc_engine_machine_faults. False: there are none. */
+static bool add_starting(struct tc_engine *e, uint32_t n)
+{
+    bool has_any = false;
+    for (uint32_t node = 0; e->config.start_time_ns > 0 && node < n; node++) {
+        if (e->started_ns[node] <= e->now_ns)
+            continue;
+        if (e->started_ns[node] < e->settle_ns)
+            e->settle_ns = e->started_ns[node];
+        tc_nodeset_add(&e->faults.liveness, node);
+        has_any = true;
+    }
+    e->faults.is_settling |= has_any && !e->attacking;
+    return has_any;
+}
+
 static void compute_faults(struct tc_engine *e)
 {
     /* Faults of links end with the attack, once its last delayed message is delivered; the end of the run heals
@@ -116,6 +132,7 @@ static void compute_faults(struct tc_engine *e)
         tc_nodeset_union(&f->liveness, &e->traitors);
     const bool has_faulty_machine = tc_engine_machine_faults(e);
     uint32_t n = e->config.env.cluster ? e->config.env.cluster->n : 0;
+    const bool is_starting = add_starting(e, n);
     add_unreachable(e, n);
     f->away = e->away_any;
     if (e->cut_any || e->lossy_any || e->away_any) {
@@ -128,7 +145,7 @@ static void compute_faults(struct tc_engine *e)
     }
     for (uint32_t node = 0; e->asynchronous && node < n; node++)
         tc_nodeset_add(&f->liveness, node);
-    if (e->cut_any || e->lossy_any || e->away_any || e->asynchronous || has_faulty_machine ||
+    if (e->cut_any || e->lossy_any || e->away_any || e->asynchronous || has_faulty_machine || is_starting ||
         tc_nodeset_count(&f->down) > 0) {
         f->healed_ns = TC_NEVER_NS;
     } else if (f->healed_ns == TC_NEVER_NS) {

@@ -280,10 +280,11 @@ struct tc_engine {
     bool traitors_acted; /* a traitor has caused a fault */
     bool traitors_spoke; /* a traitor's message to a replica was not dropped */
     bool lossy_any, cut_any, away_any;
-    bool has_mutual_dials;      /* two nodes have had a connection to each other in each direction at once */
-    uint64_t attack_ns, cut_ns; /* when the attack began; when the present cuts began */
-    uint64_t sweep_ns;          /* quiet.c: time of the next sweep; TC_NEVER_NS: none is due */
-    uint64_t redial_ns;         /* by this time the links in `away` have to be up again */
+    bool has_mutual_dials;                /* two nodes have had a connection to each other in each direction at once */
+    uint64_t attack_ns, cut_ns;           /* when the attack began; when the present cuts began */
+    uint64_t sweep_ns;                    /* quiet.c: time of the next sweep; TC_NEVER_NS: none is due */
+    uint64_t started_ns[TC_REPLICAS_MAX]; /* a restarted replica counts as faulty until then */
+    uint64_t redial_ns;                   /* by this time the links in `away` have to be up again */
     struct tc_nodeset missing, missing_before; /* lost messages since the last sweep, and in the period before it */
     struct tc_faults faults, reported;         /* reported: as last observed */
     bool faults_dirty;

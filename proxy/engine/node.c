@@ -5,11 +5,23 @@
 
 #define NO_TEXT ""
 
+/* The bounds of liveness have room for a start of this time, or of so many view timers. */
+#define QUICK_START_NS     UINT64_C(2000000000)
+#define QUICK_START_TIMERS 2
+
+static bool starts_slowly(const struct tc_engine *e)
+{
+    const uint64_t start_ns = e->config.start_time_ns;
+    return start_ns > QUICK_START_NS && start_ns > QUICK_START_TIMERS * e->config.env.cluster->view_timeout_ns;
+}
+
 void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation)
 {
     if (node >= TC_NODES_MAX)
         return;
     e->incarnation[node] = incarnation;
+    if (node < TC_REPLICAS_MAX && tc_nodeset_has(&e->restarting, node) && starts_slowly(e))
+        e->started_ns[node] = e->now_ns + e->config.start_time_ns;
     tc_nodeset_remove(&e->exited, node);
     /* A real process may be reported late: it was killed again after the order that started it. */
     if (tc_nodeset_has(&e->killed, node) && e->config.awaits_links && !e->config.nodes_untold)

@@ -180,6 +180,7 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
     if (request->world->has_machines && tc_world_of(request->header->world) != request->world)
         add_virtual_options(request, h);
     h->seed = request->seed;
+    h->has_fitted_phases = request->scenario->has_fitted_phases;
     h->has_claims = request->has_claims;
     snprintf(h->rule, sizeof h->rule, "%s", tc_run_attack_name(run));
     h->kinds = run->session.handler ? run->session.handler->kinds : 0;

@@ -31,7 +31,8 @@ static uint64_t find_max_wait_ns(const struct tc_run *run)
     const uint64_t bound_ns = run->session.judge ? tc_judge_bound_ns(run->session.judge) : 0;
     if (bound_ns > WAIT_MOST_NS / bounds)
         return WAIT_MOST_NS;
-    return bounds * bound_ns > WAIT_LEAST_NS ? bounds * bound_ns : WAIT_LEAST_NS;
+    const uint64_t least_ns = WAIT_LEAST_NS + 2 * run->scenario->cluster.start_time_ns;
+    return bounds * bound_ns > least_ns ? bounds * bound_ns : least_ns;
 }
 
 /* Only in virtual time is waiting cheap. A run that leaves no file has no use for the answer, but takes the same course

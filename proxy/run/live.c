@@ -87,6 +87,8 @@ static void set_engine(struct tc_run *run, struct tc_engine_config *config)
     config->can_dial_late = !tc_run_tls_identities(&run->nodes); /* the dialler's handshake needs the other's */
     config->broadcasts = false;
     config->awaits_links = true;
+    config->start_time_ns = run->scenario->cluster.start_time_ns;
+    config->measures_start = config->start_time_ns == 0 && tc_run_has_commands(&run->nodes);
     config->nodes_untold = !run->scenario->cluster.start && !tc_run_has_commands(&run->nodes);
 }
 
@@ -156,7 +158,9 @@ static uint64_t get_start_timeout(const struct tc_run *run)
 {
     if (run->request->start_timeout_ns)
         return run->request->start_timeout_ns;
-    return run->nodes.driver->identities && !run->scenario->cluster.start ? START_LINKS_NS : START_TIMEOUT_NS;
+    const struct tc_cluster_spec *spec = &run->scenario->cluster;
+    return (run->nodes.driver->identities && !spec->start ? START_LINKS_NS : START_TIMEOUT_NS) +
+           2 * spec->start_time_ns;
 }
 
 static int start_nodes(struct tc_run *run, struct tc_error *err)

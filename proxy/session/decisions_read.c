@@ -74,6 +74,7 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->calls = tc_decisions_small(r, line, "calls", UINT32_MAX);
     h->always = json_is_true(json_object_get(line, "always"));
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
+    h->has_fitted_phases = json_is_true(json_object_get(line, "fitted_phases"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
     if (!tc_world_of(h->world)->can_repeat)
         tc_decisions_error(

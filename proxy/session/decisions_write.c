@@ -100,6 +100,8 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     add_bool(out, "goes_on", h->goes_on);
     if (h->has_claims)
         add_bool(out, "claims", true);
+    if (h->has_fitted_phases)
+        add_bool(out, "fitted_phases", true);
     tc_buf_add(out, "}\n");
 }
 

@@ -3,6 +3,8 @@
 
 #define QUIET (100 * MS)
 
+static uint64_t start_time_ns;
+
 static void begin_quiet(struct fixture *f, enum tc_loss loss, struct tc_verdict verdict)
 {
     fixture_init(f);
@@ -12,6 +14,7 @@ static void begin_quiet(struct fixture *f, enum tc_loss loss, struct tc_verdict 
     f->answer = answer;
     f->protocol.loss = loss;
     f->config.quiet_ns = QUIET;
+    f->config.start_time_ns = start_time_ns;
     f->config.awaits_links = true;
     attack_on_link(f, 0, 0, 1);
 }
@@ -97,6 +100,27 @@ static void a_kill_that_overtakes_the_report_of_a_restart_is_no_crash(void **sta
     fixture_end(&f);
 }
 
+static void a_replica_that_starts_slowly_is_faulty_meanwhile(void **state)
+{
+    for (int is_slow = 0; is_slow < 2; is_slow++) {
+        struct fixture f;
+        start_time_ns = (is_slow ? 8000 : 1000) * MS;
+        begin_quiet(&f, TC_LOSS_RETRANSMITTED, (struct tc_verdict){0});
+        start_time_ns = 0;
+        planned_ops[0] = (struct tc_op){.verb = TC_RESTART, .node = 2};
+        planned_op_count = 1;
+        receive(&f, 0, "V001");
+        step(&f, (struct tc_event){.kind = TC_EV_NODE_EXIT, .node = 2, .incarnation = 1, .status = -9});
+        step(&f, (struct tc_event){.kind = TC_EV_NODE_UP, .node = 2, .incarnation = 2});
+        assert_int_equal(count_faulty(&f), is_slow);
+        wait_until(&f, 7900 * MS);
+        assert_int_equal(count_faulty(&f), is_slow);
+        wait_until(&f, 8100 * MS);
+        assert_int_equal(count_faulty(&f), 0);
+        fixture_end(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -104,6 +128,7 @@ int main(void)
         cmocka_unit_test(a_link_with_a_delayed_message_is_not_quiet),
         cmocka_unit_test(a_link_that_is_never_dialled_again_excuses_no_replica_for_ever),
         cmocka_unit_test(a_kill_that_overtakes_the_report_of_a_restart_is_no_crash),
+        cmocka_unit_test(a_replica_that_starts_slowly_is_faulty_meanwhile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

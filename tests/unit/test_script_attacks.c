@@ -260,6 +260,21 @@ static void partition_and_heal(void **state)
     world_free(w);
 }
 
+static void only_default_times_follow_the_view_timer(void **state)
+{
+    const uint64_t second_ns = 1000000000;
+    struct world *w = world_new(4);
+    w->cluster.view_timeout_ns = 30 * second_ns;
+    w->args[w->arg_count++] = "healed=1";
+    assert_int_equal(world_attack(w, "partition-and-heal"), 0);
+    assert_int_equal(world_begin(w), 0);
+    assert_int_equal(w->plan->timers[0].due_ns - w->now_ns, 48 * second_ns);
+    assert_int_equal(tc_script_prolonged_ns(w->script), w->now_ns + 96 * second_ns);
+    run_timer(w, w->plan->timers[0].token);
+    assert_int_equal(w->plan->timers[0].due_ns - w->now_ns, second_ns);
+    world_free(w);
+}
+
 static void crash_restart(void **state)
 {
     struct world *w = begin_attack(4, "crash-restart", NULL, NULL);
@@ -464,6 +479,7 @@ int main(void)
         cmocka_unit_test(corrupt_bytes),
         cmocka_unit_test(replay_old_view),
         cmocka_unit_test(partition_and_heal),
+        cmocka_unit_test(only_default_times_follow_the_view_timer),
         cmocka_unit_test(crash_restart),
         cmocka_unit_test(three_generals),
         cmocka_unit_test(few_votes),
