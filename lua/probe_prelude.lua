@@ -4,6 +4,7 @@
 -- "probe.answer" after it. probes/lib/experiment.lua adds two of its own. The texts of their notes are only shown.
 
 local QUESTIONS_MAX, EVIDENCE_MAX, TEXT_MAX = 1000, 32, 1000
+local LIMIT_MAX = 86400 -- seconds
 local PAUSE = 0.001 -- seconds that end a call of the script: an error in the next one does not take its notes along
 
 local answers = { refused = true, accepted = true, stuck = true, inconclusive = true, skipped = true }
@@ -42,10 +43,16 @@ local function describe_question(where, given, numbers)
            restarts = not not given.restarts, unless = given.unless and numbers[clean_name(given.unless)], given = given }
 end
 
+-- The factor for limits of time. Those of the library suffice for view timers of 2 s, and for starts of 10 s.
+local function get_slowness(c)
+  return math.max(1, c.view_timeout / 2, c.start_time / 10)
+end
+
 -- The questions as tc_script_questions reads them, and their numbers by name.
 local function list_questions(where, probe, c)
   local given = probe.questions { n = c.n, f = c.f, quorum = c.quorum, replicas = c.replicas, protocol = c.protocol,
-                                  gossips = c.gossips, types = c.types, rules = c.rules, judged = c.judged }
+                                  gossips = c.gossips, types = c.types, rules = c.rules, judged = c.judged, slowness = get_slowness(c),
+                                  carries = function(_, outer, inner) return c:carries(outer, inner) end }
   check_type(where, "the result of questions", given, "table")
   if #given > QUESTIONS_MAX then fail(where, "expected at most %d questions, found %d", QUESTIONS_MAX, #given) end
   if #given == 0 and next(given) then fail(where, "questions: expected a list of tables, found one table") end
@@ -127,6 +134,7 @@ local function describe_answer(answer, details)
   end
   if details.text then report.detail = repair_utf8(format_line(details.text)) end
   if details.variant then report.variant = repair_utf8(format_line(details.variant)) end
+  if answer == "inconclusive" and details.gap then report.gap = repair_utf8(format_line(details.gap)) end
   if answer == "inconclusive" then report.reason, report.hopeless = details.reason, not not details.hopeless end
   local evidence, heads = {}, {}
   for i, item in ipairs(details.evidence or {}) do
@@ -148,10 +156,10 @@ end
 
 -- Returns whether the cluster is fit for a further question.
 local function ask_question(where, probe, c, q)
-  local limit, is_open = q.given.limit or math.min(30 + 100 * c.pace, 3600), true
+  local limit, is_open = q.given.limit or math.min(30 * get_slowness(c) + 100 * c.pace, 3600), true
   c:report("probe.question", { name = q.name }, "probe question " .. q.name)
   c:await(PAUSE)
-  c:after(limit, function(now)
+  c:after(math.min(limit, LIMIT_MAX), function(now)
     if not is_open then return end
     is_open = false
     report_answer(now, q, "inconclusive", { text = ("no answer within %.5g s"):format(limit) })

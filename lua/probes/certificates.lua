@@ -27,11 +27,11 @@ local function of_earlier_slot(_, o)
   return o.genuine:spoil() and m:sign(o.traitor) or m
 end
 
-local function list_series(list, step, of, rank)
+local function list_series(c, list, step, of, rank)
   local series = step .. "-certificate"
   local function add(name, text, doubt, suits)
     list[#list + 1] = { name = series .. "-" .. name, text = step .. " on a certificate " .. text, doubt = doubt, suits = suits,
-                        group = "leader", series = series, step = step, of = of, reads_once = true, limit = 300,
+                        group = "leader", series = series, step = step, of = of, reads_once = true, limit = 300 * c.slowness,
                         differs = RESPECTS[name] or { "certificates" },
                         remake = with_signers(of, proofs.keep) }
   end
@@ -55,15 +55,15 @@ local function list_questions(c)
   local rules, list = c.rules, {}
   if not rules.blocks and not may_collect(c) then return list end
   local carried = rules.blocks and premises.find(rules[rules.phases[1]], "carried")
-  if carried and premises.rank(rules, carried.of) then list_series(list, rules.phases[1], carried.of, 1) end
+  if carried and premises.rank(rules, carried.of) then list_series(c, list, rules.phases[1], carried.of, 1) end
   for rank, phase in ipairs(rules.phases) do
     local step = premises.step_after(rules, phase)
     if step and premises.rank(rules, step) == rank + 1 then
       list[#list + 1] = { name = step .. "-certificate-none", text = ("%s without a certificate of %ss"):format(step, phase),
-                          group = "leader", series = step .. "-certificate", step = step, of = phase, limit = 300,
+                          group = "leader", series = step .. "-certificate", step = step, of = phase, limit = 300 * c.slowness,
                           remake = with_signers(phase, proofs.keep) }
       local first = #list
-      list_series(list, step, phase, rank + 1)
+      list_series(c, list, step, phase, rank + 1)
       for i = first + 1, #list do list[i].unless = list[i].unless or list[first].name end
     end
   end

@@ -133,7 +133,7 @@ local function list_questions(c)
   end
   local function add(name, text, doubt)
     list[#list + 1] = { name = name, text = text, doubt = doubt, group = "leader", series = "lock", step = rules.phases[1],
-                        differs = { "certificates", "sequence" }, reads_once = true, limit = 300,
+                        differs = { "certificates", "sequence" }, reads_once = true, limit = 300 * c.slowness,
                         remake = function(_, o) return extend(o, o.genuine) end }
   end
   if rules.lock then

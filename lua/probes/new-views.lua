@@ -84,7 +84,7 @@ local function judge_genuine(c, s, genuine)
     s.variant = traffic.spell_variant(c, 'enter = any { quorum "view_change", proposal }')
     return "early", s
   end
-  return "unasked", s, { reason = "description", text =
+  return "unasked", s, { reason = "description", gap = "new-view-proofs", text =
     ("the new view's field %s may hold the view changes that the replica checks: describe it with `carries`"):format(unread) }
 end
 
@@ -192,7 +192,7 @@ local function list_questions(c)
   local is_carried = premises.find(rules.enter, "carried", "view_change")
   if rules.blocks or not (is_carried or premises.find(rules.enter, "quorum", "view_change")) then return list end
   local function add(name, text, q)
-    q.name, q.text, q.series, q.limit, q.wait, q.alone = "new-view-" .. name, text, name, 600, 1 / 2, q.leads
+    q.name, q.text, q.series, q.limit, q.wait, q.alone = "new-view-" .. name, text, name, 600 * c.slowness, 1 / 2, q.leads
     list[#list + 1] = q
   end
   add("non-leader", "a new view of a replica that does not lead", { differs = { "signer" }, make = function(_, o)

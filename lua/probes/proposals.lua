@@ -154,7 +154,7 @@ local function list_questions(c)
   local function add(group, name, text, doubt, q)
     q = q or {}
     q.name, q.text, q.doubt, q.group, q.series, q.step = "proposal-" .. name, text, doubt, group, group, step
-    q.reads_once, q.remake, q.limit = true, group == "leader" and sign or nil, 300
+    q.reads_once, q.remake, q.limit = true, group == "leader" and sign or nil, 300 * c.slowness
     list[#list + 1] = q
   end
   add("backup", "non-leader", "a proposal of a replica that does not lead", sign, { differs = { "signer" } })

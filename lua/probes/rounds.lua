@@ -198,13 +198,13 @@ local function list_questions(c)
   local previous = rules.rounds and premises.find(rules.enter, "previous")
   if not previous then return list end
   list[1] = { name = "round-too-few", text = ("the next round with one %s too few"):format(previous.of), series = "previous",
-              round = 0, phase = previous.of, limit = 300 }
+              round = 0, phase = previous.of, limit = 300 * c.slowness }
   local joins = premises.find(rules.enter, "some") or premises.find(rules.enter, "quorum")
   list[2] = { name = "round-joined", text = "a later round that too few replicas are in", series = "joins", word = joins and joins.word,
-              round = 1, phase = rules.phases[1], limit = 300, unless = "round-too-few" }
+              round = 1, phase = rules.phases[1], limit = 300 * c.slowness, unless = "round-too-few" }
   if not premises.rank(rules, rules.lock) then return list end
   local function add(name, text, q)
-    q.name, q.text, q.alone, q.limit, q.unless = name, text, true, 300, name ~= "lock" and "lock" or nil
+    q.name, q.text, q.alone, q.limit, q.unless = name, text, true, 300 * c.slowness, name ~= "lock" and "lock" or nil
     list[#list + 1] = q
   end
   add("lock", "another value than the locked one", { rounds = { "locks" } })

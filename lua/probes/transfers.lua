@@ -1,5 +1,7 @@
--- What does a replica believe when it catches up? It misses some decisions, asks for them, and gets an answer with another value.
+-- What does a replica believe when it catches up? It misses some decisions, asks for them, and gets an answer with another value,
+-- or with certificates that prove nothing.
 local ballots, scene, trial = probe.use "ballots", probe.use "scene", probe.use "trial"
+local premises, proofs = probe.use "premises", probe.use "proofs"
 
 local LAG, TIMERS_MAX = 4, 400 -- decisions that the subject misses; view timers until transfers must come
 local is_absent = false        -- none came
@@ -9,19 +11,6 @@ local function find_types(c)
   local types = {}
   for _, row in ipairs(c.types) do types[row.name] = row.kind == "sync" and row.placed or nil end
   return types
-end
-
-local function list_questions(c)
-  if not next(find_types(c)) or c.f == 0 then return {} end
-  local function question(name, text, series, copies)
-    return { name = "transfer-" .. name, text = text, series = series, copies = copies, doubt = true, limit = 3600,
-             unless = name ~= "alone" and "transfer-alone" or nil }
-  end
-  return {
-    question("alone", "a single transfer, with another value", "alone", 1),
-    question("twice", "the same false transfer counted f + 1 times", "alone", c.f + 1),
-    question("last", "a false transfer after f true ones", "last", 1),
-  }
 end
 
 -- The transfer as the traitor would send it. With a value: for that one.
@@ -75,15 +64,17 @@ local function gather(c, s, q, traitor, missed)
       found = s.inbox[read].from ~= traitor and add(s.inbox[read]) or nil
     end
     return found ~= nil or (c:decided(s.subject) or -1) >= missed or read == 0 and find_front(c, s) > missed + 2 * c.window
-  end, TIMERS_MAX * c.view_timeout)
+  end, math.min(TIMERS_MAX * c.view_timeout, 86400))
   return found
 end
 
+local function choose_subject(s)
+  s.subject = s:choose()
+  return s.subject
+end
+
 local function open(c, q, traitor)
-  local s = scene.open(c, function(s)
-    s.subject = s:choose()
-    return s.subject
-  end)
+  local s = scene.open(c, choose_subject)
   if not s then return nil end
   local transfers = gather(c, s, q, traitor, fall_behind(c, s))
   is_absent = not transfers
@@ -109,7 +100,7 @@ local function attempt(c, q, doubt)
   end
   function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
   c:await(trial.wait(c, q)) -- the false one comes on another link, and is to be the last
-  for _ = 1, doubt and q.copies or 0 do s:give_doubtful(m, traitor, genuine, { "value", "signer" }) end
+  for _ = 1, doubt and q.copies or 0 do s:give_doubtful(m, traitor, genuine, { "value", "signer", "certificates" }) end
   local outcome = trial.observe(s, q, function()
     if not doubt then s:give(m, traitor) end
     for _, node in ipairs((doubt or q.series == "alone") and transfers.senders or {}) do
@@ -124,6 +115,88 @@ local function attempt(c, q, doubt)
   return is_believed and "early" or outcome, s
 end
 
+-- ---- transfers with certificates ----
+
+local lacks_proofs -- why such questions cannot be asked, once a scene has shown it
+
+-- The places of the certificates that could prove the scene's slot: its own, and those of later slots.
+local function find_proofs(s, q, m)
+  local places = {}
+  for which, found in ipairs(m.kind == "sync" and m:certificates() or {}) do
+    if found.phase == q.of and (found.sequence or -1) >= s.sequence and #found.signers > 0 then places[#places + 1] = which end
+  end
+  return places
+end
+
+-- The subject misses the scene's slot, and this returns a transfer that proves it. Later slots reach the subject only if it does
+-- not ask without them.
+local function await_proof(c, s, q)
+  local missed
+  function s.concerns(_, m) return #find_proofs(s, q, m) > 0 end
+  s:isolate(function(m)
+    if m.to ~= s.subject or m.kind == "request" or m.kind == "other" then return end
+    if m.kind == "sync" then return s:concerns(m) and "keep" or nil end
+    if (m.kind ~= "vote" and m.kind ~= "propose") or not m:has("sequence") then return "keep" end
+    return (m.sequence < s.sequence or missed and not s.inbox[1] and m.sequence > missed) and "pass" or "drop"
+  end)
+  c:await(function() return s.inbox[1] or find_front(c, s) >= s.sequence + LAG end, scene.patience(c))
+  missed = find_front(c, s)
+  return s:await(function() return true end)
+end
+
+local function change_proofs(c, s, q, m, fill)
+  local why
+  for _, which in ipairs(find_proofs(s, q, m)) do
+    m, why = proofs.change(c, m, q.of, fill, which)
+    if not m then return nil, why end
+  end
+  return m
+end
+
+local function attempt_proof(c, q, fill)
+  local traitor = scene.betray(c, c:backups())
+  if not traitor or lacks_proofs then return "skipped", nil, lacks_proofs or "no replica in this role may be a traitor" end
+  local s = scene.open(c, choose_subject)
+  if not s then return "unasked", nil, "no slot came that suits the question" end
+  local genuine = await_proof(c, s, q)
+  if not genuine then
+    lacks_proofs = ("a replica that lags is sent no sync with a certificate that shows its sequence and its %s votes"):format(q.of)
+    return "skipped", s, lacks_proofs
+  end
+  local own, why = trial.make(as_traitors, genuine, traitor)
+  local m = own
+  if own and fill then m, why = trial.make(change_proofs, c, s, q, own, fill) end
+  if not m then return "skipped", s, why end
+
+  function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
+  if fill then s:give_doubtful(m, traitor, genuine, { "certificates", "signer" }) end
+  local outcome = trial.observe(s, q, function() s:give(own, traitor) end)
+  s.step = s.has_stepped() and ("replica %d decided sequence %d"):format(s.subject, s.sequence) or nil
+  if fill or outcome ~= "never" then return outcome, s end
+  lacks_proofs = "a replica that lags does not catch up by one sync of the traitor, also a true one"
+  return "skipped", s, lacks_proofs
+end
+
+local function list_questions(c)
+  local list = {}
+  local function add(name, text, first, q)
+    q.name, q.text, q.limit, q.unless = "transfer-" .. name, text, 3600 * c.slowness, name ~= first and "transfer-" .. first or nil
+    list[#list + 1] = q
+  end
+  if c.f == 0 then return list end
+  if next(find_types(c)) then
+    add("alone", "a single transfer, with another value", "alone", { series = "alone", copies = 1, doubt = true })
+    add("twice", "the same false transfer counted f + 1 times", "alone", { series = "alone", copies = c.f + 1, doubt = true })
+    add("last", "a false transfer after f true ones", "alone", { series = "last", copies = 1, doubt = true })
+  end
+  local quorum = not c.rules.blocks and c:carries("sync", "certificate") and premises.find(c.rules.decide, "quorum")
+  for _, doubt in ipairs(quorum and proofs.doubts or {}) do
+    add(doubt.name, "a transfer whose certificate has " .. doubt.text:format(quorum.of), "short",
+        { attempt = attempt_proof, series = "proof", group = "proof", of = quorum.of, doubt = doubt.fill, reads_once = true })
+  end
+  return list
+end
+
 local function note_value(c, e)
   if c.state.decided then c.state.decided[e.node .. " " .. e.sequence] = e.value end
 end
@@ -132,7 +205,7 @@ return probe "transfers" {
   summary     = "What does a replica believe when it catches up?",
   tags        = { "slow" },
   questions   = list_questions,
-  ask         = function(c, q) return trial.ask(c, q, attempt) end,
+  ask         = function(c, q) return trial.ask(c, q, q.attempt or attempt) end,
   on_decide   = note_value,
   on_transfer = note_value,
 }

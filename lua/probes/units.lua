@@ -68,7 +68,7 @@ local function list_questions(c)
   local function add(name, text, doubt, q)
     q = q or {}
     q.differs = q.differs or { "content" }
-    q.name, q.text, q.doubt, q.limit, q.unless = "unit-" .. name, text, doubt, 300, list[1] and list[1].name
+    q.name, q.text, q.doubt, q.limit, q.unless = "unit-" .. name, text, doubt, 300 * c.slowness, list[1] and list[1].name
     list[#list + 1] = q
   end
   add("too-few", "a unit of its own with one parent too few", function() return {} end)

@@ -115,7 +115,7 @@ local function list_questions(c)
     return list
   end
   local function add(name, text, q)
-    q.name, q.text, q.series, q.limit = "lead-" .. name, text, q.prepared or "lead", 600
+    q.name, q.text, q.series, q.limit = "lead-" .. name, text, q.prepared or "lead", 600 * c.slowness
     q.unless = name ~= "too-few" and "lead-too-few" or nil
     list[#list + 1] = q
   end

@@ -18,7 +18,7 @@ local function list_series(c, list, phase, step)
   local rules, series = c.rules, step or "certify-" .. phase
   local function add(name, text, q)
     if phase:match("^[aeiou]") then text = text:gsub("a %%s", "an %%s") end
-    q.name, q.text, q.phase, q.step, q.limit = series .. "-" .. name, text:format(phase), phase, step, 300
+    q.name, q.text, q.phase, q.step, q.limit = series .. "-" .. name, text:format(phase), phase, step, 300 * c.slowness
     q.series = q.by_heads and q.name or series
     q.unless = name ~= "too-few" and series .. "-too-few" or nil
     list[#list + 1] = q
@@ -41,14 +41,15 @@ local function list_series(c, list, phase, step)
 end
 
 -- These need a view change first, so they come last, in a run of their own.
-local function list_earlier_views(rules, list)
+local function list_earlier_views(c, list)
+  local rules = c.rules
   local changes_views = premises.find(rules.enter, "quorum", "view_change") or premises.find(rules.enter, "carried", "view_change")
   if rules.blocks or rules.rounds or not changes_views then return end
   for _, phase in ipairs(rules.phases) do
     local step = premises.step_after(rules, phase)
     list[#list + 1] = step and {
       name = step .. "-earlier-view", text = ("%s %s of an earlier view"):format(phase:match("^[aeiou]") and "an" or "a", phase),
-      phase = phase, step = step, series = step, limit = 600, group = "earlier-view", unless = step .. "-other-view",
+      phase = phase, step = step, series = step, limit = 600 * c.slowness, group = "earlier-view", unless = step .. "-other-view",
       doubt = ballots.from_earlier_view, differs = { "view" }, needs_later_view = true } or nil
   end
 end
@@ -63,7 +64,7 @@ local function list_questions(c)
       list_series(c, list, phase, step)
     end
   end
-  list_earlier_views(c.rules, list)
+  list_earlier_views(c, list)
   return list
 end
 
@@ -299,7 +300,7 @@ local function judge_twin(s, q, b, outcome)
   end
   if staging and (outcome == "early" or staging == "untouched" and outcome ~= "never") then
     stagings[q.series] = nil
-    return "unasked", s, { reason = "description", hopeless = true,
+    return "unasked", s, { reason = "description", gap = "sign", hopeless = true,
                            text = "a vote that turncoat signs anew does not count: check `sign` in the protocol file, and the keys" }
   end
   return outcome, s

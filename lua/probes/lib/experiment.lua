@@ -28,6 +28,7 @@ local experiment = {}
 ---@field answer "inconclusive"|"skipped"
 ---@field text string
 ---@field reason? "turncoat"|"description"|"replica"
+---@field gap? string the name of the entry of `untested` that would explain it
 ---@field is_transient? boolean another slot may do better
 
 local COMPARED = { "type", "signer", "epoch", "view", "sequence", "value", "certificates", "signature" }
@@ -104,7 +105,7 @@ local function check_signing(doubt)
              text = "genuine signatures do not verify: check `sign` in the protocol file, and the keys" }
   end
   local path = names.find_stale_signature(doubt.m, doubt.genuine)
-  return path and { answer = "inconclusive", reason = "description",
+  return path and { answer = "inconclusive", reason = "description", gap = "sign",
                     text = ("the field %s looks like a signature, which was not renewed: describe it with `sign`"):format(path) }
 end
 
@@ -199,7 +200,7 @@ function experiment.conclude(answer, details)
   if not flaw then return answer, details end
   details = type(details) == "table" and details or {}
   if flaw.answer == "skipped" then return "skipped", { text = flaw.text, alone = details.alone } end
-  details.text, details.reason, details.variant = flaw.text, flaw.reason, nil
+  details.text, details.reason, details.gap, details.variant = flaw.text, flaw.reason, flaw.gap, nil
   return flaw.answer, details, flaw.is_transient
 end
 

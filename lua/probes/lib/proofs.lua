@@ -39,10 +39,12 @@ end
 ---@param m Message
 ---@param of string
 ---@param fill fun(c: table, short: integer[], all: integer[]): integer[]? gets the most signers that are no quorum, and all
+---@param which? integer its place in m:certificates(); the first that is made of `of` if not given
 ---@return Message? m signed again if it is a traitor's
 ---@return string? why
-function proofs.change(c, m, of, fill)
-  local found, which = proofs.find(c, m, of)
+function proofs.change(c, m, of, fill, which)
+  local found = which and m:certificates()[which]
+  if not found then found, which = proofs.find(c, m, of) end
   if not found then return nil, which end
   local short = ballots.fall_short(c, function(nodes) return c:is_quorum(nodes, of) end, list_implied(c, m, of, found.signers),
                                    found.signers)

@@ -82,7 +82,7 @@ end
 ---@param c table
 ---@return number seconds
 function scene.patience(c)
-  return math.max(c.recovery_bound, 10 * c.pace, 10)
+  return math.max(c.recovery_bound, 10 * c.pace, 4 * c.start_time, 10)
 end
 
 ---The run's traitor; if it has none yet, the first of the candidates that may be one.
@@ -386,7 +386,7 @@ function Scene:restart(from)
   c:await(c.view_timeout / 16)
   c:heal()
   c:restart(self.subject)
-  local call_at = traffic.has_answers and c.now + c.view_timeout / 4 -- for a call, turncoat opens a connection itself
+  local call_at = traffic.has_answers and c.now + math.max(c.view_timeout / 4, c.start_time) -- for a call, turncoat opens a connection itself
   for _ = 1, 1000 do
     c:await(scene.patience(c) / 1000)
     experiment.forget_losses(c)

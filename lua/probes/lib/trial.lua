@@ -100,7 +100,7 @@ end
 -- Why the subject did not take its step after the control either.
 local function explain_silence(c, q, s, doubt)
   if q.step == "decide" and not traffic.has_decisions(c) then
-    return { reason = "description", hopeless = true, text = "no decision is read: check `decided` in the protocol file" }
+    return { reason = "description", gap = "decided", hopeless = true, text = "no decision is read: check `decided` in the protocol file" }
   end
   if not doubt and traffic.last_activity(s.subject) <= s.closed_at then
     return { reason = "turncoat", text = "the replica took no further part once the probe had withheld its messages" }
