@@ -308,27 +308,6 @@ static bool may_stall(const struct tc_protocol *self)
     return shape->kind == TC_FRAME_FUNCTION || shape->preamble > 0;
 }
 
-/* What a described protocol costs for what its file does not say. */
-static const char *find_missing(const struct tc_protocol *self, size_t index)
-{
-    const struct tc_description *d = tc_described_of(self)->description;
-    const struct {
-        bool is_missing;
-        const char *text;
-    } rows[] = {
-        {d->frame.kind == TC_FRAME_RAW, "frame or link: nothing is decoded; attacks delay, hold and cut what passes"},
-        {d->decided < 0 && !d->decided_by_reply && !d->is_model,
-         "decided: agreement, total-order and durability are not judged; decisions are counted by votes"},
-        {d->second < 0, "second: attacks that need another proposal for one place are refused"},
-        {!d->rules, "rules: justification is not judged, and 'turncoat probe' has no questions"},
-        {d->history == 0 && !d->is_model, "history: linearizability is not judged"},
-    };
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
-        if (rows[i].is_missing && index-- == 0)
-            return rows[i].text;
-    return NULL;
-}
-
 const struct tc_auditor tc_protocol_file_auditor = {
     .ask = answer_question,
     .check_quorums = check_quorums,
@@ -338,5 +317,4 @@ const struct tc_auditor tc_protocol_file_auditor = {
     .front = get_front,
     .count = count_statements,
     .may_stall = may_stall,
-    .missing = find_missing,
 };

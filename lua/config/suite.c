@@ -380,6 +380,10 @@ static int read_suite(lua_State *L)
     tc_read_seconds(r, 1, "", "budget", 1, BUDGET_MAX_S, &s->budget_ns);
     tc_read_integer(r, 1, "", "repeats", 0, TC_SUITE_REPEATS_MAX, &repeats);
     s->repeats = (uint32_t)repeats;
+    if (lua_getfield(L, 1, "partial") != LUA_TNIL && !lua_isboolean(L, -1))
+        tc_read_mistake(r, "partial", "true or false", -1);
+    s->is_partial = lua_toboolean(L, -1);
+    lua_pop(L, 1);
     if (tc_read_string(r, 1, "", "quarantine", s->quarantine, sizeof s->quarantine))
         resolve_path(r, s->path, "quarantine", s->quarantine);
     common = (struct tc_suite_entry){.seed_count = 1};

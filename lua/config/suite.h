@@ -75,7 +75,8 @@ struct tc_suite {
     uint64_t budget_ns; /* 0 = no limit */
     uint32_t repeats;   /* of a run that missed its premise */
     char quarantine[TC_PATH_MAX];
-    bool is_overridden;                  /* an option replaced the world or cluster of all entries */
+    bool is_partial;    /* what the protocol file or the cluster file does not suffice for fails no case */
+    bool is_overridden; /* an option replaced the world or cluster of all entries */
     char notes[TC_SUITE_NOTES_MAX][512]; /* the parts of the suite that do not run, and why */
     uint32_t note_count;
 };

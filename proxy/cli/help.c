@@ -294,7 +294,8 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     }
     const bool is_word = explain_words(a);
     tc_script_each(tc_command_lua_dir(a), "attacks", match_attack, &query);
-    tc_script_each(tc_command_lua_dir(a), "scenarios", match_scenario, &query);
+    if (!tc_script_is_path(query.name)) /* they load models, whose names a protocol file may have too */
+        tc_script_each(tc_command_lua_dir(a), "scenarios", match_scenario, &query);
     tc_script_each(tc_command_lua_dir(a), "suites", match_suite, &query);
     tc_script_each(tc_command_lua_dir(a), "probes", match_probe, &query);
     /* A name can have several meanings, such as 'scenario', 'replace' or 'pbft'. All are printed. */

@@ -4,8 +4,9 @@
 #include "lua/config/protocol_file.h"
 #include "lua/config/scenario.h"
 #include "proxy/base/names.h"
-#include "reference/protocol/auditor.h"
+#include "proxy/gate/gate.h"
 #include "reference/protocol/fields.h"
+#include "reports/gate/untested.h"
 
 #include <protobuf-c/protobuf-c.h>
 #include <stdio.h>
@@ -101,11 +102,23 @@ static void print_fit(void *self, const struct tc_script_info *info)
         fit->fits ? (size_t)printf(" %s", info->name) : (size_t)printf("  %-22s needs %s\n", info->name, lacks);
 }
 
+static void print_gaps(const struct tc_protocol *protocol)
+{
+    json_t *gaps = tc_gate_list_gaps(protocol, NULL);
+    for (size_t i = 0; i < json_array_size(gaps); i++) {
+        const json_t *gap = json_array_get(gaps, i);
+        struct tc_buf text = {0};
+        tc_untested_add_sentence(gap, &text);
+        printf("%s%s: not tested: %s\n", i > 0 ? "          " : "\nmissing   ", tc_json_string(gap, "name"),
+               tc_buf_get(&text));
+        tc_buf_free(&text);
+    }
+    json_decref(gaps);
+}
+
 static void print_uses(const char *lua_dir, const struct tc_protocol *protocol)
 {
-    const char *missing;
-    for (size_t i = 0; protocol->auditor && (missing = protocol->auditor->missing(protocol, i)) != NULL; i++)
-        printf("%s%s\n", i > 0 ? "          " : "\nmissing   ", missing);
+    print_gaps(protocol);
     printf("\nattacks  ");
     tc_script_each(lua_dir, "attacks", print_fit, &(struct fit){protocol, true, 9});
     printf("\nothers\n");

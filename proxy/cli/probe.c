@@ -35,7 +35,7 @@ struct parts {
     const struct tc_world *world;
     uint64_t seed;
     char scenario_name[TC_NAME_MAX], program[512], dir[512];
-    char seed_text[24], date[TC_VIRTUAL_DATE_SIZE], repeat_with[TC_SHELL_LINE_MAX];
+    char before[24], seed_text[24], date[TC_VIRTUAL_DATE_SIZE], repeat_with[TC_SHELL_LINE_MAX];
 };
 
 /* The options that runs and the line that repeats a question get as they were given. */
@@ -108,6 +108,8 @@ static void add_shared_option(struct parts *p, enum tc_option_id id, const char 
 static int write_commands(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
     const char *phase = p->world->has_processes ? "0.5s" : "0.1s";
+    const double before_s = (double)p->scenario.cluster.cluster.view_timeout_ns / 4e9;
+    snprintf(p->before, sizeof p->before, "%gs", before_s);
     int64_t date_s = tc_virtual_default_date(time(NULL));
     if (tc_arguments_has(a, TC_OPTION_DATE) && tc_virtual_parse_date(a->values[TC_OPTION_DATE], &date_s, err) < 0)
         return TC_EUSAGE;
@@ -120,7 +122,7 @@ static int write_commands(const struct tc_arguments *a, struct parts *p, struct 
     p->request.run_word_count = 3;
     add_run_option(p, TC_OPTION_DURING, DURING);
     if (!tc_arguments_has(a, TC_OPTION_BEFORE))
-        add_run_option(p, TC_OPTION_BEFORE, phase);
+        add_run_option(p, TC_OPTION_BEFORE, before_s > 0.5 ? p->before : phase);
     if (!tc_arguments_has(a, TC_OPTION_AFTER))
         add_run_option(p, TC_OPTION_AFTER, phase);
     add_run_option(p, TC_OPTION_MAX_WAIT, "0s");
@@ -204,6 +206,8 @@ static json_t *begin_result(const struct tc_arguments *a, const struct parts *p,
                                     {"error", ""}};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         tc_json_set(result, texts[i][0], tc_json_text(texts[i][1]));
+    tc_json_set(result, "untested",
+                tc_gate_list_gaps(tc_protocol_find(p->scenario.cluster.protocol), &p->scenario.cluster));
     tc_json_set(result, "format", json_integer(1));
     tc_buf_free(&subject);
     return result;

@@ -82,6 +82,17 @@ static int repeat_run(struct gate *g, uint32_t at, struct tc_error *err)
     return 0;
 }
 
+/* Replicas that check signatures ignore the lies of a description without `sign`, with every seed. */
+static void excuse_unsigned(const struct gate *g, struct tc_gate_run *run)
+{
+    struct tc_gate_case *c = &g->result->cases[run->at];
+    if (!c->may_need_sign || run->verdict != TC_GATE_INCONCLUSIVE || !run->can_repeat ||
+        run->attempt < g->request->suite->repeats)
+        return;
+    run->verdict = TC_GATE_UNTESTED;
+    snprintf(c->need, sizeof c->need, "the replicas ignored its lies, and the protocol file has no `sign`");
+}
+
 static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_error *err)
 {
     const struct tc_gate_job *job = end->job;
@@ -95,6 +106,7 @@ static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_erro
         run->verdict = TC_GATE_NOT_RUN;
     if (run->is_other && run->dir) /* only its times count; it may lack any, which is said */
         run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
+    excuse_unsigned(g, run);
     return repeat_run(g, job->run, err);
 }
 

@@ -50,8 +50,18 @@ int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result
 /* Adds the cases and their runs to the result: those in virtual time first. TC_EMEMORY. */
 int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err);
 
+/* ---- untested.c ---- */
+
+/* The gaps of lua/config/gaps.h as a list of reports/gate/untested.h, which the caller releases. Both may be NULL. */
+json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec);
+/* Adds the gaps of a case to result->untested. In a partial suite, sets `need` and `may_need_sign` of the case. */
+void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result);
+
 /* ---- replicas.c ---- */
 
+/* The scenario and cluster as the case's runs will read them. NULL after an error; else valid until the next call. */
+struct tc_scenario *tc_gate_load_scenario(const struct tc_gate_request *request, const struct tc_suite_case *c,
+                                          struct tc_error *err);
 /* Describes the replicas that a case runs, and how they are started. */
 void tc_gate_describe_replicas(const struct tc_gate_request *request, const struct tc_suite_case *what, char *text,
                                size_t size);
@@ -91,8 +101,9 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
 
 /* ---- questions.c ---- */
 
-/* Takes from the result of `turncoat probe` which replicas ran, and the questions that fail the case. */
-void tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, struct tc_gate_run *run);
+/* Takes from the result of `turncoat probe` which replicas ran, and the questions that fail the case. Returns the exit
+ * code that counts: 0 if `is_partial` and only gaps of the description keep questions open. */
+int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run);
 
 /* ---- hunts.c ---- */
 

@@ -258,7 +258,7 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
         return;
     }
     if (tc_probe_is_result(json)) {
-        tc_gate_read_questions(json, what, run);
+        run->exit_code = tc_gate_read_questions(json, request->suite->is_partial, what, run);
         judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"),
                    run);
         if (run->exit_code == 77)

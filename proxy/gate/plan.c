@@ -17,7 +17,7 @@ static int add_runs(const struct tc_gate_request *request, uint32_t at, struct t
     const struct tc_suite_entry *e = request->cases[at].entry;
     if (at >= request->first_compared)
         return tc_gate_plan_compared(request, at, result, err);
-    for (uint32_t i = 0; i < e->seed_count; i++) {
+    for (uint32_t i = 0; i < e->seed_count && !result->cases[at].need[0]; i++) {
         struct tc_gate_run *run = tc_gate_add_run(result);
         if (!run)
             return tc_error_set(err, TC_EMEMORY, "out of memory");
@@ -35,6 +35,7 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
     if (!result->cases)
         return tc_error_set(err, TC_EMEMORY, "out of memory");
     result->case_count = request->case_count;
+    result->untested = json_array();
     for (uint32_t i = 0; i < request->case_count; i++) {
         const struct tc_suite_case *c = &request->cases[i];
         result->cases[i] = (struct tc_gate_case){.name = c->name, .scenario = c->run_name, .world = c->world->name};
@@ -43,6 +44,7 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
             continue;
         if (tc_gate_prepare_images(request, c, &images_note, err) < 0)
             return err->code;
+        tc_gate_find_untested(request, i, result);
         const bool has_jobs = c->is_probe || c->is_hunt;
         result->cases[i].is_exclusive = has_jobs || tc_gate_is_exclusive(request, c);
         result->cases[i].file = tc_script_is_path(c->entry->scenario) ? c->entry->scenario : NULL;

@@ -1,6 +1,7 @@
 /* Reads the result of a case that ran `turncoat probe`. */
 #include "gate.h"
 
+#include "reports/gate/untested.h"
 #include "reports/probe/probe.h"
 
 #include <stdio.h>
@@ -22,11 +23,32 @@ static void add_question(const json_t *question, struct tc_gate_run *run)
     tc_buf_free(&text);
 }
 
-void tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, struct tc_gate_run *run)
+static void add_skipped(const json_t *questions, struct tc_gate_run *run)
+{
+    struct tc_buf names = {0};
+    for (size_t i = 0; i < json_array_size(questions); i++) {
+        const json_t *question = json_array_get(questions, i);
+        if (tc_answer_of(question) == TC_ANSWER_SKIPPED && !tc_json_true(question, "waived"))
+            tc_buf_format(&names, "%s%s", names.len > 0 ? ", " : "", tc_json_string(question, "name"));
+    }
+    if (names.len > 0)
+        tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "skipped, as the probe's page explains: %s",
+                       tc_buf_get(&names));
+    tc_buf_free(&names);
+}
+
+/* Whether the question is open for want of a line that the result names. A line that is wrong is no such gap. */
+static bool is_in_gap(const json_t *result, const json_t *question)
+{
+    return tc_answer_of(question) == TC_ANSWER_INCONCLUSIVE &&
+           tc_untested_has(json_object_get(result, "untested"), tc_json_string(question, "gap"));
+}
+
+int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run)
 {
     const json_t *item, *first = NULL, *questions = json_object_get(result, "questions");
     const size_t unasked = tc_probe_count(result, TC_ANSWER_NOT_ASKED);
-    size_t i;
+    size_t i, excused = 0;
     snprintf(what->whose, sizeof what->whose, "%s", tc_json_string(result, "subject"));
     what->world = tc_world_of(tc_json_string(result, "world"))->name;
     for (int answer = TC_ANSWERS - 1; answer >= 0; answer--)
@@ -35,7 +57,12 @@ void tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, str
             if ((int)tc_answer_of(item) != answer)
                 continue;
             first = first || !tc_answer_is_finding(tc_answer_of(item)) ? first : item;
-            add_question(item, run);
+            if (is_partial && is_in_gap(result, item)) {
+                tc_gate_remark(&run->remarks, TC_GATE_GAP, NULL, "%s", tc_json_string(item, "detail"));
+                excused++;
+            } else {
+                add_question(item, run);
+            }
         }
     json_array_foreach(json_object_get(result, "findings"), i, item)
     {
@@ -46,10 +73,14 @@ void tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, str
     {
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_is_string(item) ? json_string_value(item) : "");
     }
-    if (run->exit_code == 0 || unasked > 0)
+    if (run->exit_code == 0 || unasked > 0 || excused > 0)
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "sentence"));
-    if (!first)
-        return;
-    tc_gate_set_text(&run->finding, "probe");
-    tc_gate_set_text(&run->repeat, tc_json_string(first, "repeat"));
+    add_skipped(questions, run);
+    if (first) {
+        tc_gate_set_text(&run->finding, "probe");
+        tc_gate_set_text(&run->repeat, tc_json_string(first, "repeat"));
+    }
+    const bool has_passed =
+        excused == tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) && tc_probe_count(result, TC_ANSWER_REFUSED) > 0;
+    return run->exit_code == 3 && has_passed ? 0 : run->exit_code;
 }

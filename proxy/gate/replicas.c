@@ -13,16 +13,22 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The cluster as the case's runs will read it. NULL after an error; else valid until the next call. */
-static struct tc_cluster_spec *load_cluster(const struct tc_gate_request *request, const struct tc_suite_case *c,
-                                            struct tc_error *err)
+struct tc_scenario *tc_gate_load_scenario(const struct tc_gate_request *request, const struct tc_suite_case *c,
+                                          struct tc_error *err)
 {
     static struct tc_scenario scenario;
-    if (tc_scenario_load(request->library, c->scenario, &scenario, err) < 0)
+    if (tc_scenario_load(request->library, c->scenario[0] ? c->scenario : "correct", &scenario, err) < 0)
         return NULL;
     if (c->entry->cluster[0] && tc_cluster_replace(request->library, c->entry->cluster, false, &scenario, err) < 0)
         return NULL;
-    return tc_images_resolve(&scenario.cluster, err) < 0 ? NULL : &scenario.cluster;
+    return &scenario;
+}
+
+static struct tc_cluster_spec *load_cluster(const struct tc_gate_request *request, const struct tc_suite_case *c,
+                                            struct tc_error *err)
+{
+    struct tc_scenario *scenario = tc_gate_load_scenario(request, c, err);
+    return !scenario || tc_images_resolve(&scenario->cluster, err) < 0 ? NULL : &scenario->cluster;
 }
 
 int tc_gate_prepare_images(const struct tc_gate_request *request, const struct tc_suite_case *what, const char **note,

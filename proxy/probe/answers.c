@@ -41,8 +41,8 @@ static const char *skip_prefix(const char *text, const char *prefix)
 /* Takes only the members that the frame sets, since a probe can report any table. */
 static json_t *read_answer(const json_t *table)
 {
-    static const char *const keys[] = {"answer",  "replica", "view",     "sequence", "detail",        "reason",
-                                       "variant", "alone",   "hopeless", "evidence", "evidence_heads"};
+    static const char *const keys[] = {"answer",  "replica", "view",  "sequence", "detail",   "reason",
+                                       "variant", "gap",     "alone", "hopeless", "evidence", "evidence_heads"};
     json_t *answer = json_object();
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (tc_json_has(table, keys[i]))

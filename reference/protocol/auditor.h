@@ -67,8 +67,6 @@ struct tc_auditor {
     uint64_t (*count)(const struct tc_protocol *self, uint32_t row);
     /* Whether a function of the user's finds the ends of frames, and so may hold bytes back for ever. */
     bool (*may_stall)(const struct tc_protocol *self);
-    /* The index-th entry that the user has left out, and what that costs; NULL: there are no more. Static. */
-    const char *(*missing)(const struct tc_protocol *self, size_t index);
 };
 
 /* The auditor's answers. A protocol without an auditor has nothing to report. */

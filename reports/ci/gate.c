@@ -1,5 +1,7 @@
 #include "ci_parts.h"
 
+#include "reports/gate/untested.h"
+
 #include <string.h>
 
 static void set_text(json_t *item, const char *name, const char *text)
@@ -25,7 +27,7 @@ static void set_time(json_t *item, const struct tc_gate_result *gate, uint32_t a
     tc_buf_free(&time);
 }
 
-/* The open and broken claims of each case, the other remarks, and the notes. */
+/* The open and broken claims of each case, what was not tested, the other remarks, and the notes. */
 static json_t *list_remarks(const struct tc_gate_result *gate)
 {
     json_t *all = json_array(), *groups = tc_gate_group_remarks(gate), *remark;
@@ -40,6 +42,12 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
                 json_array_append_new(all, copy);
             }
         }
+    }
+    for (size_t i = 0; i < json_array_size(gate->untested); i++) {
+        struct tc_buf text = {0};
+        tc_untested_add_sentence(json_array_get(gate->untested, i), &text);
+        tc_gate_remark(&all, TC_GATE_GAP, NULL, "%s", tc_buf_get(&text));
+        tc_buf_free(&text);
     }
     json_array_extend(all, groups);
     json_decref(groups);

@@ -4,6 +4,7 @@
 #include "proxy/base/worlds.h"
 #include "reports/page/blocks.h"
 #include "reports/story/story.h"
+#include "untested.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,7 +23,7 @@ static enum tc_tone choose_tone(enum tc_gate_verdict verdict)
 {
     if (verdict == TC_GATE_PASSED)
         return TC_TONE_GOOD;
-    if (verdict == TC_GATE_QUARANTINED)
+    if (verdict == TC_GATE_QUARANTINED || verdict == TC_GATE_UNTESTED)
         return TC_TONE_INFO;
     return verdict >= TC_GATE_ERROR ? TC_TONE_BAD : TC_TONE_WARN;
 }
@@ -64,6 +65,8 @@ static void add_title(struct tc_doc *title, const struct tc_gate_result *r)
         tc_doc_text(title, "The case passed");
     else if (good == r->case_count)
         tc_doc_format(title, "All %u cases passed", r->case_count);
+    else if (tc_gate_total(r) == TC_GATE_PASSED)
+        tc_doc_format(title, "%u of %u cases passed, and the rest was not tested", good, r->case_count);
     else
         tc_doc_format(title, "%u of %u cases did not pass", r->case_count - good, r->case_count);
 }
@@ -197,11 +200,11 @@ static void add_names(struct tc_doc *root, const struct tc_gate_result *r, enum 
     tc_doc_add(names, TC_DOC_PARAGRAPH, why);
 }
 
-/* A terminal only names the cases that passed or did not run. */
+/* A terminal only names the cases that passed or did not run. The remarks have those that were not tested. */
 static void add_cases(struct tc_doc *root, const struct tc_gate_result *r)
 {
     uint32_t shown = 0;
-    for (enum tc_gate_verdict verdict = TC_GATE_VERDICTS - 1; verdict > TC_GATE_PASSED; verdict--) {
+    for (enum tc_gate_verdict verdict = TC_GATE_VERDICTS - 1; verdict > TC_GATE_UNTESTED; verdict--) {
         if (verdict == TC_GATE_NOT_RUN)
             add_names(root, r, verdict, r->missing);
         for (uint32_t i = 0; i < r->case_count; i++) {
@@ -283,6 +286,7 @@ static void add_sums(struct tc_doc *line, const struct tc_gate_result *r)
     const uint32_t unjudged = tc_gate_count_remarks(r, TC_GATE_UNJUDGED);
     if (unjudged > 0)
         tc_doc_format(line, "; %u threshold%s not judged", unjudged, unjudged == 1 ? "" : "s");
+    tc_untested_add_count(line, r->untested);
 }
 
 static void add_closing(struct tc_doc *root, const struct tc_gate_result *r)
@@ -316,6 +320,7 @@ static void describe_gate(struct tc_document *document, const struct tc_gate_res
     tc_doc_add(root, TC_DOC_GAP, NULL);
     add_cases(root, r);
     add_remarks(root, remarks);
+    tc_untested_add_section(root, r->untested);
     add_overview(root, r);
     add_closing(root, r);
     tc_gate_add_tests(root, r);

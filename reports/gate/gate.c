@@ -28,6 +28,8 @@ void tc_gate_result_free(struct tc_gate_result *r)
         free_texts(&r->runs[i]);
     for (uint32_t i = 0; i < r->case_count; i++)
         json_decref(r->cases[i].remarks);
+    json_decref(r->untested);
+    r->untested = NULL;
     free(r->order);
     r->order = NULL;
     free(r->runs);
@@ -75,7 +77,7 @@ void tc_gate_note(struct tc_gate_result *r, const char *format, ...)
 void tc_gate_judge(struct tc_gate_result *r)
 {
     for (uint32_t i = 0; i < r->case_count; i++)
-        r->cases[i].verdict = TC_GATE_PASSED;
+        r->cases[i].verdict = r->cases[i].need[0] ? TC_GATE_UNTESTED : TC_GATE_PASSED;
     for (uint32_t i = 0; i < r->run_count; i++) {
         const struct tc_gate_run *run = &r->runs[i];
         if (!run->is_repeated && run->verdict > r->cases[run->at].verdict)
@@ -154,7 +156,7 @@ const char *tc_gate_verdict_name(enum tc_gate_verdict verdict)
     static const char *const names[TC_GATE_VERDICTS] = {
         [TC_GATE_PASSED] = "passed",     [TC_GATE_QUARANTINED] = "quarantined", [TC_GATE_INCONCLUSIVE] = "inconclusive",
         [TC_GATE_NOT_RUN] = "not run",   [TC_GATE_THRESHOLD] = "threshold",     [TC_GATE_ERROR] = "error",
-        [TC_GATE_VIOLATED] = "violated", [TC_GATE_SKIPPED] = "skipped"};
+        [TC_GATE_VIOLATED] = "violated", [TC_GATE_SKIPPED] = "skipped",         [TC_GATE_UNTESTED] = "not tested"};
     return names[verdict];
 }
 

@@ -14,6 +14,7 @@
 /* By weight: the gate's verdict is the heaviest of its cases', and a case's the heaviest of its runs'. */
 enum tc_gate_verdict {
     TC_GATE_PASSED = 0,
+    TC_GATE_UNTESTED,     /* its files lack a part, and the suite allows that: fails nothing */
     TC_GATE_QUARANTINED,  /* all that was found is in quarantine: counts as passed */
     TC_GATE_SKIPPED,      /* its world cannot run on this machine */
     TC_GATE_INCONCLUSIVE, /* also after repetitions, if it missed its premise */
@@ -54,7 +55,9 @@ struct tc_gate_case {
     char protocol[TC_NAME_MAX]; /* that of its runs, once there is one: a cluster file may have another */
     const char *file;           /* of its scenario; NULL: not known */
     char whose[640];            /* which replicas run; "": the case has none */
-    bool is_exclusive;          /* no other run may take place beside one of its own */
+    char need[288];             /* why it is not tested; "": it is */
+    bool may_need_sign; /* its attack changes messages, and the protocol file of a partial suite has no `sign` */
+    bool is_exclusive;  /* no other run may take place beside one of its own */
     enum tc_gate_verdict verdict;
     json_t *remarks; /* see tc_gate_remark; NULL: none */
 };
@@ -74,6 +77,7 @@ struct tc_gate_result {
     char missing[96];                   /* why some runs did not take place; "": all did */
     char notes[TC_GATE_NOTES_MAX][640]; /* of the suite, the quarantine file and comparisons */
     uint32_t note_count;
+    json_t *untested; /* see untested.h; owned */
 };
 
 void tc_gate_result_free(struct tc_gate_result *result);
@@ -97,6 +101,7 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
 #define TC_GATE_UNCOMPARED "not compared"   /* with the baseline */
 #define TC_GATE_UNJUDGED   "not judged"     /* a threshold */
 #define TC_GATE_UNSTEADY   "may not repeat" /* a run in a world that repeats others */
+#define TC_GATE_GAP        "not tested"     /* a kind of bug, or a question */
 #define TC_GATE_NOTE       "note"           /* of a run */
 #define TC_GATE_REPLICAS   "replicas"       /* which ones ran */
 #define TC_GATE_JUDGED     "judged"         /* how many oracles */
@@ -136,6 +141,8 @@ const struct tc_gate_run *tc_gate_decisive(const struct tc_gate_result *result, 
 
 /* ---- reports ---- */
 
+/* The path from the current directory, if it lies below it. Borrowed from `path`. */
+const char *tc_gate_shorten_path(const char *path);
 /* The gate as it stands in result.json; released by the caller. NULL if out of memory. */
 json_t *tc_gate_json(const struct tc_gate_result *result);
 /* Adds junit.xml: a test for each case, failed if the case fails the gate. */

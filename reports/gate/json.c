@@ -54,6 +54,7 @@ static json_t *make_case(const struct tc_gate_result *r, uint32_t at)
     tc_json_set(o, "protocol", tc_json_text(c->protocol));
     tc_json_set(o, "world", tc_json_text(c->world));
     tc_json_set(o, "verdict", tc_json_text(tc_gate_verdict_name(c->verdict)));
+    set_text(o, "need", c->need);
     tc_json_set(o, "remarks", c->remarks ? json_incref(c->remarks) : json_array());
     for (uint32_t i = 0; i < r->run_count; i++)
         if (r->runs[i].at == at)
@@ -83,5 +84,6 @@ json_t *tc_gate_json(const struct tc_gate_result *r)
     for (uint32_t i = 0; i < r->note_count; i++)
         json_array_append_new(notes, tc_json_text(r->notes[i]));
     tc_json_set(o, "notes", notes);
+    tc_json_set(o, "untested", r->untested ? json_incref(r->untested) : json_array());
     return o;
 }

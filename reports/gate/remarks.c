@@ -130,6 +130,8 @@ void tc_gate_collect_remarks(struct tc_gate_result *r)
             if (run->oracles > 0 && !run->is_repeated && (!least || run->judged < least->judged))
                 least = run;
         }
+        if (c->need[0])
+            tc_gate_remark(&c->remarks, TC_GATE_GAP, NULL, "%s", c->need);
         if (has_run && c->whose[0])
             tc_gate_remark(&c->remarks, TC_GATE_REPLICAS, NULL, "%s", c->whose);
         if (least)
@@ -185,6 +187,7 @@ json_t *tc_gate_group_remarks(const struct tc_gate_result *r)
     json_t *groups = json_array();
     add_groups(r, TC_GATE_SET_ASIDE, SIZE_MAX, groups);
     add_groups(r, TC_GATE_WAIVED, SIZE_MAX, groups);
+    add_groups(r, TC_GATE_GAP, SIZE_MAX, groups);
     add_groups(r, TC_GATE_UNJUDGED, SIZE_MAX, groups);
     add_groups(r, TC_GATE_UNSTEADY, SIZE_MAX, groups);
     add_groups(r, TC_GATE_REPEATED, SIZE_MAX, groups);

@@ -2,7 +2,7 @@
  * green exactly if the gate is. Names have no seeds. */
 #include "document.h"
 
-#include "reports/json.h"
+#include "untested.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -29,8 +29,7 @@ static void add_run(struct tc_doc *test, const struct tc_gate_run *run)
     tc_doc_case_line(test, "repeat: ", run->repeat);
 }
 
-/* The path from the current directory, if it lies below it. */
-static const char *make_relative(const char *path)
+const char *tc_gate_shorten_path(const char *path)
 {
     char here[PATH_MAX];
     const size_t len = getcwd(here, sizeof here) ? strlen(here) : 0;
@@ -46,7 +45,7 @@ static void attach_pages(struct tc_doc *test, const struct tc_gate_result *r, ui
         if (!is_failed_run(&r->runs[i], at) || !r->runs[i].dir)
             continue;
         shown++;
-        snprintf(path, sizeof path, "%s/report.html", make_relative(r->runs[i].dir));
+        snprintf(path, sizeof path, "%s/report.html", tc_gate_shorten_path(r->runs[i].dir));
         tc_doc_attach(test, path);
     }
 }
@@ -103,6 +102,8 @@ static void add_case(struct tc_doc *suite, const struct tc_gate_result *r, uint3
     struct tc_doc *test = tc_doc_case(suite, &(struct tc_case){.name = c->name, .seconds = seconds});
     if (c->verdict == TC_GATE_QUARANTINED)
         tc_doc_outcome(test, TC_CASE_SKIPPED, NULL, first && first->text ? first->text : "in quarantine");
+    else if (c->verdict == TC_GATE_UNTESTED)
+        tc_doc_outcome(test, TC_CASE_SKIPPED, NULL, c->need);
     else if (c->verdict != TC_GATE_PASSED)
         add_failure(test, r, at);
     attach_pages(test, r, at);
@@ -121,4 +122,10 @@ void tc_gate_add_tests(struct tc_doc *root, const struct tc_gate_result *result)
     struct tc_doc *output = tc_doc_add(suite, TC_DOC_OUTPUT, NULL);
     for (uint32_t i = 0; i < result->note_count; i++)
         tc_doc_case_line(output, "note: ", result->notes[i]);
+    for (size_t i = 0; i < json_array_size(result->untested); i++) {
+        struct tc_buf text = {0};
+        tc_untested_add_sentence(json_array_get(result->untested, i), &text);
+        tc_doc_case_line(output, TC_GATE_GAP ": ", tc_buf_get(&text));
+        tc_buf_free(&text);
+    }
 }

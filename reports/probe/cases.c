@@ -105,6 +105,7 @@ static bool make_cases(const json_t *result, const char *dir, struct cases *c)
             is_whole = add_case(c, result, dir, json_array_get(lists[k], i));
     snprintf(c->gate.name, sizeof c->gate.name, "%s", tc_json_string(result, "name"));
     snprintf(c->gate.started, sizeof c->gate.started, "%s", tc_json_string(result, "started"));
+    c->gate.untested = json_incref(json_object_get(result, "untested"));
     c->gate.seconds = tc_json_number(result, "seconds");
     c->gate.interrupted = strcmp(tc_json_string(result, "verdict"), "interrupted") == 0;
     json_array_foreach(json_object_get(result, "notes"), i, item)

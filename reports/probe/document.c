@@ -4,6 +4,7 @@
 
 #include "proxy/base/worlds.h"
 #include "reports/document/idioms.h"
+#include "reports/gate/untested.h"
 #include "reports/page/blocks.h"
 
 #include <ctype.h>
@@ -285,6 +286,7 @@ static void add_closing(struct tc_doc *terminal, const json_t *result, const cha
     if (code != 0)
         tc_doc_format(line, "   exit %d", code);
     tc_doc_format(line, "   %s", tc_json_string(result, "sentence"));
+    tc_untested_add_count(line, json_object_get(result, "untested"));
 }
 
 static void describe_probe(struct tc_document *document, const json_t *result, const char *dir)
@@ -296,6 +298,7 @@ static void describe_probe(struct tc_document *document, const json_t *result, c
     add_findings(root, result, dir);
     tc_doc_add(root, TC_DOC_GAP, NULL);
     add_questions(root, json_object_get(result, "questions"), dir);
+    tc_untested_add_section(root, json_object_get(result, "untested"));
     add_closing(tc_doc_only(root, TC_TERMINAL), result, dir);
     if (!tc_probe_add_tests(root, result, dir))
         tc_doc_fail(root);

@@ -1,0 +1,59 @@
+#include "untested.h"
+
+#include "gate.h"
+
+#include <string.h>
+
+#define LABEL_WIDTH 12u
+
+bool tc_untested_has(const json_t *untested, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(untested); i++)
+        if (strcmp(tc_json_string(json_array_get(untested, i), "name"), name) == 0)
+            return true;
+    return false;
+}
+
+/* "says.new_view of protocol.lua" */
+static void add_place(const json_t *gap, struct tc_buf *out)
+{
+    const char *part = tc_json_string(gap, "part"), *file = tc_json_string(gap, "file");
+    tc_buf_format(out, "%s%s%s", part, *part ? " of " : "", *file ? tc_gate_shorten_path(file) : "the cluster");
+}
+
+void tc_untested_add_section(struct tc_doc *root, const json_t *untested)
+{
+    static const struct tc_column columns[] = {{.name = "out of reach"}, {.name = "add to"}, {.name = "the line"}};
+    if (json_array_size(untested) == 0)
+        return;
+    struct tc_doc *section = tc_doc_section(root, "untested", "Not tested");
+    struct tc_doc *table = tc_doc_table(tc_doc_only(section, TC_PAGE), columns, sizeof columns / sizeof *columns);
+    struct tc_doc *pairs = tc_doc_pairs(tc_doc_only(section, TC_TERMINAL), LABEL_WIDTH);
+    for (size_t i = 0; i < json_array_size(untested); i++) {
+        const json_t *gap = json_array_get(untested, i);
+        struct tc_buf place = {0};
+        add_place(gap, &place);
+        struct tc_doc *row = tc_doc_row(table);
+        tc_doc_cell(row, tc_json_string(gap, "bugs"));
+        tc_doc_cell(row, tc_buf_get(&place));
+        tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_CODE, tc_json_string(gap, "line"));
+        struct tc_doc *pair = tc_doc_pair(pairs, TC_GATE_GAP, NULL);
+        tc_doc_text(tc_doc_line(pair, 0), tc_json_string(gap, "bugs"));
+        tc_doc_format(tc_doc_line(pair, 0), "  add to %s:  %s", tc_buf_get(&place), tc_json_string(gap, "line"));
+        tc_buf_free(&place);
+    }
+}
+
+void tc_untested_add_count(struct tc_doc *line, const json_t *untested)
+{
+    const size_t count = json_array_size(untested);
+    if (count > 0)
+        tc_doc_format(line, "; %zu kind%s of bug not tested", count, count == 1 ? "" : "s");
+}
+
+void tc_untested_add_sentence(const json_t *gap, struct tc_buf *out)
+{
+    tc_buf_format(out, "%s. Add to ", tc_json_string(gap, "bugs"));
+    add_place(gap, out);
+    tc_buf_format(out, ": %s", tc_json_string(gap, "line"));
+}
