@@ -1,8 +1,11 @@
 /* Calls the functions of a protocol file, which compute what cannot be declared: digests, signed bytes, the second
  * proposal, decisions from lines of output. They get the message m, with the fields that attacks see as
  * m.fields, and the context c. */
+#include "lua/api/assign.h"
 #include "protocol_read.h"
 #include "proxy/wire/described/parts.h"
+#include "proxy/wire/schema/json.h"
+#include "proxy/wire/schema/msgpack_codec.h"
 
 #include <string.h>
 
@@ -90,6 +93,19 @@ static struct tc_slice take_list(lua_State *L, int list, struct tc_arena *arena)
     return (struct tc_slice){bytes, (size_t)count};
 }
 
+/* Members that the function has replaced become fields only when their message is decoded again. */
+static struct tc_fields take_fields(lua_State *L, int index, struct tc_arena *arena)
+{
+    struct tc_fields fields = tc_lua_check_fields(L, index);
+    const struct tc_syntax *syntax = tc_tree_syntax(fields.descriptor);
+    const struct tc_codec_class *codec = syntax == tc_json_codec.syntax ? &tc_json_codec : &tc_msgpack_codec;
+    if (!syntax || !tc_protocol_file_of(L)->made.changed)
+        return fields;
+    if (codec->decode(NULL, NULL, tc_lua_encode_value(L, index, syntax, arena), arena, &fields, NULL) != 0)
+        luaL_error(L, "the result is too long, or nested too deep");
+    return fields;
+}
+
 /* A value as fields have them: bytes, a list of bytes, a message, or a whole number. False: it is none of these. */
 static bool take_value(lua_State *L, int index, struct tc_arena *arena, struct tc_answer *out)
 {
@@ -100,7 +116,7 @@ static bool take_value(lua_State *L, int index, struct tc_arena *arena, struct t
     } else if (luaL_testudata(L, index, TC_META_LIST)) {
         out->bytes = take_list(L, index, arena);
     } else if (luaL_testudata(L, index, TC_META_FIELDS)) {
-        out->fields = tc_lua_check_fields(L, index);
+        out->fields = take_fields(L, index, arena);
     } else if (lua_isinteger(L, index)) {
         struct tc_value value;
         tc_value_read(&(struct tc_field_value){.type = TC_FIELD_INT, .int_value = lua_tointeger(L, index)}, &value);
@@ -257,6 +273,7 @@ int tc_protocol_call(void *self, struct tc_described *protocol, int function, co
         file->script.box.steps_max = TC_PROTOCOL_STEPS + STEPS_A_BYTE * (uint64_t)scope->bytes.len;
         tc_sandbox_arm(&file->script.box);
         tc_arena_reset(&file->made.arena);
+        file->made.changed = false;
     }
     if (scope->writable)
         tc_arena_reset(&file->change.arena);

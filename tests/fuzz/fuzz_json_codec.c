@@ -2,7 +2,8 @@
  * any field must give a valid message again or be refused; what is malformed must have a reason. */
 #include "proxy/wire/schema/json.h"
 #include "proxy/wire/schema/msgpack_codec.h"
-#include "reference/protocol/fields.h"
+#include "proxy/wire/schema/rewrite.h"
+#include "proxy/wire/schema/tree.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -47,6 +48,23 @@ static void change(struct tc_fields fields, unsigned depth, struct tc_arena *are
     }
 }
 
+/* A message stays valid when it is rewritten, and when it becomes its own member. */
+static void check_rewriting(struct tc_fields fields, struct tc_slice bytes, struct tc_arena *arena)
+{
+    const char *first = tc_fields_count(fields) > 0 ? tc_fields_name(fields, 0) : "new";
+    const struct tc_rewrite how = {.paths = {{first, TC_REWRITE_WITHOUT + bytes.len % 3}, {"[2]", TC_REWRITE_WITHOUT}},
+                                   .path_count = 2,
+                                   .is_sorted = bytes.len % 2,
+                                   .spaces = bytes.len / 6 % 3};
+    struct tc_fields again;
+    struct tc_slice text;
+    const int rc = tc_rewrite_text(codec->syntax, bytes, &how, arena, &text);
+    require(rc == TC_ELIMIT || (rc == 0 && codec->decode(NULL, NULL, text, arena, &again, NULL) != TC_EMALFORMED));
+    if (bytes.len < TC_TREE_DEPTH_MAX && tc_tree_replace(fields, bytes.len % 2 ? first : "new", bytes, arena) == 0)
+        require(codec->encode(NULL, fields, bytes, arena, &text) == 0 &&
+                codec->decode(NULL, NULL, text, arena, &again, NULL) == 0);
+}
+
 static void check(struct tc_slice bytes)
 {
     struct tc_error why = {0};
@@ -59,11 +77,16 @@ static void check(struct tc_slice bytes)
     require((rc == 0) == (fields.base != NULL));
     codec->explain(NULL, NULL, bytes, &why);
     require(rc == TC_ELIMIT || rc == why.code);
+    const int64_t measured = bytes.len > 0 ? codec->syntax->measure(bytes) : 0;
+    require(measured <= (int64_t)bytes.len);
     if (rc == 0) {
+        require(measured == (int64_t)bytes.len || (measured < 0 && tc_tree_is_bare(fields.descriptor)));
         require_text(fields, bytes, &arena);
         const struct tc_fields copy = tc_fields_copy(fields, &arena);
-        if (copy.base)
+        if (copy.base) {
             require_text(copy, bytes, &arena);
+            check_rewriting(copy, bytes, &arena);
+        }
         require(codec->decode(NULL, fields.descriptor, bytes, &arena, &again, NULL) != TC_EMALFORMED);
         if (again.base)
             require_text(again, bytes, &arena);

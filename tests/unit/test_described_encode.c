@@ -166,6 +166,48 @@ static void test_decimal_numbers_of_a_known_signature(void **state)
     assert_int_equal(p->verify(p, &env, m.statements), 0);
 }
 
+/* The first proposal has no certificate, which programs write in several ways. */
+static void test_a_first_certificate_may_be_null(void **state)
+{
+    static const char *const rows[][2] = {
+        {"['.'] = certificate('commit', { view = 'qc.v', value = 'qc.h', signers = 'qc.by[]' })", "null"},
+        {"qc = certificate('commit', { sequence = 'n', value = 'h', signers = 'by[]' })", "{'n':0,'h':null,'by':null}"},
+        {"qc = certificate('commit', { view = 'v', value = 'h', carries = { ['by[]'] = true } })",
+         "{'v':null,'h':'','by':[null]}"},
+        {"qc = certificate('commit', { view = 'v', value = 'h', signers = 'by[signer]' })",
+         "{'v':0,'h':null,'by':[null,null]}"},
+    };
+    char text[TC_AUDIT_TEXT_SIZE];
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        snprintf(text, sizeof text, "says = { M = propose { view = 'view', carries = { %s } } }", rows[i][0]);
+        const struct tc_protocol *p = describe_with(JSON, text);
+        snprintf(text, sizeof text, "{'view':1,'qc':%s}", rows[i][1]);
+        const struct tc_message m = decode_json(p, text, 0);
+        if (p->auditor->ask(p, TC_AUDIT_UNREAD, text))
+            fail_msg("%s", text);
+        assert_int_equal(m.statement_count, 1);
+    }
+}
+
+static void test_places_of_a_certificate_may_be_null(void **state)
+{
+    const struct tc_protocol *p =
+        describe_with(JSON, "says = { M = certificate('commit', { view = 'v', value = 'h', sign = ed25519 { over = "
+                            "'h', into = 'by[signer]', as = 'hex' } }) }");
+    const struct tc_message m = decode_json(p, "{'v':1,'h':'x','by':[null,'abcd',null]}", 0);
+    assert_int_equal(m.statement_count, 2);
+    assert_int_equal(m.statements[1].signer, 1);
+    assert_same_bytes(m.statements[1].signature, slice_of("abcd"));
+}
+
+static void test_a_returned_copy_has_its_new_members(void **state)
+{
+    const struct tc_protocol *p = describe_with(
+        JSON, "says = { M = propose { value = function(m) local v = decode '{}' v.r = m.r return v end } }");
+    const struct tc_message a = decode_json(p, "{'r':{'k':1}}", 0), b = decode_json(p, "{'r':{'k':2}}", 0);
+    assert_memory_not_equal(a.statements->value.bytes, b.statements->value.bytes, TC_VALUE_SIZE);
+}
+
 static void check_stream(const char *schema, const char *stream, size_t first, const char *wrong)
 {
     const struct tc_protocol *p = describe_with("frame = values { }", schema);
@@ -193,6 +235,9 @@ int main(void)
         cmocka_unit_test(test_members_take_any_shape),
         cmocka_unit_test(test_signed_messages_keep_their_form),
         cmocka_unit_test(test_decimal_numbers_of_a_known_signature),
+        cmocka_unit_test(test_a_first_certificate_may_be_null),
+        cmocka_unit_test(test_places_of_a_certificate_may_be_null),
+        cmocka_unit_test(test_a_returned_copy_has_its_new_members),
         cmocka_unit_test(test_values_in_a_stream),
     };
     const struct tc_slice secret = slice_of("C9AFA9D845BA75166B5C215767B1D6934E50C3DB36E89B127B8A622B120F6721");

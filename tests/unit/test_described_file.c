@@ -48,7 +48,8 @@ static const struct {
     {"return protocol \"wrong\" {\n  frame = delimited \"\" }",
      "2: frame: expected delimited \"\\n\" (1 to 4 bytes), found the string \"\""},
     {"return protocol \"wrong\" {\n  frame = \"length\" }",
-     "2: frame: expected length { bytes = 4 }, varint { }, delimited \"\\n\", connection { } or custom { size = "
+     "2: frame: expected length { bytes = 4 }, varint { }, delimited \"\\n\", values { }, connection { } or custom { "
+     "size = "
      "function(bytes) … end }, found the string "
      "\"length\""},
     {"return protocol \"wrong\" {\n  link = http { }, frame = varint { } }",

@@ -60,15 +60,58 @@ static int add_value(struct tc_builder *b, uint32_t row, struct tc_field_value v
     return tc_builder_add_message(b, row, value.message, carrier);
 }
 
+bool tc_builder_is_vacant(const struct tc_field_value *value)
+{
+    if (value->type == TC_FIELD_STRING && tc_slices_equal(value->bytes, (struct tc_slice){(const uint8_t *)"null", 4}))
+        return true;
+    if (value->type == TC_FIELD_BYTES || value->type == TC_FIELD_STRING)
+        return value->bytes.len == 0;
+    return value->type == TC_FIELD_MESSAGE && !value->message.base;
+}
+
+/* Whether a member on the path is null. A misspelt one is not. */
+static bool is_null(const struct tc_builder *b, const struct tc_term *term, struct tc_fields message)
+{
+    struct tc_field_value value = {.message = tc_path_root(&term->path, b->parts, message)};
+    for (uint8_t i = 0; i < term->path.count; i++) {
+        const struct tc_path_step *step = &term->path.steps[i];
+        if (tc_fields_length(value.message, step->name) == 0)
+            return tc_fields_find(value.message, step->name) && !tc_fields_repeated(value.message, step->name);
+        (void)tc_fields_get(value.message, step->name, step->element, &value);
+    }
+    return false;
+}
+
+static void note_member(void *has_members, uint32_t element, const struct tc_field_value *value)
+{
+    *(bool *)has_members |= !tc_builder_is_vacant(value);
+}
+
+/* Where there is no certificate yet, programs send one without members whose view, sequence or value is null. */
+static bool is_null_certificate(const struct tc_builder *b, uint32_t row, struct tc_fields message)
+{
+    const struct tc_description *d = b->p->description;
+    bool has_members = false;
+    if (!d->codec->describes_itself || d->rows[row].kind != TC_KIND_CERTIFICATE || !message.base)
+        return false;
+    const struct tc_saying *says = &d->says[row - 1];
+    const struct tc_path *signers = says->signers.count > 0 ? &says->signers : &says->signing.into;
+    if (!is_null(b, &says->view, message) && !is_null(b, &says->sequence, message) &&
+        !is_null(b, &says->value, message))
+        return false;
+    if (signers->count > 0)
+        tc_path_each(signers, b->parts, message, note_member, &has_members);
+    for (const struct tc_carried *carried = says->carried; carried; carried = carried->next)
+        tc_path_each(&carried->path, b->parts, message, note_member, &has_members);
+    return !has_members;
+}
+
 /* What does not decode is a statement of the kind other: the rest of the message still counts. */
 static void visit_value(void *self, uint32_t element, const struct tc_field_value *value)
 {
     struct visit *v = self;
-    const bool is_text = value->type == TC_FIELD_BYTES || value->type == TC_FIELD_STRING;
-    if (v->rc != 0 || (is_text && value->bytes.len == 0) || (value->type == TC_FIELD_MESSAGE && !value->message.base))
+    if (v->rc != 0 || tc_builder_is_vacant(value) || is_null_certificate(v->b, v->carried->row, value->message))
         return;
-    if (value->type == TC_FIELD_STRING && tc_slices_equal(value->bytes, (struct tc_slice){(const uint8_t *)"null", 4}))
-        return; /* an empty place in a list of JSON */
     struct tc_builder inner = *v->b;
     inner.depth++;
     v->rc = inner.depth > DEPTH_MAX ? TC_ELIMIT : add_value(&inner, v->carried->row, *value, v->carrier);

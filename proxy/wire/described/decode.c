@@ -212,7 +212,7 @@ struct signed_list {
 static void add_signer(void *self, uint32_t element, const struct tc_field_value *value)
 {
     struct signed_list *list = self;
-    if (element >= TC_REPLICAS_MAX || (list->by_place && value->bytes.len == 0))
+    if (element >= TC_REPLICAS_MAX || (list->by_place && (value->bytes.len == 0 || tc_builder_is_vacant(value))))
         return;
     list->elements[element].node = list->by_place ? (uint16_t)element : tc_described_node(list->d, value);
     list->count = element + 1;

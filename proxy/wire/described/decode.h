@@ -30,6 +30,9 @@ void tc_builder_set_slot(const struct tc_builder *b, struct tc_statement *s);
 
 /* ---- carried.c ---- */
 
+/* Whether a field holds nothing: no bytes, no message, or the text of a null in a list of JSON. */
+bool tc_builder_is_vacant(const struct tc_field_value *value);
+
 /* Adds the statements that `carries` of its row finds in the statement at `index`. TC_ELIMIT. */
 int tc_builder_add_carried(struct tc_builder *b, uint32_t index);
 

@@ -106,6 +106,9 @@ int tc_signature_get(const struct tc_signing *signing, const struct tc_parts *pa
     int rc = get_field(&signing->into, parts, message, element, arena, &first);
     if (rc != 0)
         return rc;
+    if (signing->in_text && signing->into.is_list && first.len > 2 &&
+        first.data[0] == '"') /* beside a null it is JSON text */
+        first = (struct tc_slice){first.data + 1, first.len - 2};
     *signature = first;
     if (signing->into_s.count == 0)
         return 0;
