@@ -108,7 +108,7 @@ static void write_text(const char *text, const struct place *place, FILE *file)
 /* The text of a file, which the caller frees; NULL after an error. */
 static char *make_text(const char *lua_dir, const char *template_name, const struct place *place, struct tc_error *err)
 {
-    char template[TEMPLATE_BYTES_MAX], *text = NULL;
+    char template[TEMPLATE_BYTES_MAX] = "", *text = NULL;
     size_t len;
     if (read_template(lua_dir, template_name, template, err) < 0)
         return NULL;

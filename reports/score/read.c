@@ -8,6 +8,7 @@
 #include "reports/out.h"
 #include "reports/record/labels.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fts.h>
 #include <inttypes.h>
@@ -219,6 +220,7 @@ static int add_runs(struct reader *r, struct tc_error *err)
         const bool is_first = i == 0 || row->key != row[-1].key || row->copy != row[-1].copy;
         if (is_first && (status = end_run(r, err)) == 0)
             status = begin_run(r, r->texts.data + row->texts, err);
+        assert(status != 0 || r->run);
         r->csv.line = row->line;
         r->values = row->values;
         if (status == 0 && is_first && row->copy > 0 && row->values[WINDOW] > 0)
