@@ -13,7 +13,7 @@ static struct tc_gate_result result;
 /* A gate with a case, and a run, of each of these verdicts. */
 static void make(const enum tc_gate_verdict *verdicts, uint32_t count)
 {
-    static const int exits[TC_GATE_VERDICTS] = {0, 1, 77, 3, -1, 2, 69, 1};
+    static const int exits[TC_GATE_VERDICTS] = {0, 3, 1, 77, 3, -1, 2, 69, 1};
     result = (struct tc_gate_result){.name = "<suite>", .dir = "out/gate", .command = "turncoat gate x"};
     result.cases = calloc(count + 1, sizeof *result.cases);
     result.case_count = count;
