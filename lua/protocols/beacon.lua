@@ -28,13 +28,11 @@ end
 
 local chain, places, public_keys = { forks = {} }, new_recent(), new_recent()
 
--- from_json and its fields raise an error on what they do not have.
+-- The readers below raise an error on a body that lacks what they need.
 local function try(read, ...)
   local is_read, result = pcall(read, ...)
   return is_read and result or nil
 end
-
-local function get_member(object, name) return try(function() return object[name] end) end
 
 -- The unsigned numbers of the API stand in quotes. nil above 2^63.
 local function to_number(text) return math.tointeger(tonumber(text)) end
@@ -146,10 +144,10 @@ local function pack_signed(vote)
 end
 
 local function pack_vote(vote)
-  if get_member(vote, "attester_index") then
+  if vote.attester_index then
     return ("<i8i8"):pack(to_number(vote.committee_index), to_number(vote.attester_index)) .. pack_signed(vote)
   end
-  local committees = to_bytes(get_member(vote, "committee_bits") or "0x")
+  local committees = to_bytes(vote.committee_bits or "0x")
   return ("<I4"):pack(BITS_AT + #committees) .. pack_signed(vote) .. committees .. to_bytes(vote.aggregation_bits)
 end
 
@@ -182,8 +180,8 @@ end
 
 -- The members of a vote. Since Electra it names its validator; the form depends on the fork, and not on the version of the path.
 local function write_vote(vote, is_decoded)
-  local signed, committees = write_signed(vote, is_decoded), get_member(vote, "committee_bits")
-  if get_member(vote, "attester_index") then
+  local signed, committees = write_signed(vote, is_decoded), vote.committee_bits
+  if vote.attester_index then
     return ('"committee_index":%s,"attester_index":%s,%s'):format(write_number(vote.committee_index), write_number(vote.attester_index),
       signed)
   end
@@ -205,14 +203,14 @@ end
 
 -- nil unless the vote names one member of one committee by its bits. The last bit ends the list of `aggregation_bits`.
 local function find_place(vote)
-  local members, committees = get_member(vote, "aggregation_bits"), get_member(vote, "committee_bits")
+  local members, committees = vote.aggregation_bits, vote.committee_bits
   members, committees = members and list_set_bits(members) or {}, committees and list_set_bits(committees) or { vote.data.index }
   return #members == 2 and #committees == 1 and ("%s %s %d"):format(vote.data.slot, committees[1], members[1]) or nil
 end
 
 -- The validators that may have signed a vote, the likeliest first; -1 if none is known.
 local function guess_signers(vote)
-  local named = get_member(vote, "attester_index")
+  local named = vote.attester_index
   return named and { to_number(named) } or places.get(find_place(vote)) or { -1 }
 end
 
@@ -230,7 +228,7 @@ end
 
 -- The message is decoded again before it is signed, and must then have the `validator` that the attack has chosen.
 local function write_votes(m)
-  local votes, place, is_ssz = {}, find_place(m), get_member(m, "is_ssz")
+  local votes, place, is_ssz = {}, find_place(m), m.is_ssz
   if place and public_keys.get(m.validator) then prefer(place, m.validator) end
   for i = 0, #m.others do
     local vote = i == 0 and m or m.others[i]
@@ -238,7 +236,7 @@ local function write_votes(m)
     if written ~= votes[#votes] then votes[#votes + 1] = written end
   end
   if not is_ssz then return "[" .. table.concat(votes, ",") .. "]" end
-  return (get_member(m, "attester_index") and "" or pack_offsets(votes)) .. table.concat(votes)
+  return (m.attester_index and "" or pack_offsets(votes)) .. table.concat(votes)
 end
 
 -- Half of a slashing. Only one that a single validator has signed gets a `validator`.
