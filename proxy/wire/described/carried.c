@@ -87,7 +87,7 @@ static void note_member(void *has_members, uint32_t element, const struct tc_fie
     *(bool *)has_members |= !tc_builder_is_vacant(value);
 }
 
-/* Where there is no certificate yet, programs send one without members whose view, sequence or value is null. */
+/* Where there is no certificate yet, programs send one without members, with a null view, sequence or value. */
 static bool is_null_certificate(const struct tc_builder *b, uint32_t row, struct tc_fields message)
 {
     const struct tc_description *d = b->p->description;

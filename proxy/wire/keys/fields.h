@@ -12,8 +12,8 @@
  * TC_EMEMORY. `err` may be NULL. */
 int tc_key_field_read(struct tc_slice text, const char *field, uint8_t *value, size_t *len, struct tc_error *err);
 
-/* Calls `each`, in the order of the file, with the fields whose value is a key or certificate of bundle.h, and with
- * those whose name suggests a secret of HMAC. `field` is valid during the call. It examines at most 4096 values, and
+/* Calls `each`, in the order of the file, with the fields that hold a key or certificate of bundle.h, and with
+ * those named like a secret of HMAC. `field` is valid during the call. It examines at most 4096 values, and
  * stops at a mistake in the file. */
 void tc_key_fields_each(const uint8_t *text, size_t size, void (*each)(void *self, const char *field), void *self);
 

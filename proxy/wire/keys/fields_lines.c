@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ARRAYS_MAX 32 /* names of [[tables]] whose elements are counted */
+#define ARRAYS_MAX 32 /* names of [[tables]] that are counted */
 
 struct reader {
     struct tc_key_walk *w;
