@@ -190,6 +190,7 @@ local function extend(own, file, is_replica_key, result)
   whole.replicas = merge_replicas(layers, whole.n, is_replica_key)
   for i, container in ipairs(plan.replicas) do mark_line(whole.replicas[i], container, file) end
   if plan.load then mark_line(whole.load, plan.load, file) end
+  if #whole.replicas == 0 then whole.replicas = nil end
   for key in pairs(copy(own)) do own[key] = nil end
   for key, value in pairs(whole) do own[key] = value end
 end

@@ -3,6 +3,7 @@ local host = ...
 local nodes, paths = host.import("nodes"), host.import("paths")
 
 local forms = {}
+local COMMAND_BYTES_MAX = 65535
 
 --- The absolute form of a path of a Compose file.
 ---@type fun(folder: string, path: string): string
@@ -49,6 +50,7 @@ local function split_words(node, what)
 end
 
 local function command(node, what)
+  if #(node.text or "") > COMMAND_BYTES_MAX then nodes.refuse(node, "%s: longer than %d bytes", what, COMMAND_BYTES_MAX) end
   return replacing(node.text and { at = node.at, list = split_words(node, what) } or node)
 end
 

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define STEPS_MAX  UINT64_C(200000000)
+#define STEPS_MAX  UINT64_C(80000000)
 #define MEMORY_MAX ((size_t)256 << 20)
 
 static const char host; /* registry key */
@@ -48,7 +48,7 @@ static int find_file(lua_State *L)
 {
     char path[PATH_MAX];
     struct stat st;
-    tc_sandbox_charge(L, 1000);
+    tc_sandbox_charge(L, 100);
     if (!realpath(luaL_checkstring(L, 1), path) || stat(path, &st) != 0)
         return 0;
     lua_pushstring(L, S_ISDIR(st.st_mode) ? "directory" : "file");

@@ -3,7 +3,7 @@ local host = ...
 local paths = host.import("paths")
 
 local mentions = {}
-local ENTRIES_MAX, FILE_BYTES_MAX, BYTES_MAX, DEPTH_MAX = 200, 64 << 10, 2 << 20, 2
+local ENTRIES_MAX, FILE_BYTES_MAX, BYTES_MAX, DEPTH_MAX = 200, 64 << 10, 512 << 10, 2
 local ENDINGS = { json = true, toml = true, yaml = true, yml = true, conf = true, config = true, cfg = true, ini = true,
   properties = true, txt = true }
 local LINK_WORDS = { "p2p", "peer", "consensus", "cluster", "bft", "gossip", "replica" }
@@ -51,15 +51,15 @@ local function scan_path(search, path, depth, found)
   if host.find(path) == "file" then
     local text = search.bytes < BYTES_MAX and host.read(path) or ""
     search.bytes = search.bytes + math.min(#text, FILE_BYTES_MAX)
-    if #text <= FILE_BYTES_MAX and not text:find("\0", 1, true) then scan(text, search.owners, found) end
+    if #text > FILE_BYTES_MAX or text:find("\0", 1, true) then return end
+    if not ("\n" .. text):find("\nservices:", 1, true) then scan(text, search.owners, found) end -- else a Compose file
   elseif depth < DEPTH_MAX then
-    for name in pairs(host.list(path)) do
+    for name in pairs(search.bytes < BYTES_MAX and host.list(path) or {}) do
       search.entries = search.entries + 1
       if search.entries > ENTRIES_MAX then return end
       local below = paths.join(path, name)
-      if not name:find("^%.") and not name:find("compose") and (ENDINGS[name:match("%.(%a+)$") or ""] or host.find(below) == "directory") then
-        scan_path(search, below, depth + 1, found)
-      end
+      local is_wanted = ENDINGS[name:match("%.(%a+)$") or ""] or host.find(below) == "directory"
+      if is_wanted and not name:find("^%.") then scan_path(search, below, depth + 1, found) end
     end
   end
 end

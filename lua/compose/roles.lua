@@ -81,6 +81,12 @@ function roles.find_replicas(candidates)
   group_by(candidates, get_stem, groups)
   group_by(candidates, get_launch, groups)
   if #groups == 0 then group_by(candidates, get_program, groups) end
+  for i = 1, #groups do -- a client may differ from the replicas only in that none names it
+    local named = filter(groups[i], function(container) return count_diallers(container, groups[i]) > 0 end)
+    local stems = {}
+    for _, container in ipairs(named) do stems[get_stem(container)] = true end
+    if #named > 2 then table.insert(groups, filter(groups[i], function(container) return stems[get_stem(container)] end)) end
+  end
   for _, seed in ipairs(groups) do
     local group = complete_group(seed, candidates)
     local rate = rate_group(group)

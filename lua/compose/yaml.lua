@@ -2,7 +2,7 @@
 local host = ...
 local nodes = host.import("nodes")
 
-local DEPTH_MAX = 64
+local DEPTH_MAX, DOCUMENTS_MAX = 64, 32
 local NODES_MAX = 100000 -- an alias counts as all the nodes that it stands for
 
 local NULLS = { [""] = true, ["~"] = true, null = true, Null = true, NULL = true }
@@ -102,6 +102,9 @@ end
 return function(text, name)
   local stream = { next = host.yaml(text), name = name, anchors = {}, count = 0, depth = 0, deepest = 0 }
   local documents = {}
-  for document in read_node, stream do documents[#documents + 1] = document end
+  for document in read_node, stream do
+    if #documents == DOCUMENTS_MAX then nodes.refuse(document, "more than %d documents", DOCUMENTS_MAX) end
+    documents[#documents + 1] = document
+  end
   return documents
 end

@@ -2,6 +2,8 @@
 #include "lua/compose/compose.h"
 #include "scenario_read.h"
 
+#include <string.h>
+
 static void mark_keys(lua_State *L, enum tc_api_scope scope, bool value)
 {
     for (const struct tc_api_row *row = tc_api_rows; row->name; row++)
@@ -17,6 +19,9 @@ static void read_bases(struct tc_reader *r, int result)
     lua_getfield(r->L, result, "bases");
     for (int i = 0; i < TC_BASES_MAX; i++) {
         lua_rawgeti(r->L, -1, i + 1);
+        const char *kind = tc_declared_kind(r->L, -1);
+        if (kind && strcmp(kind, "cluster") != 0)
+            tc_read_fail(r, "extends", "extends: expected a file with cluster { … }, found %s { … }", kind);
         r->bases[i] = tc_declared_source(r->L, -1, &line);
         lua_pop(r->L, 1);
     }
@@ -61,9 +66,15 @@ void tc_cluster_extend(struct tc_reader *r, int table, struct tc_cluster_spec *s
     lua_newtable(L);
     mark_keys(L, TC_API_REPLICA, true);
     mark_keys(L, TC_API_CLUSTER, false);
-    box->source = r->source; /* `load` finds files beside it */
-    lua_call(L, 3, 1);
+    box->source = r->source;                  /* `load` finds files beside it */
+    const int status = lua_pcall(L, 3, 1, 0); /* the module itself catches all but the end of its budgets */
     box->source = running;
+    if (status != LUA_OK) {
+        tc_read_fail(r, "", "this cluster and its files need too many steps or too much memory to read");
+        tc_sandbox_arm(box);
+        lua_settop(L, result - 1);
+        return;
+    }
     read_bases(r, result);
     spec->base_notes = keep_texts(r, result, "notes");
     spec->base_files = keep_texts(r, result, "files");
