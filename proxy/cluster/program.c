@@ -173,9 +173,66 @@ static bool find_file(const char *directory, size_t len, const char *name, char 
     return false;
 }
 
+/* Skips slashes, and the parts "." between them. */
+static const char *skip_separators(const char *path)
+{
+    while (path[0] == '/' || (path[0] == '.' && (path[1] == '/' || !path[1])))
+        path++;
+    return path;
+}
+
+/* Sets `path` if the replica sees `source` at `target`, and a file of it at `inside`. */
+static void find_in_source(const struct command *c, const char *source, const char *target, const char *inside,
+                           char path[static PATH_MAX])
+{
+    char joined[2 * PATH_MAX], found[PATH_MAX];
+    const char *slash = strrchr(c->spec->path, '/');
+    for (size_t len; *(target = skip_separators(target)); target += len, inside += len) {
+        inside = skip_separators(inside);
+        len = strcspn(target, "/");
+        if (strcspn(inside, "/") != len || memcmp(inside, target, len) != 0)
+            return;
+    }
+    (void)snprintf(joined, sizeof joined, "%s%s", source, inside);
+    if (find_file(slash ? c->spec->path : ".", slash ? (size_t)(slash - c->spec->path) : 1, joined, found))
+        memcpy(path, found, strlen(found) + 1);
+}
+
+/* As find_file, among the files that the replica sees: its mounts hide its image, or what its Dockerfile copies. */
+static bool find_seen(const struct command *c, const char *directory, size_t len, const char *name,
+                      char path[static PATH_MAX])
+{
+    const struct tc_container_spec *container = &c->start->container;
+    const char *source = container->copies.row;
+    char inside[PATH_MAX];
+    (void)snprintf(inside, sizeof inside, "%.*s/%s", name[0] == '/' ? 0 : (int)len, directory, name);
+    if (inside[0] != '/')
+        return find_file(directory, len, name, path);
+    path[0] = '\0';
+    find_in_source(c, container->root ? container->root : "/", "/", inside, path);
+    for (uint32_t i = 0; i < container->copies.count; i += 2) {
+        const char *target = source + strlen(source) + 1;
+        find_in_source(c, source, target, inside, path);
+        source = target + strlen(target) + 1;
+    }
+    for (uint32_t i = 0; i < container->mount_count; i++)
+        if (container->mounts[i].source)
+            find_in_source(c, container->mounts[i].source, container->mounts[i].target, inside, path);
+    return path[0] != '\0';
+}
+
 static bool find_here(const struct command *c, const char *name, char path[static PATH_MAX])
 {
-    return find_file(c->directory, strlen(c->directory), name, path);
+    return find_seen(c, c->directory, strlen(c->directory), name, path);
+}
+
+static const char *get_search_path(const struct tc_start_spec *start)
+{
+    const char *pair = start->environment;
+    for (uint32_t i = 0; i < start->environment_count; i++, pair += strlen(pair) + 1)
+        if (strncmp(pair, "PATH=", strlen("PATH=")) == 0)
+            return pair + strlen("PATH=");
+    return getenv("PATH");
 }
 
 static void find_executable(const struct command *c, const char *name, char path[static PATH_MAX])
@@ -185,9 +242,9 @@ static void find_executable(const struct command *c, const char *name, char path
         (void)find_here(c, name, path);
         return;
     }
-    for (const char *at = getenv("PATH"); at && *at; at += strspn(at, ":")) {
+    for (const char *at = get_search_path(c->start); at && *at; at += strspn(at, ":")) {
         const size_t len = strcspn(at, ":");
-        if (find_file(at, len, name, path))
+        if (find_seen(c, at, len, name, path))
             return;
         at += len;
     }
@@ -288,7 +345,7 @@ static int choose_program(struct command *c, struct choice *out, struct word pla
     const char *slash = strrchr(c->spec->path, '/');
     (void)snprintf(c->directory, sizeof c->directory, "%.*s.", slash ? (int)(slash - c->spec->path) + 1 : 0,
                    c->spec->path);
-    change_directory(c, c->start->directory);
+    change_directory(c, c->start->container.workdir ? c->start->container.workdir : c->start->directory);
     split_command(c);
     *count = 0;
     for (size_t from = 0, end = 1; from < c->count; from = end++) {

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "lua/config/compose_output.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/cluster/program.h"
 #include "script_fixture.h"
 
 #include <ftw.h>
@@ -213,18 +214,26 @@ static void files_of_windows_are_read_and_values_hidden(void **state)
     assert_string_equal(tc_compose_hide_secrets(&spec, "-thunter2", shown, 5), "-t${");
 }
 
+static void the_program_is_found_in_its_mount(void **state)
+{
+    char path[PATH_MAX];
+    struct tc_error err = {0};
+    put("node", "not the one that runs");
+    put("sub/node", "");
+    load_cluster(put("a.yml", PAIR("command: ./node, working_dir: /app, volumes: ['./sub:/app', '.:/ap']")));
+    assert_int_equal(tc_cluster_find_program(&spec, 1, "", path, &err), 0);
+    assert_part(path, "/sub/node");
+}
+
 #define IN_FOLDER(test) cmocka_unit_test_setup_teardown(test, enter_folder, leave_folder)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_FOLDER(paths_stay_relative_to_their_file),
-        IN_FOLDER(mistakes_of_cluster_files_name_their_file),
-        IN_FOLDER(variables_are_those_of_compose),
-        IN_FOLDER(files_are_merged),
-        IN_FOLDER(roles_are_inferred),
-        IN_FOLDER(mistakes_have_file_line_and_reason),
-        IN_FOLDER(files_of_windows_are_read_and_values_hidden),
+        IN_FOLDER(paths_stay_relative_to_their_file),  IN_FOLDER(mistakes_of_cluster_files_name_their_file),
+        IN_FOLDER(variables_are_those_of_compose),     IN_FOLDER(files_are_merged),
+        IN_FOLDER(the_program_is_found_in_its_mount),  IN_FOLDER(roles_are_inferred),
+        IN_FOLDER(mistakes_have_file_line_and_reason), IN_FOLDER(files_of_windows_are_read_and_values_hidden),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
