@@ -135,7 +135,7 @@ local function assign(containers, names, role)
   return names and chosen
 end
 
--- The containers without a role whose end no service waits for.
+-- The containers without a role, except those that a service expects to end.
 local function list_free(containers)
   local is_awaited = {}
   for _, container in ipairs(containers) do

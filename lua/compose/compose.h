@@ -5,7 +5,7 @@
 
 #include <lua.h>
 
-/* Makes the modules available to the sandbox whose environment is on top. Its scripts cannot reach them. */
+/* Makes the modules available to a sandbox, with its environment on top. Its scripts cannot reach them. */
 void tc_compose_open(lua_State *L);
 
 /* Pushes what lua/compose/NAME.lua returns, and raises the sandbox's budgets to what the modules need. Raises if the
