@@ -321,19 +321,22 @@ static void read_mounts(struct tc_reader *r, int table, const char *path, struct
 
 static void read_container(struct tc_reader *r, int table, const char *path, struct tc_container_spec *container)
 {
+    char full[160];
     container->image = read_name(r, table, path, "image");
     read_build(r, table, path, container);
     container->entrypoint = read_texts(r, table, path, "entrypoint");
     container->user = read_name(r, table, path, "user");
     container->workdir = read_name(r, table, path, "workdir");
+    snprintf(full, sizeof full, "%s.workdir", path);
     if (container->workdir && container->workdir[0] != '/')
-        tc_read_fail(r, path, "workdir: expected an absolute path, found %s", container->workdir);
+        tc_read_fail(r, full, "workdir: expected an absolute path, found %s", container->workdir);
     read_mounts(r, table, path, container);
     container->names = read_texts(r, table, path, "names");
+    snprintf(full, sizeof full, "%s.names", path);
     const char *name = container->names.row;
     for (uint32_t i = 0; i < container->names.count; i++, name += strlen(name) + 1)
         if (!is_plain_name(name, TC_ADDRESS_MAX - 1))
-            tc_read_fail(r, path, "names: expected host names, found \"%.200s\"", name);
+            tc_read_fail(r, full, "names: expected host names, found \"%.200s\"", name);
 }
 
 /* ---- the order of starts ---- */

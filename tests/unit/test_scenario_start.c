@@ -54,6 +54,16 @@ static void mistakes(void **state)
     refused(3, CLUSTER("start = 'a', beside = { ('x'):rep(17):byte(1, 17) }"),
             "expected at most 16 commands, found 17");
     refused(3, CLUSTER("beside = { 'b' }"), "expected a start");
+    refused(3, CLUSTER("mounts = { { target = 'data' } }"), "expected an absolute path as target");
+    refused(3, CLUSTER("mounts = { { target = '/a', source = 'a', volume = 'a' } }"), "found several");
+    refused(3, CLUSTER("mounts = { { target = '/a', volume = '../a' } }"), "expected a volume's name");
+    refused(3, CLUSTER("names = { 'a b' }"), "expected host names");
+    refused(3, CLUSTER("workdir = 'app'"), "workdir: expected an absolute path");
+    refused(3, CLUSTER("healthy = {}"), "healthy: expected a command");
+    refused(3, CLUSTER("image = 'a', after = { 2 }"), "would never start");
+    refused(3, CLUSTER("image = 'a', after = { 4 }"), "would never start");
+    refused(3, CLUSTER("image = 'a', setup = { 'b' }"), "setup: expected a list");
+    refused(3, CLUSTER("image = 'a', setup = { {} }"), "found neither");
     refused(3, CLUSTER("ready_timeout = 0"), "ready_timeout: expected");
 }
 
