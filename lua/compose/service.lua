@@ -240,6 +240,7 @@ return function(project, name, node, scope)
   local map = take(service, node, "", USED)
   if not name:find("^[%w._-]+$") then nodes.refuse(node, "expected a service's name of letters, digits and ._-") end
   service.process = {
+    origin = (map.image or map.build or node).at,
     image = read_name(map.image, "image"),
     build = read_build(service, map.build, scope),
     entrypoint = read_words(map.entrypoint, "entrypoint"),

@@ -95,6 +95,7 @@ struct tc_start_spec {
     char ready[TC_PATH_MAX]; /* text in its output, or a path that begins with / and answers over HTTP */
     uint16_t ready_port;     /* 0 = that of its address */
     uint32_t line;           /* of `start` in the cluster file */
+    const char *origin;      /* "FILE:LINE" of its image or command, for messages; NULL: no file was read */
     struct tc_container_spec container;
     struct tc_texts healthy; /* the command that succeeds once it is ready */
     uint64_t healthy_interval_ns;

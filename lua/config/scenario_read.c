@@ -28,8 +28,7 @@ static void format_path(const char *path, char out[static 200])
     out[used] = 0;
 }
 
-/* The file and line of the key that `path` leads to: of the reader's file and its bases, the first with that word. */
-static const struct tc_source *find_source(const struct tc_reader *r, const char *path, uint32_t *line)
+const struct tc_source *tc_read_find_source(const struct tc_reader *r, const char *path, uint32_t *line)
 {
     const char *dot = strrchr(path, '.'), *key = dot ? dot + 1 : path;
     const struct tc_source *source = r->source;
@@ -47,7 +46,7 @@ void tc_read_mistake(struct tc_reader *r, const char *path, const char *expected
     if (r->code)
         return;
     format_path(path, name);
-    const struct tc_source *source = find_source(r, path, &line);
+    const struct tc_source *source = tc_read_find_source(r, path, &line);
     r->code = tc_error_set(r->err, TC_EUSAGE, "%s:%u: %s: expected %s, found %s", source->path, line, name, expected,
                            found ? tc_lua_found(r->L, found) : "nothing");
 }
@@ -62,7 +61,7 @@ void tc_read_fail(struct tc_reader *r, const char *path, const char *format, ...
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    const struct tc_source *source = find_source(r, path, &line);
+    const struct tc_source *source = tc_read_find_source(r, path, &line);
     r->code = tc_error_set(r->err, TC_EUSAGE, "%s:%u: %s", source->path, line, text);
 }
 

@@ -27,6 +27,9 @@ int tc_config_run(struct tc_sandbox *box, struct tc_source *source, const char *
 int tc_config_read(struct tc_sandbox *box, lua_CFunction function, struct tc_reader *reader, void *job,
                    struct tc_error *err);
 
+/* The file and line of the key that `path` leads to: of the reader's file and its bases, the first with that word. */
+const struct tc_source *tc_read_find_source(const struct tc_reader *r, const char *path, uint32_t *line);
+
 /* Records an error about the key that `path` leads to. `found` is a stack index, 0 for none. */
 void tc_read_mistake(struct tc_reader *r, const char *path, const char *expected, int found);
 

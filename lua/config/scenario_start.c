@@ -386,16 +386,26 @@ bool tc_start_is_due(const struct tc_start_spec *start, const struct tc_nodeset 
 
 /* ---- processes ---- */
 
+static void read_origin(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+{
+    char full[160], origin[TC_PATH_MAX + 16];
+    uint32_t line;
+    const char *key = start->container.image ? "image" : start->container.build.context ? "build" : "start";
+    snprintf(full, sizeof full, "%s.%s", path, key);
+    start->line = tc_source_line(r->source, full, r->line);
+    const struct tc_source *source = tc_read_find_source(r, full, &line);
+    snprintf(origin, sizeof origin, "%s:%u", source->path, line);
+    tc_read_string(r, table, path, "origin", origin, sizeof origin);
+    start->origin = tc_start_keep(origin, strlen(origin) + 1);
+    if (!start->origin)
+        tc_read_fail(r, path, "%s: no memory", path);
+}
+
 void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
 {
-    char full[160];
     *start = (struct tc_start_spec){0};
     read_container(r, table, path, &start->container);
-    snprintf(full, sizeof full, "%s.%s", path,
-             start->container.image           ? "image"
-             : start->container.build.context ? "build"
-                                              : "start");
-    start->line = tc_source_line(r->source, full, r->line);
+    read_origin(r, table, path, start);
     read_command(r, table, path, start);
     read_beside(r, table, path, start);
     start->stop = read_text(r, table, path, "stop");
@@ -412,8 +422,8 @@ void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_s
 static void read_setup(struct tc_reader *r, int cluster, struct tc_cluster_spec *spec)
 {
     static const char expected[] = "a list like { { start = \"./make-keys\" } }";
-    static const char *const keys[] = {"start",      "directory", "environment", "image",  "build",
-                                       "entrypoint", "user",      "workdir",     "mounts", "names"};
+    static const char *const keys[] = {"start", "directory", "environment", "image", "build", "entrypoint",
+                                       "user",  "workdir",   "mounts",      "names", "origin"};
     const size_t count = push_list(r, cluster, "", "setup", expected, TC_SETUP_MAX);
     spec->setup_count = 0;
     if (count > 0 && !spec->commands)

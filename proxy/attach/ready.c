@@ -299,7 +299,7 @@ static bool is_awaited(const struct tc_run_nodes *nodes, uint16_t node)
 static bool check_all(void *self, uint16_t *node, char text[static 200])
 {
     struct tc_run_nodes *nodes = self;
-    char unused[200];
+    char unused[200] = "";
     bool is_named = false;
     for (uint16_t id = 0; id < nodes->session->cluster.n; id++) {
         if (tc_nodeset_has(&ready_replicas, id) || (is_named && !is_awaited(nodes, id)))

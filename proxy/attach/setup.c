@@ -108,7 +108,6 @@ int tc_run_lab_setup(struct tc_run_nodes *nodes, struct tc_error *err)
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     for (uint32_t i = 0; i < spec->setup_count; i++)
         if (run_step(nodes, (uint16_t)(TC_SETUP_FIRST + i), err) < 0)
-            return tc_error_wrap(err, "%s:%u: step %u of setup", tc_run_cluster_path(nodes), spec->setup[i].line,
-                                 i + 1);
+            return tc_error_wrap(err, "%s: step %u of setup", spec->setup[i].origin, i + 1);
     return 0;
 }

@@ -269,7 +269,7 @@ int tc_commands_end_step(struct tc_commands *c, uint16_t step, struct tc_error *
     for (size_t i = 0; status == 0 && i < view->changed_count; i++) {
         status = pass_changes(&view->changed[i], c->temporary, c->temporary_count, err);
         for (size_t node = 0; status == 0 && node < TC_NODES_MAX; node++)
-            if (c->views[node] && (node < TC_SETUP_FIRST || node > step))
+            if ((node < TC_SETUP_FIRST || node > step) && c->views[node])
                 status = pass_changes(&view->changed[i], c->views[node]->changed, c->views[node]->changed_count, err);
     }
     return status;

@@ -319,8 +319,10 @@ static int add_mounts(struct tc_commands *c, uint16_t node, struct tc_error *err
     const char *volume = container->volumes.row;
     char folder[2 * TC_PATH_MAX];
     view->binds = calloc(TC_VIEW_BINDS_MAX, sizeof *view->binds);
-    if (!view->binds)
-        return tc_error_set(err, TC_EMEMORY, "no memory for its mounts");
+    if (!view->binds) {
+        tc_error_set(err, TC_EMEMORY, "no memory for its mounts");
+        return TC_EMEMORY;
+    }
     snprintf(folder, sizeof folder, "%s" TC_VIEW_VOLUMES, c->scratch);
     int status = tc_make_directories(folder, err);
     for (uint32_t i = 0; status == 0 && i < container->mount_count; i++)
@@ -380,9 +382,10 @@ static int contain(struct tc_commands *c, uint16_t node, struct tc_error *err)
         status = find_data(c, node, err);
     const bool lacks_data =
         view->data[0] && !has_image && !tc_view_find_copy(view->changed, view->changed_count, view->data);
-    if (status == 0 && (has_image || lacks_data || container->workdir || container->mount_count > 0))
+    const bool has_root = has_image || lacks_data || container->workdir || container->mount_count > 0;
+    if (status == 0 && has_root)
         status = add_root(c, node, err);
-    if (status == 0 && view->root.by[0])
+    if (status == 0 && has_root)
         status = add_mounts(c, node, err);
     if (status == 0 && lacks_data && !tc_view_find_bind(view, view->data))
         status = add_mount(c, node, &(struct tc_mount_spec){.target = view->data}, err);
@@ -393,5 +396,6 @@ static int contain(struct tc_commands *c, uint16_t node, struct tc_error *err)
 
 int tc_view_contain(struct tc_commands *c, uint16_t node, struct tc_error *err)
 {
-    return contain(c, node, err) < 0 ? tc_error_wrap(err, "%s:%u", c->spec->path, c->views[node]->start->line) : 0;
+    const char *origin = c->views[node]->start->origin;
+    return contain(c, node, err) < 0 ? tc_error_wrap(err, "%s", origin ? origin : c->spec->path) : 0;
 }

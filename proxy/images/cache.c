@@ -2,7 +2,7 @@
  *
  *   ID/root, ID/config.json   an image. It appears by a rename, so it is complete, and it never changes
  *   from-HASH                 a link to the ID of an archive or of an engine's image
- *   work                      belongs to the process that has locked the folder */
+ *   partial                   belongs to the process that has locked the folder */
 #define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"
@@ -72,14 +72,14 @@ static int store_image(const struct cache *cache, int folder_fd, const struct tc
 {
     char path[PATH_MAX];
     struct tc_image_room room = measure_room(cache);
-    const int root = tc_path_make(cache->fd, "work/image/root", true);
+    const int root = tc_path_make(cache->fd, "partial/image/root", true);
     if (root < 0)
         return report_errno(cache, err);
     const int status = tc_image_layout_unpack(folder_fd, layout, root, &room, err);
     close(root);
-    snprintf(path, sizeof path, "%s/work/image/config.json", cache->path);
+    snprintf(path, sizeof path, "%s/partial/image/config.json", cache->path);
     if (status == 0 &&
-        (json_dump_file(layout->config, path, 0) || renameat(cache->fd, "work/image", cache->fd, layout->id)))
+        (json_dump_file(layout->config, path, 0) || renameat(cache->fd, "partial/image", cache->fd, layout->id)))
         return report_errno(cache, err);
     return status;
 }
@@ -91,10 +91,10 @@ static int open_layout(const struct cache *cache, const struct tc_image_source *
     int folder = open(source->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (folder >= 0)
         return folder;
-    folder = tc_path_make(cache->fd, "work/layout", true);
+    folder = tc_path_make(cache->fd, "partial/layout", true);
     if (folder < 0)
         return report_errno(cache, err);
-    snprintf(saved, sizeof saved, "%s/work/saved.tar", cache->path);
+    snprintf(saved, sizeof saved, "%s/partial/saved.tar", cache->path);
     int status = source->path[0] ? 0 : tc_image_engine_save(&source->built, saved, err);
     struct tc_image_room room = measure_room(cache);
     const int fd = open(source->path[0] ? source->path : saved, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -157,7 +157,7 @@ static int add_locked(const struct cache *cache, const struct tc_image_source *s
         return report_errno(cache, err);
     if (faccessat(cache->fd, link, F_OK, 0) == 0)
         return 0;
-    snprintf(work, sizeof work, "%s/work", cache->path);
+    snprintf(work, sizeof work, "%s/partial", cache->path);
     tc_process_remove_directory(work); /* of a process that was killed */
     const int status = add_image(cache, source, link, err);
     tc_process_remove_directory(work);

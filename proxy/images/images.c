@@ -284,8 +284,8 @@ static int resolve_start(const char *file, struct tc_start_spec *start, struct t
         if (iscntrl((unsigned char)*at) && *at != '\n')
             *at = '?';
     if (container->image)
-        return tc_error_wrap(err, "%s:%u: image %s", file, start->line, container->image);
-    return tc_error_wrap(err, "%s:%u: %s", file, start->line, has_image ? "build" : "entrypoint");
+        return tc_error_wrap(err, "%s: image %s", start->origin, container->image);
+    return tc_error_wrap(err, "%s: %s", start->origin, has_image ? "build" : "entrypoint");
 }
 
 int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err)
