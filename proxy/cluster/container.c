@@ -8,6 +8,7 @@
 #include "proxy/images/images.h"
 #include "view.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -300,6 +301,7 @@ static int add_mount(struct tc_commands *c, uint16_t node, const struct tc_mount
     const int status = mount->source    ? bind_source(c, mount->source, &bind, err)
                        : mount->content ? write_content(bind.by, mount->content, err)
                                         : bind_volume(c, node, mount->volume, &bind, err);
+    assert(view->binds);
     view->binds[view->bind_count++] = bind;
     return status < 0 ? tc_error_wrap(err, "the mount at %s", mount->target) : 0;
 }
@@ -319,10 +321,8 @@ static int add_mounts(struct tc_commands *c, uint16_t node, struct tc_error *err
     const char *volume = container->volumes.row;
     char folder[2 * TC_PATH_MAX];
     view->binds = calloc(TC_VIEW_BINDS_MAX, sizeof *view->binds);
-    if (!view->binds) {
-        tc_error_set(err, TC_EMEMORY, "no memory for its mounts");
-        return TC_EMEMORY;
-    }
+    if (!view->binds)
+        return tc_error_set(err, TC_EMEMORY, "no memory for its mounts");
     snprintf(folder, sizeof folder, "%s" TC_VIEW_VOLUMES, c->scratch);
     int status = tc_make_directories(folder, err);
     for (uint32_t i = 0; status == 0 && i < container->mount_count; i++)
