@@ -54,7 +54,7 @@ static const struct {
     [CLOSE] = {"close", "frame", "every bug that takes a changed message",
                "close = function(payload, head) return BYTES end"},
     [SIGN] = {TC_GAP_SIGN, "", "if messages are signed: unchecked signatures, and every bug that takes a signed lie",
-              "sign = ed25519 { over = function(m) return BYTES end, into = \"FIELD\" }"},
+              "sign = ed25519 { over = without \"FIELD\", into = \"FIELD\" } -- or another scheme, or other bytes"},
     [SECOND] = {"second", "", "forks under a leader that proposes two values, and votes that a restart forgets",
                 "second = function(m) m.FIELD = OTHER end"},
     [VOTE_FOR] = {"vote-for", "says", "votes that count for another value",
