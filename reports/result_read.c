@@ -144,6 +144,8 @@ static bool is_checked(const char *parent, const char *key)
 {
     if (strcmp(key, "cause") == 0) /* a number in the violations of a hunt, and an identifier elsewhere */
         return strcmp(parent, "violations") == 0;
+    if (strcmp(key, "confirmed") == 0) /* true in the questions of a probe */
+        return strcmp(parent, "questions") != 0;
     /* The "values" and "measures" of a sweep have names that its user chose. */
     return strcmp(key, "values") != 0 && strcmp(key, "measures") != 0;
 }
