@@ -386,7 +386,8 @@ function Scene:restart(from)
   c:await(c.view_timeout / 16)
   c:heal()
   c:restart(self.subject)
-  local call_at = traffic.has_answers and c.now + math.max(c.view_timeout / 4, c.start_time) -- for a call, turncoat opens a connection itself
+  -- For a call, turncoat opens a connection itself.
+  local call_at = traffic.has_answers and c.now + math.max(c.view_timeout / 4, c.start_time)
   for _ = 1, 1000 do
     c:await(scene.patience(c) / 1000)
     experiment.forget_losses(c)
