@@ -193,9 +193,10 @@ tc_folder(proxy/run USES proxy/diagnose proxy/monitor proxy/warp reports/index)
 tc_folder(proxy/hunt USES proxy/run proxy/jobs reports/hunt LIBS PkgConfig::JANSSON)
 tc_folder(proxy/gate USES lua/config proxy/cluster proxy/jobs reports/record reports/gate reports/compare reports/probe reports/hunt LIBS PkgConfig::JANSSON)
 tc_folder(proxy/probe USES proxy/gate)
+tc_folder(proxy/init USES proxy/discover proxy/jobs)
 tc_folder(proxy/interchange USES reports/document LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
 tc_folder(proxy/sweep USES proxy/run proxy/gate reports/sweep)
-tc_folder(proxy/cli USES proxy/sweep proxy/interchange proxy/hunt proxy/probe proxy/discover reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM)
+tc_folder(proxy/cli USES proxy/sweep proxy/interchange proxy/hunt proxy/probe proxy/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
 
 # The scripts and style sheets of pages: timeline.js becomes timeline_js.h, with its bytes and a NUL in the array timeline_js.
 file(GLOB TC_PAGE_TEXTS CONFIGURE_DEPENDS reports/*/*.js reports/*/*.css)

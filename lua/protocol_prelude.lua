@@ -64,6 +64,23 @@ function from_der(bytes)
   return value
 end
 
+---Joins fields of a message, as programs do before they hash or sign. An absent field is empty, and an object or a list is encoded.
+---@param m userdata
+---@param separator string
+---@param paths string[] such as "block.votes[1].view"; "" is always absent
+---@param format? string of string.pack, for numbers; without it they are decimal
+---@return string
+function joined(m, separator, paths, format)
+  local parts = {}
+  for i, path in ipairs(paths) do
+    local value = path ~= "" and m or nil
+    for bracket, name in path:gmatch("(%[?)([^.%[%]]+)") do value = value and value[bracket == "" and name or tonumber(name)] end
+    if format and type(value) == "number" then value = format:pack(value) end
+    parts[i] = value == nil and "" or type(value) == "userdata" and encode(value) or tostring(value)
+  end
+  return table.concat(parts, separator)
+end
+
 ---Reads decisions from the replicas' output: log(pattern, read [, { lines = n }]), or log(read [, options]) for whole lines. A pattern for
 ---several lines is matched against the latest ones of a replica, joined by "\n"; those that it has matched are not used again.
 ---@param pattern string|function

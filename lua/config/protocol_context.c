@@ -105,6 +105,7 @@ enum member {
     ENVELOPE,
     VALUE,
     IS_DIALLER,
+    IS_ANSWER,
     STATE,
     RESTARTS,
     NEXT,
@@ -116,9 +117,9 @@ enum member {
 };
 
 static const char *const members[MEMBER_COUNT] = {
-    "proposal", "earlier",  "export", "sign",  "node",         "n",          "id",
-    "random",   "bytes",    "path",   "frame", "envelope",     "value",      "is_dialler",
-    "state",    "restarts", "next",   "time",  "organisation", "public_key", "certificate"};
+    "proposal", "earlier", "export", "sign",         "node",       "n",          "id",        "random",
+    "bytes",    "path",    "frame",  "envelope",     "value",      "is_dialler", "is_answer", "state",
+    "restarts", "next",    "time",   "organisation", "public_key", "certificate"};
 
 /* Pushes what the cluster file says of the node, or nothing. */
 static void push_of_node(lua_State *L, const struct tc_protocol_file *file, enum member member)
@@ -156,8 +157,8 @@ static void push_member(lua_State *L, const struct tc_protocol_file *file, enum 
         tc_lua_push_fields(L, scope->head, scope->writable ? &tc_protocol_file_of(L)->change : NULL);
     else if (member == ENVELOPE && scope->envelope.base)
         tc_lua_push_fields(L, scope->envelope, scope->writable ? &tc_protocol_file_of(L)->change : NULL);
-    else if (member == IS_DIALLER)
-        lua_pushboolean(L, scope->is_dialler);
+    else if (member == IS_DIALLER || member == IS_ANSWER)
+        lua_pushboolean(L, member == IS_ANSWER ? scope->is_answer : scope->is_dialler);
     else if (member == STATE)
         push_state(L, scope->node);
     else if (member == RESTARTS)

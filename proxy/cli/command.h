@@ -10,7 +10,7 @@ typedef int tc_command_fn(const struct tc_arguments *arguments, struct tc_error 
 tc_command_fn tc_command_run, tc_command_demo, tc_command_proxy, tc_command_test, tc_command_list, tc_command_help,
     tc_command_check, tc_command_watch, tc_command_hunt, tc_command_replay, tc_command_shrink, tc_command_report,
     tc_command_replica, tc_command_client, tc_command_discover, tc_command_new, tc_command_gate, tc_command_compare,
-    tc_command_protocol, tc_command_probe;
+    tc_command_protocol, tc_command_probe, tc_command_init;
 
 /* Whether the operands of 'turncoat check' are interchange files of EIP-3076 and no capture; and the command then. */
 bool tc_command_names_interchange(const struct tc_arguments *arguments);

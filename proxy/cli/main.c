@@ -36,7 +36,8 @@ static tc_command_fn *const commands[TC_COMMAND_COUNT] = {
     [TC_COMMAND_WATCH] = tc_command_watch,       [TC_COMMAND_DISCOVER] = tc_command_discover,
     [TC_COMMAND_NEW] = tc_command_new,           [TC_COMMAND_GATE] = tc_command_gate,
     [TC_COMMAND_COMPARE] = tc_command_compare,   [TC_COMMAND_PROBE] = tc_command_probe,
-    [TC_COMMAND_SWEEP] = tc_command_sweep,       [TC_COMMAND_SCORE] = tc_command_score,
+    [TC_COMMAND_INIT] = tc_command_init,         [TC_COMMAND_SWEEP] = tc_command_sweep,
+    [TC_COMMAND_SCORE] = tc_command_score,
 };
 
 /* PREFIX/share/turncoat/lua if this program is PREFIX/bin/turncoat, so that an installation can be moved. NULL if there

@@ -194,6 +194,7 @@ struct tc_scope {
     bool packs;          /* a table that it returns is plain data, and no decision */
     bool is_forged;      /* an attack made the bytes, so a failure says nothing about the function */
     bool is_dialler;     /* c.is_dialler */
+    bool is_answer;      /* c.is_answer */
     enum {
         TC_RESULT_ANY = 0,
         TC_RESULT_TRUTH,

@@ -71,6 +71,7 @@ struct tc_scope tc_parts_scope(const struct tc_parts *parts, struct tc_fields me
                              .bytes =
                                  parts->layer_count > 1 ? parts->layers[parts->layer_count - 1].bytes : parts->payload,
                              .path = parts->call.path,
+                             .is_answer = parts->call.part == TC_CALL_ANSWER,
                              .head = parts->head,
                              .envelope = parts->layer_count > 0 ? parts->layers[0].fields : (struct tc_fields){0},
                              .node = TC_NODE_NONE};

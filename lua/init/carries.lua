@@ -1,0 +1,172 @@
+-- Finds the statements inside other messages: votes, the certificates that they make, reports of proposals, and view changes.
+local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local carries = {}
+
+local DEPTH_MAX, SAMPLES = 3, 60
+local TERMS = { "view", "sequence", "value", "signer" }
+
+---@class Carried
+---@field path string as a key of `carries`
+---@field row Row the row that reads it: one of the protocol, or a new one without a key
+
+-- The part of a row's messages that says something: all of it, or the member of a oneof.
+local function find_root(row)
+  local example, main = row.own[1], row.sequence or row.view or row.value
+  return example and main and example.parents[main] and code.is_within(main, "m") and example.parents[main] or "m"
+end
+
+local function describe_shape(object, model)
+  if model.schema and not model.schema.text then return host.type_of(object) end
+  local members = lists.map(fields.list_members(object, model.schema), "name")
+  table.sort(members)
+  return table.concat(members, " ")
+end
+
+-- The row whose messages these objects are: by their type field, by equal bytes, or else by their members.
+local function recognise(model, objects, carrier)
+  local encoded = lists.set(lists.map(objects, function(object) return object.c.bytes end))
+  local key, candidates = model.typing.field and objects[1].values[model.typing.field], {}
+  for _, row in ipairs(model.rows) do
+    for _, root in ipairs((row.step or row.kind == "propose" or row.kind == "view_change") and { "m", find_root(row) } or {}) do
+      local part = row.own[1].parts[root]
+      local is_sent = lists.find(row.own, function(message) return encoded[root == "m" and message.c.bytes or message.values[root] or ""] end)
+      local is_alike = part and host.type_of(part) and describe_shape(part, model) == describe_shape(objects[1].m, model)
+      local expected = carrier.phase or (carrier.kind == "sync" and model.votes[#model.votes] or model.votes[1]).phase
+      if (key == row.key and root == "m") or (not key and (is_sent or is_alike)) then
+        candidates[#candidates + 1] = { row = row, root = root, score = (is_sent and 2 or 0) + (row.phase == expected and 1 or 0) }
+      end
+    end
+  end
+  return lists.best(candidates, "score")
+end
+
+-- The row for the part `root` of another row's messages, where that part stands alone.
+local function rebase(row, root)
+  local inner = { kind = row.kind, phase = row.phase, view_offset = row.view_offset, base = row, root = root }
+  for _, term in ipairs(TERMS) do inner[term] = row[term] and carries.rebase(row[term], root) end
+  return inner
+end
+
+---An expression on a message as one on its part `root`. Nil if it reads anything else.
+---@param expression string
+---@param root string
+---@return string?
+function carries.rebase(expression, root)
+  local rebased, count = expression:gsub("%f[%w_.]" .. root:gsub("%p", "%%%0") .. "%f[^%w_]", "m")
+  local _, all = expression:gsub('%f[%w_."][mc]%f[^%w_]', "")
+  return count > 0 and count == all and rebased or nil
+end
+
+-- Sets view, sequence number and value of a row to the fields that equal those of a proposal which was seen.
+local function match_slot(model, row, objects)
+  local proposal, common = model.proposal, fields.list_common(objects, 0.9)
+  local function find_field(term, fits)
+    return lists.best(common, function(field)
+      local is_free = field ~= row.sequence and field ~= row.signer and code.depth(field) <= 2 and not field:find("%[%d")
+      return is_free and lists.share(objects, function(object) return fits(object, field) end) >= 0.8
+        and names.weigh(code.leaf(field), { [term] = 2 }) - code.depth(field)
+    end)
+  end
+  local voted = lists.find(model.votes, "value")
+  if not voted then return end
+  local _, by_value = lists.group(voted.own, fields.reader(voted.value))
+  row.value = find_field("value", function(object, field) return by_value[object.values[field] or false] end)
+  for _, term in ipairs(row.value and { "sequence", "view" } or {}) do
+    row[term] = proposal[term] and voted[term] and find_field(term, function(object, field)
+      local number = code.depth(field) == code.depth(row.value) and fields.number(object, field)
+      return lists.find(by_value[object.values[row.value] or false] or {}, function(vote) return fields.number(vote, voted[term]) == number end)
+    end)
+  end
+end
+
+-- The objects in each member of these messages, as messages of their own.
+local function list_parts(model, list)
+  local parts = {}
+  for _, message in ipairs(list) do
+    for _, field in ipairs(message.fields) do
+      local part, path = message.parents[field] == "m" and message.parts[field], code.path(field, "m")
+      local is_list = message.kinds[field] == "list"
+      for i = 1, part and path and (is_list and math.min(#part, 3) or 1) or 0 do
+        local object = is_list and part[i] or part
+        if host.type_of(object) then
+          local inner = { m = object, c = { bytes = host.evaluate(encode, object) or "" }, path = path .. (is_list and "[]" or "") }
+          parts[#parts + 1] = fields.flatten(inner, model)
+        end
+      end
+    end
+  end
+  return lists.group(parts, "path")
+end
+
+local function find_votes(carried)
+  return lists.find(carried, function(item) return item.row.kind == "vote" and item.path:find("^[^.]*%[%]$") end)
+end
+
+local search
+
+-- An object that is no message may be a certificate around votes, or the report of a proposal.
+local function describe_container(model, objects, carrier, depth)
+  local row = { carries = search(model, objects, carrier, depth + 1) }
+  local votes = find_votes(row.carries)
+  local is_change = carrier.kind == "view_change" or carrier.kind == "new_view"
+  if not votes and not (is_change and #row.carries == 0 and not model.votes[1].step.is_collected) then return row end
+  match_slot(model, row, objects)
+  local is_proved = votes and lists.all(objects, function(object) return #(object.parts[code.member("m", votes.path:sub(1, -3))] or "") > 0 end)
+  if is_proved then
+    row.kind, row.phase = "certificate", votes.row.phase
+  elseif row.value and row.view and (row.sequence or model.has_rounds) then
+    row.kind, row.is_of_carrier = "propose", not row.sequence
+  end
+  return row
+end
+
+function search(model, list, carrier, depth)
+  local found = {}
+  for _, objects in ipairs(depth <= DEPTH_MAX and list_parts(model, lists.sample(list, SAMPLES)) or {}) do
+    local is_own_body = depth == 1 and code.is_within(find_root(carrier), "m." .. objects.key)
+    local known = not is_own_body and recognise(model, objects, carrier)
+    if known and known.row ~= carrier then
+      found[#found + 1] = { path = objects.key, row = known.root == "m" and not model.layer and known.row or rebase(known.row, known.root) }
+      if known.root == "m" then known.row.embedded = lists.join { known.row.embedded or {}, objects } end
+    else
+      local row = is_own_body and { carries = search(model, objects, carrier, depth + 1) } or describe_container(model, objects, carrier, depth)
+      if row.kind then found[#found + 1] = { path = objects.key, row = row } end
+      for _, item in ipairs(row.kind and {} or row.carries) do
+        found[#found + 1] = { path = objects.key .. "." .. item.path, row = item.row }
+      end
+    end
+  end
+  return found
+end
+
+-- Messages with different members may carry different things, and the rare ones carry most.
+local function sample_shapes(list)
+  local shapes = lists.group(list, function(message) return table.concat(message.fields) end)
+  return lists.join(lists.map(shapes, function(same) return lists.sample(same, math.max(1, SAMPLES // #shapes)) end))
+end
+
+-- Catch-up that is itself a quorum of votes is a certificate. Otherwise its slot is that of the first certificate in it.
+local function place_transfer(model, row)
+  local votes, first = find_votes(row.carries), lists.find(row.carries, function(item) return item.row.kind == "certificate" end)
+  if votes then
+    match_slot(model, row, lists.sample(row.own, SAMPLES))
+    if row.value then row.kind, row.phase, row.is_transfer = "certificate", votes.row.phase, true end
+  elseif first and first.row.value and first.row.sequence and first.path:find("^[%w_.%[%]]+$") then
+    local part = "m." .. first.path:gsub("%[%]", "[1]")
+    row.sequence, row.value = part .. first.row.sequence:sub(2), part .. first.row.value:sub(2)
+  end
+end
+
+---Sets `carries` of the rows.
+---@param model Model
+function carries.find(model)
+  -- View changes come last: their copies in other messages show which of their parts may be stripped.
+  for _, kind in ipairs { "propose", "certificate", "new_view", "sync", "view_change" } do
+    for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind and not row.carries end)) do
+      row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1)
+      if kind == "sync" then place_transfer(model, row) end
+    end
+  end
+end
+
+return carries

@@ -1,0 +1,107 @@
+-- turncoat init --check: makes the experiments with a description that a person wrote, and compares it with what can be learned.
+local lists, rows, runs, trials, writer = host.use "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
+
+local EXITS = { wrong = 1, missing = 3 }
+local LABELS = { view_change = "view change", new_view = "new view", sync = "catch-up", propose = "proposal", certificate = "certificate" }
+
+local function add_up(made, name)
+  local sum = 0
+  for _, run in ipairs(made) do sum = sum + (run.report[name] or 0) end
+  return sum
+end
+
+local function check_reading(made, say)
+  local proposals, votes, decisions = add_up(made, "proposals"), add_up(made, "votes"), add_up(made, "decisions")
+  for _, run in ipairs(made) do
+    local open = lists.find(run.result.claims or {}, function(claim) return claim.name == "safety" and claim.outcome == "open" end)
+    if open then
+      say("missing", "safety", open.text)
+      break
+    end
+  end
+  if proposals == 0 or votes == 0 then
+    say("wrong", "messages", ("%d proposals and %d votes were read: check `frame`, `type` and `says`"):format(proposals, votes))
+  elseif add_up(made, "unmatched") > votes / 2 then
+    say("wrong", "messages", "most votes name a value that no proposal has: check `value` in their rows")
+  else
+    say("fits", "messages", ("%d proposals and %d votes were read"):format(proposals, votes))
+  end
+  if decisions == 0 then
+    say("missing", "decisions", "none was read: check `decided`")
+  elseif proposals > 0 and add_up(made, "strange") > decisions / 2 then
+    say("wrong", "decisions", "most have a value that no proposal has: check `decided`")
+  else
+    say("fits", "decisions", ("%d were read"):format(decisions))
+  end
+  local misled = add_up(made, "misled")
+  if proposals > 0 then
+    say(misled > 0 and "wrong" or "fits", "leader", ("%d of %d proposals came from it"):format(proposals - misled, proposals))
+  end
+end
+
+local function check_lies(setup, cluster, honest, model, say)
+  local signs = honest[1].report.signs
+  local second, sign = table.unpack(trials.make(setup, cluster, { "second", signs and "sign" or nil }, model.pace or 1, false))
+  if not sign then
+    local is_signed = lists.find(model.votes or {}, "signature")
+    say(is_signed and "missing" or "fits", "signatures", is_signed and "votes have one, and the file has no `sign`" or "the file has none")
+  elseif add_up(honest, "unverified") > 0 or sign.error then
+    say("wrong", "signatures", sign.error or "those of correct replicas do not verify: check `sign` and the keys")
+  elseif sign.report.accepts_wrong then
+    say("wrong", "signatures", "the program accepted a vote with a wrong signature")
+  else
+    say(sign.report.is_accepted and "fits" or "missing", "signatures",
+      sign.report.is_accepted and "a re-signed vote was accepted, and a wrong one was not" or "no re-signed vote was seen to be accepted")
+  end
+  local why = second.error or second.report.why
+  if second.report.is_accepted then
+    say("fits", "second", "the second proposal got a vote")
+  else
+    say(why and "missing" or "wrong", "second", why or "the second proposal got no vote: check `second`")
+  end
+end
+
+-- What the runs show, and the description lacks.
+local function check_gaps(report, model, say)
+  for _, row in ipairs(model.rows) do
+    local has_carried = lists.find(lists.keys(report.carried), function(pair) return pair:match("%S+") == row.kind end)
+    local is_known = report.kinds[row.kind] or (row.is_transfer and report.kinds.sync)
+    if LABELS[row.kind] and (not is_known or (#row.carries > 0 and not has_carried and not row.is_transfer)) then
+      say("missing", LABELS[row.kind], ("%s %s. This row fits the runs:"):format(row.name, is_known and "carries statements" or "has no row"))
+      host.print((("\n" .. rows.write_one(model, row)):gsub("\n", "\n" .. (" "):rep(18)):sub(2)))
+    end
+  end
+  if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
+    say("wrong", "rules", "the leader votes beside its proposal: add proposal_votes = false")
+  end
+end
+
+---@param setup Setup
+---@param model Model as far as it could be learned
+---@return integer exit_code
+return function(setup, model)
+  local cluster, exit = runs.draft(setup, nil, {}), 0
+  local function say(outcome, label, text)
+    writer.print_line(label, outcome .. ": " .. text)
+    exit = exit == 1 and 1 or EXITS[outcome] or exit
+  end
+  local honest = trials.make(setup, cluster, { "silent", "prepared", "deaf" }, model.pace or 1, true)
+  local failed, findings = lists.find(honest, "error"), runs.list_findings(honest)
+  if failed then say("wrong", "run", failed.error) else check_reading(honest, say) end
+  for _, finding in ipairs(findings) do
+    say("wrong", finding.oracle == "justification" and "rules" or "oracles",
+      ("without lies, %s. Either the program or the description is wrong (%s)"):format(finding.text:match("^[^;]*"), finding.because))
+  end
+  local report = honest[1].report
+  if report.has_begun then
+    check_lies(setup, cluster, honest, model, say)
+    if not lists.find(findings, function(finding) return finding.oracle == "justification" end) then
+      say(report.has_rules and "fits" or "missing", "rules", report.has_rules and "the runs keep them" or "probes need `rules`")
+    end
+    if model.proposal then check_gaps(report, model, say) end
+  elseif exit == 0 then
+    say("missing", "experiments", "too few proposals came for them")
+  end
+  host.print(({ [0] = "  The description fits.", "  The description and the program disagree.", [3] = "  The description is incomplete." })[exit])
+  return exit
+end

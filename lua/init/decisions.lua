@@ -1,0 +1,187 @@
+-- Finds the log line of a decision: one that each replica prints once for each slot, after the votes.
+local code, fields, lists, names, patterns = host.use "code", host.use "fields", host.use "lists", host.use "names", host.use "patterns"
+local decisions = {}
+
+local SAMPLES, GROUPS_MAX, RECENT_SLOTS, SLACK = 80, 60, 24, 0.002
+
+---@class Decided
+---@field pattern string
+---@field captures string[] their names
+---@field entries string[] of the table that its function returns
+---@field prelude string? a statement before that
+---@field agreed integer slots for which all replicas have the line
+---@field has_value boolean
+---@field is_counted boolean the line has neither a sequence number nor a value
+---@field score number
+
+-- The ways in which a line may show a slot's value. Each has the text for a slot, and the expression that reads it.
+local function list_forms(model)
+  if type(model.slots[1].value) ~= "string" or model.slots[1].proposal.parts[model.proposal.value or ""] then return {} end
+  local function read_bytes(slot) return (fields.decode_text(slot.value)) end
+  local forms = {
+    { show = function(slot) return hex(read_bytes(slot)) end, read = "from_hex(value)", is_hex = true },
+    { show = function(slot) return hex(read_bytes(slot)):upper() end, read = "from_hex(value)", is_hex = true },
+    { show = function(slot) return slot.value end, read = "value" },
+    { show = function(slot) return base64(read_bytes(slot)) end, read = "from_base64(value)" },
+  }
+  if model.digest then
+    forms[5] = { show = function(slot) return code.evaluate(model.digest.source, slot.proposal) end, read = model.digest.hashing:format("value") }
+  end
+  return forms
+end
+
+local function mark_value(text, form, slot)
+  local shown = form.show(slot) or ""
+  local first, last = text:find(form.is_hex and shown:sub(1, 6) or shown, 1, true)
+  if not first or #shown < 3 then return nil end
+  local mark, following = { name = "value", first = first, last = last, read = form.read }, text:sub(last + 1, last + 1)
+  if form.is_hex then
+    mark.last, mark.capture = text:match("^%x+()", first) - 1, "(%x+)"
+    mark.size = mark.last - first + 1
+    if mark.size < #shown then mark.read = mark.size % 2 == 0 and "prefix(from_hex(value))" or "prefix(from_hex(value:sub(1, -2)))" end
+  elseif following == "" then
+    mark.capture = "(.+)"
+  else
+    mark.capture = shown:find("^%b{}$") and "(%b{})" or "([^" .. following:gsub("%p", "%%%0") .. "]+)"
+  end
+  return mark
+end
+
+-- The first pattern that matches the group's lines and no others, and the captures of each sampled line by name.
+local function match_group(group, marks)
+  marks = lists.rank(marks, function(mark) return -mark.first end)
+  for i = 2, #marks do
+    if marks[i].first <= marks[i - 1].last then return nil end
+  end
+  local pattern = lists.find(patterns.write(group.example.text, marks, group.is_constant, group.key), function(pattern)
+    local function matches(line) return line.text:find(pattern) end
+    return lists.all(group.samples, matches) and not lists.find(group.others, matches)
+  end)
+  return pattern, pattern and lists.map(group.samples, function(line)
+    local found, item = { line.text:match(pattern) }, { line = line }
+    for i, mark in ipairs(marks) do item[mark.name] = found[i] end
+    return item
+  end), lists.map(marks, "name")
+end
+
+-- The usual time from a slot's proposal to its line; nil unless nearly all lines follow a slot of their own.
+local function measure_delay(items, find_slot)
+  local placed = lists.filter(items, function(item)
+    item.slot = find_slot(item)
+    return item.slot and (item.line.time or math.huge) + SLACK >= item.slot.proposal.time
+  end)
+  if #placed < 0.85 * #items or #lists.distinct(placed, "slot") < 3 then return nil end
+  return lists.median(placed, function(item) return (item.line.time or item.slot.proposal.time) - item.slot.proposal.time end)
+end
+
+local function find_value(model, group)
+  local example = group.example
+  local recent = lists.rank(model.slots, function(slot) return slot.proposal.time <= (example.time or math.huge) + SLACK and slot.proposal.time end)
+  for _, slot in ipairs(lists.first(recent, example.time and RECENT_SLOTS or #recent)) do
+    for _, form in ipairs(list_forms(model)) do
+      local mark = mark_value(example.text, form, slot)
+      local items = mark and select(2, match_group(group, { mark }))
+      if items then
+        local _, by_text = lists.group(model.slots, function(other) return (form.show(other) or ""):sub(1, mark.size) end)
+        mark.slot, mark.delay = slot, measure_delay(items, function(item) return (by_text[item.value] or {})[1] end)
+        if mark.delay then return mark end
+      end
+    end
+  end
+end
+
+local function find_sequence(model, group, value)
+  local _, by_sequence = lists.group(model.slots, "sequence")
+  local text, marks = group.example.text, {}
+  for first, digits in text:sub(1, 400):gmatch("()%f[%w](%d+)%f[%W]") do
+    for _, offset in ipairs(#digits < 19 and { 0, -1, 1 } or {}) do
+      local slot = (by_sequence[tonumber(digits) + offset] or {})[1]
+      local mark = { name = "sequence", first = first, last = first + #digits - 1, capture = "(%d+)", offset = offset }
+      local items = slot and (not value or value.slot == slot) and select(2, match_group(group, { mark, value }))
+      mark.delay = items and measure_delay(items, function(item) return (by_sequence[tonumber(item.sequence) + offset] or {})[1] end)
+      local label = text:sub(math.max(1, first - 40), first - 1):match("([%a_]+)%A*$") or ""
+      local is_early = mark.delay and model.latency and mark.delay < model.latency
+      mark.score = mark.delay and names.weigh(label, { sequence = 1, time = -2 }) - math.abs(offset) - (is_early and offset ~= 0 and 9 or 0)
+      marks[#marks + 1] = mark
+    end
+  end
+  return lists.best(marks, "score")
+end
+
+-- A further digest that all replicas print alike for a sequence number.
+local function find_state(group, sequence, value)
+  for _, word in ipairs(patterns.split(group.example.text)) do
+    local mark = #word.text >= 12 and word.text:find("^%x*[a-f]%x*$") and { name = "state", first = word.first, last = word.last, capture = "(%x+)" }
+    local items = mark and select(2, match_group(group, { mark, sequence, value }))
+    local slots = lists.group(items or {}, "sequence")
+    local agree = lists.all(slots, function(same) return #lists.distinct(same, "state") == 1 end)
+    if agree and #slots < #items and #lists.distinct(items, "state") > 1 then return mark end
+  end
+end
+
+-- Lines that name no slot are counted.
+local function measure_counted(model, group)
+  local items = {}
+  for _, own in ipairs(lists.group(group, "node")) do
+    if #own > #model.slots + 1 or #own < #model.slots - 3 then return nil end
+    for i, line in ipairs(own) do items[#items + 1] = { line = line, place = i } end
+  end
+  return measure_delay(items, function(item) return model.slots[item.place] end)
+end
+
+local function write_entries(model, decided, sequence, value, state)
+  local field, number = model.proposal.sequence, "c.state.count"
+  if sequence then
+    number = code.plus("tonumber(sequence)", sequence.offset)
+  elseif value and field and code.path(field, "m") and not value.read:find("prefix") then
+    decided.prelude, number = ("local m = c:proposal(%s)\nif not m then return end"):format(value.read), "tonumber(" .. field .. ")"
+  else
+    decided.prelude = ("c.state.count = (c.state.count or %d) + 1"):format(not model.is_sparse and (model.slots[1].sequence or 1) - 1 or 0)
+    decided.is_counted = true
+  end
+  decided.entries = lists.join { { "sequence = " .. number, value and "value = " .. value.read }, { state and "state = state" } }
+end
+
+local function examine_group(model, group)
+  local value = find_value(model, group)
+  local sequence = find_sequence(model, group, value)
+  local delay = (value or sequence or {}).delay or measure_counted(model, group)
+  local state = sequence and find_state(group, sequence, value)
+  local pattern, _, captures = match_group(group, lists.join { { sequence, state }, { value } })
+  if not delay or not pattern then return nil end
+  local words, fewest = table.concat(lists.keys(group.is_constant), "x"), lists.best(lists.group(group, "node"), function(own) return -#own end)
+  local last_vote, latency = model.votes[#model.votes].step.delay, model.latency or 0
+  local is_late, is_named = delay >= last_vote + latency / 2, names.suggests(words, "decision")
+  local is_repeated = #group > 1.3 * model.n * #model.slots
+  if model.latency and delay < last_vote - latency / 2 or not (is_named or is_late and not is_repeated) then return nil end
+  local decided = { pattern = pattern, captures = captures, agreed = math.min(#fewest, #model.slots), has_value = value ~= nil }
+  decided.score = (is_late and 4 or 0) + (is_repeated and -5 or 0) + (value and 1.5 or 0) + (sequence and 2 or 0)
+    + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
+  write_entries(model, decided, sequence, value, state)
+  return decided
+end
+
+---Sets `decided` of the model, if a line fits.
+---@param model Model
+---@param lines Line[] of the run without faults
+function decisions.find(model, lines)
+  local until_time = model.slots[#model.slots].proposal.time + model.pace
+  lines = lists.filter(lines, function(line) return (line.time or 0) <= until_time end)
+  local is_variable = lists.set(lists.map(lists.keys(model.called or {}), function(id) return model.called[id] end))
+  for _, secret in ipairs(model.project.secrets) do
+    local is_printed = lists.find(lists.sample(lines, 2000), function(line) return line.text:find(secret, 1, true) end)
+    for _, word in ipairs(is_printed and patterns.split(secret) or {}) do is_variable[word.text] = true end
+  end
+  local groups = patterns.group(lines, 0.7 * model.n * #model.slots, is_variable)
+  groups = lists.rank(groups, function(group) return #lists.distinct(group, "node") == model.n and -#group end)
+  local kinds = lists.map(lists.group(lines, function(line) return table.concat(line.words, " ") end), 1)
+  model.decided = lists.best(lists.map(lists.first(groups, GROUPS_MAX), function(group)
+    local is_member, by_node = lists.set(group), lists.group(group, "node")
+    group.samples = lists.join(lists.map(by_node, function(own) return lists.first(own, math.max(8, SAMPLES // model.n)) end))
+    group.example, group.is_constant = by_node[1][math.min(12, #by_node[1] * 3 // 4 + 1)], patterns.list_constants(group)
+    group.others = lists.first(lists.filter(kinds, function(line) return not is_member[line] end), 500)
+    return examine_group(model, group)
+  end), "score")
+end
+
+return decisions

@@ -1,0 +1,225 @@
+-- The experiments of 'turncoat init' on a running cluster. They use only the kinds of messages, so they work with any description.
+local PATIENCE, STARVING_MAX = 70, 120 -- seconds: for a view change or a catch-up; without proposals
+local SLOTS = 3                        -- that a step of an experiment lasts
+
+local report = { proposals = 0, misled = 0, votes = 0, unmatched = 0, verified = 0, unverified = 0, decisions = 0, strange = 0 }
+local proposed, decided = {}, {} -- the values that were proposed; by replica, the sequence numbers that it decided
+local rule                       -- the present step's action for a message
+local last_phase, wait           -- the phase of the last votes; seconds for a few slots
+local is_described, is_signed = {}, {} -- by type
+
+local function get(m, name)
+  return m:has(name) and m[name] or nil
+end
+
+local function is_replica(c, node)
+  return node ~= nil and node < c.n
+end
+
+local function is_proposal(m)
+  return m.kind == "propose" and is_own(m)
+end
+
+local function count(name, happens)
+  report[name] = report[name] + (happens and 1 or 0)
+end
+
+-- Compares the description with what honest replicas send.
+local function observe(c, m)
+  if not is_replica(c, m.from) then return end
+  for _, statement in ipairs(m.decoded and m.statements or {}) do
+    if statement.kind == "propose" and statement:has("value") then proposed[statement.value] = true end
+  end
+  if is_proposal(m) then
+    count("proposals", true)
+    count("misled", c:leader(get(m, "view") or 0) ~= m.from)
+  elseif m.kind == "vote" then
+    count("votes", true)
+    count("unmatched", m:has("value") and m.value ~= NIL and not proposed[m.value])
+  end
+  if is_signed[m.type] and (m.kind == "vote" or m.kind == "propose") and report.verified + report.unverified < 100 then
+    count(m:verify() and "verified" or "unverified", true)
+  end
+end
+
+-- Waits for the proposals of some further slots, and returns the last one.
+local function await_slots(c, slots)
+  local m
+  for _ = 1, slots do
+    local before = m
+    m = c:await { kind = "propose", timeout = wait, where = function(other)
+      return is_own(other) and other.occurrence == 0 and (not before or other.to == before.to or other.from ~= before.from)
+    end }
+    if not m then return nil end
+  end
+  return m
+end
+
+local function await_successor(c, leader)
+  return c:await { kind = "propose", timeout = PATIENCE, where = function(m) return is_own(m) and m.from ~= leader end }
+end
+
+local function find_backup(c, leader)
+  return (leader + c.n - 1) % c.n
+end
+
+-- Whether the replica reaches the others, with all that they have decided by now.
+local function await_catch_up(c, victim, leader)
+  local head = c:decided(leader)
+  if not head or (c:decided(victim) or -1) >= head then return nil end
+  return c:await(function() return (c:decided(victim) or -1) >= head end, PATIENCE / 2) ~= nil
+end
+
+local experiments = {}
+
+-- The leader falls silent with its next proposal. Once it is replaced, no proposal arrives for a while, so that the timers grow.
+function experiments.silent(c, leader)
+  c:await(0.001)
+  rule = function(m)
+    if not report.silent_at and is_proposal(m) then report.silent_at, report.leader = c.now, m.from end
+    if m.from == report.leader then return drop("the leader is silent") end
+  end
+  c:await(function() return report.silent_at end, wait)
+  if not report.silent_at or not await_successor(c, report.leader) then return end
+  report.replaced_at = c.now
+  await_slots(c, SLOTS)
+  report.starved_at = c.now
+  rule = function(m) return is_proposal(m) and drop("no proposal arrives") or nil end
+  c:await(math.min(20 * (report.replaced_at - report.silent_at), STARVING_MAX))
+  rule = nil
+  await_slots(c, SLOTS)
+end
+
+-- A slot's last votes are lost and its leader falls silent, so that view changes have something to report. One backup gets no
+-- votes at all, so that the new view has something to propose again.
+function experiments.prepared(c, leader)
+  local complaints, has_complained, is_silent = 0, {}, false
+  rule = function(m)
+    if not is_replica(c, m.from) or not is_replica(c, m.to) then return end
+    if (m.kind == "view_change" or (m.decoded and not is_described[m.type] and not c:is_answer(m))) and not has_complained[m.from] then
+      complaints, has_complained[m.from] = complaints + 1, true
+    end
+    is_silent = is_silent or m.phase == last_phase
+    local is_lost = m.phase == last_phase or ((m.kind == "vote" or m.kind == "sync") and m.to == find_backup(c, leader))
+    if (is_silent and m.from == leader) or (is_lost and complaints < c.n - 1) then return drop("the slot stays open") end
+  end
+  if not await_successor(c, leader) then return end
+  rule = nil
+  await_slots(c, SLOTS)
+end
+
+function experiments.deaf(c, leader)
+  local victim = find_backup(c, leader)
+  rule = function(m) return m.to == victim and is_replica(c, m.from) and drop("the replica is deaf") or nil end
+  await_slots(c, 2 * SLOTS)
+  rule = nil
+  local head = c:decided(leader)
+  report.has_caught_up = await_catch_up(c, victim, leader)
+  report.has_skipped = report.has_caught_up and not (decided[victim] or {})[head]
+  await_slots(c, SLOTS)
+end
+
+function experiments.restart(c, leader)
+  local victim = find_backup(c, leader)
+  c:kill(victim)
+  await_slots(c, SLOTS)
+  c:restart(victim)
+  local since = c.now
+  if c:await { from = victim, timeout = PATIENCE / 2 } then report.start_time = c.now - since end
+  if report.start_time then await_catch_up(c, victim, leader) end
+end
+
+-- Whether the witness gets through a slot that is proposed from now on.
+local function completes_slot(c, witness)
+  local m = await_slots(c, 2)
+  if not m then return false end
+  if report.decisions == 0 then return c:await { phase = last_phase, from = witness, slot = m.slot, timeout = wait } ~= nil end
+  local sequence = get(m, "sequence") or (c:decided(witness) or 0) + 1
+  return c:await(function() return (c:decided(witness) or -1) >= sequence end, wait) ~= nil
+end
+
+-- So many votes are lost that the traitor's are needed. They are encoded and signed again; then, as the control, signed wrongly.
+function experiments.sign(c, leader)
+  local traitor, is_control = find_backup(c, leader), false
+  assert(c:betray(traitor))
+  rule = function(m)
+    local author = m.kind == "vote" and (get(m, "signer") or m.from)
+    if m.kind == "sync" or (author and (author - leader - 1) % c.n < c.n - c.quorum) then return drop("the traitor's vote is needed") end
+    if author ~= traitor or not is_signed[m.type] then return end
+    if m.from ~= traitor then return drop("the traitor's vote is needed") end
+    report.is_sent = true
+    return replace(is_control and m:spoil() or m:copy():sign(traitor), "signed again")
+  end
+  report.is_accepted = completes_slot(c, leader) and report.is_sent
+  is_control = true
+  report.accepts_wrong = report.is_accepted and completes_slot(c, leader) and completes_slot(c, leader)
+end
+
+-- All backups get a second proposal in place of the leader's.
+function experiments.second(c, leader)
+  local second, slot
+  c:await(0.001)
+  rule = function(m)
+    if not is_proposal(m) or m.from ~= leader then return end
+    if not second then
+      second, report.why = m.perturb(m) -- as a method call, it would make `second` a need of all experiments
+      second, slot = second and second:sign(leader), m.slot
+    end
+    return second and m.slot == slot and replace(second, "the second proposal") or nil
+  end
+  assert(c:betray(leader))
+  if not c:await(function() return second end, wait) then return end
+  report.is_accepted = c:await { kind = "vote", timeout = wait, where = function(m)
+    return m.from ~= leader and (m:has("value") and m.value == second.value or not m:has("value") and m.slot == slot)
+  end } ~= nil
+end
+
+local function describe_protocol(c)
+  report.kinds, report.carried, report.has_rules = {}, {}, c.rules ~= nil
+  report.proposal_votes = c.rules and c.rules.proposal_votes
+  for _, row in ipairs(c.types) do
+    is_described[row.name], is_signed[row.name], report.kinds[row.kind] = true, row.signed, true
+    report.signs = report.signs or (row.signed and row.kind == "vote")
+    for _, inner in ipairs { "propose", "vote", "view_change" } do
+      report.carried[row.kind .. " " .. inner] = c:carries(row.kind, inner) or nil
+    end
+  end
+end
+
+return attack "experiment" {
+  summary   = "One experiment of 'turncoat init'.",
+  kinds     = "all",
+  always    = true,
+  args      = { name = { "silent", "the experiment" }, pace = { 0.1, "seconds from one proposal to the next" } },
+  expect    = { safety = true },
+  processes = function(a) return a.name == "restart" and { "kill", "restart" } or {} end,
+
+  on_message = function(c, m)
+    observe(c, m)
+    return rule and c.phase == "during" and rule(m) or nil
+  end,
+
+  on_decide = function(c, e)
+    decided[e.node] = decided[e.node] or {}
+    decided[e.node][e.sequence] = true
+    count("decisions", true)
+    count("strange", e.value and not proposed[e.value])
+  end,
+
+  run = function(c, a)
+    describe_protocol(c)
+    wait = 2 + 8 * a.pace
+    local first, phases = c:await { kind = "propose", timeout = PATIENCE }, {}
+    rule = function(m)
+      local is_new_phase = m.kind == "vote" and not phases[m.phase] and get(m, "sequence") == get(first, "sequence")
+      if is_new_phase then last_phase, phases[m.phase] = m.phase, true end
+    end
+    local latest = first and await_slots(c, SLOTS + 2)
+    rule = nil
+    report.has_begun = latest ~= nil
+    if latest then experiments[a.name](c, latest.from) end
+    c:finish()
+  end,
+
+  on_end = function(c) c:report("experiment", report) end,
+}

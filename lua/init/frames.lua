@@ -1,0 +1,322 @@
+-- Finds the link, the frame and the encoding: the first way to cut the streams with which nearly all payloads decode.
+local code, lists, protobuf, recording = host.use "code", host.use "lists", host.use "protobuf", host.use "recording"
+local frames = {}
+
+local SIDES, FRAMES = 24, 12 -- that a candidate is tried on; of each side
+local FIT = 0.8              -- the share of the payloads that must decode; the others may be greetings
+local LEAD_MAX, FRAME_MAX = 32, 64 << 20
+local CALL, ANSWER, SOCKET = ">I4BI4I2s2", 2, 3 -- proxy/wire/http/call.h
+local ENCODINGS = { "json", "msgpack", "proto" }
+
+---@class Framing
+---@field maker string the word of protocol files
+---@field options string[] its entries
+---@field summary string
+---@field cut fun(bytes: string, at: integer): integer?, integer?, integer? the content's first and last byte, and the next frame's first
+---@field skip integer? bytes in front of the content; nil: their number varies
+---@field seal string? the expression that makes a frame of `content`
+---@field before integer? bytes in front of a length
+---@field delimiter string?
+---@field preamble integer?
+
+---@class Wire
+---@field framing Framing? nil: the link is HTTP
+---@field link string? "http", "grpc" or "websocket"
+---@field encoding string
+---@field lead integer|"word" bytes of the content in front of the payload, or a word of any length
+---@field trailer integer bytes behind it
+---@field head { name: string, first: integer, last: integer? }[] fields of the lead: one byte, or text up to `last`
+---@field has_kind_before boolean? the bytes in front of the length vary
+
+-- ---- candidates ----
+
+local function by_length(size, order, before, adds, preamble)
+  local format, options = (order == "big" and ">I" or "<I") .. size, { "bytes = " .. size }
+  if order == "little" then options[#options + 1] = 'order = "little"' end
+  for name, value in pairs { before = before, adds = adds, preamble = preamble } do
+    if value ~= 0 then options[#options + 1] = name .. " = " .. value end
+  end
+  return {
+    maker = "length", options = options, summary = ("behind a length of %d bytes"):format(size), skip = before + size, before = before,
+    preamble = preamble, seal = ('c.bytes:sub(1, %d) .. ("%s"):pack(%s) .. content'):format(before, format, code.plus("#content", -adds)),
+    cut = function(bytes, at)
+      local first = at + before + size
+      local length = first - 1 <= #bytes and format:unpack(bytes, at + before) + adds or -1
+      if length >= 0 and length <= FRAME_MAX then return first, first + length - 1, first + length end
+    end,
+  }
+end
+
+local function by_digits(example)
+  local size = #example
+  local format = (example:find("^0") and "%0" or example:find(" $") and "%-" or "%") .. size .. "d"
+  return {
+    maker = "custom", summary = "behind a length in digits", skip = size, seal = ('("%s"):format(#content) .. content'):format(format),
+    options = { ("size = function(bytes) return #bytes >= %d and %d + tonumber(bytes:sub(1, %d)) end"):format(size, size, size) },
+    cut = function(bytes, at)
+      local length = math.tointeger(tonumber(bytes:sub(at, at + size - 1):match("^ *%d+ *$") or ""))
+      if length and length <= FRAME_MAX then return at + size, at + size + length - 1, at + size + length end
+    end,
+  }
+end
+
+local function by_delimiter(delimiter)
+  return {
+    maker = "delimited", options = {}, delimiter = delimiter, skip = 0, seal = "content .. " .. code.quote(delimiter),
+    summary = delimiter:find("^\r?\n$") and "lines" or "with a delimiter",
+    cut = function(bytes, at)
+      local found = bytes:find(delimiter, at, true)
+      if found then return at, found - 1, found + #delimiter end
+    end,
+  }
+end
+
+local BY_VARINT = {
+  maker = "varint", options = {}, summary = "behind a varint",
+  cut = function(bytes, at)
+    local length, first = protobuf.read_varint(bytes, at)
+    if length and length > 0 and length <= FRAME_MAX then return first, first + length - 1, first + length end
+  end,
+}
+
+local BY_CONNECTION = {
+  maker = "connection", options = {}, summary = "with a connection for each message", skip = 0, seal = "content",
+  cut = function(bytes, at) return at, #bytes, #bytes + 1 end,
+}
+
+local function by_values(encoding)
+  return {
+    maker = "values", options = {}, summary = "with nothing between the messages",
+    cut = function(bytes, at)
+      local length = host.measure(encoding, bytes, at)
+      if length then return at, at + length - 1, at + length end
+    end,
+  }
+end
+
+local function list_framings(example, has_answers)
+  local list = {}
+  for _, preamble in ipairs { 0, 1, 2, 4, 8 } do
+    for _, before in ipairs { 0, 1, 2, 3, 4, 5, 6, 8, 12, 16 } do
+      for _, size in ipairs { 8, 4, 2 } do
+        for _, adds in ipairs { 0, -before - size, 1, 2, 4, 8 } do
+          list[#list + 1] = by_length(size, "big", before, adds, preamble)
+          list[#list + 1] = by_length(size, "little", before, adds, preamble)
+        end
+      end
+    end
+  end
+  list[#list + 1] = BY_VARINT
+  local digits, length = example:match("^ *%d+ *"), host.measure("json", example, 1)
+  if digits and #digits >= 4 and #digits <= LEAD_MAX then list[#list + 1] = by_digits(digits) end
+  list[#list + 1] = by_delimiter("\r\n")
+  list[#list + 1] = by_delimiter("\n")
+  local between = length and example:match("^[^{[]+", length + 1)
+  if between and #between <= LEAD_MAX then list[#list + 1] = by_delimiter(between:sub(-4)) end
+  -- A sender that waits for an answer does not end its message by closing the connection.
+  return lists.join { list, has_answers and {} or { BY_CONNECTION }, { by_values("json"), by_values("msgpack"), BY_CONNECTION } }
+end
+
+-- ---- cutting ----
+
+local function cut_call(bytes, at)
+  if at + 12 > #bytes then return nil end
+  local length, part, _, _, path, first = CALL:unpack(bytes, at)
+  return first, at + 3 + length, at + 4 + length, path, part
+end
+
+-- At most `limit` frames of a side, and whether they took all of its bytes or reached the limit.
+local function cut_side(framing, side, limit)
+  local cut, list, piece = framing and framing.cut or cut_call, {}, 1
+  local at = 1 + (framing and side.is_dialler and framing.preamble or 0)
+  while at <= #side.bytes and #list < limit do
+    local first, last, after, path, part = cut(side.bytes, at)
+    if not first or after > #side.bytes + 1 then return list, false end
+    while side.pieces[piece].last < after - 1 do piece = piece + 1 end
+    list[#list + 1] = { content = side.bytes:sub(first, last), before = side.bytes:sub(at, at + (framing and framing.before or 0) - 1),
+      path = path, part = part, is_answer = part == ANSWER, from = side.from, to = side.to, time = side.pieces[piece].time }
+    at = after
+  end
+  return list, true
+end
+
+local function cut_samples(framing, sides)
+  local parts, failures = {}, 0
+  for _, side in ipairs(sides) do
+    local list, is_whole = cut_side(framing, side, FRAMES)
+    parts[#parts + 1] = lists.filter(list, function(frame) return frame.content ~= "" end)
+    if not is_whole then failures = failures + 1 end
+    if failures > (1 - FIT) * #sides then return {} end
+  end
+  return lists.join(parts)
+end
+
+-- ---- the payload in a frame ----
+
+local function find_payload(lead, content)
+  return lead ~= "word" and lead + 1 or content:match("^%w[^{]*(){") or 1
+end
+
+-- How many bytes follow the payload that begins at `first`; nil if none begins there.
+local function measure_trailer(encoding, content, first)
+  if encoding == "proto" then return first < #content and protobuf.parse(content:sub(first)) and 0 or nil end
+  local length = content:find(encoding == "json" and "^[{[]" or "^[\129-\159\220-\223]", first) and host.measure(encoding, content, first)
+  if not length then return nil end
+  local rest = content:sub(first + length)
+  if rest == "" or (encoding == "json" and rest:find("^%s*$")) then return 0 end
+  return length >= 16 and #rest <= 1024 and not rest:find('{"', 1, true) and #rest or nil
+end
+
+-- A lead of text is one field. Otherwise each byte is one, named by what it varies with.
+local function describe_head(lead, samples)
+  if lead == "word" or lead == 0 then return {} end
+  if lead > 2 and lists.all(samples, function(frame) return frame.content:sub(1, lead):find("^[ -~]+\0*$") end) then
+    return { { name = "kind", first = 1, last = lead } }
+  end
+  local head, is_taken = {}, {}
+  for at = 1, lead do
+    local groups = lists.group(samples, function(frame) return frame.content:byte(at) end)
+    local is_sender = #groups > 2 and lists.all(groups, function(group) return #lists.distinct(group, "from") == 1 end)
+    local name = is_sender and "sender" or (#groups > 1 or lead <= 2) and "kind"
+    name = name and not is_taken[name] and name or "byte" .. at
+    is_taken[name], head[at] = true, { name = name, first = at }
+  end
+  return head
+end
+
+local function fit_payloads(framing, encoding, samples)
+  local leads, can_wrap = { 0 }, framing and framing.skip
+  for lead = 1, can_wrap and LEAD_MAX or 0 do leads[#leads + 1] = lead end
+  if can_wrap and encoding == "json" then leads[#leads + 1] = "word" end
+  local best, best_count = nil, FIT * #samples
+  for _, lead in ipairs(leads) do
+    local groups = lists.group(samples, function(frame)
+      return measure_trailer(encoding, frame.content, find_payload(lead, frame.content))
+    end)
+    local fitting = lists.best(groups, function(group) return (can_wrap or group.key == 0) and #group end)
+    if fitting and #fitting > best_count then
+      best_count = #fitting
+      best = { framing = framing, encoding = encoding, lead = lead, trailer = fitting.key, head = describe_head(lead, fitting),
+        has_kind_before = #lists.distinct(samples, "before") > 1 }
+    end
+  end
+  return best
+end
+
+local function find_http_wire(sides)
+  local samples = cut_samples(nil, sides)
+  for _, encoding in ipairs(ENCODINGS) do
+    local wire = fit_payloads(nil, encoding, samples)
+    if wire then
+      local is_grpc = encoding == "proto" and lists.all(samples, function(frame) return frame.path:find("^/[%w_.]*%u[%w_]*/[%w_]+$") end)
+      wire.link = samples[1].part == SOCKET and "websocket" or is_grpc and "grpc" or "http"
+      return wire
+    end
+  end
+  return nil, samples[1] and samples[1].content or ""
+end
+
+---@param sides Side[] between replicas
+---@return Wire?
+---@return string? example the first bytes, if nothing fits
+function frames.find_wire(sides)
+  local dialled = lists.filter(sides, "is_dialler")
+  local typical = lists.median(sides, "size")
+  local chosen = lists.filter(sides, function(side) return side.is_dialler and 8 * side.size >= typical or side.size > 1024 end)
+  chosen = lists.sample(#chosen > 0 and chosen or sides, SIDES)
+  if lists.share(chosen, "is_http") > 0.5 then return find_http_wire(lists.filter(chosen, "is_http")) end
+  local candidates = lists.map(list_framings(chosen[1].bytes, #sides > 1.5 * #dialled), function(framing)
+    local samples = cut_samples(framing, chosen)
+    return #samples > 0 and { framing = framing, samples = lists.sample(samples, 60) } or nil
+  end)
+  for _, candidate in ipairs(candidates) do
+    for _, encoding in ipairs(ENCODINGS) do
+      local wire = fit_payloads(candidate.framing, encoding, candidate.samples)
+      if wire then return wire end
+    end
+  end
+  return nil, chosen[1].bytes
+end
+
+-- ---- reading and writing ----
+
+local function needs_functions(wire)
+  local maker = wire.framing.maker
+  return maker == "custom" or wire.lead == "word" or wire.trailer > 0 or wire.has_kind_before or (maker == "delimited" and wire.lead > 0)
+end
+
+local function open_frame(wire, frame)
+  local content = frame.content
+  local first = find_payload(wire.lead, content)
+  frame.payload, frame.head = content:sub(first, -wire.trailer - 1), {}
+  for _, field in ipairs(wire.head) do
+    frame.head[field.name] = field.last and content:sub(field.first, field.last):match("^[^\0]*") or content:byte(field.first)
+  end
+  if wire.lead == "word" then frame.head.kind = content:match("^[%w_-]*") end
+  if wire.has_kind_before then frame.head.tag = "x" .. hex(frame.before) end
+  if wire.trailer > 0 then frame.head.trailer = content:sub(-wire.trailer) end
+end
+
+---The first frames of a recording, in the order of time. Each has payload, head, path, is_answer, from, to and time.
+---@param wire Wire
+---@param run Recording
+---@param limit integer
+---@return table[]
+function frames.read(wire, run, limit)
+  local parts = lists.map(run.sides, function(side)
+    local is_call = side.is_http or (wire.link ~= nil and run.name ~= "calm") -- a run with `link` records calls
+    if is_call ~= (wire.link ~= nil) or (side.from and side.to and not recording.is_between_replicas(side)) then return nil end
+    return (cut_side(wire.framing, side, limit))
+  end)
+  local list = lists.first(lists.rank(lists.join(parts), function(frame) return frame.content ~= "" and -frame.time end), limit)
+  for _, frame in ipairs(list) do open_frame(wire, frame) end
+  return list
+end
+
+local function write_functions(wire)
+  local framing, fields = wire.framing, {}
+  local skip, last = framing.skip, -#(framing.delimiter or "") - 1
+  for i, field in ipairs(wire.head) do
+    fields[i] = field.last and ("%s = frame:sub(%d, %d)"):format(field.name, skip + field.first, skip + field.last)
+      or ("%s = frame:byte(%d)"):format(field.name, skip + field.first)
+  end
+  local first, lead = ('frame:find("{", %d, true) or 1'):format(skip + 1), ('c.bytes:match("[^{]*", %d) .. '):format(skip + 1)
+  if wire.lead == "word" then
+    fields[#fields + 1] = ('kind = frame:match("[%%w_-]*", %d)'):format(skip + 1)
+  else
+    first, lead = skip + wire.lead + 1, wire.lead > 0 and ("c.bytes:sub(%d, %d) .. "):format(skip + 1, skip + wire.lead) or ""
+  end
+  if wire.has_kind_before then fields[#fields + 1] = ('tag = "x" .. hex(frame:sub(1, %d))'):format(framing.before) end
+  if wire.trailer > 0 then fields[#fields + 1] = ("trailer = frame:sub(%d, %d)"):format(last - wire.trailer + 1, last) end
+  return {
+    ("open = function(frame) return frame:sub(%s, %d), %s end"):format(first, last - wire.trailer, code.table(fields)),
+    ("close = function(payload, head, c)\n    local content = %spayload%s\n    return %s\n  end")
+      :format(lead, wire.trailer > 0 and " .. head.trailer" or "", framing.seal),
+  }
+end
+
+---The entry `frame` or `link`.
+---@param wire Wire
+---@return string
+function frames.write(wire)
+  if wire.link then return "link = " .. wire.link .. (({ http = " { dropped = 200 }", grpc = " { dropped = 14 }" })[wire.link] or " {}") end
+  local framing = wire.framing
+  local options = code.table(framing.options)
+  if needs_functions(wire) then
+    options = "{\n  " .. table.concat(lists.join { framing.options, write_functions(wire) }, ",\n  ") .. ",\n}"
+  elseif #wire.head > 0 then
+    local fields = lists.map(wire.head, function(field) return field.name .. (field.last and ": [u8; " .. field.last .. "]" or ": u8") end)
+    options = code.table(lists.join { framing.options, { "head = " .. code.quote(table.concat(fields, ", ")) } })
+  end
+  if not framing.delimiter then return ("frame = %s %s"):format(framing.maker, options) end
+  return (options == "{}" and "frame = delimited %s" or "frame = delimited(%s, %s)"):format(code.quote(framing.delimiter), options)
+end
+
+---@param wire Wire
+---@return string
+function frames.summarise(wire)
+  local links = { http = "over HTTP", grpc = "over gRPC", websocket = "over WebSocket" }
+  return ({ json = "JSON", msgpack = "msgpack", proto = "protobuf" })[wire.encoding] .. " " .. (links[wire.link] or wire.framing.summary)
+end
+
+return frames

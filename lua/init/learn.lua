@@ -1,0 +1,56 @@
+-- From recordings to a model of the protocol. Each step needs the ones before it, and the model has as much as could be found.
+local carries, decisions, frames, lists = host.use "carries", host.use "decisions", host.use "frames", host.use "lists"
+local messages, recording, rules, signatures = host.use "messages", host.use "recording", host.use "rules", host.use "signatures"
+local signers, slots, values, views = host.use "signers", host.use "slots", host.use "values", host.use "views"
+local learn = {}
+
+---@class Model
+---@field n integer
+---@field project Project
+---@field is_silent boolean the replicas sent each other nothing
+---@field wire Wire?
+---@field example string? the first bytes, without a wire
+---@field schema Schema?
+---@field layer { name: string, field: string, inner: string? }? the envelope
+---@field typing Typing?
+---@field rows Row[]
+---@field proposal Row? all that follows needs it
+---@field votes Row[] by phase
+---@field slots Slot[]
+---@field pace number seconds from one proposal to the next
+---@field digest Digest?
+---@field decided Decided?
+---@field signing Signing?
+---@field second string[]?
+---@field rules Rules?
+---@field tested table<string, string> what an experiment on the program has shown, by entry
+
+---What the experiments with faults need: messages, the normal case and decisions.
+---@param project Project
+---@param runs Recording[] the one without faults first
+---@return Model
+function learn.outline(project, runs)
+  local sides = lists.filter(runs[1].sides, recording.is_between_replicas)
+  local model = { n = #project.cluster, project = project, latency = runs[1].latency, is_silent = #sides == 0, rows = {}, tested = {} }
+  if model.is_silent then return model end
+  model.wire, model.example = frames.find_wire(sides)
+  if not model.wire then return model end
+  messages.read(model, runs)
+  slots.find(model)
+  if not model.proposal then return model end
+  signers.find(model)
+  views.find(model)
+  values.find(model)
+  decisions.find(model, runs[1].lines)
+  return model
+end
+
+---Adds what is carried, signatures and rules.
+---@param model Model with a proposal
+function learn.complete(model)
+  carries.find(model)
+  signatures.find(model)
+  model.rules = rules.choose(model)
+end
+
+return learn

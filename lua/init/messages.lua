@@ -1,0 +1,178 @@
+-- Turns recordings into decoded messages, and sorts them into rows by their type.
+local code, fields, frames, lists = host.use "code", host.use "fields", host.use "frames", host.use "lists"
+local protobuf, recording, types = host.use "protobuf", host.use "recording", host.use "types"
+local messages = {}
+
+local FRAMES_MAX, ROWS_MAX = 15000, 40 -- of one recording; of a protocol
+
+---@class Row the messages of one type, and what is known about them
+---@field key string|integer in `says`
+---@field name string for people
+---@field all Message[]
+---@field own Message[] those that replicas made themselves and sent to each other
+---@field calm Message[] the same, in the run without faults
+---@field kind string? the word of its row, such as "vote"
+---@field phase string?
+---@field view string? this and the next are expressions
+---@field sequence string?
+---@field value string?
+---@field signer string?
+
+-- One message for the frames in which a node sent the same bytes.
+local function merge_copies(run, wire)
+  local copies = lists.group(frames.read(wire, run, FRAMES_MAX), function(frame)
+    return ("%s %s "):format(frame.is_answer, frame.path) .. frame.before .. frame.content
+  end)
+  local list = {}
+  for _, same in ipairs(copies) do
+    local _, by_receiver = lists.group(same, "to")
+    for _, sent in ipairs(lists.group(same, function(frame) return frame.from or "client" end)) do
+      local message = lists.find(sent, "to") or sent[1]
+      local received = message.from and by_receiver[message.from]
+      message.is_relayed = received and run.latency and received[1].time + run.latency <= message.time or false
+      message.run, message.receivers = run, {}
+      for _, frame in ipairs(lists.filter(sent, "to")) do message.receivers[frame.to] = message.receivers[frame.to] or frame.time end
+      message.path = message.path and message.path:match("^[^?]*")
+      list[#list + 1] = message
+    end
+  end
+  return lists.rank(list, function(message) return -message.time end)
+end
+
+local function is_calm(message)
+  return message.run.name == "calm" and recording.is_between_replicas(message)
+end
+
+-- Answers that always say the same only acknowledge their request.
+local function drop_acknowledgements(list)
+  local is_empty = {}
+  for _, answers in ipairs(lists.group(lists.filter(list, "is_answer"), "path")) do
+    is_empty[answers.key] = lists.all(lists.group(answers, "from"), function(own) return #lists.distinct(own, "payload") < 3 end)
+  end
+  return lists.filter(list, function(message) return not (message.is_answer and is_empty[message.path]) end)
+end
+
+---Decodes bytes of the model's encoding. Nil if they do not decode.
+---@param type_name string? of protobuf
+---@param bytes string
+---@return userdata?
+function messages.decode(type_name, bytes)
+  local is_decoded, object = pcall(decode, type_name or bytes, type_name and bytes)
+  return is_decoded and object or nil
+end
+
+-- Chooses the schema, and the type of each message.
+local function assign_types(model, list)
+  local is_grpc = model.wire.link == "grpc"
+  local chooser = model.wire.has_kind_before and "tag" or list[1].head.kind and "kind"
+  local groups = lists.group(list, function(message)
+    if is_grpc or model.wire.link == "http" then return message.path .. (message.is_answer and " answer" or "") end
+    return chooser and message.head[chooser] or ""
+  end)
+  groups = lists.rank(groups, function(group) return #lists.filter(group, is_calm) end)
+  model.schema = protobuf.find_schema(groups, model.project.schemas, is_grpc)
+  if not model.schema then return end
+  model.message_by, model.message_types = chooser and "frame." .. chooser or model.wire.link == "http" and "path", {}
+  for _, group in ipairs(groups) do
+    local method = model.schema.methods[group[1].path or ""]
+    local name = method and method[group[1].is_answer and "answer" or "request"]
+    if not is_grpc then name = protobuf.find_type(model.schema, lists.map(group, "payload"), tostring(group.key)) end
+    model.message_types[group.key] = name
+    for _, message in ipairs(group) do message.type_name = name end
+  end
+end
+
+---The bytes of a message that a field holds, and the expression that gives them. Nil if it holds none.
+---@param model Model
+---@param message Message
+---@param field string
+---@return string? bytes
+---@return string? expression
+function messages.find_inner(model, message, field)
+  local text = message.kinds[field] == "string" and message.values[field]
+  if not text or #text < 2 then return nil end
+  if model.schema then return not text:find("^[ -~]*$") and protobuf.parse(text) and text or nil, field end
+  local bytes, form = fields.decode_text(text)
+  if not bytes:find("^[{\129-\143\222]") or host.measure(model.wire.encoding, bytes, 1) == nil then return nil end
+  return bytes, form == "bytes" and field or ("from_%s(%s)"):format(form, field)
+end
+
+local function name_row(model, key, example)
+  local declared = model.schema and model.schema.types[example.type_name]
+  for _, field in pairs(declared or {}) do
+    local is_type = model.typing and model.typing.field and field.name == code.leaf(model.typing.field)
+    if is_type and field.names and field.names[key] then return field.names[key] end
+  end
+  return model.wire.link == "grpc" and tostring(key):match("[^/]*$") or tostring(key)
+end
+
+-- If nearly all messages are envelopes around the bytes of another one, that one takes their place.
+local function open_envelopes(model, list)
+  local calm = lists.filter(list, is_calm)
+  local field = lists.find(fields.list_common(calm, 0.9), function(field)
+    return code.depth(field) == 1 and lists.share(calm, function(message) return messages.find_inner(model, message, field) end) > 0.9
+  end)
+  if not field then return end
+  local function find_inner(message) return (messages.find_inner(model, message, field)) end
+  model.typing = model.schema and types.find(calm, model)
+  model.layer = { field = code.leaf(field), name = calm[1].type_name or "envelope" }
+  for _, group in ipairs(lists.group(list, function(message) return not model.typing or code.run(model.typing.body, message) end)) do
+    local name = model.schema and protobuf.find_type(model.schema, lists.map(group, find_inner), name_row(model, group.key, group[1]))
+    if not model.typing then model.layer.inner = name end
+    for _, message in ipairs(group) do
+      local bytes = (name or not model.schema) and find_inner(message)
+      message.c.envelope, message.c.bytes = message.m, bytes or message.c.bytes
+      message.m, message.inner_type = bytes and messages.decode(name, bytes) or message.m, model.typing and name
+      message.key = model.typing and group.key
+      fields.flatten(message, model)
+    end
+  end
+end
+
+-- A protobuf type that the head chooses, and that the usual messages do not have, is a row of its own.
+local function add_head_cases(model, list)
+  local chooser = model.message_by and model.message_by:match("^frame%.(.*)")
+  local usual = chooser and lists.distinct(lists.filter(list, is_calm), function(message) return message.head[chooser] end)
+  if not usual or #usual > 1 or #lists.keys(model.message_types) == 1 or model.layer then return end
+  local case = ('if c.frame.%s ~= %s then return "%s " .. c.frame.%s end\n'):format(chooser, code.quote(usual[1]), chooser, chooser)
+  model.typing = { body = case .. model.typing.body }
+end
+
+local function make_rows(model, list)
+  local groups = lists.group(list, function(message)
+    local key = message.key or code.run(model.typing.body, message)
+    return type(key) ~= "boolean" and #tostring(key) < 100 and key or nil
+  end)
+  groups = lists.rank(groups, function(group) return lists.find(group, recording.is_between_replicas) and 1 or 0 end)
+  return lists.map(lists.first(groups, ROWS_MAX), function(group)
+    local own = lists.filter(group, function(message) return recording.is_between_replicas(message) and not message.is_relayed end)
+    return { key = group.key, name = name_row(model, group.key, group[1]), all = group, own = own, calm = lists.filter(own, is_calm),
+      message = group[1].inner_type, is_answer = group[1].is_answer }
+  end)
+end
+
+---Sets `schema`, `layer`, `typing`, `rows`, `message_count` and `decoded_count` of a model that has its `wire`.
+---@param model Model
+---@param runs Recording[]
+function messages.read(model, runs)
+  local list = drop_acknowledgements(lists.join(lists.map(runs, function(run) return merge_copies(run, model.wire) end)))
+  model.message_count, model.decoded_count = #lists.filter(list, recording.is_between_replicas), 0
+  if model.wire.encoding == "proto" then
+    assign_types(model, list)
+    if not model.schema then return end
+  end
+  host.codec(model.wire.encoding, model.schema and model.schema.id)
+  list = lists.filter(list, function(message)
+    message.m = (message.type_name or not model.schema) and messages.decode(message.type_name, message.payload)
+    message.c = { bytes = message.payload, frame = message.head, path = message.path, is_answer = message.is_answer }
+    return message.m and fields.flatten(message, model)
+  end)
+  model.decoded_count = #lists.filter(list, recording.is_between_replicas)
+  open_envelopes(model, list)
+  model.typing = model.typing or types.find(lists.filter(list, is_calm), model)
+  if not model.typing then return end
+  add_head_cases(model, list)
+  model.rows = make_rows(model, list)
+end
+
+return messages

@@ -1,0 +1,58 @@
+-- What the names of types and fields suggest. Names choose between candidates that behave alike; an entry that rests on a name alone
+-- is written as a guess.
+local names = {}
+
+-- Patterns for a name in lower case, without punctuation.
+local PATTERNS = {
+  -- fields
+  type = { "type$", "^kind$", "phase", "^cmd$", "^command$", "^method$", "^action$", "^event$", "^tag$", "^step$", "^stage$", "^t$" },
+  view = { "view", "round", "^term$", "ballot", "regency", "^epoch$", "^v$", "^r$" },
+  sequence = { "seq", "height", "slot", "^n$", "^s$", "^h$", "index$", "instance", "^lambda$", "blocknum", "^number$", "^cid$" },
+  value = { "digest", "hash", "^d$", "^value$", "^blockid$" },
+  parent = { "prev", "parent", "last", "justify" },
+  signer = { "node", "replica", "sender", "^from", "signer", "^id$", "^i$", "peer", "validator", "author", "source", "^src", "server",
+    "proposer", "leader", "primary", "voter" },
+  signature = { "sig$", "sign$", "signature", "^sig", "mac$", "^auth$", "seal" },
+  client = { "client", "addr", "url", "port$", "host", "sender", "^from", "pub" },
+  time = { "time", "^ts$", "nonce" },
+  payload = { "operation", "data", "payload", "content", "^key$", "^value$", "command", "^cmd$", "message", "^msg$", "header", "amount" },
+  -- types of messages
+  proposal = { "preprep", "propos" },
+  commit = { "^commit", "[^e]commit" },
+  prevote = { "prevote" },
+  view_change = { "viewchange", "roundchange", "changeview", "timeout", "viewdata" },
+  new_view = { "newview" },
+  request = { "^request", "^req$", "clientreq", "transaction", "^tx", "forward", "submit" },
+  reply = { "reply", "result", "clientresp" },
+  routine = { "status", "heartbeat", "ping", "pong", "checkpoint", "ckpt", "hello", "alive" },
+  transfer = { "sync", "fetch", "catchup", "transfer" },
+  -- lines of a log
+  decision = { "committed", "commited", "execut", "decid", "decision", "deliver", "finali", "appl[iy]", "added", "append", "reached",
+    "exec" },
+  progress = { "receiv", "recv", "send", "sent", "broadcast", "prepar", "vote", "verif", "http" },
+}
+
+---@param name string|integer
+---@param meaning string a key of PATTERNS
+---@return boolean
+function names.suggests(name, meaning)
+  local bare = tostring(name):lower():gsub("%W", "")
+  for _, pattern in ipairs(PATTERNS[meaning]) do
+    if bare:find(pattern) then return true end
+  end
+  return false
+end
+
+---The sum of the weights of the meanings that the name suggests.
+---@param name string|integer
+---@param weights table<string, number>
+---@return number
+function names.weigh(name, weights)
+  local sum = 0
+  for meaning, weight in pairs(weights) do
+    if names.suggests(name, meaning) then sum = sum + weight end
+  end
+  return sum
+end
+
+return names

@@ -1,0 +1,115 @@
+-- The files of the user's project that may be schemas or keys, and the secrets that no generated file may have.
+local lists = host.use "lists"
+local project = {}
+
+local ENTRIES_MAX, KEYS_MAX, KEY_FILE_MAX = 20000, 600, 256 << 10
+local SKIPPED = lists.set { ".", "..", ".git", "node_modules", "__pycache__", "site-packages", ".venv", "venv", "vendor", "out", ".cache" }
+local SOURCES = lists.set { "c", "h", "cc", "cpp", "go", "rs", "py", "pyc", "pyi", "js", "ts", "map", "java", "class", "lua", "sh", "md",
+  "proto", "so", "o", "html", "png", "log", "lock", "sum", "patch" }
+
+---@class Project
+---@field files { path: string, size: integer }[] the shallow ones first
+---@field schemas string[]
+---@field secrets string[]
+---@field cluster table from host.cluster
+
+---@param path string
+---@return string
+function project.folder_of(path)
+  return path:match("^(.+)/[^/]*$") or (path:find("^/") and "/" or ".")
+end
+
+---The way from a folder to a path; both are absolute.
+---@param folder string
+---@param path string
+---@return string
+function project.relate(folder, path)
+  local up = ""
+  while folder ~= "/" and path ~= folder and path:sub(1, #folder + 1) ~= folder .. "/" do
+    folder, up = project.folder_of(folder), up .. "../"
+  end
+  if folder == "/" then return path end
+  local relative = (up .. path:sub(#folder + 2)):gsub("/$", "")
+  return relative == "" and "." or relative
+end
+
+local function list_files(roots)
+  local files, queue, is_seen = {}, lists.join { roots }, {}
+  for _, path in ipairs(queue) do
+    local whole, kind, size = host.stat(path)
+    if kind == "file" and not is_seen[whole] then files[#files + 1] = { path = path, size = size } end
+    if kind == "directory" and not is_seen[whole] then
+      local entries = {}
+      for name in host.list(path):gmatch("[^\0]+") do entries[#entries + 1] = not SKIPPED[name] and path .. "/" .. name or nil end
+      table.sort(entries)
+      table.move(entries, 1, math.min(#entries, ENTRIES_MAX - #queue), #queue + 1, queue)
+    end
+    is_seen[whole or path] = true
+  end
+  return files
+end
+
+---Reads a cluster file, and makes its paths absolute.
+---@param file string absolute
+---@return table cluster as from host.cluster
+function project.read_cluster(file)
+  local function resolve(path)
+    local name, field = path:match("^([^#]*)(.*)")
+    local whole = host.stat(name:find("^/") and name or project.folder_of(file) .. "/" .. name)
+    return whole and whole .. field
+  end
+  local cluster = host.cluster(file)
+  for _, replica in ipairs(cluster) do
+    replica.key, replica.mounts = replica.key and (resolve(replica.key) or replica.key), lists.map(replica.mounts, resolve)
+    replica.directory = replica.directory and resolve(replica.directory)
+  end
+  return cluster
+end
+
+---@param cluster table from project.read_cluster
+---@param folder string of the project
+---@return Project
+function project.read(cluster, folder)
+  local roots, variables = { folder }, { cluster.environment }
+  for _, replica in ipairs(cluster) do
+    roots = lists.join { roots, { replica.directory }, replica.mounts }
+    variables[#variables + 1] = replica.environment
+  end
+  local files = list_files(roots)
+  return {
+    cluster = cluster, files = files,
+    schemas = lists.map(files, function(file) return file.path:find("%.proto$") and file.path end),
+    secrets = lists.distinct(lists.join(variables), function(variable) return variable:match("^[^=]*=(......+)") end),
+  }
+end
+
+---@class Key
+---@field name string FILE or FILE#FIELD
+---@field handle userdata
+---@field is_secret boolean
+
+---The keys in the project's files.
+---@param found Project
+---@return Key[]
+function project.list_keys(found)
+  local keys = {}
+  local function add(name, password)
+    local handle, is_secret = host.key(host.read(name:match("^[^#]*"), KEY_FILE_MAX) or "", name:match("#(.*)"), password)
+    if handle then keys[#keys + 1] = { name = name, handle = handle, is_secret = is_secret } end
+  end
+  for _, replica in ipairs(lists.filter(found.cluster, "key")) do add(replica.key, replica.key_password) end
+  local files = lists.rank(found.files, function(file)
+    local is_data = file.size > 0 and file.size <= KEY_FILE_MAX and not SOURCES[file.path:match("%.(%w+)$") or ""]
+    return is_data and not file.path:find("#") and not file.path:find("lock%.%w+$") and (file.path:lower():find("key") and 1 or 0)
+  end)
+  for _, file in ipairs(files) do
+    if #keys >= KEYS_MAX then break end
+    add(file.path)
+    for field in host.key_fields(host.read(file.path) or ""):gmatch("[^\0]+") do
+      if #keys < KEYS_MAX then add(file.path .. "#" .. field) end
+    end
+  end
+  return keys
+end
+
+return project

@@ -1,0 +1,98 @@
+-- Writes the entries `says` and `sign` of a protocol file.
+local carries, code, lists = host.use "carries", host.use "code", host.use "lists"
+local signatures, values = host.use "signatures", host.use "values"
+local rows = {}
+
+local WIDTH = 110 -- of a row on one line
+
+local function write_term(model, expression)
+  return code.term(expression, model.layer and model.layer.name)
+end
+
+---@param model Model
+---@param signing Signing
+---@param root? string the part of the signed messages that stands alone
+---@return string? text nil if that part lacks the signed bytes
+function rows.write_signing(model, signing, root)
+  local over, into, fill = signatures.write_over(signing), signing.into, signing.fill
+  if root then over, into, fill = carries.rebase(over, root), carries.rebase(into, root), fill and carries.rebase(fill, root) end
+  if not over or not into then return nil end
+  local left_out, style = over:match('^encode%(m, { without = (%b""),? (.-)}%)$')
+  over = left_out and (style == "" and "without %s" or "without(%s, { %s})"):format(left_out, style) or write_term(model, over)
+  local places = lists.map({ into, signatures.find_partner(into) }, function(field) return write_term(model, field) end)
+  local entries = code.table(lists.join { { "over = " .. over, "into = " .. (#places > 1 and code.table(places) or places[1]) },
+    { signing.form ~= "bytes" and "as = " .. code.quote(signing.form) or nil }, { fill and "fill = " .. code.callback(fill) } })
+  local words = lists.map(signing.scheme, code.quote)
+  return signing.scheme.made .. (#words > 0 and "(%s, %s)" or "%s %s"):format(table.concat(words, ", "), entries)
+end
+
+---The signing that several rows share, if there is one.
+---@param model Model
+---@return Signing?
+function rows.find_common_signing(model)
+  return (lists.best(lists.group(model.rows, "signing"), function(same) return #same > 1 and #same end) or {}).key
+end
+
+local function write_own_signing(model, row)
+  local common, signing = rows.find_common_signing(model), (row.base or row).signing
+  if signing and signing == common and not row.base then return nil end
+  local has_field = common and (not row.all or lists.find(row.all, function(message) return message.values[common.into] end))
+  return signing and rows.write_signing(model, signing, row.root) or has_field and "false" or nil
+end
+
+local function list_entries(model, row)
+  local entries, proposal = {}, model.proposal
+  local function add(name, text) entries[#entries + 1] = text and name .. " = " .. text or nil end
+  local function add_term(name, expression) add(name, expression and write_term(model, expression)) end
+  local can_follow = row.phase and row.value and not row.key == not row.step and #(row.carries or {}) == 0 and '"of value"'
+  add("message", row.message and code.quote(row.message))
+  add("answer", row.is_answer and "true")
+  add_term("view", row.view and code.plus(row.view, row.view_offset or 0))
+  add("view", not row.view and can_follow and proposal.view and can_follow)
+  add_term("sequence", row.sequence)
+  add("sequence", row.is_of_carrier and '"of carrier"' or not row.sequence and can_follow and proposal.sequence and can_follow)
+  add_term("value", row.value or row.computed_value)
+  add_term("parent", row.parent)
+  add_term("signer", row.kind ~= "request" and row.kind ~= "certificate" and row.signer)
+  add("signers", row.signers and code.quote(row.signers))
+  add("sign", write_own_signing(model, row))
+  local vote_for = row.kind == "vote" and row.step and values.write_vote_for(model, row)
+  add("vote_for", vote_for and ("function(m, proposal) %s end"):format(vote_for))
+  return entries
+end
+
+local function write_row(model, row)
+  local entries = list_entries(model, row)
+  local carried = lists.map(row.carries or {}, function(item)
+    return code.key(item.path) .. " = " .. (item.row.key and code.quote(item.row.key) or write_row(model, item.row))
+  end)
+  local inner = code.table(carried)
+  if #inner > WIDTH / 2 then inner = "{\n  " .. table.concat(carried, ",\n"):gsub("\n", "\n  ") .. ",\n}" end
+  local text = code.table(lists.join { entries, { #carried > 0 and "carries = " .. inner or nil } })
+  if #text:match("[^\n]*") > WIDTH then text = text:gsub(", (sign = [^f])", ",\n  %1", 1):gsub(", (vote_for = )", ",\n  %1", 1) end
+  return row.phase and ("%s(%s, %s)"):format(row.kind, code.quote(row.phase), text) or row.kind .. " " .. text
+end
+
+---@param model Model
+---@param row Row
+---@return string
+function rows.write_one(model, row)
+  return ("%s = %s,"):format(code.key(row.key), write_row(model, row))
+end
+
+local ORDER = { request = 1, propose = 2, vote = 3, certificate = 4, view_change = 5, new_view = 6, sync = 7, other = 8 }
+
+---@param model Model
+---@return string
+function rows.write(model)
+  local ordered = lists.rank(model.rows, function(row) return -(ORDER[row.kind or ""] or 9) end)
+  local lines = lists.map(ordered, function(row)
+    local name = math.type(row.key) and row.name ~= tostring(row.key) and " -- " .. code.plain(row.name) or ""
+    if row.kind then return rows.write_one(model, row) .. name end
+    local paths = lists.map(lists.first(row.all[1].fields, 12), function(field) return code.path(field, "m") end)
+    return code.plain(("-- %s = …, with the fields %s"):format(code.key(row.key), table.concat(paths, ", ")))
+  end)
+  return "says = {\n  " .. table.concat(lines, "\n"):gsub("\n", "\n  ") .. "\n}"
+end
+
+return rows

@@ -1,0 +1,189 @@
+-- What a model says, as the sections of a protocol file. The file and the summary on the terminal are both made from them.
+local code, frames, lists, project = host.use "code", host.use "frames", host.use "lists", host.use "project"
+local rows, rules, signatures = host.use "rows", host.use "rules", host.use "signatures"
+local sections = {}
+
+---@class Section
+---@field basis "tested"|"seen"|"guess"|"not known"|"possible bug" tested: the program accepted an experiment; seen: it fits the recordings
+---@field label string? in the summary; nil: it has a line there only if it needs the reader's attention
+---@field summary string
+---@field evidence string
+---@field entries string[] source text; of what is not known, an example to fill in
+
+local function describe_unknown(summary, evidence, ...)
+  return { basis = "not known", summary = summary, evidence = evidence, entries = { ... } }
+end
+
+local function write_function(name, parameters, body)
+  if not body:find("\n") then return ("%s = function(%s) %s end"):format(name, parameters, body) end
+  return ("%s = function(%s)\n  %s\nend"):format(name, parameters, body:gsub("\n", "\n  "))
+end
+
+local function list_schema_entries(model, folder)
+  local schema, layer = model.schema, model.layer
+  if not schema then return { "schema = " .. model.wire.encoding .. " {}", layer and "layers = " .. code.list { layer.field } } end
+  local files = lists.map(schema.files, function(file) return schema.text and "messages.proto" or project.relate(folder, file) end)
+  local keys = lists.keys(model.message_types)
+  local types = lists.map(keys, function(key) return code.key(key) .. " = " .. code.quote(model.message_types[key]) end)
+  local choice = layer and "layers = " .. code.list { layer.name .. "." .. layer.field, layer.inner }
+    or model.wire.link == "grpc" and 'method = "path"'
+    or model.message_by and "message = " .. code.table(lists.join { { "by = " .. code.quote(model.message_by) }, types })
+    or keys[1] and "message = " .. code.quote(model.message_types[keys[1]])
+  return { "schema = proto " .. code.list(files), choice }
+end
+
+local function describe_messages(model, folder)
+  if not model.wire or model.decoded_count == 0 then
+    local is_tls = (model.example or ""):find("^\22\3")
+    return describe_unknown("how messages are framed and encoded", (is_tls and "The links are TLS: give `tls` in the cluster file. "
+      or "They are not JSON, msgpack or protobuf in a usual frame. ") .. "With these entries, attacks can treat messages one by one",
+      "frame = length { bytes = 4 }", 'schema = layout("bincode", "messages.rs")')
+  end
+  local entries, typing = lists.join { { frames.write(model.wire) }, list_schema_entries(model, folder) }, model.typing
+  entries[#entries + 1] = typing and (typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
+    or write_function("type", "m, c", typing.body))
+  return { basis = "seen", label = "messages", summary = ("%s; %d types"):format(frames.summarise(model.wire), #model.rows),
+    evidence = ("%d of %d messages between replicas decode"):format(model.decoded_count, model.message_count), entries = entries }
+end
+
+local function name_rows(model, selector)
+  return table.concat(lists.map(lists.filter(model.rows, selector), "name"), ", ")
+end
+
+local function describe_rows(model)
+  if not model.proposal then
+    return describe_unknown("which messages are proposals and votes", "No type went from one replica to all, with votes for it. "
+      .. "With these rows, oracles judge votes", model.typing and rows.write(model) or 'type = "kind", says = { … }')
+  end
+  local called, entries = model.called, { rows.write(model) }
+  local formula = called and code.by_replica(called, model.n)
+  if called and formula ~= "id" then
+    table.insert(entries, 1, formula and write_function("node", "id", "return " .. formula) or "node = " .. code.list { called[0], table.unpack(called) })
+  end
+  entries[#entries + 1] = model.has_rounds and "rounds = true" or nil
+  entries[#entries + 1] = model.is_sparse and "sparse = true" or nil
+  entries[#entries + 1] = not model.project.cluster.has_load and 'decides = "always"' or nil
+  local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
+  return { basis = "seen", label = "proposal", entries = entries,
+    summary = ("%s; votes: %s"):format(model.proposal.name, table.concat(lists.map(model.votes, "name"), ", ")),
+    evidence = ("%d slots had these steps%s"):format(#model.slots, relayed ~= "" and "; replicas relay " .. relayed or "") }
+end
+
+local function describe_changes(model)
+  local changes = name_rows(model, function(row) return row.kind == "view_change" or row.kind == "new_view" end)
+  if changes ~= "" then return { basis = "seen", label = "view change", summary = changes, evidence = "they followed the leader's silence" } end
+  if model.has_view_changed then return nil end
+  return describe_unknown("how views change", (model.proposal.view and "No view change was seen, so `view` above rests on the field's name. "
+    or "No view change was seen. ") .. 'If there is one, its row view_change { view = "FIELD" } in `says` lets probes ask about it')
+end
+
+local function describe_leader(model)
+  local leader = model.leader
+  local parameters = (leader.formula or ""):find("sequence") and "view, n, sequence" or "view, n"
+  return { basis = leader.leaders > 1 and "seen" or "guess", label = "leader", summary = leader.formula or "the replica that proposes",
+    evidence = leader.leaders > 1 and ("%d proposals of %d leaders"):format(leader.proposals, leader.leaders) or "only one leader was seen",
+    entries = { leader.formula and write_function("leader", parameters, "return " .. leader.formula) or 'leader = "who proposes"' } }
+end
+
+local function describe_decisions(model)
+  local decided = model.decided
+  if not decided then
+    return describe_unknown("the log line of a decision", "No line of the replicas' output came once for each slot. If they log to "
+      .. "files, give `log` in the cluster file. With this entry, oracles find forks and halts",
+      'decided = log("committed (%d+)", function(sequence) return { sequence = tonumber(sequence) } end)')
+  end
+  local parameters = lists.join { #decided.captures > 0 and decided.captures or { "_" }, { decided.prelude and "c" } }
+  local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub("\n", "\n  ")
+  local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…"):gsub("%%w%+", "…"):gsub("%.%-", "…")
+  local evidence = decided.is_counted and "the line has no sequence number, so it is counted; that is wrong if a replica skips a slot"
+    or decided.has_value and ("%d agree on all replicas"):format(decided.agreed)
+    or ("%d on all replicas; their values are taken from the votes"):format(decided.agreed)
+  return { basis = decided.is_counted and "guess" or "seen", label = "decisions", evidence = evidence,
+    summary = '"' .. shown:gsub("%%(%p)", "%1"):gsub("[\1\2]", { ["\1"] = "(", ["\2"] = ")" }) .. '"',
+    entries = { ("decided = log(%s, function(%s)\n  %s\nend)"):format(code.quote(decided.pattern), table.concat(parameters, ", "), body) } }
+end
+
+local function describe_loss(model)
+  local transfers = name_rows(model, function(row) return row.kind == "sync" or row.is_transfer end)
+  if model.has_caught_up then
+    return { basis = "tested", label = "catch-up", summary = transfers ~= "" and transfers or "by the usual messages",
+      evidence = "a replica that had lost messages caught up", entries = { 'loss = "retransmitted"' } }
+  end
+  if model.has_caught_up == nil then
+    return describe_unknown("what becomes of lost messages", "With this entry, a replica that stays behind is a finding", 'loss = "retransmitted"')
+  end
+  return { basis = "guess", label = "catch-up", summary = "none", entries = { 'loss = "final"' },
+    evidence = 'a replica that had lost messages did not catch up. If it should, write "retransmitted"' }
+end
+
+local function describe_signatures(model)
+  local signing, common = model.signing, rows.find_common_signing(model)
+  if not signing then
+    return model.keys and not lists.find(lists.join { model.votes, { model.proposal } }, "signature")
+      and { basis = "seen", label = "signatures", summary = "none", evidence = "no field of a proposal or vote looks like one" } or nil
+  end
+  local over = signatures.write_over(signing)
+  local left_out = over:match('^encode%(m, { without = (%b"")')
+  local scheme = ({ ed25519 = "Ed25519" })[signing.scheme.made] or signing.scheme.made:upper()
+  return { basis = model.tested.sign and "tested" or "seen", label = "signatures", entries = { common and "sign = " .. rows.write_signing(model, common) },
+    summary = ("%s over %s"):format(scheme, left_out and "the message without " .. left_out or over),
+    evidence = model.tested.sign or ("%d signatures verify"):format(model.verified) }
+end
+
+local function describe_unverified(model)
+  local function is_open(row) return row.signature and not row.signing and row.kind ~= "other" and row.kind ~= "certificate" end
+  local row = lists.find(lists.join { model.votes, model.rows }, is_open)
+  local cause = model.key_count == 0 and "No key was found among the project's files: give `key` in the cluster file. "
+    or "No key of the project verifies a usual encoding of these messages. "
+  return row and describe_unknown("how these are signed: " .. name_rows(model, is_open), cause .. "With this entry, traitors can sign their lies",
+    ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(code.term(row.signature, model.layer and model.layer.name)))
+end
+
+local function describe_value(model)
+  if not lists.all(model.votes, "value") then
+    return describe_unknown("the value that votes name", "No field of these votes follows the proposal. With `value` in their rows, oracles compare them")
+  end
+  return not (model.proposal.value or model.proposal.computed_value) and describe_unknown("how the value follows from a proposal",
+    "With value = function(m) return sha256(…) end in the proposal's row, rules and second proposals can be added") or nil
+end
+
+local function describe_second(model)
+  local lines = model.second or model.refused_second
+  local entry = write_function("second", "m, c", table.concat(lines or { "m.request = …", "m.digest = …" }, "\n"))
+  if not model.second then
+    return describe_unknown("how a second proposal is made", (lines and "This one got no vote. " or "") .. "With one, traitors can equivocate", entry)
+  end
+  return { basis = model.tested.second and "tested" or "guess", label = "second", evidence = model.tested.second or "it was not sent",
+    summary = lines[1]:find("^local") and "the content of an earlier proposal" or "another " .. lines[1]:match("^m%.?(%S+)"), entries = { entry } }
+end
+
+local function describe_rules(model)
+  if not model.rules then
+    return describe_unknown("the rules", "They need the sequence number and the value of proposals and votes. With them, probes find missing checks",
+      "rules = pbft {}")
+  end
+  local text = rules.write(model.rules)
+  return { basis = model.rules_evidence and "seen" or "guess", label = "rules", summary = text, entries = { "rules = " .. text },
+    evidence = model.rules_evidence or "no run could be judged by them" }
+end
+
+local function describe_broken(broken)
+  return { basis = "possible bug", summary = ("a run without lies breaks the rule `%s`"):format(broken.rule),
+    evidence = ("%s. %s"):format(broken.text:match("^[^;]*"), broken.is_weakened and "The rules have a weaker variant, which the runs keep"
+      or ("If that is intended, add %s = false to the rules"):format(broken.rule)) }
+end
+
+---@param model Model
+---@param folder string in which the file will be; absolute
+---@return Section[]
+function sections.list(model, folder)
+  local parts = { describe_messages, describe_rows, describe_decisions }
+  if model.proposal then
+    parts = { describe_messages, describe_rows, describe_value, describe_changes, describe_leader, describe_decisions, describe_loss,
+      describe_signatures, describe_unverified, describe_second, describe_rules }
+  end
+  return lists.join { lists.map(parts, function(describe) return describe(model, folder) end),
+    lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts or {} }
+end
+
+return sections

@@ -1,0 +1,176 @@
+-- Finds the normal case in a run without faults. For each slot one replica sends a proposal to the others; then several replicas send
+-- votes, phase by phase, that share its sequence number or its value. The run's links have a latency, which separates the phases.
+local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local slots = {}
+
+local MOST, SLOTS_MIN = 0.7, 3
+local NO_STEP = { request = 1, reply = 1, routine = 1, view_change = 1, new_view = 1 }
+local PHASES = { { "prepare" }, { "prepare", "commit" }, { "prepare", "precommit", "commit" } }
+
+-- A sender's messages of one type that differ only in their receiver or their signature count once.
+local function count_steps(group)
+  local most = 0
+  for _, sent in ipairs(lists.group(group, "from")) do
+    most = math.max(most, #lists.best(lists.group(sent, "to"), function(list) return #list end))
+  end
+  return most
+end
+
+-- The fields that have a new value for each slot, with the row's messages grouped by it.
+local function list_keys(row)
+  return lists.map(fields.list_common(row.calm, 0.6), function(field)
+    local groups, by_value = lists.group(row.calm, fields.reader(field))
+    if #groups < SLOTS_MIN or lists.share(groups, function(group) return count_steps(group) == 1 end) < 0.5 then return nil end
+    local rises, steps = 0, 0
+    for i = 2, #groups do
+      local step = type(groups[i].key) == "number" and type(groups[i - 1].key) == "number" and groups[i].key - groups[i - 1].key or 0
+      rises, steps = rises + (step > 0 and 1 or 0), steps + (step == 1 and 1 or 0)
+    end
+    return { field = field, leaf = code.leaf(field), groups = groups, by_value = by_value, kind = groups[1][1].kinds[field],
+      is_counter = rises >= 0.6 * (#groups - 1), is_dense = steps >= 0.4 * (#groups - 1),
+      senders = lists.median(groups, function(group) return #lists.distinct(group, "from") end) }
+  end)
+end
+
+local function count_receivers(key)
+  return lists.median(key.groups, function(group)
+    local own = lists.filter(group, function(message) return message.from == group[1].from end)
+    return #lists.distinct(lists.join(lists.map(own, function(message) return lists.keys(message.receivers) end)))
+  end)
+end
+
+-- A link says that a key of a later message follows the proposals. `find` gives the proposal for one of the key's groups.
+local function make_link(source, key, find)
+  local matches = lists.map(key.groups, function(group)
+    local proposal = find(group)
+    return proposal and proposal.time <= group[1].time + 0.002 and { proposal = proposal, group = group } or nil
+  end)
+  if #lists.distinct(matches, "proposal") < math.max(SLOTS_MIN, MOST * #key.groups, MOST * #source.groups) then return nil end
+  local delay = lists.median(matches, function(match) return lists.median(match.group, "time") - match.proposal.time end)
+  return { key = key, matches = matches, delay = delay }
+end
+
+local function list_links(proposal, row)
+  local links = {}
+  for _, key in ipairs(row.keys) do
+    for _, source in ipairs(proposal.keys) do
+      local link = make_link(source, key, function(group) return (source.by_value[group.key] or {})[1] end)
+      if link then link.source, links[#links + 1] = source, link end
+    end
+  end
+  return links
+end
+
+-- A digest that the voters compute is in no field of the proposal. It is matched by the sequence number, else by time.
+local function list_digest_links(proposal, row, counter)
+  local function find_proposal(group)
+    if counter then return (counter.source.by_value[fields.number(group[1], counter.key.field) or false] or {})[1] end
+    return lists.best(proposal.calm, function(message) return message.time <= group[1].time and message.time end)
+  end
+  return lists.map(row.keys, function(key)
+    local is_digest = type(key.groups[1].key) == "string" and #key.groups[1].key >= 8 and key.kind ~= "object"
+    return is_digest and (key.senders > 1 or row.senders == 1) and make_link(proposal.main, key, find_proposal) or nil
+  end)
+end
+
+local function score_link(link, weights)
+  local score = names.weigh(link.key.leaf, weights) - code.depth(link.key.field) / 2
+  if not link.source then return score - 1 end
+  return score + names.weigh(link.source.leaf, weights) - code.depth(link.source.field) / 4 + (link.source.leaf == link.key.leaf and 1 or 0)
+end
+
+local function score_counter(link)
+  local weights = { sequence = 4, view = 1, time = -3, client = -3 }
+  return link.key.is_counter and score_link(link, weights) + (link.key.is_dense and 3 or 0)
+end
+
+local function score_value(link)
+  local example = link.key.groups[1].key
+  local score = score_link(link, { value = 3, signature = -6, parent = -6, time = -3 }) + (link.source and 2 or 0)
+  if type(example) ~= "string" then return names.suggests(link.key.leaf, "value") and score end
+  if link.key.kind == "object" then return score + 1 end
+  return score + (lists.set { 16, 20, 32, 64 }[#fields.decode_text(example)] and 3 or 0)
+end
+
+-- How the row's messages follow the proposals; nil if they do not.
+local function find_step(proposal, row)
+  if row == proposal or names.weigh(row.name, NO_STEP) > 0 then return nil end
+  local links = list_links(proposal, row)
+  local counter = lists.best(links, score_counter)
+  local others = lists.filter(links, function(link) return not (counter and link.key == counter.key) end)
+  local value = lists.best(lists.join { others, list_digest_links(proposal, row, counter) }, score_value)
+  local main = counter or value
+  if not main then return nil end
+  return { row = row, links = links, counter = counter, value = value, delay = main.delay, is_vote = main.key.senders > 1,
+    is_collected = count_receivers(main.key) == 1 }
+end
+
+local function list_steps(proposal, rows)
+  local steps = lists.rank(lists.map(rows, function(row) return find_step(proposal, row) end), function(step) return -step.delay end)
+  local has_values = lists.find(steps, function(step) return step.is_vote and step.value end)
+  local votes, is_complete = {}, false
+  for _, step in ipairs(steps) do
+    local is_named = names.suggests(step.row.name, "commit")
+    if step.is_vote and not is_complete and (step.value or is_named or not has_values) then
+      votes[#votes + 1], is_complete = step, is_named or #votes + 1 == #PHASES
+    elseif not step.is_vote and #votes > 0 and votes[#votes].is_collected then
+      votes[#votes].certificate = votes[#votes].certificate or step
+    end
+  end
+  return votes
+end
+
+local function fill_row(step, kind, phase)
+  local row = step.row
+  row.kind, row.phase, row.step = kind, phase, step
+  row.sequence, row.value = step.counter and step.counter.key.field, step.value and step.value.key.field
+end
+
+local function fill_proposal(model)
+  local proposal = model.proposal
+  local counter, value = lists.map(proposal.steps, "counter")[1], lists.map(proposal.steps, "value")[1]
+  local key = counter and counter.source or lists.best(proposal.keys, function(key)
+    return key.is_counter and key.is_dense and score_counter { key = key }
+  end)
+  proposal.kind, proposal.sequence, proposal.value = "propose", key and key.field, value and value.source and value.source.field
+  model.is_sparse = key and not key.is_dense
+  model.slots = lists.map((value or counter).matches, function(match)
+    return { proposal = match.proposal, sequence = fields.number(match.proposal, proposal.sequence),
+      value = value and match.group[1].values[value.key.field], votes = match.group }
+  end)
+  model.pace = (model.slots[#model.slots].proposal.time - model.slots[1].proposal.time) / (#model.slots - 1)
+end
+
+---@class Slot
+---@field proposal Message
+---@field votes Message[] of one phase
+---@field sequence integer?
+---@field value string|integer|nil as votes have it
+
+---Sets `proposal`, `votes`, `slots` and `pace` of the model, and the kind, sequence number and value of their rows. Nothing if no type
+---behaves like a proposal with votes.
+---@param model Model
+function slots.find(model)
+  local rows = lists.filter(model.rows, function(row)
+    row.keys = list_keys(row)
+    row.main = lists.best(row.keys, function(key) return key.senders + count_receivers(key) end)
+    row.senders = row.main and row.main.senders
+    return row.main
+  end)
+  model.proposal = lists.best(rows, function(row)
+    if row.senders > 1 or count_receivers(row.main) < model.n // 2 then return nil end
+    row.steps = list_steps(row, rows)
+    return #row.steps > 0 and #row.steps + names.weigh(row.name, { proposal = 1.5, request = -1.5, routine = -3 }) - row.steps[1].delay / 100
+  end)
+  if not model.proposal then return end
+  local steps = model.proposal.steps
+  local phases = #steps == 2 and names.suggests(steps[1].row.name, "prevote") and { "prevote", "precommit" } or PHASES[#steps]
+  for i, step in ipairs(steps) do
+    fill_row(step, "vote", phases[i])
+    if step.certificate then fill_row(step.certificate, "certificate", phases[i]) end
+  end
+  model.votes = lists.map(steps, "row")
+  fill_proposal(model)
+end
+
+return slots

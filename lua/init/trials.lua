@@ -1,0 +1,119 @@
+-- Learns a model from experiments, and tests its guesses on the program.
+local learn, lists, rules, runs, values = host.use "learn", host.use "lists", host.use "rules", host.use "runs", host.use "values"
+local trials = {}
+
+local CALM_SECONDS, SLOTS_ENOUGH, ROUNDS_MAX = { 4, 24, 120 }, 12, 3
+
+---Runs the cluster without faults, longer each time, until enough slots were seen.
+---@param setup Setup
+---@param project Project
+---@return Model
+---@return Run
+function trials.observe(setup, project)
+  local cluster, model, calm = runs.draft(setup), nil, nil
+  for _, seconds in ipairs(CALM_SECONDS) do
+    calm = runs.read(runs.make(setup, { { name = "calm", cluster = cluster, seconds = seconds } })[1], #project.cluster)
+    model = learn.outline(project, { calm })
+    local pieces = #lists.join(lists.map(calm.sides, "pieces"))
+    if calm.error or pieces > 10000 or (model.slots and #model.slots >= SLOTS_ENOUGH) then break end
+  end
+  return model, calm
+end
+
+---Makes experiments with one cluster file.
+---@param setup Setup
+---@param cluster string
+---@param names string[]
+---@param pace number
+---@param is_judged boolean
+---@return Run[]
+function trials.make(setup, cluster, names, pace, is_judged)
+  return runs.make(setup, lists.map(names, function(name) return { name = name, cluster = cluster, pace = pace, is_judged = is_judged } end))
+end
+
+local function add_doubt(model, basis, summary, evidence)
+  model.doubts[#model.doubts + 1] = { basis = basis, summary = summary, evidence = evidence }
+end
+
+local function note_errors(model, made)
+  local failed = lists.find(made, "error")
+  if failed then add_doubt(model, "not known", ("the outcome of the experiment `%s`"):format(failed.name), failed.error) end
+end
+
+---Learns from runs with a silent leader, an open slot, a deaf replica and a restart.
+---@param setup Setup
+---@param outline Model with a proposal
+---@param calm Run
+---@return Model
+function trials.disturb(setup, outline, calm)
+  local made = trials.make(setup, runs.draft(setup, outline), { "silent", "prepared", "deaf", "restart" }, outline.pace, false)
+  for _, run in ipairs(made) do runs.read(run, outline.n) end
+  local model = learn.outline(outline.project, lists.join { { calm }, made })
+  if not model.proposal then model = learn.outline(outline.project, { calm }) end
+  local deaf, restart = made[3].report, made[4].report
+  model.has_caught_up, model.start_time, model.doubts = deaf.has_caught_up and not deaf.has_skipped, restart.start_time, {}
+  note_errors(model, made)
+  learn.complete(model)
+  return model
+end
+
+local function test_signing(setup, model)
+  if not lists.find(model.votes, "signing") then return end
+  local made = trials.make(setup, runs.draft(setup, model), { "sign" }, model.pace, false)
+  local report = made[1].report
+  note_errors(model, made)
+  if report.accepts_wrong then
+    add_doubt(model, "possible bug", "a vote with a wrong signature was accepted", "The leader went on, though it needed that vote for a quorum")
+  elseif report.is_accepted then
+    model.tested.sign = "a re-signed vote was accepted, and a wrong one was not"
+  end
+end
+
+local function test_seconds(setup, model)
+  local candidates = values.list_seconds(model)
+  for _, lines in ipairs(candidates) do
+    model.second = lines
+    if trials.make(setup, runs.draft(setup, model), { "second" }, model.pace, false)[1].report.is_accepted then
+      model.tested.second = "the second proposal got a vote"
+      return
+    end
+  end
+  model.second, model.refused_second = nil, candidates[1]
+end
+
+-- Judges runs without lies by the whole description, until no rule is left to weaken.
+local function test_rules(setup, model)
+  local made, findings
+  for _ = 1, ROUNDS_MAX do
+    made = trials.make(setup, runs.draft(setup, model), model.timeout and { "prepared", "deaf" } or { "deaf" }, model.pace, true)
+    findings = runs.list_findings(made)
+    local weakened = lists.filter(findings, function(finding) return finding.oracle == "justification" and rules.weaken(model, finding) end)
+    if #weakened == 0 then break end
+  end
+  note_errors(model, made)
+  for _, finding in ipairs(findings) do
+    if finding.oracle ~= "justification" then
+      add_doubt(model, "possible bug", ("a run without lies violates %s"):format(finding.oracle),
+        ("In the experiment `%s`, %s. Either the program or this file is wrong"):format(finding.run.name, finding.text))
+    end
+  end
+  local steps = 0
+  for _, oracle in ipairs(lists.join(lists.map(made, function(run) return run.result.oracles end))) do
+    if oracle.name == "justification" then steps = steps + oracle.compared end
+  end
+  model.rules_evidence = steps > 0 and ("%d steps of runs with faults were judged"):format(steps) or nil
+end
+
+---Tests signatures, second proposals and rules, and changes the model by the results.
+---@param setup Setup
+---@param model Model
+function trials.test(setup, model)
+  local chosen = model.rules
+  model.rules = nil
+  test_signing(setup, model)
+  test_seconds(setup, model)
+  model.rules = chosen
+  test_rules(setup, model)
+end
+
+return trials

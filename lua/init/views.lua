@@ -1,0 +1,164 @@
+-- Finds views from the runs with faults: the field of the view, view changes and new views, the leader's rule and the timers. The types
+-- that remain are requests, replies, catch-up or of no concern.
+local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local messages, protobuf = host.use "messages", host.use "protobuf"
+local views = {}
+
+local function select_silent(list)
+  return lists.filter(list, function(message) return message.run.name == "silent" end)
+end
+
+local function read_view(row, message)
+  return fields.number(message, row.view) or 0
+end
+
+-- The view is a number that is the same in all messages until the leader falls silent, and then rises.
+local function find_view_field(row)
+  local silent = select_silent(row.own)
+  local function rises(field)
+    local first = fields.number(row.calm[#row.calm], field) or 0
+    return lists.find(silent, function(message)
+      local step = (fields.number(message, field) or 0) - first
+      return step >= 1 and step <= 2
+    end)
+  end
+  row.view = lists.best(fields.list_common(lists.join { row.calm, silent }, 0.01), function(field)
+    local function read(message) return fields.number(message, field) end
+    local is_named = names.suggests(code.leaf(field), "view")
+    if field == row.signer or not lists.find(row.own, read) or (field:find("%[%d+%]%.") and not lists.all(row.calm, read)) then return nil end
+    local is_steady = #lists.distinct(row.calm, function(message) return read(message) or 0 end) == 1
+    local score = (is_named and 2 or 0) + (is_steady and rises(field) and 3 or 0)
+    return score > 0 and score - code.depth(field) - names.weigh(code.leaf(field), { signer = 1, parent = 1 })
+  end)
+  return row.view and rises(row.view)
+end
+
+-- Adds the fields of messages that the row's messages hold as bytes.
+local function open_inner(model, row)
+  for _, field in ipairs(fields.list_common(row.own, 0.9)) do
+    local function find_inner(message) return messages.find_inner(model, message, field) end
+    local is_inner = code.is_within(field, "m") and lists.all(row.own, find_inner)
+    local name = is_inner and model.schema and protobuf.find_type(model.schema, lists.map(row.own, find_inner))
+    for _, message in ipairs(is_inner and (name or not model.schema) and row.own or {}) do
+      local bytes, expression = find_inner(message)
+      local parent = ("decode(%s%s)"):format(name and code.quote(name) .. ", " or "", expression)
+      fields.add_members(message, parent, messages.decode(name, bytes) or {}, model)
+      row.has_inner = true
+    end
+  end
+end
+
+-- The first view changes and the first new view name the view after that of the silent leader.
+local function classify_change(model, row, silenced)
+  local sent = lists.filter(select_silent(row.own), function(message) return message.time >= silenced.time end)
+  local is_named = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0
+  if #sent == 0 or (not is_named and (#row.calm > 0 or names.weigh(row.name, { routine = 1, transfer = 1 }) > 0)) then return end
+  open_inner(model, row)
+  local old, firsts = read_view(model.proposal, silenced), lists.map(lists.group(sent, "from"), 1)
+  local field = lists.best(sent[1].fields, function(field)
+    local step = field ~= row.signer and field ~= model.typing.field and (fields.number(sent[1], field) or -2) - old
+    local is_view = names.suggests(code.leaf(field), "view")
+    local is_plausible = step == 1 and (is_view or is_named or #lists.distinct(sent, fields.reader(field)) > 1)
+    return (is_plausible or (step == 0 and is_named and is_view)) and 2 * step + (is_view and 3 or 0) - code.depth(field)
+  end)
+  if not field then return end
+  local view = fields.number(sent[1], field)
+  local peers = lists.filter(firsts, function(message) return fields.number(message, field) == view end)
+  local receivers = lists.distinct(lists.join(lists.map(sent, function(message) return lists.keys(message.receivers) end)))
+  if #peers == 1 and #receivers == 1 and not is_named then return end
+  row.kind = (#peers > 1 or names.suggests(row.name, "view_change")) and "view_change" or "new_view"
+  row.view, row.view_offset = field, old + 1 - view
+  local sequence = fields.number(silenced, model.proposal.sequence)
+  row.sequence = row.kind == "view_change" and sequence and lists.best(sent[1].fields, function(other)
+    local is_beside = other ~= field and other ~= row.signer and other ~= model.typing.field and sent[1].parents[other] == sent[1].parents[field]
+    return is_beside and lists.all(peers, function(message)
+      return fields.number(message, other) == sequence - (model.has_rounds and 0 or 1)
+    end) and names.weigh(code.leaf(other), { sequence = 1 })
+  end) or nil
+end
+
+-- Whether the row's messages hold values that were decided, as catch-up does also without faults.
+local function holds_decisions(model, row)
+  local is_value = lists.set(lists.map(model.slots, "value"))
+  return lists.find(lists.sample(row.calm, 20), function(message)
+    return lists.find(message.fields, function(field) return message.kinds[field] ~= "number" and is_value[message.values[field] or ""] end)
+  end)
+end
+
+local function classify_rest(model, row)
+  local is_asked = lists.find(row.all, function(message) return not message.from end)
+  local is_routine = names.weigh(row.name, { routine = 1, request = 1, reply = 1 }) > 0
+  if is_asked and not names.suggests(row.name, "routine") then
+    row.kind = "request"
+  elseif #row.own > 0 and (names.suggests(row.name, "transfer") or not is_routine and (#row.calm == 0 or holds_decisions(model, row))) then
+    row.kind = "sync"
+  else
+    row.kind = "other"
+  end
+end
+
+-- Views are rounds if they begin again with the next sequence number.
+local function has_rounds(model)
+  local previous
+  for _, message in ipairs(select_silent(model.proposal.own)) do
+    local view, sequence = read_view(model.proposal, message), fields.number(message, model.proposal.sequence) or 0
+    local is_correct = message.from ~= message.run.report.leader
+    if is_correct and previous and view < previous.view and sequence > previous.sequence then return true end
+    if is_correct then previous = { view = view, sequence = sequence } end
+  end
+  return false
+end
+
+local function find_leader(model)
+  local proposal, n = model.proposal, model.n
+  local turns = lists.map(proposal.own, function(message)
+    return { view = read_view(proposal, message), sequence = fields.number(message, proposal.sequence) or 0, from = message.from }
+  end)
+  for _, rule in ipairs { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 }, { nil, 0, 0 } } do
+    local offsets = lists.distinct(turns, function(turn) return (turn.from - rule[2] * turn.view - rule[3] * turn.sequence) % n end)
+    if #offsets == 1 and (proposal.view or rule[2] == 0) then
+      local sum = rule[1] and code.plus(rule[1], offsets[1])
+      local formula = not sum and tostring(offsets[1]) or (sum:find(" ") and "(%s) %% n" or "%s %% n"):format(sum)
+      return { formula = formula, proposals = #turns, leaders = #lists.distinct(turns, "from") }
+    end
+  end
+  return { proposals = #turns, leaders = #lists.distinct(turns, "from") }
+end
+
+-- The first timer is the wait for the first view change. While all proposals are withheld, later views show how it grows.
+local function find_timers(model, silenced)
+  local report = silenced.run.report
+  local row = lists.best(model.rows, function(row) return row.kind == "view_change" and -select_silent(row.own)[1].time end)
+  local sent = lists.filter(row and select_silent(row.own) or {}, function(message)
+    return message.time > silenced.time and message.from ~= report.leader
+  end)
+  local reaction = sent[1] and sent[1].time or report.replaced_at
+  if not reaction or reaction - silenced.time < 0.05 then return end
+  model.timeout = reaction - silenced.time
+  local starved = lists.filter(sent, function(message) return report.starved_at and message.time > report.starved_at end)
+  local changes, waits = lists.group(starved, function(message) return read_view(row, message) end), {}
+  for i = 2, #changes do waits[i - 1] = changes[i][1].time - changes[i - 1][1].time end
+  if #waits >= 3 and waits[#waits] <= 1.1 * waits[#waits - 1] then model.timeout_max = math.max(model.timeout, table.unpack(waits)) end
+end
+
+---Gives every row a kind, and sets `has_view_changed`, `has_rounds`, `leader`, `timeout` and `timeout_max` of the model.
+---@param model Model
+function views.find(model)
+  for _, row in ipairs(lists.filter(model.rows, "kind")) do
+    if find_view_field(row) then model.has_view_changed = true end
+  end
+  local proposal = model.proposal
+  model.has_rounds = has_rounds(model)
+  model.is_sparse = model.is_sparse or (proposal.view and proposal.view == proposal.sequence)
+  model.leader = find_leader(model)
+  local silenced = lists.find(select_silent(proposal.own), function(message)
+    return message.time >= (message.run.report.silent_at or math.huge) - 0.002
+  end)
+  for _, row in ipairs(model.rows) do
+    if not row.kind and silenced then classify_change(model, row, silenced) end
+    if not row.kind then classify_rest(model, row) end
+  end
+  if silenced then find_timers(model, silenced) end
+end
+
+return views

@@ -1,0 +1,115 @@
+-- Writes sections as a protocol or cluster file, and as the summary on the terminal.
+local code, lists, project = host.use "code", host.use "lists", host.use "project"
+local writer = {}
+
+local WIDTH, SUMMARY_WIDTH = 124, 46
+local LEGEND = "-- Written by turncoat, and yours to edit. \"Tested\" was tried on the program, \"seen\" fits what it sent, and a guess needs\n"
+  .. "-- your check. 'turncoat help api' explains the entries, and 'turncoat init --check' tests them again.\n"
+
+local function write_comment(text)
+  local lines = { "--" }
+  for word in code.plain(text):gmatch("%S+") do
+    if #lines[#lines] + #word >= WIDTH then lines[#lines + 1] = "--" end
+    lines[#lines] = lines[#lines] .. " " .. word
+  end
+  return table.concat(lines, "\n")
+end
+
+local function write_section(section)
+  local entries, basis = section.entries or {}, section.basis:gsub("^%l", string.upper)
+  local comment = (#entries == 0 or not section.label) and ("%s: %s%s. %s."):format(basis, section.label and section.label .. ": " or "",
+    section.summary, section.evidence:gsub("^%l", string.upper)) or ("%s: %s."):format(basis, section.evidence)
+  local body = #entries > 0 and "\n" .. table.concat(entries, ",\n") .. "," or ""
+  return ("\n" .. write_comment(comment) .. (section.basis == "not known" and body:gsub("\n", "\n-- ") or body)):gsub("\n", "\n  ") .. "\n"
+end
+
+local function write_file(name, opening, sections)
+  local text = LEGEND .. opening
+  for _, section in ipairs(sections) do
+    section.place = ("%s:%d"):format(name, select(2, text:gsub("\n", "")) + 2)
+    text = text .. write_section(section)
+  end
+  return text .. "}\n"
+end
+
+---The text of a protocol file. Sets `place` of each section.
+---@param file string its name
+---@param sections Section[]
+---@return string
+function writer.write_protocol(file, sections)
+  return write_file(file, 'return protocol "learned" {', sections)
+end
+
+local function round(seconds)
+  return ("%g"):format(tonumber(("%.2g"):format(seconds)))
+end
+
+local function describe_keys(model, folder)
+  local files, is_secret = {}, true
+  for id, key in pairs(model.signing and model.keys or {}) do
+    files[id], is_secret = project.relate(folder, key.name), is_secret and key.is_secret
+  end
+  local count = #lists.keys(files)
+  if count == 0 or model.project.cluster[1].key then return nil end
+  local listed = code.table(lists.map(lists.keys(files), function(id) return ("[%d] = %s"):format(id, code.quote(files[id])) end))
+  local is_shared = #lists.distinct(lists.keys(files), function(id) return files[id] end) == 1
+  local formula = count == model.n and (is_shared and code.quote(files[0]) or code.by_replica(files, model.n)) or "(" .. listed .. ")[id]"
+  return { basis = "seen", label = "keys", summary = files[lists.keys(files)[1]] .. (is_shared and "" or ", …"),
+    evidence = ("they verify the signatures of %d replicas%s"):format(count, is_secret and "" or "; traitors need the secret ones, as `key`"),
+    entries = { ("%s = function(id) return %s end"):format(is_secret and "key" or "public_key", formula) } }
+end
+
+local function describe_timers(model)
+  if model.project.cluster.has_timer then return nil end
+  if not model.timeout then
+    return { basis = "not known", summary = "the view timer", entries = { "view_timeout = 0.5, view_timeout_max = 8" },
+      evidence = "No replica was seen to give up on a leader. The bounds of liveness follow from these defaults, in seconds" }
+  end
+  local longest = round(model.timeout_max or 8 * model.timeout)
+  return { basis = model.timeout_max and "seen" or "guess", label = "timers", summary = ("%s s, at most %s s"):format(round(model.timeout), longest),
+    evidence = "the wait for a silent leader; " .. (model.timeout_max and "the longest while no proposal arrived" or "its limit was not seen"),
+    entries = { ("view_timeout = %s, view_timeout_max = %s"):format(round(model.timeout), longest) } }
+end
+
+local function describe_start(model)
+  local seconds = model.start_time and not model.project.cluster.has_start_time and round(math.max(model.start_time, 0.1))
+  return seconds and { basis = "seen", label = "start", summary = seconds .. " s", entries = { "start_time = " .. seconds },
+    evidence = "from a replica's restart to its first message" } or nil
+end
+
+---The text of a cluster file, and its sections.
+---@param base string[] the entries that say how the cluster is started
+---@param model Model?
+---@param folder string in which the file will be; absolute
+---@return string
+---@return Section[]
+function writer.write_cluster(base, model, folder)
+  local sections = lists.map(model and { describe_keys, describe_timers, describe_start } or {}, function(describe)
+    return describe(model, folder)
+  end)
+  return write_file("cluster.lua", "return cluster {\n  " .. table.concat(base, ",\n  ") .. ",\n", sections), sections
+end
+
+---Prints one line of the summary.
+---@param label string
+---@param summary string
+---@param evidence? string
+function writer.print_line(label, summary, evidence)
+  summary = code.plain(summary)
+  local gap = SUMMARY_WIDTH - utf8.len(summary)
+  local space = gap >= 2 and (" "):rep(gap) or "\n" .. (" "):rep(16 + SUMMARY_WIDTH)
+  host.print(("  %-14s%s%s"):format(label, summary, evidence and space .. code.plain(evidence) or ""))
+end
+
+---Prints what was learned, and then what needs the reader's attention.
+---@param sections Section[] with their places
+function writer.print_summary(sections)
+  for _, section in ipairs(lists.filter(sections, "label")) do
+    writer.print_line(section.label, section.summary, section.basis .. ": " .. section.evidence)
+  end
+  for _, section in ipairs(sections) do
+    if not section.label then writer.print_line(section.basis, section.summary .. ": " .. section.place) end
+  end
+end
+
+return writer

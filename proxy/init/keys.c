@@ -1,0 +1,81 @@
+/* The functions of `host` that read keys and verify signatures. */
+#include "host.h"
+
+#include "proxy/wire/keys/keys.h"
+
+#include <string.h>
+
+#define KEY_META     "tc.init.key"
+#define HMAC_KEY_MAX 256 /* bytes of a text that is tried as a secret */
+
+static int free_key(lua_State *L)
+{
+    tc_keyring_free(*(struct tc_keyring **)lua_touserdata(L, 1));
+    return 0;
+}
+
+/* A key is node 0 of a keyring of its own. */
+static struct tc_keyring *push_keyring(lua_State *L)
+{
+    struct tc_keyring **keys = lua_newuserdatauv(L, sizeof(struct tc_keyring *), 0);
+    *keys = NULL;
+    if (luaL_newmetatable(L, KEY_META)) {
+        lua_pushcfunction(L, free_key);
+        lua_setfield(L, -2, "__gc");
+    }
+    lua_setmetatable(L, -2);
+    return *keys = tc_keyring_new(TC_SCHEME_ED25519);
+}
+
+static int read_key(lua_State *L)
+{
+    struct tc_slice text = tc_protocol_check_bytes(L, 1);
+    const char *field = luaL_optstring(L, 2, NULL), *password = luaL_optstring(L, 3, NULL);
+    struct tc_error ignored = {0};
+    if (field) {
+        uint8_t *value = lua_newuserdatauv(L, text.len + 1, 0);
+        if (tc_key_field_read(text, field, value, &text.len, NULL) != 0)
+            return 0;
+        text.data = value;
+    }
+    struct tc_keyring *keys = push_keyring(L);
+    if (!keys)
+        return 0;
+    const bool is_key = tc_keyring_read_foreign(keys, 0, text, password, false, &ignored) == 0;
+    const bool is_secret = !is_key || tc_keyring_has_secret(keys, 0);
+    const bool is_text = text.len <= HMAC_KEY_MAX && tc_keyring_add_hmac(keys, 0, text) == 0;
+    lua_pushboolean(L, is_secret);
+    return is_key || is_text ? 2 : 0;
+}
+
+static void append_field(void *buffer, const char *field)
+{
+    (void)tc_bytes_append(buffer, (struct tc_slice){(const uint8_t *)field, strlen(field) + 1});
+}
+
+static int list_key_fields(lua_State *L)
+{
+    struct tc_bytes *buffer = &tc_init_host_of(L)->buffer;
+    const struct tc_slice text = tc_protocol_check_bytes(L, 1);
+    buffer->len = 0;
+    tc_key_fields_each(text.data, text.len, append_field, buffer);
+    return tc_init_push_buffer(L);
+}
+
+static int verify_signature(lua_State *L)
+{
+    struct tc_protocol_file *file = tc_init_host_of(L)->file;
+    struct tc_keyring *const *keys = luaL_checkudata(L, 1, KEY_META);
+    const struct tc_slice bytes = tc_protocol_check_bytes(L, 3), signature = tc_protocol_check_bytes(L, 4);
+    struct tc_error ignored;
+    struct tc_reader reader = {.L = L, .source = &file->script.source, .err = &ignored};
+    struct tc_signature_form form;
+    luaL_checktype(L, 2, LUA_TTABLE);
+    tc_protocol_scheme(&reader, file, 2, &form);
+    const int rc = reader.code ? TC_EKEY : tc_verify_exact(*keys, 0, &form, bytes, signature);
+    lua_pushboolean(L, rc == 0);
+    return rc == TC_EKEY ? 0 : 1;
+}
+
+const luaL_Reg tc_init_keys[] = {
+    {"key", read_key}, {"key_fields", list_key_fields}, {"verify", verify_signature}, {NULL, NULL}};
