@@ -64,6 +64,15 @@ function from_der(bytes)
   return value
 end
 
+-- A list of protobuf has no encoding of its own, so its elements follow each other.
+local function encode_part(part)
+  local is_encoded, bytes = pcall(encode, part)
+  if is_encoded then return bytes end
+  local elements = {}
+  for i = 1, #part do elements[i] = type(part[i]) == "userdata" and encode(part[i]) or tostring(part[i]) end
+  return table.concat(elements)
+end
+
 ---Joins fields of a message, as programs do before they hash or sign. An absent field is empty, and an object or a list is encoded.
 ---@param m userdata
 ---@param separator string
@@ -76,7 +85,7 @@ function joined(m, separator, paths, format)
     local value = path ~= "" and m or nil
     for bracket, name in path:gmatch("(%[?)([^.%[%]]+)") do value = value and value[bracket == "" and name or tonumber(name)] end
     if format and type(value) == "number" then value = format:pack(value) end
-    parts[i] = value == nil and "" or type(value) == "userdata" and encode(value) or tostring(value)
+    parts[i] = value == nil and "" or type(value) == "userdata" and encode_part(value) or tostring(value)
   end
   return table.concat(parts, separator)
 end

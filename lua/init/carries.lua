@@ -12,7 +12,8 @@ local TERMS = { "view", "sequence", "value", "signer" }
 -- The part of a row's messages that says something: all of it, or the member of a oneof.
 local function find_root(row)
   local example, main = row.own[1], row.sequence or row.view or row.value
-  return example and main and example.parents[main] and code.is_within(main, "m") and example.parents[main] or "m"
+  local member = example and main and main:match("%f[%w_.]m%.[%w_]+")
+  return member and example.kinds[member] == "object" and member or "m"
 end
 
 local function describe_shape(object, model)
@@ -157,7 +158,36 @@ local function place_transfer(model, row)
   end
 end
 
----Sets `carries` of the rows.
+-- The list whose elements name the signers of a certificate, as a path below `root`.
+local function find_signers(model, example, root)
+  local is_called = lists.set(lists.map(lists.keys(model.called or {}), function(id) return model.called[id] end))
+  local field = lists.find(example.fields, function(field)
+    local list, rest = field:match("^([^[]*)%[1%]([%w_.]*)$")
+    if not list or not code.is_within(list, root) or not example.parts[list] then return false end
+    local signers = {}
+    for i = 1, math.min(#example.parts[list], model.n) do signers[i] = code.evaluate(("%s[%d]%s"):format(list, i, rest), example) or false end
+    return #lists.distinct(signers) >= model.n - (model.n - 1) // 3 and lists.all(signers, function(name) return is_called[name] end)
+  end)
+  return field and (code.path(field, root):gsub("%[1%]", "[]"))
+end
+
+-- Fields of a proposal that repeat the value before it are its parent, or the certificate for that.
+local function find_chain(model)
+  local row, example = model.proposal, model.slots[#model.slots].proposal
+  for _, field in ipairs(model.ancestors) do
+    local root = example.parents[field]
+    local is_own = lists.find({ row.value or row.sequence or row.view }, function(own) return code.is_within(own, root) end)
+    local path = not is_own and not root:find("%[") and code.path(root, "m")
+    if is_own or root == "m" then row.parent = row.parent or field end
+    if path and #row.carries == 0 and #model.votes == 1 then
+      local value = carries.rebase(field, root)
+      row.carries[1] = { path = path, row = { kind = "certificate", phase = "prepare", value = value, signers = find_signers(model, example, root) } }
+    end
+  end
+  model.is_chain = #model.votes == 1 and lists.find(row.carries, function(item) return item.row.kind == "certificate" end) ~= nil
+end
+
+---Sets `carries`, `signers` and `parent` of the rows, and `is_chain` of the model.
 ---@param model Model
 function carries.find(model)
   -- View changes come last: their copies in other messages show which of their parts may be stripped.
@@ -165,8 +195,10 @@ function carries.find(model)
     for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind and not row.carries end)) do
       row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1)
       if kind == "sync" then place_transfer(model, row) end
+      if kind == "certificate" and #row.carries == 0 then row.signers = find_signers(model, row.calm[#row.calm], "m") end
     end
   end
+  find_chain(model)
 end
 
 return carries

@@ -41,7 +41,7 @@ end
 
 local function check_lies(setup, cluster, honest, model, say)
   local signs = honest[1].report.signs
-  local second, sign = table.unpack(trials.make(setup, cluster, { "second", signs and "sign" or nil }, model.pace or 1, false))
+  local second, sign = table.unpack(trials.make(setup, cluster, { "second", signs and "sign" or nil }, false))
   if not sign then
     local is_signed = lists.find(model.votes or {}, "signature")
     say(is_signed and "missing" or "fits", "signatures", is_signed and "votes have one, and the file has no `sign`" or "the file has none")
@@ -85,7 +85,7 @@ return function(setup, model)
     writer.print_line(label, outcome .. ": " .. text)
     exit = exit == 1 and 1 or EXITS[outcome] or exit
   end
-  local honest = trials.make(setup, cluster, { "silent", "prepared", "deaf" }, model.pace or 1, true)
+  local honest = trials.make(setup, cluster, { "silent", "prepared", "deaf" }, true)
   local failed, findings = lists.find(honest, "error"), runs.list_findings(honest)
   if failed then say("wrong", "run", failed.error) else check_reading(honest, say) end
   for _, finding in ipairs(findings) do

@@ -62,7 +62,7 @@ end
 ---@param field string
 ---@return integer
 function code.depth(field)
-  return select(2, field:gsub("[.[(]", ""))
+  return select(2, field:gsub('%b""', ""):gsub("%b()", "."):gsub("[.[]", ""))
 end
 
 ---Whether the field is `parent` or a part of it.

@@ -74,11 +74,11 @@ local function measure_delay(items, find_slot)
   return lists.median(placed, function(item) return (item.line.time or item.slot.proposal.time) - item.slot.proposal.time end)
 end
 
-local function find_value(model, group)
+local function find_value(model, group, forms)
   local example = group.example
   local recent = lists.rank(model.slots, function(slot) return slot.proposal.time <= (example.time or math.huge) + SLACK and slot.proposal.time end)
   for _, slot in ipairs(lists.first(recent, example.time and RECENT_SLOTS or #recent)) do
-    for _, form in ipairs(list_forms(model)) do
+    for _, form in ipairs(forms) do
       local mark = mark_value(example.text, form, slot)
       local items = mark and select(2, match_group(group, { mark }))
       if items then
@@ -88,6 +88,18 @@ local function find_value(model, group)
       end
     end
   end
+end
+
+-- Clients count their requests, too. Such a number equals the sequence number only until a request is lost.
+local function is_content(model, slot, text, mark, label)
+  return lists.find(slot.proposal.fields, function(field)
+    local value = field ~= model.proposal.sequence and field ~= model.proposal.view and slot.proposal.values[field]
+    if value and tostring(value) == text:sub(mark.first, mark.last) then
+      return label:lower() == code.leaf(field):lower() or names.weigh(label, { request = 1, time = 1, client = 1 }) > 0
+    end
+    local first = type(value) == "string" and #value > mark.last - mark.first and text:find(value, math.max(1, mark.last + 1 - #value), true)
+    return first and first <= mark.first
+  end)
 end
 
 local function find_sequence(model, group, value)
@@ -101,7 +113,10 @@ local function find_sequence(model, group, value)
       mark.delay = items and measure_delay(items, function(item) return (by_sequence[tonumber(item.sequence) + offset] or {})[1] end)
       local label = text:sub(math.max(1, first - 40), first - 1):match("([%a_]+)%A*$") or ""
       local is_early = mark.delay and model.latency and mark.delay < model.latency
-      mark.score = mark.delay and names.weigh(label, { sequence = 1, time = -2 }) - math.abs(offset) - (is_early and offset ~= 0 and 9 or 0)
+      local is_named = names.suggests(label, "sequence")
+      local function is_from_client(other) return is_content(model, other, text, mark, label) end
+      mark.score = mark.delay and (is_named or not lists.find(lists.first(model.slots, 2 * RECENT_SLOTS), is_from_client))
+        and (is_named and 1 or 0) - math.abs(offset) - (is_early and offset ~= 0 and 9 or 0)
       marks[#marks + 1] = mark
     end
   end
@@ -117,6 +132,16 @@ local function find_state(group, sequence, value)
     local agree = lists.all(slots, function(same) return #lists.distinct(same, "state") == 1 end)
     if agree and #slots < #items and #lists.distinct(items, "state") > 1 then return mark end
   end
+end
+
+-- A part of the proposal that the line shows. Replicas that have decided the same print it alike.
+local function find_content(model, group, sequence)
+  local texts = lists.filter(model.proposal.keys, function(key) return key.kind == "string" and key.field ~= model.proposal.sequence end)
+  local mark = find_value(model, group, lists.map(texts, function(key)
+    return { show = function(slot) return slot.proposal.values[key.field] end }
+  end))
+  if mark then mark.name = "state" end
+  return mark and match_group(group, { mark, sequence }) and mark or nil
 end
 
 -- Lines that name no slot are counted.
@@ -143,19 +168,20 @@ local function write_entries(model, decided, sequence, value, state)
 end
 
 local function examine_group(model, group)
-  local value = find_value(model, group)
+  local value = find_value(model, group, list_forms(model))
   local sequence = find_sequence(model, group, value)
   local delay = (value or sequence or {}).delay or measure_counted(model, group)
-  local state = sequence and find_state(group, sequence, value)
-  local pattern, _, captures = match_group(group, lists.join { { sequence, state }, { value } })
+  local is_repeated = #group > 1.3 * model.n * #model.slots
+  local state = sequence and find_state(group, sequence, value) or not value and not is_repeated and find_content(model, group, sequence) or nil
+  local pattern, _, captures = match_group(group, lists.join { { sequence }, { state }, { value } })
   if not delay or not pattern then return nil end
   local words, fewest = table.concat(lists.keys(group.is_constant), "x"), lists.best(lists.group(group, "node"), function(own) return -#own end)
   local last_vote, latency = model.votes[#model.votes].step.delay, model.latency or 0
   local is_late, is_named = delay >= last_vote + latency / 2, names.suggests(words, "decision")
-  local is_repeated = #group > 1.3 * model.n * #model.slots
-  if model.latency and delay < last_vote - latency / 2 or not (is_named or is_late and not is_repeated) then return nil end
+  local is_early = model.latency and delay < model.votes[1].step.delay + latency / 2
+  if is_early or not (is_named or is_late and not is_repeated) then return nil end
   local decided = { pattern = pattern, captures = captures, agreed = math.min(#fewest, #model.slots), has_value = value ~= nil }
-  decided.score = (is_late and 4 or 0) + (is_repeated and -5 or 0) + (value and 1.5 or 0) + (sequence and 2 or 0)
+  decided.score = (is_late and 4 or 0) + (is_repeated and -5 or 0) + (value and 1.5 or state and 1 or 0) + (sequence and 2 or 0)
     + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
   write_entries(model, decided, sequence, value, state)
   return decided

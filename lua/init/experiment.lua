@@ -1,5 +1,5 @@
 -- The experiments of 'turncoat init' on a running cluster. They use only the kinds of messages, so they work with any description.
-local PATIENCE, STARVING_MAX = 70, 120 -- seconds: for a view change or a catch-up; without proposals
+local PATIENCE, STARVING_MAX = 65, 120 -- seconds: for a view change or a start; without proposals
 local SLOTS = 3                        -- that a step of an experiment lasts
 
 local report = { proposals = 0, misled = 0, votes = 0, unmatched = 0, verified = 0, unverified = 0, decisions = 0, strange = 0 }
@@ -18,6 +18,12 @@ end
 
 local function is_proposal(m)
   return m.kind == "propose" and is_own(m)
+end
+
+-- An outline has no row for view changes yet.
+local function is_complaint(c, m)
+  local is_new = m.decoded and not is_described[m.type] and not c:is_answer(m)
+  return is_replica(c, m.from) and is_replica(c, m.to) and (m.kind == "view_change" or is_new)
 end
 
 local function count(name, happens)
@@ -55,19 +61,19 @@ local function await_slots(c, slots)
   return m
 end
 
-local function await_successor(c, leader)
-  return c:await { kind = "propose", timeout = PATIENCE, where = function(m) return is_own(m) and m.from ~= leader end }
+local function await_successor(c, leader, seconds)
+  return c:await { kind = "propose", timeout = seconds, where = function(m) return is_own(m) and m.from ~= leader end }
 end
 
 local function find_backup(c, leader)
   return (leader + c.n - 1) % c.n
 end
 
--- Whether the replica reaches the others, with all that they have decided by now.
-local function await_catch_up(c, victim, leader)
+-- Whether the replica reaches the others within this time; nil if it is not seen to be behind.
+local function await_catch_up(c, victim, leader, seconds)
   local head = c:decided(leader)
   if not head or (c:decided(victim) or -1) >= head then return nil end
-  return c:await(function() return (c:decided(victim) or -1) >= head end, PATIENCE / 2) ~= nil
+  return c:await(function() return (c:decided(victim) or -1) >= c:decided(leader) end, seconds) ~= nil
 end
 
 local experiments = {}
@@ -76,16 +82,17 @@ local experiments = {}
 function experiments.silent(c, leader)
   c:await(0.001)
   rule = function(m)
+    if report.silent_at and m.from ~= report.leader and is_complaint(c, m) then report.complained_at = report.complained_at or c.now end
     if not report.silent_at and is_proposal(m) then report.silent_at, report.leader = c.now, m.from end
     if m.from == report.leader then return drop("the leader is silent") end
   end
   c:await(function() return report.silent_at end, wait)
-  if not report.silent_at or not await_successor(c, report.leader) then return end
+  if not report.silent_at or not await_successor(c, report.leader, PATIENCE) then return end
   report.replaced_at = c.now
   await_slots(c, SLOTS)
   report.starved_at = c.now
   rule = function(m) return is_proposal(m) and drop("no proposal arrives") or nil end
-  c:await(math.min(20 * (report.replaced_at - report.silent_at), STARVING_MAX))
+  c:await(math.min(16 * (report.replaced_at - report.silent_at), STARVING_MAX))
   rule = nil
   await_slots(c, SLOTS)
 end
@@ -96,14 +103,14 @@ function experiments.prepared(c, leader)
   local complaints, has_complained, is_silent = 0, {}, false
   rule = function(m)
     if not is_replica(c, m.from) or not is_replica(c, m.to) then return end
-    if (m.kind == "view_change" or (m.decoded and not is_described[m.type] and not c:is_answer(m))) and not has_complained[m.from] then
+    if is_complaint(c, m) and not has_complained[m.from] then
       complaints, has_complained[m.from] = complaints + 1, true
     end
     is_silent = is_silent or m.phase == last_phase
     local is_lost = m.phase == last_phase or ((m.kind == "vote" or m.kind == "sync") and m.to == find_backup(c, leader))
     if (is_silent and m.from == leader) or (is_lost and complaints < c.n - 1) then return drop("the slot stays open") end
   end
-  if not await_successor(c, leader) then return end
+  if not await_successor(c, leader, wait + 4 * c.args.timer) then return end
   rule = nil
   await_slots(c, SLOTS)
 end
@@ -114,7 +121,7 @@ function experiments.deaf(c, leader)
   await_slots(c, 2 * SLOTS)
   rule = nil
   local head = c:decided(leader)
-  report.has_caught_up = await_catch_up(c, victim, leader)
+  report.has_caught_up = await_catch_up(c, victim, leader, 3 * wait + 8 * c.args.timer)
   report.has_skipped = report.has_caught_up and not (decided[victim] or {})[head]
   await_slots(c, SLOTS)
 end
@@ -126,7 +133,7 @@ function experiments.restart(c, leader)
   c:restart(victim)
   local since = c.now
   if c:await { from = victim, timeout = PATIENCE / 2 } then report.start_time = c.now - since end
-  if report.start_time then await_catch_up(c, victim, leader) end
+  if report.start_time then await_catch_up(c, victim, leader, wait) end
 end
 
 -- Whether the witness gets through a slot that is proposed from now on.
@@ -190,7 +197,11 @@ return attack "experiment" {
   summary   = "One experiment of 'turncoat init'.",
   kinds     = "all",
   always    = true,
-  args      = { name = { "silent", "the experiment" }, pace = { 0.1, "seconds from one proposal to the next" } },
+  args      = {
+    name  = { "silent", "the experiment" },
+    pace  = { 0.1, "seconds from one proposal to the next" },
+    timer = { 0.5, "seconds in which a silent leader is replaced" },
+  },
   expect    = { safety = true },
   processes = function(a) return a.name == "restart" and { "kill", "restart" } or {} end,
 

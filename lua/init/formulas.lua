@@ -117,7 +117,7 @@ end
 
 local function try_joins(message, chosen, visit)
   local values = lists.map(chosen, function(field)
-    return message.kinds[field] == "list" and host.evaluate(encode, message.parts[field]) or message.values[field]
+    return message.kinds[field] == "list" and host.evaluate(joined, message.m, "", { code.path(field, "m") }) or message.values[field]
   end)
   if #values < #chosen then return false end
   local texts = lists.map(values, tostring)

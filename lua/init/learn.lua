@@ -17,6 +17,7 @@ local learn = {}
 ---@field proposal Row? all that follows needs it
 ---@field votes Row[] by phase
 ---@field slots Slot[]
+---@field ancestors string[] the fields of a proposal that hold the value of the one before
 ---@field pace number seconds from one proposal to the next
 ---@field digest Digest?
 ---@field decided Decided?

@@ -130,12 +130,13 @@ local function open_envelopes(model, list)
 end
 
 -- A protobuf type that the head chooses, and that the usual messages do not have, is a row of its own.
-local function add_head_cases(model, list)
-  local chooser = model.message_by and model.message_by:match("^frame%.(.*)")
-  local usual = chooser and lists.distinct(lists.filter(list, is_calm), function(message) return message.head[chooser] end)
-  if not usual or #usual > 1 or #lists.keys(model.message_types) == 1 or model.layer then return end
-  local case = ('if c.frame.%s ~= %s then return "%s " .. c.frame.%s end\n'):format(chooser, code.quote(usual[1]), chooser, chooser)
-  model.typing = { body = case .. model.typing.body }
+local function find_typing(model, calm)
+  local chooser = not model.layer and model.message_by and model.message_by:match("^frame%.(.*)")
+  local usual = chooser and lists.find(lists.group(calm, fields.reader("c.frame." .. chooser)), function(same) return #same > 0.9 * #calm end)
+  local typing = types.find(usual or calm, model)
+  if not typing or not usual or #lists.keys(model.message_types) == 1 then return typing end
+  local case = ('if c.frame.%s ~= %s then return "%s " .. c.frame.%s end\n'):format(chooser, code.quote(usual.key), chooser, chooser)
+  return { body = case .. typing.body }
 end
 
 local function make_rows(model, list)
@@ -169,10 +170,8 @@ function messages.read(model, runs)
   end)
   model.decoded_count = #lists.filter(list, recording.is_between_replicas)
   open_envelopes(model, list)
-  model.typing = model.typing or types.find(lists.filter(list, is_calm), model)
-  if not model.typing then return end
-  add_head_cases(model, list)
-  model.rows = make_rows(model, list)
+  model.typing = model.typing or find_typing(model, lists.filter(list, is_calm))
+  if model.typing then model.rows = make_rows(model, list) end
 end
 
 return messages

@@ -3,10 +3,13 @@ local code, lists = host.use "code", host.use "lists"
 local rules = {}
 
 -- The variants of a rule that correct protocols have, the strictest first. Other rules stay as they are, also if they are broken.
+local ENTER, LEAVES = { 'any { quorum "view_change", some "anything" }' }, { "false" }
 local WEAKER = {
-  commit = { 'any { quorum "prepare", later "new_view" }' },
-  enter = { 'any { quorum "view_change", some "anything" }' },
-  leaves = { "false" },
+  pbft = { commit = { 'any { quorum "prepare", later "new_view" }' }, enter = ENTER, leaves = LEAVES },
+  ibft = { enter = ENTER, leaves = LEAVES },
+  tendermint = { leaves = LEAVES },
+  hotstuff = { decide = { "chain(2)" }, lock = { "1" } },
+  [""] = {},
 }
 
 ---@class Rules
@@ -25,9 +28,7 @@ local function choose_duties(model, entries)
   if has_reports ~= model.has_rounds then entries.reports, entries.adopts = tostring(has_reports), tostring(has_reports) end
   if not model.has_rounds and model.votes[1].senders == model.n then entries.proposal_votes = "false" end
   if model.has_rounds and model.votes[1].senders < model.n then entries.proposal_votes = "true" end
-  if model.has_rounds and #changes > 0 and #model.proposal.carries == 0 then
-    entries.enter = 'any { quorum "view_change", some "anything" }'
-  end
+  if model.has_rounds and #changes > 0 and #model.proposal.carries == 0 then entries.enter = ENTER[1] end
 end
 
 ---@param model Model
@@ -57,7 +58,7 @@ end
 
 ---Records that an honest run broke a rule, and takes its next weaker variant.
 ---@param model Model
----@param finding { rule: string, text: string, unprovoked: boolean }
+---@param finding { rule: string, text: string }
 ---@return boolean is_weakened false: the rule stays as it is
 function rules.weaken(model, finding)
   local chosen, rule = model.rules, finding.rule
@@ -67,7 +68,7 @@ function rules.weaken(model, finding)
     chosen.broken[#chosen.broken + 1] = broken
   end
   broken.level = broken.level + 1
-  local variant = not finding.unprovoked and (WEAKER[rule] or {})[broken.level]
+  local variant = (WEAKER[chosen.preset][rule] or {})[broken.level]
   broken.is_weakened = variant and (not variant:find("new_view") or #select_rows(model, "new_view") > 0) or false
   chosen.entries[rule] = broken.is_weakened and variant or broken.strictest
   return broken.is_weakened

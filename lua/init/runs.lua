@@ -12,6 +12,8 @@ local count = 0
 ---@class Setup how the cluster is run
 ---@field base fun(folder: string): string[] the entries that start it, for a cluster file in this folder
 ---@field world string
+---@field pace number? seconds from one proposal to the next
+---@field timer number? seconds until the replicas react to a silent leader; nil: they do not
 ---@field is_isolated boolean? two runs at a time do not disturb each other
 
 ---Writes the files of a model into a new folder, and returns the cluster file.
@@ -33,12 +35,12 @@ end
 ---@field name string of an experiment, or "calm"
 ---@field cluster string
 ---@field seconds number? of a calm run
----@field pace number? seconds from one proposal to the next
 ---@field is_judged boolean? the description is complete, so findings count
 
 local function write_command(setup, order, directory)
   local attack = order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or { "--attack", host.library .. "/init/experiment.lua",
-    "--arg", "name=" .. order.name, "--arg", ("pace=%.3f"):format(order.pace), "--during", "600s" }
+    "--arg", "name=" .. order.name, "--arg", ("pace=%.3f"):format(setup.pace or 1), "--arg", ("timer=%.3f"):format(setup.timer or 0.5),
+    "--during", "600s" }
   local waived = lists.map(not order.is_judged and WAIVED or {}, function(name) return { "--waive", name } end)
   return lists.join { { "run", "correct", "--cluster", order.cluster, "--world", setup.world, "--seed", tostring(count), "--run-dir", directory,
     "--lua-dir", host.library, "--no-report", "--quiet", "--before", "0.1s", "--after", "0.1s", "--max-wait", "0s" }, attack, lists.join(waived) }

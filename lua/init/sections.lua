@@ -77,6 +77,22 @@ local function describe_changes(model)
     or "No view change was seen. ") .. 'If there is one, its row view_change { view = "FIELD" } in `says` lets probes ask about it')
 end
 
+-- A member that was always empty may hold statements in a situation that the runs did not reach.
+local function describe_unseen(model)
+  local unseen = {}
+  for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == "view_change" or row.kind == "new_view" end)) do
+    local last = row.own[#row.own]
+    local members = lists.filter(last.fields, function(field) return last.kinds[field] == "list" and last.parents[field] == "m" end)
+    for name in (last.c.bytes:match("^{(.*)}") or ""):gsub("%b{}", ""):gmatch('"([%w_]+)":%s*null') do members[#members + 1] = "m." .. name end
+    for _, field in ipairs(members) do
+      local is_seen = lists.find(row.own, function(message) return message.values[field] or message.kinds[field .. "[1]"] end)
+      unseen[#unseen + 1] = not is_seen and row.name .. field:sub(2) or nil
+    end
+  end
+  return #unseen > 0 and describe_unknown("what these hold: " .. table.concat(unseen, ", "), "They were always empty, also while a slot was "
+    .. "prepared and not decided. If they hold proposals or votes, name them in `carries` of their rows") or nil
+end
+
 local function describe_leader(model)
   local leader = model.leader
   local parameters = (leader.formula or ""):find("sequence") and "view, n, sequence" or "view, n"
@@ -179,8 +195,8 @@ end
 function sections.list(model, folder)
   local parts = { describe_messages, describe_rows, describe_decisions }
   if model.proposal then
-    parts = { describe_messages, describe_rows, describe_value, describe_changes, describe_leader, describe_decisions, describe_loss,
-      describe_signatures, describe_unverified, describe_second, describe_rules }
+    parts = { describe_messages, describe_rows, describe_value, describe_changes, describe_unseen, describe_leader, describe_decisions,
+      describe_loss, describe_signatures, describe_unverified, describe_second, describe_rules }
   end
   return lists.join { lists.map(parts, function(describe) return describe(model, folder) end),
     lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts or {} }

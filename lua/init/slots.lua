@@ -3,11 +3,11 @@
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local slots = {}
 
-local MOST, SLOTS_MIN = 0.7, 3
+local MOST, SLOTS_MIN, REPEATS_MAX = 0.7, 3, 3
 local NO_STEP = { request = 1, reply = 1, routine = 1, view_change = 1, new_view = 1 }
 local PHASES = { { "prepare" }, { "prepare", "commit" }, { "prepare", "precommit", "commit" } }
 
--- A sender's messages of one type that differ only in their receiver or their signature count once.
+-- The most messages that one replica sent to one other.
 local function count_steps(group)
   local most = 0
   for _, sent in ipairs(lists.group(group, "from")) do
@@ -20,7 +20,7 @@ end
 local function list_keys(row)
   return lists.map(fields.list_common(row.calm, 0.6), function(field)
     local groups, by_value = lists.group(row.calm, fields.reader(field))
-    if #groups < SLOTS_MIN or lists.share(groups, function(group) return count_steps(group) == 1 end) < 0.5 then return nil end
+    if #groups < SLOTS_MIN or lists.share(groups, function(group) return count_steps(group) <= REPEATS_MAX end) < 0.5 then return nil end
     local rises, steps = 0, 0
     for i = 2, #groups do
       local step = type(groups[i].key) == "number" and type(groups[i - 1].key) == "number" and groups[i].key - groups[i - 1].key or 0
@@ -46,7 +46,9 @@ local function make_link(source, key, find)
     return proposal and proposal.time <= group[1].time + 0.002 and { proposal = proposal, group = group } or nil
   end)
   if #lists.distinct(matches, "proposal") < math.max(SLOTS_MIN, MOST * #key.groups, MOST * #source.groups) then return nil end
-  local delay = lists.median(matches, function(match) return lists.median(match.group, "time") - match.proposal.time end)
+  local delay = lists.median(matches, function(match)
+    return lists.median(lists.map(lists.group(match.group, "from"), 1), "time") - match.proposal.time
+  end)
   return { key = key, matches = matches, delay = delay }
 end
 
@@ -138,6 +140,13 @@ local function fill_proposal(model)
     return { proposal = match.proposal, sequence = fields.number(match.proposal, proposal.sequence),
       value = value and match.group[1].values[value.key.field], votes = match.group }
   end)
+  model.ancestors = lists.filter(model.slots[#model.slots].proposal.fields, function(field)
+    local count = 0
+    for i = 2, #model.slots do
+      if value and model.slots[i].proposal.values[field] == model.slots[i - 1].value then count = count + 1 end
+    end
+    return count >= MOST * (#model.slots - 1)
+  end)
   model.pace = (model.slots[#model.slots].proposal.time - model.slots[1].proposal.time) / (#model.slots - 1)
 end
 
@@ -147,7 +156,7 @@ end
 ---@field sequence integer?
 ---@field value string|integer|nil as votes have it
 
----Sets `proposal`, `votes`, `slots` and `pace` of the model, and the kind, sequence number and value of their rows. Nothing if no type
+---Sets `proposal`, `votes`, `slots`, `ancestors` and `pace` of the model, and the kind, sequence number and value of their rows. Nothing if no type
 ---behaves like a proposal with votes.
 ---@param model Model
 function slots.find(model)

@@ -24,11 +24,10 @@ end
 ---@param setup Setup
 ---@param cluster string
 ---@param names string[]
----@param pace number
 ---@param is_judged boolean
 ---@return Run[]
-function trials.make(setup, cluster, names, pace, is_judged)
-  return runs.make(setup, lists.map(names, function(name) return { name = name, cluster = cluster, pace = pace, is_judged = is_judged } end))
+function trials.make(setup, cluster, names, is_judged)
+  return runs.make(setup, lists.map(names, function(name) return { name = name, cluster = cluster, is_judged = is_judged } end))
 end
 
 local function add_doubt(model, basis, summary, evidence)
@@ -46,11 +45,16 @@ end
 ---@param calm Run
 ---@return Model
 function trials.disturb(setup, outline, calm)
-  local made = trials.make(setup, runs.draft(setup, outline), { "silent", "prepared", "deaf", "restart" }, outline.pace, false)
+  setup.pace = outline.pace
+  local cluster = runs.draft(setup, outline)
+  local made = trials.make(setup, cluster, { "silent", "restart" }, false)
+  local reaction = made[1].report.replaced_at or made[1].report.complained_at
+  setup.timer = reaction and reaction - made[1].report.silent_at
+  made = lists.join { made, trials.make(setup, cluster, { "deaf", reaction and "prepared" }, false) }
   for _, run in ipairs(made) do runs.read(run, outline.n) end
   local model = learn.outline(outline.project, lists.join { { calm }, made })
   if not model.proposal then model = learn.outline(outline.project, { calm }) end
-  local deaf, restart = made[3].report, made[4].report
+  local deaf, restart = made[3].report, made[2].report
   model.has_caught_up, model.start_time, model.doubts = deaf.has_caught_up and not deaf.has_skipped, restart.start_time, {}
   note_errors(model, made)
   learn.complete(model)
@@ -59,7 +63,7 @@ end
 
 local function test_signing(setup, model)
   if not lists.find(model.votes, "signing") then return end
-  local made = trials.make(setup, runs.draft(setup, model), { "sign" }, model.pace, false)
+  local made = trials.make(setup, runs.draft(setup, model), { "sign" }, false)
   local report = made[1].report
   note_errors(model, made)
   if report.accepts_wrong then
@@ -73,7 +77,7 @@ local function test_seconds(setup, model)
   local candidates = values.list_seconds(model)
   for _, lines in ipairs(candidates) do
     model.second = lines
-    if trials.make(setup, runs.draft(setup, model), { "second" }, model.pace, false)[1].report.is_accepted then
+    if trials.make(setup, runs.draft(setup, model), { "second" }, false)[1].report.is_accepted then
       model.tested.second = "the second proposal got a vote"
       return
     end
@@ -85,7 +89,7 @@ end
 local function test_rules(setup, model)
   local made, findings
   for _ = 1, ROUNDS_MAX do
-    made = trials.make(setup, runs.draft(setup, model), model.timeout and { "prepared", "deaf" } or { "deaf" }, model.pace, true)
+    made = trials.make(setup, runs.draft(setup, model), { "deaf", setup.timer and "prepared" }, true)
     findings = runs.list_findings(made)
     local weakened = lists.filter(findings, function(finding) return finding.oracle == "justification" and rules.weaken(model, finding) end)
     if #weakened == 0 then break end

@@ -78,12 +78,22 @@ local function is_slot_field(model, field)
   return field == row.view or field == row.sequence or field == row.signer or field == model.typing.field
 end
 
+-- Whether the field is the proposal's parent, or a part of the certificate for it.
+local function is_history(model, field)
+  local row, example = model.proposal, model.slots[#model.slots].proposal
+  return lists.find(model.ancestors, function(ancestor)
+    local root = example.parents[ancestor]
+    local is_own = root == "m" or lists.find(lists.join { { row.value }, { row.sequence } }, function(own) return code.is_within(own, root) end)
+    return code.is_within(field, is_own and ancestor or root)
+  end)
+end
+
 -- The outermost parts of a proposal that differ from slot to slot, apart from its place and its signature.
 local function list_contents(model)
   local row, example, contents = model.proposal, model.slots[#model.slots].proposal, {}
   for _, field in ipairs(fields.list_common(row.calm, 1)) do
     local holds_slot = lists.find(example.fields, function(inner)
-      return code.is_within(inner, field) and (is_slot_field(model, inner) or inner == row.signature)
+      return code.is_within(inner, field) and (is_slot_field(model, inner) or inner == row.signature or is_history(model, inner))
     end)
     local is_inner = lists.find(contents, function(outer) return code.is_within(field, outer) end)
     local varies = example.kinds[field] == "list" and #example.parts[field] > 0 or #lists.distinct(row.calm, fields.reader(field)) > 1
@@ -175,6 +185,7 @@ function values.list_seconds(model)
   local leaves = lists.rank(fields.list_common(row.calm, 1), function(field)
     local kind, count = example.kinds[field], #lists.distinct(row.calm, fields.reader(field))
     if (kind ~= "string" and kind ~= "number") or is_derived[field] or is_slot_field(model, field) or not code.path(field, "m") then return nil end
+    if is_history(model, field) then return nil end
     local weights = { payload = 2, time = 0.5, client = -4, signature = -6, parent = -4, type = -3, sequence = -2, view = -3 }
     return names.weigh(code.leaf(field), weights) + (kind == "string" and 1 or 0) + (count > 2 and 1 or 0)
   end)

@@ -56,7 +56,7 @@ local function classify_change(model, row, silenced)
   open_inner(model, row)
   local old, firsts = read_view(model.proposal, silenced), lists.map(lists.group(sent, "from"), 1)
   local field = lists.best(sent[1].fields, function(field)
-    local step = field ~= row.signer and field ~= model.typing.field and (fields.number(sent[1], field) or -2) - old
+    local step = field ~= row.signer and field ~= model.typing.field and not field:find("^c%.frame") and (fields.number(sent[1], field) or -2) - old
     local is_view = names.suggests(code.leaf(field), "view")
     local is_plausible = step == 1 and (is_view or is_named or #lists.distinct(sent, fields.reader(field)) > 1)
     return (is_plausible or (step == 0 and is_named and is_view)) and 2 * step + (is_view and 3 or 0) - code.depth(field)
@@ -75,6 +75,14 @@ local function classify_change(model, row, silenced)
       return fields.number(message, other) == sequence - (model.has_rounds and 0 or 1)
     end) and names.weigh(code.leaf(other), { sequence = 1 })
   end) or nil
+end
+
+-- Where each slot has a view of its own, replicas tell the next leader so also without faults.
+local function classify_handover(row)
+  local key = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0 and lists.best(row.keys, function(key)
+    return key.is_counter and key.senders > 1 and names.suggests(key.leaf, "view") and -code.depth(key.field)
+  end)
+  if key then row.kind, row.view = "view_change", key.field end
 end
 
 -- Whether the row's messages hold values that were decided, as catch-up does also without faults.
@@ -128,9 +136,12 @@ end
 -- The first timer is the wait for the first view change. While all proposals are withheld, later views show how it grows.
 local function find_timers(model, silenced)
   local report = silenced.run.report
-  local row = lists.best(model.rows, function(row) return row.kind == "view_change" and -select_silent(row.own)[1].time end)
+  local row = lists.best(model.rows, function(row)
+    local first = row.kind == "view_change" and select_silent(row.own)[1]
+    return first and -first.time
+  end)
   local sent = lists.filter(row and select_silent(row.own) or {}, function(message)
-    return message.time > silenced.time and message.from ~= report.leader
+    return message.time > silenced.time + 0.05 and message.from ~= report.leader
   end)
   local reaction = sent[1] and sent[1].time or report.replaced_at
   if not reaction or reaction - silenced.time < 0.05 then return end
@@ -148,6 +159,9 @@ function views.find(model)
     if find_view_field(row) then model.has_view_changed = true end
   end
   local proposal = model.proposal
+  for _, row in ipairs(lists.filter(model.rows, "step")) do -- without faults, a view for each slot counts like a sequence number
+    if row.sequence == row.view and row.value and proposal.sequence ~= proposal.view then row.sequence = nil end
+  end
   model.has_rounds = has_rounds(model)
   model.is_sparse = model.is_sparse or (proposal.view and proposal.view == proposal.sequence)
   model.leader = find_leader(model)
@@ -155,6 +169,7 @@ function views.find(model)
     return message.time >= (message.run.report.silent_at or math.huge) - 0.002
   end)
   for _, row in ipairs(model.rows) do
+    if not row.kind then classify_handover(row) end
     if not row.kind and silenced then classify_change(model, row, silenced) end
     if not row.kind then classify_rest(model, row) end
   end
