@@ -179,9 +179,9 @@ local function examine_group(model, group)
   local last_vote, latency = model.votes[#model.votes].step.delay, model.latency or 0
   local is_late, is_named = delay >= last_vote + latency / 2, names.suggests(words, "decision")
   local is_early = model.latency and delay < model.votes[1].step.delay + latency / 2
-  if is_early or not (is_named or is_late and not is_repeated) then return nil end
+  if is_early or not (model.latency or sequence or value) or not (is_named or is_late and not is_repeated) then return nil end
   local decided = { pattern = pattern, captures = captures, agreed = math.min(#fewest, #model.slots), has_value = value ~= nil }
-  decided.score = (is_late and 4 or 0) + (is_repeated and -5 or 0) + (value and 1.5 or state and 1 or 0) + (sequence and 2 or 0)
+  decided.score = (is_late and 4 or 0) + (is_repeated and -5 or 0) + (value and 2 or state and 1.5 or 0) + (sequence and 2 or 0)
     + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
   write_entries(model, decided, sequence, value, state)
   return decided

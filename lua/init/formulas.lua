@@ -154,6 +154,7 @@ function formulas.visit_joins(message, target, required, visit)
   if #sets > 1 then sets[#sets + 1] = lists.first(leaves, MEMBERS_MAX) end
   for pass = 1, 2 do
     for _, members in ipairs(sets) do
+      host.progress("  looking for the bytes that are hashed or signed")
       for _, order in ipairs((select(pass, list_orders(members)))) do
         local chosen = lists.map(order, function(i) return members[i] end)
         if #chosen > 1 and (not required or lists.set(chosen)[required]) and try_joins(message, chosen, visit) then return end

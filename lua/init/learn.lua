@@ -34,6 +34,7 @@ function learn.outline(project, runs)
   local sides = lists.filter(runs[1].sides, recording.is_between_replicas)
   local model = { n = #project.cluster, project = project, latency = runs[1].latency, is_silent = #sides == 0, rows = {}, tested = {} }
   if model.is_silent then return model end
+  host.progress("  reading the messages")
   model.wire, model.example = frames.find_wire(sides)
   if not model.wire then return model end
   messages.read(model, runs)

@@ -78,7 +78,7 @@ return function(options)
   end
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
   local setup, model, calm = observe(options)
-  if calm.error then host.refuse(calm.error, calm.exit) end
+  if calm.error and not model.proposal then host.refuse(calm.error, calm.is_overdue and EXIT_UNREACHABLE or calm.exit) end
   if not model.proposal and not options.check then idle.explain(model, calm) end
   if not model.proposal and not options.check and idle.is_idle(model) then return EXIT_UNREACHABLE end
   if model.proposal then model = trials.disturb(setup, model, calm) end

@@ -3,6 +3,7 @@ local lists, recording, sections, writer = host.use "lists", host.use "recording
 local runs = {}
 
 local LATENCY = 0.005 -- seconds, of all links: it separates the phases of a slot, and limits the rate
+local LIMITS = { virtual = 150, live = 600 } -- real seconds of one run
 -- An outline lacks views and certificates, so its findings mean nothing and must not end a run.
 local WAIVED = { "agreement", "total-order", "equivocation", "certificate-validity", "certificate-uniqueness", "view-monotonicity",
   "durability", "crashes", "state-digest", "accountability", "bounded-recovery", "replica-progress", "lasso", "performance" }
@@ -75,8 +76,11 @@ function runs.make(setup, orders)
     return { name = order.name, directory = directory, latency = LATENCY, command = write_command(setup, order, directory) }
   end)
   for _, batch in ipairs(setup.is_isolated and { made } or lists.map(made, function(run) return { run } end)) do
-    for i, ending in ipairs(host.run(lists.map(batch, "command"))) do
-      batch[i].exit, batch[i].error = ending.exit, ending.error
+    host.progress("  running the cluster: " .. table.concat(lists.map(batch, "name"), ", "))
+    local limit = LIMITS[setup.world]
+    for i, ending in ipairs(host.run(lists.map(batch, "command"), limit)) do
+      batch[i].exit, batch[i].is_overdue = ending.exit, ending.is_overdue
+      batch[i].error = ending.is_overdue and ("the run was stopped after %d s"):format(limit) or ending.error
       read_outcome(batch[i])
     end
   end

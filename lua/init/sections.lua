@@ -93,6 +93,12 @@ local function describe_unseen(model)
     .. "prepared and not decided. If they hold proposals or votes, name them in `carries` of their rows") or nil
 end
 
+local function describe_slow_path(model)
+  local unplaced = name_rows(model, function(row) return row.is_like_vote and row.kind == "sync" end)
+  return unplaced ~= "" and describe_unknown("the phase of " .. unplaced, "They look like votes or certificates, and came only with faults. "
+    .. "As `sync` they excuse decisions; as vote(PHASE, { … }) they are judged") or nil
+end
+
 local function describe_leader(model)
   local leader = model.leader
   local parameters = (leader.formula or ""):find("sequence") and "view, n, sequence" or "view, n"
@@ -195,8 +201,8 @@ end
 function sections.list(model, folder)
   local parts = { describe_messages, describe_rows, describe_decisions }
   if model.proposal then
-    parts = { describe_messages, describe_rows, describe_value, describe_changes, describe_unseen, describe_leader, describe_decisions,
-      describe_loss, describe_signatures, describe_unverified, describe_second, describe_rules }
+    parts = { describe_messages, describe_rows, describe_value, describe_changes, describe_unseen, describe_slow_path, describe_leader,
+      describe_decisions, describe_loss, describe_signatures, describe_unverified, describe_second, describe_rules }
   end
   return lists.join { lists.map(parts, function(describe) return describe(model, folder) end),
     lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts or {} }

@@ -4,6 +4,7 @@ local names, project, values = host.use "names", host.use "project", host.use "v
 local signatures = {}
 
 local TRIES_MAX, KEYS_TRIED, SAMPLES = 40000, 8, 40 -- verifications in the search for one row; keys in it; messages that must verify
+local COSTS = { secp256k1 = 4, ["P-384"] = 16 }     -- of one verification, where it is slower than the others
 local WRAPS = { "%s", "sha256(%s)", "hex(sha256(%s))" } -- programs may sign a digest in place of the bytes
 
 ---@class Signing
@@ -173,7 +174,7 @@ local function search_signing(search, row)
   local signature, form = read_signature(example, row.signature)
   local attempts, left = list_attempts(search, example, signature), 0
   local function try(attempt, bytes, describe)
-    left = left - (attempt.scheme[1] == "secp256k1" and 4 or 1)
+    left = left - (COSTS[attempt.scheme[1] or ""] or 1)
     if host.verify(attempt.key.handle, attempt.scheme, attempt.apply(bytes), signature) then
       found = lists.find(lists.map(describe(), function(formula)
         return { scheme = attempt.scheme, wrap = attempt.wrap, formula = formula, into = row.signature, form = form }

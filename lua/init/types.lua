@@ -77,6 +77,7 @@ function types.find(messages, model)
   end)
   if #asked < #messages then table.insert(cases, 1, 'if c.is_answer then return c.path .. " answer" end') end
   if #cases == 0 then return { field = field, body = body } end
+  if #cases == 1 and #asked < #messages then return { body = cases[1] .. "\n" .. body } end
   table.insert(cases, #asked < #messages and 2 or 1, "local name = " .. (field or "(function() " .. body .. " end)()"))
   return { body = table.concat(cases, "\n") .. "\nreturn name" }
 end

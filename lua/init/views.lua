@@ -53,6 +53,7 @@ local function classify_change(model, row, silenced)
   local sent = lists.filter(select_silent(row.own), function(message) return message.time >= silenced.time end)
   local is_named = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0
   if #sent == 0 or (not is_named and (#row.calm > 0 or names.weigh(row.name, { routine = 1, transfer = 1 }) > 0)) then return end
+  if (row.is_answer or not is_named) and row.is_like_vote then return end
   open_inner(model, row)
   local old, firsts = read_view(model.proposal, silenced), lists.map(lists.group(sent, "from"), 1)
   local field = lists.best(sent[1].fields, function(field)
@@ -75,6 +76,15 @@ local function classify_change(model, row, silenced)
       return fields.number(message, other) == sequence - (model.has_rounds and 0 or 1)
     end) and names.weigh(code.leaf(other), { sequence = 1 })
   end) or nil
+end
+
+-- Votes of a slow path occur only with faults. They have the fields of the other votes, and carry nothing.
+local function is_like_vote(model, row)
+  local vote = model.votes[1]
+  local is_value = vote.value and lists.set(lists.map(vote.own, fields.reader(vote.value)))
+  return is_value and lists.share(row.own, function(message)
+    return is_value[message.values[vote.value] or false] and #message.fields <= #vote.own[1].fields
+  end) > 0.5
 end
 
 -- Where each slot has a view of its own, replicas tell the next leader so also without faults.
@@ -169,6 +179,7 @@ function views.find(model)
     return message.time >= (message.run.report.silent_at or math.huge) - 0.002
   end)
   for _, row in ipairs(model.rows) do
+    row.is_like_vote = not row.kind and #row.calm == 0 and is_like_vote(model, row)
     if not row.kind then classify_handover(row) end
     if not row.kind and silenced then classify_change(model, row, silenced) end
     if not row.kind then classify_rest(model, row) end

@@ -4,10 +4,12 @@
 #include "command.h"
 #include "proxy/base/shell.h"
 #include "proxy/driver/launch_files.h"
+#include "proxy/init/init.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <jansson.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,7 +64,7 @@ static int write_new_file(const char *path, const struct tc_buf *text, struct tc
 }
 
 /* --intercept needs all replicas on this machine: all in networks of their own, or none. */
-static void print_next_step(const struct tc_found_cluster *cluster, const char *path)
+static void print_next_step(const struct tc_found_cluster *cluster, const char *path, bool has_protocol)
 {
     char word[2 * PATH_MAX] = "";
     size_t connections = 0, apart = 0;
@@ -72,28 +74,56 @@ static void print_next_step(const struct tc_found_cluster *cluster, const char *
         apart += cluster->replicas[i].is_apart;
     }
     printf("written: %s. ", path);
-    if (!cluster->replicas[0].program.protocol[0])
-        printf("Write its protocol and id into it, which are not known. ");
-    if (connections > 0 && cluster->remote_count == 0 && (apart == 0 || apart == cluster->replica_count))
+    if (!has_protocol)
+        printf("Its protocol is not known. Add `start` and `load` to the file, and learn it by experiment:\n"
+               "  turncoat init %s\n",
+               word);
+    else if (connections > 0 && cluster->remote_count == 0 && (apart == 0 || apart == cluster->replica_count))
         printf("To attack the cluster as it is:\n  sudo turncoat run slow-leader --cluster %s --intercept\n", word);
     else
         printf("Which addresses its replicas must dial:\n  turncoat proxy --cluster %s --dry-run\n", word);
 }
 
-static int write_cluster(const struct tc_found_cluster *cluster, const char *path, struct tc_error *err)
+/* Writes the protocol file `name` from the cluster's traffic. 0; more if that tells too little; errors of tc_init_run.
+ */
+static int learn_protocol(const struct tc_arguments *a, const struct tc_found_cluster *cluster, const char *folder,
+                          const char *name, struct tc_error *err)
 {
-    char parent[PATH_MAX], folder[PATH_MAX];
+    json_t *root = json_pack("{s:s s:s s:[]}", "folder", folder, "name", name, "logs");
+    for (size_t i = 0; i < cluster->replica_count; i++) {
+        json_t *log = json_string(cluster->replicas[i].program.log);
+        json_array_append_new(json_object_get(root, "logs"), log ? log : json_string(""));
+    }
+    char *options = root ? json_dumps(root, 0) : NULL;
+    const struct tc_init_request request = {
+        .lua_dir = tc_command_lua_dir(a), .module = "watch", .options = options, .jobs = 1, .running = cluster};
+    const int result = options ? tc_init_run(&request, err) : 1;
+    json_decref(root);
+    free(options);
+    return result;
+}
+
+static int write_cluster(const struct tc_arguments *a, const struct tc_found_cluster *cluster, struct tc_error *err)
+{
+    const char *path = a->values[TC_OPTION_WRITE];
+    char parent[PATH_MAX], folder[PATH_MAX], name[PATH_MAX];
     struct tc_buf text = {0};
     const char *slash = strrchr(path, '/');
     snprintf(parent, sizeof parent, "%.*s", slash ? (int)(slash - path) + 1 : 1, slash ? path : ".");
     if (!realpath(parent, folder))
         return tc_error_set(err, TC_EUSAGE, "%s: %s", parent, strerror(errno));
-    tc_found_describe(cluster, folder, &text);
+    const char *base = slash ? slash + 1 : path;
+    const bool is_known = cluster->replicas[0].program.protocol[0] != '\0';
+    snprintf(name, sizeof name, "%.*s-protocol.lua", (int)strcspn(base, "."), base);
+    const int learning = is_known || access(path, F_OK) == 0 ? 1 : learn_protocol(a, cluster, folder, name, err);
+    if (learning < 0)
+        return learning;
+    tc_found_describe(cluster, folder, learning == 0 ? name : NULL, &text);
     const int result = text.failed ? tc_error_set(err, TC_EMEMORY, "no memory for the cluster file")
                                    : write_new_file(path, &text, err);
     tc_buf_free(&text);
     if (result == 0)
-        print_next_step(cluster, path);
+        print_next_step(cluster, path, is_known || learning == 0);
     return result;
 }
 
@@ -139,7 +169,7 @@ int tc_command_discover(const struct tc_arguments *a, struct tc_error *err)
     if (cluster && a->operand_count)
         tc_found_print_cluster(cluster);
     if (cluster && writes)
-        result = write_cluster(cluster, a->values[TC_OPTION_WRITE], err);
+        result = write_cluster(a, cluster, err);
     tc_found_free(&found);
     return result;
 }

@@ -87,7 +87,8 @@ static void add_missing(struct tc_buf *t, const struct tc_found_cluster *cluster
                    "-- Logs are not known of every replica. Without log = \"FILE\" its executions are not judged.\n");
 }
 
-void tc_found_describe(const struct tc_found_cluster *cluster, const char *folder, struct tc_buf *t)
+void tc_found_describe(const struct tc_found_cluster *cluster, const char *folder, const char *learned,
+                       struct tc_buf *t)
 {
     const struct tc_program *program = &cluster->replicas[0].program;
     tc_buf_add(t, "-- Written by 'turncoat discover'. 'turncoat help api' explains the entries.\n");
@@ -100,9 +101,10 @@ void tc_found_describe(const struct tc_found_cluster *cluster, const char *folde
         tc_buf_lua(t, program->id);
         tc_buf_add(t, ",\n");
     } else {
-        tc_buf_format(t, "  protocol = \"%s\", -- not known: one of 'turncoat list protocols'\n",
-                      tc_protocols[0]->name);
-        tc_buf_add(t, "  -- id    = \"…\",    -- not known: the cluster's name as the replicas sign it\n");
+        tc_buf_add(t, "  protocol = ");
+        tc_buf_lua(t, learned ? learned : "tcp");
+        tc_buf_add(t, learned ? ", -- learned from its traffic, and not tested\n"
+                              : ", -- not known. Give each replica `start`, and 'turncoat init' learns it\n");
     }
     if (program->f)
         tc_buf_format(t, "  f        = %u,\n", program->f);

@@ -57,7 +57,8 @@ void tc_found_print(const struct tc_found *found);
 void tc_found_print_cluster(const struct tc_found_cluster *cluster);
 
 /* Writes the cluster's file, with a comment for each entry that is not known. Paths below `folder` (absolute) are
- * relative to it. */
-void tc_found_describe(const struct tc_found_cluster *cluster, const char *folder, struct tc_buf *text);
+ * relative to it. `learned`: the protocol file for an unknown program; NULL: there is none. */
+void tc_found_describe(const struct tc_found_cluster *cluster, const char *folder, const char *learned,
+                       struct tc_buf *text);
 
 #endif

@@ -20,12 +20,13 @@ static int read_file(lua_State *L)
 {
     struct tc_bytes *buffer = &tc_init_host_of(L)->buffer;
     const size_t size_max = (size_t)luaL_optinteger(L, 2, READ_MAX);
+    const off_t offset = luaL_optinteger(L, 3, 0);
     const int fd = open(luaL_checkstring(L, 1), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     uint8_t piece[16384];
     if (fd < 0)
         return 0;
     for (buffer->len = 0; buffer->len < size_max;) {
-        const ssize_t len = read(fd, piece, sizeof piece);
+        const ssize_t len = pread(fd, piece, sizeof piece, offset + (off_t)buffer->len);
         if (len <= 0 || tc_bytes_append(buffer, (struct tc_slice){piece, (size_t)len}) != 0)
             break;
     }

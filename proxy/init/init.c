@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define MEMORY_MAX ((size_t)2 << 30) /* bytes, of Lua and of decoded messages each */
 #define STEPS_MAX  UINT64_C(40000000000)
@@ -62,8 +63,24 @@ static int compile_text(lua_State *L)
     return luaL_loadbufferx(L, text, len, text, "t") == LUA_OK ? run_chunk(L) : lua_error(L);
 }
 
+static void replace_status(const char *text)
+{
+    if (isatty(STDERR_FILENO))
+        (void)fprintf(stderr, "\r\033[K%s", text);
+}
+
+/* The pool takes the signals, so long computations call this to end after an interrupt. */
+static int show_progress(lua_State *L)
+{
+    if (tc_jobs_is_interrupted(tc_init_host_of(L)->pool))
+        return tc_init_fail(L, &(struct tc_error){TC_EINTERRUPTED, "interrupted; no file was written"});
+    replace_status(luaL_checkstring(L, 1));
+    return 0;
+}
+
 static int print_line(lua_State *L)
 {
+    replace_status("");
     puts(luaL_checkstring(L, 1));
     (void)fflush(stdout);
     return 0;
@@ -88,8 +105,9 @@ static int parse_json(lua_State *L)
 /* The host is at 1, and the globals are at 2. */
 static int call_module(lua_State *L)
 {
-    static const luaL_Reg own[] = {{"use", use_module},      {"compile", compile_text}, {"print", print_line},
-                                   {"refuse", refuse_input}, {"json", parse_json},      {NULL, NULL}};
+    static const luaL_Reg own[] = {
+        {"use", use_module},  {"compile", compile_text},   {"print", print_line}, {"refuse", refuse_input},
+        {"json", parse_json}, {"progress", show_progress}, {NULL, NULL}};
     static const luaL_Reg *const parts[] = {own,          tc_init_files, tc_init_runs, tc_init_streams, tc_init_codecs,
                                             tc_init_keys, NULL};
     struct tc_init_host *host = lua_touserdata(L, 1);
@@ -134,6 +152,7 @@ static int open_host(struct tc_init_host *host, struct tc_error *err)
 
 static void close_host(struct tc_init_host *host)
 {
+    replace_status("");
     (void)tc_jobs_close(host->pool);
     if (host->file)
         host->file->description.codec = NULL; /* the schemas are the host's */

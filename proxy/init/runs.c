@@ -7,8 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define WORDS_MAX    64
-#define RUN_LIMIT_NS UINT64_C(600000000000)
+#define WORDS_MAX 96
 
 static void append_text(lua_State *L, const char *text)
 {
@@ -105,16 +104,17 @@ static int run_commands(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     const lua_Integer count = (lua_Integer)lua_rawlen(L, 1);
     struct tc_jobs_end end;
+    tc_jobs_set_limit(host->pool, (uint64_t)luaL_checkinteger(L, 2) * UINT64_C(1000000000));
     lua_settop(L, 1);
     lua_newtable(L);
-    tc_jobs_set_limit(host->pool, RUN_LIMIT_NS);
     for (lua_Integer next = 1, *job;;) {
         while (next <= count && (job = tc_jobs_take(host->pool, host->request->jobs)))
             start_command(L, job, next++);
         if (!tc_jobs_wait(host->pool, TC_NEVER_NS, &end))
             break;
         lua_newtable(L);
-        tc_init_set_text(L, "error", end.is_overdue ? "the run did not end within 10 minutes" : end.error);
+        tc_init_set_text(L, "error", end.error);
+        set_flag(L, "is_overdue", end.is_overdue);
         lua_pushinteger(L, end.exit_code);
         lua_setfield(L, -2, "exit");
         lua_rawseti(L, 2, *(const lua_Integer *)end.job);

@@ -155,7 +155,7 @@ static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
     struct tc_buf text = {0};
     static struct tc_cluster_spec spec;
     struct tc_error err = {0};
-    tc_found_describe(cluster, "/tmp", &text);
+    tc_found_describe(cluster, "/tmp", NULL, &text);
     assert_non_null(strstr(tc_buf_get(&text), "Keys are not known"));
     const int fd = mkstemps(path, 4);
     assert_int_equal(write(fd, tc_buf_get(&text), text.len), (ssize_t)text.len);
@@ -166,6 +166,7 @@ static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
         fail_msg("%s", err.text);
     assert_int_equal(spec.cluster.n, 4);
     assert_int_equal(spec.cluster.f, 1);
+    assert_string_equal(spec.protocol, "tcp");
     tc_buf_free(&text);
     tc_found_free(&found);
     end_members(members, 5);

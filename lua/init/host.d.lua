@@ -1,0 +1,43 @@
+---@meta
+-- The global `host`, which proxy/init makes for the files of this folder. This file is only read by people and editors.
+
+---@class Host
+---@field directory string a temporary directory, absolute
+---@field library string the directory of turncoat's Lua files
+---@field use fun(name: string): any what a file of this folder returns; each runs once
+---@field compile fun(text: string): any what this source text returns; raises its error
+---@field print fun(line: string)
+---@field progress fun(text: string) shows the text on a terminal until the next line is printed
+---@field refuse fun(text: string, exit_code: integer?) ends the command with this error; the exit code is 64 if not given
+---@field json fun(text: string): table? nil if the text is no JSON object
+---
+---@field read fun(path: string, size_max: integer?, offset: integer?): string? about `size_max` bytes at most, by default 32 MiB
+---@field create fun(folder: string, name: string, text: string): string the path of a new file; ends the command if one exists
+---@field list fun(folder: string): string the names in it, each followed by "\0"
+---@field stat fun(path: string): string?, "file"|"directory"|"other", integer its real path, kind and size; nothing if it is missing
+---
+---@field cluster fun(file: string): Cluster ends the command if the file is wrong
+---@field run fun(commands: string[][], limit_s: integer): { exit: integer, error: string?, is_overdue: boolean }[] runs turncoat
+---@field trace fun(path: string): string?, string? the segments of a run's capture, for recording.read_sides; or nil and the reason
+---@field watch fun(seconds: number): string?, string? the same from the network, of the cluster that 'turncoat discover' found
+---
+---@field codec fun(encoding: "json"|"msgpack"|"proto", schema: integer?) chooses what `decode` and `encode` use
+---@field measure fun(encoding: "json"|"msgpack", bytes: string, at: integer): integer? the bytes of the value that begins there
+---@field schema fun(...: string): Schema?, string? reads .proto files
+---@field type_of fun(value: any): string? the type of a decoded message; nothing for a list or another value
+---@field evaluate fun(f: function, ...: any): string|number|boolean|nil nothing if it fails; what it decodes is freed. Not reentrant
+---
+---@field key fun(text: string, field: string?, password: string?): userdata?, boolean the key in a file's text, and whether it is secret
+---@field key_fields fun(text: string): string the fields that may hold keys, each followed by "\0"
+---@field verify fun(key: userdata, scheme: table, bytes: string, signature: string): boolean? nothing if the key is of another scheme
+
+---@class Cluster
+---@field [integer] { key: string?, key_password: string?, directory: string?, command: string[], environment: string[], mounts: string[] }
+---@field environment string[] turncoat's own, as NAME=value
+---@field notes string[] what was inferred from a Compose file
+---@field secrets string[] values that no output may show
+---@field has_commands boolean
+---@field has_load boolean
+---@field has_timer boolean the file gives `view_timeout`
+---@field has_start_time boolean
+---@field is_isolated boolean

@@ -1,0 +1,41 @@
+-- turncoat discover: learns what it can from a few seconds of a running cluster's traffic and logs. Nothing is sent, so nothing is tested.
+local learn, lists, project, recording = host.use "learn", host.use "lists", host.use "project", host.use "recording"
+local sections, values, writer = host.use "sections", host.use "values", host.use "writer"
+
+local SECONDS, EXIT_NOT_LEARNED = 3, 3
+
+local function record(logs)
+  local sizes = lists.map(logs, function(log) return select(3, host.stat(log)) or 0 end)
+  local segments, why = host.watch(SECONDS)
+  if not segments then return nil, why end
+  local lines = {}
+  for i, log in ipairs(logs) do
+    local is_file = select(2, host.stat(log)) == "file" -- reading a pipe would take its lines from their reader
+    lines[i] = recording.read_lines(is_file and host.read(log, nil, sizes[i]) or "", i - 1, {})
+  end
+  return { name = "calm", sides = recording.read_sides(segments, 0), lines = lists.join(lines), report = {} }
+end
+
+---@param options { folder: string, name: string, logs: string[] } the protocol file to write; the log of each replica, or ""
+---@return integer exit_code 0 if the file was written
+return function(options)
+  local run, why = record(options.logs)
+  local cluster = lists.map(options.logs, function() return { command = {}, environment = {}, mounts = {} } end)
+  cluster.environment, cluster.has_load = {}, true
+  local model = run and learn.outline(project.read(cluster, options.folder), { run })
+  if not model or not model.proposal then
+    writer.print_line("not known", "the protocol: " .. (why or ("no proposals with votes were recognised in %d s of its traffic"):format(SECONDS)))
+    return EXIT_NOT_LEARNED
+  end
+  learn.complete(model)
+  model.second = values.list_seconds(model)[1]
+  local schema = options.name:gsub("%.lua$", ".proto")
+  if model.schema and model.schema.text then
+    model.schema.files, model.schema.text = { host.create(options.folder, schema, model.schema.text) }, nil
+  end
+  local described, keys = sections.list(model, options.folder), select(2, writer.write_cluster({}, model, options.folder))[1]
+  host.create(options.folder, options.name, writer.write_protocol(options.name, described))
+  writer.print_summary(described)
+  if keys.label == "keys" then writer.print_line("keys", "for the cluster file: " .. keys.entries[1]) end
+  return 0
+end

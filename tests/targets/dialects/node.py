@@ -1,0 +1,172 @@
+#!/usr/bin/env python3
+"""The normal case of PBFT in several wire formats, for 'turncoat init' to learn: node.py DIALECT ID. Replica 0 proposes without
+requests. An HMAC with the secret KEYn of the file keys.env stands for each signature."""
+from __future__ import annotations
+
+import base64
+import collections
+import hashlib
+import hmac
+import json
+import os
+import select
+import socket
+import sys
+import time
+from typing import Any
+
+N, QUORUM, PORT, PAUSE_S = 4, 3, 7300, 0.1
+DIALECT, ME = sys.argv[1], int(sys.argv[2])
+KINDS = ["offer", "echo", "ready"]
+NAMES = ["kind", "who", "at", "of", "text", "mac"]  # in protobuf, their places are the numbers of the fields
+with open("keys.env") as file:
+    KEYS = [line.strip().split("=")[1].encode() for line in file]
+
+Message = dict[str, Any]
+
+
+def write_varint(number: int) -> bytes:
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + write_varint(number >> 7)
+
+
+def read_varint(data: bytes) -> tuple[int, bytes]:
+    high, rest = read_varint(data[1:]) if data[0] > 127 else (0, data[1:])
+    return high << 7 | data[0] & 127, rest
+
+
+def pack(value: int | str) -> bytes:
+    return b"\xcd" + value.to_bytes(2, "big") if isinstance(value, int) else bytes([0xd9, len(value)]) + value.encode()
+
+
+def unpack(data: bytes) -> tuple[Any, bytes]:
+    """A small number or a text of msgpack."""
+    if data[0] < 0x80 or data[0] in (0xcc, 0xcd):
+        size = max(0, data[0] - 0xcb)
+        return int.from_bytes(data[1:1 + size] or data[:1], "big"), data[1 + size:]
+    first, size = (2, data[1]) if data[0] == 0xd9 else (1, data[0] & 31)
+    return data[first:first + size].decode(), data[first + size:]
+
+
+def encode(m: Message) -> bytes:
+    if DIALECT == "msgpack":
+        return bytes([0x80 | len(m)]) + b"".join(pack(name) + pack(value) for name, value in m.items())
+    if DIALECT == "protobuf":
+        return b"".join(bytes([number << 3]) + write_varint(m[name]) if isinstance(m[name], int) else
+                        bytes([number << 3 | 2, len(m[name])]) + m[name].encode() for number, name in enumerate(NAMES, 1) if name in m)
+    return json.dumps(m).encode()
+
+
+def decode(data: bytes) -> Message:
+    if DIALECT not in ("msgpack", "protobuf"):
+        return dict(json.loads(data))
+    m: Message = {}
+    data = data[DIALECT == "msgpack":]
+    while data:
+        if DIALECT == "msgpack":
+            name, data = unpack(data)
+            m[name], data = unpack(data)
+        else:
+            tag, (number, data) = data[0], read_varint(data[1:])
+            m[NAMES[(tag >> 3) - 1]], data = (data[:number].decode(), data[number:]) if tag & 7 else (number, data)
+    return m
+
+
+def sign(m: Message) -> str:
+    parts = f"{m['of']}:{m['at']}:{m['kind']}".encode()
+    text = {"msgpack": parts, "values": json.dumps(m, sort_keys=True, separators=(",", ":")).encode()}.get(DIALECT, encode(m))
+    return hmac.new(KEYS[m["who"] - 1], text, "sha256").hexdigest()
+
+
+def write_frame(m: Message) -> bytes:
+    data = encode({**m, "mac": sign(m)})
+    if DIALECT == "envelope":
+        data = encode({"body": base64.b64encode(encode(m)).decode(), "mac": sign(m)})
+    return {"msgpack": bytes([KINDS.index(m["kind"])]) + len(data).to_bytes(2, "little") + data,
+            "protobuf": write_varint(len(data)) + data,
+            "envelope": b"%-10d" % len(data) + data,
+            "words": str(m["kind"]).upper().encode() + b" " + data + b"\r\n",
+            "trailer": str(m["kind"]).encode().ljust(12, b"\0") + encode(m) + bytes.fromhex(sign(m))}.get(DIALECT, data)
+
+
+def read_frame(data: bytes) -> tuple[Message, bytes]:
+    """Frames are small, so they arrive whole."""
+    if DIALECT == "trailer":
+        return {**decode(data[12:-32]), "mac": data[-32:].hex()}, b""
+    if DIALECT == "protobuf":
+        size, data = read_varint(data)
+    elif DIALECT == "msgpack":
+        size, data = int.from_bytes(data[1:3], "little"), data[3:]
+    else:
+        data = data[data.index(b"{"):]
+        size = data.index(b"}") + 1
+    m, rest = decode(data[:size]), data[size + 2 * (DIALECT == "words"):]
+    return {**decode(base64.b64decode(m["body"])), "mac": m["mac"]} if "body" in m else m, rest
+
+
+class Replica:
+    def __init__(self) -> None:
+        self.links: dict[int, socket.socket] = {}
+        self.offers: dict[int, Message] = {}
+        self.votes: dict[tuple[str, int, str], set[int]] = collections.defaultdict(set)
+        self.done = 0
+        self.propose_at = time.monotonic() + 1 if ME == 0 else None
+
+    def say(self, kind: str, at: int, of: str, **rest: str) -> None:
+        m = {"kind": kind, "who": ME + 1, "at": at, "of": of, **rest}
+        for peer in set(range(N)) - {ME}:
+            try:
+                if peer not in self.links:
+                    self.links[peer] = socket.create_connection(("127.0.0.1", PORT + peer))
+                    self.links[peer].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                self.links[peer].sendall(write_frame(m))
+                if DIALECT == "trailer":
+                    self.links.pop(peer).close()
+            except OSError:
+                self.links.pop(peer, None)
+        self.receive(m)
+
+    def propose(self) -> None:
+        self.propose_at, text = None, f"pay {self.done + 1}"
+        self.say("offer", self.done + 1, hashlib.sha256(text.encode()).hexdigest(), text=text)
+
+    def receive(self, m: Message) -> None:
+        at = m["at"]
+        self.votes[m["kind"], at, m["of"]].add(m["who"])
+        if m["kind"] == "offer" and m["who"] == 1 and at not in self.offers and m["of"] == hashlib.sha256(m["text"].encode()).hexdigest():
+            self.offers[at] = m
+            print(f"got {m['text']} for {at}", flush=True)
+            self.say("echo", at, m["of"])
+        of = self.offers.get(at, {}).get("of", "")
+        if len(self.votes["echo", at, of]) >= QUORUM and ME + 1 not in self.votes["ready", at, of]:
+            self.say("ready", at, of)
+        if len(self.votes["ready", at, of]) >= QUORUM and at == self.done + 1:
+            self.done = at
+            shown = self.offers[at]["text"] if DIALECT == "words" else of[:10]
+            print(f"[{ME}] stored #{at} with {os.environ.get('API_TOKEN', 'no token')} ({shown})", flush=True)
+            self.propose_at = time.monotonic() + PAUSE_S if ME == 0 else None
+
+
+def main() -> None:
+    replica, sockets = Replica(), [socket.create_server(("127.0.0.1", PORT + ME))]
+    while True:
+        for ready in select.select(sockets, [], [], replica.propose_at and max(0, replica.propose_at - time.monotonic()))[0]:
+            if ready is sockets[0]:
+                sockets.append(ready.accept()[0])
+                continue
+            try:
+                data = ready.recv(1 << 16)
+            except OSError:
+                data = b""
+            if not data:
+                sockets.remove(ready)
+                ready.close()
+            while data:
+                m, data = read_frame(data)
+                if m.pop("mac") == sign(m) or os.environ.get("UNCHECKED"):
+                    replica.receive(m)
+        if replica.propose_at and time.monotonic() >= replica.propose_at:
+            replica.propose()
+
+
+if __name__ == "__main__":
+    main()
