@@ -2,18 +2,19 @@
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local carries = {}
 
-local DEPTH_MAX, SAMPLES = 3, 60
+local DEPTH_MAX, SAMPLES = 4, 60
 local TERMS = { "view", "sequence", "value", "signer" }
 
 ---@class Carried
 ---@field path string as a key of `carries`
 ---@field row Row the row that reads it: one of the protocol, or a new one without a key
 
--- The part of a row's messages that says something: all of it, or the member of a oneof.
-local function find_root(row)
-  local example, main = row.own[1], row.sequence or row.view or row.value
-  local member = example and main and main:match("%f[%w_.]m%.[%w_]+")
-  return member and example.kinds[member] == "object" and member or "m"
+-- The message and its objects around the fields that say something. Any of them may stand for it inside another message.
+local function list_roots(row)
+  local example, main = row.own[1], (row.view or row.sequence or row.value or ""):match("%f[%w_.]m%.[%w_.]+") or "m"
+  return lists.join { { "m" }, lists.filter(example.fields, function(field)
+    return example.kinds[field] == "object" and field ~= main and code.is_within(main, field)
+  end) }
 end
 
 local function describe_shape(object, model)
@@ -28,11 +29,15 @@ local function recognise(model, objects, carrier)
   local encoded = lists.set(lists.map(objects, function(object) return object.c.bytes end))
   local key, candidates = model.typing.field and objects[1].values[model.typing.field], {}
   for _, row in ipairs(model.rows) do
-    for _, root in ipairs((row.step or row.kind == "propose" or row.kind == "view_change") and { "m", find_root(row) } or {}) do
+    for _, root in ipairs((row.step or row.kind == "propose" or row.kind == "view_change") and list_roots(row) or {}) do
       local part = row.own[1].parts[root]
       local is_sent = lists.find(row.own, function(message) return encoded[root == "m" and message.c.bytes or message.values[root] or ""] end)
       local is_alike = part and host.type_of(part) and describe_shape(part, model) == describe_shape(objects[1].m, model)
       local expected = carrier.phase or (carrier.kind == "sync" and model.votes[#model.votes] or model.votes[1]).phase
+      local is_typed = lists.find(row.own[1].fields, function(field) -- it repeats its type
+        return row.own[1].parents[field] == root and row.own[1].values[field] == row.name
+      end)
+      if is_typed then is_alike = objects[1].values[carries.rebase(is_typed, root) or ""] == row.name end
       if (key == row.key and root == "m") or (not key and (is_sent or is_alike)) then
         candidates[#candidates + 1] = { row = row, root = root, score = (is_sent and 2 or 0) + (row.phase == expected and 1 or 0) }
       end
@@ -112,7 +117,11 @@ local function describe_container(model, objects, carrier, depth)
   local is_change = carrier.kind == "view_change" or carrier.kind == "new_view"
   if not votes and not (is_change and #row.carries == 0 and not model.votes[1].step.is_collected) then return row end
   match_slot(model, row, objects)
-  local is_proved = votes and lists.all(objects, function(object) return #(object.parts[code.member("m", votes.path:sub(1, -3))] or "") > 0 end)
+  local has_proposal = lists.find(row.carries, function(item) return item.row.kind == "propose" end)
+  local needed = 2 * ((model.n - 1) // 3) + (has_proposal and 0 or 1)
+  local is_proved = votes and lists.all(objects, function(object)
+    return #(object.parts[code.member("m", votes.path:sub(1, -3))] or "") >= needed
+  end)
   if is_proved then
     row.kind, row.phase = "certificate", votes.row.phase
   elseif row.value and row.view and (row.sequence or model.has_rounds) then
@@ -121,16 +130,20 @@ local function describe_container(model, objects, carrier, depth)
   return row
 end
 
-function search(model, list, carrier, depth)
+-- `body` is the field of the carrier that these objects are, as long as they are its own statement.
+function search(model, list, carrier, depth, body)
   local found = {}
   for _, objects in ipairs(depth <= DEPTH_MAX and list_parts(model, lists.sample(list, SAMPLES)) or {}) do
-    local is_own_body = depth == 1 and code.is_within(find_root(carrier), "m." .. objects.key)
+    local field = body and body .. "." .. objects.key
+    local is_own_body = field and lists.set(list_roots(carrier))[field]
     local known = not is_own_body and recognise(model, objects, carrier)
     if known and known.row ~= carrier then
-      found[#found + 1] = { path = objects.key, row = known.root == "m" and not model.layer and known.row or rebase(known.row, known.root) }
+      local is_whole = known.root == "m" and not model.layer
+      found[#found + 1] = { path = objects.key, row = is_whole and known.row or rebase(known.row, known.root) }
+      if not is_whole and known.row.kind == "view_change" then found[#found].row.carries = search(model, objects, known.row, depth + 1, known.root) end
       if known.root == "m" then known.row.embedded = lists.join { known.row.embedded or {}, objects } end
     else
-      local row = is_own_body and { carries = search(model, objects, carrier, depth + 1) } or describe_container(model, objects, carrier, depth)
+      local row = is_own_body and { carries = search(model, objects, carrier, depth, field) } or describe_container(model, objects, carrier, depth)
       if row.kind then found[#found + 1] = { path = objects.key, row = row } end
       for _, item in ipairs(row.kind and {} or row.carries) do
         found[#found + 1] = { path = objects.key .. "." .. item.path, row = item.row }
@@ -193,7 +206,7 @@ function carries.find(model)
   -- View changes come last: their copies in other messages show which of their parts may be stripped.
   for _, kind in ipairs { "propose", "certificate", "new_view", "sync", "view_change" } do
     for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind and not row.carries end)) do
-      row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1)
+      row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
       if kind == "sync" then place_transfer(model, row) end
       if kind == "certificate" and #row.carries == 0 then row.signers = find_signers(model, row.calm[#row.calm], "m") end
     end

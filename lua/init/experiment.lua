@@ -22,7 +22,7 @@ end
 
 -- An outline has no row for view changes yet.
 local function is_complaint(c, m)
-  local is_new = m.decoded and not is_described[m.type] and not c:is_answer(m)
+  local is_new = not is_described[m.type] and not c:is_answer(m)
   return is_replica(c, m.from) and is_replica(c, m.to) and (m.kind == "view_change" or is_new)
 end
 
@@ -229,6 +229,7 @@ return attack "experiment" {
     rule = nil
     report.has_begun = latest ~= nil
     if latest then experiments[a.name](c, latest.from) end
+    report.ended_at = c.now
     c:finish()
   end,
 

@@ -70,7 +70,7 @@ end
 ---@param target string? the field that holds the result, which cannot be a part of the bytes
 ---@return Formula[]
 function formulas.list_simple(model, message, target)
-  local texts = { target and not code.is_within(target, "m") and "c.bytes" or nil }
+  local texts = {}
   for _, field in ipairs(message.fields) do
     if message.kinds[field] == "string" and field ~= target then
       local _, form = fields.decode_text(message.values[field])

@@ -112,7 +112,7 @@ local function list_framings(example, has_answers)
   list[#list + 1] = by_delimiter("\r\n")
   list[#list + 1] = by_delimiter("\n")
   local between = length and example:match("^[^{[]+", length + 1)
-  if between and #between <= LEAD_MAX then list[#list + 1] = by_delimiter(between:sub(-4)) end
+  if between and #between <= LEAD_MAX and not between:find("^%s*$") then list[#list + 1] = by_delimiter(between:sub(-4)) end
   -- A sender that waits for an answer does not end its message by closing the connection.
   return lists.join { list, has_answers and {} or { BY_CONNECTION }, { by_values("json"), by_values("msgpack"), BY_CONNECTION } }
 end

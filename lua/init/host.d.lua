@@ -35,7 +35,8 @@
 ---@field [integer] { key: string?, key_password: string?, directory: string?, command: string[], environment: string[], mounts: string[] }
 ---@field environment string[] turncoat's own, as NAME=value
 ---@field notes string[] what was inferred from a Compose file
----@field secrets string[] values that no output may show
+---@field fallback string? says that this machine's programs stand in for an image
+---@field secrets string[] variables of a Compose file, as NAME=value, which no output may show
 ---@field has_commands boolean
 ---@field has_load boolean
 ---@field has_timer boolean the file gives `view_timeout`

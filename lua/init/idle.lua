@@ -1,8 +1,9 @@
 -- Explains a cluster in which no slot was seen: the likely cause, and the last output of its nodes.
-local lists, recording, writer = host.use "lists", host.use "recording", host.use "writer"
+local lists, names, recording, writer = host.use "lists", host.use "names", host.use "recording", host.use "writer"
 local idle = {}
 
 local LINES, LINE_MAX = 4, 200
+local WAITING = { routine = 1, request = 1, view_change = 1, new_view = 1, transfer = 1 } -- types that a stuck cluster goes on sending
 
 local function find_cause(model, calm)
   local crash = lists.find(calm.exits, function(exit) return exit.status ~= 0 and not exit.asked end)
@@ -13,6 +14,8 @@ local function find_cause(model, calm)
     return "no client sends requests. Add one: a service of the Compose file, `load` in the cluster file, or --load COMMAND"
   elseif model.is_silent then
     return "the replicas sent each other nothing on the ports of their addresses. Check these, and the peers that they are configured with"
+  elseif not idle.is_idle(model) then
+    return "the replicas only send heartbeats, or messages that turncoat cannot read or tell apart"
   elseif not is_asked then
     return "no request of the client reached the replicas' addresses. Check where it sends them"
   end
@@ -34,14 +37,15 @@ end
 ---@return boolean
 function idle.is_idle(model)
   if not model.wire then return model.is_silent end
-  return not lists.find(model.rows, "main") and (model.typing ~= nil or model.message_count < 10 * model.n)
+  local busy = lists.filter(model.rows, function(row) return #row.calm >= 3 * model.n and names.weigh(row.name, WAITING) == 0 end)
+  return #busy < 2 and (model.typing ~= nil or model.message_count < 10 * model.n)
 end
 
 ---@param model Model
 ---@param calm Run
 function idle.explain(model, calm)
   local _, by_node = lists.group(calm.lines, "node")
-  local secrets = model.project.cluster.secrets
+  local secrets = lists.map(model.project.cluster.secrets, function(variable) return variable:match("=(......+)") end)
   writer.print_line("no decisions", ("no proposals with votes were seen in %.0f s"):format((calm.result.duration_ns or 0) / 1e9))
   writer.print_line("likely cause", find_cause(model, calm))
   for _, claim in ipairs(calm.result.claims or {}) do

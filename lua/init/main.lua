@@ -44,7 +44,7 @@ local function observe(options)
     if not first then
       writer.print_line("cluster", ("%d replicas%s, from %s"):format(#cluster, cluster.has_load and " and a client" or "",
         files and table.concat(files, ", ") or "--start"))
-      for _, note in ipairs(lists.join { cluster.notes, { options.note } }) do writer.print_line("note", note) end
+      for _, note in ipairs(lists.join { cluster.notes, { cluster.fallback }, { options.note } }) do writer.print_line("note", note) end
     end
     setup.is_isolated = cluster.is_isolated
     local model, calm = trials.observe(setup, project.read(cluster, folder))
@@ -79,8 +79,10 @@ return function(options)
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
   local setup, model, calm = observe(options)
   if calm.error and not model.proposal then host.refuse(calm.error, calm.is_overdue and EXIT_UNREACHABLE or calm.exit) end
-  if not model.proposal and not options.check then idle.explain(model, calm) end
-  if not model.proposal and not options.check and idle.is_idle(model) then return EXIT_UNREACHABLE end
+  if not model.proposal and not options.check and (idle.is_idle(model) or not model.typing) then
+    idle.explain(model, calm)
+    if idle.is_idle(model) then return EXIT_UNREACHABLE end
+  end
   if model.proposal then model = trials.disturb(setup, model, calm) end
   if options.check then return check(setup, model) end
   if model.proposal then trials.test(setup, model) end

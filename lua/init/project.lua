@@ -70,7 +70,7 @@ end
 ---@param folder string of the project
 ---@return Project
 function project.read(cluster, folder)
-  local roots, variables = { folder }, { cluster.environment }
+  local roots, variables = { folder }, { cluster.environment, cluster.secrets }
   for _, replica in ipairs(cluster) do
     roots = lists.join { roots, { replica.directory }, replica.mounts }
     variables[#variables + 1] = replica.environment

@@ -69,13 +69,14 @@ local function list_signed(row)
   return lists.filter(row.all, function(message) return message.from and not message.is_relayed and (row.kind ~= "request") end)
 end
 
--- The field that looks most like the message's own signature: no two senders have the same value in it.
-local function find_field(row)
+-- The field that looks most like the message's own signature: no two senders have the same value in it. `usual` is that of votes.
+local function find_field(row, usual)
   local sent = lists.sample(list_signed(row), 200)
   return lists.best(fields.list_common(sent, 0.9), function(field)
     local example = lists.find(sent, fields.reader(field)) or sent[1]
     local bytes, form = read_signature(example, field)
-    local is_named = names.suggests(code.leaf(field), "signature") or names.suggests(code.leaf(example.parents[field] or ""), "signature")
+    local is_named = field == usual or names.suggests(code.leaf(field), "signature")
+      or names.suggests(code.leaf(example.parents[field] or ""), "signature")
     local is_shaped = #bytes >= 32 and #list_schemes(bytes) > 0 and (form ~= "bytes" or not utf8.len(bytes))
     local is_carried = field:find("%[1%]%.") or lists.find(row.carries or {}, function(item) return code.is_within(field, "m." .. item.path) end)
     if field == row.value or is_carried or (example.parts[field] and not is_shaped) or #bytes < 16 then return nil end
@@ -218,7 +219,7 @@ end
 ---@param model Model
 function signatures.find(model)
   local rows = lists.filter(lists.distinct(lists.join { model.votes, { model.proposal }, model.rows }), function(row)
-    row.signature = find_field(row)
+    row.signature = find_field(row, model.votes[1].signature)
     return row.signature
   end)
   local search = { model = model, keys = #rows > 0 and project.list_keys(model.project) or {}, known = {} }

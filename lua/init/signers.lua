@@ -26,8 +26,12 @@ local function complete(model, called, field)
   return #lists.distinct(lists.keys(called), function(id) return called[id] end) == model.n and called or nil
 end
 
-local function score_field(field)
-  return names.weigh(code.leaf(field), { signer = 2, view = -4 }) - code.depth(field) / 4 - (code.is_within(field, "c.frame") and 1 or 0)
+-- A field beside the slot stays with the statement when another message carries it.
+local function score_field(row, field)
+  local parents = row.own[1].parents
+  local is_beside = parents[field] == parents[row.sequence or row.value or ""]
+  return (is_beside and 0.5 or 0)
+    + names.weigh(code.leaf(field), { signer = 2, view = -4 }) - code.depth(field) / 4 - (code.is_within(field, "c.frame") and 1 or 0)
 end
 
 ---Sets `called` of the model, by replica, and `signer` of the rows.
@@ -39,7 +43,7 @@ function signers.find(model)
       local called = map_senders(row.own, field)
       local ids = called and lists.keys(called)
       if called and complete(model, called, field) then
-        candidates[#candidates + 1] = { called = called, field = field, score = #ids + score_field(field) - #tostring(called[0]) / 16 }
+        candidates[#candidates + 1] = { called = called, field = field, score = #ids + score_field(row, field) - #tostring(called[0]) / 16 }
       end
     end
   end
@@ -52,7 +56,7 @@ function signers.find(model)
       local is_evident = is_alike or names.suggests(code.leaf(field), "signer") or #lists.distinct(row.own, "from") > 2
       local share = lists.share(row.own, function(message) return (message.values[field] or 0) == model.called[message.from] end)
       local is_own = code.depth(field) <= code.depth(best.field) + (is_alike and 0 or 1) and not names.suggests(code.leaf(field), "view")
-      return is_evident and is_own and share >= 0.8 and score_field(field) + (is_alike and 1 or 0)
+      return is_evident and is_own and share >= 0.8 and score_field(row, field) + (is_alike and 1 or 0)
     end)
   end
 end

@@ -2,6 +2,7 @@
 local learn, lists, rules, runs, values = host.use "learn", host.use "lists", host.use "rules", host.use "runs", host.use "values"
 local trials = {}
 
+local PIECES_ENOUGH = 3000 -- of traffic, from which a longer run would show nothing new
 local CALM_SECONDS, SLOTS_ENOUGH, ROUNDS_MAX = { 4, 24, 120 }, 12, 3
 
 ---Runs the cluster without faults, longer each time, until enough slots were seen.
@@ -15,7 +16,7 @@ function trials.observe(setup, project)
     calm = runs.read(runs.make(setup, { { name = "calm", cluster = cluster, seconds = seconds } })[1], #project.cluster)
     model = learn.outline(project, { calm })
     local pieces = #lists.join(lists.map(calm.sides, "pieces"))
-    if calm.error or pieces > 10000 or (model.slots and #model.slots >= SLOTS_ENOUGH) then break end
+    if calm.error or pieces > PIECES_ENOUGH or (model.slots and #model.slots >= SLOTS_ENOUGH) then break end
   end
   return model, calm
 end

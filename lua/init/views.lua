@@ -154,7 +154,7 @@ local function find_timers(model, silenced)
     return message.time > silenced.time + 0.05 and message.from ~= report.leader
   end)
   local reaction = sent[1] and sent[1].time or report.replaced_at
-  if not reaction or reaction - silenced.time < 0.05 then return end
+  if not reaction or reaction - silenced.time < 0.05 or reaction >= (report.ended_at or math.huge) then return end
   model.timeout = reaction - silenced.time
   local starved = lists.filter(sent, function(message) return report.starved_at and message.time > report.starved_at end)
   local changes, waits = lists.group(starved, function(message) return read_view(row, message) end), {}

@@ -3,6 +3,7 @@
 #include "host.h"
 
 #include "proxy/cluster/open.h"
+#include "proxy/images/images.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -59,10 +60,12 @@ static int read_cluster(lua_State *L)
     struct tc_cluster_spec *spec = &host->scenario->cluster;
     struct tc_error err = {0};
     memset(spec, 0, sizeof *spec);
-    if (tc_cluster_open(host->request->lua_dir, luaL_checkstring(L, 1), false, spec, &err) != 0)
+    if (tc_cluster_open(host->request->lua_dir, luaL_checkstring(L, 1), false, spec, &err) != 0 ||
+        tc_images_resolve(spec, &err) != 0)
         return tc_init_fail(L, &err);
     lua_newtable(L);
     set_open_row(L, "notes", spec->base_notes);
+    tc_init_set_text(L, "fallback", tc_images_note(spec));
     set_open_row(L, "secrets", spec->base_secrets);
     set_flag(L, "has_start_time", spec->start_time_ns > 0);
     set_flag(L, "has_commands", spec->commands);

@@ -1,0 +1,161 @@
+-- The cases of tests/unit/test_init.c. Each makes up a run of four replicas, and checks the protocol file that is learned from it.
+local code, learn, lists, project = host.use "code", host.use "learn", host.use "lists", host.use "project"
+local runs, values = host.use "runs", host.use "values"
+
+local SLOTS, LATENCY = 8, 0.005
+local USUAL = {
+  frame = function(payload) return payload .. "\n" end,
+  wrap = function(kind, members) return ('{"type":"%s",%s}'):format(kind, members) end,
+  digest = function(_, request) return hex(sha256(request)) end,
+  log = function(sequence, digest) return ("12:00:%02d INFO done %d %s"):format(sequence + 20, sequence, digest) end,
+  extra = function() return "" end,
+  phases = { "echo", "ready" },
+}
+
+-- `how` replaces entries of USUAL.
+local function make_run(how)
+  setmetatable(how, { __index = USUAL })
+  local run, links, previous = { name = "calm", sides = {}, lines = {}, latency = LATENCY, report = {} }, {}, ("0"):rep(64)
+  local function broadcast(from, time, kind, members)
+    for to = 0, 3 do
+      local side = not how.closes and links[4 * from + to] or { from = from, to = to, is_dialler = true, is_http = false, pieces = {} }
+      if not side.bytes and to ~= from then run.sides[#run.sides + 1] = side end
+      side.bytes = (side.bytes or how.preamble or "") .. how.frame(how.wrap(kind, members), kind)
+      side.size, side.pieces[#side.pieces + 1], links[4 * from + to] = #side.bytes, { last = #side.bytes, time = time }, side
+    end
+  end
+  for sequence = 1, SLOTS do
+    local request = ('{"op":"pay-%d","id":%d}'):format(sequence, sequence)
+    local digest, time = how.digest(sequence, request), sequence / 10
+    local slot = ('"view":0,"seq":%d,"d":"%s"'):format(sequence, digest)
+    broadcast(0, time, "offer", slot .. ',"request":' .. request .. how.extra(previous))
+    for node = 0, 3 do
+      for i, phase in ipairs(how.phases) do broadcast(node, time + i * LATENCY, phase, ('%s,"by":"n%d"'):format(slot, node + 1)) end
+      table.insert(run.lines, { node = node, time = time + LATENCY, text = ("accepted %d %s"):format(sequence, digest) })
+      table.insert(run.lines, { node = node, time = time + 3 * LATENCY, text = how.log(sequence, digest, request) })
+    end
+    previous = digest
+  end
+  return run
+end
+
+-- The protocol file for a run.
+local function describe(run)
+  local replica = { command = {}, environment = { "TOKEN=opensesame" }, mounts = {} }
+  local model = learn.outline(project.read({ replica, replica, replica, replica, environment = {} }, host.directory .. "/none"), { run })
+  if model.proposal then
+    learn.complete(model)
+    model.second = values.list_seconds(model)[1]
+  end
+  local cluster = runs.draft({ base = function() return { "n = 4", 'address = function(id) return "a:" .. id + 1 end' } end }, model)
+  return host.read((cluster:gsub("cluster.lua$", "protocol.lua"))), cluster
+end
+
+local function expect(how, ...)
+  local text, cluster = describe(make_run(how))
+  host.compile("return function() " .. text .. " end")
+  for _, part in ipairs { ... } do assert(text:find(part, 1, true), ("expected %s in %s"):format(part, text:gsub("%s*%-%- [^\n]*", ""))) end
+  return text, cluster
+end
+
+local VOTE = 'vote("commit", { view = "view", sequence = "seq", value = "d", signer = "by" })'
+local cases = {}
+
+function cases.frames()
+  local function packed(format) return function(payload) return format:pack(payload) end end
+  expect({}, 'frame = delimited "\\n"', VOTE, 'return "n" .. id + 1', "proposal_votes = false")
+  expect({ frame = packed ">s4" }, "length { bytes = 4 }", VOTE)
+  expect({ frame = packed ">s8" }, "length { bytes = 8 }", VOTE)
+  expect({ frame = packed "<s4" }, 'length { bytes = 4, order = "little" }', VOTE)
+  expect({ frame = packed "<s2", preamble = "abcd" }, 'length { bytes = 2, order = "little", preamble = 4 }', VOTE)
+  expect({ frame = function(payload) return (">I4"):pack(#payload + 4) .. payload end }, "length { bytes = 4, adds = -4 }", VOTE)
+  expect({ frame = function(payload) return payload .. "<END>" end }, 'delimited("END>"', "frame:sub(1, -6)", VOTE)
+  expect({ frame = function(payload) return payload .. "\0" end }, 'delimited "\\000"', VOTE)
+  expect({ frame = function(payload) return payload end }, "values {}", VOTE)
+  expect({ frame = function(payload) return payload end, closes = true }, "connection {}", VOTE)
+  expect({ frame = function(payload) return "\22\3\1" .. sha256(payload) end }, "Not known: how messages are framed", "TLS")
+end
+
+function cases.types()
+  expect({ wrap = function(kind, members) return ('{"%s":{%s}}'):format(kind, members) end }, "for name in pairs(m)", 'value = "ready.d"')
+  expect({ wrap = function(kind, members)
+    return (kind == "offer" and '{"type":"%s",%s}' or '{"type":"vote","x":"%s",%s}'):format(kind, members)
+  end }, '["vote ready"] = ' .. VOTE)
+  expect({ wrap = function(_, members) return "{" .. members .. "}" end, closes = true,
+    frame = function(payload, kind) return ("c12"):pack(kind) .. payload end }, 'head = "kind: [u8; 12]"', "ready = " .. VOTE)
+end
+
+function cases.digests()
+  expect({}, "m.d = hex(sha256(encode(m.request)))", "Guess: it was not sent")
+  expect({ digest = function(sequence) return base64(hash("md5", ('{"id": %d, "op": "pay-%d"}'):format(sequence, sequence))) end },
+    'm.d = base64(hash("md5", encode(m.request, { sorted = true, spaces = true })))')
+  expect({ digest = function(sequence) return "0x" .. hex(hash("keccak-256", sequence .. "|pay-" .. sequence)) end },
+    'm.d = "0x" .. hex(hash("keccak-256", joined(m, "|", {')
+  expect({ digest = function(sequence) return hex(sha256("salt" .. sequence)) end }, "m.request = other.request", "m.d = other.d")
+end
+
+function cases.log_lines()
+  expect({}, 'log("done (%d+) (%x+)"', "sequence = tonumber(sequence), value = from_hex(value)")
+  expect({ log = function(sequence, digest) return ("block %s at %d"):format(digest:sub(1, 8), sequence - 1) end },
+    "sequence = tonumber(sequence) + 1, value = prefix(from_hex(value))")
+  expect({ log = function(sequence, _, request) return ("ran %d: %s"):format(sequence, request) end }, "value = sha256(value)")
+  expect({ log = function(sequence) return "executed slot " .. sequence end }, "return { sequence = tonumber(sequence) }")
+  expect({ log = function(sequence) return "executed pay-" .. sequence end }, "sequence = c.state.count, state = state", "Guess: the line")
+  expect({ log = function() return "" end }, "Not known: the log line of a decision") -- "accepted" comes before the votes
+  local text = expect({ log = function(sequence, digest) return ("done %d by opensesame %s"):format(sequence, digest) end }, "decided = log")
+  assert(not text:find("opensesame"), "a secret of the environment is in the file")
+end
+
+function cases.no_votes()
+  expect({ phases = { "heartbeat" } }, "Not known: which messages are proposals and votes")
+end
+
+function cases.chain()
+  local function write_proof(previous) return (',"up":"%s","qc":{"of":"%s","ids":["n1","n2","n4"]}'):format(previous, previous) end
+  local _, cluster = expect({ phases = { "echo" }, extra = write_proof }, 'parent = "up"', 'qc = certificate("prepare"', 'signers = "ids[]"',
+    "rules = hotstuff {}")
+  host.cluster(cluster)
+end
+
+function cases.hostile_names()
+  local name = [[\"]]  .. "]]" .. [[ error(1) --\n%1\\]]
+  local text = expect({ phases = { "end", name }, wrap = function(kind, members)
+    return USUAL.wrap(kind, (members:gsub('"seq"', function() return '"' .. name .. '"' end)))
+  end, log = function(sequence) return '") error(1) --\r%b[ done ' .. sequence end }, '["end"] = vote("prepare"', "decided = log")
+  assert(host.compile((text:gsub("\n  rules = [^\n]*", ""))).says['"]] error(1) --\n%1\\'].made == "vote")
+end
+
+-- Whatever replicas send and print, the inference ends, and writes a file that compiles.
+function cases.damaged_input()
+  local pieces = { "null", "[]", "{}", "-1", "1.5", '""', "[[1],{}]", "true", '"%"', "99999999999999999999", '{"1":[null]}', '"{}"' }
+  for seed = 1, 60 do
+    local count = 0
+    local function draw(bound, key) return (">I4"):unpack(sha256(seed .. " " .. key)) % bound + 1 end
+    local function damage(text)
+      count = count + 1
+      return (text:gsub('("%w+":)([^,{}]+)', function(member, _)
+        local key = seed % 2 == 0 and member .. count or member .. text:sub(1, 12) -- single messages, or all of a type
+        return draw(seed % 2 == 0 and 12 or 5, key) == 1 and member .. pieces[draw(#pieces, key .. "!")] or nil
+      end))
+    end
+    expect { wrap = function(...) return damage(USUAL.wrap(...)) end, digest = function(_, request) return hex(sha256(request)):sub(1, 6) end,
+      log = function(...) return USUAL.log(...):gsub(" ", ("%% ([\0\255"):sub(1, 1 + draw(6, "log"))) .. "" end }
+  end
+end
+
+function cases.source_text()
+  local function by_replica(...) return code.by_replica({ [0] = ..., select(2, ...) }, 3) end
+  assert(by_replica("k/n1/n1.pem", "k/n2/n2.pem", "k/n3/n3.pem") == '"k/n" .. id + 1 .. "/n" .. id + 1 .. ".pem"')
+  assert(by_replica("v0/9", "v0/10", "v0/11") == '"v0/" .. id + 9')
+  assert(by_replica("a", "b", "c") == nil and by_replica(1, 2, 4) == nil and by_replica(5, 6, 7) == "id + 5")
+  assert(project.relate("/p/turncoat", "/p/keys/0") == "../keys/0" and project.relate("/p/t", "/q") == "/q")
+  assert(lists.all({ "\0001", "\255\"\\", "é\n" }, function(text) return host.compile("return " .. code.quote(text)) == text end))
+  host.codec("json")
+  assert(joined(decode('{"a":1,"b":{"c":["x"]}}'), "|", { "a", "z.y", "b.c[1]", "b", "" }) == '1||x|{"c":["x"]}|')
+  assert(joined(decode('{"a":1}'), "", { "a" }, ">I2") == "\0\1")
+end
+
+return function(options)
+  cases[options.name]()
+  return 0
+end
