@@ -205,7 +205,7 @@ end
 function carries.find(model)
   -- View changes come last: their copies in other messages show which of their parts may be stripped.
   for _, kind in ipairs { "propose", "certificate", "new_view", "sync", "view_change" } do
-    for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind and not row.carries end)) do
+    for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind end)) do
       row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
       if kind == "sync" then place_transfer(model, row) end
       if kind == "certificate" and #row.carries == 0 then row.signers = find_signers(model, row.calm[#row.calm], "m") end

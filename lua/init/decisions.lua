@@ -25,13 +25,13 @@ local function list_forms(model)
     { show = function(slot) return base64(read_bytes(slot)) end, read = "from_base64(value)" },
   }
   if model.digest then
-    forms[5] = { show = function(slot) return code.evaluate(model.digest.source, slot.proposal) end, read = model.digest.hashing:format("value") }
+    forms[5] = { show = function(slot) return tostring(code.evaluate(model.digest.source, slot.proposal)) end, read = model.digest.hashing:format("value") }
   end
   return forms
 end
 
 local function mark_value(text, form, slot)
-  local shown = form.show(slot) or ""
+  local shown = form.show(slot)
   local first, last = text:find(form.is_hex and shown:sub(1, 6) or shown, 1, true)
   if not first or #shown < 3 then return nil end
   local mark, following = { name = "value", first = first, last = last, read = form.read }, text:sub(last + 1, last + 1)
@@ -82,7 +82,7 @@ local function find_value(model, group, forms)
       local mark = mark_value(example.text, form, slot)
       local items = mark and select(2, match_group(group, { mark }))
       if items then
-        local _, by_text = lists.group(model.slots, function(other) return (form.show(other) or ""):sub(1, mark.size) end)
+        local _, by_text = lists.group(model.slots, function(other) return form.show(other):sub(1, mark.size) end)
         mark.slot, mark.delay = slot, measure_delay(items, function(item) return (by_text[item.value] or {})[1] end)
         if mark.delay then return mark end
       end
@@ -138,7 +138,7 @@ end
 local function find_content(model, group, sequence)
   local texts = lists.filter(model.proposal.keys, function(key) return key.kind == "string" and key.field ~= model.proposal.sequence end)
   local mark = find_value(model, group, lists.map(texts, function(key)
-    return { show = function(slot) return slot.proposal.values[key.field] end }
+    return { show = function(slot) return tostring(slot.proposal.values[key.field]) end }
   end))
   if mark then mark.name = "state" end
   return mark and match_group(group, { mark, sequence }) and mark or nil

@@ -22,9 +22,19 @@ local learn = {}
 ---@field digest Digest?
 ---@field decided Decided?
 ---@field signing Signing?
+---@field doubts Section[] what failed, and possible bugs
+---@field seconds string[][] candidates
 ---@field second string[]?
 ---@field rules Rules?
 ---@field tested table<string, string> what an experiment on the program has shown, by entry
+
+-- A step that others can do without. If it fails, the file says so, and has what the others found.
+local function attempt(model, subject, step, ...)
+  local is_done, result = pcall(step, model, ...)
+  host.progress("  reading the messages") -- raises an interrupt again
+  if is_done then return result end
+  table.insert(model.doubts, { basis = "not known", summary = subject, evidence = "turncoat failed here, which is its own bug: " .. result })
+end
 
 ---What the experiments with faults need: messages, the normal case and decisions.
 ---@param project Project
@@ -32,7 +42,8 @@ local learn = {}
 ---@return Model
 function learn.outline(project, runs)
   local sides = lists.filter(runs[1].sides, recording.is_between_replicas)
-  local model = { n = #project.cluster, project = project, latency = runs[1].latency, is_silent = #sides == 0, rows = {}, tested = {} }
+  local model = { n = #project.cluster, project = project, latency = runs[1].latency, is_silent = #sides == 0, rows = {}, tested = {},
+    doubts = {} }
   if model.is_silent then return model end
   host.progress("  reading the messages")
   model.wire, model.example = frames.find_wire(sides)
@@ -40,18 +51,19 @@ function learn.outline(project, runs)
   messages.read(model, runs)
   slots.find(model)
   if not model.proposal then return model end
-  signers.find(model)
+  attempt(model, "the signers", signers.find)
   views.find(model)
-  values.find(model)
-  decisions.find(model, runs[1].lines)
+  attempt(model, "the digest", values.find)
+  attempt(model, "the log", decisions.find, runs[1].lines)
   return model
 end
 
----Adds what is carried, signatures and rules.
+---Adds what is carried, signatures, the candidates for a second proposal, and rules.
 ---@param model Model with a proposal
 function learn.complete(model)
-  carries.find(model)
-  signatures.find(model)
+  attempt(model, "what messages carry", carries.find)
+  attempt(model, "the signatures", signatures.find)
+  model.seconds = attempt(model, "second proposals", values.list_seconds) or {}
   model.rules = rules.choose(model)
 end
 

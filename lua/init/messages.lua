@@ -148,7 +148,7 @@ local function make_rows(model, list)
   return lists.map(lists.first(groups, ROWS_MAX), function(group)
     local own = lists.filter(group, function(message) return recording.is_between_replicas(message) and not message.is_relayed end)
     return { key = group.key, name = name_row(model, group.key, group[1]), all = group, own = own, calm = lists.filter(own, is_calm),
-      message = group[1].inner_type, is_answer = group[1].is_answer }
+      carries = {}, message = group[1].inner_type, is_answer = group[1].is_answer }
   end)
 end
 

@@ -205,7 +205,7 @@ function sections.list(model, folder)
       describe_decisions, describe_loss, describe_signatures, describe_unverified, describe_second, describe_rules }
   end
   return lists.join { lists.map(parts, function(describe) return describe(model, folder) end),
-    lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts or {} }
+    lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts }
 end
 
 return sections

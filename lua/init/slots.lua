@@ -140,6 +140,7 @@ local function fill_proposal(model)
     return { proposal = match.proposal, sequence = fields.number(match.proposal, proposal.sequence),
       value = value and match.group[1].values[value.key.field], votes = match.group }
   end)
+  model.slots = lists.best(lists.group(model.slots, function(slot) return type(slot.value) end), function(same) return #same end)
   model.ancestors = lists.filter(model.slots[#model.slots].proposal.fields, function(field)
     local count = 0
     for i = 2, #model.slots do
@@ -147,7 +148,7 @@ local function fill_proposal(model)
     end
     return count >= MOST * (#model.slots - 1)
   end)
-  model.pace = (model.slots[#model.slots].proposal.time - model.slots[1].proposal.time) / (#model.slots - 1)
+  model.pace = (model.slots[#model.slots].proposal.time - model.slots[1].proposal.time) / math.max(#model.slots - 1, 1)
 end
 
 ---@class Slot

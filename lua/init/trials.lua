@@ -1,5 +1,5 @@
 -- Learns a model from experiments, and tests its guesses on the program.
-local learn, lists, rules, runs, values = host.use "learn", host.use "lists", host.use "rules", host.use "runs", host.use "values"
+local learn, lists, rules, runs = host.use "learn", host.use "lists", host.use "rules", host.use "runs"
 local trials = {}
 
 local PIECES_ENOUGH = 3000 -- of traffic, from which a longer run would show nothing new
@@ -56,7 +56,7 @@ function trials.disturb(setup, outline, calm)
   local model = learn.outline(outline.project, lists.join { { calm }, made })
   if not model.proposal then model = learn.outline(outline.project, { calm }) end
   local deaf, restart = made[3].report, made[2].report
-  model.has_caught_up, model.start_time, model.doubts = deaf.has_caught_up and not deaf.has_skipped, restart.start_time, {}
+  model.has_caught_up, model.start_time = deaf.has_caught_up and not deaf.has_skipped, restart.start_time
   note_errors(model, made)
   learn.complete(model)
   return model
@@ -75,15 +75,14 @@ local function test_signing(setup, model)
 end
 
 local function test_seconds(setup, model)
-  local candidates = values.list_seconds(model)
-  for _, lines in ipairs(candidates) do
+  for _, lines in ipairs(model.seconds) do
     model.second = lines
     if trials.make(setup, runs.draft(setup, model), { "second" }, false)[1].report.is_accepted then
       model.tested.second = "the second proposal got a vote"
       return
     end
   end
-  model.second, model.refused_second = nil, candidates[1]
+  model.second, model.refused_second = nil, model.seconds[1]
 end
 
 -- Judges runs without lies by the whole description, until no rule is left to weaken.

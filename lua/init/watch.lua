@@ -1,6 +1,6 @@
 -- turncoat discover: learns what it can from a few seconds of a running cluster's traffic and logs. Nothing is sent, so nothing is tested.
 local learn, lists, project, recording = host.use "learn", host.use "lists", host.use "project", host.use "recording"
-local sections, values, writer = host.use "sections", host.use "values", host.use "writer"
+local sections, writer = host.use "sections", host.use "writer"
 
 local SECONDS, EXIT_NOT_LEARNED = 3, 3
 
@@ -28,7 +28,7 @@ return function(options)
     return EXIT_NOT_LEARNED
   end
   learn.complete(model)
-  model.second = values.list_seconds(model)[1]
+  model.second = model.seconds[1]
   local schema = options.name:gsub("%.lua$", ".proto")
   if model.schema and model.schema.text then
     model.schema.files, model.schema.text = { host.create(options.folder, schema, model.schema.text) }, nil

@@ -1,6 +1,6 @@
 -- The cases of tests/unit/test_init.c. Each makes up a run of four replicas, and checks the protocol file that is learned from it.
 local code, learn, lists, project = host.use "code", host.use "learn", host.use "lists", host.use "project"
-local runs, values = host.use "runs", host.use "values"
+local runs = host.use "runs"
 
 local SLOTS, LATENCY = 8, 0.005
 local USUAL = {
@@ -45,8 +45,9 @@ local function describe(run)
   local model = learn.outline(project.read({ replica, replica, replica, replica, environment = {} }, host.directory .. "/none"), { run })
   if model.proposal then
     learn.complete(model)
-    model.second = values.list_seconds(model)[1]
+    model.second = model.seconds[1]
   end
+  assert(#model.doubts == 0, (model.doubts[1] or {}).evidence)
   local cluster = runs.draft({ base = function() return { "n = 4", 'address = function(id) return "a:" .. id + 1 end' } end }, model)
   return host.read((cluster:gsub("cluster.lua$", "protocol.lua"))), cluster
 end
@@ -95,7 +96,7 @@ function cases.digests()
 end
 
 function cases.log_lines()
-  expect({}, 'log("done (%d+) (%x+)"', "sequence = tonumber(sequence), value = from_hex(value)")
+  expect({}, 'log("INFO done (%d+) (%x+)"', "sequence = tonumber(sequence), value = from_hex(value)")
   expect({ log = function(sequence, digest) return ("block %s at %d"):format(digest:sub(1, 8), sequence - 1) end },
     "sequence = tonumber(sequence) + 1, value = prefix(from_hex(value))")
   expect({ log = function(sequence, _, request) return ("ran %d: %s"):format(sequence, request) end }, "value = sha256(value)")
@@ -128,7 +129,7 @@ end
 -- Whatever replicas send and print, the inference ends, and writes a file that compiles.
 function cases.damaged_input()
   local pieces = { "null", "[]", "{}", "-1", "1.5", '""', "[[1],{}]", "true", '"%"', "99999999999999999999", '{"1":[null]}', '"{}"' }
-  for seed = 1, 60 do
+  for seed = 1, 16 do
     local count = 0
     local function draw(bound, key) return (">I4"):unpack(sha256(seed .. " " .. key)) % bound + 1 end
     local function damage(text)

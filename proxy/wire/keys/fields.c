@@ -166,7 +166,9 @@ struct listing {
 
 static bool names_secret(const char *path)
 {
-    const size_t len = strlen(path);
+    size_t len = strlen(path);
+    while (len > 0 && strchr("0123456789_-.[]sS", path[len - 1])) /* KEY_1, keys[0] */
+        len--;
     return strcasestr(path, "secret") || strcasestr(path, "hmac") || strcasestr(path, "psk") ||
            (len >= 3 && strcasestr(path + len - 3, "key"));
 }
