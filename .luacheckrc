@@ -13,3 +13,5 @@ read_globals = {    -- of protocol files (reference/README.md)
 }
 files["lua/protocol_prelude.lua"] = { ignore = { "121" } } -- it defines some of them
 files["tests/zoo/without-row.lua"] = { ignore = { "113", "211" } } -- a part of a file: the rest defines and uses its names
+files["lua/init"] = { read_globals = { "host" } }
+files["tests/init"] = { read_globals = { "host" } }

@@ -31,7 +31,9 @@ local function recognise(model, objects, carrier)
   for _, row in ipairs(model.rows) do
     for _, root in ipairs((row.step or row.kind == "propose" or row.kind == "view_change") and list_roots(row) or {}) do
       local part = row.own[1].parts[root]
-      local is_sent = lists.find(row.own, function(message) return encoded[root == "m" and message.c.bytes or message.values[root] or ""] end)
+      local is_sent = lists.find(row.own, function(message)
+        return encoded[root == "m" and message.c.bytes or message.values[root] or ""]
+      end)
       local is_alike = part and host.type_of(part) and describe_shape(part, model) == describe_shape(objects[1].m, model)
       local expected = carrier.phase or (carrier.kind == "sync" and model.votes[#model.votes] or model.votes[1]).phase
       local is_typed = lists.find(row.own[1].fields, function(field) -- it repeats its type
@@ -80,7 +82,9 @@ local function match_slot(model, row, objects)
   for _, term in ipairs(row.value and { "sequence", "view" } or {}) do
     row[term] = proposal[term] and voted[term] and find_field(term, function(object, field)
       local number = code.depth(field) == code.depth(row.value) and fields.number(object, field)
-      return lists.find(by_value[object.values[row.value] or false] or {}, function(vote) return fields.number(vote, voted[term]) == number end)
+      return lists.find(by_value[object.values[row.value] or false] or {}, function(vote)
+        return fields.number(vote, voted[term]) == number
+      end)
     end)
   end
 end
@@ -140,10 +144,13 @@ function search(model, list, carrier, depth, body)
     if known and known.row ~= carrier then
       local is_whole = known.root == "m" and not model.layer
       found[#found + 1] = { path = objects.key, row = is_whole and known.row or rebase(known.row, known.root) }
-      if not is_whole and known.row.kind == "view_change" then found[#found].row.carries = search(model, objects, known.row, depth + 1, known.root) end
+      if not is_whole and known.row.kind == "view_change" then
+        found[#found].row.carries = search(model, objects, known.row, depth + 1, known.root)
+      end
       if known.root == "m" then known.row.embedded = lists.join { known.row.embedded or {}, objects } end
     else
-      local row = is_own_body and { carries = search(model, objects, carrier, depth, field) } or describe_container(model, objects, carrier, depth)
+      local row = is_own_body and { carries = search(model, objects, carrier, depth, field) }
+        or describe_container(model, objects, carrier, depth)
       if row.kind then found[#found + 1] = { path = objects.key, row = row } end
       for _, item in ipairs(row.kind and {} or row.carries) do
         found[#found + 1] = { path = objects.key .. "." .. item.path, row = item.row }
@@ -178,7 +185,9 @@ local function find_signers(model, example, root)
     local list, rest = field:match("^([^[]*)%[1%]([%w_.]*)$")
     if not list or not code.is_within(list, root) or not example.parts[list] then return false end
     local signers = {}
-    for i = 1, math.min(#example.parts[list], model.n) do signers[i] = code.evaluate(("%s[%d]%s"):format(list, i, rest), example) or false end
+    for i = 1, math.min(#example.parts[list], model.n) do
+      signers[i] = code.evaluate(("%s[%d]%s"):format(list, i, rest), example) or false
+    end
     return #lists.distinct(signers) >= model.n - (model.n - 1) // 3 and lists.all(signers, function(name) return is_called[name] end)
   end)
   return field and (code.path(field, root):gsub("%[1%]", "[]"))
@@ -194,7 +203,8 @@ local function find_chain(model)
     if is_own or root == "m" then row.parent = row.parent or field end
     if path and #row.carries == 0 and #model.votes == 1 then
       local value = carries.rebase(field, root)
-      row.carries[1] = { path = path, row = { kind = "certificate", phase = "prepare", value = value, signers = find_signers(model, example, root) } }
+      row.carries[1] = { path = path,
+        row = { kind = "certificate", phase = "prepare", value = value, signers = find_signers(model, example, root) } }
     end
   end
   model.is_chain = #model.votes == 1 and lists.find(row.carries, function(item) return item.row.kind == "certificate" end) ~= nil

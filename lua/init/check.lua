@@ -67,7 +67,8 @@ local function check_gaps(report, model, say)
     local has_carried = lists.find(lists.keys(report.carried), function(pair) return pair:match("%S+") == row.kind end)
     local is_known = report.kinds[row.kind] or (row.is_transfer and report.kinds.sync)
     if LABELS[row.kind] and (not is_known or (#row.carries > 0 and not has_carried and not row.is_transfer)) then
-      say("missing", LABELS[row.kind], ("%s %s. This row fits the runs:"):format(row.name, is_known and "carries statements" or "has no row"))
+      say("missing", LABELS[row.kind],
+        ("%s %s. This row fits the runs:"):format(row.name, is_known and "carries statements" or "has no row"))
       host.print((("\n" .. rows.write_one(model, row)):gsub("\n", "\n" .. (" "):rep(18)):sub(2)))
     end
   end
@@ -102,6 +103,7 @@ return function(setup, model)
   elseif exit == 0 then
     say("missing", "experiments", "too few proposals came for them")
   end
-  host.print(({ [0] = "  The description fits.", "  The description and the program disagree.", [3] = "  The description is incomplete." })[exit])
+  host.print(({ [0] = "  The description fits.", "  The description and the program disagree.",
+    [3] = "  The description is incomplete." })[exit])
   return exit
 end

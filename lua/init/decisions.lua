@@ -25,7 +25,8 @@ local function list_forms(model)
     { show = function(slot) return base64(read_bytes(slot)) end, read = "from_base64(value)" },
   }
   if model.digest then
-    forms[5] = { show = function(slot) return tostring(code.evaluate(model.digest.source, slot.proposal)) end, read = model.digest.hashing:format("value") }
+    forms[5] = { show = function(slot) return tostring(code.evaluate(model.digest.source, slot.proposal)) end,
+      read = model.digest.hashing:format("value") }
   end
   return forms
 end
@@ -76,7 +77,9 @@ end
 
 local function find_value(model, group, forms)
   local example = group.example
-  local recent = lists.rank(model.slots, function(slot) return slot.proposal.time <= (example.time or math.huge) + SLACK and slot.proposal.time end)
+  local recent = lists.rank(model.slots, function(slot)
+    return slot.proposal.time <= (example.time or math.huge) + SLACK and slot.proposal.time
+  end)
   for _, slot in ipairs(lists.first(recent, example.time and RECENT_SLOTS or #recent)) do
     for _, form in ipairs(forms) do
       local mark = mark_value(example.text, form, slot)
@@ -97,7 +100,8 @@ local function is_content(model, slot, text, mark, label)
     if value and tostring(value) == text:sub(mark.first, mark.last) then
       return label:lower() == code.leaf(field):lower() or names.weigh(label, { request = 1, time = 1, client = 1 }) > 0
     end
-    local first = type(value) == "string" and #value > mark.last - mark.first and text:find(value, math.max(1, mark.last + 1 - #value), true)
+    local first = type(value) == "string" and #value > mark.last - mark.first
+      and text:find(value, math.max(1, mark.last + 1 - #value), true)
     return first and first <= mark.first
   end)
 end
@@ -126,7 +130,8 @@ end
 -- A further digest that all replicas print alike for a sequence number.
 local function find_state(group, sequence, value)
   for _, word in ipairs(patterns.split(group.example.text)) do
-    local mark = #word.text >= 12 and word.text:find("^%x*[a-f]%x*$") and { name = "state", first = word.first, last = word.last, capture = "(%x+)" }
+    local mark = #word.text >= 12 and word.text:find("^%x*[a-f]%x*$")
+      and { name = "state", first = word.first, last = word.last, capture = "(%x+)" }
     local items = mark and select(2, match_group(group, { mark, sequence, value }))
     local slots = lists.group(items or {}, "sequence")
     local agree = lists.all(slots, function(same) return #lists.distinct(same, "state") == 1 end)
@@ -172,10 +177,13 @@ local function examine_group(model, group)
   local sequence = find_sequence(model, group, value)
   local delay = (value or sequence or {}).delay or measure_counted(model, group)
   local is_repeated = #group > 1.3 * model.n * #model.slots
-  local state = sequence and find_state(group, sequence, value) or not value and not is_repeated and find_content(model, group, sequence) or nil
+  local state = sequence and find_state(group, sequence, value) or not value and not is_repeated and find_content(model, group, sequence)
+    or nil
   local pattern, _, captures = match_group(group, lists.join { { sequence }, { state }, { value } })
   if not delay or not pattern then return nil end
-  local words, fewest = table.concat(lists.keys(group.is_constant), "x"), lists.best(lists.group(group, "node"), function(own) return -#own end)
+  local words, fewest = table.concat(lists.keys(group.is_constant), "x"), lists.best(lists.group(group, "node"), function(own)
+    return -#own
+  end)
   local last_vote, latency = model.votes[#model.votes].step.delay, model.latency or 0
   local is_late, is_named = delay >= last_vote + latency / 2, names.suggests(words, "decision")
   local is_early = model.latency and delay < model.votes[1].step.delay + latency / 2

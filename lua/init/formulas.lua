@@ -150,7 +150,9 @@ function formulas.visit_joins(message, target, required, visit)
   local sets = lists.map(list_objects(message), function(object)
     return code.is_within(object, "m") and lists.first(list_children(message, object, target), MEMBERS_MAX) or nil
   end)
-  local leaves = lists.filter(message.fields, function(field) return not message.parts[field] and field ~= target and code.path(field, "m") end)
+  local leaves = lists.filter(message.fields, function(field)
+    return not message.parts[field] and field ~= target and code.path(field, "m")
+  end)
   if #sets > 1 then sets[#sets + 1] = lists.first(leaves, MEMBERS_MAX) end
   for pass = 1, 2 do
     for _, members in ipairs(sets) do

@@ -33,7 +33,8 @@ local function attempt(model, subject, step, ...)
   local is_done, result = pcall(step, model, ...)
   host.progress("  reading the messages") -- raises an interrupt again
   if is_done then return result end
-  table.insert(model.doubts, { basis = "not known", summary = subject, evidence = "turncoat failed here, which is its own bug: " .. result })
+  table.insert(model.doubts,
+    { basis = "not known", summary = subject, evidence = "turncoat failed here, which is its own bug: " .. result })
 end
 
 ---What the experiments with faults need: messages, the normal case and decisions.

@@ -46,7 +46,7 @@ local function observe(options)
         files and table.concat(files, ", ") or "--start"))
       for _, note in ipairs(lists.join { cluster.notes, { cluster.fallback }, { options.note } }) do writer.print_line("note", note) end
     end
-    setup.is_isolated = cluster.is_isolated
+    setup.is_isolated, setup.has_keys = cluster.is_isolated, cluster[1].key ~= nil
     local model, calm = trials.observe(setup, project.read(cluster, folder))
     if model.proposal then return setup, model, calm end
     first = first or { setup, model, calm }
@@ -58,7 +58,8 @@ local function write_files(options, setup, model)
   local folder = host.stat(options.out) or make_absolute(options.out)
   local described = sections.list(model, folder)
   local cluster, measured = writer.write_cluster(lists.join { setup.base(folder), { 'protocol = "protocol.lua"' } }, model, folder)
-  local suite = options.suite:gsub('(world%s*= )"virtual",[^\n]*', setup.world ~= "virtual" and "%1" .. code.quote(setup.world) .. "," or "%0")
+  local suite = options.suite:gsub('(world%s*= )"virtual",[^\n]*',
+    setup.world ~= "virtual" and "%1" .. code.quote(setup.world) .. "," or "%0")
   local texts = { cluster, writer.write_protocol("protocol.lua", described), suite, model.schema and model.schema.text }
   for i, text in ipairs(texts) do host.create(options.out, FILES[i], text) end
   writer.print_summary(lists.join { described, measured })
@@ -74,7 +75,8 @@ end
 return function(options)
   local present = not options.check and lists.find(FILES, function(name) return host.stat(options.out .. "/" .. name) end)
   if present then
-    host.refuse(("%s/%s exists, and is not overwritten. Test it with --check, or name another directory with --out"):format(options.out, present))
+    host.refuse(("%s/%s exists, and is not overwritten. Test it with --check, or name another directory with --out")
+      :format(options.out, present))
   end
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
   local setup, model, calm = observe(options)

@@ -132,7 +132,9 @@ end
 -- A protobuf type that the head chooses, and that the usual messages do not have, is a row of its own.
 local function find_typing(model, calm)
   local chooser = not model.layer and model.message_by and model.message_by:match("^frame%.(.*)")
-  local usual = chooser and lists.find(lists.group(calm, fields.reader("c.frame." .. chooser)), function(same) return #same > 0.9 * #calm end)
+  local usual = chooser and lists.find(lists.group(calm, fields.reader("c.frame." .. chooser)), function(same)
+    return #same > 0.9 * #calm
+  end)
   local typing = types.find(usual or calm, model)
   if not typing or not usual or #lists.keys(model.message_types) == 1 then return typing end
   local case = ('if c.frame.%s ~= %s then return "%s " .. c.frame.%s end\n'):format(chooser, code.quote(usual.key), chooser, chooser)

@@ -82,7 +82,8 @@ function patterns.write(text, marks, is_constant, key)
   if #words == 0 then return {} end
   local telling = lists.find(words, function(word) return word.text == key end) or words[1]
   local meaning = lists.best(words, function(word) return names.suggests(word.text, "decision") and 1 end) or telling
-  local label = marks[1] and (lists.best(words, function(word) return word.first < marks[1].first and word.first end) or marks[1]) or meaning
+  local label = marks[1] and (lists.best(words, function(word) return word.first < marks[1].first and word.first end) or marks[1])
+    or meaning
   local last = math.max(telling.last, meaning.last, marks[1] and marks[#marks].last or words[math.min(#words, 4)].last)
   local results = {}
   for _, span in ipairs { { meaning.first, last }, { words[1].first, last }, { words[1].first, math.max(last, words[#words].last) } } do

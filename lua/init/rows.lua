@@ -36,7 +36,9 @@ end
 local function write_own_signing(model, row)
   local common, signing = rows.find_common_signing(model), (row.base or row).signing
   if signing and signing == common and not row.base then return nil end
-  local has_field = common and (not row.all or lists.find(row.all, function(message) return message.values[common.into] end))
+  local has_field = common and (not row.all or row.kind == "sync" or lists.find(row.all, function(message)
+    return message.values[common.into]
+  end))
   return signing and rows.write_signing(model, signing, row.root) or has_field and "false" or nil
 end
 

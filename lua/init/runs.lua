@@ -15,6 +15,7 @@ local count = 0
 ---@field world string
 ---@field pace number? seconds from one proposal to the next
 ---@field timer number? seconds until the replicas react to a silent leader; nil: they do not
+---@field has_keys boolean? its own file names them
 ---@field is_isolated boolean? two runs at a time do not disturb each other
 
 ---Writes the files of a model into a new folder, and returns the cluster file.
@@ -27,8 +28,9 @@ function runs.draft(setup, model, entries)
   local folder = host.directory .. "/draft-" .. count
   if model then host.create(folder, "protocol.lua", writer.write_protocol("protocol.lua", sections.list(model, folder))) end
   if model and model.schema and model.schema.text then host.create(folder, "messages.proto", model.schema.text) end
-  local base = lists.join { setup.base(folder), entries or { model and 'protocol = "protocol.lua"' or 'protocol = "tcp"' },
-    { "links = { latency = " .. LATENCY .. " }" } }
+  entries = entries or { model and 'protocol = "protocol.lua"' or 'protocol = "tcp"',
+    setup.has_keys and not (model and model.signing) and "key = false" or nil } -- only `sign` says how a secret of HMAC is read
+  local base = lists.join { setup.base(folder), entries, { "links = { latency = " .. LATENCY .. " }" } }
   return host.create(folder, "cluster.lua", (writer.write_cluster(base, model, folder)))
 end
 
@@ -39,12 +41,14 @@ end
 ---@field is_judged boolean? the description is complete, so findings count
 
 local function write_command(setup, order, directory)
-  local attack = order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or { "--attack", host.library .. "/init/experiment.lua",
-    "--arg", "name=" .. order.name, "--arg", ("pace=%.3f"):format(setup.pace or 1), "--arg", ("timer=%.3f"):format(setup.timer or 0.5),
-    "--during", "600s" }
-  local waived = lists.map(not order.is_judged and WAIVED or {}, function(name) return { "--waive", name } end)
-  return lists.join { { "run", "correct", "--cluster", order.cluster, "--world", setup.world, "--seed", tostring(count), "--run-dir", directory,
-    "--lua-dir", host.library, "--no-report", "--quiet", "--before", "0.1s", "--after", "0.1s", "--max-wait", "0s" }, attack, lists.join(waived) }
+  local experiment = { "--attack", host.library .. "/init/experiment.lua", "--during", "600s", "--arg", "name=" .. order.name,
+    "--arg", ("pace=%.3f"):format(setup.pace or 1), "--arg", ("timer=%.3f"):format(setup.timer or 0.5) }
+  return lists.join {
+    { "run", "correct", "--cluster", order.cluster, "--world", setup.world, "--seed", tostring(count), "--run-dir", directory },
+    { "--lua-dir", host.library, "--no-report", "--quiet", "--before", "0.1s", "--after", "0.1s", "--max-wait", "0s" },
+    order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or experiment,
+    not order.is_judged and { "--waive", table.concat(WAIVED, ",") } or {},
+  }
 end
 
 ---@class Run: Recording

@@ -58,7 +58,8 @@ local function describe_rows(model)
   local called, entries = model.called, { rows.write(model) }
   local formula = called and code.by_replica(called, model.n)
   if called and formula ~= "id" then
-    table.insert(entries, 1, formula and write_function("node", "id", "return " .. formula) or "node = " .. code.list { called[0], table.unpack(called) })
+    table.insert(entries, 1, formula and write_function("node", "id", "return " .. formula)
+      or "node = " .. code.list { called[0], table.unpack(called) })
   end
   entries[#entries + 1] = model.has_rounds and "rounds = true" or nil
   entries[#entries + 1] = model.is_sparse and "sparse = true" or nil
@@ -71,9 +72,12 @@ end
 
 local function describe_changes(model)
   local changes = name_rows(model, function(row) return row.kind == "view_change" or row.kind == "new_view" end)
-  if changes ~= "" then return { basis = "seen", label = "view change", summary = changes, evidence = "they followed the leader's silence" } end
+  if changes ~= "" then
+    return { basis = "seen", label = "view change", summary = changes, evidence = "they followed the leader's silence" }
+  end
   if model.has_view_changed then return nil end
-  return describe_unknown("how views change", (model.proposal.view and "No view change was seen, so `view` above rests on the field's name. "
+  return describe_unknown("how views change",
+    (model.proposal.view and "No view change was seen, so `view` above rests on the field's name. "
     or "No view change was seen. ") .. 'If there is one, its row view_change { view = "FIELD" } in `says` lets probes ask about it')
 end
 
@@ -83,19 +87,23 @@ local function describe_unseen(model)
   for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == "view_change" or row.kind == "new_view" end)) do
     local last = row.own[#row.own]
     local members = lists.filter(last.fields, function(field) return last.kinds[field] == "list" and last.parents[field] == "m" end)
-    for name in (last.c.bytes:match("^{(.*)}") or ""):gsub("%b{}", ""):gmatch('"([%w_]+)":%s*null') do members[#members + 1] = "m." .. name end
+    for name in (last.c.bytes:match("^{(.*)}") or ""):gsub("%b{}", ""):gmatch('"([%w_]+)":%s*null') do
+      members[#members + 1] = "m." .. name
+    end
     for _, field in ipairs(members) do
       local is_seen = lists.find(row.own, function(message) return message.values[field] or message.kinds[field .. "[1]"] end)
       unseen[#unseen + 1] = not is_seen and row.name .. field:sub(2) or nil
     end
   end
-  return #unseen > 0 and describe_unknown("what these hold: " .. table.concat(unseen, ", "), "They were always empty, also while a slot was "
+  return #unseen > 0 and describe_unknown("what these hold: " .. table.concat(unseen, ", "),
+    "They were always empty, also while a slot was "
     .. "prepared and not decided. If they hold proposals or votes, name them in `carries` of their rows") or nil
 end
 
 local function describe_slow_path(model)
   local unplaced = name_rows(model, function(row) return row.is_like_vote and row.kind == "sync" end)
-  return unplaced ~= "" and describe_unknown("the phase of " .. unplaced, "They look like votes or certificates, and came only with faults. "
+  return unplaced ~= "" and describe_unknown("the phase of " .. unplaced,
+    "They look like votes or certificates, and came only with faults. "
     .. "As `sync` they excuse decisions; as vote(PHASE, { … }) they are judged") or nil
 end
 
@@ -132,7 +140,8 @@ local function describe_loss(model)
       evidence = "a replica that had lost messages caught up", entries = { 'loss = "retransmitted"' } }
   end
   if model.has_caught_up == nil then
-    return describe_unknown("what becomes of lost messages", "With this entry, a replica that stays behind is a finding", 'loss = "retransmitted"')
+    return describe_unknown("what becomes of lost messages", "With this entry, a replica that stays behind is a finding",
+      'loss = "retransmitted"')
   end
   return { basis = "guess", label = "catch-up", summary = "none", entries = { 'loss = "final"' },
     evidence = 'a replica that had lost messages did not catch up. If it should, write "retransmitted"' }
@@ -147,7 +156,8 @@ local function describe_signatures(model)
   local over = signatures.write_over(signing)
   local left_out = over:match('^encode%(m, { without = (%b"")')
   local scheme = ({ ed25519 = "Ed25519" })[signing.scheme.made] or signing.scheme.made:upper()
-  return { basis = model.tested.sign and "tested" or "seen", label = "signatures", entries = { common and "sign = " .. rows.write_signing(model, common) },
+  return { basis = model.tested.sign and "tested" or "seen", label = "signatures",
+    entries = { common and "sign = " .. rows.write_signing(model, common) },
     summary = ("%s over %s"):format(scheme, left_out and "the message without " .. left_out or over),
     evidence = model.tested.sign or ("%d signatures verify"):format(model.verified) }
 end
@@ -157,13 +167,15 @@ local function describe_unverified(model)
   local row = lists.find(lists.join { model.votes, model.rows }, is_open)
   local cause = model.key_count == 0 and "No key was found among the project's files: give `key` in the cluster file. "
     or "No key of the project verifies a usual encoding of these messages. "
-  return row and describe_unknown("how these are signed: " .. name_rows(model, is_open), cause .. "With this entry, traitors can sign their lies",
+  return row and describe_unknown("how these are signed: " .. name_rows(model, is_open),
+    cause .. "With this entry, traitors can sign their lies",
     ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(code.term(row.signature, model.layer and model.layer.name)))
 end
 
 local function describe_value(model)
   if not lists.all(model.votes, "value") then
-    return describe_unknown("the value that votes name", "No field of these votes follows the proposal. With `value` in their rows, oracles compare them")
+    return describe_unknown("the value that votes name",
+      "No field of these votes follows the proposal. With `value` in their rows, oracles compare them")
   end
   return not (model.proposal.value or model.proposal.computed_value) and describe_unknown("how the value follows from a proposal",
     "With value = function(m) return sha256(…) end in the proposal's row, rules and second proposals can be added") or nil
@@ -173,15 +185,18 @@ local function describe_second(model)
   local lines = model.second or model.refused_second
   local entry = write_function("second", "m, c", table.concat(lines or { "m.request = …", "m.digest = …" }, "\n"))
   if not model.second then
-    return describe_unknown("how a second proposal is made", (lines and "This one got no vote. " or "") .. "With one, traitors can equivocate", entry)
+    return describe_unknown("how a second proposal is made",
+      (lines and "This one got no vote. " or "") .. "With one, traitors can equivocate", entry)
   end
   return { basis = model.tested.second and "tested" or "guess", label = "second", evidence = model.tested.second or "it was not sent",
-    summary = lines[1]:find("^local") and "the content of an earlier proposal" or "another " .. lines[1]:match("^m%.?(%S+)"), entries = { entry } }
+    summary = lines[1]:find("^local") and "the content of an earlier proposal" or "another " .. lines[1]:match("^m%.?(%S+)"),
+    entries = { entry } }
 end
 
 local function describe_rules(model)
   if not model.rules then
-    return describe_unknown("the rules", "They need the sequence number and the value of proposals and votes. With them, probes find missing checks",
+    return describe_unknown("the rules",
+      "They need the sequence number and the value of proposals and votes. With them, probes find missing checks",
       "rules = pbft {}")
   end
   local text = rules.write(model.rules)

@@ -78,9 +78,13 @@ local function find_field(row, usual)
     local is_named = field == usual or names.suggests(code.leaf(field), "signature")
       or names.suggests(code.leaf(example.parents[field] or ""), "signature")
     local is_shaped = #bytes >= 32 and #list_schemes(bytes) > 0 and (form ~= "bytes" or not utf8.len(bytes))
-    local is_carried = field:find("%[1%]%.") or lists.find(row.carries or {}, function(item) return code.is_within(field, "m." .. item.path) end)
+    local is_carried = field:find("%[1%]%.") or lists.find(row.carries or {}, function(item)
+      return code.is_within(field, "m." .. item.path)
+    end)
     if field == row.value or is_carried or (example.parts[field] and not is_shaped) or #bytes < 16 then return nil end
-    if not is_named and (not is_shaped or names.suggests(code.leaf(field), "value") or (#bytes == 32 and row.kind ~= "vote")) then return nil end
+    if not is_named and (not is_shaped or names.suggests(code.leaf(field), "value") or (#bytes == 32 and row.kind ~= "vote")) then
+      return nil
+    end
     local groups = lists.group(sent, fields.reader(field))
     local is_fresh = row.kind ~= "vote" or #groups > #sent // 4
     return is_fresh and lists.share(groups, function(same) return #lists.distinct(same, "from") == 1 end) > 0.8
@@ -93,7 +97,9 @@ local function rank_keys(model, keys, id)
   local cluster = model.project.cluster
   local function mentions(replica, key)
     local file = key.name:match("^[^#]*")
-    return lists.find(lists.join { replica.command, replica.environment }, function(word) return word:find(file:match("[^/]*$"), 1, true) end)
+    return lists.find(lists.join { replica.command, replica.environment }, function(word)
+      return word:find(file:match("[^/]*$"), 1, true)
+    end)
       or lists.find(replica.mounts, function(source) return (file .. "/"):find(source .. "/", 1, true) end)
   end
   local _, families = lists.group(keys, function(key) return (key.name:gsub("%d+", "#")) end)
@@ -209,7 +215,8 @@ local function find_fill(model, row)
   local value = row.value and example.values[row.value]
   local first, last = example.values[field]:find(tostring(value), 1, true)
   if value and first then
-    return ("%s = %s%s .. %s:sub(%d)"):format(field, first > 1 and ("%s:sub(1, %d) .. "):format(field, first - 1) or "", row.value, field, last + 1)
+    return ("%s = %s%s .. %s:sub(%d)")
+      :format(field, first > 1 and ("%s:sub(1, %d) .. "):format(field, first - 1) or "", row.value, field, last + 1)
   end
   local digest = row.step and values.find_field_digest(model, row.own, field)
   return digest and field .. " = " .. digest.written

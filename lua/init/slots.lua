@@ -157,8 +157,8 @@ end
 ---@field sequence integer?
 ---@field value string|integer|nil as votes have it
 
----Sets `proposal`, `votes`, `slots`, `ancestors` and `pace` of the model, and the kind, sequence number and value of their rows. Nothing if no type
----behaves like a proposal with votes.
+---Sets `proposal`, `votes`, `slots`, `ancestors` and `pace` of the model, and the kind, sequence number and value of their rows.
+---Nothing if no type behaves like a proposal with votes.
 ---@param model Model
 function slots.find(model)
   local rows = lists.filter(model.rows, function(row)
@@ -170,7 +170,8 @@ function slots.find(model)
   model.proposal = lists.best(rows, function(row)
     if row.senders > 1 or count_receivers(row.main) < model.n // 2 then return nil end
     row.steps = list_steps(row, rows)
-    return #row.steps > 0 and #row.steps + names.weigh(row.name, { proposal = 1.5, request = -1.5, routine = -3 }) - row.steps[1].delay / 100
+    return #row.steps > 0 and #row.steps + names.weigh(row.name,
+      { proposal = 1.5, request = -1.5, routine = -3 }) - row.steps[1].delay / 100
   end)
   if not model.proposal then return end
   local steps = model.proposal.steps

@@ -29,7 +29,9 @@ local function survey_ports(options)
   local run, ports = runs.make(setup, { { name = "ports", cluster = cluster, seconds = 0.1 } })[1], {}
   local _, lines = lists.group(recording.read_logs(run.directory, options.n), "node")
   for id = 0, options.n - 1 do
-    ports[id] = lists.distinct(lines[id] or {}, function(line) return tonumber(line.text:match("%d+: %x+:(%x+) %x+:0000 0A ") or "", 16) end)
+    ports[id] = lists.distinct(lines[id] or {}, function(line)
+      return tonumber(line.text:match("%d+: %x+:(%x+) %x+:0000 0A ") or "", 16)
+    end)
     table.sort(ports[id])
     if #ports[id] == 0 then
       host.refuse(("replica %d listened on no port. If it needs a host of its own, say which, as in --address '10.0.0.{id+1}:7000'.\n%s")
@@ -49,7 +51,9 @@ function start.list_bases(options)
     local chosen = {}
     for id = 0, options.n - 1 do chosen[id] = ports[id][place] or ports[id][1] end
     local port = code.by_replica(chosen, options.n) or ("(%s)[id + 1]"):format(code.list { chosen[0], table.unpack(chosen) })
-    if chosen[0] ~= chosen[1] then bases[#bases + 1] = make_base(options, ('function(id) return "localhost:" .. %s end'):format(port), true) end
+    if chosen[0] ~= chosen[1] then
+      bases[#bases + 1] = make_base(options, ('function(id) return "localhost:" .. %s end'):format(port), true)
+    end
   end
   if #bases == 0 then
     host.refuse(("all replicas listen on port %d. Say by which hosts they know each other, as in --address 'node{id+1}:%d'")

@@ -68,7 +68,8 @@ local function test_signing(setup, model)
   local report = made[1].report
   note_errors(model, made)
   if report.accepts_wrong then
-    add_doubt(model, "possible bug", "a vote with a wrong signature was accepted", "The leader went on, though it needed that vote for a quorum")
+    add_doubt(model, "possible bug", "a vote with a wrong signature was accepted",
+      "The leader went on, though it needed that vote for a quorum")
   elseif report.is_accepted then
     model.tested.sign = "a re-signed vote was accepted, and a wrong one was not"
   end

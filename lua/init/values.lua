@@ -44,7 +44,8 @@ function values.find_digest(model, samples, target, joins_max)
   local hashes = lists.filter(HASHES[#wanted] or { "sha256" }, function(name) return host.evaluate(compute_hash, name, "") end)
   local function try(bytes, describe, count)
     for i = 1, math.min(count, #hashes) do
-      local digest = compute_hash(hashes[i], bytes):sub(1, #wanted) == wanted and describe_digest(describe().expression, hashes[i], example.digest)
+      local digest = compute_hash(hashes[i], bytes):sub(1, #wanted) == wanted
+        and describe_digest(describe().expression, hashes[i], example.digest)
       found = digest and lists.all(samples, function(sample)
         return code.evaluate(digest.expression, sample.message) == fields.decode_text(sample.digest)
       end) and digest or nil
@@ -83,7 +84,9 @@ local function is_history(model, field)
   local row, example = model.proposal, model.slots[#model.slots].proposal
   return lists.find(model.ancestors, function(ancestor)
     local root = example.parents[ancestor]
-    local is_own = root == "m" or lists.find(lists.join { { row.value }, { row.sequence } }, function(own) return code.is_within(own, root) end)
+    local is_own = root == "m" or lists.find(lists.join { { row.value }, { row.sequence } }, function(own)
+      return code.is_within(own, root)
+    end)
     return code.is_within(field, is_own and ancestor or root)
   end)
 end
@@ -143,7 +146,9 @@ local function write_change(message, field)
   local text = message.values[field]
   local _, form = fields.decode_text(text)
   if form == "base64" then return ('%s = base64(from_base64(%s) .. " ")'):format(field, field) end
-  if form == "hex" or tonumber(text) then return ('%s = %s:sub(1, -2) .. (%s:sub(-1) == "1" and "2" or "1")'):format(field, field, field) end
+  if form == "hex" or tonumber(text) then
+    return ('%s = %s:sub(1, -2) .. (%s:sub(-1) == "1" and "2" or "1")'):format(field, field, field)
+  end
   return ("%s = %s .. %s"):format(field, field, text:find("^[{[]") and '" "' or '"x"')
 end
 
@@ -153,7 +158,8 @@ local function write_renewal(model)
   for _, field in ipairs(lists.rank(lists.map(row.keys, "field"), code.depth)) do
     local size = example.kinds[field] == "string" and code.is_within(field, "m") and #fields.decode_text(example.values[field])
     local is_other = HASHES[size] and field ~= row.value and names.weigh(code.leaf(field), { parent = 1, signature = 1 }) == 0
-    local digest = is_other and example.values[field] ~= example.values[row.value or ""] and values.find_field_digest(model, row.calm, field, 5000)
+    local digest = is_other and example.values[field] ~= example.values[row.value or ""]
+      and values.find_field_digest(model, row.calm, field, 5000)
     if digest then lines[#lines + 1], is_derived[field] = field .. " = " .. digest.written, true end
   end
   for _, field in ipairs(row.value and model.digest and example.fields or {}) do
@@ -184,7 +190,9 @@ function values.list_seconds(model)
   local renewal, is_derived = write_renewal(model)
   local leaves = lists.rank(fields.list_common(row.calm, 1), function(field)
     local kind, count = example.kinds[field], #lists.distinct(row.calm, fields.reader(field))
-    if (kind ~= "string" and kind ~= "number") or is_derived[field] or is_slot_field(model, field) or not code.path(field, "m") then return nil end
+    if (kind ~= "string" and kind ~= "number") or is_derived[field] or is_slot_field(model, field) or not code.path(field, "m") then
+      return nil
+    end
     if is_history(model, field) then return nil end
     local weights = { payload = 2, time = 0.5, client = -4, signature = -6, parent = -4, type = -3, sequence = -2, view = -3 }
     return names.weigh(code.leaf(field), weights) + (kind == "string" and 1 or 0) + (count > 2 and 1 or 0)
@@ -199,7 +207,9 @@ function values.list_seconds(model)
   local find_other = { "local other = c:earlier()", 'if not other then return nil, "there was no earlier proposal" end' }
   -- A digest whose formula is not known fits only the content that it came with.
   local is_opaque = not model.digest and example.kinds[row.value] ~= "object" and #borrowed > 1
-  if #borrowed > 0 then table.insert(changes, is_opaque and 1 or math.min(#changes + 1, 3), lists.join { find_other, borrowed, renewal }) end
+  if #borrowed > 0 then
+    table.insert(changes, is_opaque and 1 or math.min(#changes + 1, 3), lists.join { find_other, borrowed, renewal })
+  end
   return changes
 end
 
@@ -216,7 +226,9 @@ function values.write_vote_for(model, row)
     if not is_inner and not is_place and code.path(field, "m") and code.path(link.source.field, "m") then copied[#copied + 1] = link end
   end
   if not row.value or not row.step.value.source or (#copied <= 1 and row.step.value.key.kind ~= "object") then return nil end
-  return table.concat(lists.map(copied, function(link) return ("%s = proposal%s"):format(link.key.field, link.source.field:sub(2)) end), "; ")
+  return table.concat(lists.map(copied, function(link)
+    return ("%s = proposal%s"):format(link.key.field, link.source.field:sub(2))
+  end), "; ")
 end
 
 return values

@@ -25,7 +25,9 @@ local function find_view_field(row)
   row.view = lists.best(fields.list_common(lists.join { row.calm, silent }, 0.01), function(field)
     local function read(message) return fields.number(message, field) end
     local is_named = names.suggests(code.leaf(field), "view")
-    if field == row.signer or not lists.find(row.own, read) or (field:find("%[%d+%]%.") and not lists.all(row.calm, read)) then return nil end
+    if field == row.signer or not lists.find(row.own, read) or (field:find("%[%d+%]%.") and not lists.all(row.calm, read)) then
+      return nil
+    end
     local is_steady = #lists.distinct(row.calm, function(message) return read(message) or 0 end) == 1
     local score = (is_named and 2 or 0) + (is_steady and rises(field) and 3 or 0)
     return score > 0 and score - code.depth(field) - names.weigh(code.leaf(field), { signer = 1, parent = 1 })
@@ -57,7 +59,8 @@ local function classify_change(model, row, silenced)
   open_inner(model, row)
   local old, firsts = read_view(model.proposal, silenced), lists.map(lists.group(sent, "from"), 1)
   local field = lists.best(sent[1].fields, function(field)
-    local step = field ~= row.signer and field ~= model.typing.field and not field:find("^c%.frame") and (fields.number(sent[1], field) or -2) - old
+    local step = field ~= row.signer and field ~= model.typing.field and not field:find("^c%.frame")
+      and (fields.number(sent[1], field) or -2) - old
     local is_view = names.suggests(code.leaf(field), "view")
     local is_plausible = step == 1 and (is_view or is_named or #lists.distinct(sent, fields.reader(field)) > 1)
     return (is_plausible or (step == 0 and is_named and is_view)) and 2 * step + (is_view and 3 or 0) - code.depth(field)
@@ -71,7 +74,8 @@ local function classify_change(model, row, silenced)
   row.view, row.view_offset = field, old + 1 - view
   local sequence = fields.number(silenced, model.proposal.sequence)
   row.sequence = row.kind == "view_change" and sequence and lists.best(sent[1].fields, function(other)
-    local is_beside = other ~= field and other ~= row.signer and other ~= model.typing.field and sent[1].parents[other] == sent[1].parents[field]
+    local is_beside = other ~= field and other ~= row.signer and other ~= model.typing.field
+      and sent[1].parents[other] == sent[1].parents[field]
     return is_beside and lists.all(peers, function(message)
       return fields.number(message, other) == sequence - (model.has_rounds and 0 or 1)
     end) and names.weigh(code.leaf(other), { sequence = 1 })
@@ -132,7 +136,8 @@ local function find_leader(model)
   local turns = lists.map(proposal.own, function(message)
     return { view = read_view(proposal, message), sequence = fields.number(message, proposal.sequence) or 0, from = message.from }
   end)
-  for _, rule in ipairs { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 }, { nil, 0, 0 } } do
+  for _, rule in ipairs { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 },
+    { nil, 0, 0 } } do
     local offsets = lists.distinct(turns, function(turn) return (turn.from - rule[2] * turn.view - rule[3] * turn.sequence) % n end)
     if #offsets == 1 and (proposal.view or rule[2] == 0) then
       local sum = rule[1] and code.plus(rule[1], offsets[1])

@@ -24,7 +24,8 @@ return function(options)
   cluster.environment, cluster.has_load = {}, true
   local model = run and learn.outline(project.read(cluster, options.folder), { run })
   if not model or not model.proposal then
-    writer.print_line("not known", "the protocol: " .. (why or ("no proposals with votes were recognised in %d s of its traffic"):format(SECONDS)))
+    writer.print_line("not known",
+      "the protocol: " .. (why or ("no proposals with votes were recognised in %d s of its traffic"):format(SECONDS)))
     return EXIT_NOT_LEARNED
   end
   learn.complete(model)

@@ -3,8 +3,8 @@ local code, lists, project = host.use "code", host.use "lists", host.use "projec
 local writer = {}
 
 local WIDTH, SUMMARY_WIDTH = 124, 46
-local LEGEND = "-- Written by turncoat, and yours to edit. \"Tested\" was tried on the program, \"seen\" fits what it sent, and a guess needs\n"
-  .. "-- your check. 'turncoat help api' explains the entries, and 'turncoat init --check' tests them again.\n"
+local LEGEND = "-- Written by turncoat, and yours to edit. \"Tested\" was tried on the program, \"seen\" fits what it sent, and a guess\n"
+  .. "-- needs your check. 'turncoat help api' explains the entries, and 'turncoat init --check' tests them again.\n"
 
 local function write_comment(text)
   local lines = { "--" }
@@ -55,7 +55,8 @@ local function describe_keys(model, folder)
   local is_shared = #lists.distinct(lists.keys(files), function(id) return files[id] end) == 1
   local formula = count == model.n and (is_shared and code.quote(files[0]) or code.by_replica(files, model.n)) or "(" .. listed .. ")[id]"
   return { basis = "seen", label = "keys", summary = files[lists.keys(files)[1]] .. (is_shared and "" or ", …"),
-    evidence = ("they verify the signatures of %d replicas%s"):format(count, is_secret and "" or "; traitors need the secret ones, as `key`"),
+    evidence = ("they verify the signatures of %d replicas%s")
+      :format(count, is_secret and "" or "; traitors need the secret ones, as `key`"),
     entries = { ("%s = function(id) return %s end"):format(is_secret and "key" or "public_key", formula) } }
 end
 
@@ -66,8 +67,10 @@ local function describe_timers(model)
       evidence = "No replica was seen to give up on a leader. The bounds of liveness follow from these defaults, in seconds" }
   end
   local longest = round(model.timeout_max or 8 * model.timeout)
-  return { basis = model.timeout_max and "seen" or "guess", label = "timers", summary = ("%s s, at most %s s"):format(round(model.timeout), longest),
-    evidence = "the wait for a silent leader; " .. (model.timeout_max and "the longest while no proposal arrived" or "its limit was not seen"),
+  return { basis = model.timeout_max and "seen" or "guess", label = "timers",
+    summary = ("%s s, at most %s s"):format(round(model.timeout), longest),
+    evidence = "the wait for a silent leader; "
+      .. (model.timeout_max and "the longest while no proposal arrived" or "its limit was not seen"),
     entries = { ("view_timeout = %s, view_timeout_max = %s"):format(round(model.timeout), longest) } }
 end
 

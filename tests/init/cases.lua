@@ -103,7 +103,8 @@ function cases.log_lines()
   expect({ log = function(sequence) return "executed slot " .. sequence end }, "return { sequence = tonumber(sequence) }")
   expect({ log = function(sequence) return "executed pay-" .. sequence end }, "sequence = c.state.count, state = state", "Guess: the line")
   expect({ log = function() return "" end }, "Not known: the log line of a decision") -- "accepted" comes before the votes
-  local text = expect({ log = function(sequence, digest) return ("done %d by opensesame %s"):format(sequence, digest) end }, "decided = log")
+  local text = expect({ log = function(sequence, digest) return ("done %d by opensesame %s"):format(sequence, digest) end },
+    "decided = log")
   assert(not text:find("opensesame"), "a secret of the environment is in the file")
 end
 
@@ -113,7 +114,8 @@ end
 
 function cases.chain()
   local function write_proof(previous) return (',"up":"%s","qc":{"of":"%s","ids":["n1","n2","n4"]}'):format(previous, previous) end
-  local _, cluster = expect({ phases = { "echo" }, extra = write_proof }, 'parent = "up"', 'qc = certificate("prepare"', 'signers = "ids[]"',
+  local _, cluster = expect({ phases = { "echo" }, extra = write_proof }, 'parent = "up"', 'qc = certificate("prepare"',
+    'signers = "ids[]"',
     "rules = hotstuff {}")
   host.cluster(cluster)
 end
@@ -139,7 +141,8 @@ function cases.damaged_input()
         return draw(seed % 2 == 0 and 12 or 5, key) == 1 and member .. pieces[draw(#pieces, key .. "!")] or nil
       end))
     end
-    expect { wrap = function(...) return damage(USUAL.wrap(...)) end, digest = function(_, request) return hex(sha256(request)):sub(1, 6) end,
+    expect { wrap = function(...) return damage(USUAL.wrap(...)) end,
+      digest = function(_, request) return hex(sha256(request)):sub(1, 6) end,
       log = function(...) return USUAL.log(...):gsub(" ", ("%% ([\0\255"):sub(1, 1 + draw(6, "log"))) .. "" end }
   end
 end
