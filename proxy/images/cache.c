@@ -159,6 +159,8 @@ static int add_locked(const struct cache *cache, const struct tc_image_source *s
         return 0;
     snprintf(work, sizeof work, "%s/partial", cache->path);
     tc_process_remove_directory(work); /* of a process that was killed */
+    if (access(work, F_OK) == 0)       /* its files would become part of this image */
+        return tc_error_set(err, TC_EIO, "the cache is damaged: remove %s", work);
     const int status = add_image(cache, source, link, err);
     tc_process_remove_directory(work);
     return status;

@@ -20,6 +20,10 @@
 #define WHITEOUT ".wh."
 #define OPAQUE   ".wh..wh..opq"
 
+/* Links can nest directories beyond PATH_MAX, and those could not be removed. These two bounds prevent that. */
+#define ENTRY_PATH_MAX  1024
+#define PARENT_PATH_MAX 2048 /* on the machine, with links resolved */
+
 struct reader {
     struct archive *raw, *tar; /* the first decompresses for the second */
     EVP_MD_CTX *hash;          /* NULL: none is needed */
@@ -46,7 +50,7 @@ static bool refuse(struct reader *r, const char *reason)
 static bool split_path(struct reader *r, const char *path, struct place *place)
 {
     size_t used = 0;
-    if (!path || strlen(path) + 2 > PATH_MAX)
+    if (!path || strlen(path) > ENTRY_PATH_MAX)
         return refuse(r, "the path is missing or too long");
     place->parent[0] = place->name[0] = '\0';
     for (size_t len; *(path += strspn(path, "/")); path += len) {
@@ -171,6 +175,13 @@ static bool make_entry(struct reader *r, struct archive_entry *entry, int parent
     }
 }
 
+static bool check_depth(struct reader *r, int parent)
+{
+    char link[40], path[PARENT_PATH_MAX];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", parent);
+    return readlink(link, path, sizeof path) < PARENT_PATH_MAX || refuse(r, "the path is too long with its links");
+}
+
 static bool add_entry(struct reader *r, struct archive_entry *entry, const struct place *place)
 {
     if (!is_own_name(place->name) || strncmp(place->name, WHITEOUT, strlen(WHITEOUT)) == 0)
@@ -178,7 +189,7 @@ static bool add_entry(struct reader *r, struct archive_entry *entry, const struc
     const int parent = tc_path_make(r->root_fd, place->parent, true);
     if (parent < 0)
         return false;
-    const bool is_made = make_entry(r, entry, parent, place->name);
+    const bool is_made = check_depth(r, parent) && make_entry(r, entry, parent, place->name);
     close(parent);
     return is_made;
 }

@@ -68,6 +68,8 @@ image("links",
       layer("a/.wh.kept", "b/.wh..wh..opq", "a/new", "b/new", "c", "d/", f"{OUTSIDE}/kept"))
 image("parent", layer(f"{'../' * 30}{OUTSIDE}/new"))
 image("hard", layer(f"a -> {OUTSIDE}", "b => a/kept"))
+LONG = "/".join(["d" * 200] * 4)
+image("deep", layer("0/", *(entry for i in range(8) for entry in (f"{i}/{LONG}/", f"{i + 1} -> {i}/{LONG}"))))
 image("whiteout", layer(".wh..."))
 image("changed", layer("a"), rootfs={"diff_ids": [digest(layer("b"))]})
 image("cut", layer("file")[:514])
