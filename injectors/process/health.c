@@ -4,6 +4,7 @@
 #include "process.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -13,6 +14,14 @@
 #define FIRST_WAIT_NS (SECOND_NS / 10)
 #define TRY_S         10 /* after which a command that hangs is ended */
 
+static volatile sig_atomic_t trying; /* the process of the command */
+
+/* An alarm of the command itself would not do: programs in Go ignore that signal. */
+static void end_try(int number)
+{
+    kill(trying, SIGKILL);
+}
+
 /* The exit code, as a shell gives it. */
 static int try_command(char *const *arguments)
 {
@@ -20,12 +29,18 @@ static int try_command(char *const *arguments)
     const pid_t pid = fork();
     if (pid == 0) {
         const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-        alarm(TRY_S);
         if (null >= 0 && dup2(null, STDOUT_FILENO) >= 0 && dup2(null, STDERR_FILENO) >= 0)
             execvp(arguments[0], arguments);
         _exit(127);
     }
-    if (pid < 0 || waitpid(pid, &status, 0) < 0)
+    if (pid < 0)
+        return 126;
+    trying = pid;
+    signal(SIGALRM, end_try);
+    alarm(TRY_S);
+    const bool has_ended = waitpid(pid, &status, 0) == pid;
+    alarm(0);
+    if (!has_ended)
         return 126;
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
