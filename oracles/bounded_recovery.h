@@ -89,6 +89,8 @@ static inline bool is_most_of_attack(const struct tc_oracle *o, uint64_t now_ns)
 /* The reason why the oracle cannot judge, or NULL. */
 static inline const char *find_missing_source(const struct tc_oracle *o)
 {
+    if (o->env->protocol->hides_decisions && o->env->protocol->is_undecoded)
+        return "decisions are not seen: 'turncoat init' writes a protocol file with decided = log(…)";
     if (o->env->protocol->hides_decisions)
         return "decisions are not seen: add decided = log(…) to the protocol file";
     if (!o->env->has_client_history && !o->env->has_messages && !tc_protocol_expects_decisions(o->env->protocol))

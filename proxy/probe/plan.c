@@ -213,7 +213,10 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
         return tc_error_set(err, TC_EUSAGE,
                             "the library's questions follow from a protocol's rules, and %s has none: add `rules = "
                             "pbft {}` (or ibft, hotstuff, tendermint) to %s; 'turncoat help rules' explains them",
-                            p.protocol->name, p.protocol->files.path ? p.protocol->files.path : "a protocol file");
+                            p.protocol->name,
+                            p.protocol->files.path && !p.protocol->is_undecoded
+                                ? p.protocol->files.path
+                                : "a protocol file, which 'turncoat init' writes");
     return p.status < 0 ? p.status : check_wanted(&p);
 }
 

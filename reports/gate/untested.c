@@ -18,7 +18,10 @@ bool tc_untested_has(const json_t *untested, const char *name)
 static void add_place(const json_t *gap, struct tc_buf *out)
 {
     const char *part = tc_json_string(gap, "part"), *file = tc_json_string(gap, "file");
-    tc_buf_format(out, "%s%s%s", part, *part ? " of " : "", *file ? tc_gate_shorten_path(file) : "the cluster");
+    if (strstr(file, "/protocols/tcp.lua")) /* the library's, which describes nothing */
+        tc_buf_format(out, "a protocol file, which 'turncoat init' writes");
+    else
+        tc_buf_format(out, "%s%s%s", part, *part ? " of " : "", *file ? tc_gate_shorten_path(file) : "the cluster");
 }
 
 void tc_untested_add_section(struct tc_doc *root, const json_t *untested)

@@ -92,7 +92,9 @@ static void describe_sent(const struct tc_waiter *o)
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)
         if (types[i] < TC_STANDING_TYPES)
             add_latest(o, types[i]);
-    if (o->r->sent_ns == TC_NEVER_NS)
+    if (o->s->protocol->is_undecoded)
+        tc_text_add(o->t, "not known: no message is read");
+    else if (o->r->sent_ns == TC_NEVER_NS)
         tc_text_add(o->t, "nothing to another replica");
     else if (o->t->len == 0)
         tc_halt_add_seconds(o->t, "another message, at ", o->r->sent_ns);
