@@ -2,6 +2,7 @@
 local host = ...
 local nodes, paths = host.import("nodes"), host.import("paths")
 local read_project, mentions, roles = host.import("project"), host.import("mentions"), host.import("roles")
+local steps = host.import("steps")
 
 local CONTAINERS_MAX, REPLICAS_MAX, NAMED_MAX = 512, 128, 24
 local OVERRIDES = { "compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml" }
@@ -12,7 +13,9 @@ local LISTS = { replicas = true, setup = true, without = true, profiles = true, 
 ---@field service Service
 ---@field names string[] its host names
 ---@field mentions table<string, Scores>
----@field role "replica"|"load"|"setup"|"without"|nil
+---@field role "replica"|"load"|"client"|"setup"|"service"|"without"|nil
+---@field is_finite? boolean a service awaits its end
+---@field obstacle? string why it is not started
 
 local function refuse(format, ...) error({ key = "compose", text = "compose: " .. format:format(...) }) end
 
@@ -80,7 +83,9 @@ end
 
 local function join_names(containers)
   local names = {}
-  for i = 1, math.min(#containers, NAMED_MAX) do names[i] = containers[i].name end
+  for i = 1, math.min(#containers, NAMED_MAX) do
+    names[i] = containers[i].name .. (containers[i].obstacle and (" (%s)"):format(containers[i].obstacle:gsub("%c", "?")) or "")
+  end
   return table.concat(names, ", ") .. (#containers > NAMED_MAX and (" and %d more"):format(#containers - NAMED_MAX) or "")
 end
 
@@ -135,15 +140,18 @@ local function assign(containers, names, role)
   return names and chosen
 end
 
--- The containers without a role, except those that a service expects to end.
-local function list_free(containers)
+local function mark_finite(containers)
   local is_awaited = {}
   for _, container in ipairs(containers) do
     for name, dependency in pairs(container.service.depends_on) do
       if dependency.condition == "service_completed_successfully" then is_awaited[name] = true end
     end
   end
-  return roles.filter(containers, function(container) return not container.role and not is_awaited[container.service.name] end)
+  for _, container in ipairs(containers) do container.is_finite = is_awaited[container.service.name] end
+end
+
+local function list_free(containers)
+  return roles.filter(containers, function(container) return not container.role and not container.is_finite end)
 end
 
 local function infer_replicas(project, containers, options)
@@ -157,31 +165,10 @@ local function infer_replicas(project, containers, options)
   return replicas
 end
 
--- Adds the set-up services that a container needs to `plan.setup`, each after those that it needs itself.
-local function add_setup(plan, container, options)
-  if container.is_ordered then return end
-  container.is_ordered = true
-  for name, dependency in pairs(container.service.depends_on) do
-    for _, other in ipairs(of_service(plan.containers, name)) do
-      if not other.role and dependency.condition == "service_completed_successfully" then other.role = "setup" end
-      if other.role == "setup" then
-        add_setup(plan, other, options)
-      elseif container.role == "setup" and other.role and other.role ~= "without" then
-        nodes.refuse(dependency, "%s needs %s, but set-up ends before that starts; to leave it out, %s", container.name, name,
-          advise(options, ('without = "%s"'):format(container.service.name)))
-      elseif not other.role and not dependency.is_optional and container.role ~= "load" then
-        nodes.refuse(dependency, "%s depends on %s, but a laboratory runs only replicas, one load, and set-up that ends; %s. "
-          .. "In place of `without`, `setup` runs it to its end first, and `load` starts it after the replicas",
-          container.name, name, advise(options, ('without = "%s"'):format(name)))
-      end
-    end
-  end
-  if container.role == "setup" then table.insert(plan.setup, container) end
-end
-
 local function make_plan(project, options)
   local containers = list_containers(project)
-  local plan = { containers = containers, setup = {} }
+  local plan = { containers = containers, steps = {}, advise = function(entry) return advise(options, entry) end }
+  mark_finite(containers)
   mentions.find(containers)
   assign(containers, options.without, "without")
   local setup, loads = assign(containers, options.setup, "setup"), assign(containers, options.load, "load")
@@ -189,13 +176,15 @@ local function make_plan(project, options)
   if #plan.replicas < 2 or #plan.replicas > REPLICAS_MAX then
     refuse("expected 2 to %d replicas, found %d", REPLICAS_MAX, #plan.replicas)
   end
-  for _, container in ipairs(setup or {}) do add_setup(plan, container, options) end
-  for _, replica in ipairs(plan.replicas) do add_setup(plan, replica, options) end
-  plan.load = (loads or { roles.find_load(list_free(containers), plan.replicas) })[1]
-  if plan.load then
-    plan.load.role = "load"
-    add_setup(plan, plan.load, options)
+  for _, container in ipairs(setup or {}) do steps.add_required(plan, container) end
+  for _, replica in ipairs(plan.replicas) do steps.add_required(plan, replica) end
+  loads = loads or { roles.find_load(list_free(containers), plan.replicas) }
+  plan.load = loads[1]
+  for i, container in ipairs(loads) do
+    container.role = i == 1 and "load" or "client"
+    steps.add_required(plan, container)
   end
+  steps.add_optional(plan, roles.drop_spare_replicas(list_free(containers), plan.replicas), not options.load)
   roles.find_ports(plan.replicas)
   return plan
 end
@@ -252,13 +241,18 @@ local function make_replica(plan, id, options)
   return replica
 end
 
+-- Its address is also that of the steps.
 local function make_load(plan)
-  local load, service = make_process(plan.load), plan.load.service
-  local port = next(mentions.dialled(plan.load, plan.replicas))
-  if service.addresses[1] then port = port or service.expose[1] or service.ports[1] end
-  if service.addresses[1] and not port then service.ignored["the address of " .. service.name] = true end
-  load.address = port and make_address(plan.load, port)
-  return load
+  local load, owner = plan.load and make_process(plan.load), steps.find_addressed(plan) or plan.load
+  if not owner then return nil end
+  local service = owner.service
+  local port = owner.port or service.addresses[1] and (service.expose[1] or service.ports[1])
+  for _, container in ipairs(plan.containers) do
+    if container.role ~= "replica" and container.service.addresses[1] and not (container == owner and port) then
+      container.service.ignored["the address of " .. container.service.name] = true
+    end
+  end
+  return nodes.copy(load or {}, { address = port and make_address(owner, port) })
 end
 
 local function describe(project, plan, options)
@@ -273,7 +267,9 @@ local function describe(project, plan, options)
     add("port of a replica's links: ", ("%s (%s)"):format(table.concat(ports, ", "), plan.replicas[1].port_reason))
   end
   add("load: ", plan.load and plan.load.name or "no service")
-  add("set-up: ", join_names(plan.setup))
+  for _, row in ipairs({ { "client", "with the load: " }, { "setup", "set-up: " }, { "service", "beside the replicas: " } }) do
+    add(row[2], join_names(roles.filter(plan.steps, function(container) return container.role == row[1] end)))
+  end
   add("not started: ", join_names(roles.filter(plan.containers, function(container) return not container.is_started end)))
   add("in other profiles: ", table.concat(list_keys(project.inactive), ", "))
   add("also read: ", options.added or "")
@@ -292,8 +288,10 @@ return function(given, folder, has_addresses)
   connect_services(project.services)
   for _, service in pairs(project.services) do inherit_mounts(project.services, service) end
   local plan = make_plan(project, options)
-  local entries = { protocol = "tcp", replicas = {}, setup = {}, load = plan.load and make_load(plan) }
+  local entries = { protocol = "tcp", replicas = {}, setup = {}, load = make_load(plan) }
   for place in ipairs(plan.replicas) do entries.replicas[place] = make_replica(plan, place - 1, options) end
-  for i, container in ipairs(plan.setup) do entries.setup[i] = make_process(container) end
+  for i, container in ipairs(plan.steps) do
+    entries.setup[i] = nodes.copy(make_process(container), steps.make_entries(plan, container))
+  end
   return { entries = entries, plan = plan, first = options.first, notes = describe(project, plan, options), project = project }
 end

@@ -69,6 +69,9 @@ local function add_entry(whole, key, value, layer)
     whole[key] = rebase(value, PATHS[key], layer)
   elseif type(value) ~= "table" then
     whole[key] = value or nil
+    for i = key == "load" and type(whole.setup) == "table" and #whole.setup or 0, 1, -1 do -- further clients go with it
+      if type(whole.setup[i]) == "table" and whole.setup[i].runs == "with load" then table.remove(whole.setup, i) end
+    end
   elseif key == "setup" then
     whole.setup = {}
     for i, step in pairs(value) do whole.setup[i] = type(step) == "table" and add_process({}, step, layer) or step end
@@ -189,6 +192,7 @@ local function extend(own, file, is_replica_key, result)
   whole.schemas = whole.schemas or schemas
   whole.replicas = merge_replicas(layers, whole.n, is_replica_key)
   for i, container in ipairs(plan.replicas) do mark_line(whole.replicas[i], container, file) end
+  for i, container in ipairs(type(whole.setup) == "table" and plan.steps or {}) do mark_line(whole.setup[i], container, file) end
   if plan.load then mark_line(whole.load, plan.load, file) end
   if #whole.replicas == 0 then whole.replicas = nil end
   for key in pairs(copy(own)) do own[key] = nil end

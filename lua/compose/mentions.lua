@@ -30,8 +30,9 @@ local function scan(text, owners, found)
   for line in text:gsub("%s%-%-?%f[%a]", "\n"):gmatch("[^\n]+") do
     local label = not line:find("^%s*#") and line:match("[%w_.-]+")
     for word, after in (label and line or ""):gmatch("([%w_.-]+)()") do
-      local owner = owners[word]
+      local owner = owners[word] and owners[word].name
       if owner then
+        if word == owners[word].service.addresses[1] then owners[word].is_dialled_by_address = true end
         found[owner] = found[owner] or {}
         add_port(found[owner], line:match("^:(%d+)", after) or line:match("^/tcp/(%d+)", after)
           or line:match("^ (%d%d%d%d+)", after) or "", label)
@@ -74,13 +75,14 @@ local function add_path(search, path, found)
   end
 end
 
---- Sets `mentions` of each container: the Scores by the name of each container that it names.
+--- Sets `mentions` of each container: the Scores by the name of each container that it names. Sets
+--- `is_dialled_by_address` of those whose fixed address occurs.
 ---@param containers Container[]
 function mentions.find(containers)
   local search = { owners = {}, cache = {}, bytes = 0 }
   for _, container in ipairs(containers) do
-    for _, name in ipairs(container.names) do search.owners[name] = search.owners[name] or container.name end
-    for _, address in ipairs(container.service.addresses) do search.owners[address] = container.name end
+    for _, name in ipairs(container.names) do search.owners[name] = search.owners[name] or container end
+    for _, address in ipairs(container.service.addresses) do search.owners[address] = container end
   end
   for _, container in ipairs(containers) do
     local process, found = container.service.process, {}

@@ -6,6 +6,8 @@ local has_any = mentions.has_any
 local roles = {}
 local CLIENT_WORDS = { "client", "load", "bench", "stress", "driver", "tester" }
 local REPLICA_WORDS = { "node", "replica", "validator", "orderer", "server" }
+local LEADER_WORDS = { "primary", "leader", "master" }
+local AUXILIARY_WORDS = { "registry", "discovery", "tracker", "directory", "database", "broker" }
 local TOOL_WORDS = { "prometheus", "grafana", "jaeger", "loki", "promtail", "exporter", "explorer", "dashboard", "monitor",
   "nginx", "haproxy", "traefik", "balancer", "postgres", "mysql", "mongo", "couchdb", "redis" }
 
@@ -54,13 +56,66 @@ local function group_by(candidates, get_key, groups)
   end
 end
 
+local function score_equally(ports)
+  local scores = {}
+  for _, port in ipairs(ports) do scores[port] = 2 end
+  return scores
+end
+
+-- A replica that no other names has the port of the others, if they all have the same.
+local function find_common(replicas)
+  local common = {}
+  for _, replica in ipairs(replicas) do common = nodes.copy(common, replica.dialled) end
+  return next(common) and not next(common, (next(common))) and common or {}
+end
+
+local function choose_port(replica, common)
+  local service = replica.service
+  local own = mentions.listening(service.process)
+  local is_common = not next(own) or own[next(common) or 0]
+  local sources = {
+    { "at which the others name it", replica.dialled },
+    { "at which the others name it", is_common and common or {} },
+    { "from the command or environment", own },
+    { "from `expose`", score_equally(service.expose) },
+    { "from `ports`", score_equally(service.ports) },
+    { "from EXPOSE in the Dockerfile", score_equally(mentions.exposed(service.process)) },
+  }
+  for _, least in ipairs({ 2, 1 }) do
+    for _, source in ipairs(sources) do
+      local reason, scores = table.unpack(source)
+      local best, ports = nil, {}
+      for port, score in pairs(scores) do
+        if score >= least and (own[port] or least) >= least then
+          ports[#ports + 1] = port
+          if not best or score > scores[best] then best = port end
+        end
+      end
+      if best then return best, #ports == 1 and reason or ("a guess among %s, %s"):format(table.concat(ports, ", "), reason) end
+    end
+  end
+end
+
+-- A registry often has the replicas' image, and all name it. Its name shows it, or a port other than the one that they all have.
+local function is_auxiliary(container, group, namesakes)
+  local first, second = table.unpack(namesakes)
+  if not first or get_stem(first) == get_stem(container) then return false end
+  local name, dialled = container.service.name:lower(), mentions.dialled(container, group)
+  if has_any(name, AUXILIARY_WORDS) or name:find("%f[%a]db%f[%A]") then return true end
+  local function find_port(member) return choose_port({ service = member.service, dialled = mentions.dialled(member, group) }, {}) end
+  local port = find_port(first)
+  return port and port == find_port(second) and next(dialled) and not dialled[port] and not has_any(name, LEADER_WORDS)
+end
+
 -- Adds to a group what runs the same program and is named by most of it, like a primary with a command of its own.
 local function complete_group(group, candidates)
-  local is_member = {}
+  local is_member, numbered = {}, {}
+  group_by(group, get_stem, numbered)
   for _, container in ipairs(group) do is_member[container.name] = true end
   return filter(candidates, function(container)
-    return is_member[container.name]
+    local fits = is_member[container.name]
       or get_program(container) == get_program(group[1]) and 2 * count_diallers(container, group) > #group
+    return fits and not is_auxiliary(container, group, #numbered == 1 and numbered[1] or {})
   end)
 end
 
@@ -112,46 +167,6 @@ function roles.find_load(candidates, replicas)
   return best
 end
 
-local function score_equally(ports)
-  local scores = {}
-  for _, port in ipairs(ports) do scores[port] = 2 end
-  return scores
-end
-
--- A replica that no other names has the port of the others, if they all have the same.
-local function find_common(replicas)
-  local common = {}
-  for _, replica in ipairs(replicas) do common = nodes.copy(common, replica.dialled) end
-  return next(common) and not next(common, (next(common))) and common or {}
-end
-
-local function choose_port(replica, common)
-  local service = replica.service
-  local own = mentions.listening(service.process)
-  local is_common = not next(own) or own[next(common) or 0]
-  local sources = {
-    { "at which the others name it", replica.dialled },
-    { "at which the others name it", is_common and common or {} },
-    { "from the command or environment", own },
-    { "from `expose`", score_equally(service.expose) },
-    { "from `ports`", score_equally(service.ports) },
-    { "from EXPOSE in the Dockerfile", score_equally(mentions.exposed(service.process)) },
-  }
-  for _, least in ipairs({ 2, 1 }) do
-    for _, source in ipairs(sources) do
-      local reason, scores = table.unpack(source)
-      local best, ports = nil, {}
-      for port, score in pairs(scores) do
-        if score >= least and (own[port] or least) >= least then
-          ports[#ports + 1] = port
-          if not best or score > scores[best] then best = port end
-        end
-      end
-      if best then return best, #ports == 1 and reason or ("a guess among %s, %s"):format(table.concat(ports, ", "), reason) end
-    end
-  end
-end
-
 --- Sets `port` and `port_reason` of each replica for which something tells them.
 ---@param replicas Container[]
 function roles.find_ports(replicas)
@@ -167,5 +182,12 @@ function roles.find_ports(replicas)
   end
 end
 
-roles.filter = filter
+--- The candidates without those that are called like a replica, but were not chosen as one.
+---@type fun(candidates: Container[], replicas: Container[]): Container[]
+function roles.drop_spare_replicas(candidates, replicas)
+  local stem = get_stem(replicas[#replicas])
+  return filter(candidates, function(container) return get_stem(container) ~= stem end)
+end
+
+roles.filter, roles.is_tool, roles.is_called_client, roles.choose_port = filter, is_tool, is_called_client, choose_port
 return roles

@@ -80,6 +80,9 @@ struct tc_container_spec {
     struct tc_texts copies;  /* without a root: absolute source and destination of each COPY, in turn */
 };
 
+/* When a step of `setup` runs: to its end, on beside all that follows it, or from when the replicas are ready. */
+enum tc_step_runs { TC_RUNS_ONCE, TC_RUNS_THROUGHOUT, TC_RUNS_WITH_LOAD };
+
 /* How a process of a foreign cluster is started. Texts in a row each end with a NUL. The pointers are those of
  * tc_start_keep; NULL if their count is 0. */
 struct tc_start_spec {
@@ -100,6 +103,10 @@ struct tc_start_spec {
     struct tc_texts healthy; /* the command that succeeds once it is ready */
     uint64_t healthy_interval_ns;
     struct tc_nodeset after; /* the replicas that must be ready before it starts */
+    /* Only of a step of `setup`: */
+    enum tc_step_runs runs;
+    bool is_optional;     /* if it fails, the run goes on */
+    const char *left_out; /* why tc_images_resolve gave up an optional one; NULL: it did not */
 };
 
 static inline bool tc_start_has_image(const struct tc_start_spec *start)
@@ -206,7 +213,7 @@ struct tc_cluster_spec {
     bool commands; /* cluster { … }: turncoat starts the replicas by their commands; else they run already */
     enum tc_cluster_network network;          /* only with commands */
     struct tc_start_spec clients;             /* only with commands: what sends requests */
-    struct tc_start_spec setup[TC_SETUP_MAX]; /* only with commands: each runs to its end before the replicas start */
+    struct tc_start_spec setup[TC_SETUP_MAX]; /* only with commands */
     uint32_t setup_count;
     struct tc_tls_spec client_tls;
     char client_address[TC_ADDRESS_MAX]; /* host:port at which replicas dial the clients; "" = not given */

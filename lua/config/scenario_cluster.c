@@ -203,8 +203,7 @@ static uint32_t find_key_line(const struct tc_reader *r, const char *path, const
     return tc_source_line(r->source, full, r->line);
 }
 
-/* If the table on top stands for a service of the reader's file, messages get the line of that service. */
-static void take_service_line(struct tc_reader *r)
+void tc_read_service_line(struct tc_reader *r)
 {
     if (luaL_getmetafield(r->L, -1, "line") == LUA_TNIL)
         return;
@@ -219,7 +218,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     uint64_t id = place - 1;
     int table = lua_gettop(r->L);
     snprintf(path, sizeof path, "replicas.id#%u", place);
-    take_service_line(r);
+    tc_read_service_line(r);
     tc_read_api_keys(r, table, path, "a replica", TC_API_REPLICA);
     tc_read_integer(r, table, "replicas", "id", 0, TC_REPLICAS_MAX - 1, &id);
     if (r->code)
@@ -496,7 +495,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     read_byte_size(r, table, spec);
     if (tc_read_table(r, table, "", "load", "a table like { mode = \"closed\", clients = 4 }")) {
         struct tc_load unused;
-        take_service_line(r);
+        tc_read_service_line(r);
         tc_load_read(r, lua_gettop(r->L), "load", load ? load : &unused);
         tc_start_read(r, lua_gettop(r->L), "load", &spec->clients);
         tc_tls_spec_read(r, lua_gettop(r->L), "load", &spec->client_tls);

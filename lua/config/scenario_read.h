@@ -140,6 +140,9 @@ void tc_thresholds_read(struct tc_reader *r, int from, const char *path, struct 
 /* scenario_thresholds.c: records an error unless the table at `table` has exactly the keys 1 to N. */
 void tc_read_list(struct tc_reader *r, int table, const char *path);
 
+/* If the table on top stands for a service of the reader's file, messages get the line of that service. */
+void tc_read_service_line(struct tc_reader *r);
+
 /* ---- overrides.c: the values of --set (overrides.h) ---- */
 
 enum tc_override_table { TC_OVERRIDE_NONE, TC_OVERRIDE_SCENARIO, TC_OVERRIDE_CLUSTER };

@@ -251,6 +251,17 @@ static const char *read_name(struct tc_reader *r, int table, const char *path, c
     return tc_read_string(r, table, path, key, name, sizeof name) && name[0] ? read_text(r, table, path, key) : NULL;
 }
 
+static bool read_flag(struct tc_reader *r, int table, const char *path, const char *key)
+{
+    char expected[64];
+    snprintf(expected, sizeof expected, "true or false for %s", key);
+    if (lua_getfield(r->L, table, key) != LUA_TNIL && !lua_isboolean(r->L, -1))
+        tc_read_mistake(r, path, expected, -1);
+    const bool is_set = lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+    return is_set;
+}
+
 static bool is_plain_name(const char *name, size_t len_max)
 {
     const size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
@@ -284,10 +295,7 @@ static void read_mount(struct tc_reader *r, const char *path, struct tc_mount_sp
     mount->source = read_name(r, table, path, "source");
     mount->volume = read_name(r, table, path, "volume");
     mount->content = read_text(r, table, path, "content");
-    if (lua_getfield(r->L, table, "read_only") != LUA_TNIL && !lua_isboolean(r->L, -1))
-        tc_read_mistake(r, path, "true or false for read_only", -1);
-    mount->is_read_only = lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
+    mount->is_read_only = read_flag(r, table, path, "read_only");
     if (!mount->target || mount->target[0] != '/')
         tc_read_fail(r, path, "mounts: expected an absolute path as target, found %s",
                      mount->target ? mount->target : "nothing");
@@ -419,23 +427,45 @@ void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_s
     read_after(r, table, path, start);
 }
 
+/* Adds the table at the top of the stack to spec->setup. */
+static void read_step(struct tc_reader *r, struct tc_cluster_spec *spec)
+{
+    static const char *const keys[] = {"start",      "directory", "environment", "image",  "build",
+                                       "entrypoint", "user",      "workdir",     "mounts", "names",
+                                       "origin",     "runs",      "optional",    "ready",  "healthy"};
+    static const char *const times[] = {"once", "throughout", "with load"};
+    struct tc_start_spec *step = &spec->setup[spec->setup_count++];
+    const int table = lua_gettop(r->L);
+    int runs = TC_RUNS_ONCE;
+    tc_read_service_line(r);
+    tc_read_keys(r, table, "setup", "a step of setup", keys, sizeof keys / sizeof *keys);
+    tc_start_read(r, table, "setup", step);
+    tc_read_choice(r, table, "setup", "runs", times, sizeof times / sizeof *times, &runs);
+    step->runs = (enum tc_step_runs)runs;
+    step->is_optional = read_flag(r, table, "setup", "optional");
+    if (!tc_start_is_given(step))
+        tc_read_fail(r, "setup", "setup[%u]: expected a start or an image, found neither", spec->setup_count);
+    if (step->ready[0] || (runs != TC_RUNS_THROUGHOUT && (step->ready_port || step->healthy.count > 0)))
+        tc_read_fail(r, "setup", "setup[%u]: ready and healthy need runs = \"throughout\", and ready is a port",
+                     spec->setup_count);
+    for (const struct tc_start_spec *other = spec->setup; other < step; other++)
+        if (step->ready_port && other->ready_port == step->ready_port)
+            tc_read_fail(r, "setup", "setup[%u]: an earlier step has port %u, and all share one network",
+                         spec->setup_count, step->ready_port);
+}
+
 static void read_setup(struct tc_reader *r, int cluster, struct tc_cluster_spec *spec)
 {
     static const char expected[] = "a list like { { start = \"./make-keys\" } }";
-    static const char *const keys[] = {"start", "directory", "environment", "image", "build", "entrypoint",
-                                       "user",  "workdir",   "mounts",      "names", "origin"};
     const size_t count = push_list(r, cluster, "", "setup", expected, TC_SETUP_MAX);
     spec->setup_count = 0;
     if (count > 0 && !spec->commands)
         tc_read_fail(r, "setup", "setup: expected replicas with a start or an image, found none");
     for (size_t i = 1; i <= count && !r->code; i++) {
-        struct tc_start_spec *step = &spec->setup[spec->setup_count++];
-        if (lua_rawgeti(r->L, -1, (lua_Integer)i) != LUA_TTABLE)
+        if (lua_rawgeti(r->L, -1, (lua_Integer)i) == LUA_TTABLE)
+            read_step(r, spec);
+        else
             tc_read_mistake(r, "setup", expected, -1);
-        tc_read_keys(r, lua_gettop(r->L), "setup", "a step of setup", keys, sizeof keys / sizeof *keys);
-        tc_start_read(r, lua_gettop(r->L), "setup", step);
-        if (!tc_start_is_given(step))
-            tc_read_fail(r, "setup", "setup[%zu]: expected a start or an image, found neither", i);
         lua_pop(r->L, 1);
     }
     lua_pop(r->L, 1);

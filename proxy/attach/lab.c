@@ -104,7 +104,7 @@ static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *s
     if (status == 0)
         status = add_names(lab, &spec->clients, lab->n, err);
     for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
-        status = add_names(lab, &spec->setup[i], lab->n, err);
+        status = spec->setup[i].left_out ? 0 : add_names(lab, &spec->setup[i], lab->n, err);
     if (status == 0)
         status = tc_lab_open(members, lab->n + 1, &lab->lab, err);
     return status < 0 ? status : tc_lab_names_write(&lab->names, tc_commands_scratch(lab->commands), err);
@@ -199,6 +199,11 @@ const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint
     return &lab->endpoints[node];
 }
 
+bool tc_run_lab_has_name(const struct tc_run_lab *lab, const char *name)
+{
+    return tc_lab_names_has(&lab->names, name);
+}
+
 /* ---- turncoat's sockets ---- */
 
 static size_t find_member(const struct tc_run_lab *lab, uint16_t node)
@@ -225,7 +230,7 @@ int tc_run_lab_listen(struct tc_run_nodes *nodes, struct tc_live_listener *liste
                       struct tc_error *err)
 {
     struct tc_run_lab *lab = nodes->lab;
-    const bool has_clients = nodes->scenario->cluster.clients.argument_count > 0;
+    const bool has_clients = tc_run_lab_has_clients(nodes);
     int status = 0;
     for (uint16_t to = 0; status == 0 && to < lab->n; to++) {
         struct tc_live_listener *outside = &listeners[(*count)++];
@@ -283,8 +288,11 @@ const char *tc_run_lab_scratch(const struct tc_run_lab *lab)
     return tc_commands_scratch(lab->commands);
 }
 
-int tc_run_lab_start_clients(void *self, struct tc_error *err)
+bool tc_run_lab_has_clients(const struct tc_run_nodes *nodes)
 {
-    struct tc_run_nodes *nodes = self;
-    return nodes->scenario->cluster.clients.argument_count > 0 ? tc_run_lab_start_node(nodes, TC_CLIENT_FIRST, err) : 0;
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    for (uint32_t i = 0; i < spec->setup_count; i++)
+        if (spec->setup[i].runs != TC_RUNS_ONCE)
+            return true;
+    return spec->clients.argument_count > 0;
 }

@@ -63,9 +63,14 @@ const char *tc_run_lab_scratch(const struct tc_run_lab *lab);
 /* How long the replicas may take to be ready, and each step of `setup` to end. */
 uint64_t tc_run_lab_timeout_ns(const struct tc_run_nodes *nodes);
 
-/* Runs the steps of `setup`, in the clients' network. Call it once the supervisor runs, before anything else reads its
- * events. TC_EUNREACHABLE with the step's last output; errors of tc_commands_start and tc_commands_end_step. */
-int tc_run_lab_setup(struct tc_run_nodes *nodes, struct tc_error *err);
+/* True if a socket in the network of that process listens on the port, by TCP or UDP. */
+bool tc_run_lab_is_listening(int pid, uint16_t port);
+
+/* True if a process will run in the clients' network beside the replicas. */
+bool tc_run_lab_has_clients(const struct tc_run_nodes *nodes);
+
+/* True if the laboratory's hosts file gives this name to a node. */
+bool tc_run_lab_has_name(const struct tc_run_lab *lab, const char *name);
 
 /* Starts one process, as tc_commands_start. */
 int tc_run_lab_start_node(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err);
@@ -85,8 +90,5 @@ pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node);
 bool tc_run_lab_next_dial(const struct tc_run_nodes *nodes, uint16_t node, struct tc_lab_dial *dial);
 /* True if the dial of `from` was refused, but a node at that address has the port, now or at another time. */
 bool tc_run_lab_has_port(const struct tc_run_nodes *nodes, uint16_t from, const struct tc_lab_dial *dial);
-
-/* Starts the clients' command, if there is one. `nodes` is a struct tc_run_nodes. */
-int tc_run_lab_start_clients(void *nodes, struct tc_error *err);
 
 #endif

@@ -7,6 +7,7 @@
 #include "proxy/cluster/commands.h"
 #include "proxy/live/start.h"
 #include "proxy/sockets/processes.h"
+#include "setup.h"
 
 #include <dirent.h>
 #include <poll.h>
@@ -109,6 +110,15 @@ static void read_ports(uint16_t node, bool is_udp, const struct tc_processes *ot
     *ports = (struct ports){0};
     add_ports(watches[node].pid, is_udp ? "udp" : "tcp", others, ports);
     add_ports(watches[node].pid, is_udp ? "udp6" : "tcp6", others, ports);
+}
+
+bool tc_run_lab_is_listening(int pid, uint16_t port)
+{
+    static const char *const tables[] = {"tcp", "tcp6", "udp", "udp6"};
+    struct ports ports = {0};
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
+        add_ports(pid, tables[i], NULL, &ports);
+    return has_port(&ports, port);
 }
 
 /* Appends the ports on which the replica does listen. In its network turncoat listens, too, in place of its peers. */
@@ -325,6 +335,11 @@ struct tc_live_starting tc_run_lab_starting(struct tc_run_nodes *nodes)
     udp_since_ns = 0;
     if (!tc_run_has_commands(nodes))
         return (struct tc_live_starting){0};
-    return (struct tc_live_starting){nodes,     record_process,           check_line,
-                                     check_all, tc_run_lab_start_clients, tc_run_lab_timeout_ns(nodes)};
+    return (struct tc_live_starting){nodes,
+                                     record_process,
+                                     check_line,
+                                     check_all,
+                                     tc_run_setup_start_load,
+                                     tc_run_setup_handle_exit,
+                                     tc_run_lab_timeout_ns(nodes)};
 }

@@ -84,7 +84,7 @@ static bool is_viewer(uint16_t member, uint16_t owner)
     if (get_original(member) == owner)
         return false;
     if (member == net.n)
-        return net.nodes->scenario->cluster.clients.argument_count > 0;
+        return tc_run_lab_has_clients(net.nodes);
     return member < net.n || has_twin(get_original(member));
 }
 
@@ -193,7 +193,7 @@ static bool is_ours(uint16_t member, const struct tc_listener *listener)
 /* ---- which relays there should be ---- */
 
 /* On a shared address a relay takes the port from its viewer. So there is none for a port that the viewer has had or
- * a third member has, and until all are ready only for one that the viewer has tried. */
+ * a third member has, and until all are ready only for a service's or one that the viewer has tried. */
 static bool can_share(uint16_t owner, uint16_t viewer, const struct tc_endpoint *address, bool is_udp)
 {
     const uint16_t port = tc_endpoint_port(address);
@@ -201,7 +201,7 @@ static bool can_share(uint16_t owner, uint16_t viewer, const struct tc_endpoint 
         return false;
     if (is_link_port(owner, port))
         return true;
-    if (net.stage != TC_STAGE_READY && !(is_declared(owner, port) && !is_declared(viewer, port)) &&
+    if (net.stage != TC_STAGE_READY && owner < net.n && !(is_declared(owner, port) && !is_declared(viewer, port)) &&
         !tc_run_dials_have_port(viewer, port))
         return false;
     for (uint16_t other = 0; other <= net.n; other++)
@@ -488,6 +488,8 @@ int tc_run_lab_ports_open(struct tc_run_nodes *nodes, struct tc_error *err)
     net.owners = calloc(net.n + 1u, sizeof *net.owners);
     if (!net.owners)
         return tc_error_set(err, TC_EMEMORY, "no memory for the replicas' ports");
+    if (nodes->scenario->cluster.setup_count > 0) /* services listen already */
+        read_sockets(net.n, true);
     for (size_t i = 0; (port = tc_run_declared_port(nodes, net.n, i)); i++) {
         const struct tc_endpoint address = tc_endpoint_with_port(get_host(net.n), port);
         await_address(net.n, &address);

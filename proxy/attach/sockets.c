@@ -159,8 +159,11 @@ bool tc_run_dials_add(uint16_t member, const struct tc_lab_dial *dial)
     return true;
 }
 
-static bool is_for_link(const struct tc_run_nodes *nodes, const struct tc_lab_dial *dial)
+/* A program that finds only an IPv4 address in the hosts file may ask the resolver for an IPv6 one. */
+static bool is_for_node(const struct tc_run_nodes *nodes, const struct tc_lab_dial *dial)
 {
+    if (dial->kind == TC_DIAL_NAME)
+        return tc_run_lab_has_name(nodes->lab, dial->name);
     for (uint16_t node = 0; node < nodes->scenario->cluster.cluster.n; node++)
         if (tc_endpoint_equal(&dial->address, tc_run_lab_endpoint(nodes->lab, node)))
             return true;
@@ -172,7 +175,7 @@ bool tc_run_dials_collect(const struct tc_run_nodes *nodes, uint16_t member)
     struct tc_lab_dial dial;
     bool has_new = false;
     for (int i = 0; i < READ_MAX && tc_lab_failed_dial(tc_run_lab_network(nodes->lab), member, &dial); i++)
-        has_new |= !is_for_link(nodes, &dial) && tc_run_dials_add(member, &dial);
+        has_new |= !is_for_node(nodes, &dial) && tc_run_dials_add(member, &dial);
     return has_new;
 }
 

@@ -212,7 +212,7 @@ static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor
         .argv = arguments,
         .beside = beside,
         .beside_count = start->beside_count,
-        .health = node < TC_REPLICAS_MAX && !twin && !start->ready[0] && !start->ready_port ? health : NULL,
+        .health = node != TC_CLIENT_FIRST && !twin && !start->ready[0] && !start->ready_port ? health : NULL,
         .health_interval_ns = start->healthy_interval_ns,
         .identity = view->identity,
         .has_terminal = needs_terminal(c, node),
@@ -265,9 +265,14 @@ int tc_commands_end_step(struct tc_commands *c, uint16_t step, struct tc_error *
     int status = 0;
     if (tc_start_has_image(view->start))
         return 0;
-    tc_mounts_close(&c->files); /* an overlay must not be mounted while its changes are written */
+    /* An overlay must not be mounted while its changes are written, and a service keeps the shared ones mounted. */
+    bool has_service = false;
+    for (uint16_t node = TC_SETUP_FIRST; node < step; node++)
+        has_service |= c->views[node] && c->views[node]->start->runs == TC_RUNS_THROUGHOUT;
+    if (!has_service)
+        tc_mounts_close(&c->files);
     for (size_t i = 0; status == 0 && i < view->changed_count; i++) {
-        status = pass_changes(&view->changed[i], c->temporary, c->temporary_count, err);
+        status = has_service ? 0 : pass_changes(&view->changed[i], c->temporary, c->temporary_count, err);
         for (size_t node = 0; status == 0 && node < TC_NODES_MAX; node++)
             if ((node < TC_SETUP_FIRST || node > step) && c->views[node])
                 status = pass_changes(&view->changed[i], c->views[node]->changed, c->views[node]->changed_count, err);

@@ -289,7 +289,7 @@ int tc_views_make(struct tc_commands *c, struct tc_error *err)
     if (status == 0 && tc_start_is_given(&spec->clients))
         status = add_view(c, TC_CLIENT_FIRST, &spec->clients, err);
     for (uint32_t step = 0; status == 0 && step < spec->setup_count; step++)
-        status = add_view(c, TC_SETUP_FIRST + step, &spec->setup[step], err);
+        status = spec->setup[step].left_out ? 0 : add_view(c, TC_SETUP_FIRST + step, &spec->setup[step], err);
     for (uint16_t node = 0; status == 0 && node < TC_NODES_MAX; node++) {
         if (!c->views[node])
             continue;

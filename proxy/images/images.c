@@ -288,6 +288,17 @@ static int resolve_start(const char *file, struct tc_start_spec *start, struct t
     return tc_error_wrap(err, "%s: %s", start->origin, has_image ? "build" : "entrypoint");
 }
 
+static int resolve_step(const char *file, struct tc_start_spec *step, struct tc_error *err)
+{
+    struct tc_error why = {0};
+    if (!step->is_optional)
+        return resolve_start(file, step, err);
+    if (step->left_out || resolve_start(file, step, &why) == 0)
+        return 0;
+    step->left_out = tc_start_keep(why.text, strlen(why.text) + 1);
+    return step->left_out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a message");
+}
+
 int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err)
 {
     int status = 0;
@@ -296,7 +307,7 @@ int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err)
     for (uint32_t i = 0; status == 0 && i < spec->cluster.n; i++)
         status = resolve_start(spec->path, &spec->nodes[i].start, err);
     for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
-        status = resolve_start(spec->path, &spec->setup[i], err);
+        status = resolve_step(spec->path, &spec->setup[i], err);
     return status < 0 ? status : resolve_start(spec->path, &spec->clients, err);
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define MACHINE_HOSTS "/etc/hosts"
 
@@ -62,6 +63,14 @@ int tc_lab_names_alias(struct tc_lab_names *names, const char *name, const struc
         return tc_error_set(err, TC_ELIMIT, "names: expected at most %d in a cluster", TC_LAB_ALIASES_MAX);
     names->aliases[names->alias_count++] = (struct tc_lab_alias){name, address};
     return 0;
+}
+
+bool tc_lab_names_has(const struct tc_lab_names *names, const char *name)
+{
+    for (size_t i = 0; i < names->count + names->alias_count; i++)
+        if (strcasecmp(i < names->count ? names->hosts[i] : names->aliases[i - names->count].name, name) == 0)
+            return true;
+    return false;
 }
 
 static void write_alias(FILE *file, const struct tc_lab_alias *alias)

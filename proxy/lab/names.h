@@ -28,6 +28,9 @@ int tc_lab_names_find(struct tc_lab_names *names, const char *text, struct tc_en
 int tc_lab_names_alias(struct tc_lab_names *names, const char *name, const struct tc_endpoint *address,
                        struct tc_error *err);
 
+/* True if one of the two functions above has added the name, in any case of letters. */
+bool tc_lab_names_has(const struct tc_lab_names *names, const char *name);
+
 /* Writes the files "hosts", with the names and what this machine's has, and "resolv.conf" into a directory: no resolver
  * is asked for other names, so that programs learn at once that there are none. TC_EIO. */
 int tc_lab_names_write(const struct tc_lab_names *names, const char *directory, struct tc_error *err);

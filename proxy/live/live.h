@@ -41,6 +41,8 @@ struct tc_live_starting {
     /* Asked four times a second until it is true. False: `text` says what the run waits for. NULL: no such replicas. */
     bool (*ready)(void *self, uint16_t *node, char text[static 200]);
     int (*begin)(void *self, struct tc_error *err); /* all are ready: starts what needs them */
+    /* A process has ended, with this last output. True: it is a service, whose end the callback has handled. */
+    bool (*ended)(void *self, uint16_t node, int status, const char *output);
     uint64_t timeout_ns;
 };
 

@@ -80,6 +80,11 @@ void tc_live_start_mark_udp(struct tc_live *live, uint16_t node)
     tc_nodeset_add(&live->reached, node);
 }
 
+void tc_live_start_add_output(struct tc_live *live, uint16_t node, int fd)
+{
+    tc_live_source_add(live, node, 1, fd);
+}
+
 static bool is_first_slot_attacked(const struct tc_live *live)
 {
     const struct tc_world_plan *plan = &live->config.plan;
@@ -164,11 +169,16 @@ bool tc_live_start_halted(struct tc_live *live, uint16_t node, enum tc_observati
 
 bool tc_live_start_exited(struct tc_live *live, uint16_t node, int status)
 {
-    char what[400];
+    char what[400], tail[TAIL_MAX + 1];
     const bool is_client = node >= TC_CLIENT_FIRST; /* which may have sent all that it wanted to */
     /* Where no decision is awaited, the run begins with the clients' command. These codes are the shell's. */
     const bool is_missing = is_client && !live->config.plan.wait_first_decision && (status == 126 || status == 127);
     const char *reason = tc_live_panic_text(live, node);
+    if (is_client && live->config.starting.ended) {
+        read_tail(live, node, tail);
+        if (live->config.starting.ended(live->config.starting.self, node, status, tail))
+            return false;
+    }
     if (!live->config.starting.ready || (has_begun(live) && !is_missing) || (is_client && status == 0))
         return false;
     if (tc_nodeset_has(&live->failed_beside, node))

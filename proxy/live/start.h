@@ -7,6 +7,9 @@
 
 struct tc_live;
 
+/* Takes over a pipe with the output of a process that was started before tc_live_open. */
+void tc_live_start_add_output(struct tc_live *live, uint16_t node, int fd);
+
 /* The replica has its port for UDP: that it refuses connections is no error. */
 void tc_live_start_mark_udp(struct tc_live *live, uint16_t node);
 

@@ -6,6 +6,7 @@
 #include "proxy/attach/lab.h"
 #include "proxy/attach/processes.h"
 #include "proxy/attach/settings.h"
+#include "proxy/attach/setup.h"
 #include "proxy/attach/tls.h"
 #include "proxy/diagnose/follow.h"
 #include "proxy/diagnose/links.h"
@@ -37,7 +38,7 @@ static int open_processes(struct tc_run *run, struct tc_error *err)
         result = tc_supervisor_start(&run->nodes.supervisor, err);
         if (result == 0 && has_commands)
             result = tc_supervisor_scratch(run->nodes.supervisor, tc_run_lab_scratch(run->nodes.lab), err);
-        return result == 0 && has_commands ? tc_run_lab_setup(&run->nodes, err) : result;
+        return result == 0 && has_commands ? tc_run_setup(&run->nodes, err) : result;
     }
     if (result == 0)
         result = tc_run_places(&run->nodes, err);
@@ -169,6 +170,7 @@ static int start_nodes(struct tc_run *run, struct tc_error *err)
     if (!tc_run_is_quiet(run) && !run->request->world->has_machines) /* else no outside client can reach them */
         tc_run_lab_show(&run->nodes);
     record_wall_time(run);
+    tc_run_setup_release(run->nodes.live);
     if (run->nodes.launch)
         result = tc_launch_start(run->nodes.launch, run->nodes.supervisor, tc_run_dialled, &run->nodes, err);
     if (result == 0 && tc_run_has_commands(&run->nodes))
@@ -347,8 +349,8 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 {
     struct tc_metrics_now now;
     tc_metrics_now(run->session.metrics, info->duration_ns, &now);
-    if (tc_images_note(&run->scenario->cluster))
-        tc_run_note(info, TC_NOTE_NO_ENGINE, tc_images_note(&run->scenario->cluster));
+    tc_run_note(info, TC_NOTE_SERVICE_LOST, tc_run_setup_note());
+    tc_run_note(info, TC_NOTE_NO_ENGINE, tc_images_note(&run->scenario->cluster));
     if (tc_run_has_commands(&run->nodes) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&
         !info->error[0] && !tc_protocol_expects_decisions(run->session.protocol))
         tc_run_note(info, TC_NOTE_NO_LOAD,
@@ -358,6 +360,7 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 static void close_live(struct tc_run *run)
 {
     tc_run_intercept_close(&run->nodes);
+    tc_run_setup_release(NULL);
     tc_live_free(run->nodes.live);
     tc_supervisor_stop(run->nodes.supervisor);
     tc_run_direct_close(&run->checks);

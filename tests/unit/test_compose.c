@@ -11,6 +11,7 @@
 #define PROJECTS TC_SOURCE_DIR "/tests/differential/compose/projects/"
 /* Two replicas; the keys are those of the second, in line 3. */
 #define PAIR(keys) "services:\n n1: {image: x, expose: [7]}\n n2: {image: x, expose: [7], " keys "}\n"
+#define AT(last)   "networks: {default: {ipv4_address: 10.0.0." #last "}}"
 
 static struct tc_cluster_spec spec;
 static char folder[32];
@@ -156,6 +157,12 @@ static void roles_are_inferred(void **state)
         {PAIR("depends_on: {keys: &c {condition: service_completed_successfully}}") " keys: {image: x, depends_on: "
                                                                                     "{z: *c}}\n z: {image: x}",
          "load: no service; set-up: z, keys"},
+        {PAIR("depends_on: [key-gen]") " key-gen: {image: k}", "set-up: key-gen"},
+        {"services: {n1: &n {image: x, expose: [7], environment: ['A=hub:5', 'B=registry']}, n2: *n, hub: &x {image: "
+         "x}, registry: *x}",
+         "beside the replicas: hub, registry"},
+        {PAIR("command: 'client1:5 client2:5'") " client1: &c {image: c}\n client2: *c\n client3: *c",
+         "with the load: client3; not started: client2 (client1 and client2 both listen on port 5"},
     };
     put("sub/other.yml", "services: {n3: {command: 'n1:9 n2:9'}}");
     put("sub/peers.json", "[\"n1:71\", \"n2:72\"]");
@@ -163,6 +170,22 @@ static void roles_are_inferred(void **state)
         load_cluster(put("a.yml", rows[i][0]));
         assert_part(tc_compose_join_notes(&spec), rows[i][1]);
     }
+}
+
+static void other_services_are_steps(void **state)
+{
+    load_cluster(
+        put("a.yml", PAIR("depends_on: [redis]") " redis: {image: r, expose: [5]}\n client: {image: c, scale: 2}"));
+    assert_int_equal(spec.setup_count, 2);
+    assert_true(spec.setup[0].runs == TC_RUNS_THROUGHOUT && spec.setup[0].ready_port == 5 &&
+                !spec.setup[0].is_optional);
+    assert_int_equal(spec.setup[1].runs, TC_RUNS_WITH_LOAD);
+    load_cluster(put("c.lua", "return cluster { compose = 'a.yml', load = false }"));
+    assert_int_equal(spec.setup_count, 1);
+    load_cluster(put("c.lua", "return cluster { compose = { 'a.yml', load = false, without = 'redis' } }"));
+    assert_int_equal(spec.setup_count, 0);
+    assert_refused(put("c.lua", "return cluster { compose = 'a.yml', setup = { { start = 'x', ready = 5 } } }"),
+                   "c.lua:1: setup[1]: ready and healthy need");
 }
 
 static void mistakes_have_file_line_and_reason(void **state)
@@ -186,13 +209,17 @@ static void mistakes_have_file_line_and_reason(void **state)
         {PAIR("extends: n2"), "a.yml:3: extends: n2 extends itself"},
         {PAIR("depends_on: [n2]"), "a.yml:3: depends_on: n2 depends on itself"},
         {PAIR("depends_on: [db]"), "a.yml:3: n2 depends on db, which is no service"},
-        {PAIR("depends_on: [db]") " db: {image: db}", "a.yml:3: n2 depends on db, but a laboratory"},
+        {PAIR("depends_on: [db]") " db: {image: db, depends_on: [n1]}", "a.yml:4: db needs n1, but has to start"},
+        {PAIR("command: 'a:5 b:5'") " a: {image: a}\n b: {image: b}", "a.yml:5: a and b both listen on port 5"},
+        {PAIR("command: '10.0.0.1:5 10.0.0.2:6'") " a: {image: a, " AT(1) "}\n b: {image: b, " AT(2) "}",
+         "a.yml:5: a and b are dialled at their addresses"},
         {PAIR("env_file: sub"), "a.yml:3: cannot read sub: not a regular file"},
         {PAIR("env_file: bad.env"), "bad.env:2: the quote \" is not closed"},
         {PAIR("ports: [70000]"), "a.yml:3: ports: expected a port"},
         {PAIR("scale: 1000"), "a.yml:3: replicas: expected a number"},
         {PAIR("volumes: ['v:/v']"), "a.yml:3: v is not defined"},
         {PAIR("working_dir: app"), "a.yml:3: workdir: expected an absolute path"},
+        {PAIR("") " db: {image: d, working_dir: app}", "a.yml:4: workdir: expected"},
         {PAIR("network_mode: 'service:n1'"), "a.yml:3: n2 cannot run in a laboratory"},
         {PAIR("secrets: [s]") "secrets: {s: {external: true}}", "a.yml:4: n2 cannot run in a laboratory"},
     };
@@ -234,6 +261,7 @@ int main(void)
         IN_FOLDER(variables_are_those_of_compose),     IN_FOLDER(files_are_merged),
         IN_FOLDER(the_program_is_found_in_its_mount),  IN_FOLDER(roles_are_inferred),
         IN_FOLDER(mistakes_have_file_line_and_reason), IN_FOLDER(files_of_windows_are_read_and_values_hidden),
+        IN_FOLDER(other_services_are_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,6 +82,7 @@ def convert_theirs(project: Table, service: Table) -> Table:
 def convert_ours(service: Table) -> Table:
     return {
         **service["process"],
+        "origin": None,
         **{key: service.get(key) for key in ("hostname", "scale", "addresses")},
         **{key: set(service[key]) for key in ("aliases", "ports", "expose")},
         "depends_on": {name: entry["condition"] for name, entry in service["depends_on"].items()},
