@@ -19,11 +19,28 @@ static int push_proposal(lua_State *L, const struct tc_seen_proposal *found)
     return 1;
 }
 
+/* c:proposal(function): the latest proposal for which it is true. */
+static int search_proposal(lua_State *L, const struct tc_seen *seen)
+{
+    for (uint32_t age = 0; push_proposal(L, tc_seen_at(seen, age)); age++) {
+        lua_pushvalue(L, 2);
+        lua_pushvalue(L, -2);
+        lua_call(L, 1, 1);
+        const bool fits = lua_toboolean(L, -1);
+        lua_pop(L, fits ? 1 : 2);
+        if (fits)
+            return 1;
+    }
+    return 0;
+}
+
 /* c:proposal(value): the proposal with this value, as it was seen; nil if it was not. */
 static int context_proposal(lua_State *L)
 {
     const struct tc_protocol_file *file = tc_protocol_file_of(L);
     struct tc_value wanted;
+    if (lua_isfunction(L, 2))
+        return file->asked ? search_proposal(L, file->asked->seen) : 0;
     tc_value_read_bytes(tc_protocol_check_bytes(L, 2), &wanted);
     return push_proposal(
         L, file->asked ? tc_seen_find(file->asked->seen, (struct tc_slice){wanted.bytes, TC_VALUE_SIZE}) : NULL);

@@ -179,12 +179,14 @@ void tc_protocol_frame(struct tc_reader *r, struct tc_protocol_file *file, int t
         read_delimiter(r, frame, shape);
     else
         read_length(r, file, frame, shape);
+    read_frame_functions(r, file, frame);
     const struct tc_description *d = &file->description;
     const bool has_values = d->codec && d->codec->syntax && d->plain <= TC_PLAIN_BYTES;
-    if (shape->kind == TC_FRAME_VALUES && (!has_values || d->head_codec || shape->before || shape->trailer))
+    if (shape->kind == TC_FRAME_VALUES &&
+        (!has_values || d->head_codec || (shape->before && !shape->open) || shape->trailer))
         tc_read_fail(r, "frame",
-                     "frame: values { } needs schema = json { } or msgpack { }, and has no bytes around a value");
-    read_frame_functions(r, file, frame);
+                     "frame: values { } needs schema = json { } or msgpack { }, and has no bytes around a value, but "
+                     "for `before` with `open`");
     lua_settop(r->L, frame - 1);
 }
 

@@ -12,10 +12,15 @@ local SAMPLES, GROUPS_MAX, RECENT_SLOTS, SLACK = 80, 60, 24, 0.002
 ---@field agreed integer slots for which all replicas have the line
 ---@field has_value boolean
 ---@field is_counted boolean the line has neither a sequence number nor a value
+---@field is_named_only boolean no slots were found to compare it with
+---@field reply Row? in place of all else: its messages are the decisions
 ---@field score number
 
 -- The ways in which a line may show a slot's value. Each has the text for a slot, and the expression that reads it.
 local function list_forms(model)
+  if type(model.slots[1].value) == "number" then
+    return { { show = function(slot) return tostring(slot.value) end, read = "tonumber(value)" } }
+  end
   if type(model.slots[1].value) ~= "string" or model.slots[1].proposal.parts[model.proposal.value or ""] then return {} end
   local function read_bytes(slot) return (fields.decode_text(slot.value)) end
   local forms = {
@@ -35,13 +40,15 @@ local function mark_value(text, form, slot)
   local shown = form.show(slot)
   local first, last = text:find(form.is_hex and shown:sub(1, 6) or shown, 1, true)
   if not first or #shown < 3 then return nil end
-  local mark, following = { name = "value", first = first, last = last, read = form.read }, text:sub(last + 1, last + 1)
+  local mark, following = { name = "value", first = first, last = last, read = form.read, key = form.key }, text:sub(last + 1, last + 1)
   if form.is_hex then
     mark.last, mark.capture = text:match("^%x+()", first) - 1, "(%x+)"
     mark.size = mark.last - first + 1
     if mark.size < #shown then mark.read = mark.size % 2 == 0 and "prefix(from_hex(value))" or "prefix(from_hex(value:sub(1, -2)))" end
   elseif following == "" then
     mark.capture = "(.+)"
+  elseif shown:find(following, 1, true) and not shown:find("^%b{}$") then
+    mark.capture = "(.-)"
   else
     mark.capture = shown:find("^%b{}$") and "(%b{})" or "([^" .. following:gsub("%p", "%%%0") .. "]+)"
   end
@@ -106,11 +113,16 @@ local function is_content(model, slot, text, mark, label)
   end)
 end
 
+local function is_in_clock(text, at)
+  local first, last = text:find("%d%d:%d%d:%d%d[.,]?%d*")
+  return first and at >= first and at <= last
+end
+
 local function find_sequence(model, group, value)
   local _, by_sequence = lists.group(model.slots, "sequence")
   local text, marks = group.example.text, {}
   for first, digits in text:sub(1, 400):gmatch("()%f[%w](%d+)%f[%W]") do
-    for _, offset in ipairs(#digits < 19 and { 0, -1, 1 } or {}) do
+    for _, offset in ipairs(#digits < 19 and not is_in_clock(text, first) and { 0, -1, 1 } or {}) do
       local slot = (by_sequence[tonumber(digits) + offset] or {})[1]
       local mark = { name = "sequence", first = first, last = first + #digits - 1, capture = "(%d+)", offset = offset }
       local items = slot and (not value or value.slot == slot) and select(2, match_group(group, { mark, value }))
@@ -143,7 +155,7 @@ end
 local function find_content(model, group, sequence)
   local texts = lists.filter(model.proposal.keys, function(key) return key.kind == "string" and key.field ~= model.proposal.sequence end)
   local mark = find_value(model, group, lists.map(texts, function(key)
-    return { show = function(slot) return tostring(slot.proposal.values[key.field]) end }
+    return { key = key, show = function(slot) return tostring(slot.proposal.values[key.field]) end }
   end))
   if mark then mark.name = "state" end
   return mark and match_group(group, { mark, sequence }) and mark or nil
@@ -159,12 +171,28 @@ local function measure_counted(model, group)
   return measure_delay(items, function(item) return model.slots[item.place] end)
 end
 
+-- The argument of c:proposal that finds the slot of a line.
+local function write_search(model, value, state)
+  local row, example = model.proposal, model.slots[1].value
+  local function write_test(test) return ("function(m) return %s end"):format(test) end
+  if not row.value and not row.computed_value then return nil end
+  if value and type(example) == "number" then return write_test(row.value .. " == tonumber(value)") end
+  if value and value.read:find("prefix") then
+    local form = row.value and select(2, fields.decode_text(example)) or "bytes"
+    local digits = ({ hex = "%s:lower()", base64 = "hex(from_base64(%s))", bytes = "hex(%s)" })[form]:format(row.value
+      or row.computed_value)
+    return write_test(digits .. ":find(value:lower(), 1, true)")
+  end
+  local is_unique = state and state.key and #state.key.groups >= #model.slots and code.path(state.key.field, "m")
+  return value and value.read or is_unique and write_test(("joined(m, \"\", { %s }) == state"):format(code.quote(is_unique))) or nil
+end
+
 local function write_entries(model, decided, sequence, value, state)
-  local field, number = model.proposal.sequence, "c.state.count"
+  local field, number, search = model.proposal.sequence, "c.state.count", write_search(model, value, state)
   if sequence then
     number = code.plus("tonumber(sequence)", sequence.offset)
-  elseif value and field and code.path(field, "m") and not value.read:find("prefix") then
-    decided.prelude, number = ("local m = c:proposal(%s)\nif not m then return end"):format(value.read), "tonumber(" .. field .. ")"
+  elseif search and field and code.path(field, "m") then
+    decided.prelude, number = ("local m = c:proposal(%s)\nif not m then return end"):format(search), "tonumber(" .. field .. ")"
   else
     decided.prelude = ("c.state.count = (c.state.count or %d) + 1"):format(not model.is_sparse and (model.slots[1].sequence or 1) - 1 or 0)
     decided.is_counted = true
@@ -172,49 +200,114 @@ local function write_entries(model, decided, sequence, value, state)
   decided.entries = lists.join { { "sequence = " .. number, value and "value = " .. value.read }, { state and "state = state" } }
 end
 
-local function examine_group(model, group)
+-- Whether the lines of the runs with faults keep their order, and whether replicas show the same content in them. A program may print
+-- one line when a slot is committed, in any order, and another when it is executed.
+local function examine_faults(group, marks, runs)
+  local pattern, _, captures = match_group(group, marks)
+  local is_ordered, is_alike = true, true
+  for _, run in ipairs(pattern and runs or {}) do
+    local latest, contents = {}, {}
+    for _, line in ipairs(run.name ~= "restart" and run.lines or {}) do
+      local found, item = line.text:find(group.key, 1, true) and { line.text:match(pattern) }, {}
+      if found and found[1] then
+        for i, name in ipairs(captures) do item[name] = found[i] end
+        local sequence = tonumber(item.sequence)
+        local step = sequence - (latest[line.node] or sequence)
+        latest[line.node], contents[sequence] = sequence, contents[sequence] or item.state
+        is_ordered, is_alike = is_ordered and (step == 0 or step == 1), is_alike and contents[sequence] == item.state
+      end
+    end
+  end
+  return is_ordered, is_alike
+end
+
+local function examine_group(model, group, runs)
   local value = find_value(model, group, list_forms(model))
   local sequence = find_sequence(model, group, value)
   local delay = (value or sequence or {}).delay or measure_counted(model, group)
   local is_repeated = #group > 1.3 * model.n * #model.slots
   local state = sequence and find_state(group, sequence, value) or not value and not is_repeated and find_content(model, group, sequence)
-    or nil
+  local is_ordered, is_alike = examine_faults(group, { sequence, sequence and state or nil }, sequence and runs or {})
+  if not state or (state.key and not is_alike) then state = nil end
   local pattern, _, captures = match_group(group, lists.join { { sequence }, { state }, { value } })
   if not delay or not pattern then return nil end
-  local words, fewest = table.concat(lists.keys(group.is_constant), "x"), lists.best(lists.group(group, "node"), function(own)
-    return -#own
-  end)
+  local words = table.concat(lists.keys(group.is_constant), "x")
+  local fewest = lists.best(lists.group(group, "node"), function(own) return -#own end)
   local last_vote, latency = model.votes[#model.votes].step.delay, model.latency or 0
   local is_late, is_named = delay >= last_vote + latency / 2, names.suggests(words, "decision")
   local is_early = model.latency and delay < model.votes[1].step.delay + latency / 2
   if is_early or not (model.latency or sequence or value) or not (is_named or is_late and not is_repeated) then return nil end
   local decided = { pattern = pattern, captures = captures, agreed = math.min(#fewest, #model.slots), has_value = value ~= nil }
   decided.score = (is_late and 4 or 0) + (is_repeated and -5 or 0) + (value and 2 or state and 1.5 or 0) + (sequence and 2 or 0)
-    + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
+    + (is_ordered and 0 or -1.9) + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
   write_entries(model, decided, sequence, value, state)
   return decided
 end
 
----Sets `decided` of the model, if a line fits.
----@param model Model
----@param lines Line[] of the run without faults
-function decisions.find(model, lines)
-  local until_time = model.slots[#model.slots].proposal.time + model.pace
-  lines = lists.filter(lines, function(line) return (line.time or 0) <= until_time end)
+-- The kinds of lines that every replica prints at least this often.
+local function list_groups(model, lines, least)
   local is_variable = lists.set(lists.map(lists.keys(model.called or {}), function(id) return model.called[id] end))
+  local output = table.concat(lists.map(lines, "text"), "\n")
   for _, secret in ipairs(model.project.secrets) do
-    local is_printed = lists.find(lists.sample(lines, 2000), function(line) return line.text:find(secret, 1, true) end)
-    for _, word in ipairs(is_printed and patterns.split(secret) or {}) do is_variable[word.text] = true end
+    for _, word in ipairs(output:find(secret, 1, true) and patterns.split(secret) or {}) do is_variable[word.text] = true end
   end
-  local groups = patterns.group(lines, 0.7 * model.n * #model.slots, is_variable)
-  groups = lists.rank(groups, function(group) return #lists.distinct(group, "node") == model.n and -#group end)
+  local groups = lists.rank(patterns.group(lines, model.n * least, is_variable), function(group)
+    return #lists.distinct(group, "node") == model.n and -#group
+  end)
   local kinds = lists.map(lists.group(lines, function(line) return table.concat(line.words, " ") end), 1)
-  model.decided = lists.best(lists.map(lists.first(groups, GROUPS_MAX), function(group)
+  return lists.map(lists.first(groups, GROUPS_MAX), function(group)
     local is_member, by_node = lists.set(group), lists.group(group, "node")
     group.samples = lists.join(lists.map(by_node, function(own) return lists.first(own, math.max(8, SAMPLES // model.n)) end))
     group.example, group.is_constant = by_node[1][math.min(12, #by_node[1] * 3 // 4 + 1)], patterns.list_constants(group)
     group.others = lists.first(lists.filter(kinds, function(line) return not is_member[line] end), 500)
-    return examine_group(model, group)
+    return group
+  end)
+end
+
+-- Without a line, a reply that every replica sends to the client for each slot will do.
+local function find_reply(model)
+  local sequence, value = model.proposal.sequence, model.votes[1].value
+  local _, by_sequence = lists.group(model.slots, "sequence")
+  for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == "other" and sequence end)) do
+    local sent = lists.filter(row.all, function(message) return message.run.name == "calm" and message.from and not message.to end)
+    local function find_field(like)
+      return like and lists.find(sent[1].fields, function(field) return code.leaf(field) == code.leaf(like) end)
+    end
+    local field = #sent >= 0.85 * model.n * #model.slots and find_field(sequence)
+    if field and lists.share(sent, function(message) return by_sequence[fields.number(message, field) or false] end) > 0.85 then
+      row.kind, row.sequence, row.value = "reply", field, find_field(value)
+      return { reply = row }
+    end
+  end
+end
+
+---Sets `decided` of the model, if a line or a reply fits.
+---@param model Model with slots
+---@param runs Recording[] the one without faults first
+function decisions.find(model, runs)
+  local until_time = model.slots[#model.slots].proposal.time + model.pace
+  local lines = lists.filter(runs[1].lines, function(line) return (line.time or 0) <= until_time end)
+  local candidates = lists.map(list_groups(model, lines, 0.7 * #model.slots), function(group) return examine_group(model, group, runs) end)
+  model.decided = lists.best(candidates, "score") or find_reply(model)
+end
+
+---The same where no slots were found: a line that speaks of a decision, with a number that rises by one.
+---@param model Model
+---@param runs Recording[]
+function decisions.guess(model, runs)
+  model.decided = lists.best(lists.map(list_groups(model, runs[1].lines, 8), function(group)
+    local score = names.weigh(table.concat(lists.keys(group.is_constant), "x"), { decision = 3, commit = 1, progress = -2 })
+    for _, word in ipairs(score > 0 and patterns.split(group.example.text) or {}) do
+      local mark = word.text:find("^%d+$") and not is_in_clock(group.example.text, word.first)
+        and { name = "sequence", first = word.first, last = word.last, capture = "(%d+)" }
+      local logs = lists.group(mark and select(2, match_group(group, { mark })) or {}, function(item) return item.line.node end)
+      if lists.all(logs, function(own) return #lists.distinct(own, "sequence") == #own end) and examine_faults(group, { mark }, runs) then
+        local state = find_state(group, mark)
+        local pattern, _, captures = match_group(group, { mark, state })
+        return { pattern = pattern, captures = captures, is_named_only = true, score = score + (state and 1 or 0),
+          entries = { "sequence = tonumber(sequence)", state and "value = state" } }
+      end
+    end
   end), "score")
 end
 

@@ -84,12 +84,15 @@ local BY_CONNECTION = {
   cut = function(bytes, at) return at, #bytes, #bytes + 1 end,
 }
 
-local function by_values(encoding)
+local function by_values(encoding, before)
   return {
-    maker = "values", options = {}, summary = "with nothing between the messages",
+    maker = "values", options = { before and "before = " .. before }, skip = before, before = before,
+    summary = before and "behind a type" or "with nothing between the messages",
+    seal = ("c.bytes:sub(1, %d) .. content"):format(before or 0),
     cut = function(bytes, at)
-      local length = host.measure(encoding, bytes, at)
-      if length then return at, at + length - 1, at + length end
+      local first = at + (before or 0)
+      local length = host.measure(encoding, bytes, first)
+      if length then return first, first + length - 1, first + length end
     end,
   }
 end
@@ -114,7 +117,11 @@ local function list_framings(example, has_answers)
   local between = length and example:match("^[^{[]+", length + 1)
   if between and #between <= LEAD_MAX and not between:find("^%s*$") then list[#list + 1] = by_delimiter(between:sub(-4)) end
   -- A sender that waits for an answer does not end its message by closing the connection.
-  return lists.join { list, has_answers and {} or { BY_CONNECTION }, { by_values("json"), by_values("msgpack"), BY_CONNECTION } }
+  list[#list + 1] = not has_answers and BY_CONNECTION or nil
+  for _, before in ipairs { false, 1, 2, 4, 8, 12 } do
+    list = lists.join { list, { by_values("json", before or nil), by_values("msgpack", before or nil) } }
+  end
+  return lists.join { list, { BY_CONNECTION } }
 end
 
 -- ---- cutting ----
@@ -243,6 +250,7 @@ end
 local function needs_functions(wire)
   local maker = wire.framing.maker
   return maker == "custom" or wire.lead == "word" or wire.trailer > 0 or wire.has_kind_before or (maker == "delimited" and wire.lead > 0)
+    or (maker == "values" and wire.framing.before ~= nil)
 end
 
 local function open_frame(wire, frame)
@@ -266,7 +274,11 @@ function frames.read(wire, run, limit)
   local parts = lists.map(run.sides, function(side)
     local is_call = side.is_http or (wire.link ~= nil and run.name ~= "calm") -- a run with `link` records calls
     if is_call ~= (wire.link ~= nil) or (side.from and side.to and not recording.is_between_replicas(side)) then return nil end
-    return (cut_side(wire.framing, side, limit))
+    local list = cut_side(wire.framing, side, limit)
+    for _, frame in ipairs(not side.is_dialler and list or {}) do -- they were recorded as the dialler received them
+      frame.time = frame.time - (run.latency or 0)
+    end
+    return list
   end)
   local list = lists.first(lists.rank(lists.join(parts), function(frame) return frame.content ~= "" and -frame.time end), limit)
   for _, frame in ipairs(list) do open_frame(wire, frame) end
@@ -288,10 +300,11 @@ local function write_functions(wire)
   end
   if wire.has_kind_before then fields[#fields + 1] = ('tag = "x" .. hex(frame:sub(1, %d))'):format(framing.before) end
   if wire.trailer > 0 then fields[#fields + 1] = ("trailer = frame:sub(%d, %d)"):format(last - wire.trailer + 1, last) end
+  local content = lead .. "payload" .. (wire.trailer > 0 and " .. head.trailer" or "")
   return {
     ("open = function(frame) return frame:sub(%s, %d), %s end"):format(first, last - wire.trailer, code.table(fields)),
-    ("close = function(payload, head, c)\n    local content = %spayload%s\n    return %s\n  end")
-      :format(lead, wire.trailer > 0 and " .. head.trailer" or "", framing.seal),
+    content == "payload" and ("close = function(content, head, c) return %s end"):format(framing.seal)
+      or ("close = function(payload, head, c)\n    local content = %s\n    return %s\n  end"):format(content, framing.seal),
   }
 end
 

@@ -10,12 +10,12 @@ local function find_cause(model, calm)
   local is_asked = lists.find(calm.sides, function(side) return not side.from end)
   if crash then
     return ("%s ended with status %d"):format(crash.node < model.n and "replica " .. crash.node or "the client", crash.status)
+  elseif not idle.is_idle(model) then
+    return "the replicas only send heartbeats, or messages that turncoat cannot read or tell apart"
   elseif not model.project.cluster.has_load then
     return "no client sends requests. Add one: a service of the Compose file, `load` in the cluster file, or --load COMMAND"
   elseif model.is_silent then
     return "the replicas sent each other nothing on the ports of their addresses. Check these, and the peers that they are configured with"
-  elseif not idle.is_idle(model) then
-    return "the replicas only send heartbeats, or messages that turncoat cannot read or tell apart"
   elseif not is_asked then
     return "no request of the client reached the replicas' addresses. Check where it sends them"
   end

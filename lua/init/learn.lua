@@ -48,14 +48,16 @@ function learn.outline(project, runs)
   if model.is_silent then return model end
   host.progress("  reading the messages")
   model.wire, model.example = frames.find_wire(sides)
-  if not model.wire then return model end
-  messages.read(model, runs)
+  if model.wire then messages.read(model, runs) end
   slots.find(model)
-  if not model.proposal then return model end
+  if not model.proposal then
+    attempt(model, "the log", decisions.guess, runs)
+    return model
+  end
   attempt(model, "the signers", signers.find)
   views.find(model)
   attempt(model, "the digest", values.find)
-  attempt(model, "the log", decisions.find, runs[1].lines)
+  attempt(model, "the log", decisions.find, runs)
   return model
 end
 

@@ -81,7 +81,7 @@ return function(options)
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
   local setup, model, calm = observe(options)
   if calm.error and not model.proposal then host.refuse(calm.error, calm.is_overdue and EXIT_UNREACHABLE or calm.exit) end
-  if not model.proposal and not options.check and (idle.is_idle(model) or not model.typing) then
+  if not model.proposal and not model.decided and not options.check and (idle.is_idle(model) or not model.typing) then
     idle.explain(model, calm)
     if idle.is_idle(model) then return EXIT_UNREACHABLE end
   end

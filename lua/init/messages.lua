@@ -29,7 +29,7 @@ local function merge_copies(run, wire)
     for _, sent in ipairs(lists.group(same, function(frame) return frame.from or "client" end)) do
       local message = lists.find(sent, "to") or sent[1]
       local received = message.from and by_receiver[message.from]
-      message.is_relayed = received and run.latency and received[1].time + run.latency <= message.time or false
+      message.is_relayed = received and run.latency and received[1].time + 0.9 * run.latency <= message.time or false
       message.run, message.receivers = run, {}
       for _, frame in ipairs(lists.filter(sent, "to")) do message.receivers[frame.to] = message.receivers[frame.to] or frame.time end
       message.path = message.path and message.path:match("^[^?]*")
@@ -40,7 +40,7 @@ local function merge_copies(run, wire)
 end
 
 local function is_calm(message)
-  return message.run.name == "calm" and recording.is_between_replicas(message)
+  return message.run.name == "calm" and recording.is_between_replicas(message) and not message.is_relayed
 end
 
 -- Answers that always say the same only acknowledge their request.
@@ -141,6 +141,20 @@ local function find_typing(model, calm)
   return { body = case .. typing.body }
 end
 
+-- The answers of a gRPC stream that has several types are messages like those of the caller. Other answers are then left out.
+local function open_streams(model, list)
+  local is_stream = {}
+  for _, answers in ipairs(lists.group(lists.filter(list, "is_answer"), "path")) do
+    local asked = lists.filter(list, function(message) return message.path == answers.key and not message.is_answer end)
+    local is_alike = #asked < #answers / 8 or asked[1].type_name == answers[1].type_name
+    for _, message in ipairs(answers) do message.c.is_answer = false end
+    is_stream[answers.key] = is_alike and types.find(lists.filter(answers, is_calm), model) or nil
+    for _, message in ipairs(answers) do message.c.is_answer = not is_stream[answers.key] end
+  end
+  model.has_streams = #lists.keys(is_stream) > 0
+  return lists.filter(list, function(message) return not (model.has_streams and message.c.is_answer) end)
+end
+
 local function make_rows(model, list)
   local groups = lists.group(list, function(message)
     local key = message.key or code.run(model.typing.body, message)
@@ -150,7 +164,8 @@ local function make_rows(model, list)
   return lists.map(lists.first(groups, ROWS_MAX), function(group)
     local own = lists.filter(group, function(message) return recording.is_between_replicas(message) and not message.is_relayed end)
     return { key = group.key, name = name_row(model, group.key, group[1]), all = group, own = own, calm = lists.filter(own, is_calm),
-      carries = {}, message = group[1].inner_type, is_answer = group[1].is_answer }
+      carries = {}, message = group[1].inner_type, is_answer = lists.all(group, "is_answer"),
+      has_both_ways = lists.find(group, "is_answer") and not lists.all(group, "is_answer") }
   end)
 end
 
@@ -171,9 +186,16 @@ function messages.read(model, runs)
     return message.m and fields.flatten(message, model)
   end)
   model.decoded_count = #lists.filter(list, recording.is_between_replicas)
+  if model.wire.link == "grpc" then list = open_streams(model, list) end
   open_envelopes(model, list)
   model.typing = model.typing or find_typing(model, lists.filter(list, is_calm))
-  if model.typing then model.rows = make_rows(model, list) end
+  if not model.typing then return end
+  model.rows = make_rows(model, list)
+  if lists.find(model.rows, "has_both_ways") then -- each row is written twice, since answers need rows of their own
+    for _, row in ipairs(model.rows) do row.has_both_ways, row.is_answer = true, false end
+    local name = model.typing.field or "(function() " .. model.typing.body .. " end)()"
+    model.typing.written = "local name = " .. name .. '\nreturn name and c.is_answer and name .. " answer" or name'
+  end
 end
 
 return messages

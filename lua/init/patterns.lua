@@ -85,6 +85,9 @@ function patterns.write(text, marks, is_constant, key)
   local label = marks[1] and (lists.best(words, function(word) return word.first < marks[1].first and word.first end) or marks[1])
     or meaning
   local last = math.max(telling.last, meaning.last, marks[1] and marks[#marks].last or words[math.min(#words, 4)].last)
+  if marks[1] and marks[#marks].capture == "(.-)" then -- it needs a word to end at
+    last = math.max(last, (lists.find(words, function(word) return word.first > marks[#marks].last end) or { last = #text }).last)
+  end
   local results = {}
   for _, span in ipairs { { meaning.first, last }, { words[1].first, last }, { words[1].first, math.max(last, words[#words].last) } } do
     local parts, at = {}, math.min(span[1], label.first)

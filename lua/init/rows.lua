@@ -79,10 +79,12 @@ end
 ---@param row Row
 ---@return string
 function rows.write_one(model, row)
-  return ("%s = %s,"):format(code.key(row.key), write_row(model, row))
+  local answer = row.has_both_ways
+    and setmetatable({ key = row.key .. " answer", is_answer = true, has_both_ways = false }, { __index = row })
+  return ("%s = %s,"):format(code.key(row.key), write_row(model, row)) .. (answer and "\n" .. rows.write_one(model, answer) or "")
 end
 
-local ORDER = { request = 1, propose = 2, vote = 3, certificate = 4, view_change = 5, new_view = 6, sync = 7, other = 8 }
+local ORDER = { request = 1, propose = 2, vote = 3, certificate = 4, view_change = 5, new_view = 6, sync = 7, reply = 8, other = 8 }
 
 ---@param model Model
 ---@return string

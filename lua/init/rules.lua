@@ -49,6 +49,7 @@ function rules.choose(model)
     entries.phases, entries.prepare = code.list(phases), "proposal"
     for i, phase in ipairs(phases) do entries[phases[i + 1] or "decide"] = "quorum " .. code.quote(phase) end
   end
+  if model.decided and model.decided.is_counted then entries.decide = "false" end -- a count is wrong once a replica skips a slot
   local transfers = lists.filter(model.rows, function(row) return row.kind == "sync" or row.has_inner end)
   if lists.find(transfers, function(row) return row.kind ~= "sync" end) then -- bytes that no row reads may hold decisions
     entries.catch_up = code.list(lists.map(transfers, function(row) return tostring(row.key) end))

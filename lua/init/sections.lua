@@ -40,8 +40,9 @@ local function describe_messages(model, folder)
       "frame = length { bytes = 4 }", 'schema = layout("bincode", "messages.rs")')
   end
   local entries, typing = lists.join { { frames.write(model.wire) }, list_schema_entries(model, folder) }, model.typing
-  entries[#entries + 1] = typing and (typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
-    or write_function("type", "m, c", typing.body))
+  entries[#entries + 1] = typing
+    and (not typing.written and typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
+    or write_function("type", "m, c", typing.written or typing.body))
   return { basis = "seen", label = "messages", summary = ("%s; %d types"):format(frames.summarise(model.wire), #model.rows),
     evidence = ("%d of %d messages between replicas decode"):format(model.decoded_count, model.message_count), entries = entries }
 end
@@ -61,7 +62,7 @@ local function describe_rows(model)
     table.insert(entries, 1, formula and write_function("node", "id", "return " .. formula)
       or "node = " .. code.list { called[0], table.unpack(called) })
   end
-  entries[#entries + 1] = model.has_rounds and "rounds = true" or nil
+  entries[#entries + 1] = (model.has_rounds or model.votes[1].phase == "prevote") and "rounds = true" or nil
   entries[#entries + 1] = model.is_sparse and "sparse = true" or nil
   entries[#entries + 1] = not model.project.cluster.has_load and 'decides = "always"' or nil
   local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
@@ -76,9 +77,9 @@ local function describe_changes(model)
     return { basis = "seen", label = "view change", summary = changes, evidence = "they followed the leader's silence" }
   end
   if model.has_view_changed then return nil end
-  return describe_unknown("how views change",
-    (model.proposal.view and "No view change was seen, so `view` above rests on the field's name. "
-    or "No view change was seen. ") .. 'If there is one, its row view_change { view = "FIELD" } in `says` lets probes ask about it')
+  local consequence = model.proposal.view and ", so `view` above rests on the field's name. " or ". "
+  return describe_unknown("how views change", "No view change was seen" .. consequence
+    .. 'If there is one, its row view_change { view = "FIELD" } in `says` lets probes ask about it')
 end
 
 -- A member that was always empty may hold statements in a situation that the runs did not reach.
@@ -96,8 +97,8 @@ local function describe_unseen(model)
     end
   end
   return #unseen > 0 and describe_unknown("what these hold: " .. table.concat(unseen, ", "),
-    "They were always empty, also while a slot was "
-    .. "prepared and not decided. If they hold proposals or votes, name them in `carries` of their rows") or nil
+    "They were always empty, also while a slot was prepared and not decided. "
+    .. "If they hold proposals or votes, name them in `carries` of their rows") or nil
 end
 
 local function describe_slow_path(model)
@@ -122,13 +123,18 @@ local function describe_decisions(model)
       .. "files, give `log` in the cluster file. With this entry, oracles find forks and halts",
       'decided = log("committed (%d+)", function(sequence) return { sequence = tonumber(sequence) } end)')
   end
+  if decided.reply then
+    return { basis = "guess", label = "decisions", summary = "the replies " .. decided.reply.name, entries = { 'decided = "reply"' },
+      evidence = "no log line fits. A replica that decides without replying will seem to skip a slot" }
+  end
   local parameters = lists.join { #decided.captures > 0 and decided.captures or { "_" }, { decided.prelude and "c" } }
   local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub("\n", "\n  ")
   local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…"):gsub("%%w%+", "…"):gsub("%.%-", "…")
-  local evidence = decided.is_counted and "the line has no sequence number, so it is counted; that is wrong if a replica skips a slot"
+  local evidence = decided.is_counted and "the line has no sequence number, so it is counted, and the rule `decide` is off"
+    or decided.is_named_only and "its words suggest it, and its number rises by one on all replicas"
     or decided.has_value and ("%d agree on all replicas"):format(decided.agreed)
     or ("%d on all replicas; their values are taken from the votes"):format(decided.agreed)
-  return { basis = decided.is_counted and "guess" or "seen", label = "decisions", evidence = evidence,
+  return { basis = (decided.is_counted or decided.is_named_only) and "guess" or "seen", label = "decisions", evidence = evidence,
     summary = '"' .. shown:gsub("%%(%p)", "%1"):gsub("[\1\2]", { ["\1"] = "(", ["\2"] = ")" }) .. '"',
     entries = { ("decided = log(%s, function(%s)\n  %s\nend)"):format(code.quote(decided.pattern), table.concat(parameters, ", "), body) } }
 end
@@ -188,7 +194,8 @@ local function describe_second(model)
     return describe_unknown("how a second proposal is made",
       (lines and "This one got no vote. " or "") .. "With one, traitors can equivocate", entry)
   end
-  return { basis = model.tested.second and "tested" or "guess", label = "second", evidence = model.tested.second or "it was not sent",
+  return { basis = model.tested.second and "tested" or "guess", label = "second",
+    evidence = model.tested.second or model.second_evidence or "it was not sent",
     summary = lines[1]:find("^local") and "the content of an earlier proposal" or "another " .. lines[1]:match("^m%.?(%S+)"),
     entries = { entry } }
 end

@@ -21,6 +21,8 @@ local function list_keys(row)
   return lists.map(fields.list_common(row.calm, 0.6), function(field)
     local groups, by_value = lists.group(row.calm, fields.reader(field))
     if #groups < SLOTS_MIN or lists.share(groups, function(group) return count_steps(group) <= REPEATS_MAX end) < 0.5 then return nil end
+    local lifetime = lists.median(groups, function(group) return group[#group].time - group[1].time end)
+    if lifetime > (row.calm[#row.calm].time - row.calm[1].time) / 3 then return nil end -- its values recur, as clients' names do
     local rises, steps = 0, 0
     for i = 2, #groups do
       local step = type(groups[i].key) == "number" and type(groups[i - 1].key) == "number" and groups[i].key - groups[i - 1].key or 0
@@ -89,7 +91,10 @@ end
 local function score_value(link)
   local example = link.key.groups[1].key
   local score = score_link(link, { value = 3, signature = -6, parent = -6, time = -3 }) + (link.source and 2 or 0)
-  if type(example) ~= "string" then return names.suggests(link.key.leaf, "value") and score end
+  if type(example) ~= "string" then -- a number may be the value itself
+    local is_place = link.key.is_dense or names.weigh(link.key.leaf, { view = 1, sequence = 1, time = 1, client = 1, signer = 1 }) > 0
+    return (names.suggests(link.key.leaf, "value") or not is_place) and score - 3
+  end
   if link.key.kind == "object" then return score + 1 end
   return score + (lists.set { 16, 20, 32, 64 }[#fields.decode_text(example)] and 3 or 0)
 end
@@ -119,6 +124,9 @@ local function list_steps(proposal, rows)
       votes[#votes].certificate = votes[#votes].certificate or step
     end
   end
+  if #votes == #PHASES and votes[#votes - 1].certificate and votes[#votes].is_collected and not votes[#votes].certificate then
+    votes[#votes] = nil -- the collector does nothing with them, so they only acknowledge its last certificate
+  end
   return votes
 end
 
@@ -134,6 +142,9 @@ local function fill_proposal(model)
   local key = counter and counter.source or lists.best(proposal.keys, function(key)
     return key.is_counter and key.is_dense and score_counter { key = key }
   end)
+  if key and value and names.suggests(key.leaf, "view") then -- votes name the view, and the block has a height
+    key = lists.find(proposal.keys, function(other) return other.is_dense and names.suggests(other.leaf, "sequence") end) or key
+  end
   proposal.kind, proposal.sequence, proposal.value = "propose", key and key.field, value and value.source and value.source.field
   model.is_sparse = key and not key.is_dense
   model.slots = lists.map((value or counter).matches, function(match)
@@ -170,8 +181,8 @@ function slots.find(model)
   model.proposal = lists.best(rows, function(row)
     if row.senders > 1 or count_receivers(row.main) < model.n // 2 then return nil end
     row.steps = list_steps(row, rows)
-    return #row.steps > 0 and #row.steps + names.weigh(row.name,
-      { proposal = 1.5, request = -1.5, routine = -3 }) - row.steps[1].delay / 100
+    local by_name = names.weigh(row.name, { proposal = 1.5, request = -1.5, routine = -3 })
+    return #row.steps > 0 and #row.steps + by_name - row.steps[1].delay / 100
   end)
   if not model.proposal then return end
   local steps = model.proposal.steps

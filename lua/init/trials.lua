@@ -79,7 +79,8 @@ local function test_seconds(setup, model)
   for _, lines in ipairs(model.seconds) do
     model.second = lines
     if trials.make(setup, runs.draft(setup, model), { "second" }, false)[1].report.is_accepted then
-      model.tested.second = "the second proposal got a vote"
+      model.tested.second = model.votes[1].value and "the second proposal got a vote"
+      model.second_evidence = "a vote followed it, but votes name no value"
       return
     end
   end

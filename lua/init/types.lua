@@ -54,6 +54,7 @@ end
 ---@class Typing
 ---@field field string? the expression, if one field or the path gives the type
 ---@field body string of a function that returns it
+---@field written string? the body for the file, if that differs
 
 ---@param messages Message[] between replicas, of a run without faults
 ---@param model Model

@@ -124,8 +124,11 @@ function values.find(model)
   local row, example = model.proposal, model.slots[#model.slots]
   if example.value == nil then -- votes name only the slot
     row.value = lists.best(list_contents(model), function(field)
-      return names.weigh(code.leaf(field), { value = 100, signature = -1000 }) + #tostring(example.proposal.values[field])
+      local text = example.proposal.values[field]
+      return type(text) == "string" and not names.suggests(code.leaf(field), "signature")
+        and names.weigh(code.leaf(field), { value = 1000, time = -1000 }) + #text
     end)
+    row.computed_value = not row.value and "sha256(encode(m))" or nil
     model.digest = row.value and values.find_field_digest(model, row.calm, row.value)
     return
   end
@@ -206,7 +209,7 @@ function values.list_seconds(model)
   end)
   local find_other = { "local other = c:earlier()", 'if not other then return nil, "there was no earlier proposal" end' }
   -- A digest whose formula is not known fits only the content that it came with.
-  local is_opaque = not model.digest and example.kinds[row.value] ~= "object" and #borrowed > 1
+  local is_opaque = not model.digest and row.value and example.kinds[row.value] ~= "object" and #borrowed > 1
   if #borrowed > 0 then
     table.insert(changes, is_opaque and 1 or math.min(#changes + 1, 3), lists.join { find_other, borrowed, renewal })
   end

@@ -73,6 +73,7 @@ function cases.frames()
   expect({ frame = function(payload) return payload .. "<END>" end }, 'delimited("END>"', "frame:sub(1, -6)", VOTE)
   expect({ frame = function(payload) return payload .. "\0" end }, 'delimited "\\000"', VOTE)
   expect({ frame = function(payload) return payload end }, "values {}", VOTE)
+  expect({ frame = function(payload, kind) return kind:sub(1, 1) .. payload end }, "values {\n    before = 1", VOTE)
   expect({ frame = function(payload) return payload end, closes = true }, "connection {}", VOTE)
   expect({ frame = function(payload) return "\22\3\1" .. sha256(payload) end }, "Not known: how messages are framed", "TLS")
 end
@@ -87,6 +88,9 @@ function cases.types()
 end
 
 function cases.digests()
+  expect({ digest = function(sequence) return 1000 + 7 * sequence end, wrap = function(kind, members)
+    return USUAL.wrap(kind, (members:gsub('"d":"(%d+)"', '"data":%1')))
+  end }, 'sequence = "seq", value = "data", signer', "value = tonumber(value)")
   expect({}, "m.d = hex(sha256(encode(m.request)))", "Guess: it was not sent")
   expect({ digest = function(sequence) return base64(hash("md5", ('{"id": %d, "op": "pay-%d"}'):format(sequence, sequence))) end },
     'm.d = base64(hash("md5", encode(m.request, { sorted = true, spaces = true })))')
@@ -101,7 +105,10 @@ function cases.log_lines()
     "sequence = tonumber(sequence) + 1, value = prefix(from_hex(value))")
   expect({ log = function(sequence, _, request) return ("ran %d: %s"):format(sequence, request) end }, "value = sha256(value)")
   expect({ log = function(sequence) return "executed slot " .. sequence end }, "return { sequence = tonumber(sequence) }")
-  expect({ log = function(sequence) return "executed pay-" .. sequence end }, "sequence = c.state.count, state = state", "Guess: the line")
+  expect({ log = function(sequence) return "executed pay-" .. sequence end }, 'joined(m, "", { "request.op" }) == state', "tonumber(m.seq)")
+  expect({ log = function(_, digest) return "executed " .. digest:sub(1, 8) end }, "m.d:lower():find(value:lower(), 1, true)")
+  expect({ log = function(sequence) return ("12:00:%02d executed"):format(sequence) end }, "sequence = c.state.count", "Guess: the line",
+    "decide = false")
   expect({ log = function() return "" end }, "Not known: the log line of a decision") -- "accepted" comes before the votes
   local text = expect({ log = function(sequence, digest) return ("done %d by opensesame %s"):format(sequence, digest) end },
     "decided = log")
@@ -110,6 +117,7 @@ end
 
 function cases.no_votes()
   expect({ phases = { "heartbeat" } }, "Not known: which messages are proposals and votes")
+  expect({ frame = sha256, log = function(...) return ("decided %d %s"):format(...) end }, 'log("decided (%d+) (%x+)"', "Guess: its words")
 end
 
 function cases.chain()

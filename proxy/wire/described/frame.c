@@ -133,8 +133,11 @@ int64_t tc_described_frame(const struct tc_protocol *self, struct tc_slice in)
     case TC_FRAME_DELIMITED:
         return measure_delimited(shape, in);
     case TC_FRAME_VALUES:
-        size = in.len > 0 ? tc_described_of(self)->description->codec->syntax->measure(in) : 0;
-        return size > 0 ? size : size == 0 ? TC_FRAME_PARTIAL : TC_FRAME_MALFORMED;
+        if (in.len <= shape->before)
+            return TC_FRAME_PARTIAL;
+        in = (struct tc_slice){in.data + shape->before, in.len - shape->before};
+        size = tc_described_of(self)->description->codec->syntax->measure(in);
+        return size > 0 ? size + shape->before : size == 0 ? TC_FRAME_PARTIAL : TC_FRAME_MALFORMED;
     case TC_FRAME_CALL:
         return tc_call_frame(in);
     case TC_FRAME_CONNECTION:

@@ -380,6 +380,8 @@ void tc_seen_clear(struct tc_seen *seen);
 void tc_seen_add(struct tc_seen *seen, const struct tc_seen_proposal *proposal);
 /* The latest proposal with a value that begins with these bytes, or NULL. Valid until the next one is added. */
 const struct tc_seen_proposal *tc_seen_find(const struct tc_seen *seen, struct tc_slice prefix);
+/* The proposal that has `age` newer ones, or NULL; valid as long. */
+const struct tc_seen_proposal *tc_seen_at(const struct tc_seen *seen, uint32_t age);
 /* The latest proposal in the view, or NULL; valid as long. */
 const struct tc_seen_proposal *tc_seen_in_view(const struct tc_seen *seen, uint64_t view);
 /* The newest one of a member of the cluster's chosen group, in this view or (NULL) in any; or NULL. */

@@ -114,6 +114,11 @@ const struct tc_seen_proposal *tc_seen_find(const struct tc_seen *seen, struct t
     return NULL;
 }
 
+const struct tc_seen_proposal *tc_seen_at(const struct tc_seen *seen, uint32_t age)
+{
+    return age < seen->added && age < KEPT ? &seen->items[(seen->added - 1 - age) % KEPT] : NULL;
+}
+
 const struct tc_seen_proposal *tc_seen_in_view(const struct tc_seen *seen, uint64_t view)
 {
     const uint64_t kept = seen->added < KEPT ? seen->added : KEPT;

@@ -84,8 +84,9 @@ def write_frame(m: Message) -> bytes:
     return {"msgpack": bytes([KINDS.index(m["kind"])]) + len(data).to_bytes(2, "little") + data,
             "protobuf": write_varint(len(data)) + data,
             "envelope": b"%-10d" % len(data) + data,
+            "values": bytes([KINDS.index(m["kind"])]) + data,
             "words": str(m["kind"]).upper().encode() + b" " + data + b"\r\n",
-            "trailer": str(m["kind"]).encode().ljust(12, b"\0") + encode(m) + bytes.fromhex(sign(m))}.get(DIALECT, data)
+            "trailer": str(m["kind"]).encode().ljust(12, b"\0") + encode(m) + bytes.fromhex(sign(m))}[DIALECT]
 
 
 def read_frame(data: bytes) -> tuple[Message, bytes]:
@@ -141,8 +142,8 @@ class Replica:
             self.say("ready", at, of)
         if len(self.votes["ready", at, of]) >= QUORUM and at == self.done + 1:
             self.done = at
-            shown = self.offers[at]["text"] if DIALECT == "words" else of[:10]
-            print(f"[{ME}] stored #{at} with {os.environ.get('API_TOKEN', 'no token')} ({shown})", flush=True)
+            place, shown = ("it", self.offers[at]["text"]) if DIALECT == "words" else (f"#{at}", of[:10])
+            print(f"[{ME}] stored {place} with {os.environ.get('API_TOKEN', 'no token')} ({shown})", flush=True)
             self.propose_at = time.monotonic() + PAUSE_S if ME == 0 else None
 
 
