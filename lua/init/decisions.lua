@@ -78,7 +78,8 @@ local function measure_delay(items, find_slot)
     item.slot = find_slot(item)
     return item.slot and (item.line.time or math.huge) + SLACK >= item.slot.proposal.time
   end)
-  if #placed < 0.85 * #items or #lists.distinct(placed, "slot") < 3 then return nil end
+  local logs = lists.group(placed, function(item) return item.line.node end)
+  if #placed < 0.85 * #items or not lists.all(logs, function(own) return #lists.distinct(own, "slot") > 1 end) then return nil end
   return lists.median(placed, function(item) return (item.line.time or item.slot.proposal.time) - item.slot.proposal.time end)
 end
 

@@ -274,11 +274,7 @@ function frames.read(wire, run, limit)
   local parts = lists.map(run.sides, function(side)
     local is_call = side.is_http or (wire.link ~= nil and run.name ~= "calm") -- a run with `link` records calls
     if is_call ~= (wire.link ~= nil) or (side.from and side.to and not recording.is_between_replicas(side)) then return nil end
-    local list = cut_side(wire.framing, side, limit)
-    for _, frame in ipairs(not side.is_dialler and list or {}) do -- they were recorded as the dialler received them
-      frame.time = frame.time - (run.latency or 0)
-    end
-    return list
+    return (cut_side(wire.framing, side, limit))
   end)
   local list = lists.first(lists.rank(lists.join(parts), function(frame) return frame.content ~= "" and -frame.time end), limit)
   for _, frame in ipairs(list) do open_frame(wire, frame) end

@@ -28,6 +28,7 @@ struct stream {
     struct head head;
     struct tc_capture_calls *calls; /* NULL: it is not HTTP */
     bool is_link, has_begun;
+    bool is_near; /* in a trace: the dialler's leg of the connection, and not the listener's */
 };
 
 struct collector {
@@ -78,8 +79,9 @@ static void begin_stream(struct collector *c, const struct tc_capture_segment *s
     struct head *head = &stream->head;
     tc_capture_calls_free(stream->calls);
     *stream = (struct stream){.head.stream = segment->stream};
-    if (!c->running) { /* of the two legs of a connection, the one that the dialler opened */
-        stream->is_link = tc_link_of_ipv4(segment->server_ip, &head->dialler, &head->listener);
+    if (!c->running) {
+        stream->is_near = tc_link_of_ipv4(segment->server_ip, &head->dialler, &head->listener);
+        stream->is_link = stream->is_near || tc_link_of_ipv4(segment->client_ip, &head->dialler, &head->listener);
         return;
     }
     stream->is_link = find_replicas(c, &segment->client, &segment->server, head);
@@ -121,7 +123,7 @@ static int take_segment(void *self, const struct tc_capture_segment *segment)
         stream->is_link = tc_capture_calls_read(stream->calls, !segment->from_client, bytes, &c->frames, &ignored) == 0;
         bytes = tc_bytes_slice(&c->frames);
     }
-    if (bytes.len == 0)
+    if (bytes.len == 0 || (!c->running && segment->from_client != stream->is_near)) /* turncoat wrote these */
         return 0;
     stream->head.time_ns = c->counts.first_ns + segment->time_ns;
     stream->head.is_from_dialler = segment->from_client;
