@@ -3,7 +3,7 @@ local code, fields, lists, names = host.use "code", host.use "fields", host.use 
 local carries = {}
 
 local DEPTH_MAX, SAMPLES = 4, 60
-local TERMS = { "view", "sequence", "value", "signer" }
+local TERMS = { "view", "sequence", "value", "computed_value", "signer" }
 
 ---@class Carried
 ---@field path string as a key of `carries`
@@ -112,6 +112,12 @@ local function find_votes(carried)
   return lists.find(carried, function(item) return item.row.kind == "vote" and item.path:find("^[^.]*%[%]$") end)
 end
 
+-- Whether the object has the type of a row that holds no statement, such as a checkpoint.
+local function is_other_message(model, object)
+  local key = model.typing.field and object.values[model.typing.field]
+  return lists.find(model.rows, function(row) return row.key == key and row.kind == "other" end)
+end
+
 local search
 
 -- An object that is no message may be a certificate around votes, or the report of a proposal.
@@ -148,7 +154,7 @@ function search(model, list, carrier, depth, body)
         found[#found].row.carries = search(model, objects, known.row, depth + 1, known.root)
       end
       if known.root == "m" then known.row.embedded = lists.join { known.row.embedded or {}, objects } end
-    else
+    elseif is_own_body or not is_other_message(model, objects[1]) then
       local row = is_own_body and { carries = search(model, objects, carrier, depth, field) }
         or describe_container(model, objects, carrier, depth)
       if row.kind then found[#found + 1] = { path = objects.key, row = row } end
@@ -193,6 +199,17 @@ local function find_signers(model, example, root)
   return field and (code.path(field, root):gsub("%[1%]", "[]"))
 end
 
+-- View changes and catch-up may hold certificates of the same form as that of a proposal.
+local function spread_certificate(model, certificate, shape)
+  for _, row in ipairs(lists.filter(model.rows, function(row) return lists.set { "view_change", "new_view", "sync" }[row.kind] end)) do
+    local example = row.own[#row.own]
+    for _, field in ipairs(example.fields) do
+      local path = example.kinds[field] == "object" and describe_shape(example.parts[field], model) == shape and code.path(field, "m")
+      if path then table.insert(row.carries, { path = path:gsub("%[1%]", "[]"), row = certificate }) end
+    end
+  end
+end
+
 -- Fields of a proposal that repeat the value before it are its parent, or the certificate for that.
 local function find_chain(model)
   local row, example = model.proposal, model.slots[#model.slots].proposal
@@ -205,6 +222,7 @@ local function find_chain(model)
       local value = carries.rebase(field, root)
       row.carries[1] = { path = path,
         row = { kind = "certificate", phase = "prepare", value = value, signers = find_signers(model, example, root) } }
+      spread_certificate(model, row.carries[1].row, describe_shape(example.parts[root], model))
     end
   end
   model.is_chain = #model.votes == 1 and lists.find(row.carries, function(item) return item.row.kind == "certificate" end) ~= nil

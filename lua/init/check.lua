@@ -41,12 +41,16 @@ end
 
 local function check_lies(setup, cluster, honest, model, say)
   local signs = honest[1].report.signs
-  local second, sign = table.unpack(trials.make(setup, cluster, { "second", signs and "sign" or nil }, false))
+  local second, sign = table.unpack(trials.make(setup, cluster, { "second", signs and "resign" or nil }, false))
   if not sign then
     local is_signed = lists.find(model.votes or {}, "signature")
     say(is_signed and "missing" or "fits", "signatures", is_signed and "votes have one, and the file has no `sign`" or "the file has none")
-  elseif add_up(honest, "unverified") > 0 or sign.error then
-    say("wrong", "signatures", sign.error or "those of correct replicas do not verify: check `sign` and the keys")
+  elseif add_up(honest, "unverified") > 0 then
+    say("wrong", "signatures", "those of correct replicas do not verify: check `sign` and the keys")
+  elseif sign.error then
+    say("missing", "signatures", sign.error)
+  elseif sign.report.is_undecided then
+    say("fits", "signatures", "those of correct replicas verify; a re-signed vote was not tested, since the leader changes")
   elseif sign.report.accepts_wrong then
     say("wrong", "signatures", "the program accepted a vote with a wrong signature")
   else
@@ -72,9 +76,6 @@ local function check_gaps(report, model, say)
       host.print((("\n" .. rows.write_one(model, row)):gsub("\n", "\n" .. (" "):rep(18)):sub(2)))
     end
   end
-  if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
-    say("wrong", "rules", "the leader votes beside its proposal: add proposal_votes = false")
-  end
 end
 
 ---@param setup Setup
@@ -96,7 +97,9 @@ return function(setup, model)
   local report = honest[1].report
   if report.has_begun then
     check_lies(setup, cluster, honest, model, say)
-    if not lists.find(findings, function(finding) return finding.oracle == "justification" end) then
+    if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
+      say("wrong", "rules", "the leader votes beside its proposal: add proposal_votes = false")
+    elseif not lists.find(findings, function(finding) return finding.oracle == "justification" end) then
       say(report.has_rules and "fits" or "missing", "rules", report.has_rules and "the runs keep them" or "probes need `rules`")
     end
     if model.proposal then check_gaps(report, model, say) end

@@ -52,17 +52,17 @@ function code.member(parent, name)
   return parent .. (is_name(name) and "." or "") .. code.key(name)
 end
 
----The last name in a field.
+---The last name in a field; of a struct that is written as an array, the place.
 ---@param field string
 ---@return string
 function code.leaf(field)
-  return field:gsub("%[%d+%]", ""):match('([^."]*)"?%]?$')
+  return field:match("%.value(%[%d+%])$") or field:gsub("%[%d+%]", ""):match('([^."]*)"?%]?$')
 end
 
 ---@param field string
 ---@return integer
 function code.depth(field)
-  return select(2, field:gsub('%b""', ""):gsub("%b()", "."):gsub("[.[]", ""))
+  return select(2, field:gsub('%b""', ""):gsub("%b()", "."):gsub("%.value%[", "["):gsub("[.[]", ""))
 end
 
 ---Whether the field is `parent` or a part of it.

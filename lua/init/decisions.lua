@@ -63,6 +63,10 @@ local function match_group(group, marks)
   end
   local pattern = lists.find(patterns.write(group.example.text, marks, group.is_constant, group.key), function(pattern)
     local function matches(line) return line.text:find(pattern) end
+    local found = { group.example.text:match(pattern) }
+    for i, mark in ipairs(marks) do
+      if found[i] ~= group.example.text:sub(mark.first, mark.last) then return false end
+    end
     return lists.all(group.samples, matches) and not lists.find(group.others, matches)
   end)
   return pattern, pattern and lists.map(group.samples, function(line)
@@ -83,15 +87,21 @@ local function measure_delay(items, find_slot)
   return lists.median(placed, function(item) return (item.line.time or item.slot.proposal.time) - item.slot.proposal.time end)
 end
 
-local function find_value(model, group, forms)
+local function read_label(text, first)
+  return text:sub(math.max(1, first - 40), first - 1):gsub("0x$", ""):match("([%a_]+)%A*$") or ""
+end
+
+-- `slots`: those that the example may be of.
+local function find_value(model, group, forms, slots)
   local example = group.example
-  local recent = lists.rank(model.slots, function(slot)
+  local recent = lists.rank(slots or model.slots, function(slot)
     return slot.proposal.time <= (example.time or math.huge) + SLACK and slot.proposal.time
   end)
   for _, slot in ipairs(lists.first(recent, example.time and RECENT_SLOTS or #recent)) do
     for _, form in ipairs(forms) do
       local mark = mark_value(example.text, form, slot)
-      local items = mark and select(2, match_group(group, { mark }))
+      local is_own = mark and not names.suggests(read_label(example.text, mark.first), "parent")
+      local items = is_own and select(2, match_group(group, { mark }))
       if items then
         local _, by_text = lists.group(model.slots, function(other) return form.show(other):sub(1, mark.size) end)
         mark.slot, mark.delay = slot, measure_delay(items, function(item) return (by_text[item.value] or {})[1] end)
@@ -125,10 +135,10 @@ local function find_sequence(model, group, value)
   for first, digits in text:sub(1, 400):gmatch("()%f[%w](%d+)%f[%W]") do
     for _, offset in ipairs(#digits < 19 and not is_in_clock(text, first) and { 0, -1, 1 } or {}) do
       local slot = (by_sequence[tonumber(digits) + offset] or {})[1]
-      local mark = { name = "sequence", first = first, last = first + #digits - 1, capture = "(%d+)", offset = offset }
+      local mark = { name = "sequence", first = first, last = first + #digits - 1, capture = "(%d+)", offset = offset, slot = slot }
       local items = slot and (not value or value.slot == slot) and select(2, match_group(group, { mark, value }))
       mark.delay = items and measure_delay(items, function(item) return (by_sequence[tonumber(item.sequence) + offset] or {})[1] end)
-      local label = text:sub(math.max(1, first - 40), first - 1):match("([%a_]+)%A*$") or ""
+      local label = read_label(text, first)
       local is_early = mark.delay and model.latency and mark.delay < model.latency
       local is_named = names.suggests(label, "sequence")
       local function is_from_client(other) return is_content(model, other, text, mark, label) end
@@ -143,7 +153,9 @@ end
 -- A further digest that all replicas print alike for a sequence number.
 local function find_state(group, sequence, value)
   for _, word in ipairs(patterns.split(group.example.text)) do
-    local mark = #word.text >= 12 and word.text:find("^%x*[a-f]%x*$")
+    local label = read_label(group.example.text, word.first)
+    local is_meant = names.suggests(label, "state") or not (value or names.weigh(label, { parent = 1, signature = 1 }) > 0)
+    local mark = is_meant and #word.text >= 12 and word.text:find("^%x*[a-f]%x*$")
       and { name = "state", first = word.first, last = word.last, capture = "(%x+)" }
     local items = mark and select(2, match_group(group, { mark, sequence, value }))
     local slots = lists.group(items or {}, "sequence")
@@ -180,9 +192,8 @@ local function write_search(model, value, state)
   if value and type(example) == "number" then return write_test(row.value .. " == tonumber(value)") end
   if value and value.read:find("prefix") then
     local form = row.value and select(2, fields.decode_text(example)) or "bytes"
-    local digits = ({ hex = "%s:lower()", base64 = "hex(from_base64(%s))", bytes = "hex(%s)" })[form]:format(row.value
-      or row.computed_value)
-    return write_test(digits .. ":find(value:lower(), 1, true)")
+    local digits = ({ hex = "%s:lower()", base64 = "hex(from_base64(%s))", bytes = "hex(%s)" })[form]
+    return write_test(digits:format(row.value or row.computed_value) .. ":find(value:lower(), 1, true)")
   end
   local is_unique = state and state.key and #state.key.groups >= #model.slots and code.path(state.key.field, "m")
   return value and value.read or is_unique and write_test(("joined(m, \"\", { %s }) == state"):format(code.quote(is_unique))) or nil
@@ -223,8 +234,10 @@ local function examine_faults(group, marks, runs)
 end
 
 local function examine_group(model, group, runs)
-  local value = find_value(model, group, list_forms(model))
-  local sequence = find_sequence(model, group, value)
+  local numbered, forms = find_sequence(model, group), list_forms(model)
+  local value = numbered and find_value(model, group, forms, { numbered.slot }) or find_value(model, group, forms)
+  local sequence = value and find_sequence(model, group, value)
+  if numbered and not sequence and (not value or numbered.score > 0) then sequence, value = numbered, nil end
   local delay = (value or sequence or {}).delay or measure_counted(model, group)
   local is_repeated = #group > 1.3 * model.n * #model.slots
   local state = sequence and find_state(group, sequence, value) or not value and not is_repeated and find_content(model, group, sequence)
@@ -250,7 +263,10 @@ local function list_groups(model, lines, least)
   local is_variable = lists.set(lists.map(lists.keys(model.called or {}), function(id) return model.called[id] end))
   local output = table.concat(lists.map(lines, "text"), "\n")
   for _, secret in ipairs(model.project.secrets) do
-    for _, word in ipairs(output:find(secret, 1, true) and patterns.split(secret) or {}) do is_variable[word.text] = true end
+    local is_printed = output:find(secret, 1, true)
+    for _, word in ipairs(patterns.split(secret)) do -- a long word may be the password in a URL
+      is_variable[word.text] = is_variable[word.text] or is_printed or (#word.text >= 6 and not names.suggests(word.text, "decision"))
+    end
   end
   local groups = lists.rank(patterns.group(lines, model.n * least, is_variable), function(group)
     return #lists.distinct(group, "node") == model.n and -#group

@@ -12,6 +12,11 @@ local function get(m, name)
   return m:has(name) and m[name] or nil
 end
 
+-- A method that the source names becomes a need of the attack, but most experiments need neither keys nor `second`.
+local function call(m, method, ...)
+  return m[method](m, ...)
+end
+
 local function is_replica(c, node)
   return node ~= nil and node < c.n
 end
@@ -146,20 +151,27 @@ local function completes_slot(c, witness)
 end
 
 -- So many votes are lost that the traitor's are needed. They are encoded and signed again; then, as the control, signed wrongly.
-function experiments.sign(c, leader)
-  local traitor, is_control = find_backup(c, leader), false
+function experiments.resign(c, leader)
+  local traitor, is_control, has_rotated = find_backup(c, leader), false, false
   assert(c:betray(traitor))
   rule = function(m)
     local author = m.kind == "vote" and (get(m, "signer") or m.from)
-    if m.kind == "sync" or (author and (author - leader - 1) % c.n < c.n - c.quorum) then return drop("the traitor's vote is needed") end
+    has_rotated = has_rotated or (is_proposal(m) and m.from ~= leader)
+    if m.kind == "sync" or (m.kind == "certificate" and m.from ~= leader and not has_rotated)
+      or (author and (author - leader - 1) % c.n < c.n - c.quorum) then
+      return drop("the traitor's vote is needed")
+    end
     if author ~= traitor or not is_signed[m.type] then return end
     if m.from ~= traitor then return drop("the traitor's vote is needed") end
     report.is_sent = true
-    return replace(is_control and m:spoil() or m:copy():sign(traitor), "signed again")
+    return replace(is_control and m:spoil() or call(m:copy(), "sign", traitor), "signed again")
   end
   report.is_accepted = completes_slot(c, leader) and report.is_sent
   is_control = true
-  report.accepts_wrong = report.is_accepted and completes_slot(c, leader) and completes_slot(c, leader)
+  local goes_on = report.is_accepted and completes_slot(c, leader) and completes_slot(c, leader)
+  -- Another leader may count its own vote, which crosses no link. The experiment then shows nothing.
+  report.accepts_wrong, report.is_accepted = goes_on and not has_rotated, report.is_accepted and not goes_on
+  report.is_undecided = has_rotated and not report.is_accepted
 end
 
 -- All backups get a second proposal in place of the leader's.
@@ -169,8 +181,8 @@ function experiments.second(c, leader)
   rule = function(m)
     if not is_proposal(m) or m.from ~= leader then return end
     if not second then
-      second, report.why = m.perturb(m) -- as a method call, it would make `second` a need of all experiments
-      second, slot = second and second:sign(leader), m.slot
+      second, report.why = call(m, "perturb")
+      second, slot = second and call(second, "sign", leader), m.slot
     end
     return second and m.slot == slot and replace(second, "the second proposal") or nil
   end
@@ -187,7 +199,7 @@ local function describe_protocol(c)
   for _, row in ipairs(c.types) do
     is_described[row.name], is_signed[row.name], report.kinds[row.kind] = true, row.signed, true
     report.signs = report.signs or (row.signed and row.kind == "vote")
-    for _, inner in ipairs { "propose", "vote", "view_change" } do
+    for _, inner in ipairs { "propose", "vote", "certificate", "view_change" } do
       report.carried[row.kind .. " " .. inner] = c:carries(row.kind, inner) or nil
     end
   end

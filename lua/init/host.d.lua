@@ -27,7 +27,7 @@
 ---@field type_of fun(value: any): string? the type of a decoded message; nothing for a list or another value
 ---@field evaluate fun(f: function, ...: any): string|number|boolean|nil nothing if it fails; what it decodes is freed. Not reentrant
 ---
----@field key fun(text: string, field: string?, password: string?): userdata?, boolean the key in a file's text, and whether it is secret
+---@field key fun(text: string, field: string?, password: string?, is_public: boolean): userdata?, boolean a key, and whether it is secret
 ---@field key_fields fun(text: string): string the fields that may hold keys, each followed by "\0"
 ---@field verify fun(key: userdata, scheme: table, bytes: string, signature: string): boolean? nothing if the key is of another scheme
 

@@ -20,7 +20,8 @@ end
 -- The absolute path of a file or folder that need not exist. A link at its end is not followed.
 local function make_absolute(path)
   local parent, name = project.folder_of(path), path:match("[^/]*$")
-  if name == "" or name == "." or name == ".." then return host.stat(path) or make_absolute(parent) end
+  if name == "" or name == "." then return host.stat(path) or make_absolute(parent) end
+  if name == ".." then return host.stat(path) or project.folder_of(make_absolute(parent)) end
   return (host.stat(parent) or make_absolute(parent)):gsub("/$", "") .. "/" .. name
 end
 
@@ -63,6 +64,7 @@ local function write_files(options, setup, model)
   local texts = { cluster, writer.write_protocol("protocol.lua", described), suite, model.schema and model.schema.text }
   for i, text in ipairs(texts) do host.create(options.out, FILES[i], text) end
   writer.print_summary(lists.join { described, measured })
+  host.cluster(options.out .. "/cluster.lua") -- ends with the file and line of a mistake
   local is_usable = model.proposal and model.decided
   host.print(("  wrote %s/%s.  Next: %s"):format(options.out, table.concat(FILES, ", ", 1, #texts),
     is_usable and "turncoat gate " .. options.quoted_out .. "/suite.lua"
@@ -77,6 +79,9 @@ return function(options)
   if present then
     host.refuse(("%s/%s exists, and is not overwritten. Test it with --check, or name another directory with --out")
       :format(options.out, present))
+  end
+  if not options.check and (select(2, host.stat(options.out)) or "directory") ~= "directory" then
+    host.refuse(options.out .. " is no directory: name one with --out")
   end
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
   local setup, model, calm = observe(options)

@@ -61,11 +61,18 @@ end
 
 -- Text between marks, with "\0" for each word that varies.
 local function write_literal(text, is_constant)
-  return (text:gsub("\0", ""):gsub(WORD, function(word)
+  return (text:gsub("[\0\1]", ""):gsub(WORD, function(word)
     if is_constant[word] then return word end
     local stem = word:match("^[\128-\255]+")
-    return (stem or "") .. "\0"
+    return (is_constant[stem or ""] and stem or "") .. "\0"
   end):gsub("[%^$()%%.[%]*+?-]", "%%%0"):gsub("  +", " +"))
+end
+
+-- The same with only the label of the next mark, if a value comes before that: it may take other forms after a fault.
+local function write_gap(text, is_constant)
+  local literal = write_literal(text, is_constant)
+  local label = literal:match("[\0=:][^\0]-(%W?[%a_]+[^%w\0]*)$")
+  return label and "\1" .. (label:find("^[%s\",]") and label or label:gsub("^%W", "")) or literal
 end
 
 ---Patterns for the lines of a group, the shortest first.
@@ -89,14 +96,17 @@ function patterns.write(text, marks, is_constant, key)
     last = math.max(last, (lists.find(words, function(word) return word.first > marks[#marks].last end) or { last = #text }).last)
   end
   local results = {}
-  for _, span in ipairs { { meaning.first, last }, { words[1].first, last }, { words[1].first, math.max(last, words[#words].last) } } do
+  for i, span in ipairs { { meaning.first, last }, { meaning.first, last }, { words[1].first, last },
+    { words[1].first, math.max(last, words[#words].last) } } do
     local parts, at = {}, math.min(span[1], label.first)
     for _, mark in ipairs(marks) do
-      parts[#parts + 1], at = write_literal(text:sub(at, mark.first - 1), is_constant) .. mark.capture, mark.last + 1
+      local kept = i == 1 and math.min(math.max(at - 1, meaning.last, telling.last), mark.first - 1) or mark.first - 1
+      parts[#parts + 1] = write_literal(text:sub(at, kept), is_constant) .. write_gap(text:sub(kept + 1, mark.first - 1), is_constant)
+      parts[#parts + 1], at = mark.capture, mark.last + 1
     end
-    local pattern = table.concat(parts) .. write_literal(text:sub(at, span[2]), is_constant)
+    local pattern = table.concat(parts):gsub("\1", ".-") .. write_literal(text:sub(at, span[2]), is_constant)
     local loose, gaps = pattern:gsub("\0[^%w(\128-\255]*\0", "\0"):gsub("\0", ".-")
-    results[#results + 1] = pattern:gsub("\0", "%%w+")
+    results[#results + 1] = pattern:gsub("\0", "[%%w.]+")
     results[#results + 1] = gaps <= 5 and loose or nil
   end
   return lists.distinct(results)

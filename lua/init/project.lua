@@ -1,5 +1,5 @@
 -- The files of the user's project that may be schemas or keys, and the secrets that no generated file may have.
-local lists = host.use "lists"
+local lists, names = host.use "lists", host.use "names"
 local project = {}
 
 local ENTRIES_MAX, KEYS_MAX, KEY_FILE_MAX = 20000, 600, 256 << 10
@@ -93,20 +93,26 @@ end
 ---@return Key[]
 function project.list_keys(found)
   local keys = {}
-  local function add(name, password)
-    local handle, is_secret = host.key(host.read(name:match("^[^#]*"), KEY_FILE_MAX) or "", name:match("#(.*)"), password)
+  local function add(name, text, password)
+    local tail = name:match("[^/]*$")
+    local is_public = names.suggests(tail, "public") and not names.suggests(tail, "secret") -- 32 bytes could be either
+    local handle, is_secret = host.key(text, name:match("#(.*)"), password, is_public)
     if handle then keys[#keys + 1] = { name = name, handle = handle, is_secret = is_secret } end
   end
-  for _, replica in ipairs(lists.filter(found.cluster, "key")) do add(replica.key, replica.key_password) end
+  for _, replica in ipairs(lists.filter(found.cluster, "key")) do
+    add(replica.key, host.read(replica.key:match("^[^#]*"), KEY_FILE_MAX) or "", replica.key_password)
+  end
   local files = lists.rank(found.files, function(file)
     local is_data = file.size > 0 and file.size <= KEY_FILE_MAX and not SOURCES[file.path:match("%.(%w+)$") or ""]
     return is_data and not file.path:find("#") and not file.path:find("lock%.%w+$") and (file.path:lower():find("key") and 1 or 0)
   end)
   for _, file in ipairs(files) do
     if #keys >= KEYS_MAX then break end
-    add(file.path)
-    for field in host.key_fields(host.read(file.path) or ""):gmatch("[^\0]+") do
-      if #keys < KEYS_MAX then add(file.path .. "#" .. field) end
+    host.progress("  looking for keys")
+    local text = host.read(file.path, KEY_FILE_MAX) or ""
+    add(file.path, text)
+    for field in host.key_fields(text):gmatch("[^\0]+") do
+      if #keys < KEYS_MAX then add(file.path .. "#" .. field, text) end
     end
   end
   return keys

@@ -84,7 +84,9 @@ function runs.make(setup, orders)
     local limit = LIMITS[setup.world]
     for i, ending in ipairs(host.run(lists.map(batch, "command"), limit)) do
       batch[i].exit, batch[i].is_overdue = ending.exit, ending.is_overdue
-      batch[i].error = ending.is_overdue and ("the run was stopped after %d s"):format(limit) or ending.error
+      batch[i].error = ending.is_overdue and ("the run was stopped after %d s"):format(limit)
+        or ending.error and ending.error:match("^(.-)\nstack traceback") or ending.error
+      batch[i].error = batch[i].error and batch[i].error:gsub(host.directory:gsub("%p", "%%%0") .. "/draft%-%d+/", "")
       read_outcome(batch[i])
     end
   end

@@ -63,6 +63,7 @@ local function describe_rows(model)
       or "node = " .. code.list { called[0], table.unpack(called) })
   end
   entries[#entries + 1] = (model.has_rounds or model.votes[1].phase == "prevote") and "rounds = true" or nil
+  entries[#entries + 1] = model.null and "null = " .. code.quote(model.null)
   entries[#entries + 1] = model.is_sparse and "sparse = true" or nil
   entries[#entries + 1] = not model.project.cluster.has_load and 'decides = "always"' or nil
   local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
@@ -129,7 +130,8 @@ local function describe_decisions(model)
   end
   local parameters = lists.join { #decided.captures > 0 and decided.captures or { "_" }, { decided.prelude and "c" } }
   local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub("\n", "\n  ")
-  local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…"):gsub("%%w%+", "…"):gsub("%.%-", "…")
+  local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…"):gsub("%[%%w%.%]%+", "…"):gsub("%.%-",
+    "…")
   local evidence = decided.is_counted and "the line has no sequence number, so it is counted, and the rule `decide` is off"
     or decided.is_named_only and "its words suggest it, and its number rises by one on all replicas"
     or decided.has_value and ("%d agree on all replicas"):format(decided.agreed)
@@ -162,10 +164,11 @@ local function describe_signatures(model)
   local over = signatures.write_over(signing)
   local left_out = over:match('^encode%(m, { without = (%b"")')
   local scheme = ({ ed25519 = "Ed25519" })[signing.scheme.made] or signing.scheme.made:upper()
+  local others = model.tested.sign and common and common ~= signing and "; the signatures of other rows verify" or ""
   return { basis = model.tested.sign and "tested" or "seen", label = "signatures",
     entries = { common and "sign = " .. rows.write_signing(model, common) },
     summary = ("%s over %s"):format(scheme, left_out and "the message without " .. left_out or over),
-    evidence = model.tested.sign or ("%d signatures verify"):format(model.verified) }
+    evidence = model.tested.sign and model.tested.sign .. others or ("%d signatures verify"):format(model.verified) }
 end
 
 local function describe_unverified(model)
@@ -192,7 +195,7 @@ local function describe_second(model)
   local entry = write_function("second", "m, c", table.concat(lines or { "m.request = …", "m.digest = …" }, "\n"))
   if not model.second then
     return describe_unknown("how a second proposal is made",
-      (lines and "This one got no vote. " or "") .. "With one, traitors can equivocate", entry)
+      (lines and model.second_refusal .. ". " or "") .. "With one, traitors can equivocate", entry)
   end
   return { basis = model.tested.second and "tested" or "guess", label = "second",
     evidence = model.tested.second or model.second_evidence or "it was not sent",
@@ -203,7 +206,8 @@ end
 local function describe_rules(model)
   if not model.rules then
     return describe_unknown("the rules",
-      "They need the sequence number and the value of proposals and votes. With them, probes find missing checks",
+      (model.rules_refusal or "They need the sequence number and the value of proposals and votes")
+        .. ". With them, probes find missing checks",
       "rules = pbft {}")
   end
   local text = rules.write(model.rules)

@@ -111,7 +111,7 @@ local function rank_keys(model, keys, id)
     local is_called = model.called and tail:find(tostring(model.called[id]), 1, true)
     return (key.name == cluster[id + 1].key and 100 or 0) + (is_own and 8 or 0) + (#family >= model.n and family[id + 1] == key and 3 or 0)
       + (is_called and 2 or 0) + ((number == id or number == id + 1) and 2 or 0) + (key.is_secret and 4 or 0)
-      + ((tail:lower():find("key") or tail:lower():find("secret")) and 2 or 0) - names.weigh(tail, { client = 5 })
+      + (tail:lower():find("key") and 2 or 0) + names.weigh(tail, { secret = 3, client = -5 })
   end)
 end
 
@@ -168,7 +168,7 @@ local function list_attempts(search, example, signature)
   for k, key in ipairs(lists.first(keys, #signature == 32 and #keys or KEYS_TRIED)) do
     for s, scheme in ipairs(key.schemes) do
       for w, wrap in ipairs(WRAPS) do
-        attempts[#attempts + 1] = { key = key, scheme = scheme, wrap = wrap, score = -k * (s + 1) * (w + 1),
+        attempts[#attempts + 1] = { key = key, scheme = scheme, wrap = wrap, score = -(k + 2) * (s + 1) * (w + 1),
           apply = host.compile("return function(bytes) return " .. wrap:format("bytes") .. " end") }
       end
     end
@@ -192,6 +192,7 @@ local function search_signing(search, row)
   end
   local texts = lists.group(formulas.list_simple(search.model, example, row.signature), "bytes")
   local function try_simple(chosen, count)
+    host.progress("  verifying signatures")
     left = TRIES_MAX
     return lists.find(chosen, function(attempt)
       return lists.find(lists.first(texts, count), function(same) return try(attempt, same.key, function() return same end) end)
@@ -205,7 +206,7 @@ local function search_signing(search, row)
     return found
   end
   return try_simple(lists.first(attempts, 12), #texts) or (attempts[1] and try_joins(attempts[1])) or try_simple(attempts, 24)
-    or lists.find({ table.unpack(attempts, 2, 4) }, try_joins) and found
+    or lists.find({ table.unpack(attempts, 2, 5) }, try_joins) and found
 end
 
 -- Where the signed bytes are a field that is made of the others, it must be made again before a changed message is signed.

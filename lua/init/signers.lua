@@ -51,10 +51,13 @@ function signers.find(model)
   if not best then return end
   model.called = best.called
   for _, row in ipairs(model.rows) do
-    row.signer = lists.best(fields.list_common(row.own, 0.5), function(field)
+    row.signer = lists.best(fields.list_common(row.own, 0.01), function(field)
+      if lists.find(row.own, function(message) return message.parts[field] end) then return nil end
       local is_alike = code.leaf(field) == code.leaf(best.field)
       local is_evident = is_alike or names.suggests(code.leaf(field), "signer") or #lists.distinct(row.own, "from") > 2
-      local share = lists.share(row.own, function(message) return (message.values[field] or 0) == model.called[message.from] end)
+      local share = lists.share(lists.group(row.own, "from"), function(sent)
+        return lists.share(sent, function(message) return (message.values[field] or 0) == model.called[sent.key] end) >= 0.8
+      end)
       local is_own = code.depth(field) <= code.depth(best.field) + (is_alike and 0 or 1) and not names.suggests(code.leaf(field), "view")
       return is_evident and is_own and share >= 0.8 and score_field(row, field) + (is_alike and 1 or 0)
     end)

@@ -34,8 +34,8 @@ local function survey_ports(options)
     end)
     table.sort(ports[id])
     if #ports[id] == 0 then
-      host.refuse(("replica %d listened on no port. If it needs a host of its own, say which, as in --address '10.0.0.{id+1}:7000'.\n%s")
-        :format(id, run.error or ""))
+      local advice = ("replica %d listened on no port. If it needs a host of its own, give --address '10.0.0.{id+1}:7000'"):format(id)
+      host.refuse(run.error and run.error:sub(1, 880) .. "\n" .. advice or advice, run.exit)
     end
   end
   return ports

@@ -3,6 +3,7 @@ local learn, lists, rules, runs = host.use "learn", host.use "lists", host.use "
 local trials = {}
 
 local PIECES_ENOUGH = 3000 -- of traffic, from which a longer run would show nothing new
+local EXIT_USAGE = 64
 local CALM_SECONDS, SLOTS_ENOUGH, ROUNDS_MAX = { 4, 24, 120 }, 12, 3
 
 ---Runs the cluster without faults, longer each time, until enough slots were seen.
@@ -63,8 +64,9 @@ function trials.disturb(setup, outline, calm)
 end
 
 local function test_signing(setup, model)
-  if not lists.find(model.votes, "signing") then return end
-  local made = trials.make(setup, runs.draft(setup, model), { "sign" }, false)
+  local has_secrets = lists.all(lists.keys(model.keys or {}), function(id) return model.keys[id].is_secret end)
+  if not has_secrets or not lists.find(model.votes, "signing") then return end
+  local made = trials.make(setup, runs.draft(setup, model), { "resign" }, false)
   local report = made[1].report
   note_errors(model, made)
   if report.accepts_wrong then
@@ -78,7 +80,10 @@ end
 local function test_seconds(setup, model)
   for _, lines in ipairs(model.seconds) do
     model.second = lines
-    if trials.make(setup, runs.draft(setup, model), { "second" }, false)[1].report.is_accepted then
+    local run = trials.make(setup, runs.draft(setup, model), { "second" }, false)[1]
+    local why = run.error or run.report.why
+    model.second_refusal = model.second_refusal or (why and "This one could not be sent: " .. why or "This one got no vote")
+    if run.report.is_accepted then
       model.tested.second = model.votes[1].value and "the second proposal got a vote"
       model.second_evidence = "a vote followed it, but votes name no value"
       return
@@ -93,6 +98,10 @@ local function test_rules(setup, model)
   for _ = 1, ROUNDS_MAX do
     made = trials.make(setup, runs.draft(setup, model), { "deaf", setup.timer and "prepared" }, true)
     findings = runs.list_findings(made)
+    if model.rules and made[1].exit == EXIT_USAGE and not made[1].start_ns then -- the rows lack something that the preset needs
+      model.rules, model.rules_refusal = nil, ("%s was refused: %s"):format(rules.write(model.rules), made[1].error)
+      return test_rules(setup, model)
+    end
     local weakened = lists.filter(findings, function(finding) return finding.oracle == "justification" and rules.weaken(model, finding) end)
     if #weakened == 0 then break end
   end

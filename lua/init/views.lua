@@ -4,6 +4,9 @@ local code, fields, lists, names = host.use "code", host.use "fields", host.use 
 local messages, protobuf = host.use "messages", host.use "protobuf"
 local views = {}
 
+-- The sums that may give the leader, each with its factors of the view and of the sequence number.
+local LEADER_RULES = { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 }, { nil, 0, 0 } }
+
 local function select_silent(list)
   return lists.filter(list, function(message) return message.run.name == "silent" end)
 end
@@ -56,6 +59,7 @@ local function classify_change(model, row, silenced)
   local is_named = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0
   if #sent == 0 or (not is_named and (#row.calm > 0 or names.weigh(row.name, { routine = 1, transfer = 1 }) > 0)) then return end
   if (row.is_answer or not is_named) and row.is_like_vote then return end
+  if not is_named and (model.has_nil_votes or sent[1].time > (silenced.run.report.replaced_at or math.huge)) then return end
   open_inner(model, row)
   local old, firsts = read_view(model.proposal, silenced), lists.map(lists.group(sent, "from"), 1)
   local field = lists.best(sent[1].fields, function(field)
@@ -63,7 +67,8 @@ local function classify_change(model, row, silenced)
       and (fields.number(sent[1], field) or -2) - old
     local is_view = names.suggests(code.leaf(field), "view")
     local is_plausible = step == 1 and (is_view or is_named or #lists.distinct(sent, fields.reader(field)) > 1)
-    return (is_plausible or (step == 0 and is_named and is_view)) and 2 * step + (is_view and 3 or 0) - code.depth(field)
+    local is_near = step and step >= 0 and step <= 4 * model.n and is_named and is_view -- a leader may have several views
+    return (is_plausible or is_near) and (step > 0 and 2 or 0) + (is_view and 3 or 0) - code.depth(field)
   end)
   if not field then return end
   local view = fields.number(sent[1], field)
@@ -71,11 +76,12 @@ local function classify_change(model, row, silenced)
   local receivers = lists.distinct(lists.join(lists.map(sent, function(message) return lists.keys(message.receivers) end)))
   if #peers == 1 and #receivers == 1 and not is_named then return end
   row.kind = (#peers > 1 or names.suggests(row.name, "view_change")) and "view_change" or "new_view"
-  row.view, row.view_offset = field, old + 1 - view
+  row.view, row.view_offset = field, view == old and #row.calm == 0 and 1 or 0
   local sequence = fields.number(silenced, model.proposal.sequence)
   row.sequence = row.kind == "view_change" and sequence and lists.best(sent[1].fields, function(other)
     local is_beside = other ~= field and other ~= row.signer and other ~= model.typing.field
       and sent[1].parents[other] == sent[1].parents[field]
+    if is_beside and model.has_rounds and other == model.votes[1].sequence then return 2 end
     return is_beside and lists.all(peers, function(message)
       return fields.number(message, other) == sequence - (model.has_rounds and 0 or 1)
     end) and names.weigh(code.leaf(other), { sequence = 1 })
@@ -131,13 +137,25 @@ local function has_rounds(model)
   return false
 end
 
+-- Where replicas leave a round by voting for nothing, the phases are prevote and precommit.
+local function find_nil_votes(model)
+  local row = model.votes[1]
+  if not model.has_rounds or #model.votes ~= 2 or not row.value then return end
+  local groups = lists.group(select_silent(row.own), function(message) return message.values[row.value] or "" end)
+  local nothing = lists.find(groups, function(same) return tostring(same.key):lower():gsub("[0\0x]", ""):gsub("^nil$", "") == "" end)
+  if not nothing then return end
+  model.has_nil_votes, model.null = true, nothing.key ~= "" and nothing.key or nil
+  for _, other in ipairs(lists.filter(model.rows, "phase")) do
+    other.phase = ({ prepare = "prevote", commit = "precommit" })[other.phase] or other.phase
+  end
+end
+
 local function find_leader(model)
   local proposal, n = model.proposal, model.n
   local turns = lists.map(proposal.own, function(message)
     return { view = read_view(proposal, message), sequence = fields.number(message, proposal.sequence) or 0, from = message.from }
   end)
-  for _, rule in ipairs { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 },
-    { nil, 0, 0 } } do
+  for _, rule in ipairs(LEADER_RULES) do
     local offsets = lists.distinct(turns, function(turn) return (turn.from - rule[2] * turn.view - rule[3] * turn.sequence) % n end)
     if #offsets == 1 and (proposal.view or rule[2] == 0) then
       local sum = rule[1] and code.plus(rule[1], offsets[1])
@@ -178,6 +196,7 @@ function views.find(model)
     if row.sequence == row.view and row.value and proposal.sequence ~= proposal.view then row.sequence = nil end
   end
   model.has_rounds = has_rounds(model)
+  find_nil_votes(model)
   model.is_sparse = model.is_sparse or (proposal.view and proposal.view == proposal.sequence)
   model.leader = find_leader(model)
   local silenced = lists.find(select_silent(proposal.own), function(message)

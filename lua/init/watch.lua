@@ -16,11 +16,15 @@ local function record(logs)
   return { name = "calm", sides = recording.read_sides(segments, 0), lines = lists.join(lines), report = {} }
 end
 
----@param options { folder: string, name: string, logs: string[] } the protocol file to write; the log of each replica, or ""
+---@param options { folder: string, name: string, logs: string[], pids: integer[] } the file to write; the replicas, with "" for no log
 ---@return integer exit_code 0 if the file was written
 return function(options)
   local run, why = record(options.logs)
-  local cluster = lists.map(options.logs, function() return { command = {}, environment = {}, mounts = {} } end)
+  local cluster = lists.map(options.pids, function(pid)
+    local variables = {}
+    for variable in (host.read(("/proc/%d/environ"):format(pid)) or ""):gmatch("[^\0]+") do variables[#variables + 1] = variable end
+    return { command = {}, environment = variables, mounts = {} }
+  end)
   cluster.environment, cluster.has_load = {}, true
   local model = run and learn.outline(project.read(cluster, options.folder), { run })
   if not model or not model.proposal then

@@ -89,10 +89,11 @@ static void print_next_step(const struct tc_found_cluster *cluster, const char *
 static int learn_protocol(const struct tc_arguments *a, const struct tc_found_cluster *cluster, const char *folder,
                           const char *name, struct tc_error *err)
 {
-    json_t *root = json_pack("{s:s s:s s:[]}", "folder", folder, "name", name, "logs");
+    json_t *root = json_pack("{s:s s:s s:[] s:[]}", "folder", folder, "name", name, "logs", "pids");
     for (size_t i = 0; i < cluster->replica_count; i++) {
         json_t *log = json_string(cluster->replicas[i].program.log);
         json_array_append_new(json_object_get(root, "logs"), log ? log : json_string(""));
+        json_array_append_new(json_object_get(root, "pids"), json_integer(cluster->replicas[i].process.pid));
     }
     char *options = root ? json_dumps(root, 0) : NULL;
     const struct tc_init_request request = {

@@ -31,6 +31,7 @@ static int read_key(lua_State *L)
 {
     struct tc_slice text = tc_protocol_check_bytes(L, 1);
     const char *field = luaL_optstring(L, 2, NULL), *password = luaL_optstring(L, 3, NULL);
+    const bool is_public = lua_toboolean(L, 4);
     struct tc_error ignored = {0};
     if (field) {
         uint8_t *value = lua_newuserdatauv(L, text.len + 1, 0);
@@ -41,7 +42,7 @@ static int read_key(lua_State *L)
     struct tc_keyring *keys = push_keyring(L);
     if (!keys)
         return 0;
-    const bool is_key = tc_keyring_read_foreign(keys, 0, text, password, false, &ignored) == 0;
+    const bool is_key = tc_keyring_read_foreign(keys, 0, text, password, is_public, &ignored) == 0;
     const bool is_secret = !is_key || tc_keyring_has_secret(keys, 0);
     const bool is_text = text.len <= HMAC_KEY_MAX && tc_keyring_add_hmac(keys, 0, text) == 0;
     lua_pushboolean(L, is_secret);

@@ -41,7 +41,7 @@ end
 
 -- The protocol file for a run.
 local function describe(run)
-  local replica = { command = {}, environment = { "TOKEN=opensesame" }, mounts = {} }
+  local replica = { command = {}, environment = { "URL=db://me:opensesame@here" }, mounts = {} }
   local model = learn.outline(project.read({ replica, replica, replica, replica, environment = {} }, host.directory .. "/none"), { run })
   if model.proposal then
     learn.complete(model)
@@ -79,6 +79,9 @@ function cases.frames()
 end
 
 function cases.types()
+  local function write_number(node) return node == "1" and "" or ',"by":' .. node - 1 end -- 0 is left out
+  expect({ wrap = function(kind, members) return USUAL.wrap(kind, members:gsub(',"by":"n(%d)"', write_number) .. ',"from":[1]') end },
+    'offer = propose { view = "view", sequence = "seq", value = "d" }', VOTE)
   expect({ wrap = function(kind, members) return ('{"%s":{%s}}'):format(kind, members) end }, "for name in pairs(m)", 'value = "ready.d"')
   expect({ wrap = function(kind, members)
     return (kind == "offer" and '{"type":"%s",%s}' or '{"type":"vote","x":"%s",%s}'):format(kind, members)
@@ -110,6 +113,12 @@ function cases.log_lines()
   expect({ log = function(sequence) return ("12:00:%02d executed"):format(sequence) end }, "sequence = c.state.count", "Guess: the line",
     "decide = false")
   expect({ log = function() return "" end }, "Not known: the log line of a decision") -- "accepted" comes before the votes
+  expect({ log = function(sequence, digest) return ("decided took=%dms mode=normal seq=%d %s")
+    :format(50 - sequence, sequence, digest) end },
+    'log("decided.- seq=(%d+) (%x+)"')
+  expect({ log = function(sequence, digest) return ("decided %d %s proof %s"):format(sequence, digest, hex(sha256(digest))) end },
+    "value = from_hex(value) }")
+  expect({ log = function(sequence, digest) return ("decided height %d highqc %s"):format(sequence, digest) end }, "tonumber(sequence) }")
   local text = expect({ log = function(sequence, digest) return ("done %d by opensesame %s"):format(sequence, digest) end },
     "decided = log")
   assert(not text:find("opensesame"), "a secret of the environment is in the file")
