@@ -64,6 +64,38 @@ function from_der(bytes)
   return value
 end
 
+local function read_varint(bytes, at)
+  local value, digits = 0, bytes:match("^[\128-\255]*[^\128-\255]", at)
+  if not digits or #digits > 10 then error("proto_field: expected a number at byte " .. at, 0) end
+  for i = #digits, 1, -1 do value = value << 7 | digits:byte(i) & 127 end
+  return value, at + #digits
+end
+
+local function write_varint(value)
+  return value < 128 and string.char(value) or string.char(value & 127 | 128) .. write_varint(value >> 7)
+end
+
+---The first field with this number in a protobuf message, without a schema: an integer or bytes; nil if there is none. With
+---`replacement`, the message with these bytes in that field. Raises an error if the bytes are no message.
+---@param bytes string
+---@param number integer
+---@param replacement? string
+---@return integer|string|nil
+function proto_field(bytes, number, replacement)
+  local at = 1
+  while at <= #bytes do
+    local tag, first = read_varint(bytes, at)
+    local value, after = ({ [1] = 8, [5] = 4 })[tag & 7], first
+    if not value then value, after = read_varint(bytes, first) end
+    if tag & 7 ~= 0 and (value < 0 or value > #bytes + 1 - after) then error("proto_field: a field ends beyond the message", 0) end
+    if tag & 7 ~= 0 then value, after = bytes:sub(after, after + value - 1), after + value end
+    if tag >> 3 == number and not replacement then return value end
+    if tag >> 3 == number then return bytes:sub(1, first - 1) .. write_varint(#replacement) .. replacement .. bytes:sub(after) end
+    at = after
+  end
+  return nil
+end
+
 -- A list of protobuf has no encoding of its own, so its elements follow each other.
 local function encode_part(part)
   local is_encoded, bytes = pcall(encode, part)

@@ -1,5 +1,6 @@
 -- Finds the statements inside other messages: votes, the certificates that they make, reports of proposals, and view changes.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local values = host.use "values"
 local carries = {}
 
 local DEPTH_MAX, SAMPLES = 4, 60
@@ -215,9 +216,9 @@ local function find_chain(model)
   local row, example = model.proposal, model.slots[#model.slots].proposal
   for _, field in ipairs(model.ancestors) do
     local root = example.parents[field]
-    local is_own = lists.find({ row.value or row.sequence or row.view }, function(own) return code.is_within(own, root) end)
+    local is_own = values.is_block(model, (root:gsub("%.value$", "")))
     local path = not is_own and not root:find("%[") and code.path(root, "m")
-    if is_own or root == "m" then row.parent = row.parent or field end
+    if is_own then row.parent = row.parent or field end
     if path and #row.carries == 0 and #model.votes == 1 then
       local value = carries.rebase(field, root)
       row.carries[1] = { path = path,

@@ -1,5 +1,5 @@
 -- A message as a flat list of its fields, and what a field's values say about it.
-local code, lists = host.use "code", host.use "lists"
+local code, lists, protobuf = host.use "code", host.use "lists", host.use "protobuf"
 local fields = {}
 
 local DEPTH_MAX, FIELDS_MAX, TUPLE_MAX = 6, 160, 10
@@ -15,6 +15,7 @@ local DEPTH_MAX, FIELDS_MAX, TUPLE_MAX = 6, 160, 10
 ---@field from integer? nil: a client
 ---@field to integer? its first receiver
 ---@field receivers table<integer, number> when it was first sent to each replica
+---@field outer string? the protobuf around it, if the wire has a `holder`
 ---@field time number
 ---@field run Recording
 ---@field is_relayed boolean its sender had received the same bytes
@@ -83,6 +84,12 @@ function fields.flatten(message, model)
   fields.add_members(message, "m", message.m, model)
   if message.c.envelope then fields.add_members(message, "c.envelope", message.c.envelope, model) end
   fields.add_members(message, "c.frame", message.c.frame or {}, model)
+  for _, outer in ipairs(message.outer and protobuf.parse(message.outer) or {}) do
+    local field = outer.number ~= model.wire.holder and ("proto_field(c.bytes, %d)"):format(outer.number)
+    if field and not message.values[field] then
+      message.fields[#message.fields + 1], message.kinds[field], message.values[field] = field, type(outer.value), outer.value
+    end
+  end
   return message
 end
 

@@ -26,6 +26,7 @@ local ENCODINGS = { "json", "msgpack", "proto" }
 ---@field lead integer|"word" bytes of the content in front of the payload, or a word of any length
 ---@field trailer integer bytes behind it
 ---@field head { name: string, first: integer, last: integer? }[] fields of the lead: one byte, or text up to `last`
+---@field holder integer? payloads are protobuf, and this field of them holds the message in `encoding`
 ---@field has_kind_before boolean? the bytes in front of the length vary
 
 -- ---- candidates ----
@@ -191,6 +192,20 @@ local function describe_head(lead, samples)
   return head
 end
 
+-- Some programs use protobuf only to carry JSON or msgpack.
+local function find_holder(wire, samples)
+  local payloads = lists.map(samples, function(frame) return frame.content:sub(wire.lead + 1) end)
+  for _, number in ipairs(lists.distinct(lists.join(lists.map(payloads, protobuf.parse)), "number")) do
+    for _, encoding in ipairs { "json", "msgpack" } do
+      local share = lists.share(payloads, function(payload)
+        local inner = host.evaluate(proto_field, payload, number)
+        return type(inner) == "string" and 3 * #inner > 2 * #payload and measure_trailer(encoding, inner, 1) == 0
+      end)
+      if share > FIT then wire.holder, wire.encoding = number, encoding end
+    end
+  end
+end
+
 local function fit_payloads(framing, encoding, samples)
   local leads, can_wrap = { 0 }, framing and framing.skip
   for lead = 1, can_wrap and LEAD_MAX or 0 do leads[#leads + 1] = lead end
@@ -207,6 +222,7 @@ local function fit_payloads(framing, encoding, samples)
         has_kind_before = #lists.distinct(samples, "before") > 1 }
     end
   end
+  if best and encoding == "proto" then find_holder(best, samples) end
   return best
 end
 
@@ -263,6 +279,7 @@ local function open_frame(wire, frame)
   if wire.lead == "word" then frame.head.kind = content:match("^[%w_-]*") end
   if wire.has_kind_before then frame.head.tag = "x" .. hex(frame.before) end
   if wire.trailer > 0 then frame.head.trailer = content:sub(-wire.trailer) end
+  if wire.holder then frame.outer, frame.payload = frame.payload, tostring(host.evaluate(proto_field, frame.payload, wire.holder) or "") end
 end
 
 ---The first frames of a recording, in the order of time. Each has payload, head, path, is_answer, from, to and time.

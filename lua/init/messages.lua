@@ -123,7 +123,7 @@ local function open_envelopes(model, list)
       local bytes = (name or not model.schema) and find_inner(message)
       message.c.envelope, message.c.bytes = message.m, bytes or message.c.bytes
       message.m, message.inner_type = bytes and messages.decode(name, bytes) or message.m, model.typing and name
-      message.key = model.typing and group.key
+      message.key, message.outer = model.typing and group.key, nil
       fields.flatten(message, model)
     end
   end
@@ -165,7 +165,7 @@ local function make_rows(model, list)
     local own = lists.filter(group, function(message) return recording.is_between_replicas(message) and not message.is_relayed end)
     return { key = group.key, name = name_row(model, group.key, group[1]), all = group, own = own, calm = lists.filter(own, is_calm),
       carries = {}, message = group[1].inner_type, is_answer = lists.all(group, "is_answer"),
-      has_both_ways = lists.find(group, "is_answer") and not lists.all(group, "is_answer") }
+      has_both_ways = model.has_streams and lists.find(group, "is_answer") and not lists.all(group, "is_answer") }
   end)
 end
 
@@ -182,11 +182,12 @@ function messages.read(model, runs)
   host.codec(model.wire.encoding, model.schema and model.schema.id)
   list = lists.filter(list, function(message)
     message.m = (message.type_name or not model.schema) and messages.decode(message.type_name, message.payload)
-    message.c = { bytes = message.payload, frame = message.head, path = message.path, is_answer = message.is_answer }
+    message.c = { bytes = message.outer or message.payload, frame = message.head, path = message.path, is_answer = message.is_answer }
     return message.m and fields.flatten(message, model)
   end)
   model.decoded_count = #lists.filter(list, recording.is_between_replicas)
   if model.wire.link == "grpc" then list = open_streams(model, list) end
+  model.has_answers = lists.find(list, function(message) return message.c.is_answer end) ~= nil
   open_envelopes(model, list)
   model.typing = model.typing or find_typing(model, lists.filter(list, is_calm))
   if not model.typing then return end

@@ -31,7 +31,7 @@ local PATTERNS = {
   transfer = { "sync", "fetch", "catchup", "transfer" },
   -- lines of a log
   decision = { "committed", "commited", "execut", "decid", "decision", "deliver", "finali", "appl[iy]", "added", "append", "reached",
-    "exec" },
+    "exec", "output" },
   progress = { "receiv", "recv", "send", "sent", "broadcast", "prepar", "vote", "verif", "http" },
 }
 

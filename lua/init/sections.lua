@@ -21,7 +21,14 @@ end
 
 local function list_schema_entries(model, folder)
   local schema, layer = model.schema, model.layer
-  if not schema then return { "schema = " .. model.wire.encoding .. " {}", layer and "layers = " .. code.list { layer.field } } end
+  local holder = model.wire.holder and {
+    write_function("decode", "bytes", ('local inner = proto_field(bytes, %d)\nreturn type(inner) == "string" and inner or nil')
+      :format(model.wire.holder)),
+    write_function("encode", "bytes, c", ("return proto_field(c.bytes, %d, bytes)"):format(model.wire.holder)),
+  }
+  if not schema then
+    return lists.join { { "schema = " .. model.wire.encoding .. " {}", layer and "layers = " .. code.list { layer.field } }, holder }
+  end
   local files = lists.map(schema.files, function(file) return schema.text and "messages.proto" or project.relate(folder, file) end)
   local keys = lists.keys(model.message_types)
   local types = lists.map(keys, function(key) return code.key(key) .. " = " .. code.quote(model.message_types[key]) end)
@@ -130,8 +137,8 @@ local function describe_decisions(model)
   end
   local parameters = lists.join { #decided.captures > 0 and decided.captures or { "_" }, { decided.prelude and "c" } }
   local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub("\n", "\n  ")
-  local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…"):gsub("%[%%w%.%]%+", "…"):gsub("%.%-",
-    "…")
+  local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…")
+  shown = shown:gsub("%[%%w%.%]%+", "…"):gsub("%.%-", "…"):gsub("……", "…"):gsub(" %+", " ")
   local evidence = decided.is_counted and "the line has no sequence number, so it is counted, and the rule `decide` is off"
     or decided.is_named_only and "its words suggest it, and its number rises by one on all replicas"
     or decided.has_value and ("%d agree on all replicas"):format(decided.agreed)

@@ -76,10 +76,10 @@ function types.find(messages, model)
     local subtype = find_subtype(group)
     return subtype and ('if name == %s then return name .. " " .. %s end'):format(code.quote(group.key), subtype) or nil
   end)
-  if #asked < #messages then table.insert(cases, 1, 'if c.is_answer then return c.path .. " answer" end') end
+  if model.has_answers then table.insert(cases, 1, 'if c.is_answer then return c.path .. " answer" end') end
   if #cases == 0 then return { field = field, body = body } end
-  if #cases == 1 and #asked < #messages then return { body = cases[1] .. "\n" .. body } end
-  table.insert(cases, #asked < #messages and 2 or 1, "local name = " .. (field or "(function() " .. body .. " end)()"))
+  if #cases == 1 and model.has_answers then return { body = cases[1] .. "\n" .. body } end
+  table.insert(cases, model.has_answers and 2 or 1, "local name = " .. (field or "(function() " .. body .. " end)()"))
   return { body = table.concat(cases, "\n") .. "\nreturn name" }
 end
 

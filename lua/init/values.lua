@@ -79,15 +79,21 @@ local function is_slot_field(model, field)
   return field == row.view or field == row.sequence or field == row.signer or field == model.typing.field
 end
 
+---Whether a part of the proposal is its own block, as opposed to a certificate for an earlier one.
+---@param model Model
+---@param part string
+---@return boolean
+function values.is_block(model, part)
+  local row, hashed = model.proposal, model.digest and model.digest.source:match("^encode%(([^,)]+)")
+  local own = lists.join { { row.value }, { row.sequence }, { hashed } }
+  return part == "m" or lists.find(own, function(field) return code.is_within(field, part) end) ~= nil
+end
+
 -- Whether the field is the proposal's parent, or a part of the certificate for it.
 local function is_history(model, field)
-  local row, example = model.proposal, model.slots[#model.slots].proposal
   return lists.find(model.ancestors, function(ancestor)
-    local root = example.parents[ancestor]
-    local is_own = root == "m" or lists.find(lists.join { { row.value }, { row.sequence } }, function(own)
-      return code.is_within(own, root)
-    end)
-    return code.is_within(field, is_own and ancestor or root)
+    local root = model.slots[#model.slots].proposal.parents[ancestor]:gsub("%.value$", "")
+    return code.is_within(field, values.is_block(model, root) and ancestor or root)
   end)
 end
 

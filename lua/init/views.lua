@@ -6,6 +6,7 @@ local views = {}
 
 -- The sums that may give the leader, each with its factors of the view and of the sequence number.
 local LEADER_RULES = { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 }, { nil, 0, 0 } }
+local TERM_MAX = 100 -- views of one leader in a row
 
 local function select_silent(list)
   return lists.filter(list, function(message) return message.run.name == "silent" end)
@@ -67,7 +68,7 @@ local function classify_change(model, row, silenced)
       and (fields.number(sent[1], field) or -2) - old
     local is_view = names.suggests(code.leaf(field), "view")
     local is_plausible = step == 1 and (is_view or is_named or #lists.distinct(sent, fields.reader(field)) > 1)
-    local is_near = step and step >= 0 and step <= 4 * model.n and is_named and is_view -- a leader may have several views
+    local is_near = step and step >= 0 and step <= TERM_MAX and is_named and is_view -- a leader may have several views
     return (is_plausible or is_near) and (step > 0 and 2 or 0) + (is_view and 3 or 0) - code.depth(field)
   end)
   if not field then return end
@@ -161,6 +162,11 @@ local function find_leader(model)
       local sum = rule[1] and code.plus(rule[1], offsets[1])
       local formula = not sum and tostring(offsets[1]) or (sum:find(" ") and "(%s) %% n" or "%s %% n"):format(sum)
       return { formula = formula, proposals = #turns, leaders = #lists.distinct(turns, "from") }
+    end
+  end
+  for term = 2, TERM_MAX do
+    if lists.all(turns, function(turn) return turn.from == turn.view // term % n end) then
+      return { formula = ("view // %d %% n"):format(term), proposals = #turns, leaders = #lists.distinct(turns, "from") }
     end
   end
   return { proposals = #turns, leaders = #lists.distinct(turns, "from") }

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #define MEMORY_MAX ((size_t)2 << 30) /* bytes, of Lua and of decoded messages each */
-#define STEPS_MAX  UINT64_C(40000000000)
 
 int tc_init_fail(lua_State *L, const struct tc_error *err)
 {
@@ -175,7 +174,7 @@ int tc_init_run(const struct tc_init_request *request, struct tc_error *err)
         struct tc_sandbox *box = &host.file->script.box;
         host.file->arena = &host.messages;
         box->memory_max = MEMORY_MAX;
-        box->steps_max = STEPS_MAX;
+        box->steps_max = INT64_MAX; /* each search has a bound of its own */
         tc_sandbox_arm(box);
         lua_pushcfunction(box->L, call_module);
         lua_pushlightuserdata(box->L, &host);

@@ -79,6 +79,8 @@ function cases.frames()
 end
 
 function cases.types()
+  expect({ wrap = function(kind, members) return ("Bs1"):pack(10, kind) .. proto_field("\18\0", 2, "{" .. members .. "}") end,
+    frame = function(payload) return (">s4"):pack(payload) end }, "proto_field(bytes, 2)", "proto_field(c.bytes, 1)", "ready = " .. VOTE)
   local function write_number(node) return node == "1" and "" or ',"by":' .. node - 1 end -- 0 is left out
   expect({ wrap = function(kind, members) return USUAL.wrap(kind, members:gsub(',"by":"n(%d)"', write_number) .. ',"from":[1]') end },
     'offer = propose { view = "view", sequence = "seq", value = "d" }', VOTE)

@@ -83,6 +83,7 @@ def write_frame(m: Message) -> bytes:
         data = encode({"body": base64.b64encode(encode(m)).decode(), "mac": sign(m)})
     return {"msgpack": bytes([KINDS.index(m["kind"])]) + len(data).to_bytes(2, "little") + data,
             "protobuf": write_varint(len(data)) + data,
+            "wrapped": (len(data) + 3).to_bytes(4, "big") + b"\x0a" + write_varint(len(data)) + data,
             "envelope": b"%-10d" % len(data) + data,
             "values": bytes([KINDS.index(m["kind"])]) + data,
             "words": str(m["kind"]).upper().encode() + b" " + data + b"\r\n",
