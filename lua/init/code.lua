@@ -24,7 +24,7 @@ end
 ---@return string
 function code.plain(text)
   text = tostring(text)
-  return (text:gsub(utf8.len(text) and "%c" or "[%c\128-\255]", " "):gsub("##%[", "## ["))
+  return (text:gsub(utf8.len(text) and "%c" or "[%c\128-\255]", " "))
 end
 
 ---@param key string|integer

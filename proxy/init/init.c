@@ -5,6 +5,7 @@
 #include "lua/api/plain.h"
 #include "proxy/driver/launch_files.h"
 #include "proxy/wire/schema/proto.h"
+#include "reports/screen.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,24 +63,18 @@ static int compile_text(lua_State *L)
     return luaL_loadbufferx(L, text, len, text, "t") == LUA_OK ? run_chunk(L) : lua_error(L);
 }
 
-static void replace_status(const char *text)
-{
-    if (isatty(STDERR_FILENO))
-        (void)fprintf(stderr, "\r\033[K%s", text);
-}
-
 /* The pool takes the signals, so long computations call this to end after an interrupt. */
 static int show_progress(lua_State *L)
 {
     if (tc_jobs_is_interrupted(tc_init_host_of(L)->pool))
         return tc_init_fail(L, &(struct tc_error){TC_EINTERRUPTED, "interrupted; no file was written"});
-    replace_status(luaL_checkstring(L, 1));
+    if (isatty(STDOUT_FILENO))
+        tc_screen_progress(luaL_checkstring(L, 1));
     return 0;
 }
 
 static int print_line(lua_State *L)
 {
-    replace_status("");
     puts(luaL_checkstring(L, 1));
     (void)fflush(stdout);
     return 0;
@@ -151,7 +146,7 @@ static int open_host(struct tc_init_host *host, struct tc_error *err)
 
 static void close_host(struct tc_init_host *host)
 {
-    replace_status("");
+    tc_screen_progress("");
     (void)tc_jobs_close(host->pool);
     if (host->file)
         host->file->description.codec = NULL; /* the schemas are the host's */
