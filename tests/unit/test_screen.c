@@ -163,11 +163,12 @@ static void progress_fits_the_terminal(void **state)
     assert_true(to >= 0);
     assert_int_equal(ioctl(screen, TIOCSWINSZ, &size), 0);
     assert_int_equal(run_child(print_progress, dup(to)), 0);
-    const ssize_t len = read(screen, text, sizeof text - 1);
-    assert_true(len > 0);
+    close(to);
+    size_t len = 0;
+    for (ssize_t got; (got = read(screen, text + len, sizeof text - 1 - len)) > 0;) /* the kernel passes it in pieces */
+        len += (size_t)got;
     text[len] = '\0';
     assert_string_equal(text, "during → 1\r\033[Kshort\r\033[Kdone\r\n");
-    close(to);
     close(screen);
 }
 
