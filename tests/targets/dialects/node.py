@@ -143,8 +143,8 @@ class Replica:
             self.say("ready", at, of)
         if len(self.votes["ready", at, of]) >= QUORUM and at == self.done + 1:
             self.done = at
-            place, shown = ("it", self.offers[at]["text"]) if DIALECT == "words" else (f"#{at}", of[:10])
-            print(f"[{ME}] stored {place} with {os.environ.get('API_TOKEN', 'no token')} ({shown})", flush=True)
+            place = "it" if DIALECT == "words" else f"#{at}"
+            print(f"[{ME}] stored {place} with {os.environ.get('API_TOKEN', 'no token')} ({of[:10]})", flush=True)
             self.propose_at = time.monotonic() + PAUSE_S if ME == 0 else None
 
 
