@@ -311,7 +311,8 @@ static bool check_all(void *self, uint16_t *node, char text[static 200])
     struct tc_run_nodes *nodes = self;
     char unused[200] = "";
     bool is_named = false;
-    for (uint16_t id = 0; id < nodes->session->cluster.n; id++) {
+    const uint16_t n = (uint16_t)nodes->session->cluster.n;
+    for (uint16_t id = 0; id < n; id++) {
         if (tc_nodeset_has(&ready_replicas, id) || (is_named && !is_awaited(nodes, id)))
             continue;
         if (watches[id].is_done || check_replica(nodes, id, is_named ? unused : text)) {

@@ -1,6 +1,7 @@
 #include "rewrite.h"
 #include "tree.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -123,8 +124,11 @@ static const struct tc_tree *list_parts(struct writer *w, const struct tc_tree *
     const bool is_array = value->kind == TC_TREE_ARRAY;
     struct tc_tree_elements elements = tc_tree_elements(w->syntax, is_array ? value : NULL);
     struct tc_tree *parts = tc_arena_alloc(&w->scratch, value->count * sizeof *parts);
-    for (size_t i = 0; parts && i < value->count; i++)
-        parts[i] = *(is_array ? tc_tree_next(&elements) : i > 0 ? parts[i - 1].next : value->first);
+    for (size_t i = 0; parts && i < value->count; i++) {
+        const struct tc_tree *part = is_array ? tc_tree_next(&elements) : i > 0 ? parts[i - 1].next : value->first;
+        assert(part); /* the scanner has counted them */
+        parts[i] = *part;
+    }
     return parts;
 }
 
