@@ -34,7 +34,8 @@ end
 
 local function list_sharers(plan) return table.move(plan.steps, 1, #plan.steps, plan.load and 2 or 1, { plan.load }) end
 
--- Sets its port, and says who else has that. A client's own settings often are those of the replicas, and do not count.
+-- Sets its port, and names another service that has it.
+-- A client's own settings often are those of the replicas, and do not count.
 local function find_clash(plan, container, role)
   container.dialled = mentions.dialled(container, role == "service" and plan.containers or plan.replicas)
   container.port = role == "service" and roles.choose_port(container, {}) or role ~= "setup" and next(container.dialled) or nil
