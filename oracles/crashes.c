@@ -9,7 +9,12 @@
  * was wiped and refuses to start, with an error but without a panic.
  *
  * A replica may end in any way once it has got a disk error that the attack injected: to stop is the safe response.
- * No excuse covers a sanitizer's finding. */
+ * No excuse covers a sanitizer's finding.
+ *
+ * In the simulation, a replica has crashed if a step ends with a signal or an assertion, frees a block twice, or
+ * takes a second of processor time (more in larger clusters). So has a replica whose timer is due 10,000 times in a
+ * millisecond. The finding names the message, and the source lines if addr2line is installed. A stray write that
+ * does not crash is not seen. A report of AddressSanitizer ends turncoat, after it has printed the run's seed. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,10 @@
  * Only frames between two steps of the cluster (an execution or a change of view at any replica) count, so the growth
  * is not that of the log or of the state. The replica's heap is compared after N, 2N and 4N of them, where N is more
  * than a window has messages. Memory with a limit has stopped growing by then; memory without one grows twice as much
- * in the second interval as in the first, also if it is an array that doubles. */
+ * in the second interval as in the first, also if it is an array that doubles.
+ *
+ * A violation needs 1,024 such frames (more with a window of 64 or more), and a growth of at least 4 bytes for each.
+ * Growth with each decision or view is not seen, and neither is an arena that is never reset. */
 #include <inttypes.h>
 #include <stdio.h>
 

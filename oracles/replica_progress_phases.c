@@ -2,7 +2,10 @@
  *
  * The track of votes takes any new vote for a step. A quorum gains nothing from a replica that only prepares, votes for
  * old slots, or signs with a wrong key. So after a fault the replica owes one usable vote in each of its phases. A
- * correct replica may also leave a phase out, if the others complete it first: a debt never violates the claim. */
+ * correct replica may also leave a phase out, if the others complete it first: a debt never violates the claim.
+ *
+ * If it misses 20 slots of a phase in which it does not lead, the run waits one bound, and then leaves the claim
+ * open. */
 #include "replica_progress.h"
 
 #define MISSED_MIN 20 /* places at which the others voted in a phase, before a debt counts */

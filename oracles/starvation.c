@@ -2,7 +2,9 @@
  *
  * A request is due once f + 1 replicas have received it that are neither faulty nor restarted since: together they can
  * replace a leader that ignores it. The clock restarts whenever the faulty nodes change, and stands while there are
- * more than f. A breach needs the bound, and later requests that were executed in its second half. */
+ * more than f. A breach needs the bound, and later requests that were executed in its second half.
+ *
+ * Five decisions must have served other requests in that half. A reply that is never sent again is not seen. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,3 +1,12 @@
+/* The bound of liveness. With fewer than CALM_DECISIONS before the attack, the protocol's bound is tripled.
+ *
+ * A derived bound has an error of a quarter of itself plus one view timer, and at most half of itself. A wait within
+ * that error is no violation. A stated `recovery_bound` and the bound of a simulated hunt have no error. After a
+ * longer wait, a virtual or simulated run goes on for up to four bounds to tell a halt from a late recovery. A live
+ * run does not.
+ *
+ * No bound holds if messages take longer than the view timer. For example, PBFT with n = 4 sends some 8 kB on a link
+ * for each attempt at a view change. A `bandwidth` that carries less in one view timer fills the link for good. */
 #include "pace.h"
 
 #include "oracles.h"

@@ -1,3 +1,15 @@
+/* Decides whether a standstill of a described protocol is a violation. It is one in these cases:
+ *
+ * - The protocol file says `decides = "always"`, or replicas in a laboratory decided steadily without a client.
+ * - Since the last decision, a correct replica has received as many requests as a decision has on average.
+ * - The cluster was deciding steadily (5 decisions over 0.5 s), and the load still runs or a `recovery_bound` is
+ *   stated.
+ * - The load reaches only some replicas, that sufficed for steady decisions since the last view change, and no
+ *   replica is faulty.
+ *
+ * A standstill is fine if something was decided under the attack, and the load has ended with exit code 0 or each
+ * request is the `value` of a decision or reply. In all other cases progress stays open: the load failed or ended in
+ * a standstill, the waiting requests reached only faulty replicas, or the clients are not turncoat's. */
 #include "work.h"
 
 #include "table.h"

@@ -1,4 +1,25 @@
-/* The claims of a run: which it makes, how each ends, and whether more time can settle one. */
+/* The claims of a run: which it makes, how each ends, and whether more time can settle one.
+ *
+ * The attack's `expect` says which claims a run makes, and a scenario's `expect.evidence` overrides it. Without an
+ * attack or `expect`, a run claims safety and liveness. A hunt and a capture claim only safety. A claim that is not
+ * made is still listed if it is broken. So is progress, if the cluster has stopped or the load has failed.
+ *
+ * - safety is always made. It is shown if agreement or justification was judged, no oracle of safety is in doubt,
+ *   and all votes and decisions that should be readable were read.
+ * - progress comes with `expect.liveness`. It is shown if the cluster decided under or after the attack, and no wait
+ *   exceeded the bound.
+ * - replicas comes with `expect.liveness`. It is shown if no correct replica fell behind, unless its excuse has
+ *   ended or may last.
+ * - clients comes with `expect.liveness`, if served requests can be seen or a client keeps repeating a request.
+ * - evidence comes with `expect.evidence`, unless all lies are votes without a view, which contradict nothing. It is
+ *   shown if a detector caught a traitor.
+ * - premise comes with any attack. It is shown if a fault took effect, the lies were delivered, and what the attack
+ *   states came true.
+ * - A check of the attack has the outcome of its last report, but a broken check stays broken.
+ * - run is listed only if it is open.
+ *
+ * A required oracle or check must be judged and hold, and an unknown required name stays open. A note lists the
+ * waivers that matched nothing. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,14 @@
 /* The findings of oracles: stores them with their evidence, and weighs them by the number of faulty replicas and the
- * cluster's bound. */
+ * cluster's bound.
+ *
+ * Safety is judged while the Byzantine set has at most f members, and liveness while the faulty or unreachable set
+ * has (proxy/engine/faults.c). With groups, f and both sets count for each group. A replica joins the Byzantine set
+ * with its first lie. What it had executed is then compared only if a correct replica executed it, too. A replica
+ * that was only wiped may forget its promises, but it must not crash, must catch up, and must execute what the
+ * others did. A detector that names a correct replica has found a violation.
+ *
+ * The reference PBFT with `authentication = "mac"` has the known weakness of MAC vectors: only some replicas may
+ * accept a client's authenticator. A threshold that it misses under an attack is therefore expected. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

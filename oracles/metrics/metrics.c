@@ -1,3 +1,6 @@
+/* Measures a run. The time series of the plots has at most 3,600 buckets of 100 ms. A longer run doubles their
+ * length as often as needed, and keeps the larger of two percentiles. Totals and the percentiles of phases lose
+ * nothing. In a protocol without votes, decision_latency begins with the proposal of the decided value. */
 #include "metrics.h"
 #include "proxy/base/nodeset.h"
 

@@ -3,7 +3,11 @@
  *
  * A replica counts as faulty for liveness while its machine is, and afterwards until nothing of the fault is left: a
  * slow turn or sync that had begun has ended; a wall clock that was set back has passed the latest time that it showed,
- * because deadlines and timestamps of that time may be stored; a process that got a disk error was replaced. */
+ * because deadlines and timestamps of that time may be stored; a process that got a disk error was replaced.
+ *
+ * A clock that was an hour ahead thus leaves its replica faulty for an hour, and a clock that was behind does not.
+ * No oracle judges a timestamp in a message. After a failed disk call the replica may exit, halt or panic, and its
+ * log may lack lines. turncoat restarts it when the attack ends, and it must then catch up from what its disk holds. */
 #include "internal.h"
 
 #include <assert.h>
