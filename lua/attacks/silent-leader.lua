@@ -20,6 +20,7 @@ end
 local function explain_load(c)
   local s = c.state
   if not s.led or s.replaced or not s.has_load or s.is_load_spread then return end
+  if c.now - s.began < c.view_timeout then return end -- too short for any timeout, so the client is not the cause
   c:check("replacement", nil, ("no other replica took over, but clients sent only to replica %d: let the client of `load` send " ..
     "each request to all replicas, at once or after a timeout"):format(c.traitors[1]))
 end
@@ -65,6 +66,7 @@ return attack "silent-leader" {
 
   on_start = function(c)
     c.state.view, c.state.since, c.state.is_apart = c.view, c.now, {}
+    c.state.began = c.now
     for _, id in ipairs(c.replicas) do c.state.is_apart[id] = true end -- other groups go on anyway
     for _, id in ipairs(c.groups[1]) do c.state.is_apart[id] = nil end
     premise_open(c, "no sign that replica %d led: no proposal of its own, no new view, no stall that ended. " ..
