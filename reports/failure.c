@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "failure.h"
 
+#include "replica_names.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -22,7 +24,7 @@ static bool read_record(int fd, struct failure_record *record)
 void tc_failure_print(const char *text)
 {
     struct failure_record record;
-    (void)fprintf(stderr, "turncoat: %s\n", text);
+    tc_names_print(stderr, "turncoat: %s\n", text);
     if (!read_record(STDERR_FILENO, &record))
         return;
     snprintf(record.text, sizeof record.text, "%s", text);

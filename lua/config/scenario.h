@@ -169,6 +169,8 @@ struct tc_cluster_node {
     uint32_t pid;                   /* of its process on this machine; 0 = found by its address */
     char organisation[TC_NAME_MAX]; /* that runs it; "" = not given */
     char container[TC_ADDRESS_MAX]; /* name or id of the container in which it runs; "" = none, or not given */
+    char name[TC_NAME_MAX];         /* for output; "" = not given */
+    char moniker[TC_NAME_MAX];      /* what its home calls it, unchecked; "" = not known */
 };
 
 enum tc_listen_mode {

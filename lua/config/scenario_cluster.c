@@ -1,5 +1,6 @@
 /* Reads cluster { … } (replicas that run already) and reference { … } (replicas that turncoat starts). */
 #include "protocol_file.h"
+#include "proxy/base/names.h"
 #include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
@@ -212,6 +213,21 @@ void tc_read_service_line(struct tc_reader *r)
 }
 
 /* The replica on top of the stack, the `place`-th of the list. */
+static void read_name(struct tc_reader *r, int table, const char *path, struct tc_cluster_spec *spec, uint32_t id)
+{
+    char *name = spec->nodes[id].name;
+    tc_read_string(r, table, path, "name", name, sizeof spec->nodes[id].name);
+    if (r->code || !*name)
+        return;
+    if (!tc_is_replica_name(name))
+        tc_read_fail(r, path,
+                     "name: expected letters, digits and ._- (not a number, or a client such as c0), found \"%s\"",
+                     name);
+    for (uint32_t other = 0; other < TC_REPLICAS_MAX && !r->code; other++)
+        if (other != id && strcmp(name, spec->nodes[other].name) == 0)
+            tc_read_fail(r, path, "name: expected a different name for each replica, found \"%s\" twice", name);
+}
+
 static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint32_t place, struct tc_nodeset *seen)
 {
     char path[64];
@@ -250,6 +266,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     uint64_t pid;
     if (tc_read_integer(r, table, path, "pid", 1, INT32_MAX, &pid))
         node->pid = (uint32_t)pid;
+    read_name(r, table, path, spec, node->id);
     tc_read_string(r, table, path, "container", node->container, sizeof node->container);
     tc_read_string(r, table, path, "organisation", node->organisation, sizeof node->organisation);
     tc_start_read(r, table, path, &node->start);

@@ -74,6 +74,22 @@ int tc_phase_parse(const char *word)
     return parse_name(phases, TC_PHASE_OWN, word);
 }
 
+bool tc_is_replica_name(const char *name)
+{
+    size_t len = 0, letters = 0, digits = 0;
+    for (; name && name[len]; len++) {
+        const char c = name[len];
+        if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'))
+            letters++;
+        else if (c >= '0' && c <= '9')
+            digits++;
+        else if (c != '.' && c != '_' && c != '-')
+            return false;
+    }
+    const bool is_client = digits > 0 && name[0] == 'c' && digits + 1 == len;
+    return letters > 0 && len < TC_NAME_MAX && !is_client;
+}
+
 const char *tc_node_name(uint32_t node, char buffer[static 8])
 {
     if (node >= TC_NODES_MAX)

@@ -20,6 +20,10 @@ int tc_phase_parse(const char *word);
 /* "2" for a replica, "c0" for a client, "-" for TC_NODE_NONE. Returns `buffer`. */
 const char *tc_node_name(uint32_t node, char buffer[static 8]);
 
+/* Whether a user's name can stand for a replica in any output: letters, digits and ._-, shorter than TC_NAME_MAX. It
+ * must have a letter and differ from a client's "c0", so that it is not mistaken for another node. False for NULL. */
+bool tc_is_replica_name(const char *name);
+
 /* Lower-case hexadecimal of a value; "nil", or "" if absent. At most 2*digest_bytes digits are
  * written (digest_bytes ≤ 32). Returns `buffer`. */
 const char *tc_value_text(const struct tc_value *value, size_t digest_bytes, char buffer[static 65]);

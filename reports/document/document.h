@@ -89,7 +89,7 @@ struct tc_doc {
     bool is_open;      /* of a fold */
     bool has_contents; /* of the root: the page has a link to each section that has an id */
 
-    bool _is_number;
+    bool _is_number, _is_named;
     enum tc_doc_kind _kind;
     enum tc_case_outcome _outcome;
     unsigned _depth;

@@ -6,6 +6,7 @@
 #include "proxy/base/worlds.h"
 #include "recorder_parts.h"
 #include "reports/json.h"
+#include "reports/replica_names.h"
 #include "reports/virtual.h"
 #include "reports/words.h"
 #include "signatures.h"
@@ -540,6 +541,7 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
         tc_json_set(result, "real_ns", tc_json_time(info->virtual_record->real_ns));
     }
     tc_json_set(result, "cluster", make_cluster(info->cluster, protocol));
+    tc_names_store(result, tc_names_current());
     if (info->links && *info->links)
         tc_json_set(result, "links", tc_json_text(info->links));
     if (info->signatures)

@@ -311,6 +311,9 @@ static int complete_nodes(struct tc_cluster_spec *spec, const struct tc_home *ho
     int status = 0;
     for (uint32_t i = 0; status == 0 && i < spec->cluster.n; i++) {
         struct tc_cluster_node *node = &spec->nodes[i];
+        const struct tc_slice moniker = homes[i].places.moniker;
+        if (moniker.len > 0 && moniker.len < sizeof node->moniker)
+            snprintf(node->moniker, sizeof node->moniker, "%.*s", (int)moniker.len, (const char *)moniker.data);
         find_peers(spec, homes, i);
         if (!node->address[0]) {
             status = complete_address(spec, homes, i, err);

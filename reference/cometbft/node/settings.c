@@ -77,6 +77,7 @@ static const struct key {
     PLACE("proxy_app", application, true),
     PLACE("priv_validator_laddr", signer, true),
     PLACE("priv_validator_key_file", signing_file, false),
+    PLACE("moniker", moniker, true),
     PLACE("version", version, false),
 };
 

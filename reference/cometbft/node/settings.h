@@ -16,6 +16,7 @@ struct tc_cometbft_places {
     struct tc_slice rpc;                     /* [rpc] laddr */
     struct tc_slice application;             /* proxy_app */
     struct tc_slice signer, signing_file;    /* priv_validator_laddr, priv_validator_key_file */
+    struct tc_slice moniker;                 /* the name that its operator gave it */
     struct tc_slice version;                 /* of the program that wrote the file */
     uint8_t decoded[16384];                  /* strings of the file whose lines had to be joined */
 };

@@ -1,0 +1,323 @@
+/* A number gets a name only in one of the forms below, because a wrong name is worse than a number. A new sentence
+ * needs no entry if it says "replica 1" or "replicas 1, 2". Text in quotes is never changed. */
+#include "replica_names.h"
+
+#include "proxy/base/names.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DIGITS "0123456789"
+#define RANGE  "–"
+
+/* The first form that matches at the beginning of a word is used. In a pattern, these characters are special:
+ *
+ *   #  one node               *  a list of nodes: "0, 2–7 and c1"       %  a number that is no node
+ *   ~  drops the text so far  !  the verb of a fault must follow        >  the rest is a program's own output */
+static const struct form {
+    const char *pattern;
+    const char *context; /* must occur in the text; NULL: any text */
+} forms[] = {
+    {"replica ~#", NULL},
+    {"node ~#", NULL},
+    {"replicas ~# to #", NULL},
+    {"replicas ~*", NULL},
+    {"nodes ~*", NULL},
+    {"signer #", NULL},
+    {"traitor #", NULL},
+    {"#→#", NULL},
+    {"# → #", NULL},
+    {"# ↔ *", NULL},
+    {"link between # and #", NULL},
+    {"link from # to #", NULL},
+    {"from * to *!", NULL},
+    {"from * to % nodes!", NULL},
+    {"from *!", NULL},
+    {"to *!", NULL},
+    {"from % to %", NULL},
+    {"from *", "two values have a quorum of "},
+    {"from *", " of view "},
+    {"had those of %", NULL},
+    {"that of #", ": it has th"},
+    {"those of *", ": it has th"},
+    {"s, only to *", NULL},
+    {"likewise *", NULL},
+    {"cut off: *", NULL},
+    {"cut: *", NULL},
+    {"accountability: blamed *", NULL},
+    {"distinct members (*)", NULL},
+    {"with a valid signature (*)", NULL},
+
+    {"view %", NULL},
+    {"round %", NULL},
+    {"epoch %", NULL},
+    {"height %", NULL},
+    {"sequence %", NULL},
+
+    {"last output:>", NULL},
+    {"code %: >", NULL},
+    {"signal %: >", NULL},
+    {"incarnation %: >", NULL},
+    {"failed assertion: >", NULL},
+    {"cannot continue: >", NULL},
+    {"continued without it: >", NULL},
+    {"had reported: >", NULL},
+    {"is stopped: >", NULL},
+    {"exits: >", NULL},
+    {"halts: >", NULL},
+    {"panics: >", NULL},
+    {"panic: >", NULL},
+};
+
+static const char *const fault_verbs[] = {" dropped",  " delayed",   " duplicated", " reordered",
+                                          " replaced", " held back", " injected",   NULL};
+/* A number before one of these words is a quantity. */
+static const char *const units[] = {" more", " other", " others", " times", " replicas", " nodes", " s",
+                                    " ms",   " us",    " ns",     " bytes", " %",        NULL};
+
+static json_t *current;
+
+bool tc_names_are_valid(const json_t *names)
+{
+    const size_t count = json_array_size(names);
+    if (count == 0 || count > TC_REPLICAS_MAX)
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (!tc_is_replica_name(json_string_value(json_array_get(names, i))))
+            return false;
+        for (size_t k = 0; k < i; k++)
+            if (json_equal(json_array_get(names, i), json_array_get(names, k)))
+                return false;
+    }
+    return true;
+}
+
+json_t *tc_names_of(const json_t *result)
+{
+    json_t *names = json_object_get(result, TC_NAMES_KEY);
+    return tc_names_are_valid(names) ? names : NULL;
+}
+
+void tc_names_store(json_t *result, const json_t *names)
+{
+    if (tc_names_are_valid(names))
+        tc_json_set(result, TC_NAMES_KEY, json_deep_copy(names));
+}
+
+const char *tc_names_node(const json_t *names, uint32_t node, char buffer[static 8])
+{
+    const char *name = json_string_value(json_array_get(names, node));
+    return name ? name : tc_node_name(node, buffer);
+}
+
+void tc_names_legend(const json_t *names, struct tc_buf *out)
+{
+    const size_t count = tc_names_are_valid(names) ? json_array_size(names) : 0;
+    for (size_t i = 0; i < count; i++)
+        tc_buf_format(out, "%s%zu = %s", i > 0 ? ", " : "", i, json_string_value(json_array_get(names, i)));
+}
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool begins_with_word(const char *text, const char *const *words)
+{
+    for (; *words; words++)
+        if (begins_with(text, *words) && !isalnum((unsigned char)text[strlen(*words)]))
+            return true;
+    return false;
+}
+
+/* False for the first digits of a digest, an address, a path, a longer number or a quantity. */
+static bool is_node_end(const char *end)
+{
+    if (*end && strchr(".,:", *end))
+        return !isalnum((unsigned char)end[1]);
+    if (*end && (isalpha((unsigned char)*end) || strchr("/-_%", *end)))
+        return false;
+    return !begins_with(end, "…") && !begins_with_word(end, units);
+}
+
+/* The end of the replica's number or the client at `at`; NULL if there is neither. */
+static const char *find_node_end(const json_t *names, const char *at)
+{
+    const bool is_client = *at == 'c';
+    const size_t len = strspn(at + is_client, DIGITS);
+    if (len == 0 || (len > 1 && *at == '0') || !is_node_end(at + is_client + len))
+        return NULL;
+    return is_client || strtoul(at, NULL, 10) < json_array_size(names) ? at + is_client + len : NULL;
+}
+
+/* The match_ functions append what they read, and return its end; NULL if the text does not match. */
+static const char *match_node(const json_t *names, const char *at, struct tc_buf *out)
+{
+    const char *end = find_node_end(names, at);
+    if (end && *at == 'c')
+        tc_buf_bytes(out, at, (size_t)(end - at));
+    else if (end)
+        tc_buf_add(out, json_string_value(json_array_get(names, strtoul(at, NULL, 10))));
+    return end;
+}
+
+/* Names have no order, so a range is written out. */
+static const char *match_range(const json_t *names, const char *at, struct tc_buf *out)
+{
+    const char *end = match_node(names, at, out);
+    if (!end || !begins_with(end, RANGE))
+        return end;
+    const size_t first = strtoul(at, NULL, 10), last = strtoul(end + strlen(RANGE), NULL, 10);
+    end = last > first ? find_node_end(names, end + strlen(RANGE)) : NULL;
+    for (size_t node = first + 1; end && node <= last; node++)
+        tc_buf_format(out, ", %s", json_string_value(json_array_get(names, node)));
+    return end;
+}
+
+static const char *match_list(const json_t *names, const char *at, struct tc_buf *out)
+{
+    static const char *const separators[] = {", ", " | ", " ↔ ", " and ", " or ", NULL};
+    bool is_last = false;
+    while ((at = match_range(names, at, out)) && !is_last) {
+        const char *const *separator = separators;
+        while (*separator && !begins_with(at, *separator))
+            separator++;
+        const char *end = *separator ? find_node_end(names, at + strlen(*separator)) : NULL;
+        if (!end)
+            break;
+        if (begins_with(end, " of ")) /* in "replicas 0, 1, 2 of 3 needed", the 2 may be a count */
+            return NULL;
+        tc_buf_add(out, *separator);
+        at += strlen(*separator);
+        is_last = isalpha((unsigned char)(*separator)[1]);
+    }
+    return at;
+}
+
+static const char *match_bytes(const char *at, size_t len, struct tc_buf *out)
+{
+    tc_buf_bytes(out, at, len);
+    return len > 0 ? at + len : NULL;
+}
+
+static bool has_fault_verb(const char *at)
+{
+    const char *place_end = begins_with(at, " (") ? strchr(at, ')') : NULL;
+    return begins_with_word(place_end ? place_end + 1 : at, fault_verbs);
+}
+
+static const char *match_pattern(const json_t *names, const char *pattern, const char *at, struct tc_buf *out)
+{
+    for (; at && *pattern; pattern++) {
+        switch (*pattern) {
+        case '#':
+            at = match_node(names, at, out);
+            break;
+        case '*':
+            at = match_list(names, at, out);
+            break;
+        case '%':
+            at = match_bytes(at, strspn(at, DIGITS), out);
+            break;
+        case '~':
+            if (out->failed || *at == 'c')
+                return NULL;
+            tc_buf_free(out);
+            break;
+        case '!':
+            at = has_fault_verb(at) ? at : NULL;
+            break;
+        case '>':
+            at = match_bytes(at, strlen(at), out);
+            break;
+        default:
+            at = tolower((unsigned char)*at) == (unsigned char)*pattern ? match_bytes(at, 1, out) : NULL;
+        }
+    }
+    return at;
+}
+
+static const char *match_form(const json_t *names, const char *text, const char *at, struct tc_buf *out)
+{
+    for (const struct form *form = forms; form < forms + sizeof forms / sizeof *forms; form++) {
+        struct tc_buf named = {0};
+        const char *end = match_pattern(names, form->pattern, at, &named);
+        const bool is_match = end && (!form->context || strstr(text, form->context));
+        if (is_match)
+            tc_buf_add(out, tc_buf_get(&named));
+        out->failed |= named.failed;
+        tc_buf_free(&named);
+        if (is_match)
+            return end;
+    }
+    return NULL;
+}
+
+/* The bytes up to the next word that is outside quotes. A quote without an end reaches to the end of the text. */
+static size_t measure_word(const char *text, const char *at)
+{
+    const char *end = at;
+    char quote = 0;
+    for (; *end && (quote || !strchr(" (\n", *end)); end++) {
+        const bool is_apostrophe = *end == '\'' && end > text && isalnum((unsigned char)end[-1]);
+        if (quote && *end == '\\' && end[1])
+            end++;
+        else if (*end == quote)
+            quote = 0;
+        else if (!quote && !is_apostrophe && strchr("\"'`", *end))
+            quote = *end;
+    }
+    return (size_t)(end - at) + (*end != '\0');
+}
+
+void tc_names_apply(const json_t *names, const char *text, struct tc_buf *out)
+{
+    if (!strpbrk(text, DIGITS) || !tc_names_are_valid(names)) {
+        tc_buf_add(out, text);
+        return;
+    }
+    for (const char *at = text; at;) {
+        const char *end = match_form(names, text, at, out);
+        at = end ? end : at;
+        at = match_bytes(at, measure_word(text, at), out);
+    }
+}
+
+void tc_names_apply_list(const json_t *names, const char *text, struct tc_buf *out)
+{
+    struct tc_buf named = {0};
+    const char *end = tc_names_are_valid(names) ? match_list(names, text, &named) : NULL;
+    tc_buf_format(out, "%s%s", end ? tc_buf_get(&named) : "", end ? end : text);
+    out->failed |= named.failed;
+    tc_buf_free(&named);
+}
+
+void tc_names_set_current(json_t *names)
+{
+    json_decref(current);
+    current = names;
+}
+
+const json_t *tc_names_current(void)
+{
+    return current;
+}
+
+void tc_names_print(FILE *stream, const char *format, ...)
+{
+    struct tc_buf text = {0}, named = {0};
+    va_list args;
+    va_start(args, format);
+    tc_buf_vformat(&text, format, args);
+    va_end(args);
+    tc_names_apply(current, tc_buf_get(&text), &named);
+    va_start(args, format);
+    if (text.failed || named.failed) /* the text may be the report that memory has run out */
+        (void)vfprintf(stream, format, args);
+    else
+        (void)fputs(tc_buf_get(&named), stream);
+    va_end(args);
+    tc_buf_free(&text);
+    tc_buf_free(&named);
+}
