@@ -111,14 +111,14 @@ end
 
 -- Returns the line for an item of evidence, and its head: the part before the fields of a message.
 local function describe_evidence(item)
-  local m, link = item, nil
+  local m, link, label = item, nil, ""
   if type(item) == "table" then
-    m, link = item[1], item
+    m, link, label = item[1], item.from and item, item.label and item.label .. ": " or ""
   elseif type(item) ~= "userdata" then
     local line = format_line(item)
     return line, line:match("^(.-): {") or line -- a probe's own text may quote fields, too
   end
-  local head = describe_message(m, link)
+  local head = label .. describe_message(m, link)
   return format_line(head .. ": " .. m:text()), format_line(head)
 end
 
@@ -148,7 +148,9 @@ local function describe_answer(answer, details)
 end
 
 local function report_answer(c, q, answer, details)
-  c:report("probe.answer", describe_answer(answer, details))
+  local report, note = describe_answer(answer, details)
+  if answer == "accepted" and type(q.given.advice) == "string" then report.advice = repair_utf8(format_line(q.given.advice)) end
+  c:report("probe.answer", report, note)
   local sentence = ("%s: %s%s"):format(answer, q.text, details.text and "; " .. tostring(details.text) or "")
   if answer == "accepted" or answer == "stuck" then c:check("probe", false, sentence) end
   if answer == "inconclusive" then c:check("control", nil, sentence) end
@@ -207,7 +209,7 @@ return function(name, probe, where)
   local made = {
     kinds     = "all",
     args      = { ask = { "", "the questions, by name or number and with commas between them; all if empty" },
-                  control = { 0, "the number of a question that is asked without its doubtful message", min = 0 } },
+                  control = { 0, "the number of a question that is asked without its invalid message", min = 0 } },
     expect    = { safety = true },
     processes = function() return {} end,
     run       = function(c, a) ask_questions(where, probe, c, a) end,

@@ -158,7 +158,10 @@ static int report_gate(const struct tc_arguments *a, const struct tc_gate_result
     int status = tc_gate_write(r, a->values[TC_OPTION_JUNIT], err);
     const int page = tc_gate_page(r, status < 0 ? &unwritten : err);
     status = status < 0 ? status : page;
-    tc_gate_terminal(r, tc_command_has_color(a), &text);
+    if (tc_arguments_has(a, TC_OPTION_VERBOSE))
+        tc_gate_terminal(r, tc_command_has_color(a), &text);
+    else
+        tc_gate_terminal_summary(r, tc_command_has_color(a), &text);
     tc_screen_painted(tc_buf_get(&text));
     tc_buf_free(&text);
     if (page == 0)

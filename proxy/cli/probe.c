@@ -180,8 +180,6 @@ static void describe_subject(const struct parts *p, struct tc_buf *out)
         tc_buf_format(out, " with the seeded bug %s", spec->bug);
     if (spec->program[0])
         tc_buf_format(out, ", program %s", spec->program);
-    if (tc_compose_join_notes(spec)[0])
-        tc_buf_format(out, ". %s", tc_compose_join_notes(spec));
 }
 
 /* The members of the result that are known before the first run. */
@@ -198,6 +196,7 @@ static json_t *begin_result(const struct tc_arguments *a, const struct parts *p,
                                     {"name", name},
                                     {"protocol", p->scenario.cluster.protocol},
                                     {"subject", tc_buf_get(&subject)},
+                                    {"assumed", tc_compose_join_notes(&p->scenario.cluster)},
                                     {"bug", p->scenario.cluster.bug},
                                     {"world", p->world->name},
                                     {"seed", p->seed_text},
@@ -238,7 +237,10 @@ static int report_probes(const struct tc_arguments *a, const struct parts *p, js
     int status = tc_json_save(p->dir, "result.json", result, err);
     if (status == 0)
         status = tc_probe_render(result, p->dir, a->values[TC_OPTION_JUNIT], err);
-    tc_probe_terminal(result, p->dir, tc_command_has_color(a), &table);
+    if (tc_arguments_has(a, TC_OPTION_VERBOSE))
+        tc_probe_terminal(result, p->dir, tc_command_has_color(a), &table);
+    else
+        tc_probe_terminal_summary(result, tc_command_has_color(a), &table);
     if (code > 3 && !has_answers)
         tc_failure_print(tc_json_string(result, "error"));
     else

@@ -73,6 +73,8 @@ static void describe_breach(const struct findings *f, struct tc_gate_run *run)
     if (strcmp(tc_json_string(first, "oracle"), tc_json_string(oracle, "name")) != 0)
         first = json_array_get(json_object_get(oracle, "findings"), 0);
     const char *text = tc_json_string(first, "text");
+    if (f->quarantined && first)
+        tc_summary_of_finding(&run->summary, first);
     run->verdict = TC_GATE_VIOLATED;
     tc_gate_set_text(&run->finding, tc_json_string(oracle, "name"));
     tc_gate_set_text(&run->text, *text ? text : tc_json_string(oracle, "reason"));
@@ -274,6 +276,8 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
     count_oracles(json, run);
     if (run->exit_code != 0)
         find_breaches(&f);
+    if (!f.quarantined) /* else the run's own summary may lead with a finding that does not count */
+        tc_summary_of_run(&run->summary, json);
     if (f.oracle)
         describe_breach(&f, run);
     else if (f.threshold)

@@ -44,6 +44,18 @@ static bool is_in_gap(const json_t *result, const json_t *question)
            tc_untested_has(json_object_get(result, "untested"), tc_json_string(question, "gap"));
 }
 
+/* The summary must not lead with a question that the suite excuses, unless no question has passed. */
+static void summarise_questions(const json_t *result, bool is_partial, struct tc_gate_run *run)
+{
+    json_t *copy = json_deep_copy(result), *questions = json_object_get(copy, "questions");
+    const bool excuses = is_partial && tc_probe_count(result, TC_ANSWER_REFUSED) > 0;
+    for (size_t i = json_array_size(questions); excuses && i-- > 0;)
+        if (is_in_gap(result, json_array_get(questions, i)))
+            json_array_remove(questions, i);
+    tc_probe_summarise(copy, &run->summary);
+    json_decref(copy);
+}
+
 int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run)
 {
     const json_t *item, *first = NULL, *questions = json_object_get(result, "questions");
@@ -75,7 +87,10 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
     }
     if (run->exit_code == 0 || unasked > 0 || excused > 0)
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "sentence"));
+    if (*tc_json_string(result, "assumed"))
+        tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "assumed"));
     add_skipped(questions, run);
+    summarise_questions(result, is_partial, run);
     if (first) {
         tc_gate_set_text(&run->finding, "probe");
         tc_gate_set_text(&run->repeat, tc_json_string(first, "repeat"));

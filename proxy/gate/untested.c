@@ -66,6 +66,7 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
         protocol = tc_protocol_find(what->protocol);
     if (!scenario || !protocol)
         return;
+    c->is_provided = scenario->cluster.start;
     tc_gaps_each(protocol, &scenario->cluster, add_gap, result->untested);
     if (!request->suite->is_partial || what->is_hunt)
         return;

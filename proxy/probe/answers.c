@@ -41,8 +41,9 @@ static const char *skip_prefix(const char *text, const char *prefix)
 /* Takes only the members that the frame sets, since a probe can report any table. */
 static json_t *read_answer(const json_t *table)
 {
-    static const char *const keys[] = {"answer",  "replica", "view",  "sequence", "detail",   "reason",
-                                       "variant", "gap",     "alone", "hopeless", "evidence", "evidence_heads"};
+    static const char *const keys[] = {"answer",   "replica",        "view",  "sequence", "detail",
+                                       "reason",   "variant",        "gap",   "alone",    "hopeless",
+                                       "evidence", "evidence_heads", "advice"};
     json_t *answer = json_object();
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (tc_json_has(table, keys[i]))
@@ -194,6 +195,7 @@ static void place_finding(struct reading *r, const json_t *finding, json_t *othe
     }
     json_t *other = json_object();
     set_violation(other, finding);
+    tc_json_set(other, "cause", tc_json_text(tc_json_string(finding, "cause")));
     tc_json_set(other, "begun", json_integer(begun));
     tc_json_set(other, "unprovoked", json_boolean(!span));
     if (!tc_probe_has_violation(others, other))
@@ -245,7 +247,7 @@ static void overrule(json_t *answer, enum tc_answer by, const char *detail)
 static void settle_crash(struct span *span)
 {
     char detail[sizeof span->crash + 64];
-    snprintf(detail, sizeof detail, "before any doubtful message, while others were withheld, %s", span->crash);
+    snprintf(detail, sizeof detail, "before any invalid message, while others were withheld, %s", span->crash);
     if (span->is_staged && span->crash_ns < span->doubt_ns)
         tc_probe_leave_open(span->answer, TC_REASON_REPLICA, detail);
     else

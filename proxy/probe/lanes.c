@@ -270,15 +270,16 @@ static bool confirm_answer(json_t *answer, const json_t *control)
         return true;
     }
     if (!control || tc_answer_of(control) != tc_answer_of(answer))
-        snprintf(detail, sizeof detail, "the replica %s, but the control run with the same seed did not get that far",
+        snprintf(detail, sizeof detail,
+                 "the replica %s, but a second run without the invalid message did not get that far",
                  is_accepted ? "took its step" : "was stuck");
     else if (is_accepted)
-        snprintf(detail, sizeof detail, "with the same seed, the step also comes without the doubtful message");
+        snprintf(detail, sizeof detail, "with the same seed, the step also comes without the invalid message");
     else if (has_crashed)
-        snprintf(detail, sizeof detail, "this happens also without the doubtful message: %.300s",
+        snprintf(detail, sizeof detail, "this happens also without the invalid message: %.300s",
                  tc_json_string(answer, "detail"));
     else
-        snprintf(detail, sizeof detail, "the probe's staging causes this also without the doubtful message: %.300s",
+        snprintf(detail, sizeof detail, "withholding messages causes this even without the invalid message: %.300s",
                  tc_json_string(answer, "detail"));
     tc_probe_leave_open(answer, has_crashed ? TC_REASON_REPLICA : TC_REASON_TURNCOAT, detail);
     tc_json_set(answer, "alone", json_true());

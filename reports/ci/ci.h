@@ -1,7 +1,7 @@
 /* What continuous integration shows of a command. GitHub and GitLab are recognised by the variables that they set;
  * without them nothing here does anything.
  *
- *   GitHub  annotations at the commit, and a summary of the step: a table, and the worst case with its messages
+ *   GitHub  annotations at the commit, and a summary of the step: the worst case with its messages, and a table
  *   GitLab  the messages of the first violation as a collapsed section of the log; its tests come from junit.xml */
 #ifndef TC_CI_H
 #define TC_CI_H
@@ -18,12 +18,14 @@ enum tc_ci_system tc_ci_system(void);
 /* The cases of a command: runs, or what a gate makes of several. Zero-initialise; tc_ci_write frees it. */
 struct tc_ci {
     /* Objects with texts, which may be missing: `name`, `protocol`, `world`, `verdict`, `finding` (an oracle or metric:
-     * equal ones share an annotation), `text` (the same in a sentence), `because`, `first_bad`, `repeat` (a command
-     * line), `dir` (run directory), `file` (of the scenario), `time` (how long it took). And `weight`, see below. */
+     * equal ones share an annotation), `text` (the same in a sentence), `headline` (shorter), `because`, `first_bad`,
+     * `repeat` (a command line), `dir` (run directory), `file` (of the scenario), `time` (how long it took). And
+     * `weight`, see below. */
     json_t *cases;
     /* Objects with `kind`, `text` and perhaps `cases`, or NULL; and the verdict of a gate, which is static, or NULL. */
     json_t *remarks;
     const char *verdict;
+    const struct tc_summary *summary; /* borrowed; NULL: the summary of the worst run is shown */
 };
 
 enum tc_ci_weight {
@@ -46,7 +48,7 @@ void tc_ci_show_run(const char *command, const char *name, const char *dir);
 /* The same for a gate: its cases, each with the run that gave it its verdict. */
 void tc_ci_show_gate(const struct tc_gate_result *gate);
 /* The same for the questions of `turncoat probe`, given as the cases of a gate. */
-void tc_ci_show_questions(const struct tc_gate_result *questions);
+void tc_ci_show_questions(const struct tc_gate_result *questions, const struct tc_summary *summary);
 
 /* Shows an error that ended the command before it had a verdict. */
 void tc_ci_error(const char *text);

@@ -57,9 +57,10 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
 }
 
 /* `are_questions`: the cases have no time of their own, and none is in quarantine: such a case was skipped. */
-static void show_cases(const struct tc_gate_result *gate, bool are_questions)
+static void show_cases(const struct tc_gate_result *gate, const struct tc_summary *summary, bool are_questions)
 {
     struct tc_ci ci = {.remarks = list_remarks(gate),
+                       .summary = summary,
                        .verdict = gate->interrupted ? "interrupted" : tc_gate_verdict_name(tc_gate_total(gate))};
     for (uint32_t nth = 0; nth < gate->case_count; nth++) {
         const uint32_t i = tc_gate_nth(gate, nth);
@@ -73,7 +74,7 @@ static void show_cases(const struct tc_gate_result *gate, bool are_questions)
         set_text(item, "world", c->world);
         set_text(
             item, "verdict",
-            tc_gate_verdict_name(are_questions && c->verdict == TC_GATE_QUARANTINED ? TC_GATE_SKIPPED : c->verdict));
+            tc_gate_verdict_name(are_questions && c->verdict == TC_GATE_QUARANTINED ? TC_GATE_UNTESTED : c->verdict));
         set_text(item, "file", c->file);
         if (!are_questions)
             set_time(item, gate, i);
@@ -81,6 +82,8 @@ static void show_cases(const struct tc_gate_result *gate, bool are_questions)
             continue;
         set_text(item, "finding", run->finding);
         set_text(item, "text", run->text);
+        if (tc_gate_has_summary(run))
+            set_text(item, "headline", tc_buf_get(&run->summary.headline));
         set_text(item, "because", run->because);
         set_text(item, "first_bad", run->first_bad);
         set_text(item, "repeat", run->repeat);
@@ -97,10 +100,13 @@ static void show_cases(const struct tc_gate_result *gate, bool are_questions)
 
 void tc_ci_show_gate(const struct tc_gate_result *gate)
 {
-    show_cases(gate, false);
+    struct tc_summary summary = {0};
+    tc_gate_summarise(gate, &summary);
+    show_cases(gate, &summary, false);
+    tc_summary_free(&summary);
 }
 
-void tc_ci_show_questions(const struct tc_gate_result *questions)
+void tc_ci_show_questions(const struct tc_gate_result *questions, const struct tc_summary *summary)
 {
-    show_cases(questions, true);
+    show_cases(questions, summary, true);
 }

@@ -1,10 +1,11 @@
-/* The summary of a step: a table of the cases, the remarks, and the worst case in full. */
+/* The summary of a step: the worst case in full, a table of the cases, and the remarks. */
 #include "ci_parts.h"
 
 #include "proxy/base/worlds.h"
 #include "reports/document/write.h"
 #include "reports/page/blocks.h"
 #include "reports/page/report.h"
+#include "reports/result_read.h"
 #include "reports/story/story.h"
 
 static void add_rows(struct tc_doc *table, const struct tc_ci *ci, enum tc_ci_weight weight, size_t *shown)
@@ -19,16 +20,16 @@ static void add_rows(struct tc_doc *table, const struct tc_ci *ci, enum tc_ci_we
         if (tc_ci_weight(item) != weight || (*shown)++ >= TC_CI_ROWS_MAX)
             continue;
         struct tc_doc *row = tc_doc_row(table);
-        tc_doc_status(tc_doc_cell(row, NULL), tones[weight], tc_json_string(item, "verdict"));
+        tc_doc_status(tc_doc_cell(row, NULL), tones[weight], tc_summary_translate(tc_json_string(item, "verdict")));
         tc_doc_cell(row, tc_json_string(item, "name"));
         tc_doc_addf(row, TC_DOC_CELL, "%s%s%s", tc_json_string(item, "protocol"), *world ? ", " : "",
                     tc_world_label(world));
         tc_doc_cell(row, tc_json_string(item, "time"));
-        tc_doc_cell(row, tc_json_string(item, "text"));
+        tc_doc_cell(row, tc_json_string(item, tc_json_has(item, "headline") ? "headline" : "text"));
     }
 }
 
-/* All cases. If some did not pass, the others are folded, so that the first violation is not far below. */
+/* All cases. If some did not pass, the others are folded. */
 static void add_tables(struct tc_doc *root, const struct tc_ci *ci)
 {
     static const struct tc_column columns[] = {{.name = "verdict"},
@@ -61,7 +62,7 @@ static void add_remarks(struct tc_doc *root, const json_t *remarks)
     for (size_t i = 0; i < json_array_size(remarks) && i < TC_CI_ROWS_MAX; i++) {
         const json_t *remark = json_array_get(remarks, i);
         struct tc_doc *item = tc_doc_add(list, TC_DOC_ITEM, NULL);
-        tc_doc_add(item, TC_DOC_STRONG, tc_json_string(remark, "kind"));
+        tc_doc_add(item, TC_DOC_STRONG, tc_summary_translate(tc_json_string(remark, "kind")));
         tc_doc_format(item, " %s", tc_json_string(remark, "text"));
         if (*tc_json_string(remark, "cases"))
             tc_doc_format(item, " · %s", tc_json_string(remark, "cases"));
@@ -70,36 +71,55 @@ static void add_remarks(struct tc_doc *root, const json_t *remarks)
         tc_doc_add(list, TC_DOC_ITEM, "The page of the gate has more remarks.");
 }
 
-static void add_worst(struct tc_doc *root, const json_t *item)
+/* The result of a run has the best words. Other items, such as a hunt without a finding, have only their text. */
+static void summarise_item(const json_t *item, struct tc_summary *summary)
 {
-    const char *dir = tc_json_string(item, "dir"), *finding = tc_json_string(item, "finding");
-    struct tc_doc *section = tc_doc_section(root, NULL, tc_json_string(item, "name"));
-    tc_doc_format(tc_doc_title(section), ": %s", *finding ? finding : tc_json_string(item, "verdict"));
-    tc_doc_add(section, TC_DOC_PARAGRAPH, tc_json_string(item, "text"));
-    struct tc_doc *pairs = tc_doc_pairs(section, 0);
-    tc_doc_pair(pairs, "Because", tc_json_string(item, "because"));
-    tc_doc_pair(pairs, "First bad fault", tc_json_string(item, "first_bad"));
+    struct tc_error ignored = {0};
+    json_t *result = *tc_json_string(item, "dir") ? tc_result_read(tc_json_string(item, "dir"), &ignored) : NULL;
+    if (tc_json_has(result, "claims") || json_is_object(json_object_get(result, "first")))
+        tc_summary_of_run(summary, result);
+    else
+        tc_buf_escape(&summary->headline, TC_ESCAPE_TERMINAL, tc_json_string(item, "text"));
+    tc_buf_free(&summary->repeat);
+    tc_buf_add(&summary->repeat, tc_json_string(item, "repeat"));
+    json_decref(result);
+}
+
+static void add_worst(struct tc_doc *root, const json_t *item, const struct tc_summary *summary)
+{
+    const char *dir = tc_json_string(item, "dir");
+    struct tc_doc *section = tc_doc_section(root, NULL, tc_buf_get(&summary->headline));
+    tc_summary_details(section, summary);
+    if (tc_ci_weight(item) == TC_CI_PASSED)
+        return;
     if (*dir) {
-        json_t *told = tc_story_load(dir, finding);
+        json_t *told = tc_story_load(dir, tc_json_string(item, "finding"));
         tc_page_story(tc_doc_add(section, TC_DOC_LISTING, NULL), told, false);
         json_decref(told);
         tc_report_sequence(dir, tc_doc_buf(tc_doc_add(section, TC_DOC_LISTING, NULL)));
     }
-    tc_doc_add(section, TC_DOC_COMMAND, tc_json_string(item, "repeat"));
-    tc_doc_pair(tc_doc_pairs(section, 0), "Results", dir);
+    struct tc_doc *pairs = tc_doc_pairs(section, 0);
+    tc_doc_pair(pairs, "Because", tc_json_string(item, "because"));
+    tc_doc_pair(pairs, "First bad fault", tc_json_string(item, "first_bad"));
+    tc_doc_pair(pairs, "Results", dir);
 }
 
 void tc_ci_markdown(const struct tc_ci *ci, const char *command, const char *name, struct tc_buf *out)
 {
     const json_t *worst = tc_ci_worst(ci);
-    const struct tc_headline headline = {.status = ci->verdict ? ci->verdict : tc_json_string(worst, "verdict")};
+    const char *verdict = ci->verdict ? ci->verdict : tc_json_string(worst, "verdict");
+    const struct tc_headline headline = {.status = tc_summary_translate(verdict)};
     struct tc_document document;
+    struct tc_summary own = {0};
     struct tc_doc *root = tc_doc_begin(&document, NULL);
     tc_doc_format(tc_doc_title(tc_doc_headline(root, &headline)), "turncoat %s %s", command, name);
+    if (!ci->summary)
+        summarise_item(worst, &own);
+    add_worst(root, worst, ci->summary ? ci->summary : &own);
     add_tables(root, ci);
-    add_remarks(root, ci->remarks);
-    if (tc_ci_weight(worst) != TC_CI_PASSED)
-        add_worst(root, worst);
+    if (json_array_size(ci->remarks) > 0)
+        add_remarks(ci->summary ? tc_doc_add(root, TC_DOC_FOLD, "All remarks") : root, ci->remarks);
     tc_doc_markdown(&document, out);
+    tc_summary_free(&own);
     tc_doc_free(&document);
 }

@@ -1,4 +1,4 @@
-/* The document of a gate: the cases that did not pass in full, the worst first; the remarks; then all cases. */
+/* The document of a gate: the cases that did not pass in full, the worst first; all cases; then the remarks. */
 #include "document.h"
 
 #include "proxy/base/worlds.h"
@@ -15,9 +15,12 @@
 #define LINE_COLUMNS  110u /* of a list of names on a terminal */
 #define VERDICT_WIDTH 12u
 #define LABEL_WIDTH   10u
+#define SUMMARY_LINES 15u /* at most, so that the whole output fits a screen of 24 lines */
 
-static const char style[] = "header h1{font-size:30px;margin:0 0 14px}.seeds .pill{margin-right:12px}"
-                            "td:first-child{white-space:nowrap}";
+static const char style[] = ".seeds .pill{margin-right:12px}"
+                            "#remarks td:first-child,#cases td:first-child{white-space:nowrap}"
+                            "#remarks td:last-child{min-width:11em}#untested td{min-width:9em}"
+                            "#cases .cmd{margin-top:22px}";
 
 static enum tc_tone choose_tone(enum tc_gate_verdict verdict)
 {
@@ -25,19 +28,19 @@ static enum tc_tone choose_tone(enum tc_gate_verdict verdict)
         return TC_TONE_GOOD;
     if (verdict == TC_GATE_QUARANTINED || verdict == TC_GATE_UNTESTED)
         return TC_TONE_INFO;
-    return verdict >= TC_GATE_ERROR ? TC_TONE_BAD : TC_TONE_WARN;
+    return verdict >= TC_GATE_THRESHOLD ? TC_TONE_BAD : TC_TONE_WARN;
 }
 
 static void add_status(struct tc_doc *parent, enum tc_gate_verdict verdict)
 {
-    tc_doc_status(parent, choose_tone(verdict), tc_gate_verdict_name(verdict));
+    tc_doc_status(parent, choose_tone(verdict), tc_summary_translate(tc_gate_verdict_name(verdict)));
 }
 
 /* Begins a terminal's line with a verdict, and returns the place behind it. */
 static struct tc_doc *begin_line(struct tc_doc *parent, enum tc_gate_verdict verdict)
 {
     struct tc_doc *pair = tc_doc_pair_as(tc_doc_pairs(parent, VERDICT_WIDTH), "", NULL, NULL);
-    add_status(tc_doc_title(pair), verdict);
+    tc_doc_status(tc_doc_title(pair), choose_tone(verdict), tc_gate_verdict_name(verdict));
     return pair;
 }
 
@@ -56,25 +59,8 @@ static struct tc_doc *link_run(struct tc_doc *parent, const struct tc_gate_run *
     return link;
 }
 
-static void add_title(struct tc_doc *title, const struct tc_gate_result *r)
-{
-    const uint32_t good = tc_gate_count(r, TC_GATE_PASSED) + tc_gate_count(r, TC_GATE_QUARANTINED);
-    if (tc_gate_why(r))
-        tc_doc_text(title, "Nothing passed");
-    else if (good == 1 && r->case_count == 1)
-        tc_doc_text(title, "The case passed");
-    else if (good == r->case_count)
-        tc_doc_format(title, "All %u cases passed", r->case_count);
-    else if (tc_gate_total(r) == TC_GATE_PASSED)
-        tc_doc_format(title, "%u of %u cases passed, and the rest was not tested", good, r->case_count);
-    else
-        tc_doc_format(title, "%u of %u cases did not pass", r->case_count - good, r->case_count);
-}
-
 static void add_head(struct tc_doc *root, const struct tc_gate_result *r)
 {
-    const enum tc_gate_verdict total = tc_gate_total(r);
-    const uint32_t unjudged = tc_gate_count_remarks(r, TC_GATE_UNJUDGED);
     struct tc_doc *mast = tc_doc_mast(root);
     tc_doc_addf(mast, TC_DOC_SPAN, "gate %s", r->name);
     tc_doc_link(mast, "../../index.html", "all runs");
@@ -83,30 +69,28 @@ static void add_head(struct tc_doc *root, const struct tc_gate_result *r)
     struct tc_buf detail = {0};
     tc_buf_format(&detail, "exit %d, after ", tc_gate_exit_code(r));
     tc_buf_duration(&detail, (uint64_t)(r->seconds * 1e9));
-    const struct tc_headline verdict = {.tone = choose_tone(total),
-                                        .status = r->interrupted ? "interrupted" : tc_gate_verdict_name(total),
-                                        .detail = tc_buf_get(&detail)};
-    struct tc_doc *headline = tc_doc_page_headline(root, &verdict);
+    struct tc_summary summary = {0};
+    tc_gate_summarise(r, &summary);
+    tc_untested_add_head(root, &summary, tc_buf_get(&detail),
+                         json_array_size(r->untested) > 0 ? "untested" : "remarks");
+    tc_summary_free(&summary);
     tc_buf_free(&detail);
-    add_title(tc_doc_title(headline), r);
-    if (unjudged > 0) {
-        struct tc_doc *note = tc_doc_styled(headline, TC_DOC_PARAGRAPH, "note", NULL);
-        tc_doc_addf(note, TC_DOC_STRONG, "%u threshold%s not judged", unjudged, unjudged == 1 ? " was" : "s were");
-        tc_doc_text(note, ": see the remarks below.");
-    }
-    for (uint32_t i = 0; i < r->note_count; i++)
-        tc_doc_styled(headline, TC_DOC_PARAGRAPH, "note", r->notes[i]);
-    tc_doc_add(headline, TC_DOC_COMMAND, r->command);
 }
 
-/* On a page, the story of the run says the same. */
-static void add_finding(struct tc_doc *pairs, const struct tc_gate_run *run, bool has_story)
+/* A page leaves out what the story of the run says, and what its head says about the worst case. */
+static void add_finding(struct tc_doc *pairs, const struct tc_gate_run *run, const struct tc_gate_run *worst,
+                        bool has_story)
 {
     const unsigned formats = has_story ? TC_TERMINAL : TC_TERMINAL | TC_PAGE;
-    const char *what = run->verdict == TC_GATE_SKIPPED ? "Why" : "What differs";
-    tc_doc_pair_as(pairs, run->finding ? run->finding : "", what, run->text)->formats = formats;
+    const bool has_summary = tc_gate_has_summary(run), has_failed = run->summary.outcome == TC_SUMMARY_FAILED;
+    const char *check = tc_buf_get(&run->summary.check);
+    tc_doc_pair_as(pairs, run->finding ? run->finding : "", NULL, run->text);
+    if (!has_story && (run != worst || !tc_gate_fails(run->verdict)))
+        tc_doc_pair_as(pairs, NULL, "What happened", has_summary ? tc_buf_get(&run->summary.happened) : run->text);
     tc_doc_pair_as(pairs, "because", "Because", run->because)->formats = formats;
     tc_doc_pair_as(pairs, "first bad", "First bad fault", run->first_bad)->formats = formats;
+    if (has_summary && strcmp(check, tc_buf_get(&worst->summary.check)) != 0)
+        tc_doc_pair_as(pairs, NULL, has_failed ? "What to check" : "What to do", check);
     tc_doc_pair_as(pairs, NULL, "Found by", run->finding);
 }
 
@@ -115,7 +99,7 @@ static void add_claims(struct tc_doc *pairs, const struct tc_gate_case *c)
     for (size_t i = 0; i < json_array_size(c->remarks); i++) {
         const json_t *remark = json_array_get(c->remarks, i);
         const char *kind = tc_json_string(remark, "kind");
-        const char *name = strcmp(kind, TC_GATE_OPEN) == 0 ? "Open claim" : "Broken claim";
+        const char *name = strcmp(kind, TC_GATE_OPEN) == 0 ? "Inconclusive" : "Failed";
         if (tc_gate_is_reason(remark))
             tc_doc_pair_as(pairs, kind, name, tc_json_string(remark, "text"));
     }
@@ -168,7 +152,7 @@ static void add_case(struct tc_doc *root, const struct tc_gate_result *r, uint32
     tc_page_story(tc_doc_only(section, TC_PAGE), story, false);
     struct tc_doc *pairs = tc_doc_pairs(section, LABEL_WIDTH);
     pairs->indent = 4;
-    add_finding(pairs, run, story != NULL);
+    add_finding(pairs, run, tc_gate_decisive(r, tc_gate_nth(r, 0)), story != NULL);
     json_decref(story);
     add_claims(pairs, c);
     add_files(pairs, run);
@@ -226,13 +210,15 @@ static void add_remarks(struct tc_doc *root, const json_t *groups)
         {.name = "remark", .width = VERDICT_WIDTH}, {.name = "what"}, {.formats = TC_TERMINAL}, {.name = "cases"}};
     if (json_array_size(groups) == 0)
         return;
-    struct tc_doc *section = tc_doc_section(root, NULL, "What ran, and what was left out");
+    struct tc_doc *section = tc_doc_section(root, "remarks", "What ran, and what was left out");
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     table->headless = TC_TERMINAL;
     for (size_t i = 0; i < json_array_size(groups); i++) {
         const json_t *group = json_array_get(groups, i);
         struct tc_doc *row = tc_doc_row(table);
-        tc_doc_cell(row, tc_json_string(group, "kind"));
+        struct tc_doc *kind = tc_doc_cell(row, NULL);
+        tc_doc_text(tc_doc_only(kind, TC_TERMINAL), tc_json_string(group, "kind"));
+        tc_doc_text(tc_doc_only(kind, TC_PAGE), tc_summary_translate(tc_json_string(group, "kind")));
         tc_doc_cell(row, tc_json_string(group, "text"));
         tc_doc_cell(row, "·");
         tc_doc_cell(row, tc_json_string(group, "cases"));
@@ -253,7 +239,7 @@ static void add_overview(struct tc_doc *root, const struct tc_gate_result *r)
 {
     static const struct tc_column columns[] = {
         {.name = "verdict"}, {.name = "case"}, {.name = "protocol"}, {.name = "world"}, {.name = "runs, by seed"}};
-    struct tc_doc *section = tc_doc_section(root, NULL, "Cases");
+    struct tc_doc *section = tc_doc_section(root, "cases", "Cases");
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     section->formats = TC_PAGE;
     for (uint32_t nth = 0; nth < r->case_count; nth++) {
@@ -269,6 +255,7 @@ static void add_overview(struct tc_doc *root, const struct tc_gate_result *r)
             if (r->runs[i].at == at)
                 add_seed(seeds, &r->runs[i]);
     }
+    tc_doc_add(section, TC_DOC_COMMAND, r->command);
 }
 
 /* "14 cases: 1 violated, 13 passed" */
@@ -289,14 +276,19 @@ static void add_sums(struct tc_doc *line, const struct tc_gate_result *r)
     tc_untested_add_count(line, r->untested);
 }
 
-static void add_closing(struct tc_doc *root, const struct tc_gate_result *r)
+static void add_notes(struct tc_doc *root, const struct tc_gate_result *r)
 {
-    const int code = tc_gate_exit_code(r);
-    struct tc_doc *line, *notes = tc_doc_pairs(tc_doc_only(root, TC_TERMINAL), VERDICT_WIDTH);
+    struct tc_doc *notes = tc_doc_pairs(tc_doc_only(root, TC_TERMINAL), VERDICT_WIDTH);
     for (uint32_t i = 0; i < r->note_count; i++)
         tc_doc_pair(notes, "note", r->notes[i]);
     tc_doc_pair(notes, "note", tc_gate_why(r));
     tc_doc_add(root, TC_DOC_GAP, NULL);
+}
+
+static void add_closing(struct tc_doc *root, const struct tc_gate_result *r)
+{
+    const int code = tc_gate_exit_code(r);
+    struct tc_doc *line;
     if (tc_gate_total(r) == TC_GATE_SKIPPED && !r->interrupted)
         line = tc_doc_verdict_line(root, TC_TONE_WARN, "SKIPPED");
     else if (code == 0)
@@ -319,13 +311,27 @@ static void describe_gate(struct tc_document *document, const struct tc_gate_res
     add_head(root, r);
     tc_doc_add(root, TC_DOC_GAP, NULL);
     add_cases(root, r);
-    add_remarks(root, remarks);
-    tc_untested_add_section(root, r->untested);
     add_overview(root, r);
+    tc_untested_add_section(root, r->untested);
+    add_remarks(root, remarks);
+    add_notes(root, r);
     add_closing(root, r);
     tc_gate_add_tests(root, r);
     tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});
     json_decref(remarks);
+}
+
+void tc_gate_terminal_summary(const struct tc_gate_result *result, bool color, struct tc_buf *out)
+{
+    struct tc_document document;
+    struct tc_summary summary = {0};
+    struct tc_doc *root = tc_doc_begin(&document, NULL);
+    tc_gate_summarise(result, &summary);
+    tc_summary_terminal(root, &summary, SUMMARY_LINES);
+    add_closing(root, result);
+    tc_doc_terminal(&document, color, out);
+    tc_summary_free(&summary);
+    tc_doc_free(&document);
 }
 
 void tc_gate_terminal(const struct tc_gate_result *result, bool color, struct tc_buf *out)

@@ -18,6 +18,7 @@ static void free_texts(struct tc_gate_run *run)
                            run->evidence, run->first_bad, run->repeat, run->unjudged};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         free(texts[i]);
+    tc_summary_free(&run->summary);
     json_decref(run->claims);
     json_decref(run->remarks);
 }

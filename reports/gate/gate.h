@@ -5,7 +5,7 @@
 
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
-#include "reports/buf.h"
+#include "reports/page/summary.h"
 
 #include <jansson.h>
 
@@ -30,23 +30,24 @@ struct tc_gate_run {
     uint32_t at; /* its case's index */
     uint64_t seed;
     enum tc_gate_verdict verdict;
-    int exit_code;            /* of `turncoat run`; -1: it did not run */
-    bool can_repeat;          /* it missed its attack's premise, and nothing else is wrong with it */
-    bool is_repeated;         /* such a run that was replaced by a later one of its case: does not count */
-    bool is_other;            /* of the build with which this one is compared: its findings do not count */
-    uint32_t attempt;         /* 0, or the number of this repetition */
-    double seconds;           /* of real time */
-    char *dir;                /* run directory, from the current directory */
-    char *finding;            /* what failed the run: an oracle, or the metric of a threshold */
-    char *text;               /* the same in a sentence; of a run without a verdict the error */
-    char *because;            /* the rule that was broken */
-    char *evidence;           /* file of the run directory */
-    char *first_bad;          /* the fault that began the violation */
-    char *repeat;             /* command line */
-    json_t *claims;           /* as in its result.json; NULL: it has none */
-    json_t *remarks;          /* see tc_gate_remark; NULL: none */
-    uint32_t judged, oracles; /* how many oracles were judged, and how many there are; 0: it has no result */
-    char *unjudged;           /* the names of the others */
+    int exit_code;             /* of `turncoat run`; -1: it did not run */
+    bool can_repeat;           /* it missed its attack's premise, and nothing else is wrong with it */
+    bool is_repeated;          /* such a run that was replaced by a later one of its case: does not count */
+    bool is_other;             /* of the build with which this one is compared: its findings do not count */
+    uint32_t attempt;          /* 0, or the number of this repetition */
+    double seconds;            /* of real time */
+    char *dir;                 /* run directory, from the current directory */
+    char *finding;             /* what failed the run: an oracle, or the metric of a threshold */
+    char *text;                /* the same in a sentence; of a run without a verdict the error */
+    char *because;             /* the rule that was broken */
+    char *evidence;            /* file of the run directory */
+    char *first_bad;           /* the fault that began the violation */
+    char *repeat;              /* command line */
+    json_t *claims;            /* as in its result.json; NULL: it has none */
+    json_t *remarks;           /* see tc_gate_remark; NULL: none */
+    uint32_t judged, oracles;  /* how many oracles were judged, and how many there are; 0: it has no result */
+    char *unjudged;            /* the names of the others */
+    struct tc_summary summary; /* owned; see tc_gate_has_summary */
 };
 
 struct tc_gate_case {
@@ -57,6 +58,7 @@ struct tc_gate_case {
     char whose[640];            /* which replicas run; "": the case has none */
     char need[288];             /* why it is not tested; "": it is */
     bool may_need_sign; /* its attack changes messages, and the protocol file of a partial suite has no `sign` */
+    bool is_provided;   /* turncoat sets up its replicas: reference replicas, a model or stock nodes */
     bool is_exclusive;  /* no other run may take place beside one of its own */
     enum tc_gate_verdict verdict;
     json_t *remarks; /* see tc_gate_remark; NULL: none */
@@ -147,7 +149,13 @@ const char *tc_gate_shorten_path(const char *path);
 json_t *tc_gate_json(const struct tc_gate_result *result);
 /* Adds junit.xml: a test for each case, failed if the case fails the gate. */
 void tc_gate_junit(const struct tc_gate_result *result, struct tc_buf *out);
-/* Adds the table for the terminal. */
+/* Whether the summary of a run explains its verdict. The notes of the summary hold in any case. */
+bool tc_gate_has_summary(const struct tc_gate_run *run);
+/* Fills an empty summary, which the caller frees. */
+void tc_gate_summarise(const struct tc_gate_result *result, struct tc_summary *summary);
+/* Adds what a terminal shows by default: the summary, and the line with PASS or FAIL. */
+void tc_gate_terminal_summary(const struct tc_gate_result *result, bool color, struct tc_buf *out);
+/* Adds what it shows with --verbose: all cases and remarks, and the same last line. */
 void tc_gate_terminal(const struct tc_gate_result *result, bool color, struct tc_buf *out);
 /* Writes DIR/result.json and DIR/junit.xml, and junit.xml also to `junit` unless it is NULL. TC_EIO, TC_EMEMORY. */
 int tc_gate_write(const struct tc_gate_result *result, const char *junit, struct tc_error *err);

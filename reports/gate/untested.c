@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define LABEL_WIDTH 12u
+#define HINT        " (--verbose says what to add)"
 
 bool tc_untested_has(const json_t *untested, const char *name)
 {
@@ -26,7 +27,8 @@ static void add_place(const json_t *gap, struct tc_buf *out)
 
 void tc_untested_add_section(struct tc_doc *root, const json_t *untested)
 {
-    static const struct tc_column columns[] = {{.name = "out of reach"}, {.name = "add to"}, {.name = "the line"}};
+    static const struct tc_column columns[] = {
+        {.name = "kind of bug"}, {.name = "to test it, add to"}, {.name = "this line"}};
     if (json_array_size(untested) == 0)
         return;
     struct tc_doc *section = tc_doc_section(root, "untested", "Not tested");
@@ -59,4 +61,35 @@ void tc_untested_add_sentence(const json_t *gap, struct tc_buf *out)
     tc_buf_format(out, "%s. Add to ", tc_json_string(gap, "bugs"));
     add_place(gap, out);
     tc_buf_format(out, ": %s", tc_json_string(gap, "line"));
+}
+
+void tc_untested_summarise(const json_t *untested, struct tc_summary *summary)
+{
+    const json_t *first = json_array_get(untested, 0);
+    if (!first)
+        return;
+    const size_t more = json_array_size(untested) - 1;
+    struct tc_buf *out = tc_summary_entry(&summary->untested);
+    if (summary->outcome != TC_SUMMARY_FAILED) {
+        tc_untested_add_sentence(first, out);
+        if (more > 0)
+            tc_buf_format(tc_summary_entry(out), "%zu more kind%s of bug" HINT, more, more == 1 ? "" : "s");
+    } else if (more > 0) {
+        tc_buf_format(out, "%zu kinds of bug" HINT, more + 1);
+    } else {
+        tc_buf_format(out, "%s" HINT, tc_json_string(first, "bugs"));
+    }
+}
+
+struct tc_doc *tc_untested_add_head(struct tc_doc *root, struct tc_summary *summary, const char *detail, const char *id)
+{
+    struct tc_doc *headline = tc_summary_headline(root, summary, detail);
+    const bool has_untested = summary->untested.len > 0;
+    tc_buf_free(&summary->untested);
+    tc_summary_details(headline, summary);
+    if (has_untested) {
+        struct tc_doc *note = tc_doc_styled(headline, TC_DOC_PARAGRAPH, "note", "Not everything was tested. ");
+        tc_doc_anchor(note, id, "See what was left out.");
+    }
+    return headline;
 }

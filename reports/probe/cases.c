@@ -132,7 +132,10 @@ bool tc_probe_add_tests(struct tc_doc *root, const json_t *result, const char *d
 void tc_probe_show_ci(const json_t *result, const char *dir)
 {
     struct cases c;
+    struct tc_summary summary = {0};
+    tc_probe_summarise(result, &summary);
     if (make_cases(result, dir, &c))
-        tc_ci_show_questions(&c.gate);
+        tc_ci_show_questions(&c.gate, &summary);
+    tc_summary_free(&summary);
     free_cases(&c);
 }

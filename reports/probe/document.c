@@ -1,5 +1,5 @@
-/* The document of `turncoat probe`. A page has the findings with their evidence first, and then all questions. A
- * terminal has a line for each question, in the order of the probes, and the evidence below that line. */
+/* The document of `turncoat probe`. A page has the findings with their evidence first, and then all questions. With
+ * --verbose, a terminal has a line for each question, in the order of the probes, and the evidence below that line. */
 #include "probe.h"
 
 #include "proxy/base/worlds.h"
@@ -14,8 +14,8 @@
 /* These apply to a terminal. */
 #define ANSWER_COLUMNS   14u
 #define TEXT_COLUMNS_MAX 64u /* to which the texts of questions are padded */
-#define EVIDENCE_LINES   8u
-#define FOLDED_MIN       4u /* skipped questions that share a line */
+#define SUMMARY_LINES    14u /* at most, so that the whole output fits a screen of 24 lines */
+#define FOLDED_MIN       4u  /* skipped questions that share a line */
 
 static const char style[] =
     "section.finding{margin-top:40px}.finding h2 .pill{margin-left:10px}"
@@ -24,7 +24,7 @@ static const char style[] =
     ".evidence summary{color:var(--ink);margin:0;list-style:none}"
     ".evidence summary::after{content:' · fields';color:var(--info)}.evidence details{color:var(--muted)}"
     "#questions td:first-child{width:8.5em}#questions td:nth-child(2){width:46%}"
-    "#questions h3{margin-top:28px}header .why{margin-bottom:22px}"
+    "#questions h3{margin-top:28px}#setup .why{margin-bottom:22px}"
     "@media(max-width:640px){#questions td:nth-child(n){width:auto}}";
 
 static enum tc_tone choose_tone(enum tc_answer answer)
@@ -36,10 +36,10 @@ static enum tc_tone choose_tone(enum tc_answer answer)
     return answer >= TC_ANSWER_ERROR ? TC_TONE_BAD : TC_TONE_WARN;
 }
 
-static void add_head(struct tc_doc *root, const json_t *result, const char *dir)
+/* Returns as tc_probe_summarise does. */
+static bool add_head(struct tc_doc *root, const json_t *result, const char *dir)
 {
     const int code = (int)tc_json_integer(result, "exit");
-    const json_t *notes = json_object_get(result, "notes");
     char detail[64];
     struct tc_doc *mast = tc_doc_mast(root);
     tc_doc_addf(mast, TC_DOC_SPAN, "probe %s", tc_json_string(result, "protocol"));
@@ -47,19 +47,24 @@ static void add_head(struct tc_doc *root, const json_t *result, const char *dir)
     tc_doc_add(mast, TC_DOC_TIME, tc_json_string(result, "started"));
 
     snprintf(detail, sizeof detail, "exit %d, after %.1f s", code, tc_json_number(result, "seconds"));
-    const struct tc_headline verdict = {.tone = tc_page_tone(tc_json_string(result, "verdict")),
-                                        .status = tc_json_string(result, "verdict"),
-                                        .detail = detail,
-                                        .title = tc_json_string(result, "sentence")};
-    struct tc_doc *headline = tc_doc_page_headline(root, &verdict);
-    struct tc_doc *pairs = tc_doc_pairs(headline, 0);
+    struct tc_summary summary = {0};
+    const bool has_worst = tc_probe_summarise(result, &summary);
+    const bool has_gaps = json_array_size(json_object_get(result, "untested")) > 0;
+    tc_untested_add_head(root, &summary, detail, has_gaps ? "untested" : "questions");
+    tc_summary_free(&summary);
+    return has_worst;
+}
+
+static void add_setup(struct tc_doc *root, const json_t *result)
+{
+    struct tc_doc *section = tc_doc_section(root, "setup", "What ran");
+    struct tc_doc *pairs = tc_doc_pairs(section, 0);
+    section->formats = TC_PAGE;
     tc_doc_pair(pairs, "Cluster", tc_json_string(result, "subject"));
+    tc_doc_pair(pairs, "Assumed", tc_json_string(result, "assumed"));
     tc_doc_pair(pairs, "World", tc_world_label(tc_json_string(result, "world")));
     tc_doc_pair(pairs, "Seed", tc_json_string(result, "seed"));
-    tc_doc_styled(headline, TC_DOC_PARAGRAPH, "note", tc_json_string(result, "error"));
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        tc_doc_styled(headline, TC_DOC_PARAGRAPH, "note", json_string_value(json_array_get(notes, i)));
-    tc_doc_add(headline, TC_DOC_COMMAND, tc_json_string(result, "command"));
+    tc_doc_add(section, TC_DOC_COMMAND, tc_json_string(result, "command"));
 }
 
 /* The fields of a message follow the first `head` bytes and ": ". A page folds them, and a terminal leaves them out. */
@@ -83,11 +88,7 @@ static void add_evidence(struct tc_doc *pair, const json_t *question)
         struct tc_doc *item = tc_doc_add(list, TC_DOC_ITEM, NULL);
         add_evidence_line(item, json_string_value(json_array_get(lines, i)),
                           json_integer_value(json_array_get(heads, i)));
-        if (i >= EVIDENCE_LINES)
-            item->formats = TC_PAGE;
     }
-    if (json_array_size(lines) > EVIDENCE_LINES)
-        tc_doc_format(tc_doc_line(pair, 0), "and %zu more", json_array_size(lines) - EVIDENCE_LINES);
 }
 
 /* Only the runs of findings have a page. */
@@ -115,55 +116,50 @@ static const char *explain_reason(const json_t *question)
     return texts[tc_reason_of(question)];
 }
 
-/* `item` is a question, or a further finding of an oracle. */
-static void add_details(struct tc_doc *parent, const json_t *item, enum tc_answer answer, const char *dir)
+/* The lines below a question, or below a further finding of an oracle, on a terminal. */
+static void add_details(struct tc_doc *terminal, const json_t *item, enum tc_answer answer, const char *dir)
 {
-    const bool is_question = answer != TC_ANSWER_VIOLATED, is_finding = tc_answer_is_finding(answer);
-    const char *during = tc_json_string(item, "during");
-    struct tc_doc *pairs = tc_doc_pairs(parent, 9);
+    struct tc_doc *pairs = tc_doc_pairs(terminal, 9);
     pairs->indent = 6;
-    tc_probe_add_place(item, tc_doc_buf(tc_doc_pair_as(pairs, NULL, "What happened", NULL)));
-    tc_doc_pair_as(pairs, NULL, "During", during);
-    if (!is_question)
-        tc_doc_pair_as(pairs, "during:", NULL,
-                       tc_json_true(item, "unprovoked") ? "normal operation, without a question" : during);
-    tc_doc_pair_as(pairs, "reason:", "Reason", explain_reason(item));
-    tc_doc_pair_as(pairs, "variant:", "Rules that allow this", tc_json_string(item, "variant"));
-    tc_doc_pair_as(pairs, "control:", "Control",
-                   tc_json_true(item, "confirmed") ? "with the same seed and no doubtful message, this does not happen"
-                                                   : "");
-    add_evidence(tc_doc_pair_as(pairs, is_finding ? "evidence:" : NULL, "Evidence", NULL), item);
-    tc_doc_pair_as(pairs, is_question ? "oracle:" : NULL, "Oracle", tc_json_string(item, "violation"));
-    tc_doc_pair_as(pairs, "because:", "Because", tc_json_string(item, "because"));
-    add_run(pairs, tc_json_string(item, "run"), is_finding, dir);
-    tc_doc_repeat(parent, pairs, "repeat:", tc_json_string(item, "repeat"));
+    tc_doc_pair(pairs, "during:",
+                tc_json_true(item, "unprovoked") ? "normal operation, without a question"
+                                                 : tc_json_string(item, "during"));
+    tc_doc_pair(pairs, "reason:", explain_reason(item));
+    tc_doc_pair(pairs, "variant:", tc_json_string(item, "variant"));
+    if (tc_json_true(item, "confirmed"))
+        tc_doc_pair(pairs, "control:", "with the same seed and no invalid message, this does not happen");
+    if (tc_answer_is_finding(answer))
+        add_evidence(tc_doc_pair(pairs, "evidence:", NULL), item);
+    if (answer != TC_ANSWER_VIOLATED)
+        tc_doc_pair(pairs, "oracle:", tc_json_string(item, "violation"));
+    tc_doc_pair(pairs, "because:", tc_json_string(item, "because"));
+    add_run(pairs, tc_json_string(item, "run"), tc_answer_is_finding(answer), dir);
+    tc_doc_pair(pairs, "repeat:", tc_json_string(item, "repeat"));
 }
 
-static struct tc_doc *begin_finding(struct tc_doc *root, const char *title, enum tc_answer answer)
+/* The section of a page about the same. `is_in_head`: the head of the page explains this item. */
+static void add_finding(struct tc_doc *root, const json_t *item, bool is_in_head, const char *dir)
 {
-    struct tc_doc *section = tc_doc_section(root, NULL, title);
+    struct tc_summary s = {0};
+    tc_probe_explain(item, &s);
+    const bool has_failed = s.outcome == TC_SUMMARY_FAILED;
+    struct tc_doc *section = tc_doc_section(root, NULL, is_in_head ? "Details" : tc_buf_get(&s.headline));
+    struct tc_doc *pairs = tc_doc_pairs(section, 0);
     section->formats = TC_PAGE;
     section->class = "finding";
-    tc_doc_text(tc_doc_title(section), " ");
-    tc_doc_status(tc_doc_title(section), choose_tone(answer), tc_answer_name(answer));
-    return section;
-}
-
-static void add_findings(struct tc_doc *root, const json_t *result, const char *dir)
-{
-    const json_t *item;
-    size_t i;
-    json_array_foreach(json_object_get(result, "findings"), i, item)
-    {
-        const char *title = tc_json_true(item, "unprovoked") ? "Without any question" : "Found by an oracle";
-        add_details(begin_finding(root, title, TC_ANSWER_VIOLATED), item, TC_ANSWER_VIOLATED, dir);
+    if (!is_in_head) {
+        tc_doc_text(tc_doc_title(section), " ");
+        tc_doc_status(tc_doc_title(section), tc_summary_tone(s.outcome), tc_summary_word(s.outcome));
+        tc_doc_pair(pairs, "What happened", tc_buf_get(&s.happened));
+        tc_doc_pair(pairs, has_failed ? "What to check" : "What to do", tc_buf_get(&s.check));
+        tc_doc_repeat(section, pairs, "repeat", tc_json_string(item, "repeat"));
     }
-    for (enum tc_answer answer = TC_ANSWERS - 1; answer >= TC_ANSWER_INCONCLUSIVE; answer--)
-        json_array_foreach(json_object_get(result, "questions"), i, item)
-        {
-            if (tc_answer_of(item) == answer)
-                add_details(begin_finding(root, tc_json_string(item, "text"), answer), item, answer, dir);
-        }
+    add_evidence(tc_doc_pair(pairs, "Evidence", NULL), item);
+    if (tc_json_has(item, "answer"))
+        tc_doc_pair(pairs, "Oracle", tc_json_string(item, "violation"));
+    tc_doc_pair(pairs, "Because", tc_json_string(item, "because"));
+    add_run(pairs, tc_json_string(item, "run"), has_failed, dir);
+    tc_summary_free(&s);
 }
 
 /* Begins a terminal's line with the answer, in capitals if it is a bad one. */
@@ -229,22 +225,19 @@ static void add_row(struct tc_doc *table, const json_t *question)
 {
     const enum tc_answer answer = tc_answer_of(question);
     struct tc_doc *row = tc_doc_row(table);
-    tc_doc_status(tc_doc_cell(row, NULL), choose_tone(answer), tc_answer_name(answer));
+    tc_doc_status(tc_doc_cell(row, NULL), choose_tone(answer), tc_answer_word(answer));
     tc_doc_add(tc_doc_cell(row, tc_json_string(question, "text")), TC_DOC_SMALL, tc_json_string(question, "name"));
     tc_probe_add_place(question, tc_doc_buf(tc_doc_cell(row, NULL)));
 }
 
 static void add_questions(struct tc_doc *root, const json_t *questions, const char *dir)
 {
-    static const struct tc_column columns[] = {{.name = "answer"}, {.name = "question"}, {.name = "what happened"}};
+    static const struct tc_column columns[] = {{.name = "result"}, {.name = "question"}, {.name = "what happened"}};
     const unsigned width = measure_texts(questions);
     struct tc_doc *section = tc_doc_section(root, "questions", "Questions");
-    struct tc_doc *lead =
-        tc_doc_page_lead(section, "Each gives a correct replica a message that it should not act on. ");
-    tc_doc_add(lead, TC_DOC_STRONG, "Refused");
-    tc_doc_text(lead, ": it did not, and it did act on the genuine message that followed. ");
-    tc_doc_add(lead, TC_DOC_STRONG, "Stuck");
-    tc_doc_text(lead, ": it acted on neither.");
+    tc_doc_page_lead(section,
+                     "In each question, a correct replica receives an invalid message, or too few valid messages. "
+                     "The question passes if the replica waits for the valid message that follows.");
 
     struct tc_doc *table = NULL;
     size_t next_line = 0;
@@ -263,9 +256,8 @@ static void add_questions(struct tc_doc *root, const json_t *questions, const ch
     }
 }
 
-static void add_closing(struct tc_doc *terminal, const json_t *result, const char *dir)
+static void add_remarks(struct tc_doc *terminal, const json_t *result, const char *dir)
 {
-    const int code = (int)tc_json_integer(result, "exit");
     const json_t *item;
     size_t i;
     json_array_foreach(json_object_get(result, "findings"), i, item)
@@ -278,9 +270,17 @@ static void add_closing(struct tc_doc *terminal, const json_t *result, const cha
     {
         tc_doc_add(tc_doc_pair(notes, "note", NULL), TC_DOC_LISTING, json_string_value(item));
     }
+    tc_doc_pair(notes, "note", tc_json_string(result, "assumed"));
     tc_doc_add(tc_doc_pair(notes, "ended early", NULL), TC_DOC_LISTING, tc_json_string(result, "error"));
     tc_doc_add(terminal, TC_DOC_GAP, NULL);
-    struct tc_doc *line = tc_doc_exit_line(terminal, code);
+}
+
+static void add_closing(struct tc_doc *root, const json_t *result)
+{
+    const int code = (int)tc_json_integer(result, "exit");
+    const bool lacks_verdict = tc_summary_outcome(code) == TC_SUMMARY_INTERRUPTED && !tc_probe_has_findings(result);
+    struct tc_doc *line =
+        lacks_verdict ? tc_doc_verdict_line(root, TC_TONE_WARN, "INTERRUPTED") : tc_doc_exit_line(root, code);
     tc_doc_text(line, "  ");
     tc_buf_duration(tc_doc_buf(line), (uint64_t)(tc_json_number(result, "seconds") * 1e9));
     if (code != 0)
@@ -294,15 +294,33 @@ static void describe_probe(struct tc_document *document, const json_t *result, c
     struct tc_doc *root = tc_doc_begin(document, "probe ");
     tc_doc_text(tc_doc_title(root), tc_json_string(result, "protocol"));
     tc_doc_style(root, style);
-    add_head(root, result, dir);
-    add_findings(root, result, dir);
+    const bool has_worst = add_head(root, result, dir);
+    json_t *items = tc_probe_list_worst(result);
+    for (size_t i = 0; i < json_array_size(items); i++)
+        add_finding(root, json_array_get(items, i), i == 0 && has_worst, dir);
+    json_decref(items);
     tc_doc_add(root, TC_DOC_GAP, NULL);
     add_questions(root, json_object_get(result, "questions"), dir);
     tc_untested_add_section(root, json_object_get(result, "untested"));
-    add_closing(tc_doc_only(root, TC_TERMINAL), result, dir);
+    add_setup(root, result);
+    add_remarks(tc_doc_only(root, TC_TERMINAL), result, dir);
+    add_closing(root, result);
     if (!tc_probe_add_tests(root, result, dir))
         tc_doc_fail(root);
     tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});
+}
+
+void tc_probe_terminal_summary(const json_t *result, bool color, struct tc_buf *out)
+{
+    struct tc_document document;
+    struct tc_summary summary = {0};
+    struct tc_doc *root = tc_doc_begin(&document, NULL);
+    tc_probe_summarise(result, &summary);
+    tc_summary_terminal(root, &summary, SUMMARY_LINES);
+    add_closing(root, result);
+    tc_doc_terminal(&document, color, out);
+    tc_summary_free(&summary);
+    tc_doc_free(&document);
 }
 
 void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct tc_buf *out)

@@ -55,12 +55,17 @@ size_t tc_probe_count(const json_t *result, enum tc_answer answer)
     return count;
 }
 
-static int choose_exit(const json_t *result, int ended)
+bool tc_probe_has_findings(const json_t *result)
 {
     size_t findings = json_array_size(json_object_get(result, "findings"));
     for (int answer = TC_ANSWER_VIOLATED; answer < TC_ANSWERS; answer++)
         findings += tc_probe_count(result, (enum tc_answer)answer);
-    if (ended == INTERRUPTED || findings > 0)
+    return findings > 0;
+}
+
+static int choose_exit(const json_t *result, int ended)
+{
+    if (ended == INTERRUPTED || tc_probe_has_findings(result))
         return ended == INTERRUPTED ? ended : 1;
     if (ended || tc_probe_count(result, TC_ANSWER_ERROR) > 0)
         return ended ? ended : 70;

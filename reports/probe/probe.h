@@ -3,8 +3,7 @@
 #ifndef TC_PROBE_RESULT_H
 #define TC_PROBE_RESULT_H
 
-#include "reports/document/document.h"
-#include "reports/json.h"
+#include "reports/page/summary.h"
 
 /* By weight. From TC_ANSWER_VIOLATED on an answer is a finding. */
 enum tc_answer {
@@ -29,6 +28,8 @@ enum tc_reason tc_reason_of(const json_t *question);
 
 /* "refused", "not asked", … Static. */
 const char *tc_answer_name(enum tc_answer answer);
+/* What pages call it: "passed", "failed", "inconclusive", "not tested" or "error". Static. */
+const char *tc_answer_word(enum tc_answer answer);
 /* The member `answer` of a question; TC_ANSWER_ERROR for an unknown word. */
 enum tc_answer tc_answer_of(const json_t *question);
 
@@ -41,6 +42,8 @@ static inline bool tc_answer_is_finding(enum tc_answer answer)
 bool tc_probe_is_result(const json_t *result);
 /* How many questions have this answer. */
 size_t tc_probe_count(const json_t *result, enum tc_answer answer);
+/* Whether a question has failed, or an oracle has found a violation. */
+bool tc_probe_has_findings(const json_t *result);
 
 /* Sets `exit`, `verdict` and `sentence` from the questions and findings, and returns the exit code. `ended`: 0, or the
  * exit code of what ended the command early. An interrupt outweighs a finding, that an error, that an open question. */
@@ -51,10 +54,20 @@ void tc_probe_add_place(const json_t *question, struct tc_buf *out);
 /* Adds the question's text, and behind it what tc_probe_add_place adds, its reason and its variant. Not escaped. */
 void tc_probe_add_sentence(const json_t *question, struct tc_buf *out);
 
+/* The findings, and the questions that failed, ended in an error or are open, the worst first. Released by the caller.
+ */
+json_t *tc_probe_list_worst(const json_t *result);
+/* Fills outcome, headline, happened, means and check of an empty summary for a member of that list. */
+void tc_probe_explain(const json_t *item, struct tc_summary *summary);
+/* Fills an empty summary, which the caller frees. Returns whether it explains the first member of that list. */
+bool tc_probe_summarise(const json_t *result, struct tc_summary *summary);
+
 /* Adds a suite with a test for each question and each further finding. False: out of memory. */
 bool tc_probe_add_tests(struct tc_doc *root, const json_t *result, const char *dir);
 
-/* Adds the table for the terminal. `dir` is the result's directory. */
+/* Adds what a terminal shows by default: the summary, and the line with PASS or FAIL. */
+void tc_probe_terminal_summary(const json_t *result, bool color, struct tc_buf *out);
+/* Adds what it shows with --verbose: all questions, and the same last line. `dir` is the result's directory. */
 void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct tc_buf *out);
 /* Adds report.html. */
 void tc_probe_page(const json_t *result, struct tc_buf *out);

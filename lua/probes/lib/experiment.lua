@@ -80,7 +80,7 @@ function experiment.check(doubt)
   -- A signature may not be verifiable, and an unsigned message counts for its link under any name. Their fields show the change.
   local is_hidden = asked == "signature" and not old.signature or asked == "signer"
   if asked ~= "moment" and new[asked] == old[asked] and not (is_hidden and new.content ~= old.content) then
-    return { answer = "skipped", text = ("the doubtful message would not differ from the genuine one in its %s"):format(asked) }
+    return { answer = "skipped", text = ("the invalid message would not differ from the valid message in its %s"):format(asked) }
   end
   local allowed = list_allowed(doubt, new, old)
   for _, respect in ipairs(COMPARED) do
@@ -89,7 +89,7 @@ function experiment.check(doubt)
                text = "the changed message has no valid signature: check `sign` in the protocol file, and the keys" }
     elseif respect ~= "signature" and not allowed[respect] and new[respect] ~= old[respect] then
       return { answer = "inconclusive", reason = "turncoat",
-               text = ("the doubtful message would differ in its %s, too, and not only in its %s"):format(respect, asked) }
+               text = ("the invalid message would differ in its %s, too, and not only in its %s"):format(respect, asked) }
     end
   end
 end
@@ -102,7 +102,7 @@ local function check_signing(doubt)
   end
   if doubt.differs[1] == "signer" and doubt.genuine:spoil() and not doubt.genuine:verify() then
     return { answer = "inconclusive", reason = "description",
-             text = "genuine signatures do not verify: check `sign` in the protocol file, and the keys" }
+             text = "the replicas' own signatures do not verify: check `sign` in the protocol file, and the keys" }
   end
   local path = names.find_stale_signature(doubt.m, doubt.genuine)
   return path and { answer = "inconclusive", reason = "description", gap = "sign",
@@ -141,7 +141,7 @@ function experiment.send(c, doubt)
     e.flaw = can_compare and experiment.check(doubt) or nil
     e.refusal_flaw = can_compare and check_signing(doubt) or nil
     if not e.flaw and doubt.has_stepped and doubt.has_stepped() then
-      e.flaw = { answer = "inconclusive", reason = "turncoat", is_transient = true, text = "the step came before the doubtful message" }
+      e.flaw = { answer = "inconclusive", reason = "turncoat", is_transient = true, text = "the step came before the invalid message" }
     end
     if not e.flaw then c:report("probe.doubt", {}, e.is_control_run and "probe leaves the doubtful message out" or "probe doubt") end
   end

@@ -33,13 +33,15 @@ local TICK = 0.0001
 ---@field inbox Message[] what was sent to the subject about this slot, and is not delivered yet
 ---@field later Message[] all else that waits for the subject
 ---@field given Message[] what the subject has received about this slot
+---@field vote? Message the subject's latest vote in this slot
+---@field restarted? { after: integer, vote: Message? } the length of `given`, and `vote`, when the subject was killed
 ---@field links table<Message, integer> the link on which the probe gave it one of these
 ---@field held table<Message, string> those that wait on hold, by the name of that
 ---@field has_unknown? boolean the subject got a message of the kind other
 ---@field has_stepped? fun(): boolean looks for the step, if s.watch alone does not find it
 ---@field reads_once? boolean as that of a question
 ---@field variant? string a line of rules that fits what the replicas did
----@field doubtful? { m: Message, from: integer }
+---@field doubtful? { m: Message, from: integer, after: integer } `after` is the length of `given` when it was sent
 ---@field watch? fun(m: Message) is called with each message of the subject
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
 ---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
@@ -282,6 +284,7 @@ end
 function Scene:isolate(route)
   local function handle(m)
     if self.watch and m.from == self.subject then self.watch(m) end
+    if m.kind == "vote" and m.from == self.subject and scene.author(m) == m.from and self:concerns(m) then self.vote = m:copy() end
     local way = route and route(m) or m.to == self.subject and route_by_default(self, m)
     if way == "hold" or way == "keep" and not m.decoded then return hold("probe", "it waits for the end of the question") end
     if way == "keep" then return keep(self, m) end
@@ -361,7 +364,7 @@ end
 function Scene:give_doubtful(m, from, genuine, differs)
   from = choose_link(self, m, from)
   self:discard(m)
-  self.doubtful = { m = m, from = from }
+  self.doubtful = { m = m, from = from, after = #self.given }
   experiment.send(self.c, { m = m, genuine = genuine, differs = differs, from = from, to = self.subject,
                             has_stepped = self.has_stepped or function() return self.step end,
                             deliver = function() deliver(self, m, from, self.subject) end })
@@ -380,6 +383,7 @@ end
 ---@return boolean is_connected
 function Scene:restart(from)
   local c = self.c
+  self.restarted = { after = #self.given, vote = self.vote }
   c:kill(self.subject)
   c:partition { { self.subject } } -- nothing is written to it, so its peers would not notice that it is gone
   c:await(function() return not c:is_connected(from, self.subject) end, c.view_timeout)

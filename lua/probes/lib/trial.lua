@@ -8,6 +8,7 @@ local experiment, scene, traffic = probe.use "experiment", probe.use "scene", pr
 local trial = {}
 
 local TRIES = 4
+local GIVEN_SHOWN = 28 -- messages in the evidence, which has room for 32 lines
 local UNFAIR = { reason = "turncoat", text = "the members have changed: the traitor is none, or has a third of the power" }
 local BLOCKED = { reason = "description", hopeless = true, variant = false,
                   text = "the cluster halted once the probe had withheld calls. If replicas wait for an answer without a " ..
@@ -71,19 +72,41 @@ function trial.observe(s, q, control, has_stepped)
   return c.now - began > wait and "slow" or "prompt"
 end
 
----The details of an answer. The evidence is the doubtful message, the subject's step, and what else it received about the slot.
+---The subject's step as an item of evidence.
+---@param step? Message|string
+---@return table|string|nil
+function trial.label_step(step)
+  return type(step) == "userdata" and { step, label = "then sent" } or step
+end
+
+-- What the subject received about the slot, its restart, the doubtful message and its step, in the order in which they happened.
+local function list_evidence(s)
+  local list, has_own = {}, false
+  for i = 0, #s.given do
+    local m = i <= GIVEN_SHOWN and s.given[i]
+    if m then
+      local is_own = m.kind == "vote" and not s.links[m] and scene.author(m) == s.subject
+      list[#list + 1] = { m, from = s.links[m], to = s.subject, label = is_own and "sent" or "received" }
+      has_own = has_own or is_own
+    end
+    if s.restarted and s.restarted.after == i then
+      list[#list + 1] = not has_own and s.restarted.vote and { s.restarted.vote, label = "sent" } or nil
+      list[#list + 1] = ("turncoat killed and restarted replica %d"):format(s.subject)
+    end
+    if s.doubtful and s.doubtful.after == i then
+      list[#list + 1] = { s.doubtful.m, from = s.doubtful.from, to = s.subject, label = "invalid message" }
+    end
+  end
+  list[#list + 1] = trial.label_step(s.step)
+  return list
+end
+
+---The details of an answer.
 ---@param s Scene
 ---@param text? string
 ---@return table
 function trial.details(s, text)
-  local evidence = s.doubtful and { "doubtful:", { s.doubtful.m, from = s.doubtful.from, to = s.subject } } or {}
-  evidence[#evidence + 1] = s.step
-  evidence[#evidence + 1] = #s.given > 0 and "it had received:" or nil
-  for i = 1, math.min(#s.given, 28) do
-    local m = s.given[i]
-    evidence[#evidence + 1] = s.links[m] and { m, from = s.links[m], to = s.subject } or m
-  end
-  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = evidence, variant = s.variant }
+  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = list_evidence(s), variant = s.variant }
 end
 
 ---The details of an open question.
@@ -106,7 +129,7 @@ local function explain_silence(c, q, s, doubt)
     return { reason = "turncoat", text = "the replica took no further part once the probe had withheld its messages" }
   end
   if doubt or s.doubtful then
-    return { reason = "replica", text = "after the doubtful message, it did not act on a genuine one either" }
+    return { reason = "replica", text = "after the invalid message, it did not act on a valid message either" }
   end
   return { reason = "description", text = "the replica needs more for this step than the rules say, or than turncoat can sign" }
 end
@@ -150,7 +173,7 @@ local function play(c, q, attempt, doubt)
   if not scene.is_fair(c, s.height) then return outcome == "early" and "inconclusive" or "again", trial.explain(c, UNFAIR) end
   if outcome == "early" and not doubt and s.has_unknown and not scene.is_strict then
     scene.is_strict = true
-    outcome, s.why = "again", { reason = "description", text = "the step may be due to a message of a row `other`" }
+    outcome, s.why = "again", { reason = "description", text = "the step may be due to a message that `says` lists as `other`" }
   end
   if outcome == "early" then return "accepted", details end
   return judge(c, q, s, outcome, doubt, details)
@@ -164,7 +187,7 @@ local function play_in_time(c, q, attempt, doubt)
     if answer == "slow" and q.doubt and not doubt then return "refused", details end -- a twin only measures
     if answer ~= "slow" and answer ~= "again" and not (is_transient and not details.alone) then return answer, details end
   end
-  if answer == "slow" then details.text, details.reason = "each control took longer than the wait before it", "turncoat" end
+  if answer == "slow" then details.text, details.reason = "it reacted too slowly to tell which message it acted on", "turncoat" end
   return "inconclusive", details
 end
 

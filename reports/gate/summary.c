@@ -1,0 +1,270 @@
+/* The summary of a gate: its worst finding in full, each other finding once, and what the verdict leaves out. */
+#include "document.h"
+
+#include "untested.h"
+
+#include <string.h>
+
+#define NAMES_SHOWN 4u
+
+/* The texts for a run that has no summary of its own. */
+static const struct {
+    enum tc_summary_outcome outcome;
+    const char *headline, *check;
+} verdicts[TC_GATE_VERDICTS] = {
+    [TC_GATE_SKIPPED] = {TC_SUMMARY_INCONCLUSIVE, "this machine cannot run a case",
+                         "Run the gate on a machine that allows virtual time, or add --world live."},
+    [TC_GATE_INCONCLUSIVE] = {TC_SUMMARY_INCONCLUSIVE, "a case ended without a verdict", ""},
+    [TC_GATE_NOT_RUN] = {TC_SUMMARY_INCONCLUSIVE, "the gate ended before all cases had run",
+                         "Run the gate again. If it ran out of time, raise --budget or shorten the suite."},
+    [TC_GATE_THRESHOLD] = {TC_SUMMARY_FAILED, "the cluster performed worse than the suite allows",
+                           "Compare the figures in the report with those of the last build that passed."},
+    [TC_GATE_ERROR] = {TC_SUMMARY_ERROR, "turncoat could not complete a case", ""},
+    [TC_GATE_VIOLATED] = {TC_SUMMARY_FAILED, "the replicas violated a property of the protocol", ""},
+};
+
+/* ---- lists of names: the keys of an object, which keeps their order ---- */
+
+static void note_name(json_t *names, const char *name)
+{
+    json_object_set_new_nocheck(names, name, json_null());
+}
+
+/* Adds "a, b and c" or "a, b, c and 5 more". */
+static void add_names(json_t *names, struct tc_buf *out)
+{
+    const size_t count = json_object_size(names), shown = count > NAMES_SHOWN ? NAMES_SHOWN - 1 : count;
+    void *at = json_object_iter(names);
+    for (size_t i = 0; i < shown; i++, at = json_object_iter_next(names, at))
+        tc_buf_format(out, "%s%s", i == 0 ? "" : i + 1 == count ? " and " : ", ", json_object_iter_key(at));
+    if (shown < count)
+        tc_buf_format(out, " and %zu more", count - shown);
+}
+
+static void add_case_names(json_t *names, struct tc_buf *out)
+{
+    tc_buf_add(out, json_object_size(names) == 1 ? "the case " : "the cases ");
+    add_names(names, out);
+}
+
+/* Adds an entry about the cases with this verdict, if there are any. */
+static void add_cases_with(const struct tc_gate_result *r, enum tc_gate_verdict verdict, const char *before,
+                           struct tc_buf *out)
+{
+    json_t *names = json_object();
+    for (uint32_t i = 0; i < r->case_count; i++)
+        if (r->cases[i].verdict == verdict)
+            note_name(names, r->cases[i].name);
+    if (json_object_size(names) > 0) {
+        tc_buf_add(tc_summary_entry(out), before);
+        add_case_names(names, out);
+        tc_buf_add(out, ".");
+    }
+    json_decref(names);
+}
+
+/* Adds the entries of `from` that `to` lacks. */
+static void merge_entries(struct tc_buf *to, const struct tc_buf *from)
+{
+    for (const char *at = tc_buf_get(from); *at; at += strspn(at, "\n")) {
+        struct tc_buf entry = {0};
+        const size_t len = strcspn(at, "\n");
+        tc_buf_bytes(&entry, at, len);
+        if (!strstr(tc_buf_get(to), tc_buf_get(&entry)))
+            tc_buf_add(tc_summary_entry(to), tc_buf_get(&entry));
+        tc_buf_free(&entry);
+        at += len;
+    }
+}
+
+/* ---- findings ---- */
+
+bool tc_gate_has_summary(const struct tc_gate_run *run)
+{
+    return run->summary.headline.len > 0 && tc_gate_fails(run->verdict) && run->verdict != TC_GATE_NOT_RUN &&
+           run->summary.outcome == verdicts[run->verdict].outcome;
+}
+
+static const char *get_headline(const struct tc_gate_run *run)
+{
+    return tc_gate_has_summary(run) ? tc_buf_get(&run->summary.headline) : verdicts[run->verdict].headline;
+}
+
+/* Equal for runs with the same finding, whichever replica and sequence number it is about. */
+static void add_key(const struct tc_gate_run *run, struct tc_buf *key)
+{
+    tc_buf_format(key, "%d %s ", (int)run->verdict, run->finding ? run->finding : "");
+    if (tc_gate_has_summary(run) && run->verdict == TC_GATE_VIOLATED)
+        tc_buf_add(key, tc_buf_get(&run->summary.check));
+    else
+        tc_buf_add(key, run->verdict == TC_GATE_ERROR && run->text ? run->text : get_headline(run));
+}
+
+/* The cases that fail the gate, by their finding and the worst first. Each group has `first`, the index of a case, and
+ * `names`. Released by the caller. */
+static json_t *group_cases(const struct tc_gate_result *r)
+{
+    json_t *groups = json_object();
+    for (uint32_t nth = 0; nth < r->case_count; nth++) {
+        const uint32_t at = tc_gate_nth(r, nth);
+        struct tc_buf key = {0};
+        if (!tc_gate_fails(r->cases[at].verdict))
+            break;
+        add_key(tc_gate_decisive(r, at), &key);
+        if (!json_object_get(groups, tc_buf_get(&key)))
+            json_object_set_new_nocheck(groups, tc_buf_get(&key), json_pack("{si s{}}", "first", (int)at, "names"));
+        note_name(json_object_get(json_object_get(groups, tc_buf_get(&key)), "names"), r->cases[at].name);
+        tc_buf_free(&key);
+    }
+    return groups;
+}
+
+static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const char *name, json_t *names)
+{
+    s->outcome = verdicts[run->verdict].outcome;
+    tc_buf_add(&s->headline, get_headline(run));
+    tc_buf_format(&s->happened, "In the case %s", name);
+    json_object_del(names, name);
+    if (json_object_size(names) > 0) {
+        tc_buf_add(&s->happened, " (and likewise in ");
+        add_names(names, &s->happened);
+        tc_buf_add(&s->happened, ")");
+    }
+    if (tc_gate_has_summary(run) && run->summary.happened.len > 0)
+        tc_buf_format(&s->happened, ": %s", tc_buf_get(&run->summary.happened));
+    else if (run->text)
+        tc_buf_format(&s->happened, ": %s%s%s", run->finding ? run->finding : "", run->finding ? ": " : "", run->text);
+    if (tc_gate_has_summary(run)) {
+        merge_entries(&s->means, &run->summary.means);
+        merge_entries(&s->check, &run->summary.check);
+    } else {
+        tc_buf_add(&s->check, verdicts[run->verdict].check);
+    }
+    if (run->repeat && run->verdict != TC_GATE_NOT_RUN)
+        tc_buf_add(&s->repeat, run->repeat);
+}
+
+static void add_further(struct tc_summary *s, const struct tc_gate_run *run, json_t *names)
+{
+    const enum tc_summary_outcome outcome = verdicts[run->verdict].outcome;
+    const bool fits_label = outcome == (s->outcome == TC_SUMMARY_FAILED ? s->outcome : TC_SUMMARY_INCONCLUSIVE);
+    struct tc_buf *out = tc_summary_entry(fits_label ? &s->also : &s->notes);
+    add_names(names, out);
+    if (!fits_label)
+        tc_buf_format(out, " (%s)", tc_summary_word(outcome));
+    tc_buf_format(out, ": %s", !tc_gate_has_summary(run) && run->text ? run->text : get_headline(run));
+    if (tc_gate_has_summary(run) && run->summary.also.len > 0)
+        tc_buf_add(out, ", and more");
+}
+
+static void add_findings(struct tc_summary *s, const struct tc_gate_result *r)
+{
+    json_t *groups = group_cases(r);
+    const struct tc_gate_run *worst = NULL;
+    for (void *at = json_object_iter(groups); at; at = json_object_iter_next(groups, at)) {
+        const json_t *group = json_object_iter_value(at);
+        const struct tc_gate_run *run = tc_gate_decisive(r, (uint32_t)tc_json_integer(group, "first"));
+        if (worst) {
+            add_further(s, run, json_object_get(group, "names"));
+        } else {
+            add_worst(s, run, r->cases[run->at].name, json_object_get(group, "names"));
+            worst = run;
+        }
+    }
+    if (worst && tc_gate_has_summary(worst))
+        merge_entries(&s->also, &worst->summary.also);
+    json_decref(groups);
+}
+
+/* ---- a pass, and what any verdict leaves out ---- */
+
+/* A pass of turncoat's own replicas must not be taken for a pass of the user's program. */
+static void add_provided(struct tc_summary *s, const struct tc_gate_result *r)
+{
+    json_t *names = json_object();
+    const char *whose = NULL;
+    for (uint32_t i = 0; i < r->case_count; i++) {
+        const struct tc_gate_case *c = &r->cases[i];
+        if (!c->is_provided || !c->whose[0] || (whose && strcmp(whose, c->whose) != 0))
+            continue;
+        whose = c->whose;
+        note_name(names, c->name);
+    }
+    if (whose && json_object_size(names) == r->case_count) {
+        tc_buf_format(tc_summary_entry(&s->notes), "The gate tested %s.", whose);
+    } else if (whose) {
+        tc_buf_add(tc_summary_entry(&s->notes), "In ");
+        add_case_names(names, &s->notes);
+        tc_buf_format(&s->notes, ", the gate tested %s.", whose);
+    }
+    json_decref(names);
+}
+
+static void add_pass(struct tc_summary *s, const struct tc_gate_result *r)
+{
+    tc_buf_format(&s->headline, "the replicas behaved as expected in every %scase of the suite %s",
+                  tc_gate_count(r, TC_GATE_UNTESTED) > 0 ? "tested " : "", r->name);
+    if (tc_gate_count(r, TC_GATE_QUARANTINED) + tc_gate_count_remarks(r, TC_GATE_SET_ASIDE) > 0)
+        tc_buf_add(&s->headline, ", apart from known findings");
+    add_cases_with(r, TC_GATE_PASSED, "The replicas passed ", &s->happened);
+    add_provided(s, r);
+}
+
+/* One entry for all remarks of a kind. It lists their names, or else their cases. */
+static const struct caveat {
+    const char *kind, *before, *after;
+    bool has_names, is_untested;
+} caveats[] = {
+    {TC_GATE_SET_ASIDE, "Failed, but waived: ", ".", true, false},
+    {TC_GATE_WAIVED, "Waived: ", ".", true, false},
+    {TC_GATE_UNSTEADY, "The same seed may give a different run in ", ".", false, false},
+    {TC_GATE_GAP, "all or part of ", " (--verbose says why)", false, true},
+    {TC_GATE_UNJUDGED, "", ", where the processor set the speed (use --world live)", true, true},
+    {TC_GATE_UNCOMPARED, "all or part of the comparison with the baseline in ", "", false, true},
+};
+
+static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, const struct caveat *caveat)
+{
+    json_t *names = json_object();
+    for (uint32_t at = 0; at < r->case_count; at++)
+        for (size_t i = 0; i < json_array_size(r->cases[at].remarks); i++) {
+            const json_t *remark = json_array_get(r->cases[at].remarks, i);
+            if (strcmp(tc_json_string(remark, "kind"), caveat->kind) == 0)
+                note_name(names, caveat->has_names ? tc_json_string(remark, "name") : r->cases[at].name);
+        }
+    if (json_object_size(names) > 0) {
+        struct tc_buf *out = tc_summary_entry(caveat->is_untested ? &s->untested : &s->notes);
+        tc_buf_add(out, caveat->before);
+        (caveat->has_names ? add_names : add_case_names)(names, out);
+        tc_buf_add(out, caveat->after);
+    }
+    json_decref(names);
+}
+
+void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
+{
+    s->outcome = tc_summary_outcome(tc_gate_exit_code(r));
+    if (tc_gate_why(r)) {
+        tc_buf_add(&s->headline, "nothing passed, because every case is untested or in quarantine");
+        tc_buf_add(&s->check, "Supply what the cases need, or add a case that can pass, such as \"correct\".");
+    } else if (tc_gate_total(r) == TC_GATE_PASSED) {
+        add_pass(s, r);
+    } else {
+        add_findings(s, r);
+    }
+    if (r->interrupted && s->outcome != TC_SUMMARY_FAILED)
+        s->outcome = TC_SUMMARY_INTERRUPTED;
+    else if (r->missing[0] && tc_gate_count(r, TC_GATE_NOT_RUN) == 0 && s->outcome != TC_SUMMARY_PASSED)
+        tc_buf_format(tc_summary_entry(&s->notes), "Runs may be missing, because %s.", r->missing);
+    add_cases_with(r, TC_GATE_QUARANTINED, "Failed, but in quarantine: ", &s->notes);
+    for (size_t i = 0; i < sizeof caveats / sizeof *caveats; i++)
+        add_caveat(s, r, &caveats[i]);
+    tc_untested_summarise(r->untested, s);
+    for (uint32_t i = 0; i < r->note_count; i++)
+        tc_buf_add(tc_summary_entry(&s->notes), r->notes[i]);
+    for (uint32_t nth = 0; nth < r->case_count; nth++) {
+        const struct tc_gate_run *run = tc_gate_decisive(r, tc_gate_nth(r, nth));
+        if (run && !run->is_other && (nth == 0 || s->outcome == TC_SUMMARY_PASSED))
+            merge_entries(&s->notes, &run->summary.notes);
+    }
+}
