@@ -1,4 +1,24 @@
--- The kinds of fault that need no traitor: of the network, of processes and of the load. README.md describes a kind.
+-- The kinds of fault that need no traitor: of the network, of processes and of the load. schedule.lua lists their
+-- keys.
+--
+-- To add a kind, add a table here or in lies.lua, and describe it in schedule.lua. The strategy swarm then draws it.
+--
+--   draw(c, r, cast)            Returns the keys of a new fault. `r` is from random.lua, and `cast` from draft.lua.
+--   begin(c, f), finish(c, f)   Begin and end the fault `f`. They set f._acted if the fault had an effect.
+--   message(c, f, m)            Returns the action for a message that the fault matches.
+--   see(c, f, m)                Receives every message until the fault is over.
+--   can(c)                      Returns true, or nil and the reason why the cluster cannot have this fault.
+--   needs, keys                 The required keys with their types, and the optional keys.
+--   weight                      How often the kind is drawn.
+--   lies                        The fault needs a traitor, `by`.
+--   of_dag                      Only runs in which a DAG's traitor forks draw it.
+--   lasting                     It is drawn without `lasts`.
+--   clients                     It affects the clients' messages.
+--   actions                     What it does to processes.
+--   restarts                    Its end counts as the event "restart".
+--
+-- Keys of a fault that begin with `_` hold its state during a run. All other keys are printed, and the printed line
+-- must be enough to repeat the fault.
 
 local faults = {}
 

@@ -1,4 +1,5 @@
--- The kinds of fault that need a traitor, `by`. README.md describes a kind. What a protocol cannot do is left undone.
+-- The kinds of fault that need a traitor, `by`. faults.lua describes a kind. What a protocol cannot do is left
+-- undone.
 
 local traitor, fields = schedule.use "lies_traitor", schedule.use "fields"
 local try, get, recall = traitor.try, traitor.get, traitor.recall

@@ -1,5 +1,20 @@
 -- The sweep: each field of each type of message gets each of a few changes. Random changes would try many twice
 -- before they have tried all. The hunt's surveys list the fields: one run without faults, and one with each of SETTINGS.
+--
+-- This field scan takes three of every eight runs of swarm until it is complete. It empties each field, changes it
+-- by one, and sets it to its largest values. One of the three runs is reserved for lists, and for numbers whose name
+-- occurs twice in a message. Up to 18 changes share a run. If replicas gossip, the true copies of a nearly true
+-- message are delayed. Some message types appear only with a silent leader, a deaf replica or a restart. They are
+-- changed in runs with that fault.
+--
+-- The scan leaves these fields to random changes:
+--
+--   - fields of types that no survey saw, or that only a survey with a finding saw
+--   - the elements of a list after the first
+--   - names with quotes, dots, brackets or characters beyond ASCII
+--   - whatever exceeds 7,000 bytes of names in a survey
+--
+-- No lie changes a field that may name the sender of an unsigned message, such as `id`.
 
 local fields = schedule.use "fields"
 

@@ -1,3 +1,17 @@
+/* The definitions behind the metrics and alerts of a watched cluster. The patience is four times the cluster's
+ * view_timeout, and at least 2 s. The first decision may take 10 s.
+ *
+ * Stall: work is pending, or f+1 replicas ask for a new view, and nothing is decided for the patience and for four
+ * times the usual wait.
+ *
+ * Slowdown: in three consecutive windows, the latency or the pending time per decision is three times the usual
+ * value, and longer by an eighth of the view timer. A window lasts a second, or until its first decision. The usual
+ * value begins as the median of the first three windows, and then follows the last 600 windows that were not slow.
+ *
+ * Partition: for the patience, some replicas do not reach each other in both directions, not even through others,
+ * while other replicas propose or vote. A mute or crashed replica counts.
+ *
+ * A replica has no participation before its first vote. Timers and refused signatures are known only from logs. */
 #include "health.h"
 
 #include <math.h>

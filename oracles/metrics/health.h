@@ -1,5 +1,5 @@
 /* The present state of a cluster, for operators: stalls, slowdowns, partitions, participation. It needs no phases, no
- * end and no knowledge of an attack, and changes no verdict. Pure; its memory does not grow. proxy/monitor/README.md
+ * end and no knowledge of an attack, and changes no verdict. Pure; its memory does not grow. health.c
  * has the definitions. */
 #ifndef TC_HEALTH_H
 #define TC_HEALTH_H

@@ -2,7 +2,10 @@
  * always been distant or slow is not named, and the other replicas in this window, so that a change of the whole
  * cluster names none. A replica is named only if it deviates in two windows in a row, because machines stall.
  *
- * Only + - * / and sqrt are used, so every machine gives the same answer. */
+ * Only + - * / and sqrt are used, so every machine gives the same answer.
+ *
+ * A delay below five times the usual variation does not count, and that variation is large on an overloaded machine.
+ * A replica that catches up after a restart is not named. */
 #include "detector.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 /* Suspects: replicas whose votes are late, missing or sent to their peers unequally. Suspicion is statistics, not
  * evidence: no verdict depends on it. Pure and bounded. Only delivered messages are read, so nothing of scripts,
- * faults or the ledger is known here. README.md has the method and its scores. */
+ * faults or the ledger is known here. tests/bench/suspects.md has the scores. */
 #ifndef TC_SUSPECTS_H
 #define TC_SUSPECTS_H
 

@@ -1,4 +1,8 @@
-/* Reassembles the TCP streams of captured packets. */
+/* Reassembles the TCP streams of captured packets.
+ *
+ * The link types are Ethernet, VLAN, Linux cooked, loopback and raw, with IPv4 or IPv6. Nothing that is missing is
+ * guessed. Gaps, snap lengths, wrong checksums, packets out of order and streams that began before the capture are
+ * counted and reported. */
 #include "read.h"
 
 #include <errno.h>

@@ -1,3 +1,9 @@
+/* A capture may come from a cluster without a proxy, or from the proxy's machine. There it shows both legs of each
+ * connection: the bytes that a node wrote, and the bytes that turncoat delivered. Links that were not captured are
+ * reported, and so is a clock that is ahead of the run's clock.
+ *
+ * A run, its trace.pcap and tcpdump's capture of it must give the same verdict for every oracle
+ * (tests/steps/capture). If the observations were cut off, they are not used to tell which replicas were faulty. */
 #include "world.h"
 
 #include "calls.h"

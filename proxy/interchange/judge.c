@@ -1,4 +1,9 @@
-/* The conditions for slashing (Buterin and Griffith, Casper the Friendly Finality Gadget), by sorting. */
+/* The conditions for slashing (Buterin and Griffith, Casper the Friendly Finality Gadget), by sorting.
+ *
+ * Two votes for one target differ if their sources or signing roots differ, and two blocks differ by their signing
+ * roots. A record that is repeated with the same signing root is one message. The chain does not slash a source
+ * after its target, but no correct client signs such a vote. All findings are counted, and the first ten of each
+ * rule are shown. */
 #include "interchange.h"
 
 #include <stdlib.h>

@@ -1,5 +1,13 @@
 /* Reads an interchange file. The outer object and the list "data" are scanned here, and Jansson gets one value at a
- * time, since its tree of a whole file would take ten times the file's size. */
+ * time, since its tree of a whole file would take ten times the file's size.
+ *
+ * A byte-order mark, CRLF, capital hexadecimal digits, unknown members and numbers without quotes are accepted. A
+ * file is refused, with the place of the mistake, if it is malformed, too large, of another version, or of another
+ * chain than the first file.
+ *
+ * Without --cluster, `turncoat check` takes a file for an interchange file if its name ends in .json or .json.gz, if
+ * it begins with "{", or if it is a pipe. A directory is searched recursively for these endings, except for hidden
+ * files and links to directories. */
 #include "interchange.h"
 
 #include <errno.h>

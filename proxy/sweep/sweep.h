@@ -1,5 +1,5 @@
 /* `turncoat sweep`: runs a scenario for each combination of some values and each seed, every run as a process
- * `turncoat run … --set NAME=VALUE`, and collects what they measure. The result is described in README.md. */
+ * `turncoat run … --set NAME=VALUE`, and collects what they measure. The result is described in runs.c. */
 #ifndef TC_SWEEP_H
 #define TC_SWEEP_H
 

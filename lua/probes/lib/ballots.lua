@@ -1,4 +1,9 @@
 -- Quorums that are one vote short, and the doubtful votes that could pass for the missing one. View changes count as votes here.
+--
+-- A non-member is a number beyond the cluster, and never a replica that has lost its vote. turncoat never poses as
+-- the other end of a link. A call gets one response, so a vote that is a response cannot be sent twice on its link.
+-- A question is skipped if it changes a signature, signer, view or value that the protocol file does not place in a
+-- field.
 local names, traffic, trial = probe.use "names", probe.use "traffic", probe.use "trial"
 
 local ballots = {}

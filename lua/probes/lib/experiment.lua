@@ -8,6 +8,24 @@
 --   return experiment.conclude("refused", details)
 --
 -- `turncoat probe` repeats a finding with the same seed and q.is_control_run, in which experiment.send sends nothing.
+--
+-- An answer is kept only if all of these conditions hold:
+--
+--   1. The doubtful message differs from the genuine message only as the question says. Type, signer, epoch, view,
+--      sequence number, value and certificates are compared. A repeated vote differs only by its moment.
+--   2. It is otherwise consistent. Its signature verifies, unless that is the question, and a changed signer is changed
+--      in every field that names it (names.lua).
+--   3. turncoat wrote it, and everything else that the probe sent, to the replica's connection.
+--   4. The replica had not taken the step when the message was sent.
+--   5. The replica was able to act, which it shows by acting on the control. If it may read only one such message, it
+--      must have acted in the twin question (trial.lua) and must keep working. After a restart it gets the doubtful
+--      message repeatedly, until it shows that it takes part.
+--
+-- A question such as "one vote too few" has no doubtful message. If the replica received messages of the kind
+-- `other`, the scene is played again with those messages withheld too.
+--
+-- This module is optional for a user's probe. Without it, the answer of `ask` is taken as it is, and has no control
+-- run.
 local names = probe.use "names"
 
 local experiment = {}

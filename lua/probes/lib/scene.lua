@@ -5,6 +5,9 @@
 --   s:isolate()                          -- what is sent to the subject now waits in s.inbox, or until the end
 --   s:give(s:await(function(m) return m.kind == "propose" end))
 --   s:close()                            -- delivers what is left
+--
+-- The search for a slot gives up after 64 + 16n proposals, or after 16 decisions without a proposal. If members
+-- change, a question is inconclusive when the traitor is not a member at its slot, or has a third of the power.
 local experiment, traffic = probe.use "experiment", probe.use "traffic"
 
 local scene = {

@@ -1,5 +1,9 @@
 -- What the messages of a run have shown so far: which slot is the newest, which replicas take part, and the habits of the program,
 -- such as where its votes go. lib/scene.lua passes each message here.
+--
+-- The habits are whether votes go to all replicas or to a collector, whether the leader votes, whether it does so
+-- before or after its proposal, and whether votes are the responses of calls. Votes without a view are recognised by
+-- their value.
 local names = probe.use "names"
 
 local traffic = {

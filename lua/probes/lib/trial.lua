@@ -3,6 +3,15 @@
 --
 -- Before the first doubtful message of a series comes its twin: the same scene without one, where the control is made as the
 -- doubtful messages are. It shows that they arrive and are well-formed, how fast the subject reacts, and that it gets over the wait.
+--
+-- If the twin gets no step, it is played again without counting the replica's own vote. At a collector that calls
+-- the other replicas for their votes, it is first played again with the other answers dropped.
+--
+-- The first wait before the control is a sixteenth of view_timeout, or half of view_timeout for new views. The wait
+-- grows to three times what a control took. If a control is slower than the wait, the question is repeated.
+--
+-- A replica is stuck if it recovered after the twin, but now does not decide, vote, propose or ask for a view while
+-- the other replicas continue. That must last for half of the recovery bound, and at least 5 s.
 local experiment, scene, traffic = probe.use "experiment", probe.use "scene", probe.use "traffic"
 
 local trial = {}
