@@ -84,7 +84,7 @@ static void a_payload_that_is_not_decoded_says_why(void **state)
         assert_int_equal(tc_described_failure(&m) != NULL, cases[i][1] != NULL);
         assert_int_equal(p->failure.code != 0, cases[i][0] == NULL);
         if (cases[i][1]) {
-            assert_has(tc_described_failure(&m), "the adapter's decode failed on 2 bytes (7879): ");
+            assert_has(tc_described_failure(&m), "the adapter's decode failed on 2 bytes ('xy'): ");
             assert_has(tc_described_failure(&m), cases[i][1]);
         }
     }
@@ -103,7 +103,7 @@ static void a_signature_is_made(void **state)
     assert_int_equal(p->error.code | p->failure.code, 0);
 
     assert_int_equal(tc_adapter_sign(p, 2, "p", slice_of("xy"), &arena, &signature), TC_ESCRIPT);
-    assert_has(p->error.text, "the adapter's sign failed on 2 bytes (7879): it has ended");
+    assert_has(p->error.text, "the adapter's sign failed on 2 bytes ('xy'): it has ended");
     assert_string_equal(p->failure.text, p->error.text);
 }
 
@@ -185,7 +185,7 @@ static void messages_of_a_connection_are_written_anew(void **state)
 static void a_failure_before_the_first_write_forwards_all_that_came(void **state)
 {
     static const char *const cases[][3] = {
-        {"{\"error\":\"unknown type\"}", NULL, "read failed on 2 bytes (6364): unknown type"},
+        {"{\"error\":\"unknown type\"}", NULL, "read failed on 2 bytes ('cd'): unknown type"},
         {"{\"messages\":" MESSAGE "}", NULL, "\"messages\", a list"},
         {"{\"messages\":[" MESSAGE ",7]}", NULL, "objects of at most"},
         {"{\"messages\":[" MESSAGE "," MESSAGE "]}", "{}", "write failed"}};

@@ -223,7 +223,7 @@ static void a_failure_names_the_function_and_the_bytes(void **state)
                        TC_EMALFORMED),
                "frame.open failed on 1 bytes (00): expected the payload");
     assert_has(fail_on(LINES "type = function() error 'no' end", line, TC_EMALFORMED),
-               "type failed on 15 bytes (7b2274");
+               "type failed on 15 bytes ('{\"t");
     assert_has(
         fail_on(
             LINES

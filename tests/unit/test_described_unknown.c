@@ -205,7 +205,7 @@ static void test_misspelt_names_are_reported(void **state)
         {"vote = vote('commit', { " SLOT " }, { sequence = function() end })", "", "the function returned nothing",
          false},
         {"vote = vote('commit', { " SLOT " }, { value = function(m) return encode(m.hash) end })", "",
-         "says.vote.value failed on 64 bytes (7b226b", false},
+         "says.vote.value failed on 64 bytes ('{\"k", false},
         {"vote = vote('commit', { " SLOT " })", "sign = ed25519 { over = 'digest', into = 'sgi' }", "'sgi'", true},
         {"vote = vote('commit', { " SLOT ", signer = 'node' })", "node = function(i) return i + 1 end", "node =", true},
         {"vot = vote('commit', { " SLOT " })", "", "did you mean 'vote'?", false},

@@ -66,7 +66,7 @@ static void rows_without_a_view_are_attacked(void **state)
 static void a_failing_function_leaves_a_claim_open(void **state)
 {
     struct world *w = begin_conflicting_votes(ROWS(PLACE, "value = 'x'") "second = function() error 'broken' end");
-    assert_non_null(strstr(find_excuse(w), "second failed on 30 bytes (7b2274"));
+    assert_non_null(strstr(find_excuse(w), "second failed on 30 bytes ('{\"t"));
     world_free(w);
     w = begin_conflicting_votes(ROWS(PLACE, "value = 'x', vote_for = function() error 'broken' end") SECOND);
     assert_int_equal(send_message(w, 'v', 1, 2), 0);

@@ -3,19 +3,50 @@
 
 #include <stdio.h>
 
-#define SHOWN_BYTES 24
+#define SHOWN_BYTES 24 /* of binary data */
+#define SHOWN_TEXT  72 /* bytes of text; the reason must still fit into the message */
+
+/* The length of the printable UTF-8 character, tab, line end or escape (of a colour) at `at`. 0 for other bytes. */
+static size_t measure_character(struct tc_slice bytes, size_t at)
+{
+    const uint8_t first = bytes.data[at];
+    if (first < 0x7f)
+        return first >= ' ' || first == '\t' || first == '\n' || first == '\r' || first == '\033' ? 1 : 0;
+    if (first < 0xc2 || first > 0xf4)
+        return 0;
+    const size_t len = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+    for (size_t i = 1; i < len; i++)
+        if (at + i >= bytes.len || (bytes.data[at + i] & 0xc0) != 0x80)
+            return 0;
+    return len;
+}
+
+/* Writes the beginning of the bytes: text in quotes and on one line, other data in hexadecimal digits. */
+static void show_bytes(struct tc_slice bytes, char *out, size_t size)
+{
+    size_t len = 0;
+    while (len < bytes.len && len < SHOWN_TEXT && measure_character(bytes, len) > 0)
+        len += measure_character(bytes, len);
+    if (len == bytes.len || len >= SHOWN_TEXT) {
+        snprintf(out, size, "'%.*s%s'", (int)len, (const char *)bytes.data, len < bytes.len ? "…" : "");
+        for (char *at = strpbrk(out, "\t\n\r\033"); at; at = strpbrk(at, "\t\n\r\033"))
+            *at = ' ';
+        return;
+    }
+    for (size_t i = 0; i < bytes.len && i < SHOWN_BYTES; i++)
+        snprintf(out + 2 * i, size - 2 * i, "%02x%s", bytes.data[i], i + 1 < bytes.len ? "…" : "");
+}
 
 int tc_described_fail(struct tc_described *p, bool is_forged, struct tc_slice bytes, const char *part, const char *why)
 {
-    char shown[2 * SHOWN_BYTES + 1] = "";
-    for (size_t i = 0; i < bytes.len && i < SHOWN_BYTES; i++)
-        snprintf(shown + 2 * i, 3, "%02x", bytes.data[i]);
     const int len = (int)strcspn(why, "\n"); /* without a traceback */
-    if (bytes.len > 0)
-        tc_error_set(&p->last, TC_ESCRIPT, "%s failed on %zu bytes (%s%s): %.*s", part, bytes.len, shown,
-                     bytes.len > SHOWN_BYTES ? "…" : "", len, why);
-    else
+    if (bytes.len > 0) {
+        char shown[SHOWN_TEXT + 16];
+        show_bytes(bytes, shown, sizeof shown);
+        tc_error_set(&p->last, TC_ESCRIPT, "%s failed on %zu bytes (%s): %.*s", part, bytes.len, shown, len, why);
+    } else {
         tc_error_set(&p->last, TC_ESCRIPT, "%s failed: %.*s", part, len, why);
+    }
     if (!is_forged && p->error.code == 0)
         p->error = p->last;
     return TC_ESCRIPT;
