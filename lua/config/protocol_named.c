@@ -110,11 +110,28 @@ static void describe(const char *lua_dir, const char *folder, const char *name,
     if (tc_sandbox_open(&script->box, 0, 0, lua_dir, &err) == 0 && tc_sandbox_run(&script->box, &source, &err) == 0 &&
         lua_istable(script->box.L, -1) && lua_getfield(script->box.L, -1, "summary") == LUA_TSTRING)
         summary = lua_tostring(script->box.L, -1);
-    snprintf(path, sizeof path, "%.*s", (int)strlen(name) - 4, name); /* a family declares no name */
+    snprintf(path, sizeof path, "%.*s", (int)strlen(name) - 4, name); /* a file with a mistake declares no name */
     each(self, script->box.declared_name[0] ? script->box.declared_name : path, summary);
     tc_sandbox_close(&script->box);
     tc_source_free(&source);
     free(script);
+}
+
+/* A family loads only through its reader, whose help begins with the line "family NAME: SUMMARY". */
+static void describe_family(const char *lua_dir, const char *file,
+                            void (*each)(void *self, const char *name, const char *summary), void *self)
+{
+    char name[TC_NAME_MAX];
+    struct tc_error err = {0};
+    char *text = NULL;
+    const char *colon = NULL;
+    snprintf(name, sizeof name, "%.*s", (int)strlen(file) - 4, file);
+    if (tc_protocol_family_help(lua_dir, name, &text, &err) == 0) {
+        text[strcspn(text, "\n")] = '\0';
+        colon = strstr(text, ": ");
+    }
+    each(self, name, colon ? colon + 2 : err.text);
+    free(text);
 }
 
 void tc_protocol_each(const char *lua_dir, const char *kind,
@@ -132,8 +149,12 @@ void tc_protocol_each(const char *lua_dir, const char *kind,
     if (dir)
         closedir(dir);
     qsort(names, count, sizeof names[0], compare_names);
-    for (size_t i = 0; i < count; i++)
-        describe(lua_dir, folder, names[i], each, self);
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(kind, "families") == 0)
+            describe_family(lua_dir, names[i], each, self);
+        else
+            describe(lua_dir, folder, names[i], each, self);
+    }
 }
 
 int tc_protocol_family_help(const char *lua_dir, const char *name, char **text, struct tc_error *err)

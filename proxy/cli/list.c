@@ -15,144 +15,172 @@
 
 #define NAME_COLUMN 38 /* columns: the length of the longest name in the library */
 
-struct filter {
-    const char *tag;
+enum form { COUNT_ONLY, NAMES_ONLY, FULL };
+
+struct listing {
+    const char *lua_dir;
+    const char *tag;                    /* NULL: any */
     const struct tc_protocol *protocol; /* NULL: any */
-    bool names_only;
-    size_t shown;
+    enum form form;
+    size_t count; /* of the entries of the present kind so far */
 };
 
-static void print_entry(const char *name, const char *summary, bool names_only)
+static void add_entry(void *self, const char *name, const char *summary)
 {
-    if (names_only)
+    struct listing *list = self;
+    list->count++;
+    if (list->form == NAMES_ONLY)
         printf("%s\n", name);
-    else
+    else if (list->form == FULL)
         printf("  %-*s  %s\n", NAME_COLUMN, name, summary);
 }
 
-static void print_script(void *self, const struct tc_script_info *info)
+static void add_script(void *self, const struct tc_script_info *info)
 {
-    struct filter *filter = self;
-    bool matches = !filter->tag;
+    struct listing *list = self;
+    bool matches = !list->tag;
     for (uint32_t i = 0; i < info->tag_count && !matches; i++)
-        matches = strcmp(info->tags[i], filter->tag) == 0;
-    if (filter->protocol && *info->protocol) /* a scenario has the protocol of its cluster */
-        matches = matches && strcmp(info->protocol, filter->protocol->name) == 0;
-    else if (filter->protocol)
-        matches = matches && !tc_protocol_lacks(filter->protocol, info);
-    if (!matches)
-        return;
-    print_entry(info->name, info->summary, filter->names_only);
-    filter->shown++;
+        matches = strcmp(info->tags[i], list->tag) == 0;
+    if (list->protocol && *info->protocol) /* a scenario has the protocol of its cluster */
+        matches = matches && strcmp(info->protocol, list->protocol->name) == 0;
+    else if (list->protocol)
+        matches = matches && !tc_protocol_lacks(list->protocol, info);
+    if (matches)
+        add_entry(list, info->name, info->summary);
 }
 
-static bool has_attacks(const struct tc_arguments *a)
+static bool has_attacks(const char *lua_dir)
 {
     char path[TC_PATH_MAX];
-    snprintf(path, sizeof path, "%s/attacks", tc_command_lua_dir(a));
+    snprintf(path, sizeof path, "%s/attacks", lua_dir);
     return access(path, R_OK) == 0;
 }
 
-static int list_scripts(const struct tc_arguments *a, const struct tc_protocol *protocol, const char *kind,
-                        struct tc_error *err)
+static int list_scripts(struct listing *list, const char *kind, struct tc_error *err)
 {
-    struct filter filter = {a->values[TC_OPTION_TAG], protocol, tc_arguments_has(a, TC_OPTION_NAMES), 0};
-    int result = tc_script_each(tc_command_lua_dir(a), kind, print_script, &filter);
-    if (result == TC_EIO && has_attacks(a))
+    int result = tc_script_each(list->lua_dir, kind, add_script, list);
+    if (result == TC_EIO && has_attacks(list->lua_dir))
         result = 0; /* the library of an older version has fewer folders */
     if (result < 0)
         return tc_error_set(err, result == TC_EMEMORY ? result : TC_EUSAGE,
-                            "cannot read %s/%s; --lua-dir must be the directory of the library", tc_command_lua_dir(a),
-                            kind);
-    if (!filter.shown) {
+                            "cannot read %s/%s; --lua-dir must be the directory of the library", list->lua_dir, kind);
+    if (list->count == 0 && list->form != COUNT_ONLY) {
         fflush(stdout); /* so that the message follows its heading if both streams have the same target */
         fprintf(stderr, "no match\n");
     }
     return 0;
 }
 
-static void print_described(void *self, const char *name, const char *summary)
-{
-    print_entry(name, summary, *(const bool *)self);
-}
-
-static void list_protocols(const struct tc_arguments *a, bool names_only)
+static void list_protocols(struct listing *list)
 {
     for (size_t i = 0; tc_protocols[i]; i++)
-        print_entry(tc_protocols[i]->name, tc_protocols[i]->summary, names_only);
-    tc_protocol_each(tc_command_lua_dir(a), "protocols", print_described, &names_only);
+        add_entry(list, tc_protocols[i]->name, tc_protocols[i]->summary);
+    tc_protocol_each(list->lua_dir, "protocols", add_entry, list);
 }
 
-static void list_models(const struct tc_arguments *a, bool names_only)
+static void list_models(struct listing *list)
 {
-    tc_protocol_each(tc_command_lua_dir(a), "models", print_described, &names_only);
+    tc_protocol_each(list->lua_dir, "models", add_entry, list);
 }
 
-static void list_families(const struct tc_arguments *a, bool names_only)
+static void list_families(struct listing *list)
 {
-    tc_protocol_each(tc_command_lua_dir(a), "families", print_described, &names_only);
+    tc_protocol_each(list->lua_dir, "families", add_entry, list);
 }
 
-static void list_oracles(const struct tc_arguments *a, bool names_only)
+static void list_oracles(struct listing *list)
 {
     for (size_t i = 0; tc_oracle_classes[i]; i++)
-        print_entry(tc_oracle_classes[i]->name, tc_oracle_classes[i]->summary, names_only);
+        add_entry(list, tc_oracle_classes[i]->name, tc_oracle_classes[i]->summary);
 }
 
-static void list_bugs(const struct tc_arguments *a, bool names_only)
+static void list_bugs(struct listing *list)
 {
     const struct tc_bug_row *bugs[TC_BUGS_MAX];
     const size_t count = tc_bug_list(bugs);
     for (size_t i = 0; i < count; i++)
-        print_entry(bugs[i]->name, bugs[i]->summary, names_only);
+        add_entry(list, bugs[i]->name, bugs[i]->summary);
 }
 
-static void list_strategies(const struct tc_arguments *a, bool names_only)
+static void list_strategies(struct listing *list)
 {
     for (size_t i = 0; tc_adversaries[i]; i++)
-        print_entry(tc_adversaries[i]->name, tc_adversaries[i]->summary, names_only);
-    print_entry(tc_hunt_swarm.name, tc_hunt_swarm.summary, names_only);
+        add_entry(list, tc_adversaries[i]->name, tc_adversaries[i]->summary);
+    add_entry(list, tc_hunt_swarm.name, tc_hunt_swarm.summary);
 }
 
 /* The kinds of entries, in the order of the list. */
 static const struct {
     const char *name;
-    void (*print)(const struct tc_arguments *a, bool names_only); /* NULL: a folder of scripts in the library */
-} kinds[] = {{"attacks", NULL},
-             {"scenarios", NULL},
-             {"suites", NULL},
-             {"probes", NULL},
-             {"protocols", list_protocols},
-             {"models", list_models},
-             {"families", list_families},
-             {"oracles", list_oracles},
-             {"bugs", list_bugs},
-             {"strategies", list_strategies}};
+    void (*list)(struct listing *list); /* NULL: a folder of scripts in the library */
+    const char *meaning;
+} kinds[] = {
+    {"attacks", NULL, "scripts that inject faults, such as silent-leader"},
+    {"scenarios", NULL, "attacks with a ready-made cluster and an expected outcome"},
+    {"suites", NULL, "lists of scenarios for 'turncoat gate'"},
+    {"probes", NULL, "sets of invalid messages that a replica must refuse"},
+    {"protocols", list_protocols, "protocols whose messages turncoat can already read"},
+    {"models", list_models, "protocols written in Lua, which run in the simulation"},
+    {"families", list_families, "further oracles for one class of protocols, such as dag"},
+    {"oracles", list_oracles, "checkers of one property each, such as agreement"},
+    {"bugs", list_bugs, "bugs that --bug switches on in turncoat's own replicas"},
+    {"strategies", list_strategies, "ways in which a hunt chooses its faults"},
+};
+
+#define KIND_COUNT (sizeof kinds / sizeof *kinds)
+
+static int list_kind(struct listing *list, size_t at, struct tc_error *err)
+{
+    list->count = 0;
+    if (!kinds[at].list)
+        return list_scripts(list, kinds[at].name, err);
+    kinds[at].list(list);
+    return 0;
+}
+
+static int print_overview(const char *lua_dir, struct tc_error *err)
+{
+    struct listing list = {.lua_dir = lua_dir, .form = COUNT_ONLY};
+    size_t counts[KIND_COUNT];
+    /* Backwards, because scenarios load models, whose bugs 'turncoat list bugs' does not show. */
+    for (size_t i = KIND_COUNT; i-- > 0;) {
+        const int result = list_kind(&list, i, err);
+        if (result < 0)
+            return result;
+        counts[i] = list.count;
+    }
+    for (size_t i = 0; i < KIND_COUNT; i++)
+        printf("%5zu %-11s %s\n", counts[i], kinds[i].name, kinds[i].meaning);
+    printf("\nturncoat list attacks                       lists one kind in full\n"
+           "turncoat list attacks --protocol mine.lua   lists the attacks that fit\n"
+           "turncoat help silent-leader                 explains one entry\n");
+    return 0;
+}
 
 int tc_command_list(const struct tc_arguments *a, struct tc_error *err)
 {
-    const bool names_only = tc_arguments_has(a, TC_OPTION_NAMES);
-    const char *kind = a->operand_count ? a->operands[0] : NULL;
-    const struct tc_protocol *protocol = NULL;
+    struct listing list = {.lua_dir = tc_command_lua_dir(a),
+                           .tag = a->values[TC_OPTION_TAG],
+                           .form = tc_arguments_has(a, TC_OPTION_NAMES) ? NAMES_ONLY : FULL};
+    const char *kind = a->operand_count > 0 ? a->operands[0] : NULL;
     bool is_known = !kind;
     int result = 0;
     if (tc_arguments_has(a, TC_OPTION_PROTOCOL))
-        result = tc_protocol_named(tc_command_lua_dir(a), a->values[TC_OPTION_PROTOCOL], &protocol, err);
+        result = tc_protocol_named(list.lua_dir, a->values[TC_OPTION_PROTOCOL], &list.protocol, err);
     if (result < 0)
         return result;
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds && result == 0; i++) {
+    if (!kind && !list.tag && !list.protocol && list.form == FULL)
+        return print_overview(list.lua_dir, err);
+    for (size_t i = 0; i < KIND_COUNT && result == 0; i++) {
         if (kind && strcmp(kind, kinds[i].name) != 0)
             continue;
         is_known = true;
         /* Only attacks have tags; only attacks and scenarios have a protocol. */
-        if (!kind && ((i >= 1 && tc_arguments_has(a, TC_OPTION_TAG)) || (i >= 2 && protocol)))
+        if (!kind && ((i >= 1 && list.tag) || (i >= 2 && list.protocol)))
             continue;
-        if (!kind && !names_only)
-            printf("%s%s\n", i ? "\n" : "", kinds[i].name);
-        if (kinds[i].print)
-            kinds[i].print(a, names_only);
-        else
-            result = list_scripts(a, protocol, kinds[i].name, err);
+        if (!kind && list.form == FULL)
+            printf("%s%s\n", i > 0 ? "\n" : "", kinds[i].name);
+        result = list_kind(&list, i, err);
     }
     if (!is_known)
         return tc_error_set(err, TC_EUSAGE,
