@@ -10,7 +10,7 @@
 
 const char *tc_manual_folder(void)
 {
-    static const char *const places[] = {"../manual", ".."};
+    static const char *const places[] = {"../manual", "../reference/manual"};
     static struct tc_arguments none;
     static char found[PATH_MAX];
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
