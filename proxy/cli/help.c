@@ -8,11 +8,14 @@
 #include "lua/api/probe.h"
 #include "lua/config/protocol_file.h"
 #include "lua/config/scenario.h"
+#include "lua/config/suite.h"
 #include "oracles/facts/oracles.h"
 #include "proxy/base/names.h"
 #include "proxy/hunt/hunt.h"
 #include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
+#include "reports/advice.h"
+#include "reports/buf.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +25,33 @@ struct query {
     const char *name;
     bool found;
 };
+
+static const struct entry {
+    const char *kind, *name, *text, *needs;
+} entries[] = {
+#define TC_ENTRY(kind, name, text, needs) {kind, name, text, needs},
+#include "catalogue.def"
+};
+
+static void print_labelled(const char *label, const char *text)
+{
+    printf("%-10s", label);
+    tc_print_folded(text, 10, 100);
+}
+
+/* Prints what catalogue.def says of the name, with `label` before it. False if it says nothing. */
+static bool print_entry(const char *kind, const char *name, const char *label)
+{
+    for (size_t i = 0; i < sizeof entries / sizeof *entries; i++) {
+        if (strcmp(entries[i].kind, kind) != 0 || strcmp(entries[i].name, name) != 0)
+            continue;
+        print_labelled(label, entries[i].text);
+        if (*entries[i].needs)
+            print_labelled("needs", entries[i].needs);
+        return true;
+    }
+    return false;
+}
 
 static const char *get_expectation(enum tc_expect expect, const char *yes, const char *no)
 {
@@ -43,6 +73,26 @@ static void print_kinds(const struct tc_script_info *info)
     printf("%s\n", info->protocol_count ? "" : ", and others with these messages");
 }
 
+/* What the attack needs besides its kinds of messages, with its default arguments. */
+static void print_needs(const struct tc_script_info *info)
+{
+    for (uint32_t i = 0; i < info->need_count; i++) {
+        struct tc_script_info one = {.need_count = 1};
+        char text[256];
+        memcpy(one.needs[0], info->needs[i], sizeof one.needs[0]);
+        if (tc_script_lacks(NULL, &one, text, sizeof text))
+            print_labelled("needs", text);
+    }
+    if (info->needs_keys)
+        print_labelled("needs", "the traitors' secret keys, if messages are signed");
+    if (info->needs_second)
+        print_labelled("needs", "a way to make a second proposal (`second` in a protocol file)");
+    if (info->processes != 0)
+        print_labelled("needs", "control of the replicas' processes (for example `start` in the cluster file)");
+    if (info->needs_machines)
+        print_labelled("needs", "virtual time (--world virtual)");
+}
+
 /* `run`: the operand with which `turncoat run` finds the attack: its name in the library, or its path. */
 static void print_attack(const struct tc_script_info *info, const char *run)
 {
@@ -54,8 +104,7 @@ static void print_attack(const struct tc_script_info *info, const char *run)
             printf(" %s", info->tags[i]);
         printf("\n");
     }
-    printf("keys      %s\n",
-           info->needs_keys ? "the traitors' secret keys are needed, to sign for them" : "none needed");
+    print_needs(info);
     for (uint32_t i = 0; i < info->arg_count; i++) {
         const struct tc_script_arg *arg = &info->args[i];
         printf("%s --arg %s=%s   %s", i ? "         " : "arguments", arg->name, arg->value, arg->help);
@@ -113,20 +162,26 @@ static void match_scenario(void *self, const struct tc_script_info *info)
     query->found = true;
 }
 
+static void print_suite(const char *name, const char *summary, const char *path, const char *run)
+{
+    printf("suite %s: %s\nfile      %s\nrun       turncoat gate %s\n", name, summary, path, run);
+}
+
 static void match_suite(void *self, const struct tc_script_info *info)
 {
     struct query *query = self;
     if (strcmp(info->name, query->name) != 0)
         return;
-    printf("%ssuite %s: %s\nfile      %s\nrun       turncoat gate %s\n", query->found ? "\n" : "", info->name,
-           info->summary, info->path, info->name);
+    printf("%s", query->found ? "\n" : "");
+    print_suite(info->name, info->summary, info->path, info->name);
     query->found = true;
 }
 
 static void print_probe(const struct tc_script_info *info, const char *run)
 {
-    printf("probe %s: %s\nfile      %s\nquestions turncoat probe %s --list\nrun       turncoat probe %s\n", info->name,
-           info->summary, info->path, run, run);
+    printf("probe %s: %s\n", info->name, info->summary);
+    print_entry("probe", run, "asks");
+    printf("file      %s\nquestions turncoat probe %s --list\nrun       turncoat probe %s\n", info->path, run, run);
 }
 
 static void match_probe(void *self, const struct tc_script_info *info)
@@ -149,7 +204,18 @@ static bool is_probe_file(const char *lua_dir, const char *path)
     return is_probe;
 }
 
-/* Explains an attack, a probe or a scenario that is not in the library, by its path. */
+static bool print_suite_file(const char *lua_dir, const char *path)
+{
+    struct tc_error ignored = {0};
+    struct tc_suite suite;
+    const bool is_suite = tc_suite_load(lua_dir, path, &suite, &ignored) == 0;
+    if (is_suite)
+        print_suite(suite.name, suite.summary, suite.path, path);
+    tc_suite_free(&suite);
+    return is_suite;
+}
+
+/* Explains an attack, a probe, a scenario or a suite that is not in the library, by its path. */
 static int print_file_help(const char *lua_dir, const char *path, struct tc_error *err)
 {
     struct tc_script_info info;
@@ -161,61 +227,66 @@ static int print_file_help(const char *lua_dir, const char *path, struct tc_erro
         print_attack(&info, info.path);
     else if (rc == 0)
         print_scenario(&info, info.path);
+    else if (print_suite_file(lua_dir, path))
+        return 0;
     return rc;
 }
 
-/* Prints the observations that the oracle reads. Without them it is not judged, or judges less. */
-static void print_observations(const struct tc_oracle_class *oracle)
-{
-    static const char *const names[TC_OBS_COUNT] = {
-        [TC_OBS_MESSAGE] = "messages",
-        [TC_OBS_EXECUTED] = "executions",
-        [TC_OBS_VIEW] = "view changes",
-        [TC_OBS_STABLE] = "stable checkpoints",
-        [TC_OBS_REQUESTED] = "clients' requests",
-        [TC_OBS_REPLIED] = "clients' replies",
-        [TC_OBS_COMPLAINT] = "complaints of replicas",
-        [TC_OBS_NODE_EXIT] = "exits of processes",
-        [TC_OBS_ACCUSED] = "evidence in decided blocks",
-        [TC_OBS_CHECK] = "checks of the attack",
-        [TC_OBS_HISTORY] = "clients' histories",
-        [TC_OBS_FACT] = "facts",
-    };
-    int shown = 0;
-    for (int kind = 0; kind < TC_OBS_COUNT; kind++)
-        if (names[kind] && (oracle->observations & TC_OBS_BIT(kind)))
-            printf("%s%s", shown++ ? ", " : "reads     ", names[kind]);
-    printf("%s", shown ? "\n" : "");
-}
-
+/* The seeded bugs that this oracle finds, or whose consequence it finds. */
 static void print_oracle_bugs(const char *oracle)
 {
     const struct tc_bug_row *bugs[TC_BUGS_MAX];
     const size_t count = tc_bug_list(bugs);
-    for (int caught = 0; caught < 2; caught++) {
-        int shown = 0;
-        for (size_t i = 0; i < count; i++)
-            if (strcmp(caught ? bugs[i]->caught_by : bugs[i]->breaks, oracle) == 0)
-                printf("%s %s", shown++ ? "" : caught ? "catches  " : "broken by", bugs[i]->name);
-        printf("%s", shown ? "\n" : "");
+    struct tc_buf names = {0};
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(bugs[i]->caught_by, oracle) == 0 || strcmp(bugs[i]->breaks, oracle) == 0)
+            tc_buf_format(&names, "%s ", bugs[i]->name);
+    if (names.len > 0)
+        print_labelled("try --bug", tc_buf_get(&names));
+    tc_buf_free(&names);
+}
+
+static void print_advice(const struct tc_advice *advice)
+{
+    print_labelled("finding", advice->means);
+    print_labelled("advice", advice->check);
+}
+
+/* The advice for findings with this rule or cause, and for an open claim of this name. */
+static bool print_advice_for(const char *name)
+{
+    const struct tc_advice *advice;
+    const struct tc_claim_advice *open = tc_claim_advice_find(name, NULL);
+    bool found = *open->claim != '\0';
+    if (found)
+        print_labelled("if open", open->cure);
+    for (size_t i = 0; (advice = tc_advice_at(i)); i++) {
+        if (!*advice->keys || tc_advice_find(advice->oracle, name, NULL) != advice)
+            continue;
+        printf("%s (oracle %s): %s\n", name, advice->oracle, advice->headline);
+        print_advice(advice);
+        found = true;
     }
+    return found;
 }
 
 static bool print_oracle(const char *name)
 {
     static const char *const properties[] = {
-        "a safety property of the correct replicas: a breach with at most f traitors is a violation (exit 1)",
-        "a liveness property of the correct replicas: judged after the attack, while at most f replicas are faulty",
-        "a detector: it names traitors, with proof by their signatures; to name a correct replica is a violation",
-        "a measure: it fails only if a threshold of the scenario is missed"};
+        "Safety. A violation with at most f traitors fails the run.",
+        "Liveness. These oracles judge only while at most f replicas are faulty or cut off.",
+        "Detectors. These oracles name traitors. They fail the run only if they name a correct replica.",
+        "Measures. These oracles fail the run only if a threshold is missed."};
     for (size_t i = 0; tc_oracle_classes[i]; i++) {
-        if (strcmp(tc_oracle_classes[i]->name, name) == 0) {
-            printf("oracle %s: %s\ntype      %s\n", name, tc_oracle_classes[i]->summary,
-                   properties[tc_oracle_classes[i]->property]);
-            print_observations(tc_oracle_classes[i]);
-            print_oracle_bugs(name);
-            return true;
-        }
+        if (strcmp(tc_oracle_classes[i]->name, name) != 0)
+            continue;
+        printf("oracle %s\n", name);
+        print_entry("oracle", name, "checks");
+        print_labelled("type", properties[tc_oracle_classes[i]->property]);
+        print_advice(tc_advice_find(name, NULL, NULL));
+        print_oracle_bugs(name);
+        printf("see       %scatalogue/oracles.md\n", tc_manual_folder());
+        return true;
     }
     return false;
 }
@@ -248,8 +319,9 @@ static bool print_strategy(const char *name)
         strcmp(name, tc_hunt_swarm.name) == 0 ? &tc_hunt_swarm : tc_adversary_find(name);
     if (!strategy)
         return false;
-    printf("strategy %s: %s\nsource    %s\nrun       turncoat hunt hunt-pbft --strategy %s\n", name, strategy->summary,
-           strategy->source, name);
+    printf("strategy %s: %s\n", name, strategy->summary);
+    print_entry("strategy", name, "details");
+    printf("source    %s\nrun       turncoat hunt hunt-pbft --strategy %s\n", strategy->source, name);
     return true;
 }
 
@@ -282,7 +354,6 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     }
     if (!a->operand_count) {
         tc_help_overview();
-        printf("\nmanual: %sREADME.md\n", tc_manual_folder());
         return 0;
     }
     struct query query = {a->operands[0], false};
@@ -293,21 +364,29 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
         }
     }
     const bool is_word = explain_words(a);
-    tc_script_each(tc_command_lua_dir(a), "attacks", match_attack, &query);
-    if (!tc_script_is_path(query.name)) /* they load models, whose names a protocol file may have too */
+    if (!tc_script_is_path(query.name)) { /* scenarios load models, whose names a protocol file may have too */
+        tc_script_each(tc_command_lua_dir(a), "attacks", match_attack, &query);
         tc_script_each(tc_command_lua_dir(a), "scenarios", match_scenario, &query);
-    tc_script_each(tc_command_lua_dir(a), "suites", match_suite, &query);
-    tc_script_each(tc_command_lua_dir(a), "probes", match_probe, &query);
+        tc_script_each(tc_command_lua_dir(a), "suites", match_suite, &query);
+        tc_script_each(tc_command_lua_dir(a), "probes", match_probe, &query);
+    }
     /* A name can have several meanings, such as 'scenario', 'replace' or 'pbft'. All are printed. */
     query.found |= print_oracle(query.name);
+    query.found |= print_advice_for(query.name);
     query.found |= print_bug(query.name);
     query.found |= print_strategy(query.name);
+    query.found |= print_entry("fault", query.name, "schedules");
     query.found |= print_family(tc_command_lua_dir(a), query.name);
     struct tc_error mistake = {0};
     query.found |= tc_help_protocol(tc_command_lua_dir(a), query.name, &mistake) == 0;
     query.found |= tc_help_api(query.name);
     query.found |= tc_help_metrics(query.name);
     query.found |= is_word;
+    char path[TC_PATH_MAX];
+    /* A protocol of the library whose schema is not in this directory. */
+    if (!query.found && !tc_script_is_path(query.name) &&
+        tc_script_find(tc_command_lua_dir(a), "protocols", query.name, path, NULL) == 0)
+        return tc_error_set(err, mistake.code, "%s", mistake.text);
     /* A protocol file with a mistake; a file of another kind is TC_EUNSUPPORTED. */
     if (!query.found && tc_script_is_path(query.name) && mistake.code != TC_ENOT_FOUND &&
         mistake.code != TC_EUNSUPPORTED)

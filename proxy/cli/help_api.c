@@ -8,7 +8,8 @@
 
 static void print_api_row(const struct tc_api_row *row)
 {
-    printf("  %s%s%s\n      %s\n", row->signature, row->gives[0] ? "  → " : "", row->gives, row->text);
+    printf("  %s%s%s\n      ", row->signature, row->gives[0] ? "  → " : "", row->gives);
+    tc_print_folded(row->text, 6, 104);
 }
 
 static void print_api(void)
@@ -115,5 +116,3 @@ bool tc_help_api(const char *name)
     }
     return print_scopes_of(name) || found;
 }
-
-/* ---- protocols ---- */

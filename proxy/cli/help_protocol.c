@@ -109,7 +109,7 @@ static void print_gaps(const struct tc_protocol *protocol)
         const json_t *gap = json_array_get(gaps, i);
         struct tc_buf text = {0};
         tc_untested_add_sentence(gap, &text);
-        printf("%s%s: not tested: %s\n", i > 0 ? "          " : "\nmissing   ", tc_json_string(gap, "name"),
+        printf("%s%s\n            Not tested: %s\n", i > 0 ? "          " : "\nmissing   ", tc_json_string(gap, "name"),
                tc_buf_get(&text));
         tc_buf_free(&text);
     }

@@ -1,4 +1,4 @@
-/* turncoat help inconclusive: the words of verdicts and reports, from word.def. */
+/* turncoat help inconclusive: the words of verdicts and reports, from word.def and rule.def. */
 #define _GNU_SOURCE
 #include "command.h"
 #include "manual.h"
@@ -11,6 +11,9 @@ static const struct {
     const char *names, *text, *see;
 } words[] = {
 #define TC_WORD(names, text, see) {names, text, see},
+#define TC_RULE(protocol, names, text, source)                                                                         \
+    TC_WORD(names, "A rule of " protocol ". " text " (" source ")", "catalogue/rules.md")
+#include "rule.def"
 #include "word.def"
 };
 
@@ -41,6 +44,8 @@ bool tc_help_word(const char *name)
         char text[1024];
         snprintf(text, sizeof text, "%.*s: %s", (int)strcspn(words[i].names, "|"), words[i].names, words[i].text);
         tc_print_folded(text, 0, 90);
+        if (is_named(words[i].names, "exit"))
+            tc_help_exit_codes();
         for (const char *at = words[i].see; *at; at += strcspn(at, "|"), at += *at == '|')
             print_reference(at == words[i].see ? "see" : "", at, (int)strcspn(at, "|"));
         return true;

@@ -87,10 +87,11 @@ static inline bool tc_arguments_has(const struct tc_arguments *a, enum tc_option
     return a->values[option] != NULL;
 }
 
-/* Print help to standard output: the list of commands; one command; the man page. */
+/* Print help to standard output: the list of commands; one command; the man page; the exit codes. */
 void tc_help_overview(void);
 void tc_help_command(enum tc_command_id command);
 void tc_help_man(void);
+void tc_help_exit_codes(void);
 
 /* Prints text in lines of at most `width` columns. Lines after the first are indented. */
 void tc_print_folded(const char *text, int indent, int width);

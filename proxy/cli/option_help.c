@@ -1,4 +1,5 @@
 /* Generates help and man page from option.def. */
+#include "manual.h"
 #include "option.h"
 
 #include <ctype.h>
@@ -13,28 +14,69 @@ static const struct {
     int code;
     const char *meaning;
 } exits[] = {
-    {0, "the outcome is the expected one"},
-    {1, "a property is violated"},
-    {2, "a threshold was missed"},
-    {3, "inconclusive: no fault took effect, too few samples, or an expected breach did not occur"},
-    {64, "usage or configuration error"},
+    {0, "passed, or the violation that the scenario expects occurred"},
+    {1, "failed: a property was violated"},
+    {2, "failed: a measured value missed its threshold"},
+    {3, "inconclusive: a claim is open, or an expected violation did not occur"},
+    {64, "the command line or one of your files has a mistake"},
     {69, "the cluster is unreachable, or a port is in use"},
-    {70, "internal or script error"},
-    {77, "skipped: a key or a right is missing"},
-    {130, "interrupted; the report is still written"},
+    {70, "turncoat or a script had an error"},
+    {77, "not tested: a secret key or a permission is missing"},
+    {130, "interrupted (the report is still written)"},
 };
+
+/* The commands in the order in which a user needs them. */
+static const struct {
+    enum tc_command_id command;
+    const char *page;    /* of the manual */
+    const char *heading; /* of the group that begins here; NULL within a group */
+} guide[] = {
+    {TC_COMMAND_INIT, "init.md", "Test your cluster"},
+    {TC_COMMAND_GATE, "gate.md", NULL},
+    {TC_COMMAND_RUN, "attacks.md", NULL},
+    {TC_COMMAND_PROBE, "probes.md", NULL},
+    {TC_COMMAND_HUNT, "hunt.md", NULL},
+    {TC_COMMAND_REPLAY, "replay.md", "Study a result"},
+    {TC_COMMAND_SHRINK, "replay.md", NULL},
+    {TC_COMMAND_REPORT, "files.md", NULL},
+    {TC_COMMAND_DISCOVER, "running.md", "Work with a cluster that is already running"},
+    {TC_COMMAND_PROXY, "running.md", NULL},
+    {TC_COMMAND_WATCH, "watch.md", NULL},
+    {TC_COMMAND_CHECK, "captures.md", NULL},
+    {TC_COMMAND_NEW, "attacks.md", "Write your own files"},
+    {TC_COMMAND_PROTOCOL, "protocol.md", NULL},
+    {TC_COMMAND_TEST, "attacks.md", NULL},
+    {TC_COMMAND_COMPARE, "compare.md", "Measure"},
+    {TC_COMMAND_SWEEP, "sweep.md", NULL},
+    {TC_COMMAND_SCORE, "suspects.md", NULL},
+    {TC_COMMAND_DEMO, "install.md", "Try turncoat's own replicas"},
+    {TC_COMMAND_REPLICA, "keys/commands.md", NULL},
+    {TC_COMMAND_CLIENT, "keys/commands.md", NULL},
+    {TC_COMMAND_LIST, "catalogue/attacks.md", "Look something up"},
+    {TC_COMMAND_HELP, "README.md", NULL},
+};
+_Static_assert(sizeof guide / sizeof *guide == TC_COMMAND_COUNT, "each command has a row in the guide");
+
+void tc_help_exit_codes(void)
+{
+    for (size_t i = 0; i < sizeof exits / sizeof *exits; i++)
+        printf("  %3d  %s\n", exits[i].code, exits[i].meaning);
+}
 
 void tc_help_overview(void)
 {
     printf("turncoat %s: tests how a BFT cluster behaves when some of its replicas are Byzantine\n\n", TC_VERSION);
-    printf("usage: turncoat COMMAND [OPTIONS]\n       turncoat --%s | --%s\n\n", tc_options[TC_OPTION_HELP].name,
+    printf("usage: turncoat COMMAND [OPTIONS]\n       turncoat --%s | --%s\n", tc_options[TC_OPTION_HELP].name,
            tc_options[TC_OPTION_VERSION].name);
-    for (size_t i = 0; i < TC_COMMAND_COUNT; i++)
-        printf("  %-9s %s\n", tc_commands[i].name, tc_commands[i].summary);
-    printf("\n'turncoat help COMMAND' explains a command, 'turncoat help NAME' an attack, a scenario, an oracle or a "
-           "bug.\nStart with 'turncoat demo', then 'turncoat list'.\n\nexit codes:\n");
-    for (size_t i = 0; i < sizeof exits / sizeof *exits; i++)
-        printf("  %3d  %s\n", exits[i].code, exits[i].meaning);
+    for (size_t i = 0; i < TC_COMMAND_COUNT; i++) {
+        if (guide[i].heading)
+            printf("\n%s\n", guide[i].heading);
+        printf("  %-9s %s\n", tc_commands[guide[i].command].name, tc_commands[guide[i].command].summary);
+    }
+    printf("\nTo begin, run 'turncoat init' beside your Compose file, then 'turncoat gate turncoat/suite.lua'.\n"
+           "'turncoat help COMMAND' lists a command's options, and 'turncoat help exit' the exit codes.\n"
+           "\nmanual: %sREADME.md\n",
+           tc_manual_folder());
 }
 
 void tc_print_folded(const char *text, int indent, int width)
@@ -73,6 +115,9 @@ void tc_help_command(enum tc_command_id command)
             printf("\n%24s", "");
         tc_print_folded(option->help, 24, 66);
     }
+    for (size_t i = 0; i < TC_COMMAND_COUNT; i++)
+        if (guide[i].command == command)
+            printf("\nmanual: %s%s\n", tc_manual_folder(), guide[i].page);
 }
 
 /* Prints text escaped for roff. Hyphens are escaped because options contain them, and a leading dot or quote because it
@@ -127,7 +172,7 @@ void tc_help_man(void)
            ".B turncoat \\-\\-%s\n|\n.B \\-\\-%s\n.SH COMMANDS\n",
            TC_VERSION, tc_options[TC_OPTION_HELP].name, tc_options[TC_OPTION_VERSION].name);
     for (size_t i = 0; i < TC_COMMAND_COUNT; i++)
-        print_man_command(i);
+        print_man_command(guide[i].command);
     printf(".SH EXIT STATUS\n");
     for (size_t i = 0; i < sizeof exits / sizeof *exits; i++) {
         printf(".TP\n.B %d\n", exits[i].code);
@@ -136,5 +181,5 @@ void tc_help_man(void)
     }
     printf(".SH FILES\n.TP\n.I out/NAME/TIME\\-SEED/\nOne run: result.json, junit.xml, report.html, decisions.jsonl, "
            "observations.jsonl, trace.pcap, metrics.tsv, plots, evidence and logs.\n.TP\n.I out/NAME/latest\nA "
-           "link to the newest run.\n");
+           "link to the newest run.\n.SH SEE ALSO\nThe last line of\n.B turncoat help\nsays where the manual is.\n");
 }

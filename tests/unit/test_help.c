@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static char text[1 << 17];
+static char text[1 << 19];
 
 /* Standard output of the function, as a string. */
 static const char *read_output(void (*print)(void))

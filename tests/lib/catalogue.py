@@ -1,0 +1,270 @@
+#!/usr/bin/env python3
+"""catalogue.py TURNCOAT [TARGETS]: checks that the generated pages of the manual are up to date. TC_GOLDEN_UPDATE=1 rewrites them.
+
+The introduction of each page, above MARK, is written by hand. The rest comes from the .def tables and from what TURNCOAT prints.
+Some protocols load only beside the schemas of their programs, in TARGETS/NAME. Without TARGETS, the page keeps what it says of them.
+"""
+import ast
+import difflib
+import functools
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import textwrap
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+MANUAL = Path("reference/manual")
+MARK = "<!-- The rest is generated. To rewrite it: TC_GOLDEN_UPDATE=1 tests/run docs -->"
+NEED_SCHEMAS = ("smartbft", "relab-hotstuff")
+PROBED = ("pbft", "hotstuff", "chained-hotstuff", "tendermint", "aleph")
+STRING = r'"(?:[^"\\]|\\.)*"'
+# The pages of keys, each with its scopes of lua/api/api.h and their headings.
+KEYS = {
+    "attack": {"ATTACK": "The attack file", "HANDLER": "Handlers", "VERDICT": "Actions", "CONTEXT": "The context `c`",
+               "MESSAGE": "A message `m`", "EVENT": "An event `e`", "GLOBAL": "Other globals"},
+    "scenario": {"SCENARIO": "The scenario file", "LOAD": "Keys of `load`", "NETWORK": "Keys of `network`", "DISK": "Keys of `disk`",
+                 "CLOCK": "An entry of `clocks`", "SIGNATURES": "Keys of `signatures`", "SWEEP": "Keys of `sweep`"},
+    "cluster": {"CLUSTER": "The cluster file", "REPLICA": "An entry of `replicas`", "TLS": "Keys of `tls`", "LINKS": "Keys of `links`",
+                "REGIONS": "Keys of `regions`"},
+    "protocol": {"PROTOCOL": "The protocol file", "SAYING": "An entry of `says`", "SIGN": "Keys of `sign`", "FRAME": "Keys of `frame`",
+                 "COMPUTE": "What your functions can use"},
+    "rules": {"RULES": "Keys of `rules`", "PREMISE": "Preconditions"},
+    "model": {"MODEL": "The model file", "NODE": "A replica or client `r`"},
+    "probe": {"PROBE": "The probe file", "QUESTION": "A question"},
+    "suite": {"SUITE": "The suite file", "ENTRY": "An entry of `scenarios`", "QUARANTINE": "An entry of a quarantine file"},
+}
+Blocks = Iterator[str]
+
+
+# ---- sources ----
+
+@functools.cache
+def ask(*words: str, cwd: str = ".") -> str:
+    return subprocess.run([os.path.abspath(sys.argv[1]), *words], cwd=cwd, check=True, stdout=subprocess.PIPE, encoding="utf-8").stdout
+
+
+@functools.cache
+def explain(name: str) -> str:
+    """'turncoat help NAME', with a library that lacks the folders which take longest to search."""
+    with tempfile.TemporaryDirectory() as folder:
+        for path in Path("lua").iterdir():
+            if path.name not in ("attacks", "scenarios", "suites", "probes"):
+                Path(folder, path.name).symlink_to(path.resolve())
+        return ask("help", name, "--lua-dir", folder)
+
+
+def list_kind(kind: str) -> dict[str, str]:
+    return dict(re.findall(r"^  (\S+) +(.*)", ask("list", kind), re.M))
+
+
+def read_labelled(text: str, label: str) -> list[str]:
+    """What follows each such label in a help text, with its continuation lines."""
+    return re.findall(rf"^{label} +(.*(?:\n {{10}}.*)*)", text, re.M)
+
+
+@functools.cache
+def read_table(path: str, macro: str) -> list[list[str]]:
+    """The arguments of each use of the macro. Adjacent strings are joined, and other arguments stay as they are written."""
+    rows = re.findall(rf'^{macro}\(((?:{STRING}|[^"()])*)\)', Path(path).read_text(), re.M)
+    cells = [re.findall(rf'(?:{STRING}|[^",])+', row) for row in rows]
+    return [[ast.literal_eval(f"({cell})") if '"' in cell else cell.strip() for cell in row] for row in cells]
+
+
+def read_entries(kind: str, names: Iterable[str]) -> dict[str, str]:
+    """The explanations in catalogue.def, which must have exactly these names."""
+    found = {name: prose(text) + ("\n\n" + prose(needs, "**Needs:** ") if needs else "")
+             for of, name, text, needs in read_table("proxy/cli/catalogue.def", "TC_ENTRY") if of == kind}
+    if differing := set(found) ^ set(names):
+        sys.exit(f"proxy/cli/catalogue.def and the program differ in the {kind} {', '.join(sorted(differing))}")
+    return found
+
+
+# ---- Markdown ----
+
+def prose(text: str, lead: str = "") -> str:
+    """A paragraph of plain text after `lead`, which is Markdown. It is an item of a list if `lead` begins with a dash."""
+    parts = re.sub(r"'(turncoat [^'`]*)'", r"`\1`", " ".join(text.split())).split("`")
+    parts[::2] = [re.sub(r"([\\*<]|(?<=\])\()", r"\\\1", part) for part in parts[::2]]
+    parts[1::2] = [part.replace(" ", "\0") for part in parts[1::2]]
+    whole = re.sub(r" (?=([-+>#=]|\d+[.)]) )", "\0", "`".join(parts))  # these would begin a new block at the start of a line
+    indent = "  " if lead.startswith("-") else ""
+    return textwrap.fill(lead + whole, 120, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False).replace("\0", " ")
+
+
+def sentence(text: str) -> str:
+    return text[0].upper() + text[1:] + ("" if text[-1] in ".?" else ".")
+
+
+def definitions(pairs: Iterable[tuple[str, str]]) -> str:
+    return "\n".join(prose(text, f"- `{name}`: ") for name, text in pairs)
+
+
+def facts(pairs: dict[str, str]) -> str:
+    return "\n".join(prose(text, f"- **{label}:** ") for label, text in pairs.items() if text)
+
+
+# ---- the pages ----
+
+def list_fitting(protocol: str) -> list[str]:
+    if protocol in NEED_SCHEMAS and len(sys.argv) < 3:
+        page = (MANUAL / "catalogue/attacks.md").read_text()
+        old = re.findall(r"^## (\S+)$.*?\*\*Fits:\*\* (.*?)\.$", page, re.M | re.S)
+        return [name for name, fits in old if (protocol in re.split(r"[\s,]+", fits)) != fits.startswith("all")]
+    folder = f"{sys.argv[2]}/{protocol}" if protocol in NEED_SCHEMAS else "."
+    return ask("list", "attacks", "--names", "--protocol", protocol, cwd=folder).split()
+
+
+def attacks() -> Blocks:
+    fitting = {protocol: list_fitting(protocol) for protocol in list_kind("protocols") | list_kind("models")}
+    for name, summary in list_kind("attacks").items():
+        said = functools.partial(read_labelled, ask("help", f"lua/attacks/{name}.lua"))
+        fits = [protocol for protocol in fitting if name in fitting[protocol]]
+        others = [protocol for protocol in fitting if protocol not in fits]
+        most = "all protocols and models" + (" except " + ", ".join(others) if others else "")
+        yield f"## {name}"
+        yield prose(summary) + f"\n([script](../../../lua/attacks/{name}.lua))"
+        yield facts({"Needs": " ".join(map(sentence, said("needs"))),
+                     "Reads messages": ", ".join(re.findall(r"all kinds|\w+", "".join(said("messages")))),
+                     "Expects": " ".join(sentence(part) for part in "".join(said("asserts")).split("; ") if part),
+                     "Fits": (most if len(others) < len(fits) else ", ".join(fits)) + ".",
+                     "Tags": ", ".join("".join(said("tags")).split()), "Source": "".join(said("source"))})
+        if arguments := re.findall(r"--arg (.*?)   (.*)", "".join(said("arguments"))):
+            yield "Arguments:"
+            yield definitions(arguments)
+
+
+def probes() -> Blocks:
+    summaries = list_kind("probes")
+    for name, entry in read_entries("probe", summaries).items():
+        yield from (f"## {name}", prose(summaries[name]), entry)
+        known: set[str] = set()
+        for protocol in PROBED:
+            listed = "".join(re.findall(rf"^{name}\n((?:  .*\n)*)", ask("probe", "--protocol", protocol, "--list"), re.M))
+            # A question is shown once, and not again for each step of each protocol.
+            questions = []
+            for question, text in re.findall(r"^  (\S+) +(.*)", listed, re.M):
+                stem = re.sub(r"^(certify-)?(prepare|precommit|commit|decide)-", "", question)
+                if stem not in known:
+                    known.add(stem)
+                    questions.append((question, text))
+            if questions:
+                yield f"{'Further questions' if len(known) > len(questions) else 'Questions'}, as they are named for {protocol}:"
+                yield definitions(questions)
+
+
+def advise(oracle: str, level: str) -> Blocks:
+    for of, keys, headline, means, check in read_table("reports/advice.def", "TC_ADVICE"):
+        if of == oracle and bool(keys) == bool(level):
+            if keys:
+                yield f"{level} {sentence(headline)[:-1]}"
+                yield prose(", ".join(f"`{key}`" for key in keys.split()) + ".", "**Reported as:** ")
+            yield prose(means, "**What a finding means:** ")
+            yield prose(check, "**What to check:** ")
+
+
+def oracles() -> Blocks:
+    groups: dict[str, list[str]] = {}
+    for name, entry in read_entries("oracle", list_kind("oracles")).items():
+        special = advise(name, "####") if name != "justification" else ["[The catalogue of rules](rules.md) has advice for each rule."]
+        groups.setdefault(read_labelled(explain(name), "type")[0], []).extend([f"### {name}", entry, *advise(name, ""), *special])
+    for title, blocks in groups.items():
+        heading, meaning = title.split(". ", 1)
+        yield from (f"## {heading}", prose(meaning), *blocks)
+
+
+def rules() -> Blocks:
+    yield "## What to check"
+    yield from advise("justification", "###")
+    table = read_table("proxy/cli/rule.def", "TC_RULE")
+    for protocol in dict.fromkeys(row[0] for row in table):
+        yield f"## The rules of {protocol}"
+        for _, names, text, source in (row for row in table if row[0] == protocol):
+            yield from ("### " + names.replace("|", ", "), prose(f"{text} ({source})"))
+
+
+def excuses() -> Blocks:
+    duties = {"DECIDE": "decide", "VOTE": "vote", "REMEMBER": "remember its votes", "RUN": "keep running"}
+    for _, name, oracle, duty, reason, end, cure in read_table("oracles/facts/excuses.def", "TC_EXCUSE"):
+        spared = " or ".join(duties[word] for word in re.findall(r"TC_DUTY_(\w+)", duty))
+        outcome = ("The run can pass while this excuse lasts." if cure == "NULL" else
+                   f"If the run ends first, the claim stays open. In that case, {cure}.")
+        yield f"## {name}"
+        yield prose(f"The replica {reason}. The oracle `{oracle}` does not require it to {spared} until {end}. {outcome}")
+
+
+def strategies() -> Blocks:
+    code = "".join(path.read_text() for path in Path("lua/hunt").glob("*.lua"))
+    kinds = re.findall(r"^(?:faults\.|lies\.|fields\.|local lies = \{ )(\w+) =", code, re.M)
+    for heading, entries in (("Strategies", read_entries("strategy", list_kind("strategies"))),
+                             ("Kinds of faults", read_entries("fault", kinds))):
+        yield f"## {heading}"
+        yield from (f"### {name}\n\n{entry}" for name, entry in entries.items())
+
+
+def metrics() -> Blocks:
+    for _, name, unit, *_, text in read_table("oracles/metrics/metrics.def", "TC_METRIC"):
+        said = read_labelled(explain("metrics"), name)[0]
+        statistics, _, tags = "".join(re.findall(r"thresholds: (.*)", said)).partition("; tags: ")
+        yield from (f"## {name}", prose(text))
+        yield facts({"Unit": "time" if unit == "ns" else unit, "Statistics": statistics, "Tags": tags,
+                     "Prometheus": "".join(f"`{series}`" for series in re.findall(r"--metrics: +(.*)", said))})
+
+
+def library() -> Blocks:
+    for kind in ("protocols", "models", "suites", "bugs"):
+        yield from (f"## {kind.title()}", definitions(list_kind(kind).items()))
+
+
+def families() -> Blocks:
+    titles = {"words": "Settings", "oracles": "Oracles", "measures": "Metrics", "not": "Built-in oracles that it switches off"}
+    for name, summary in list_kind("families").items():
+        said = explain(name).split(f"family {name}: ")[1].split("\nprotocol ")[0]
+        yield from (f"## {name}", prose(summary))
+        for title, rows in re.findall(rf"^({'|'.join(titles)})\b.*\n((?:  .*\n)+)", said, re.M):
+            yield from (titles[title] + ":", definitions(re.findall(r"  (\S+) +(.*)", rows)))
+        yield from (prose(names + ".", "Facts that it reads: ") for names in read_labelled(said, "facts:"))
+
+
+def commands() -> Blocks:
+    for name in re.findall(r"^  ([a-z]+)  ", ask("help"), re.M):
+        usage, text, options, page = ask("help", name).split("\n\n")
+        page = re.findall(r"(?:keys/|catalogue/)?[\w-]+\.md$", page)[0]
+        yield from (f"## {name}", f"```text\n{usage.removeprefix('usage: ')}\n```", prose(text))
+        if page != "keys/commands.md":
+            yield f"See [{page}](../{page})."
+        yield definitions(row for row in re.findall(r"^  (--\S+(?: \S+)?)\s+(.*(?:\n {24}.*)*)", options, re.M) if row[0] != "--help")
+
+
+def keys(scopes: dict[str, str]) -> Blocks:
+    table = [row for path in sorted(Path("lua/api").glob("*.def")) for row in read_table(str(path), "TC_API")]
+    if homeless := {row[0] for row in table}.difference(*KEYS.values()):
+        sys.exit(f"{sys.argv[0]}: KEYS has no page for {', '.join(homeless)}")
+    for scope, heading in scopes.items():
+        yield f"## {heading}"
+        for _, name, signature, gives, text in (row for row in table if row[0] == scope):
+            yield from (f"### {name}", f"`{signature}`" + (prose(gives, " → ") if gives else ""), prose(text))
+
+
+def main() -> int:
+    pages = {f"catalogue/{make.__name__}": make() for make in (attacks, probes, oracles, rules, excuses, strategies, metrics, library,
+                                                               families)}
+    pages |= {"keys/commands": commands()} | {f"keys/{name}": keys(scopes) for name, scopes in KEYS.items()}
+    code = 0
+    for name, blocks in pages.items():
+        path = MANUAL / f"{name}.md"
+        old = path.read_text()
+        new = "\n\n".join([old.split(MARK)[0].rstrip(), MARK, *filter(None, blocks)]) + "\n"
+        if os.environ.get("TC_GOLDEN_UPDATE"):
+            path.write_text(new)
+        elif new != old:
+            changes = list(difflib.unified_diff(old.splitlines(), new.splitlines(), n=0, lineterm=""))
+            print(f"{path} is out of date; TC_GOLDEN_UPDATE=1 rewrites it", *changes[2:12], sep="\n  ")
+            code = 1
+    return code
+
+
+if __name__ == "__main__":
+    sys.exit(main())
