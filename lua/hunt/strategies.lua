@@ -1,4 +1,6 @@
 -- The strategies of a hunt on processes: each draws the faults of one run.
+-- A strategy uses only the kinds of fault that the protocol and the cluster allow, and the hunt reports a strategy that can do
+-- nothing. A new strategy must have the name of a strategy of the simulation.
 
 local new_random, Draft, sweep = schedule.use "random", schedule.use "draft", schedule.use "sweep"
 

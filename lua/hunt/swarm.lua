@@ -1,4 +1,5 @@
 -- The strategy swarm. Each run has one of a few forms, and its own subset of the kinds of fault.
+-- With --corpus DIR, half of the drawn runs vary a schedule of the corpus.
 
 local Draft, sweep = schedule.use "draft", schedule.use "sweep"
 

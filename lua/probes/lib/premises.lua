@@ -1,4 +1,7 @@
 -- Reads c.rules: which step needs what.
+--
+-- Probes suggest other rules (a variant) for `proposal_votes`, `rounds`, a shorter `chain`, and backups that `enter` a view
+-- merely because the leader says so.
 local premises = {}
 
 ---The place of a phase in the order of voting; the decision comes last.
