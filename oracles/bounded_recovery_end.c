@@ -121,7 +121,7 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
     } else if (o->cut_short) {
         tc_text_add(t, "the run ended in the middle of a long wait, ");
         tc_text_duration(t, tc_since_ns(get_limit_ns(o), o->end_ns - o->clock_ns));
-        tc_text_add(t, " before its bound%s", o->env->wait_advice);
+        tc_text_add(t, " before it would count as a halt%s", o->env->wait_advice);
     } else {
         return false;
     }
@@ -138,8 +138,10 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
         tc_text_duration(t, o->stall_ns);
         tc_text_add(t, " of the attack, with ");
         tc_text_whos(t, &o->stalled_by);
-        tc_text_add(t, " faulty, and it ended before the bound of ");
+        const bool is_over = o->stall_ns >= o->stall_bound_ns;
+        tc_text_add(t, " faulty, %s the bound of ", is_over ? "which exceeds" : "and it ended before");
         tc_text_duration(t, o->stall_bound_ns);
+        tc_text_add(t, "%s", is_over ? ", but not clearly enough to count as a halt" : "");
         tc_text_add(t, ": give the attack no length, or a longer one (--during, --max-wait)");
     } else if (o->decisions == 0) {
         tc_text_add(t, "nothing was decided");

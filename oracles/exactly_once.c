@@ -137,6 +137,10 @@ static void exactly_once_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
         tc_oracle_not_judged(result, "no replica prints what it executes");
         return;
     }
+    if (o->operations == 0) {
+        tc_oracle_not_judged(result, "no replica reported which requests its decisions contain");
+        return;
+    }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     tc_text_number(&t, o->operations);
     tc_text_add(&t, " requests");

@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 struct tc_advice {
-    const char *oracle; /* or "thresholds"; "": any oracle without an entry, such as a user's own */
+    const char *oracle; /* or "threshold"; "": any oracle without an entry, such as a user's own */
     /* The rules or causes that the entry is about, with spaces between them; "": all other findings of the oracle. */
     const char *keys;
     /* A clause without a capital or a full stop. Where it begins with "a replica", a report names the replica. */

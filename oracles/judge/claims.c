@@ -323,6 +323,14 @@ static const struct subscriber *find_substitute(const struct tc_judge *judge, co
     return NULL;
 }
 
+/* Tells reports what limits the claim of safety. The first cause counts. `cause` is static. */
+static void set_safety_cause(struct tc_judge *judge, const char *cause)
+{
+    struct tc_claim *claim = find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, "safety");
+    if (claim && !claim->cause)
+        claim->cause = cause;
+}
+
 /* Safety needs agreement or justification, or what replaces them, unless neither is enabled. */
 static void add_safety(struct tc_judge *judge)
 {
@@ -344,8 +352,10 @@ static void add_safety(struct tc_judge *judge)
         else
             unjudged_core = unjudged_core ? unjudged_core : subscriber;
     }
-    if (judge->unread[0])
+    if (judge->unread[0]) {
         add_text(judge, "safety", TC_OPEN, judge->unread);
+        set_safety_cause(judge, "unread");
+    }
     struct tc_text t =
         add_outcome(judge, "safety", (!core && unjudged_core) || holding == 0 ? TC_OPEN : TC_SHOWN, NULL);
     if (!core && unjudged_core) {
@@ -363,8 +373,10 @@ static void add_safety(struct tc_judge *judge)
         tc_text_number(&t, core->judgement.result.compared);
         tc_text_add(&t, " ");
         tc_text_words(&t, judge->config.protocol, core->judgement.result.unit);
-        if (tc_derived_count(judge->env.derived) > 0)
+        if (tc_derived_count(judge->env.derived) > 0) {
             tc_text_add(&t, ", with values derived from messages");
+            set_safety_cause(judge, "derived");
+        }
     }
 }
 

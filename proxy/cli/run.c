@@ -474,16 +474,19 @@ static int run_demo_part(const struct tc_arguments *a, const char *scenario_name
 int tc_command_demo(const struct tc_arguments *a, struct tc_error *err)
 {
     static char holds[600], breaks[600];
-    printf("1. A correct PBFT cluster, whose primary sends half of the backups another proposal.\n\n");
+    printf("1. turncoat attacks a correct PBFT cluster. It makes the leader send conflicting proposals. This run "
+           "should pass.\n\n");
     int result = run_demo_part(a, "equivocate-half", 0, holds, err);
     if (result < 0)
         return result;
-    printf("\n2. The same attack, on replicas with a seeded bug: they count votes without checking which proposal "
-           "they are for.\n\n");
+    printf(
+        "\n2. turncoat repeats the attack on replicas with a deliberate bug. They count votes without checking which\n"
+        "   proposal the votes are for. This run should fail.\n\n");
     result = run_demo_part(a, "bug-prepare-digest-ignored", 1, breaks, err);
     if (result < 0)
         return result;
-    printf("\nThe first cluster held, the second was violated. The reports:\n  %s\n  %s\nAll runs:\n  %s/index.html\n",
+    printf("\nThe correct cluster passed, and turncoat found the bug in the second cluster. Open the reports in a "
+           "browser:\n  %s\n  %s\nAll runs:\n  %s/index.html\n",
            holds, breaks, tc_arguments_text(a, TC_OPTION_OUT, "out"));
     return 0;
 }

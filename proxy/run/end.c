@@ -216,6 +216,8 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
             tc_measures_report(run->session.metrics, &run->scenario->sweep, run->dir, run->request->silent, &writing);
     input.recorder = run->recorder;
     snprintf(report_path, sizeof report_path, "%s/report.html", run->dir);
+    if (!tc_run_is_quiet(run) && !run->request->verbose)
+        printf("\n");
     if (!run->request->silent)
         print_text(tc_report_terminal(&input, report_path, run->request->color, run->request->verbose));
     if (wrote < 0)

@@ -6,10 +6,12 @@
 #include "proxy/attach/keys.h"
 #include "proxy/attach/settings.h"
 #include "proxy/attach/tls.h"
+#include "proxy/cluster/names.h"
 #include "proxy/diagnose/follow.h"
 #include "proxy/diagnose/links.h"
 #include "proxy/monitor/monitor.h"
 #include "reports/failure.h"
+#include "reports/replica_names.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -270,7 +272,10 @@ int tc_run(const struct tc_run_request *request, struct tc_run_result *result, s
         return status;
     if (tc_monitor_url(monitored.monitor) && !request->quiet)
         printf("metrics   %s\n", tc_monitor_url(monitored.monitor));
+    tc_names_set_current(tc_cluster_names(&request->scenario->cluster));
     status = world->contain ? world->contain(&monitored, result, err) : tc_run_here(&monitored, world, result, err);
+    if (status == 0) /* an error is printed later, and needs the names */
+        tc_names_set_current(NULL);
     tc_monitor_close(monitored.monitor);
     if (status == 0 && request->judge && !request->dir && !request->is_lean)
         tc_run_index(request->out_dir);

@@ -9,6 +9,7 @@
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "reports/replica_names.h"
 #include "reports/screen.h"
 
 #include <inttypes.h>
@@ -56,11 +57,21 @@ static void show_logs(const struct tc_run *run)
     for (uint32_t i = 0; i < run->session.cluster.n && !tc_run_has_commands(&run->nodes); i++) {
         const char *log = run->nodes.logs[i];
         if (log[0] && !tc_is_pattern(log) && access(log, R_OK) != 0)
-            printf("warning   the log of node %u, %s, does not exist (yet)\n", i, log);
+            tc_names_print(stdout, "warning   the log of node %u, %s, does not exist (yet)\n", i, log);
     }
     if (!run->scenario->cluster.start && !tc_run_has_commands(&run->nodes) && !run->request->interrupt_ends)
         printf("waiting   for the cluster's first decision\n");
     fflush(stdout);
+}
+
+/* Options and scripts name replicas by their numbers. */
+static void show_names(void)
+{
+    struct tc_buf legend = {0};
+    tc_names_legend(tc_names_current(), &legend);
+    if (legend.len > 0)
+        printf("replicas  %s\n", tc_buf_get(&legend));
+    tc_buf_free(&legend);
 }
 
 void tc_run_show_head(const struct tc_run *run, const char *how)
@@ -81,6 +92,7 @@ void tc_run_show_head(const struct tc_run *run, const char *how)
         printf("%s %s · ", tc_run_has_commands(&run->nodes) ? "started from" : "already running,",
                scenario->cluster.path);
     printf("%s\n", how);
+    show_names();
     tc_compose_print_notes(&scenario->cluster);
     if (tc_run_links_text(&run->nodes)[0])
         printf("links     %s\n", tc_run_links_text(&run->nodes));
@@ -166,7 +178,7 @@ static void show_traitors(struct tc_run *run)
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
         char name[8];
         if (tc_nodeset_has(&run->session.ledger->traitors, node))
-            printf(" %s", tc_node_name(node, name));
+            printf(" %s", tc_names_node(tc_names_current(), node, name));
     }
     printf("%s\n", count ? "" : " none");
     fflush(stdout);
@@ -179,12 +191,12 @@ static void show_links(struct tc_run *run, const struct tc_observation *observat
     const bool begins = observation->kind == TC_OBS_PHASE && observation->phase.phase == TC_RUN_DURING;
     const bool hidden = tc_run_is_quiet(run);
     if (tc_run_links_observe(&run->checks, observation, text) && !hidden)
-        printf("link      %s\n", text);
+        tc_names_print(stdout, "link      %s\n", text);
     /* An attack on the first slot begins before any link is up. */
     const bool is_first = run->scenario->phase_ns[TC_RUN_BEFORE] == 0 &&
                           (run->scenario->cluster.start || tc_run_has_commands(&run->nodes));
     for (uint32_t at = 0; begins && !is_first && !hidden && tc_run_links_missing(&run->checks, &at, text);)
-        printf("link      %s\n", text);
+        tc_names_print(stdout, "link      %s\n", text);
 }
 
 /* Indents further lines of a note, so that they do not look like turncoat's own output. */
@@ -192,7 +204,7 @@ static void show_note(const char *text)
 {
     for (const char *line = text, *head = "note"; line; head = "") {
         const size_t len = strcspn(line, "\n");
-        printf("%-9s %.*s\n", head, (int)len, line);
+        tc_names_print(stdout, "%-9s %.*s\n", head, (int)len, line);
         line = line[len] ? line + len + 1 : NULL;
     }
 }
@@ -203,7 +215,7 @@ void tc_run_show_links(struct tc_run *run, const struct tc_observation *observat
         show_links(run, observation);
     else if (observation->kind == TC_OBS_BROKEN && tc_run_tls_broken(&run->nodes, run->checks.phase, observation) &&
              !tc_run_is_quiet(run))
-        printf("link      %s\n", observation->text);
+        tc_names_print(stdout, "link      %s\n", observation->text);
 }
 
 void tc_run_show_observation(struct tc_run *run, const struct tc_observation *observation)

@@ -1,10 +1,11 @@
-#include "blocks.h"
+#include "run_parts.h"
 
 #include "reports/out.h"
 
 #include <string.h>
 
-#define PLOT_MAX ((size_t)8 << 20)
+#define PLOT_MAX      ((size_t)8 << 20)
+#define CLAUSES_BYTES 120u /* a shorter explanation stays in one piece */
 
 const char *tc_page_verdict(const json_t *result)
 {
@@ -22,6 +23,20 @@ enum tc_tone tc_page_tone(const char *status)
     if (strcmp(status, "caught") == 0 || strcmp(status, "expected") == 0)
         return TC_TONE_INFO;
     return strcmp(status, "not judged") == 0 ? TC_TONE_MUTE : TC_TONE_WARN;
+}
+
+void tc_page_status(struct tc_doc *parent, enum tc_tone tone, const char *status)
+{
+    tc_doc_status(parent, tone, status)->formats = TC_TERMINAL;
+    tc_doc_status(parent, tone, tc_summary_translate(status))->formats = TC_PAGE;
+}
+
+void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const char *text)
+{
+    const bool is_long = strlen(text) > CLAUSES_BYTES;
+    for (const char *end; is_long && (end = strstr(text, "; ")); text = end + 2)
+        tc_doc_addf(parent, kind, "%.*s; ", (int)(end - text), text);
+    tc_doc_add(parent, kind, text);
 }
 
 struct tc_doc *tc_page_table(struct tc_doc *parent, const char *const *names, size_t count, size_t first_number)

@@ -9,18 +9,6 @@ const char *tc_claim_word(const json_t *claim)
     return !tc_json_true(claim, "waived") ? outcome : strcmp(outcome, "broken") == 0 ? "set aside" : "waived";
 }
 
-bool tc_claims_name_open(const json_t *result, struct tc_buf *out)
-{
-    const json_t *claim;
-    size_t i, count = 0;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
-        if (strcmp(tc_claim_word(claim), "open") == 0)
-            tc_buf_format(out, "%s%s", count++ ? ", " : "Not shown: ", tc_json_string(claim, "name"));
-    }
-    return count > 0;
-}
-
 static void add_word(struct tc_doc *parent, const char *word)
 {
     enum tc_tone tone = TC_TONE_WARN;
@@ -28,7 +16,7 @@ static void add_word(struct tc_doc *parent, const char *word)
         tone = TC_TONE_GOOD;
     else if (strcmp(word, "broken") == 0)
         tone = TC_TONE_BAD;
-    tc_doc_status(parent, tone, word);
+    tc_page_status(parent, tone, word);
 }
 
 static void add_waiver(struct tc_doc *cell, const char *waiver)
@@ -37,29 +25,22 @@ static void add_waiver(struct tc_doc *cell, const char *waiver)
     tc_doc_addf(cell, TC_DOC_PARAGRAPH, "to pass without it: %s", waiver)->formats = TC_TERMINAL;
 }
 
-/* The excuses that the claims rely on. A terminal shows only the first few, unless it is verbose. */
-static void add_excuses(struct tc_doc *table, const json_t *result, bool verbose)
+/* The excuses that the claims rely on. */
+static void add_excuses(struct tc_doc *table, const json_t *result)
 {
-    enum { SHOWN_MAX = 4 };
     const json_t *excuses = json_object_get(result, "excuses"), *excuse;
     size_t i;
     json_array_foreach(excuses, i, excuse)
     {
         struct tc_doc *row = tc_doc_row(table);
         add_word(tc_doc_cell(row, NULL), "excused");
-        if (!verbose && i == SHOWN_MAX) {
-            tc_doc_cell(row, NULL);
-            tc_doc_format(tc_doc_cell(row, NULL), "%zu more: see the report, or --verbose",
-                          json_array_size(excuses) - i);
-            return;
-        }
         tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(excuse, "kind"));
         tc_doc_cell(row, tc_json_string(excuse, "text"));
     }
 }
 
 /* Of a run that ended by an error, only what was found counts. A waiver helps only a run without a breach. */
-void tc_page_claims(struct tc_doc *parent, const json_t *result, bool verbose)
+void tc_page_claims(struct tc_doc *parent, const json_t *result)
 {
     static const struct tc_column columns[] = {{.width = TC_PAGE_STATUS_WIDTH}, {.width = TC_PAGE_NAME_WIDTH}, {0}};
     const json_t *claims = json_object_get(result, "claims"), *claim;
@@ -76,12 +57,10 @@ void tc_page_claims(struct tc_doc *parent, const json_t *result, bool verbose)
         add_word(tc_doc_cell(row, NULL), tc_claim_word(claim));
         tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(claim, "name"));
         struct tc_doc *text = tc_doc_cell(row, tc_json_string(claim, "text"));
-        if (!verbose && strcmp(tc_claim_word(claim), "broken") == 0)
-            text->cut = TC_PAGE_FINDING_BYTES;
         if (*tc_json_string(claim, "waiver") && tc_json_integer(result, "exit") == 3)
             add_waiver(text, tc_json_string(claim, "waiver"));
     }
-    add_excuses(table, result, verbose);
+    add_excuses(table, result);
     tc_doc_add(parent, TC_DOC_GAP, NULL);
 }
 
@@ -91,7 +70,6 @@ void tc_page_claims_folded(struct tc_doc *parent, const json_t *result)
     const char *word = "";
     const json_t *claim;
     size_t i;
-    fold->is_open = strcmp(tc_json_string(result, "verdict"), "inconclusive") == 0;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
         if (names && strcmp(word, tc_claim_word(claim)) == 0) {
@@ -104,5 +82,5 @@ void tc_page_claims_folded(struct tc_doc *parent, const json_t *result)
         }
         tc_doc_format(names, " %s", tc_json_string(claim, "name"));
     }
-    tc_page_claims(fold, result, true);
+    tc_page_claims(fold, result);
 }

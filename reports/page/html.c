@@ -56,68 +56,18 @@ static void add_repeat_lines(struct tc_doc *verdict, const json_t *result)
     tc_doc_add(group, TC_DOC_HEADING, "Repeat this run");
     for (size_t i = 0; i < json_array_size(lines); i++)
         tc_doc_add(group, TC_DOC_COMMAND, json_string_value(json_array_get(lines, i)));
-    add_note(group, "", tc_json_string(result, "repeat_caveat"));
 }
 
-/* "PASS", or the reason that ended the run; empty if the heading says it. */
-static const char *choose_outcome(const json_t *result)
+static struct tc_doc *add_headline(struct tc_doc *root, const json_t *result, const struct tc_summary *summary)
 {
-    switch (tc_json_integer(result, "exit")) {
-    case 0:
-        if (strcmp(tc_json_string(result, "verdict"), "violated") == 0)
-            return "pass: this scenario expects it";
-        return *tc_json_string(result, "partial") ? "pass of what was readable" : "pass";
-    case 3:
-        return strcmp(tc_json_string(result, "verdict"), "inconclusive") == 0 ? "" : "inconclusive";
-    case 130:
-        return "no verdict";
-    default:
-        return "fail";
-    }
-}
-
-/* The length of an error's first line. The traceback that Lua wrote follows it, possibly on the same line. */
-static size_t first_line_length(const char *text)
-{
-    size_t len = strcspn(text, "\n");
-    const char *trace = strstr(text, "stack traceback:");
-    if (trace && (size_t)(trace - text) < len)
-        len = (size_t)(trace - text);
-    while (len > 0 && strchr("; \t", text[len - 1]))
-        len--;
-    return len;
-}
-
-static void add_title(const json_t *result, struct tc_buf *title)
-{
-    const char *verdict = tc_page_verdict(result), *headline = tc_json_string(result, "headline");
-    if (strcmp(verdict, "inconclusive") == 0 && tc_claims_name_open(result, title))
-        return;
-    if (strcmp(verdict, "error") == 0) { /* it may begin with a file name, which gets no capital */
-        const char *error = *tc_json_string(result, "sentence") ? tc_json_string(result, "sentence") : verdict;
-        tc_buf_bytes(title, error, first_line_length(error));
-        return;
-    }
-    if (strcmp(verdict, "interrupted") == 0)
-        headline = "the run was interrupted";
-    tc_buf_add(title, *headline ? headline : verdict);
-    if (title->len > 0 && title->data[0] >= 'a' && title->data[0] <= 'z')
-        title->data[0] = (char)(title->data[0] - 'a' + 'A');
-}
-
-static struct tc_doc *add_headline(struct tc_doc *root, const json_t *result)
-{
-    const char *outcome = choose_outcome(result), *status = tc_page_verdict(result);
     const uint64_t duration_ns = tc_json_ns(result, "duration_ns");
     struct tc_buf detail = {0};
-    tc_buf_format(&detail, "%s%sexit %lld", outcome, *outcome ? ", " : "", (long long)tc_json_integer(result, "exit"));
+    tc_buf_format(&detail, "exit %lld", (long long)tc_json_integer(result, "exit"));
     if (duration_ns != TC_NEVER_NS) {
         tc_buf_add(&detail, ", after ");
         tc_buf_duration(&detail, duration_ns);
     }
-    const struct tc_headline words = {.tone = tc_page_tone(status), .status = status, .detail = tc_buf_get(&detail)};
-    struct tc_doc *headline = tc_doc_headline(root, &words);
-    add_title(result, tc_doc_buf(tc_doc_title(headline)));
+    struct tc_doc *headline = tc_summary_headline(root, summary, tc_buf_get(&detail));
     tc_buf_free(&detail);
     return headline;
 }
@@ -126,9 +76,7 @@ static struct tc_doc *add_headline(struct tc_doc *root, const json_t *result)
 static void add_traceback(struct tc_doc *verdict, const json_t *result)
 {
     const char *error = tc_json_string(result, "error");
-    const size_t end = first_line_length(error);
-    if (*error && strcmp(tc_json_string(result, "verdict"), "error") != 0)
-        tc_doc_addf(verdict, TC_DOC_PARAGRAPH, "The run ended early: %.*s", (int)end, error)->class = "note";
+    const size_t end = tc_page_first_line(error);
     struct tc_doc *listing = tc_doc_add(verdict, TC_DOC_LISTING, NULL);
     for (const char *rest = error + end + strspn(error + end, "; \n\t"); *rest;) {
         const size_t step = strcspn(rest, "\n\t");
@@ -137,11 +85,12 @@ static void add_traceback(struct tc_doc *verdict, const json_t *result)
     }
 }
 
-static void add_notes(struct tc_doc *parent, const json_t *result)
+static void add_routine_notes(struct tc_doc *parent, const json_t *result)
 {
     const json_t *notes = json_object_get(result, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++)
-        add_note(parent, "", json_string_value(json_array_get(notes, i)));
+        if (tc_page_is_routine_note(result, i))
+            add_note(parent, "", json_string_value(json_array_get(notes, i)));
 }
 
 /* Where a story tells the finding, its evidence and the notes follow the timeline. */
@@ -150,24 +99,30 @@ static bool has_evidence_section(const json_t *result)
     return json_is_object(json_object_get(result, "first")) && json_array_size(json_object_get(result, "story")) > 0;
 }
 
-static void add_verdict(struct tc_doc *root, const json_t *result)
+/* The story stands between the advice and the caveats. If it tells the finding, the summary does not repeat that. */
+static void add_verdict(struct tc_doc *root, const json_t *result, const struct tc_summary *summary)
 {
-    struct tc_doc *verdict = add_headline(root, result);
+    struct tc_summary advice = *summary, caveats = *summary;
+    advice.also = advice.untested = advice.notes = advice.repeat = (struct tc_buf){0};
+    caveats.happened = caveats.means = caveats.check = caveats.repeat = (struct tc_buf){0};
+    const bool is_told = has_evidence_section(result) && summary->outcome <= TC_SUMMARY_FAILED;
+    if (is_told)
+        advice.happened = (struct tc_buf){0};
+    struct tc_doc *verdict = add_headline(root, result, summary);
+    tc_summary_details(verdict, &advice);
     add_traceback(verdict, result);
     add_note(verdict, "Verdict of the oracles until then: ", tc_json_string(result, "judged_brief"));
-    if (tc_page_has_story(result)) {
-        tc_page_claims_folded(verdict, result);
-        tc_page_story(verdict, result, true);
-    }
-    tc_doc_pair(tc_doc_pairs(verdict, 0), "Bound", tc_json_string(result, "bound"));
+    if (is_told)
+        tc_doc_styled(verdict, TC_DOC_HEADING, "at-halt", "What happened");
+    tc_page_story(verdict, result, true);
+    tc_summary_details(verdict, &caveats);
     if (!has_evidence_section(result))
         tc_page_because(verdict, result);
-    if (!tc_page_has_story(result))
-        tc_page_claims(verdict, result, true);
-    tc_page_unjudged(verdict, result);
+    tc_page_claims_folded(verdict, result);
     if (!has_evidence_section(result))
-        add_notes(verdict, result);
+        add_routine_notes(verdict, result);
     add_repeat_lines(verdict, result);
+    tc_doc_names_legend(verdict, tc_names_of(result));
     add_note(verdict, "This report is not complete: ", tc_json_string(result, "write_error"));
 }
 
@@ -203,28 +158,32 @@ void tc_html_write(const char *dir, const json_t *result, const json_t *plots, c
 {
     struct tc_document document;
     struct tc_doc *root = tc_doc_begin(&document, tc_json_string(result, "name"));
-    tc_doc_format(tc_doc_title(root), ": %s", tc_page_verdict(result));
+    struct tc_summary summary = {0};
+    tc_summary_of_run(&summary, result);
+    tc_doc_format(tc_doc_title(root), ": %s", tc_summary_word(summary.outcome));
     root->has_contents = true;
     add_masthead(root, dir, result);
-    add_verdict(root, result);
+    add_verdict(root, result, &summary);
+    tc_summary_free(&summary);
     if (sequence)
         tc_timeline_add(root, dir, sequence);
     if (has_evidence_section(result)) {
         struct tc_doc *section = tc_doc_section(root, "evidence", "Evidence");
         tc_page_because(section, result);
-        add_notes(section, result);
+        add_routine_notes(section, result);
     }
     tc_page_faults(root, result);
     add_measurements(root, dir, result, plots);
-    tc_page_oracles(root, result, true);
+    tc_page_oracles(root, result);
     tc_page_signatures(root, result);
-    tc_page_suspects(root, result, true);
+    tc_page_suspects(root, result);
     tc_page_members(root, result);
-    tc_page_thresholds(root, result, true);
+    tc_page_thresholds(root, result);
     tc_page_cost(root, result);
     tc_page_metrics(root, result);
     tc_page_setup(root, result);
     add_foot(root, dir, result);
+    tc_doc_name_replicas(root, tc_names_of(result));
     tc_doc_page(&document, out);
     tc_doc_free(&document);
 }

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#define HOLDS_SHOWN    4u /* oracles that simply hold, on a terminal */
 #define FINDINGS_SHOWN 3u /* of an oracle, on the page */
 
 static void add_findings(struct tc_doc *parent, const json_t *oracle)
@@ -23,13 +22,12 @@ static void add_findings(struct tc_doc *parent, const json_t *oracle)
 }
 
 /* One line: the first finding, else the reason, else what was compared. */
-static void add_brief(struct tc_doc *parent, const json_t *oracle, bool verbose)
+static void add_brief(struct tc_doc *parent, const json_t *oracle)
 {
     const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
     const int64_t total = tc_json_integer(oracle, "findings_total");
     if (finding && strcmp(tc_json_string(oracle, "status"), "not judged") != 0) {
-        struct tc_doc *text = tc_doc_add(parent, TC_DOC_SPAN, tc_json_string(finding, "text"));
-        text->cut = verbose ? 0 : TC_PAGE_FINDING_BYTES;
+        tc_doc_text(parent, tc_json_string(finding, "text"));
         if (*tc_json_string(finding, "file"))
             tc_doc_format(parent, " (%s)", tc_json_string(finding, "file"));
         if (total > 1)
@@ -42,13 +40,13 @@ static void add_brief(struct tc_doc *parent, const json_t *oracle, bool verbose)
     }
 }
 
-static struct tc_doc *add_row(struct tc_doc *table, const json_t *result, const json_t *oracle, bool verbose)
+static struct tc_doc *add_row(struct tc_doc *table, const json_t *result, const json_t *oracle)
 {
     const char *status = tc_json_string(oracle, "status");
     if (tc_json_beyond(result) && strcmp(status, "expected") == 0)
         status = "beyond f";
     struct tc_doc *row = tc_doc_row(table);
-    tc_doc_status(tc_doc_cell(row, NULL), tc_page_tone(status), status);
+    tc_page_status(tc_doc_cell(row, NULL), tc_page_tone(status), status);
     struct tc_doc *name = tc_doc_cell(row, NULL);
     tc_doc_add(name, TC_DOC_STRONG, tc_json_string(oracle, "name"));
     tc_doc_add(name, TC_DOC_SMALL, tc_json_string(oracle, "summary"))->formats = TC_PAGE;
@@ -56,11 +54,11 @@ static struct tc_doc *add_row(struct tc_doc *table, const json_t *result, const 
     tc_doc_add(compared, TC_DOC_SMALL, tc_json_string(oracle, "unit"));
     struct tc_doc *words = tc_doc_styled(row, TC_DOC_CELL, "words", NULL);
     add_findings(tc_doc_only(words, TC_PAGE), oracle);
-    add_brief(tc_doc_only(words, TC_TERMINAL), oracle, verbose);
+    add_brief(tc_doc_only(words, TC_TERMINAL), oracle);
     return row;
 }
 
-void tc_page_oracles(struct tc_doc *root, const json_t *result, bool verbose)
+void tc_page_oracles(struct tc_doc *root, const json_t *result)
 {
     static const struct tc_column columns[] = {
         {.name = "Verdict", .width = TC_PAGE_STATUS_WIDTH},
@@ -68,7 +66,7 @@ void tc_page_oracles(struct tc_doc *root, const json_t *result, bool verbose)
         {.name = "Compared", .is_number = true, .formats = TC_PAGE},
         {.name = "In words"},
     };
-    /* A terminal ends with the oracles that hold, because it shows only some of them. */
+    /* A terminal ends with the oracles that hold. */
     static const struct {
         const char *status;
         unsigned formats;
@@ -76,26 +74,17 @@ void tc_page_oracles(struct tc_doc *root, const json_t *result, bool verbose)
                  {"inconclusive", 0}, {"caught", 0},          {"not judged", TC_TERMINAL},
                  {"holds", 0},        {"not judged", TC_PAGE}};
     struct tc_doc *section = tc_page_section(root, result, "oracles", "Results of the oracles",
-                                             "Each oracle judges the replicas that turncoat did not sign for. Oracles "
-                                             "that could not judge are listed, too.");
+                                             "An oracle checks one property of the correct replicas. If an oracle "
+                                             "could not test its property, the table says why.");
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     const json_t *oracle;
-    size_t i, held = 0;
+    size_t i;
     table->class = "oracles";
     table->headless = TC_TERMINAL;
     for (size_t k = 0; k < sizeof order / sizeof *order; k++)
         json_array_foreach(json_object_get(result, "oracles"), i, oracle)
         {
-            if (strcmp(tc_json_string(oracle, "status"), order[k].status) != 0)
-                continue;
-            if (!verbose && tc_json_true(oracle, "foreign"))
-                continue; /* oracles of other protocols */
-            if (verbose || strcmp(order[k].status, "holds") != 0 || held++ < HOLDS_SHOWN)
-                add_row(table, result, oracle, verbose)->formats = order[k].formats;
+            if (strcmp(tc_json_string(oracle, "status"), order[k].status) == 0)
+                add_row(table, result, oracle)->formats = order[k].formats;
         }
-    if (held > HOLDS_SHOWN) {
-        struct tc_doc *row = tc_doc_row(table);
-        tc_doc_cell(row, "…");
-        tc_doc_addf(row, TC_DOC_CELL, "%zu more %s", held - HOLDS_SHOWN, held == HOLDS_SHOWN + 1 ? "holds" : "hold");
-    }
 }

@@ -5,11 +5,29 @@
 
 #include "blocks.h"
 #include "render.h"
+#include "reports/document/names.h"
+#include "summary.h"
 
 /* On a terminal, the tables of claims, oracles, thresholds and suspects are aligned with each other. */
-#define TC_PAGE_STATUS_WIDTH  12u
-#define TC_PAGE_NAME_WIDTH    22u
-#define TC_PAGE_FINDING_BYTES 110u /* of a finding in those tables, without --verbose */
+#define TC_PAGE_STATUS_WIDTH 12u
+#define TC_PAGE_NAME_WIDTH   22u
+
+/* Whether a member of the object is this text. */
+bool tc_page_is(const json_t *object, const char *member, const char *value);
+/* The entry with this name in the result's "oracles" or "claims"; NULL if there is none. Borrowed. */
+const json_t *tc_page_find(const json_t *result, const char *list, const char *name);
+/* The length of an error's first line. The traceback that Lua wrote follows it, possibly on the same line. */
+size_t tc_page_first_line(const char *text);
+
+/* Adds the "not tested" and "note" texts to a summary whose outcome is set. */
+void tc_summary_add_caveats(struct tc_summary *summary, const json_t *result);
+/* Whether the note at this index only describes how such runs work. The summary leaves these notes out. */
+bool tc_page_is_routine_note(const json_t *result, size_t index);
+
+/* A status of result.json: unchanged in the lists of --verbose, and translated by tc_summary_translate on the page. */
+void tc_page_status(struct tc_doc *parent, enum tc_tone tone, const char *status);
+/* Adds a long explanation as one node of this kind for each part between semicolons. */
+void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const char *text);
 
 /* A section of the page. `lead` is a sentence below its title, which gets the protocol's words. */
 struct tc_doc *tc_page_section(struct tc_doc *root, const json_t *result, const char *id, const char *title,
@@ -17,24 +35,20 @@ struct tc_doc *tc_page_section(struct tc_doc *root, const json_t *result, const 
 
 /* Of an entry of "claims": "shown", "open", "broken", "waived" or "set aside". */
 const char *tc_claim_word(const json_t *claim);
-/* Appends "Not shown: " and the names of the claims that are open. False: there is none. */
-bool tc_claims_name_open(const json_t *result, struct tc_buf *out);
 /* The table of claims. Nothing for a run that has none, or that ended by an error. */
-void tc_page_claims(struct tc_doc *parent, const json_t *result, bool verbose);
-/* The same below one line with their names and outcomes; folded, unless the verdict is about a claim that is open. */
+void tc_page_claims(struct tc_doc *parent, const json_t *result);
+/* The same below one line with their names and outcomes, folded. */
 void tc_page_claims_folded(struct tc_doc *parent, const json_t *result);
 
-/* Sections for page and terminal. Without `verbose`, they leave out what needs no attention. */
-void tc_page_oracles(struct tc_doc *root, const json_t *result, bool verbose);
-void tc_page_thresholds(struct tc_doc *root, const json_t *result, bool verbose);
-void tc_page_suspects(struct tc_doc *root, const json_t *result, bool verbose);
+/* Sections for the page and for --verbose. */
+void tc_page_oracles(struct tc_doc *root, const json_t *result);
+void tc_page_thresholds(struct tc_doc *root, const json_t *result);
+void tc_page_suspects(struct tc_doc *root, const json_t *result);
 
 /* "Measured" or "Modelled", as the name of a column. Static. */
 const char *tc_page_name_values(const json_t *result);
 /* Adds "measured 65.9 ms" or "no samples". */
 void tc_page_add_measured(const json_t *threshold, struct tc_buf *out);
-/* A note for each threshold that is not judged. */
-void tc_page_unjudged(struct tc_doc *parent, const json_t *result);
 
 /* The finding that decided the verdict, with its evidence; without one, the replicas that detectors caught. */
 void tc_page_because(struct tc_doc *parent, const json_t *result);

@@ -1,5 +1,5 @@
 /* The story of a run, and what each replica of a halt waits for. */
-#include "blocks.h"
+#include "run_parts.h"
 
 #include "reports/story/story.h"
 
@@ -48,8 +48,11 @@ static void add_step(struct tc_doc *steps, const json_t *line, const char *becau
     }
     item->tone = is_finding || strcmp(role, "missed") == 0 ? TC_TONE_BAD : TC_TONE_MUTE;
     text->cut = FINDING_BYTES;
-    if (is_finding && *because)
-        tc_doc_addf(text, TC_DOC_SMALL, " %s", because)->formats = TC_PAGE;
+    if (is_finding && *because) {
+        struct tc_doc *page = tc_doc_only(text, TC_PAGE);
+        tc_doc_text(page, " ");
+        tc_page_clauses(page, TC_DOC_SMALL, because);
+    }
 }
 
 static void add_halt_line(struct tc_doc *group, const char *label, const char *text)

@@ -2,6 +2,7 @@
 #include "summary.h"
 
 #include "reports/document/idioms.h"
+#include "reports/document/names.h"
 #include "reports/document/tree.h"
 
 #include <assert.h>
@@ -140,11 +141,12 @@ static unsigned count_lines(const char *entry, size_t columns)
     return lines;
 }
 
-static void measure_part(struct tc_doc *parent, struct part *part)
+static void measure_part(struct tc_doc *parent, const json_t *names, struct part *part)
 {
     struct tc_doc *hidden = tc_doc_only(tc_doc_only(parent, TC_PAGE), TC_TERMINAL);
     for (const char *at = read_text(parent, part->source); *at; at = skip_entry(at))
         tc_doc_addf(hidden, TC_DOC_PARAGRAPH, "%.*s%s", (int)strcspn(at, "\n"), at, part->label ? "" : ".");
+    tc_doc_name_replicas(hidden, names);
     tc_doc_plain(hidden, &part->text);
     for (const char *at = read_text(parent, &part->text); *at; at = skip_entry(at)) {
         part->entries++;
@@ -219,28 +221,29 @@ void tc_summary_terminal(struct tc_doc *parent, const struct tc_summary *summary
     for (size_t i = 0; i < count; i++) {
         parts[i].columns =
             parts[i].label ? TEXT_COLUMNS : TC_SUMMARY_COLUMNS - strlen(outcomes[summary->outcome].lead) - 1;
-        measure_part(terminal, &parts[i]);
+        measure_part(terminal, summary->names, &parts[i]);
     }
     share_lines(parts, count, used, lines_max);
     for (size_t i = 0; i < count; i++) {
         add_part(texts, &parts[i], summary->outcome);
         tc_buf_free(&parts[i].text);
     }
+    tc_doc_name_replicas(terminal, NULL); /* the wrapped lines must not change any more */
 }
 
 /* ---- page and Markdown ---- */
 
 struct tc_doc *tc_summary_headline(struct tc_doc *root, const struct tc_summary *summary, const char *detail)
 {
-    static const char *const articles[] = {"a ", "an ", "the ", "no ", "two ", "correct ", "all "};
+    static const char *const ordinary[] = {"a ", "an ", "the ", "no ", "two ", "correct ", "all ", "as ", "replica "};
     const struct tc_headline words = {
         .tone = tc_summary_tone(summary->outcome), .status = tc_summary_word(summary->outcome), .detail = detail};
     struct tc_doc *headline = tc_doc_page_headline(root, &words);
     struct tc_buf *title = tc_doc_buf(tc_doc_title(headline));
     tc_buf_add(title, read_text(root, &summary->headline));
     /* Any other first word may be the name of a replica or a file, which keeps its spelling. */
-    for (size_t i = 0; i < sizeof articles / sizeof *articles; i++)
-        if (strncmp(tc_buf_get(title), articles[i], strlen(articles[i])) == 0)
+    for (size_t i = 0; i < sizeof ordinary / sizeof *ordinary; i++)
+        if (strncmp(tc_buf_get(title), ordinary[i], strlen(ordinary[i])) == 0)
             title->data[0] = (char)toupper((unsigned char)title->data[0]);
     return headline;
 }

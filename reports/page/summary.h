@@ -31,6 +31,7 @@ const char *tc_summary_translate(const char *status);
  */
 struct tc_summary {
     enum tc_summary_outcome outcome;
+    const json_t *names;    /* of the replicas, as in reports/replica_names.h; borrowed; may be NULL */
     struct tc_buf headline; /* what follows "Failed: ", without a full stop */
     struct tc_buf happened; /* sentences */
     struct tc_buf means;    /* sentences; a terminal leaves them out */
@@ -48,7 +49,8 @@ struct tc_buf *tc_summary_entry(struct tc_buf *text);
 /* Sets the outcome to failed, and adds to headline, happened, means and check. `finding` has the members of a finding
  * in result.json: `oracle` and `text`, and perhaps `rule`, `cause`, `suspects` and `because`. */
 void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding);
-/* Fills an empty summary from the result.json of a run. */
+/* Fills an empty summary from the result.json of a run. The texts have the replicas' names already, and nothing is
+ * borrowed from the result. */
 void tc_summary_of_run(struct tc_summary *summary, const json_t *result);
 
 /* Adds the lines that only a terminal shows, wrapped at TC_SUMMARY_COLUMNS. Texts are cut so that `lines_max` lines

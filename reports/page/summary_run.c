@@ -1,26 +1,353 @@
-/* The texts of a run's summary, made from result.json. */
-#include "summary.h"
+/* The texts of a run's summary, made from result.json. summary_caveats.c adds what limits the verdict. */
+#include "run_parts.h"
 
 #include "reports/advice.h"
+#include "reports/story/story.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define SUBJECT       "a replica"
+#define BECAUSE_BYTES 200u /* a longer explanation is left to the page */
+#define NODES_BYTES   640u
+
+bool tc_page_is(const json_t *object, const char *member, const char *value)
+{
+    return strcmp(tc_json_string(object, member), value) == 0;
+}
+
+const json_t *tc_page_find(const json_t *result, const char *list, const char *name)
+{
+    const json_t *item;
+    size_t i;
+    json_array_foreach(json_object_get(result, list), i, item)
+    {
+        if (tc_page_is(item, "name", name))
+            return item;
+    }
+    return NULL;
+}
+
+size_t tc_page_first_line(const char *text)
+{
+    size_t len = strcspn(text, "\n");
+    const char *trace = strstr(text, "stack traceback:");
+    if (trace && (size_t)(trace - text) < len)
+        len = (size_t)(trace - text);
+    while (len > 0 && strchr("; \t", text[len - 1]))
+        len--;
+    return len;
+}
+
+/* Appends a clause as a sentence. A first word that looks like the name of a file or a program keeps its spelling. */
+__attribute__((format(printf, 2, 3))) static void add_sentence(struct tc_buf *out, const char *format, ...)
+{
+    struct tc_buf text = {0};
+    va_list args;
+    va_start(args, format);
+    tc_buf_vformat(&text, format, args);
+    va_end(args);
+    if (text.len > 0) {
+        if (text.data[strspn(text.data, "abcdefghijklmnopqrstuvwxyz")] == ' ' && strncmp(text.data, "turncoat", 8) != 0)
+            text.data[0] = (char)toupper((unsigned char)text.data[0]);
+        tc_buf_add(out, out->len > 0 && out->data[out->len - 1] != '\n' ? " " : "");
+        tc_buf_escape(out, TC_ESCAPE_TERMINAL, text.data);
+        tc_buf_add(out, strchr(".?!", text.data[text.len - 1]) ? "" : ".");
+    }
+    out->failed |= text.failed;
+    tc_buf_free(&text);
+}
+
+/* ---- findings ---- */
+
+static const struct tc_advice *find_advice(const json_t *finding)
+{
+    return tc_advice_find(tc_json_string(finding, "oracle"), tc_json_string(finding, "rule"),
+                          tc_json_string(finding, "cause"));
+}
+
+/* "replica 2 crashed (oracle crashes)" */
+static void add_headline(struct tc_buf *out, const json_t *finding)
+{
+    const json_t *suspects = json_object_get(finding, "suspects");
+    const char *headline = find_advice(finding)->headline;
+    char nodes[NODES_BYTES];
+    if (json_array_size(suspects) == 1 && strncmp(headline, SUBJECT, strlen(SUBJECT)) == 0) {
+        tc_buf_add(out, tc_json_node_list(suspects, nodes, sizeof nodes));
+        headline += strlen(SUBJECT);
+    }
+    const bool is_check = tc_page_is(finding, "oracle", "checks") && *tc_json_string(finding, "cause");
+    tc_buf_format(out, "%s (%s ", headline, is_check ? "check" : "oracle");
+    tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_json_string(finding, is_check ? "cause" : "oracle"));
+    tc_buf_add(out, ")");
+}
 
 void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding)
 {
-    const char *oracle = tc_json_string(finding, "oracle");
-    const struct tc_advice *advice =
-        tc_advice_find(oracle, tc_json_string(finding, "rule"), tc_json_string(finding, "cause"));
+    const char *because = tc_json_string(finding, "because");
     summary->outcome = TC_SUMMARY_FAILED;
-    tc_buf_format(&summary->headline, "%s (oracle %s)", advice->headline, oracle);
-    tc_buf_format(&summary->happened, "%s.", tc_json_string(finding, "text"));
+    add_headline(&summary->headline, finding);
+    add_sentence(&summary->happened, "%s", tc_json_string(finding, "text"));
+    if (tc_page_is(finding, "oracle", "justification") && *tc_json_string(finding, "rule"))
+        add_sentence(&summary->happened, "this breaks the rule `%s`", tc_json_string(finding, "rule"));
+    else if (tc_page_is(finding, "oracle", "crashes") ||
+             (strlen(because) <= BECAUSE_BYTES && !tc_page_is(finding, "oracle", "agreement")))
+        add_sentence(&summary->happened, "%s", because);
+    tc_buf_add(&summary->means, find_advice(finding)->means);
+    tc_buf_add(&summary->check, find_advice(finding)->check);
+}
+
+/* The names are applied at once, because tc_names_apply leaves alone whatever follows the quoted output of a crash. */
+static void add_traitors(struct tc_summary *summary, const json_t *result)
+{
+    const json_t *traitors = json_object_get(result, "traitors");
+    struct tc_buf named = {0};
+    char nodes[NODES_BYTES];
+    if (json_array_size(traitors) == 0)
+        return;
+    tc_names_apply(tc_names_of(result), tc_json_node_list(traitors, nodes, sizeof nodes), &named);
+    add_sentence(&summary->happened, "the %s %s", json_array_size(traitors) == 1 ? "traitor was" : "traitors were",
+                 tc_buf_get(&named));
+    tc_buf_free(&named);
+}
+
+static void add_missed(struct tc_buf *out, const json_t *result)
+{
+    const json_t *threshold;
+    size_t i;
+    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
+    {
+        if (!tc_json_is_missed(threshold))
+            continue;
+        tc_buf_format(tc_summary_entry(out), "The threshold %s %s was missed: ", tc_json_string(threshold, "metric"),
+                      tc_json_string(threshold, "condition"));
+        tc_page_add_measured(threshold, out);
+        tc_buf_add(out, ".");
+    }
+}
+
+static void add_other_failures(struct tc_buf *out, const json_t *result, const json_t *first)
+{
+    const json_t *oracle;
+    size_t i;
+    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
+    {
+        const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
+        if (finding && tc_page_is(oracle, "status", "violated") &&
+            !tc_page_is(oracle, "name", tc_json_string(first, "oracle")))
+            add_headline(tc_summary_entry(out), finding);
+    }
+    add_missed(out, result);
+}
+
+/* With more than f faulty replicas, a finding is no reason to look at the code. */
+static void describe_beyond(struct tc_summary *summary, const json_t *result)
+{
+    struct tc_buf blame = {0};
+    tc_json_blame(result, &blame);
+    add_sentence(&summary->happened, "the run had %s", tc_buf_get(&blame));
+    tc_buf_free(&blame);
+    tc_buf_free(&summary->means);
+    tc_buf_free(&summary->check);
+    add_sentence(&summary->means, "the faults exceeded what the protocol tolerates, so this finding shows no bug");
+    add_sentence(&summary->means, "%s", tc_json_string(result, "bound"));
+    if (!tc_json_beyond(result))
+        return;
+    tc_buf_add(&summary->headline, ", with more faults than the protocol tolerates");
+    tc_buf_add(&summary->check,
+               "This finding shows no bug in the replicas. Use fewer traitors or more replicas. If you "
+               "want this outcome, let the scenario expect it.");
+}
+
+static void describe_finding(struct tc_summary *summary, const json_t *result)
+{
+    const json_t *first = json_object_get(result, "first");
+    const json_t *waiting = json_array_get(json_object_get(json_object_get(result, "halt"), "waiting"), 0);
+    const char *lack = json_string_value(json_array_get(json_object_get(waiting, "lacks"), 0));
+    const bool is_expected = tc_json_integer(result, "exit") == 0;
+    tc_buf_add(&summary->headline, is_expected ? "as the scenario expects, " : "");
+    tc_summary_of_finding(summary, first);
+    if (lack && tc_story_is_halt(result))
+        add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
+    if (!tc_json_true(first, "unprovoked"))
+        add_traitors(summary, result);
+    if (tc_page_is(result, "verdict", "expected"))
+        describe_beyond(summary, result);
+    if (is_expected)
+        tc_buf_free(&summary->check);
+    else if (tc_summary_outcome(tc_json_integer(result, "exit")) == TC_SUMMARY_FAILED)
+        add_other_failures(&summary->also, result, first);
+}
+
+/* ---- other outcomes ---- */
+
+static void describe_thresholds(struct tc_summary *summary, const json_t *result)
+{
+    const struct tc_advice *advice = tc_advice_find("threshold", NULL, NULL);
+    const bool is_expected = tc_json_integer(result, "exit") == 0;
+    tc_buf_format(&summary->headline, "%s%s", is_expected ? "as the scenario expects, " : "", advice->headline);
+    add_missed(&summary->happened, result);
+    if (tc_page_is(result, "verdict", "expected")) /* a known weakness, which the headline of the result names */
+        add_sentence(&summary->happened, "%s", tc_json_string(result, "headline"));
     tc_buf_add(&summary->means, advice->means);
-    tc_buf_add(&summary->check, advice->check);
+    tc_buf_add(&summary->check, is_expected ? "" : advice->check);
+}
+
+static bool is_open(const json_t *claim)
+{
+    return strcmp(tc_claim_word(claim), "open") == 0;
+}
+
+/* The open claim that most likely explains the others; NULL if no claim is open. */
+static const json_t *choose_open_claim(const json_t *result)
+{
+    const json_t *claim = tc_page_find(result, "claims", "safety");
+    size_t i;
+    if (is_open(claim) && tc_page_is(claim, "cause", "unread") && !is_open(tc_page_find(result, "claims", "run")))
+        return claim;
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        if (is_open(claim))
+            return claim;
+    }
+    return NULL;
+}
+
+static void describe_open(struct tc_summary *summary, const json_t *result, const json_t *open)
+{
+    const struct tc_claim_advice *advice =
+        tc_claim_advice_find(tc_json_string(open, "name"), tc_json_string(open, "cause"));
+    const json_t *claim;
+    size_t i;
+    tc_buf_format(&summary->headline, "%s (open claim: %s)", advice->headline, tc_json_string(open, "name"));
+    add_sentence(&summary->happened, "%s", tc_json_string(open, "text"));
+    tc_buf_add(&summary->means, "A claim is something that a run must demonstrate to pass. This run neither "
+                                "demonstrated nor refuted this claim.");
+    tc_buf_format(&summary->check, "%s To pass without testing this, add", advice->cure);
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        if (!is_open(claim))
+            continue;
+        tc_buf_format(&summary->check, " %s", tc_json_string(claim, "waiver"));
+        if (claim != open)
+            tc_buf_format(tc_summary_entry(&summary->also), "%s: %s", tc_json_string(claim, "name"),
+                          tc_json_string(claim, "text"));
+    }
+    tc_buf_add(&summary->check, ".");
+}
+
+static void describe_inconclusive(struct tc_summary *summary, const json_t *result)
+{
+    const json_t *open = choose_open_claim(result);
+    if (open) {
+        describe_open(summary, result, open);
+    } else if (tc_page_is(result, "verdict", "holds") && json_array_size(json_object_get(result, "claims")) > 0) {
+        tc_buf_add(&summary->headline, "the scenario expects a failure, but no failure occurred");
+        tc_buf_add(&summary->check, "Try a longer --during or another --seed. If the cluster should withstand this "
+                                    "attack, change `expect` in the scenario.");
+    } else {
+        tc_buf_add(&summary->headline, "the run did not demonstrate what it was meant to");
+        add_sentence(&summary->happened, "%s", tc_json_string(result, "sentence"));
+    }
+}
+
+static bool is_shown(const json_t *result, const char *claim)
+{
+    return tc_page_is(tc_page_find(result, "claims", claim), "outcome", "shown");
+}
+
+static void add_pass_headline(struct tc_buf *out, const json_t *result)
+{
+    const json_t *claim;
+    size_t i, waived = 0;
+    json_array_foreach(json_object_get(result, "claims"), i, claim) waived += tc_json_true(claim, "waived");
+    if (json_array_size(json_object_get(result, "oracles")) == 0) {
+        tc_buf_add(out, "the run ended without an error, but no oracle was enabled");
+        return;
+    }
+    tc_buf_add(out, "no violation was found");
+    if (*tc_json_string(result, "partial"))
+        tc_buf_add(out, " in the readable traffic");
+    if (is_shown(result, "premise") && *tc_json_string(result, "attack"))
+        tc_buf_format(out, " under the attack %s", tc_json_string(result, "attack"));
+    tc_buf_add(out, waived > 0 ? ", apart from what was waived" : "");
+}
+
+static void describe_pass(struct tc_summary *summary, const json_t *result)
+{
+    const json_t *agreement = tc_page_find(result, "oracles", "agreement"), *oracle;
+    struct tc_buf count = {0}, *out = &summary->happened;
+    char nodes[NODES_BYTES];
+    size_t i;
+    add_pass_headline(&summary->headline, result);
+    if (is_shown(result, "premise"))
+        add_sentence(out, "%s", tc_json_string(tc_page_find(result, "claims", "premise"), "text"));
+    tc_buf_count(&count, (uint64_t)tc_json_integer(agreement, "compared"));
+    if (tc_page_is(agreement, "status", "holds"))
+        add_sentence(out, "the correct replicas agreed on the values of %s %s", tc_buf_get(&count),
+                     tc_json_string(agreement, "unit"));
+    tc_buf_free(&count);
+    if (is_shown(result, "progress"))
+        add_sentence(out, "the cluster made progress%s",
+                     is_shown(result, "replicas") && json_array_size(json_object_get(result, "excuses")) == 0
+                         ? ", and no correct replica stayed behind"
+                         : "");
+    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
+    {
+        const json_t *suspects = json_object_get(json_array_get(json_object_get(oracle, "findings"), 0), "suspects");
+        if (tc_page_is(oracle, "status", "caught") && json_array_size(suspects) > 0)
+            add_sentence(out, "the oracle %s caught %s", tc_json_string(oracle, "name"),
+                         tc_json_node_list(suspects, nodes, sizeof nodes));
+    }
+}
+
+static void describe_early_end(struct tc_summary *summary, const json_t *result, enum tc_summary_outcome outcome)
+{
+    const char *error = tc_json_string(result, *tc_json_string(result, "error") ? "error" : "sentence");
+    if (outcome == TC_SUMMARY_INTERRUPTED) {
+        tc_buf_add(&summary->headline, "the run was stopped before it had a verdict");
+        return;
+    }
+    tc_buf_add(&summary->headline, "the run could not be completed");
+    tc_buf_bytes(&summary->happened, error, tc_page_first_line(error));
+}
+
+static void apply_names(struct tc_buf *text, const json_t *names)
+{
+    struct tc_buf named = {.failed = text->failed};
+    char *rest = NULL;
+    for (char *entry = text->data ? strtok_r(text->data, "\n", &rest) : NULL; entry;
+         entry = strtok_r(NULL, "\n", &rest))
+        tc_names_apply(names, entry, tc_summary_entry(&named));
+    tc_buf_free(text);
+    *text = named;
 }
 
 void tc_summary_of_run(struct tc_summary *summary, const json_t *result)
 {
-    if (tc_json_has(result, "first"))
-        tc_summary_of_finding(summary, json_object_get(result, "first"));
+    const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
+    const json_t *repeat = json_object_get(result, "repeat");
+    const bool has_finding = json_is_object(json_object_get(result, "first"));
+    const bool is_violated = tc_page_is(result, "verdict", "violated");
+    if (tc_page_is(result, "verdict", "error") || (outcome >= TC_SUMMARY_ERROR && !has_finding))
+        describe_early_end(summary, result, outcome);
+    else if (outcome == TC_SUMMARY_INCONCLUSIVE && !is_violated)
+        describe_inconclusive(summary, result);
+    else if (has_finding)
+        describe_finding(summary, result);
+    else if (tc_page_is(result, "verdict", "threshold") || tc_page_is(result, "verdict", "expected"))
+        describe_thresholds(summary, result);
+    else if (outcome == TC_SUMMARY_PASSED && !is_violated)
+        describe_pass(summary, result);
     else
-        tc_buf_add(&summary->headline, tc_json_string(result, "headline"));
-    summary->outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
-    tc_buf_add(&summary->repeat, json_string_value(json_array_get(json_object_get(result, "repeat"), 0)));
+        tc_buf_add(&summary->headline, tc_json_string(result, "sentence"));
+    summary->outcome = outcome;
+    tc_summary_add_caveats(summary, result);
+    struct tc_buf *const texts[] = {&summary->headline, &summary->happened, &summary->also, &summary->untested,
+                                    &summary->notes};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        apply_names(texts[i], tc_names_of(result));
+    for (size_t i = 0; i < json_array_size(repeat); i++)
+        tc_buf_escape(tc_summary_entry(&summary->repeat), TC_ESCAPE_TERMINAL,
+                      json_string_value(json_array_get(repeat, i)));
 }

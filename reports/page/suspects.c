@@ -1,7 +1,6 @@
 /* The suspects of a run. Nothing for a run of a version without them. */
 #include "run_parts.h"
 
-#define LINES_SHOWN 8
 #define WINDOWS_MIN 4 /* two to learn from, and two in a row that deviate */
 
 static void add_span(const json_t *suspects, const json_t *suspect, struct tc_buf *out)
@@ -25,9 +24,7 @@ static void add_row(struct tc_doc *table, const json_t *suspects, const json_t *
 {
     struct tc_doc *row = tc_doc_row(table);
     tc_doc_status(tc_doc_cell(row, NULL), TC_TONE_WARN, "suspect");
-    struct tc_doc *replica = tc_doc_cell(row, NULL);
-    tc_doc_text(tc_doc_only(replica, TC_TERMINAL), "replica ");
-    tc_doc_format(replica, "%lld", (long long)tc_json_integer(suspect, "replica"));
+    tc_doc_addf(row, TC_DOC_CELL, "replica %lld", (long long)tc_json_integer(suspect, "replica"));
     struct tc_doc *why = tc_doc_cell(row, tc_json_string(suspect, "text"));
     tc_doc_text(tc_doc_only(why, TC_TERMINAL), ";");
     add_span(suspects, suspect, tc_doc_buf(tc_doc_cell(row, NULL)));
@@ -37,7 +34,7 @@ static void add_row(struct tc_doc *table, const json_t *suspects, const json_t *
         tc_doc_cell(row, "not known");
 }
 
-void tc_page_suspects(struct tc_doc *root, const json_t *result, bool verbose)
+void tc_page_suspects(struct tc_doc *root, const json_t *result)
 {
     static const struct tc_column columns[] = {
         {.width = TC_PAGE_STATUS_WIDTH, .formats = TC_TERMINAL},
@@ -47,7 +44,7 @@ void tc_page_suspects(struct tc_doc *root, const json_t *result, bool verbose)
         {.name = "A traitor of the attack", .formats = TC_PAGE},
     };
     const json_t *suspects = json_object_get(result, "suspects"), *named = json_object_get(suspects, "named");
-    const size_t count = json_array_size(named), shown = verbose || count < LINES_SHOWN ? count : LINES_SHOWN;
+    const size_t count = json_array_size(named);
     if (!json_is_object(suspects))
         return;
     struct tc_doc *section = tc_page_section(
@@ -57,15 +54,12 @@ void tc_page_suspects(struct tc_doc *root, const json_t *result, bool verbose)
     if (count > 0) {
         struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
         table->headless = TC_TERMINAL;
-        for (size_t i = 0; i < shown; i++)
+        for (size_t i = 0; i < count; i++)
             add_row(table, suspects, json_array_get(named, i));
     }
     struct tc_doc *lines = tc_doc_pairs(tc_doc_only(section, TC_TERMINAL), TC_PAGE_STATUS_WIDTH);
     struct tc_doc *page = tc_doc_only(section, TC_PAGE);
-    if (count > shown)
-        tc_doc_format(tc_doc_pair(lines, "…", NULL), "%zu more suspect%s", count - shown,
-                      count == shown + 1 ? "" : "s");
-    if (count == 0 && verbose) {
+    if (count == 0) {
         struct tc_buf *none = tc_doc_buf(tc_doc_pair(lines, "suspects", NULL));
         add_none(suspects, none);
         tc_doc_addf(page, TC_DOC_PARAGRAPH, "Suspects: %s.", tc_buf_get(none));

@@ -1,4 +1,4 @@
-/* The verdict for the terminal, made from result.json. */
+/* The verdict for the terminal, made from result.json: the summary, or with --verbose the full lists. */
 #include "run_parts.h"
 
 #include "reports/document/write.h"
@@ -73,25 +73,13 @@ static void add_story(struct tc_doc *root, const json_t *result)
         tc_doc_add(root, TC_DOC_GAP, NULL);
 }
 
-static void add_oracles(struct tc_doc *root, const json_t *result, bool verbose)
-{
-    const json_t *list = json_object_get(result, "oracles");
-    if (!verbose && strcmp(tc_json_string(result, "verdict"), "error") == 0 && has_nothing_judged(list))
-        tc_doc_format(tc_doc_pair(tc_doc_pairs(root, TC_PAGE_STATUS_WIDTH), "not judged", NULL),
-                      "all %zu oracles: the run ended before there was anything to judge", json_array_size(list));
-    else
-        tc_page_oracles(root, result, verbose);
-}
-
-static void add_remarks(struct tc_doc *root, const json_t *result, bool has_breach, bool verbose)
+static void add_remarks(struct tc_doc *root, const json_t *result, bool has_breach)
 {
     const json_t *validators = json_object_get(result, "validators");
     const char *sentence = tc_json_string(result, "sentence");
     struct tc_doc *pairs = tc_doc_pairs(root, LABEL_WIDTH);
     add_each(pairs, "note", json_object_get(result, "notes"));
-    if (verbose || tc_json_integer(validators, "changes_total") > 0 || !tc_json_true(validators, "equal") ||
-        json_array_size(json_object_get(validators, "absent")) > 0)
-        tc_doc_pair(pairs, "power", tc_json_string(validators, "text"));
+    tc_doc_pair(pairs, "power", tc_json_string(validators, "text"));
     if (has_breach)
         tc_doc_pair(pairs, "error", tc_json_string(result, "error"));
     if (has_breach || tc_json_integer(result, "exit") == 0)
@@ -147,25 +135,36 @@ static void add_last_line(struct tc_doc *root, const json_t *result, const char 
         tc_doc_format(line, "   report %s", report_path);
 }
 
-void tc_terminal_write(const json_t *result, const char *report_path, bool color, bool verbose, struct tc_buf *out)
+static void add_lists(struct tc_doc *root, const json_t *result)
 {
     const char *verdict = tc_json_string(result, "verdict");
     const bool has_breach = json_is_object(json_object_get(result, "first")) &&
                             (strcmp(verdict, "violated") == 0 || strcmp(verdict, "expected") == 0);
-    struct tc_document document;
-    struct tc_doc *root = tc_doc_begin(&document, NULL);
     tc_doc_add(root, TC_DOC_GAP, NULL);
     if (has_breach)
         add_breach(root, result);
-    /* A breach that the scenario expects needs no explanation, and the line of a missed threshold says enough. */
-    if (verbose || (tc_json_integer(result, "exit") != 0 && (has_breach || tc_json_has(result, "halt"))))
-        add_story(root, result);
-    tc_page_claims(root, result, verbose);
-    add_oracles(root, result, verbose);
-    tc_page_thresholds(root, result, verbose);
-    tc_page_suspects(root, result, verbose);
+    add_story(root, result);
+    tc_page_claims(root, result);
+    tc_page_oracles(root, result);
+    tc_page_thresholds(root, result);
+    tc_page_suspects(root, result);
     tc_doc_add(root, TC_DOC_GAP, NULL);
-    add_remarks(root, result, has_breach, verbose);
+    add_remarks(root, result, has_breach);
+}
+
+void tc_terminal_write(const json_t *result, const char *report_path, bool color, bool verbose, struct tc_buf *out)
+{
+    struct tc_document document;
+    struct tc_doc *root = tc_doc_begin(&document, NULL);
+    if (verbose) {
+        add_lists(root, result);
+        tc_doc_name_replicas(root, tc_names_of(result));
+    } else {
+        struct tc_summary summary = {0};
+        tc_summary_of_run(&summary, result);
+        tc_summary_terminal(root, &summary, TC_SUMMARY_LINES);
+        tc_summary_free(&summary);
+    }
     add_last_line(root, result, report_path);
     tc_doc_terminal(&document, color, out);
     tc_doc_free(&document);

@@ -85,7 +85,7 @@ const char *tc_report_progress(const struct tc_metrics_now *now, const struct tc
     else
         add_progress_faults(&t, stats);
     if (violations == 0)
-        tc_buf_add(&t, "oracles hold");
+        tc_buf_add(&t, "no violation");
     else
         tc_buf_format(&t, "%llu %s", (unsigned long long)violations, violations == 1 ? "violation" : "violations");
     snprintf(buffer, size, "%s", tc_buf_get(&t));

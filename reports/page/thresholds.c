@@ -8,32 +8,15 @@ void tc_page_add_measured(const json_t *threshold, struct tc_buf *out)
     tc_json_threshold_value(threshold, out);
 }
 
-void tc_page_unjudged(struct tc_doc *parent, const json_t *result)
-{
-    const json_t *threshold;
-    size_t i;
-    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
-    {
-        if (!tc_json_is_processor_bound(threshold))
-            continue;
-        struct tc_doc *note = tc_doc_styled(parent, TC_DOC_PARAGRAPH, "note", NULL);
-        tc_doc_add(note, TC_DOC_STRONG, "Not judged:");
-        tc_doc_text(note, " the threshold ");
-        tc_doc_addf(note, TC_DOC_CODE, "%s %s", tc_json_string(threshold, "metric"),
-                    tc_json_string(threshold, "condition"));
-        tc_doc_format(note, " %s", tc_json_string(threshold, "reason"));
-    }
-}
-
 static void add_outcome(struct tc_doc *cell, const json_t *threshold)
 {
     if (tc_json_true(threshold, "met")) {
-        tc_doc_status(cell, TC_TONE_GOOD, "met");
+        tc_page_status(cell, TC_TONE_GOOD, "met");
         return;
     }
     const bool is_judged = !tc_json_is_processor_bound(threshold);
     const char *word = is_judged ? "missed" : "not judged";
-    tc_doc_status(cell, is_judged ? TC_TONE_BAD : TC_TONE_MUTE, word)->formats = TC_PAGE;
+    tc_doc_status(cell, is_judged ? TC_TONE_BAD : TC_TONE_MUTE, tc_summary_translate(word))->formats = TC_PAGE;
     tc_doc_status(cell, TC_TONE_WARN, word)->formats = TC_TERMINAL;
 }
 
@@ -55,12 +38,12 @@ static void add_row(struct tc_doc *table, const json_t *threshold)
     tc_page_add_measured(threshold, tc_doc_buf(line));
 }
 
-void tc_page_thresholds(struct tc_doc *root, const json_t *result, bool verbose)
+void tc_page_thresholds(struct tc_doc *root, const json_t *result)
 {
     const struct tc_column columns[] = {
         {.name = "Threshold", .formats = TC_PAGE},
         {.name = "Condition", .formats = TC_PAGE},
-        {.name = "Met", .width = TC_PAGE_STATUS_WIDTH},
+        {.name = "Verdict", .width = TC_PAGE_STATUS_WIDTH},
         {.name = tc_page_name_values(result), .is_number = true, .formats = TC_PAGE},
         {.formats = TC_TERMINAL},
     };
@@ -71,6 +54,5 @@ void tc_page_thresholds(struct tc_doc *root, const json_t *result, bool verbose)
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     table->headless = TC_TERMINAL;
     for (size_t i = 0; i < json_array_size(list); i++)
-        if (verbose || !tc_json_true(json_array_get(list, i), "met"))
-            add_row(table, json_array_get(list, i));
+        add_row(table, json_array_get(list, i));
 }

@@ -24,7 +24,7 @@ run_scenario() {
   checks=$((checks + 1))
   [ "${world:-live}" = live ] || set -- --world "$world" --seed $((++virtual_runs)) --date 2030-01-01 "$@"
   [ "${world:-live}" = live ] || alone=(env -i "PATH=$PATH" "HOME=$HOME" "${inherited[@]}")
-  "${alone[@]}" timeout --foreground 600 "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never "$@" >"$logs/run-$name.log" 2>&1
+  "${alone[@]}" timeout --foreground 600 "$turncoat" run "${scenario_file:-$name}" --out "$out" --color never --verbose "$@" >"$logs/run-$name.log" 2>&1
   code=$?
   [ $code != 77 ] || ! has '^turncoat: virtual time' "$logs/run-$name.log" || skip "$(tail -n 1 "$logs/run-$name.log")"
   found=$(tests/lib/json "$out/$name/latest/result.json" verdict)

@@ -106,7 +106,7 @@ def start_turncoat(stack: ExitStack, turncoat: str, name: str, ports: list[Port]
                        for i, port in enumerate(ports))
     tls = 'tls = { certificate = "tls.crt", key = "tls.key" },' if ports[0].scheme == "https" else ""
     Path(f"{name}.lua").write_text(f'return cluster {{ protocol = "protocol.lua", {tls} replicas = {{\n{replicas}}} }}')
-    command = [turncoat, "proxy", "--cluster", f"{name}.lua", "--no-capture", "--out", name]
+    command = [turncoat, "proxy", "--cluster", f"{name}.lua", "--no-capture", "--verbose", "--out", name]
     with open(f"{name}.log", "wb") as log:
         process = subprocess.Popen(command + (["--attack", "look.lua"] if name.startswith("attack") else []), stdout=log, stderr=log)
     stack.callback(process.wait)

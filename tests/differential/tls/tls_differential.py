@@ -113,7 +113,7 @@ def main(turncoat: str, group: str) -> int:
     tls, exchanges, said_of_link = GROUPS[group]
     make_files(tls)
     problems = 0
-    command = [turncoat, "proxy", "--cluster", "cluster.lua", "--color", "never"]
+    command = [turncoat, "proxy", "--cluster", "cluster.lua", "--color", "never", "--verbose"]
     with socket.create_server(DIRECT) as listener, subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as proxy:
         assert proxy.stdout
         listener.settimeout(HANG_S)
