@@ -127,6 +127,7 @@ local function describe_evidence(item)
 end
 
 -- Returns the table "probe.answer", whose keys but `alone` and `hopeless` are those of a question in result.json, and its note.
+-- A replay compares the note with the recorded one, so the library gives `noted`: its evidence in the form that recordings have.
 local function describe_answer(answer, details)
   local report, lines = { answer = answer, alone = not not details.alone }, { "probe answer " .. answer }
   for _, key in ipairs { "replica", "view", "sequence", "text", "reason", "variant", "alone" } do
@@ -145,7 +146,9 @@ local function describe_answer(answer, details)
     if i > EVIDENCE_MAX then break end
     local line, head = describe_evidence(item)
     evidence[i], heads[i] = repair_utf8(line), #repair_utf8(head)
-    lines[#lines + 1] = "evidence " .. line
+  end
+  for i, item in ipairs(details.noted or details.evidence or {}) do
+    if i <= EVIDENCE_MAX then lines[#lines + 1] = "evidence " .. describe_evidence(item) end
   end
   if #evidence > 0 then report.evidence, report.evidence_heads = evidence, heads end
   return report, table.concat(lines, "\n")

@@ -5,6 +5,7 @@
 #include "lua/config/compose_output.h"
 
 #include "proxy/base/virtual.h"
+#include "proxy/cluster/names.h"
 #include "proxy/gate/gate.h"
 #include "proxy/net/loop.h"
 #include "proxy/run/run.h"
@@ -208,6 +209,9 @@ static json_t *begin_result(const struct tc_arguments *a, const struct parts *p,
     tc_json_set(result, "untested",
                 tc_gate_list_gaps(tc_protocol_find(p->scenario.cluster.protocol), &p->scenario.cluster));
     tc_json_set(result, "format", json_integer(1));
+    json_t *names = tc_cluster_names(&p->scenario.cluster);
+    tc_names_store(result, names);
+    json_decref(names);
     tc_buf_free(&subject);
     return result;
 }

@@ -249,6 +249,7 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
         return;
     }
     struct tc_gate_case *what = &result->cases[run->at];
+    run->names = json_incref(tc_names_of(json));
     if (*tc_json_string(json, "protocol"))
         snprintf(what->protocol, sizeof what->protocol, "%s", tc_json_string(json, "protocol"));
     if (request->cases[run->at].is_hunt) {

@@ -128,6 +128,7 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir)
         if (code == 0 && strcmp(tc_json_string(entry, "verdict"), "violated") == 0)
             copy_text(item, "verdict", "violated, as expected");
         copy_text(item, "dir", dir);
+        tc_names_store(item, tc_names_of(result));
         copy_details(item, result);
         copy_found(item, result, dir);
         tc_gate_remark_thresholds(&ci->remarks, result);

@@ -80,6 +80,7 @@ static void show_cases(const struct tc_gate_result *gate, const struct tc_summar
             set_time(item, gate, i);
         if (!run || c->verdict == TC_GATE_PASSED)
             continue;
+        tc_names_store(item, run->names);
         set_text(item, "finding", run->finding);
         set_text(item, "text", run->text);
         if (tc_gate_has_summary(run))

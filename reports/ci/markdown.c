@@ -2,6 +2,7 @@
 #include "ci_parts.h"
 
 #include "proxy/base/worlds.h"
+#include "reports/document/names.h"
 #include "reports/document/write.h"
 #include "reports/page/blocks.h"
 #include "reports/page/report.h"
@@ -26,6 +27,7 @@ static void add_rows(struct tc_doc *table, const struct tc_ci *ci, enum tc_ci_we
                     tc_world_label(world));
         tc_doc_cell(row, tc_json_string(item, "time"));
         tc_doc_cell(row, tc_json_string(item, tc_json_has(item, "headline") ? "headline" : "text"));
+        tc_doc_name_replicas(row, tc_names_of(item));
     }
 }
 
@@ -90,9 +92,7 @@ static void add_worst(struct tc_doc *root, const json_t *item, const struct tc_s
     const char *dir = tc_json_string(item, "dir");
     struct tc_doc *section = tc_doc_section(root, NULL, tc_buf_get(&summary->headline));
     tc_summary_details(section, summary);
-    if (tc_ci_weight(item) == TC_CI_PASSED)
-        return;
-    if (*dir) {
+    if (*dir && tc_ci_weight(item) != TC_CI_PASSED) {
         json_t *told = tc_story_load(dir, tc_json_string(item, "finding"));
         tc_page_story(tc_doc_add(section, TC_DOC_LISTING, NULL), told, false);
         json_decref(told);
@@ -102,6 +102,7 @@ static void add_worst(struct tc_doc *root, const json_t *item, const struct tc_s
     tc_doc_pair(pairs, "Because", tc_json_string(item, "because"));
     tc_doc_pair(pairs, "First bad fault", tc_json_string(item, "first_bad"));
     tc_doc_pair(pairs, "Results", dir);
+    tc_doc_name_replicas(section, tc_names_of(item));
 }
 
 void tc_ci_markdown(const struct tc_ci *ci, const char *command, const char *name, struct tc_buf *out)

@@ -2,6 +2,7 @@
 #include "document.h"
 
 #include "proxy/base/worlds.h"
+#include "reports/document/names.h"
 #include "reports/page/blocks.h"
 #include "reports/story/story.h"
 #include "untested.h"
@@ -158,6 +159,7 @@ static void add_case(struct tc_doc *root, const struct tc_gate_result *r, uint32
     add_files(pairs, run);
     tc_doc_repeat(section, pairs, "repeat", run->repeat);
     add_other_seeds(pairs, r, run);
+    tc_doc_name_replicas(section, run->names);
 }
 
 /* The names of all cases with this verdict, as many on a terminal's line as fit. `why` may be NULL. */

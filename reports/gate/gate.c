@@ -19,6 +19,7 @@ static void free_texts(struct tc_gate_run *run)
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         free(texts[i]);
     tc_summary_free(&run->summary);
+    json_decref(run->names);
     json_decref(run->claims);
     json_decref(run->remarks);
 }

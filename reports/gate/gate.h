@@ -6,6 +6,7 @@
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 #include "reports/page/summary.h"
+#include "reports/replica_names.h"
 
 #include <jansson.h>
 
@@ -43,6 +44,7 @@ struct tc_gate_run {
     char *evidence;            /* file of the run directory */
     char *first_bad;           /* the fault that began the violation */
     char *repeat;              /* command line */
+    json_t *names;             /* of its replicas, see reports/replica_names.h; NULL: they have none */
     json_t *claims;            /* as in its result.json; NULL: it has none */
     json_t *remarks;           /* see tc_gate_remark; NULL: none */
     uint32_t judged, oracles;  /* how many oracles were judged, and how many there are; 0: it has no result */
@@ -149,9 +151,10 @@ const char *tc_gate_shorten_path(const char *path);
 json_t *tc_gate_json(const struct tc_gate_result *result);
 /* Adds junit.xml: a test for each case, failed if the case fails the gate. */
 void tc_gate_junit(const struct tc_gate_result *result, struct tc_buf *out);
-/* Whether the summary of a run explains its verdict. The notes of the summary hold in any case. */
+/* Whether the summary of a run explains its verdict. */
 bool tc_gate_has_summary(const struct tc_gate_run *run);
-/* Fills an empty summary, which the caller frees. */
+/* Fills an empty summary, which the caller frees. Its texts have the names of replicas already, since the cases may
+ * have different clusters. */
 void tc_gate_summarise(const struct tc_gate_result *result, struct tc_summary *summary);
 /* Adds what a terminal shows by default: the summary, and the line with PASS or FAIL. */
 void tc_gate_terminal_summary(const struct tc_gate_result *result, bool color, struct tc_buf *out);

@@ -63,20 +63,6 @@ static void add_cases_with(const struct tc_gate_result *r, enum tc_gate_verdict 
     json_decref(names);
 }
 
-/* Adds the entries of `from` that `to` lacks. */
-static void merge_entries(struct tc_buf *to, const struct tc_buf *from)
-{
-    for (const char *at = tc_buf_get(from); *at; at += strspn(at, "\n")) {
-        struct tc_buf entry = {0};
-        const size_t len = strcspn(at, "\n");
-        tc_buf_bytes(&entry, at, len);
-        if (!strstr(tc_buf_get(to), tc_buf_get(&entry)))
-            tc_buf_add(tc_summary_entry(to), tc_buf_get(&entry));
-        tc_buf_free(&entry);
-        at += len;
-    }
-}
-
 /* ---- findings ---- */
 
 bool tc_gate_has_summary(const struct tc_gate_run *run)
@@ -122,7 +108,7 @@ static json_t *group_cases(const struct tc_gate_result *r)
 static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const char *name, json_t *names)
 {
     s->outcome = verdicts[run->verdict].outcome;
-    tc_buf_add(&s->headline, get_headline(run));
+    tc_names_apply(run->names, get_headline(run), &s->headline);
     tc_buf_format(&s->happened, "In the case %s", name);
     json_object_del(names, name);
     if (json_object_size(names) > 0) {
@@ -130,16 +116,14 @@ static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const
         add_names(names, &s->happened);
         tc_buf_add(&s->happened, ")");
     }
-    if (tc_gate_has_summary(run) && run->summary.happened.len > 0)
-        tc_buf_format(&s->happened, ": %s", tc_buf_get(&run->summary.happened));
-    else if (run->text)
-        tc_buf_format(&s->happened, ": %s%s%s", run->finding ? run->finding : "", run->finding ? ": " : "", run->text);
-    if (tc_gate_has_summary(run)) {
-        merge_entries(&s->means, &run->summary.means);
-        merge_entries(&s->check, &run->summary.check);
-    } else {
-        tc_buf_add(&s->check, verdicts[run->verdict].check);
-    }
+    const bool has_summary = tc_gate_has_summary(run);
+    const char *happened = has_summary ? tc_buf_get(&run->summary.happened) : run->text;
+    if (!has_summary && run->finding && strcmp(run->finding, name) != 0)
+        tc_buf_format(&s->happened, ", %s", run->finding);
+    tc_buf_add(&s->happened, happened && *happened ? ": " : ".");
+    tc_names_apply(run->names, happened ? happened : "", &s->happened);
+    tc_buf_add(&s->means, has_summary ? tc_buf_get(&run->summary.means) : "");
+    tc_buf_add(&s->check, has_summary ? tc_buf_get(&run->summary.check) : verdicts[run->verdict].check);
     if (run->repeat && run->verdict != TC_GATE_NOT_RUN)
         tc_buf_add(&s->repeat, run->repeat);
 }
@@ -152,9 +136,10 @@ static void add_further(struct tc_summary *s, const struct tc_gate_run *run, jso
     add_names(names, out);
     if (!fits_label)
         tc_buf_format(out, " (%s)", tc_summary_word(outcome));
-    tc_buf_format(out, ": %s", !tc_gate_has_summary(run) && run->text ? run->text : get_headline(run));
+    tc_buf_add(out, ": ");
+    tc_names_apply(run->names, !tc_gate_has_summary(run) && run->text ? run->text : get_headline(run), out);
     if (tc_gate_has_summary(run) && run->summary.also.len > 0)
-        tc_buf_add(out, ", and more");
+        tc_buf_add(out, ", among others");
 }
 
 static void add_findings(struct tc_summary *s, const struct tc_gate_result *r)
@@ -171,8 +156,8 @@ static void add_findings(struct tc_summary *s, const struct tc_gate_result *r)
             worst = run;
         }
     }
-    if (worst && tc_gate_has_summary(worst))
-        merge_entries(&s->also, &worst->summary.also);
+    if (worst && tc_gate_has_summary(worst) && worst->summary.also.len > 0)
+        tc_names_apply(worst->names, tc_buf_get(&worst->summary.also), tc_summary_entry(&s->also));
     json_decref(groups);
 }
 
@@ -241,6 +226,21 @@ static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, con
     json_decref(names);
 }
 
+/* The notes of runs are long, and most are the same in every case. */
+static void add_noted_cases(struct tc_summary *s, const struct tc_gate_result *r)
+{
+    json_t *names = json_object();
+    for (const struct tc_gate_run *run = r->runs; run && run < r->runs + r->run_count; run++)
+        if (run->summary.notes.len > 0 && !run->is_other && !run->is_repeated)
+            note_name(names, r->cases[run->at].name);
+    if (json_object_size(names) > 0) {
+        tc_buf_add(tc_summary_entry(&s->notes), "See the reports for notes on ");
+        add_case_names(names, &s->notes);
+        tc_buf_add(&s->notes, ".");
+    }
+    json_decref(names);
+}
+
 void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
 {
     s->outcome = tc_summary_outcome(tc_gate_exit_code(r));
@@ -262,9 +262,6 @@ void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
     tc_untested_summarise(r->untested, s);
     for (uint32_t i = 0; i < r->note_count; i++)
         tc_buf_add(tc_summary_entry(&s->notes), r->notes[i]);
-    for (uint32_t nth = 0; nth < r->case_count; nth++) {
-        const struct tc_gate_run *run = tc_gate_decisive(r, tc_gate_nth(r, nth));
-        if (run && !run->is_other && (nth == 0 || s->outcome == TC_SUMMARY_PASSED))
-            merge_entries(&s->notes, &run->summary.notes);
-    }
+    if (s->outcome != TC_SUMMARY_FAILED)
+        add_noted_cases(s, r);
 }

@@ -67,6 +67,7 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     snprintf(c->gate.cases[at].protocol, sizeof c->gate.cases[at].protocol, "%s", tc_json_string(result, "protocol"));
     c->gate.case_count++;
     run->at = at;
+    run->names = json_incref(tc_names_of(result));
     run->verdict = is_question ? choose_verdict(result, tc_answer_of(item)) : TC_GATE_VIOLATED;
     if (is_question)
         tc_probe_add_sentence(item, &text);

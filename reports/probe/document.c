@@ -4,6 +4,7 @@
 
 #include "proxy/base/worlds.h"
 #include "reports/document/idioms.h"
+#include "reports/document/names.h"
 #include "reports/gate/untested.h"
 #include "reports/page/blocks.h"
 
@@ -65,6 +66,7 @@ static void add_setup(struct tc_doc *root, const json_t *result)
     tc_doc_pair(pairs, "World", tc_world_label(tc_json_string(result, "world")));
     tc_doc_pair(pairs, "Seed", tc_json_string(result, "seed"));
     tc_doc_add(section, TC_DOC_COMMAND, tc_json_string(result, "command"));
+    tc_doc_names_legend(section, tc_names_of(result));
 }
 
 /* The fields of a message follow the first `head` bytes and ": ". A page folds them, and a terminal leaves them out. */
@@ -305,6 +307,7 @@ static void describe_probe(struct tc_document *document, const json_t *result, c
     add_setup(root, result);
     add_remarks(tc_doc_only(root, TC_TERMINAL), result, dir);
     add_closing(root, result);
+    tc_doc_name_replicas(root, tc_names_of(result));
     if (!tc_probe_add_tests(root, result, dir))
         tc_doc_fail(root);
     tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});

@@ -2,6 +2,7 @@
 #include "probe.h"
 
 #include "reports/gate/untested.h"
+#include "reports/replica_names.h"
 
 #include <string.h>
 
@@ -254,6 +255,7 @@ bool tc_probe_summarise(const json_t *result, struct tc_summary *s)
     const json_t *worst = json_array_get(items, 0);
     const bool has_worst = worst && (tc_probe_has_findings(result) || !*tc_json_string(result, "error"));
     s->outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
+    s->names = tc_names_of(result);
     if (has_worst) {
         tc_probe_explain(worst, s);
         tc_buf_add(&s->repeat, tc_json_string(worst, "repeat"));

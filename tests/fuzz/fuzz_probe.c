@@ -13,6 +13,7 @@ static void render_result(json_t *result)
 {
     struct tc_buf out = {0};
     tc_probe_terminal(result, "out", true, &out);
+    tc_probe_terminal_summary(result, true, &out);
     tc_probe_page(result, &out);
     tc_probe_junit(result, "out", &out);
     (void)tc_probe_judge(result, 0);

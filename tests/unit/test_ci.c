@@ -112,11 +112,13 @@ static void summary_has_the_messages_of_the_violation(void **state)
     tc_ci_show_run("run", "x", dir);
     assert_int_equal(tc_out_read(dir, "summary.md", 1 << 20, &text, &err), 0);
     const char *page = tc_buf_get(&text);
-    assert_int_equal(strncmp(page, "another command's text\n## turncoat run x: violated\n", 51), 0);
-    assert_non_null(strstr(page, "| ❌ violated | "));
+    assert_int_equal(strncmp(page, "another command's text\n## turncoat run x: failed\n", 49), 0);
+    assert_non_null(strstr(page, "| ❌ failed | "));
     assert_non_null(strstr(page, "found here\n"));
     assert_non_null(strstr(page, "o sends, > < receives"));
-    assert_non_null(strstr(page, "```\n\n```text\nturncoat run "));
+    assert_non_null(strstr(page, "\n```text\nturncoat run "));
+    assert_non_null(strstr(page, "What to check"));
+    assert_true(strstr(page, "What to check") < strstr(page, "| ❌"));
     tc_buf_free(&text);
     unsetenv("GITHUB_STEP_SUMMARY");
 }

@@ -43,6 +43,34 @@ static void evidence_with_an_impossible_head_stays_whole(void **state)
         expect_evidence(heads[i], " a: {b}: c\n", "<li>a: {b}: c</li>");
 }
 
+static void a_probe_leads_with_its_verdict(void **state)
+{
+    static const struct {
+        const char *probe, *name, *answer;
+        int ended;
+        const char *lead, *part;
+    } rows[] = {
+        {"votes", "commit-twice", "refused", 0, "Passed: ", "\nPASS "},
+        {"votes", "commit-twice", "refused", 130, "Interrupted: ", "\nINTERRUPTED "},
+        {"votes", "commit-twice", "accepted", 130, "Failed: a replica counted the same vote twice", "\nFAIL "},
+        {"votes", "commit-twice", "stuck", 0, "Failed: a replica stopped working", "log"},
+        {"votes", "commit-twice", "inconclusive", 0, "Inconclusive: ", "--waive commit-twice"},
+        {"votes", "commit-stranger", "accepted", 0, "Failed: ", "unknown key"},
+        {"mine", "commit-stranger", "accepted", 0, "Failed: a replica acted on an invalid message", "protocol allows"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct tc_buf out = {0};
+        json_t *result = json_pack("{s[{ss ss ss}]}", "questions", "probe", rows[i].probe, "name", rows[i].name,
+                                   "answer", rows[i].answer);
+        tc_probe_judge(result, rows[i].ended);
+        tc_probe_terminal_summary(result, false, &out);
+        expect_text(&out, rows[i].part);
+        assert_memory_equal(tc_buf_get(&out), rows[i].lead, strlen(rows[i].lead));
+        tc_buf_free(&out);
+        json_decref(result);
+    }
+}
+
 static void only_findings_with_a_rule_have_it_in_their_name(void **state)
 {
     struct tc_buf junit = {0};
@@ -101,6 +129,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(evidence_is_folded_after_its_head),
         cmocka_unit_test(evidence_with_an_impossible_head_stays_whole),
+        cmocka_unit_test(a_probe_leads_with_its_verdict),
         cmocka_unit_test(only_findings_with_a_rule_have_it_in_their_name),
         cmocka_unit_test(only_measures_with_a_spread_have_a_column_for_it),
         cmocka_unit_test(a_hunt_does_not_repeat_a_rule_as_the_reason),

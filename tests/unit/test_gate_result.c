@@ -76,6 +76,36 @@ static void the_worst_case_comes_first(void **state)
     tc_gate_result_free(&result);
 }
 
+/* Frees the result. Its summary must begin with `lead`, contain `part`, and fit a screen. */
+static void expect_summary(const char *lead, const char *part)
+{
+    struct tc_buf out = {0};
+    unsigned lines = 0;
+    tc_gate_terminal_summary(&result, false, &out);
+    const char *text = tc_buf_get(&out);
+    for (const char *at = text; *at; at++)
+        lines += *at == '\n';
+    if (strncmp(text, lead, strlen(lead)) != 0 || !strstr(text, part) || lines > 16)
+        fail_msg("expected '%s' and '%s' in:\n%s", lead, part, text);
+    tc_buf_free(&out);
+    tc_gate_result_free(&result);
+}
+
+static void the_summary_is_short_and_hides_no_caveat(void **state)
+{
+    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_QUARANTINED}, 2);
+    expect_summary("Passed: ", "Failed, but in quarantine");
+    make((enum tc_gate_verdict[]){TC_GATE_PASSED}, 1);
+    tc_gate_remark(&result.cases[0].remarks, TC_GATE_SET_ASIDE, "lock", "why");
+    expect_summary("Passed: ", "Failed, but waived: lock");
+    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_NOT_RUN}, 2);
+    expect_summary("Inconclusive: ", "--budget");
+    make((enum tc_gate_verdict[]){TC_GATE_INCONCLUSIVE, TC_GATE_THRESHOLD}, 2);
+    for (int i = 0; i < TC_GATE_NOTES_MAX; i++)
+        tc_gate_note(&result, "note %d", i);
+    expect_summary("Failed: ", "(inconclusive)");
+}
+
 static void text_stays_text(void **state)
 {
     static const enum tc_gate_verdict verdicts[] = {TC_GATE_VIOLATED, TC_GATE_ERROR, TC_GATE_PASSED,
@@ -85,6 +115,7 @@ static void text_stays_text(void **state)
     tc_gate_note(&result, "%s", "q.lua:1: \033[2J");
     tc_gate_junit(&result, &junit);
     tc_gate_terminal(&result, false, &terminal);
+    tc_gate_terminal_summary(&result, false, &terminal);
     assert_non_null(strstr(tc_buf_get(&junit), "tests=\"4\" failures=\"1\" errors=\"1\" skipped=\"1\""));
     assert_non_null(strstr(tc_buf_get(&junit), "[[ATTACHMENT|out/a&amp;b/report.html]]"));
     assert_null(strstr(tc_buf_get(&junit), "replica </failure>"));
@@ -104,6 +135,7 @@ int main(void)
         cmocka_unit_test(a_gate_that_proved_nothing_is_not_green),
         cmocka_unit_test(a_repeated_run_does_not_count),
         cmocka_unit_test(the_worst_case_comes_first),
+        cmocka_unit_test(the_summary_is_short_and_hides_no_caveat),
         cmocka_unit_test(text_stays_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

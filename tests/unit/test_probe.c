@@ -346,6 +346,7 @@ static void test_texts_of_users_stay_texts(void **state)
     tc_probe_page(result, &page);
     tc_probe_junit(result, "out", &junit);
     tc_probe_terminal(result, "out", false, &table);
+    tc_probe_terminal_summary(result, false, &table);
     assert_non_null(strstr(tc_buf_get(&page), "&lt;svg"));
     assert_null(strstr(tc_buf_get(&page), "<svg"));
     assert_non_null(strstr(tc_buf_get(&junit), "failures=\"2\""));

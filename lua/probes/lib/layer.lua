@@ -117,20 +117,21 @@ local function play(c, q, s, wait)
     close(c, s)
     return "skipped", why
   end
-  local given, evidence = c.quorum - 2 - (q.spares or 0), {}
+  local given, evidence, noted = c.quorum - 2 - (q.spares or 0), {}, { doubtful[1] and "doubtful:" }
   give(c, s, 1, given)
   for i, m in ipairs(doubtful) do
     local doubt = { m = m, genuine = s.unit, differs = q.differs, from = s.traitor, to = s.subject,
                     has_stepped = function() return s.step end }
     if i == #doubtful then experiment.send(c, doubt) else c:send(m, doubt) end -- those before the last are genuine
     evidence[#evidence + 1] = { m, from = s.traitor, to = s.subject, label = i == #doubtful and "invalid message" or "received" }
+    noted[#noted + 1] = { m, from = s.traitor, to = s.subject }
   end
-  local details = { replica = s.subject, sequence = s.round, evidence = evidence }
+  local details = { replica = s.subject, sequence = s.round, evidence = evidence, noted = noted }
   local is_early = experiment.wait(c, function() return s.step ~= nil end, wait, s.subject)
   if not is_early then give(c, s, given + 1, #s.helpers) end
   local began = c.now
   local delay = await_step(c, s, c.view_timeout + 4 * wait) and c.now - began
-  evidence[#evidence + 1] = trial.label_step(s.step)
+  evidence[#evidence + 1], noted[#noted + 1] = trial.label_step(s.step), s.step
   if is_early then
     listen(c)
     return "accepted", details

@@ -110,12 +110,22 @@ local function list_evidence(s)
   return list
 end
 
+-- The same for the note of the answer. Replays compare that note, so this form must not change.
+local function list_noted(s)
+  local list = s.doubtful and { "doubtful:", { s.doubtful.m, from = s.doubtful.from, to = s.subject } } or {}
+  list[#list + 1] = s.step
+  list[#list + 1] = #s.given > 0 and "it had received:" or nil
+  for i = 1, math.min(#s.given, GIVEN_SHOWN) do list[#list + 1] = { s.given[i], from = s.links[s.given[i]], to = s.subject } end
+  return list
+end
+
 ---The details of an answer.
 ---@param s Scene
 ---@param text? string
 ---@return table
 function trial.details(s, text)
-  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, evidence = list_evidence(s), variant = s.variant }
+  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, variant = s.variant,
+           evidence = list_evidence(s), noted = list_noted(s) }
 end
 
 ---The details of an open question.
