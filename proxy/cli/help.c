@@ -97,6 +97,7 @@ static void print_needs(const struct tc_script_info *info)
 static void print_attack(const struct tc_script_info *info, const char *run)
 {
     printf("%s: %s\n\n", info->name, info->summary);
+    print_entry("attack", run, "details");
     print_kinds(info);
     if (info->tag_count) {
         printf("tags     ");
@@ -232,14 +233,14 @@ static int print_file_help(const char *lua_dir, const char *path, struct tc_erro
     return rc;
 }
 
-/* The seeded bugs that this oracle finds, or whose consequence it finds. */
+/* The seeded bugs that this oracle is the first to find. */
 static void print_oracle_bugs(const char *oracle)
 {
     const struct tc_bug_row *bugs[TC_BUGS_MAX];
     const size_t count = tc_bug_list(bugs);
     struct tc_buf names = {0};
     for (size_t i = 0; i < count; i++)
-        if (strcmp(bugs[i]->caught_by, oracle) == 0 || strcmp(bugs[i]->breaks, oracle) == 0)
+        if (strcmp(bugs[i]->caught_by, oracle) == 0)
             tc_buf_format(&names, "%s ", bugs[i]->name);
     if (names.len > 0)
         print_labelled("try --bug", tc_buf_get(&names));
@@ -375,7 +376,7 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     query.found |= print_advice_for(query.name);
     query.found |= print_bug(query.name);
     query.found |= print_strategy(query.name);
-    query.found |= print_entry("fault", query.name, "schedules");
+    query.found |= print_entry("fault", query.name, "fault");
     query.found |= print_family(tc_command_lua_dir(a), query.name);
     struct tc_error mistake = {0};
     query.found |= tc_help_protocol(tc_command_lua_dir(a), query.name, &mistake) == 0;

@@ -119,7 +119,8 @@ def list_fitting(protocol: str) -> list[str]:
 
 def attacks() -> Blocks:
     fitting = {protocol: list_fitting(protocol) for protocol in list_kind("protocols") | list_kind("models")}
-    for name, summary in list_kind("attacks").items():
+    longer = {name: text for of, name, text, _ in read_table("proxy/cli/catalogue.def", "TC_ENTRY") if of == "attack"}
+    for name, summary in (list_kind("attacks") | longer).items():
         said = functools.partial(read_labelled, ask("help", f"lua/attacks/{name}.lua"))
         fits = [protocol for protocol in fitting if name in fitting[protocol]]
         others = [protocol for protocol in fitting if protocol not in fits]
@@ -249,10 +250,9 @@ def keys(scopes: dict[str, str]) -> Blocks:
 
 
 def main() -> int:
-    pages = {f"catalogue/{make.__name__}": make() for make in (attacks, probes, oracles, rules, excuses, strategies, metrics, library,
-                                                               families)}
-    pages |= {"keys/commands": commands()} | {f"keys/{name}": keys(scopes) for name, scopes in KEYS.items()}
-    code = 0
+    pages = {f"keys/{name}": keys(scopes) for name, scopes in KEYS.items()} | {"keys/commands": commands()}
+    for make in (strategies, rules, excuses, metrics, library, families, oracles, probes, attacks):
+        pages[f"catalogue/{make.__name__}"] = make()
     for name, blocks in pages.items():
         path = MANUAL / f"{name}.md"
         old = path.read_text()
@@ -262,8 +262,8 @@ def main() -> int:
         elif new != old:
             changes = list(difflib.unified_diff(old.splitlines(), new.splitlines(), n=0, lineterm=""))
             print(f"{path} is out of date; TC_GOLDEN_UPDATE=1 rewrites it", *changes[2:12], sep="\n  ")
-            code = 1
-    return code
+            return 1
+    return 0
 
 
 if __name__ == "__main__":

@@ -233,6 +233,16 @@ static void a_failure_names_the_function_and_the_bytes(void **state)
     assert_null(fail_on(LINES "type = 't', says = { v = sync { view = function() error 'no' end } }", line, 0));
 }
 
+static void a_failure_shows_text_as_text(void **state)
+{
+    static const char entries[] = LINES "decode = function() error 'no' end";
+    char line[128];
+    assert_has(fail_on(entries, slice_of("took\t3 µs\n"), TC_EMALFORMED), "('took 3 µs'): ");
+    assert_has(fail_on(entries, slice_of("a\xc2\n"), TC_EMALFORMED), "(61c2): ");
+    snprintf(line, sizeof line, "%071dµs\n", 1); /* the limit falls inside a character */
+    assert_has(fail_on(entries, slice_of(line), TC_EMALFORMED), "01µ…'): ");
+}
+
 static void a_wrong_size_ends_the_framing(void **state)
 {
     static const char *const sizes[] = {"return 0", "return 1 << 40", "return 'four'", "error 'no'", "return 1.5"};
@@ -347,6 +357,7 @@ int main(void)
         cmocka_unit_test(votes_name_digests_of_any_length_in_their_own_form),
         cmocka_unit_test(a_signature_may_be_a_list_of_bytes),
         cmocka_unit_test(a_failure_names_the_function_and_the_bytes),
+        cmocka_unit_test(a_failure_shows_text_as_text),
         cmocka_unit_test(a_wrong_size_ends_the_framing),
         cmocka_unit_test(an_endless_function_is_given_up),
         cmocka_unit_test(hashes_and_der_give_the_known_values),
