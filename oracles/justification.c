@@ -153,7 +153,7 @@ static const struct broken_rule *count_breach(struct tc_oracle *o, const char *n
 static void describe_breach(struct tc_finding *f, const struct tc_breach *breach)
 {
     static const char unprovoked[] =
-        "; this happened without any attack, so it is the program's mistake or the description's";
+        "; this happened without any attack, so either the program or the protocol file is wrong";
     const char *remark = f->is_unprovoked ? unprovoked : "";
     struct tc_text t = tc_text_begin(f->text, sizeof f->text);
     tc_text_shortened(&t, breach->text, sizeof f->text - 1 - GROUP_BYTES - strlen(remark));

@@ -52,7 +52,7 @@ static void report_uncertified(const struct step *s, const char *rule, uint32_t 
     const struct tc_ballot_key votes = justify_with_step(&s->at, type);
     struct justify_set had;
     (void)tc_hotstuff_justify_can_know(s->j, s->replica, &votes, &had);
-    report(s, rule, ": it needs %s votes of %u replicas, singly or as a valid certificate, and was offered %s%s",
+    report(s, rule, ": it needs %s votes of %u replicas, singly or as a valid certificate, and received %s%s",
            phases[type - HOTSTUFF__TYPE__PREPARE_VOTE], s->j->quorum, tc_ballots_tally_own(&had, s->replica).text,
            rest);
 }
@@ -81,7 +81,7 @@ static void judge_lock(const struct step *s, uint64_t justified)
     if (extends == 0)
         report(s, "vote-against-lock",
                ", which does not extend its lock, block " DIGEST " of view %" PRIu64
-               ": it needs a certificate of a later view, and was offered one of view %" PRIu64,
+               ": it needs a certificate of a later view, and received one of view %" PRIu64,
                DIGEST_OF(lock), lock->view, justified);
 }
 
@@ -101,7 +101,7 @@ static void judge_first(const struct step *s)
         report_flaw(s, "vote-for-unjustified", ", whose proposal is not justified", block->flaw);
     else
         report(s, "vote-without-proposal",
-               ": it needs the proposal of the leader, replica %u, and was offered none for that block", leader);
+               ": it needs the proposal of the leader, replica %u, and received none for that block", leader);
 }
 
 static void judge_later(const struct step *s)
@@ -169,7 +169,7 @@ static void judge_choice(const struct step *s)
     if (justify_count(&low) < j->quorum)
         report(s, "proposal-below-new-views",
                ", on a certificate of view %" PRIu64
-               ": it needs new-view messages of %u replicas without a higher one, and was offered %s",
+               ": it needs new-view messages of %u replicas without a higher one, and received %s",
                certified, j->quorum, tc_ballots_tally_own(&low, s->replica).text);
 }
 
@@ -217,7 +217,7 @@ void tc_hotstuff_justify_execution(struct tc_justifier *j, uint16_t replica, con
     if (j->chained)
         report(&s, "execution-without-commit",
                ": it needs three certified blocks of consecutive views that begin with this block or a descendant, and "
-               "was offered no certificate that completes such a chain");
+               "received no certificate that completes such a chain");
     else
         report_uncertified(&s, "execution-without-commit", HOTSTUFF__TYPE__COMMIT_VOTE,
                            "; it knows no decided descendant");

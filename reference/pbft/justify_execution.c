@@ -52,8 +52,8 @@ void tc_justify_executed(struct tc_justifier *j, const struct tc_observation *ob
         return;
     tc_justify_breach(j, replica, NULL, "execution-without-commits", "OSDI'99 §4.2", observation->executed.view,
                       sequence,
-                      "replica %u executed %s at sequence %llu: it needs commits of %u replicas in one view, and was "
-                      "offered %s",
+                      "replica %u executed %s at sequence %llu: it needs commits of %u replicas in one view, and "
+                      "received %s",
                       replica, tc_justify_short(executed, digest), (unsigned long long)sequence, j->quorum,
                       tc_ballots_tally_own(&have, replica).text);
 }
@@ -84,8 +84,8 @@ void tc_justify_sent_checkpoint(struct tc_justifier *j, uint16_t replica, const 
         if (is_committed(j, replica, slot, NULL, &have))
             continue;
         tc_justify_breach(j, replica, m, "checkpoint-without-execution", "OSDI'99 §4.3", 0, at,
-                          "replica %u sent a checkpoint for sequence %llu, and was offered no later state: for "
-                          "sequence %llu it needs commits of %u replicas in one view, and was offered %s",
+                          "replica %u sent a checkpoint for sequence %llu, and received no later state: for "
+                          "sequence %llu it needs commits of %u replicas in one view, and received %s",
                           replica, (unsigned long long)sequence, (unsigned long long)at, j->quorum,
                           tc_ballots_tally_own(&have, replica).text);
         return;

@@ -104,7 +104,7 @@ static bool check_leader(struct tc_justifier *j, uint16_t replica, const struct 
     }
     tc_justify_breach(
         j, replica, m, "view-without-quorum", VIEW_CHANGES, view, sequence,
-        "replica %u %s in view %llu as its primary: it needs view changes of %u replicas, and was offered %s", replica,
+        "replica %u %s in view %llu as its primary: it needs view changes of %u replicas, and received %s", replica,
         verb, (unsigned long long)view, j->quorum, tc_ballots_tally_own(&senders, replica).text);
     return false;
 }
@@ -127,13 +127,13 @@ static void report_backup(struct tc_justifier *j, uint16_t replica, const struct
     else if (invalid)
         tc_justify_breach(
             j, replica, m, "new-view-unchecked", VIEW_CHANGES, view, 0,
-            "replica %u %s in view %llu%s although the new view it was offered by replica %u does not hold "
+            "replica %u %s in view %llu%s although the new view it received from replica %u does not hold "
             "when recomputed: %s",
             replica, verb, (unsigned long long)view, at, leader, invalid);
     else
         tc_justify_breach(j, replica, m, "outside-view", VIEW_CHANGES, view, sequence,
-                          "replica %u %s in view %llu%s but was offered no new view by its primary, replica %u",
-                          replica, verb, (unsigned long long)view, at, leader);
+                          "replica %u %s in view %llu%s but received no new view by its primary, replica %u", replica,
+                          verb, (unsigned long long)view, at, leader);
 }
 
 /* Caches the entered view, so that most votes need no search. */

@@ -89,7 +89,7 @@ static bool check_proposed(struct tc_justifier *j, uint16_t replica, const struc
         j, replica, m, key->step == JUSTIFY_PREPARE ? "prepare-without-pre-prepare" : "commit-without-pre-prepare",
         NORMAL_CASE, key->view, slot->number,
         "replica %u %s %s in view %llu, sequence %llu: it needs the pre-prepare of its primary, replica "
-        "%u, and was offered %s",
+        "%u, and received %s",
         replica, class_verbs[key->step], tc_justify_short(key->value.bytes, digest), (unsigned long long)key->view,
         (unsigned long long)slot->number, tc_justify_leader(j, key->view), offered);
     return false;
@@ -126,7 +126,7 @@ static void report_commit(struct tc_justifier *j, uint16_t replica, const struct
     }
     tc_justify_breach(j, replica, m, "commit-without-prepared", NORMAL_CASE, key->view, slot->number,
                       "replica %u committed %s in view %llu, sequence %llu: it needs the pre-prepare and prepares of "
-                      "%u backups, and was offered %s%s",
+                      "%u backups, and received %s%s",
                       replica, tc_justify_short(key->value.bytes, digest), (unsigned long long)key->view,
                       (unsigned long long)slot->number, j->quorum - 1, tc_ballots_tally_own(prepares, replica).text,
                       others);

@@ -188,9 +188,9 @@ static void explain_proposal(const struct tc_justifier *j, const struct place *a
     else if (leader == at->replica)
         snprintf(why, size, "it had proposed another value there");
     else if (leader == TC_NODE_NONE)
-        snprintf(why, size, "it needed a proposal of that value, and was offered none");
+        snprintf(why, size, "it needed a proposal of that value, and received none");
     else
-        snprintf(why, size, "it needed that proposal from the leader, replica %u, and was offered it by %s",
+        snprintf(why, size, "it needed that proposal from the leader, replica %u, and received it from %s",
                  (unsigned)leader, tc_ballots_list(&lack->signers).text);
 }
 
@@ -209,7 +209,7 @@ static void explain_word(const struct tc_justifier *j, const struct place *at, c
         snprintf(why, size, "it needed %.100s of more replicas than may be faulty, and had %s",
                  name_step(j, lack->step).text, had.text);
     else if (word == TC_WORD_LATER)
-        snprintf(why, size, "it was offered no %.100s of a later %s", name_step(j, lack->step).text,
+        snprintf(why, size, "it received no %.100s of a later %s", name_step(j, lack->step).text,
                  tc_rules_view_word(j));
     else if (word == TC_WORD_CONSECUTIVE)
         snprintf(why, size, "the proposal carries no certificate of the %s before", tc_rules_view_word(j));
@@ -226,7 +226,7 @@ static void explain_word(const struct tc_justifier *j, const struct place *at, c
 void tc_rules_report_shortfall(struct tc_justifier *j, const struct place *at, const struct tc_rule *rule)
 {
     const struct tc_premise *premise = j->shortfall.premise;
-    char why[260] = "it was offered nothing about that";
+    char why[260] = "it received nothing about that";
     if (premise &&
         (premise->word == TC_WORD_PROPOSAL || (premise->word == TC_WORD_CARRIED && premise->of != TC_STEP_VIEW_CHANGE)))
         explain_proposal(j, at, why, sizeof why);

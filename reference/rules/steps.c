@@ -89,7 +89,7 @@ static void judge_leaving(struct tc_justifier *j, const struct place *at)
         is_late = true;
     }
     if (is_late && tc_rules_is_breach(j, at, TC_NO))
-        tc_rules_report(j, at, "leaves", "true", "it had given up that %s before it was first offered the proposal",
+        tc_rules_report(j, at, "leaves", "true", "it had given up that %s before it first received the proposal",
                         tc_rules_view_word(j));
 }
 

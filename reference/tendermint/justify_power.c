@@ -75,10 +75,10 @@ void tc_tendermint_justify_describe(const struct tc_justifier *j, uint64_t heigh
     const struct tc_power_set *powers = find_powers(j, height);
     const struct tc_nodeset wide = widen(set);
     if (powers)
-        snprintf(text, size, "replicas with more than 2/3 of the power, and was offered %s: %" PRIu64 " of %" PRIu64,
+        snprintf(text, size, "replicas with more than 2/3 of the power, and received %s: %" PRIu64 " of %" PRIu64,
                  tc_ballots_tally_own(set, replica).text, tc_powers_sum(powers, &wide), powers->total);
     else
-        snprintf(text, size, "%u replicas, and was offered %s", tc_protocol_quorum(j->rules->protocol, j->env.cluster),
+        snprintf(text, size, "%u replicas, and received %s", tc_protocol_quorum(j->rules->protocol, j->env.cluster),
                  tc_ballots_tally_own(set, replica).text);
 }
 

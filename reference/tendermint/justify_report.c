@@ -18,7 +18,7 @@ static const struct {
     [JUSTIFY_FORGOTTEN] = {"proposal-forgets-valid-block", PAPER "line 16",
                            ", though it had precommitted a block in round"},
     [JUSTIFY_UNPROPOSED] = {"prevote-without-proposal", PAPER "lines 22, 28",
-                            ": it needs a proposal of that block, and was offered none by"},
+                            ": it needs a proposal of that block, and received none from"},
     [JUSTIFY_PREVOTE_UNPROVED] = {"prevote-without-proof-of-lock", PAPER "line 28",
                                   ": for the proposal's proof of lock it needs prevotes"},
     [JUSTIFY_LOCKED] = {"prevote-against-lock", PAPER "lines 23, 29",
@@ -31,7 +31,7 @@ static const struct {
     [JUSTIFY_UNCOMMITTED] = {"decision-without-precommits", PAPER "line 49", ": it needs precommits"},
 };
 
-/* " in round 2 of 3 replicas, and was offered none". `key`: the statement; NULL: the decision. */
+/* " in round 2 of 3 replicas, and received none". `key`: the statement; NULL: the decision. */
 static void describe_votes(const struct tc_justifier *j, const struct tc_ballot_slot *h, uint16_t replica,
                            struct justify_verdict verdict, const struct tc_ballot_key *key, char *text, size_t size)
 {
@@ -68,7 +68,7 @@ static void describe_details(const struct tc_justifier *j, const struct tc_ballo
     case JUSTIFY_LOCKED:
         snprintf(text, size, " %" PRId64 ": it needs a proof of lock of that round or a later one, and %s",
                  verdict.round,
-                 verdict.rule == JUSTIFY_LOCKED ? "was offered none for this proposal" : "its proposal names none");
+                 verdict.rule == JUSTIFY_LOCKED ? "received none for this proposal" : "its proposal names none");
         break;
     case JUSTIFY_UNEXTENDED:
     case JUSTIFY_OVEREXTENDED:

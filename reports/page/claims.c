@@ -9,6 +9,11 @@ const char *tc_claim_word(const json_t *claim)
     return !tc_json_true(claim, "waived") ? outcome : strcmp(outcome, "broken") == 0 ? "set aside" : "waived";
 }
 
+bool tc_claim_is_open(const json_t *claim)
+{
+    return strcmp(tc_claim_word(claim), "open") == 0;
+}
+
 static void add_word(struct tc_doc *parent, const char *word)
 {
     enum tc_tone tone = TC_TONE_WARN;

@@ -35,6 +35,8 @@ struct tc_doc *tc_page_section(struct tc_doc *root, const json_t *result, const 
 
 /* Of an entry of "claims": "shown", "open", "broken", "waived" or "set aside". */
 const char *tc_claim_word(const json_t *claim);
+/* Whether the claim is open and not waived. */
+bool tc_claim_is_open(const json_t *claim);
 /* The table of claims. Nothing for a run that has none, or that ended by an error. */
 void tc_page_claims(struct tc_doc *parent, const json_t *result);
 /* The same below one line with their names and outcomes, folded. */

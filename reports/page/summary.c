@@ -203,11 +203,12 @@ static void add_part(struct tc_doc *parent, const struct part *part, enum tc_sum
 void tc_summary_terminal(struct tc_doc *parent, const struct tc_summary *summary, unsigned lines_max)
 {
     const bool has_failed = summary->outcome == TC_SUMMARY_FAILED;
+    const bool is_open = summary->outcome == TC_SUMMARY_INCONCLUSIVE;
     struct part parts[] = {
         {.source = &summary->headline},
         {.source = &summary->happened, .label = "what happened"},
         {.source = &summary->check, .label = has_failed ? "what to check" : "what to do"},
-        {.source = &summary->also, .label = has_failed ? "also failed" : "also open"},
+        {.source = &summary->also, .label = is_open ? "also open" : "also failed"},
         {.source = &summary->untested, .label = "not tested"},
         {.source = &summary->notes, .label = "note"},
     };
@@ -257,12 +258,13 @@ static void add_entries(struct tc_doc *pairs, const char *label, const struct tc
 void tc_summary_details(struct tc_doc *parent, const struct tc_summary *summary)
 {
     const bool has_failed = summary->outcome == TC_SUMMARY_FAILED;
+    const bool is_open = summary->outcome == TC_SUMMARY_INCONCLUSIVE;
     struct tc_doc *details = tc_doc_only(parent, TC_PAGE | TC_MARKDOWN);
     struct tc_doc *pairs = tc_doc_pairs(details, 0);
     add_entries(pairs, "What happened", &summary->happened);
     add_entries(pairs, "What this means", &summary->means);
     add_entries(pairs, has_failed ? "What to check" : "What to do", &summary->check);
-    add_entries(pairs, has_failed ? "Also failed" : "Also open", &summary->also);
+    add_entries(pairs, is_open ? "Also open" : "Also failed", &summary->also);
     add_entries(pairs, "Not tested", &summary->untested);
     add_entries(pairs, "Note", &summary->notes);
     struct tc_doc *commands = tc_doc_styled(details, TC_DOC_GROUP, "repeat", NULL);

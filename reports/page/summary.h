@@ -36,7 +36,7 @@ struct tc_summary {
     struct tc_buf happened; /* sentences */
     struct tc_buf means;    /* sentences; a terminal leaves them out */
     struct tc_buf check;    /* sentences: "what to check" after a failure, else "what to do" */
-    struct tc_buf also;     /* "also failed" after a failure, else "also open" */
+    struct tc_buf also;     /* "also open" if the outcome is inconclusive, else "also failed" */
     struct tc_buf untested;
     struct tc_buf notes;
     struct tc_buf repeat; /* command lines, which are never wrapped or cut */

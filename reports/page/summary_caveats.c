@@ -25,6 +25,8 @@ static bool is_gap(const json_t *oracle)
     static const char *const minor[] = {"message-cost", "bad-signatures", "lasso"};
     if (!tc_page_is(oracle, "status", "not judged") && !tc_page_is(oracle, "status", "inconclusive"))
         return false;
+    if (tc_json_integer(oracle, "findings_total") > 0)
+        return true;
     for (size_t i = 0; i < sizeof minor / sizeof *minor; i++)
         if (tc_page_is(oracle, "name", minor[i]))
             return false;
@@ -61,13 +63,17 @@ static void add_untested_oracles(struct tc_buf *out, const json_t *result, bool 
     tc_buf_add(out, " (--verbose says why)");
 }
 
-static void add_waived(struct tc_summary *summary, const json_t *result)
+static void add_claims(struct tc_summary *summary, const json_t *result)
 {
     const json_t *claim;
     size_t i;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
         const char *name = tc_json_string(claim, "name"), *text = tc_json_string(claim, "text");
+        /* A finding leaves most other claims open. An inconclusive run has its open claims in the headline. */
+        if (tc_claim_is_open(claim) && summary->outcome != TC_SUMMARY_INCONCLUSIVE &&
+            (!tc_json_has(result, "first") || tc_page_is(claim, "name", "run")))
+            tc_buf_format(tc_summary_entry(&summary->untested), "the claim %s: %s", name, text);
         if (!tc_json_true(claim, "waived"))
             continue;
         if (tc_page_is(claim, "outcome", "broken"))
@@ -121,7 +127,7 @@ void tc_summary_add_caveats(struct tc_summary *summary, const json_t *result)
             tc_buf_format(tc_summary_entry(&summary->notes), "the run ended early: %.*s",
                           (int)tc_page_first_line(error), error);
         add_entry(&summary->untested, "what could not be read: ", tc_json_string(result, "partial"));
-        add_waived(summary, result);
+        add_claims(summary, result);
         if (tc_page_is(tc_page_find(result, "claims", "safety"), "cause", "derived"))
             add_entry(&summary->notes, "",
                       "the logs do not name the decided values, so they were derived from messages");

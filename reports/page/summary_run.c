@@ -164,8 +164,10 @@ static void describe_finding(struct tc_summary *summary, const json_t *result)
     const json_t *first = json_object_get(result, "first");
     const json_t *waiting = json_array_get(json_object_get(json_object_get(result, "halt"), "waiting"), 0);
     const char *lack = json_string_value(json_array_get(json_object_get(waiting, "lacks"), 0));
-    const bool is_expected = tc_json_integer(result, "exit") == 0;
+    const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
+    const bool is_expected = outcome == TC_SUMMARY_PASSED;
     tc_buf_add(&summary->headline, is_expected ? "as the scenario expects, " : "");
+    tc_buf_add(&summary->headline, outcome >= TC_SUMMARY_ERROR ? "before the run was stopped, " : "");
     tc_summary_of_finding(summary, first);
     if (lack && tc_story_is_halt(result))
         add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
@@ -175,7 +177,7 @@ static void describe_finding(struct tc_summary *summary, const json_t *result)
         describe_beyond(summary, result);
     if (is_expected)
         tc_buf_free(&summary->check);
-    else if (tc_summary_outcome(tc_json_integer(result, "exit")) == TC_SUMMARY_FAILED)
+    else
         add_other_failures(&summary->also, result, first);
 }
 
@@ -193,21 +195,17 @@ static void describe_thresholds(struct tc_summary *summary, const json_t *result
     tc_buf_add(&summary->check, is_expected ? "" : advice->check);
 }
 
-static bool is_open(const json_t *claim)
-{
-    return strcmp(tc_claim_word(claim), "open") == 0;
-}
-
 /* The open claim that most likely explains the others; NULL if no claim is open. */
 static const json_t *choose_open_claim(const json_t *result)
 {
     const json_t *claim = tc_page_find(result, "claims", "safety");
     size_t i;
-    if (is_open(claim) && tc_page_is(claim, "cause", "unread") && !is_open(tc_page_find(result, "claims", "run")))
+    if (tc_claim_is_open(claim) && tc_page_is(claim, "cause", "unread") &&
+        !tc_claim_is_open(tc_page_find(result, "claims", "run")))
         return claim;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
-        if (is_open(claim))
+        if (tc_claim_is_open(claim))
             return claim;
     }
     return NULL;
@@ -226,7 +224,7 @@ static void describe_open(struct tc_summary *summary, const json_t *result, cons
     tc_buf_format(&summary->check, "%s To pass without testing this, add", advice->cure);
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
-        if (!is_open(claim))
+        if (!tc_claim_is_open(claim))
             continue;
         tc_buf_format(&summary->check, " %s", tc_json_string(claim, "waiver"));
         if (claim != open)

@@ -160,7 +160,7 @@ static void reports_name_what_is_not_judged(void **state)
     tc_junit_write(result, "", &junit);
     expect_text(tc_buf_get(&junit), "<skipped message=\"not judged: " TC_JSON_UNJUDGED);
     char *page = page_of(result);
-    expect_text(page, "<b>Not judged:</b> the threshold <code>decisions rate&gt;1</code>");
+    expect_text(page, "<dt>Not tested</dt><dd>the threshold decisions rate&gt;1 depends on");
     expect_text(page, "\"per second\" class=\"num\"><span class=\"fine\">not judged");
     free(page);
     json_decref(entry);

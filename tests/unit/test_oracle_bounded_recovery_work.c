@@ -115,7 +115,7 @@ static void a_load_that_ended_before_the_attack_shows_no_progress(void **state)
 
 static void a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over(void **state)
 {
-    enum { REPLACED, ATTACK_ENDS, BOUND_IS_OVER };
+    enum { REPLACED, ATTACK_ENDS, WITHIN_TOLERANCE, BOUND_IS_OVER };
     for (int how = REPLACED; how <= BOUND_IS_OVER; how++) {
         struct chain c;
         chain_init(&c);
@@ -126,13 +126,14 @@ static void a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_ov
         assert_true(chain_needs_time(&c, TC_RUN_DURING, 0));
         if (how == REPLACED)
             chain_steps(&c, 1, 0xe, 0xe);
-        if (how == BOUND_IS_OVER)
-            bench_wait(&c.b, LONG_STEPS * STEP);
-        assert_int_equal(chain_needs_time(&c, TC_RUN_DURING, STEP), how == ATTACK_ENDS);
+        if (how >= WITHIN_TOLERANCE)
+            bench_wait(&c.b, (how == BOUND_IS_OVER ? LONG_STEPS : 20) * STEP);
+        const bool is_open = how == ATTACK_ENDS || how == WITHIN_TOLERANCE;
+        assert_int_equal(chain_needs_time(&c, TC_RUN_DURING, STEP), is_open);
         chain_attack(&c, false);
         bench_up(&c.b, 0);
         chain_steps(&c, 20, ALL, ALL);
-        if (how == ATTACK_ENDS)
+        if (is_open)
             chain_expect(&c, 3, "progress", TC_OPEN);
         else
             chain_expect(&c, how != REPLACED, "progress", how == REPLACED ? TC_SHOWN : TC_BROKEN);

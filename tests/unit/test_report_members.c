@@ -207,7 +207,7 @@ static void terminal_and_page_show_the_members(void **state)
     json_t *result = golden_result("holds");
     json_object_set_new(result, "validators", write_members());
     tc_terminal_write(result, "", false, false, &out);
-    assert_non_null(strstr(tc_buf_get(&out), "\n  power      4 validators: replica 0 has 40.0 %"));
+    assert_non_null(strstr(tc_buf_get(&out), "\n  note           voting power: 4 validators: replica 0 has 40.0 %"));
     assert_non_null(strstr(tc_buf_get(&out), "replica 1 left at height 24"));
     char *html = page_of(result);
     assert_non_null(strstr(html, "<li>replica 1 left at height 24: jailed, unbonded or accused</li>"));

@@ -28,7 +28,7 @@ static void a_traceback_is_not_in_the_headline(void **state)
     json_object_set_new(result, "attack_summary", json_string("It never ends"));
     char *html = page_of(result);
     assert_non_null(strstr(html, "It never ends. Named traitors"));
-    assert_non_null(strstr(html, "<h1>lua/attacks/endless.lua:9: too many instructions</h1>"));
+    assert_non_null(strstr(html, "<dd>lua/attacks/endless.lua:9: too many instructions</dd>"));
     assert_non_null(strstr(html, "until then: 14 oracles hold</p>"));
     assert_non_null(strstr(html, "<pre class=\"trace\">stack traceback:"));
     free(html);
@@ -41,10 +41,10 @@ static void an_expected_breach_has_a_short_headline(void **state)
     json_object_set_new(result, "sentence",
                         json_string("agreement breached as expected, with 2 traitors of 1 allowed: 4 replicas tolerate "
                                     "1 faulty, because n must be at least 3f+1; replicas 1 and 3 differ"));
+    json_object_set_new(result, "exit", json_integer(0));
     char *html = page_of(result);
-    assert_non_null(strstr(html, "<h1>Agreement breached as expected, with 2 traitors of 1 allowed</h1>"));
-    assert_non_null(
-        strstr(html, "<dt>Bound</dt><dd>4 replicas tolerate 1 faulty, because n must be at least 3f+1</dd>"));
+    assert_non_null(strstr(html, "<h1>As the scenario expects, two correct replicas decided different values"));
+    assert_non_null(strstr(html, "4 replicas tolerate 1 faulty, because n must be at least 3f+1.</dd>"));
     free(html);
 }
 
@@ -58,7 +58,7 @@ static void an_unexpected_breach_has_its_own_headline(void **state)
     json_t *result = golden_result("violated");
     json_object_set_new(result, "verdict", json_string("expected"));
     json_object_set_new(result, "sentence", json_string(sentence));
-    tc_terminal_write(result, "", false, false, &text);
+    tc_terminal_write(result, "", false, true, &text);
     assert_non_null(strstr(tc_buf_get(&text), "BEYOND f   agreement, with "));
     assert_non_null(strstr(tc_buf_get(&text), ": theory allows it, this scenario did not expect it\n"));
     assert_null(strstr(tc_buf_get(&text), "EXPECTED"));
@@ -68,10 +68,8 @@ static void an_unexpected_breach_has_its_own_headline(void **state)
     tc_buf_free(&text);
     tc_buf_free(&junit);
     char *html = page_of(result);
-    assert_non_null(strstr(html, "<div class=\"verdict warn\"><p class=\"status\"><b>beyond f</b><span>fail, exit 1"));
-    assert_non_null(strstr(html,
-                           "<h1>Agreement breached beyond f, with 2 traitors of 1 allowed, which theory allows and "
-                           "this scenario did not expect</h1>"));
+    assert_non_null(strstr(html, "<div class=\"verdict bad\"><p class=\"status\"><b>failed</b><span>exit 1"));
+    assert_non_null(strstr(html, "(oracle agreement), with more faults than the protocol tolerates</h1>"));
     free(html);
 }
 
@@ -82,7 +80,10 @@ static void a_violation_is_a_sentence(void **state)
         result, "sentence",
         json_string("VIOLATED agreement, with 1 traitor of 1 allowed: sequence 41: replica 1 executed …"));
     char *html = page_of(result);
-    assert_non_null(strstr(html, "<h1>Agreement violated, with 1 traitor of 1 allowed</h1>"));
+    assert_non_null(strstr(html, "<h1>Two correct replicas decided different values (oracle agreement)</h1>"));
+    assert_non_null(strstr(html, "<dt>What this means</dt><dd>The log has forked."));
+    assert_non_null(strstr(html, "<dt>What to check</dt>"));
+    assert_non_null(strstr(html, "<dd>1 traitor of 1 allowed</dd>"));
     free(html);
 }
 
@@ -95,7 +96,7 @@ static void an_interrupted_run_is_not_shown_as_an_error(void **state)
     json_object_set_new(result, "exit", json_integer(130));
     char *html = page_of(result);
     assert_non_null(strstr(html, "<div class=\"verdict warn\"><p class=\"status\"><b>interrupted</b>"));
-    assert_non_null(strstr(html, "<h1>The run was interrupted</h1>"));
+    assert_non_null(strstr(html, "<h1>The run was stopped before it had a verdict</h1>"));
     free(html);
 }
 
@@ -126,11 +127,11 @@ static void a_command_with_a_reloaded_script_is_marked(void **state)
     assert_null(strstr(html, "was reloaded"));
     free(html);
     json_object_set_new(result, "repeat_caveat", json_string("the script was reloaded"));
-    tc_terminal_write(result, "", false, false, &text);
+    tc_terminal_write(result, "", false, true, &text);
     assert_non_null(strstr(tc_buf_get(&text), "  but        the script was reloaded\n"));
     tc_buf_free(&text);
     html = page_of(result);
-    assert_non_null(strstr(html, "<p class=\"note\">the script was reloaded</p>\n</div>"));
+    assert_non_null(strstr(html, "<dt>Note</dt><dd>the script was reloaded</dd>"));
     free(html);
 }
 

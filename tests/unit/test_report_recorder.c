@@ -56,20 +56,20 @@ static void a_fork_is_recorded_completely(void **state)
     input.recorder = r.recorder;
     snprintf(report, sizeof report, "%s/report.html", r.dir);
     assert_int_equal(access(report, R_OK), 0);
-    char *terminal = tc_report_terminal(&input, report, false, false);
+    char *terminal = tc_report_terminal(&input, report, false, true);
     assert_non_null(strstr(terminal, "VIOLATED"));
     assert_non_null(strstr(terminal, "first bad  #87"));
     assert_non_null(strstr(terminal, "repeat     turncoat run fork --seed 0x0000005f"));
     free(terminal);
     /* On a full disk there is no result.json: the verdict is still printed, without paths of missing files. */
     snprintf(missing, sizeof missing, "%s/none/report.html", r.dir);
-    terminal = tc_report_terminal(&input, missing, false, false);
+    terminal = tc_report_terminal(&input, missing, false, true);
     assert_non_null(strstr(terminal, "VIOLATED"));
     assert_non_null(strstr(terminal, "first bad  #87"));
     assert_null(strstr(terminal, "report.html"));
     free(terminal);
     input.recorder = NULL;
-    terminal = tc_report_terminal(&input, missing, false, false);
+    terminal = tc_report_terminal(&input, missing, false, true);
     assert_non_null(strstr(terminal, "VIOLATED"));
     free(terminal);
     assert_int_equal(tc_report_render(r.dir, &err), 0);
@@ -276,14 +276,14 @@ static void the_progress_fits_one_line(void **state)
     now.view_known = true;
     stats.effective[TC_REPLACE] = 422;
     assert_string_equal(tc_report_progress(&now, &stats, 0, 4100 * MS, line, sizeof line),
-                        "during   3.1 s  1,204 decisions/s  p99 9.8 ms  view 1  422 effective faults  oracles hold");
+                        "during   3.1 s  1,204 decisions/s  p99 9.8 ms  view 1  422 effective faults  no violation");
     tc_report_progress(&now, &stats, 2, 4100 * MS, line, sizeof line);
     assert_non_null(strstr(line, "2 violations"));
     stats.messages = 62000;
     now.phase = TC_RUN_ENDED; /* observation only: no phases, no attack */
     assert_string_equal(
         tc_report_progress(&now, &stats, 0, 4100 * MS, line, sizeof line),
-        "         3.1 s  1,204 decisions/s  p99 9.8 ms  view 1  62,000 messages, 20,000/s  oracles hold");
+        "         3.1 s  1,204 decisions/s  p99 9.8 ms  view 1  62,000 messages, 20,000/s  no violation");
     now.phase = TC_RUN_DURING;
     now.view_known = false;
     assert_non_null(strstr(tc_report_progress(&now, &stats, 2, 4100 * MS, line, sizeof line), "  view ?  "));

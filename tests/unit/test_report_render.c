@@ -66,7 +66,10 @@ static void terminal_is_golden(void **state)
         tc_buf_free(&t);
         tc_terminal_write(result, "report.html", true, true, &t);
         assert_non_null(strstr(tc_buf_get(&t), "\033[32m"));
-        assert_null(strstr(tc_buf_get(&t), "more hold"));
+        tc_buf_free(&t);
+        tc_terminal_write(result, "report.html", false, true, &t);
+        snprintf(file, sizeof file, "%s.verbose.txt", names[i]);
+        compare_golden(file, &t);
         tc_buf_free(&t);
         json_decref(result);
     }
@@ -105,7 +108,7 @@ static void the_page_is_self_contained(void **state)
 {
     render_golden("violated");
     char *html = read_text(dir, "report.html");
-    assert_non_null(strstr(html, "Agreement is violated"));
+    assert_non_null(strstr(html, "<h1>Two correct replicas decided different values"));
     assert_non_null(strstr(html, "#87: replace pre-prepare 0→3 view 0 sequence 41"));
     assert_non_null(strstr(html, "turncoat run lua/scenarios/equivocate-half.lua --bug prepare-digest-ignored"));
     assert_non_null(
@@ -166,7 +169,7 @@ static void a_missed_threshold_has_its_unit(void **state)
                         json_pack("[{s:s,s:s,s:b,s:f},{s:s,s:s,s:b,s:f}]", "metric", "client_latency", "condition",
                                   "p(99)<1ms", "met", 0, "value", 6.59e7, "metric", "view_changes", "condition",
                                   "value<=3", "met", 0, "value", 7.0));
-    tc_terminal_write(result, "", false, false, &t);
+    tc_terminal_write(result, "", false, true, &t);
     assert_non_null(strstr(tc_buf_get(&t), "p(99)<1ms, measured 65.9 ms\n"));
     assert_non_null(strstr(tc_buf_get(&t), "value<=3, measured 7\n"));
     assert_null(strstr(tc_buf_get(&t), "report"));
@@ -217,6 +220,7 @@ static void hostile_strings_are_escaped(void **state)
     assert_int_equal(command("xmllint --noout %s/%s", "junit.xml"), 0);
     assert_int_equal(command("xmllint --noout %s/%s", "plots/sequence.svg"), 0);
     tc_terminal_write(result, "x\x1b[2J", false, true, &terminal);
+    tc_terminal_write(result, "x\x1b[2J", false, false, &terminal);
     assert_null(strchr(tc_buf_get(&terminal), '\033'));
     tc_buf_free(&terminal);
     json_decref(result);
@@ -239,6 +243,7 @@ static void malformed_models_are_harmless(void **state)
         assert_int_equal(tc_render(dir, result, &err), 0);
         assert_int_equal(command("xmllint --noout %s/%s", "junit.xml"), 0);
         tc_terminal_write(result, NULL, true, true, &t);
+        tc_terminal_write(result, NULL, true, false, &t);
         json_decref(result);
         tc_buf_free(&t);
     }
