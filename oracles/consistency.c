@@ -4,7 +4,14 @@
  * one that its client has written or read (read your writes, monotonic reads; Terry et al., PDIS'94).
  *
  * No false alarm: "older" is only what the times of calls and returns prove, or a client's return to a write that it
- * had seen replaced (facts/reads.h). A breach that a missing operation may explain leaves the oracle inconclusive. */
+ * had seen replaced (facts/reads.h). A breach that a missing operation may explain leaves the oracle inconclusive.
+ *
+ * The first 200,000 operations are judged, at the end of the run. Sessions are judged for each key separately.
+ *
+ * The metrics staleness, stale_reads and missed_writes are measured if the cluster's `reads` or `consistency` is not
+ * the default. They are lower bounds, and count writes to the key, not decisions. Staleness runs from the return of
+ * the first write that a get missed to the call of the get. It is 0 if the get missed no write. For a `history`, it
+ * needs `history_unit` in the cluster file. */
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -6,6 +6,13 @@
 --
 -- `attempt` tells submissions of one transaction apart. `inputs` are spent by the transaction, in any group; `debit` and `credit` are what
 -- this group destroys and creates; `involved` is the number of groups that take part. A fact may be repeated, as after a restart.
+--
+-- The protocol file needs at least two `groups`. Transactions and inputs are texts or whole numbers, and digests may differ in case and
+-- 0x. `inputs` is one input or a list. Amounts include fees. They are whole numbers, or decimal texts of up to 100 digits. Texts are
+-- added exactly, so do not pass them through tonumber. Any other form makes the oracle inconclusive.
+--
+-- A lock is also inconclusive if it is still held when --max-wait ends the run, or if its group never reported a commit, or an abort
+-- that could have ended it. A commit that misses a group without a lock is a violation only if a fact or a setting states `involved`.
 
 local shared = ...
 local read_name, bounded = shared.read_name, shared.bounded

@@ -1,5 +1,34 @@
 -- Committees that are drawn by stake for each step, as in Algorand: a vote weighs its seats, and each step has a threshold.
 -- A statement's sequence number is its round, and its view its period. A view change is a vote in the period before the one it asks for.
+--
+-- In the protocol file, give the stakes as `powers`. The entries of votes need `signer`, `sequence` and `view`. For example:
+--
+--   judged = { committees = {
+--     weight = "seats", value = "digest", coins = 1000000,
+--     proof = function(vote) return ("<I4"):unpack(vote.fields.vrf_output) / 2^32 end,
+--     steps = {
+--       soft = { size = 2990, threshold = 2267, opened_by = "next" },
+--       cert = { size = 1500, threshold = 1112, after = "soft", decides = true },
+--       next = { size = 5000, threshold = 3838, keeps = "cert", index = "step" },
+--     },
+--   } },
+--
+-- A step is named after its voting phase, or after the type of a proposal or view change. A bundle is a set of votes of one step for one
+-- value whose seats reach the threshold. A step has these keys:
+--
+-- - size: the expected number of seats.
+-- - index: the field that counts the step's repetitions in a period.
+-- - after: a vote needs a bundle of that step, for the same value and period.
+-- - opened_by: a vote needs a bundle of that step from the previous period, for the same value or for nothing.
+-- - decides: a decision needs a bundle of this step.
+-- - keeps: a replica that voted in that step must end the period with the same value.
+--
+-- Without `proof`, a vote has the seats that it claims. turncoat does not verify a VRF, but trusts the output that `proof` returns.
+-- Seats follow the binomial distribution, so splitting a stake gains nothing. double-vote is needed because the oracle equivocation
+-- allows one vote for each proposer.
+--
+-- If a finding rests on a step of which no vote was read, the oracle is inconclusive and names the phases that it saw. A replica's
+-- decisions are not judged if it was sent a `sync` message without readable votes.
 
 local NONE = "nil"          -- the value of a vote for nothing
 local ENTRIES_MAX = 200000  -- votes that are kept at one time

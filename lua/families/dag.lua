@@ -1,6 +1,37 @@
 -- Protocols in which every replica proposes: signed units name earlier ones as their parents, and each replica derives the order
--- from its copy of the graph. dag.md is the manual. The judge has four parts: the graph of all units that crossed a link, and the
+-- from its copy of the graph. The judge has four parts: the graph of all units that crossed a link, and the
 -- oracles of forks, of outputs and of the election, which read it.
+--
+-- Describe a unit in `says` as propose { sequence = ROUND, signer = CREATOR, value = DIGEST }. Relayed and embedded units count too.
+-- lua/protocols/aleph-bft.lua is a complete example. If one decision orders several units, read them as facts:
+--
+--   judged = { dag = { parents = "header.parents", output = "facts" } },
+--   facts = log("ordered (%d+) (%x+)", function(place, unit) return { fact = "ordered", place = tonumber(place), unit = unit } end),
+--
+-- - Digests of parents are bytes or hexadecimal text. If parents have no digests, `parents_hash` and `hash_parents` tell which side of a
+--   fork is meant.
+-- - Places in the output count from 1. The fact `ordered` has `place`, and `unit` or a list `units`. After a gap, add transferred =
+--   true.
+-- - With `alerts`, a replica that has both units of a fork among its ancestors must report { fact = "forker", creator = … } in time. The
+--   creator is optional.
+-- - unit-parents also forbids building on, or outputting, a unit that lacks a quorum of parents.
+-- - election requires each batch to hold the elected head and its new ancestors, in any order. turncoat computes the election from all
+--   units that it sees, so it needs the run from the first round on.
+-- - Units older than `keep` are not judged. Quorums use the weights from the beginning of the run, and changes of members are not
+--   followed.
+--
+-- The attacks dag-fork and dag-asynchrony fit every such protocol, and dag-split-vote fits those that are `layered`. equivocate-half and
+-- conflicting-proposals fork a unit, and their premise is its delivery. amnesia kills a replica after only the traitor has received its
+-- unit.
+--
+-- The probe `units` leaves a replica one unit short of a quorum, and sends it an invalid unit. A check is missing if the replica makes
+-- its next unit before the units of correct replicas arrive. Before each question, the traitor's valid unit, rebuilt in the same way,
+-- must complete the quorum. Hunts fork a unit with other content or other parents, and then disturb fetching and alerts. Probes and
+-- hunts can change parents if `parents` is a path to a list of digests, or if the protocol is named aleph-bft. Replicas must have equal
+-- weights.
+--
+-- Halts are judged with decides = "always". Latency runs from a unit to the decision with the same value, so it is not measured if
+-- decisions name batches. view-monotonicity is not judged, because an old unit may answer a request.
 
 local shared = ...
 local read_number, shorten = shared.read_number, shared.shorten

@@ -2,6 +2,11 @@
 --
 -- These are measures and no oracles: the arrival orders abc, bca and cab give each of a < b, b < c and c < a a majority, so no order is
 -- fair to all majorities. Only pairs on which all correct replicas agree are counted.
+--
+--   judged = { fairness = { fee = "gas_price" } },
+--
+-- The family reads no facts. It needs `request` entries with a `value`, and either proposals that carry requests or the setting
+-- `requests`.
 
 local shared = ...
 

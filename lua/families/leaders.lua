@@ -1,6 +1,15 @@
 -- Elected leaders. Replicas report each election: { fact = "leader", view = …, leader = …, epoch = …, basis = … }.
 -- `basis` names what the election rests on beyond epoch and view, such as the digest of a committed block; a constant if on nothing.
--- diem.md has an example.
+--
+--   judged = { leaders = { by_stake = true, dead_rounds = 7 } },
+--   facts = log("epoch (%d+) round (%d+) leader (%d+)", function(epoch, round, leader)
+--     return { fact = "leader", epoch = tonumber(epoch), view = tonumber(round), leader = tonumber(leader), basis = 0 }
+--   end),
+--
+-- - leader-agreement needs `basis`. Without it, different leaders make the oracle inconclusive.
+-- - leader-shares needs `by_stake`, and `powers` even if they are equal. Four equal stakes need about 600 rounds. Chance alone accuses a
+--   replica in fewer than 1 of 10^8 runs.
+-- - dead-leaders needs `dead_rounds`. Lost messages restart its count.
 
 local shared = ...
 local read_number = shared.read_number

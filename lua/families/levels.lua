@@ -3,6 +3,9 @@
 --   upper { slot, value }   the level above has decided this value, as the replica's group sees it; a slot is a number or a text
 --
 -- A group with more than f traitors is captured: it is a traitor of the level above, and its facts say nothing.
+--
+-- The protocol file needs at least two `groups`. A value is a text or a whole number, and digests may differ in case and 0x. Any other
+-- form makes the oracle inconclusive. A violation is beyond f once a third of the groups are captured.
 
 local shared = ...
 local read_name, shorten, find_lost_groups = shared.read_name, shared.shorten, shared.find_lost_groups

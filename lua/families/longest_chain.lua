@@ -1,4 +1,9 @@
--- Chains whose head may move to another branch: Nakamoto, "Bitcoin", sections 5 and 11. ffg.md is the manual.
+-- Chains whose head may move to another branch: Nakamoto, "Bitcoin", sections 5 and 11.
+--
+--   judged = { longest_chain = { is_heaviest = true, confirmations = 6 } },
+--
+-- The family reads the facts block, head, justified and finalized, which ffg.lua describes. It also works without ffg. A confirmed block
+-- stays only with some probability, so a breach of common-prefix is reported as expected.
 
 local shared = ...
 local read_digest, shorten = shared.read_digest, shared.shorten

@@ -1,5 +1,9 @@
 -- Committees that are drawn anew for each epoch (`members` and `epochs` of the protocol file). A committee of which a third or more are
 -- traitors is captured. The family measures how often that happens, and computes how often it should.
+--
+-- The family reads no facts. capture_probability is the tail of the hypergeometric distribution for the run's groups and traitors. For
+-- example, it is 0.286 for 4 seats and 2 traitors among 7 replicas. The settings ask for other numbers, as in
+-- tests/families/capture.lua. With 500 traitors among 2,000 replicas, it is 0.10 for 40 seats and 0.024 for 100 seats.
 
 ---The hypergeometric tail: the probability that a committee drawn without replacement has more traitors than it tolerates.
 ---@param population integer

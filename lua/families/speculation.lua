@@ -5,6 +5,15 @@
 --   completed { sequence, value, view, fast }    a client has accepted a result; `view` is that of the replies which convinced it
 --
 -- `view`, `state` and `fast` may be missing. A replica that restarts or fetches a state need not report what it undoes by that.
+--
+-- `value` is the same digest as in `decided`, or its beginning. `value` and `state` are hexadecimal digits. A field in another form
+-- makes the oracles inconclusive. A check that needs a missing field is not judged, and neither is a rollback to the initial state. For
+-- example:
+--
+--   judged = { speculation = {} },
+--   facts = log("(%a+) view=(%d+) seq=(%d+) digest=(%x+) ?(%a*)", function(name, view, sequence, value, path)
+--     return { fact = name, view = view, sequence = sequence, value = value, fast = path == "fast" }
+--   end),
 
 local shared = ...
 local read_number, shorten, bounded = shared.read_number, shared.shorten, shared.bounded

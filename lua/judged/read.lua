@@ -1,4 +1,52 @@
 -- Checks the entry `judged` of a protocol file against its families, and keeps the counts and measures of their runs.
+--
+-- How to write a family. A family is a table, either under `judged` in a protocol file or returned by a file in lua/families. Such a
+-- file receives shared.lua as `...`. The table has these keys:
+--
+-- - summary: one sentence.
+-- - words: the settings that a protocol file may give, as in { keep = { "help text", default = 64 } }. `is_needed` makes a setting
+--   required. With `is_field`, the user gives a path or a function, and the family always gets a function of m.fields. Any other setting
+--   must have the stated `type`, such as "number or function", or the type of its default.
+-- - oracles: as in { name = { "safety", "what it checks", unit = "units" } }. The kind is "safety", "liveness" or "detector".
+-- - measures: as in { name = "what it measures, with its unit" }.
+-- - replaces: built-in oracles that do not fit and are not judged, as in { participation = "why" }. The name `answers` turns off only
+--   durability's check that each answered request is in a log.
+-- - facts: the names of the facts that it reads. A fact that no family reads is then an error, unless a setting with `reads_any_fact` is
+--   given. If the family gets no fact and judges nothing, safety stays open.
+-- - kinds: the kinds of message that it receives, as in { "propose" }. By default it receives no messages.
+-- - judge: function(o, words) is called for each run and returns the handlers. Keep all state of a run inside this function.
+--
+-- The handlers:
+--
+-- - sent(m) and delivered(m) get a message as attacks see it, with m.statements, m.fields and m:verify(), once for each link. A message
+--   that an attack made is only delivered.
+-- - decided(d) gets node, sequence, view, value, state and origin.
+-- - view(v) gets node, view and active.
+-- - fact(f) gets the fact's fields, with `fact` and `node`. The node is nil for the load.
+-- - called(r) and done(r) get node, number and value from the clients of a model.
+-- - started(node), phase(name) and faults() report a started process, a new phase of the run, and a change of the faulty replicas.
+-- - waits(phase) returns true while more time in this phase of the run could settle an open question.
+-- - finish() runs at the end.
+--
+-- The context o:
+--
+-- - o.n, o.f, o.quorum, o.timeout and o.groups describe the cluster. o.has_powers is true if the cluster file gives `powers`.
+-- - o:now() is the time in seconds. o:healed() is when the last fault of the network or a process ended, or nil while a fault lasts.
+-- - o:is_correct(node) is false for a traitor. o:is_reachable(node) is false for any faulty or unreachable replica.
+-- - o:power(replica [, sequence]) is the weight of a vote, or nil if it is unknown. o:draw(bound, …) is like r:draw of a model.
+-- - o:keep(m, text) returns a message as evidence that stays valid after the handler.
+-- - o:report(oracle, { text, because, cause, rule, suspects, view, sequence, evidence }) reports a finding. `cause` and `rule` are
+--   optional names, of which 63 bytes count. The default cause is the oracle's name. The default rule is NAME if `because` begins with
+--   "rule NAME". `evidence` lists kept messages and texts. The finding is weighed by the faulty replicas at `sequence`, unless
+--   `is_beyond` says whether they exceed the protocol's bound.
+-- - o:count(oracle [, number]) counts checked items. An oracle without any is not judged.
+-- - o:open(oracle, why) makes an oracle inconclusive. o:skip(oracle, why) marks it as not judged.
+-- - o:lack(oracle, what) makes it inconclusive because the protocol file lacks something. That also ends a simulated hunt.
+-- - o:measure(name, number) sets a measure. The last value counts.
+--
+-- If a handler fails or takes more than 10 million steps, the family's oracles are inconclusive and name the file and line. A simulated
+-- hunt ends with that error. An attack requires a family with needs = { "family NAME" }. It finds the family's settings, except
+-- functions, in c.judged.NAME, and the protocol's `settings` in c.settings.
 
 local FAMILIES_MAX, ORACLES_MAX, MEASURES_MAX, REPLACED_MAX = 8, 16, 32, 32 -- as in internal.h and oracle.h
 local ENTRIES = { summary = "string", source = "string", words = "table", oracles = "table", measures = "table", replaces = "table",

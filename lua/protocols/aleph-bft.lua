@@ -1,6 +1,9 @@
 -- AlephBFT 0.45: every member signs one unit a round. There are no leaders, votes or views. A unit is a proposal whose sequence number
 -- is its round; a decision is one unit with its place in the order. The library leaves frame, hash, signatures and the type of the
 -- data to its host: here a length, SHA-256, Ed25519 and a number.
+--
+-- For your own host, change `frame`, the types of `data` and `signature`, `sign` and the two log lines. The oracle fork-alert relies on
+-- the crate's warning, which does not name the forker. tests/targets/aleph-bft is an example of a host.
 local types = [[
 enum Message { Units(Units), Alerts(Alerts) }
 enum Units {

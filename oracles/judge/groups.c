@@ -2,7 +2,20 @@
  *
  * A group has a judge of its own, with the oracles that read one log. That gets what the members do and the statements
  * that they signed, and knows only their faults. Its findings go to the cluster's judge, which also combines the
- * results of all groups, and runs the other oracles itself. */
+ * results of all groups, and runs the other oracles itself.
+ *
+ * - Only linearizability, crashes, memory, bad-signatures and the oracles of clients and families see the whole
+ *   cluster. Any other oracle shows the result of its worst group, and a finding names its group. Lasso is not
+ *   judged.
+ * - A group's f is less than a third of its members, and at most the cluster's f. A violation in a group is weighed
+ *   by that group's faulty members. A violation of the whole cluster is beyond f if any group is.
+ * - A statement belongs to its signer's group, and a certificate to the group of most of its signers. Neither counts
+ *   in another group.
+ * - `members` with `epochs` chooses each group's committee from its replicas. Once traitors hold a third of a
+ *   committee, all later violations of that group and of the whole cluster are beyond f.
+ * - Without decides = "always", no group owes a decision while another has more than f faulty members, because it
+ *   may be waiting for that group.
+ * - The report's rates and latencies count equal sequence numbers of different groups as one decision. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

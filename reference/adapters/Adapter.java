@@ -7,6 +7,8 @@ import java.util.*;
 /**
  * An adapter for Java serialisation and Java's signatures: java -cp YOUR_CLASSES:/usr/share/java/gson.jar Adapter.java
  * A message has the fields of its object, and "class". Fit the constants and the names of the key files to your program.
+ * Gson does not follow cycles. It needs a type adapter for fields that are interfaces, or JDK classes with hidden fields.
+ * tests/targets/serialised is a cluster that uses this adapter.
  */
 public class Adapter {
     static final String ALGORITHM = "SHA256withRSA", ALIAS = "node";

@@ -3,7 +3,7 @@
 //   node bls.mjs DIRECTORY      DIRECTORY/N has the secret keys of node N, one on a line, in hexadecimal digits
 //
 // The bytes of a request are the signer's public key (48 bytes) and then the message. Only traitors need a file.
-// It needs the package @chainsafe/blst.
+// It needs the package @chainsafe/blst. tests/targets/lodestar is a cluster that uses this adapter.
 import { existsSync, readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import blst from "@chainsafe/blst";

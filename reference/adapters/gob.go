@@ -2,6 +2,9 @@
 
 // An adapter for connections that carry interface values in gob, as after encoder.Encode(&message). A message is
 // {"type": "Prepare", "body": {…}}. Import your package, and list the types that it registers.
+//
+// Build it in your own module. Go's JSON omits unexported fields, and refuses chan and func fields without the tag json:"-".
+// It needs an UnmarshalJSON to fill a field that is an interface. tests/targets/gob is a cluster that uses this adapter.
 package main
 
 import (

@@ -1,4 +1,14 @@
-/* Statements that a row finds inside its message by `carries`: in messages, in envelopes, and in bytes. */
+/* Statements that a row finds inside its message by `carries`: in messages, in envelopes, and in bytes.
+ *
+ * A signed vote counts for its signer wherever it occurs. An unsigned vote inside another message fills a
+ * certificate, but accuses no replica. The signers of a certificate or new view are those of the votes or view
+ * changes in it. A carried certificate in JSON or MessagePack is ignored if it has no signers and its view, sequence
+ * number or value is null, as before the first block. Statements nest at most 12 deep, and a message has at most
+ * 32,768.
+ *
+ * m:alter also changes fields inside bytes, if these hold protobuf of a type in the schema, a JSON object (also in
+ * base64) or a MessagePack map. A statement that `carries` finds in bytes then keeps its old signature. So does a
+ * message without an entry in `says`. */
 #include "decode.h"
 #include "proxy/base/nodeset.h"
 #include "reference/protocol/fields.h"

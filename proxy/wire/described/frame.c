@@ -1,4 +1,9 @@
-/* Frames: what stands around the payload of a message in the byte stream. */
+/* Frames: what stands around the payload of a message in the byte stream.
+ *
+ * Some replicas read only one message from each connection. turncoat assumes so after a replica has received exactly
+ * one message on each of three connections in a row. If an attack then sends copies or extra messages, each gets a
+ * new connection. That is impossible if connections begin with a hello or a preamble. Each receiver then gets one of
+ * the messages, and copies have no effect. */
 #include "parts.h"
 #include "proxy/wire/schema/msgpack_codec.h"
 #include "proxy/wire/schema/tree.h"

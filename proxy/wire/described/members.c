@@ -1,5 +1,11 @@
 /* Quorums and members of a described protocol. The file's functions compute them; they are needed for every message, so
- * the answers are kept. */
+ * the answers are kept.
+ *
+ * If messages name their `epoch`, an epoch begins at the sequence number for which more than f replicas have named
+ * it. If proposals have no sequence number, it begins with the first decision of one of its proposals. From an
+ * epoch's first vote or view change until it has begun, both the old and the new members must tolerate the faulty
+ * replicas. Oracles and scripts follow views that restart with an epoch. The rules of a chain need `epochs = true`
+ * for that. */
 #include "parts.h"
 #include "proxy/base/nodeset.h"
 #include "reference/protocol/groups.h"

@@ -23,7 +23,7 @@
  * "Signed<Vote>".
  *
  * Whole files can be given: other items are skipped. What may change the bytes and is not understood is "missing", as
- * a type that is not declared is. README.md lists the types and attributes that are known. */
+ * a type that is not declared is. layout.c lists the types and attributes that are known. */
 #ifndef TC_LAYOUT_H
 #define TC_LAYOUT_H
 
