@@ -55,7 +55,7 @@ local PROPERTIES = { safety = true, liveness = true, detector = true }
 local HANDLERS = { sent = true, delivered = true, decided = true, view = true, fact = true, called = true, done = true, started = true,
                    phase = true, faults = true, waits = true, finish = true }
 
----@class Family as lua/families/README.md describes it
+---@class Family as the head of this file describes it
 ---@field summary string?
 ---@field words table<string, table>?
 ---@field oracles table<string, table>?

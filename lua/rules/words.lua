@@ -1,4 +1,4 @@
--- The words in which a protocol's rules are written. README.md explains them; the other files here are presets.
+-- The words in which a protocol's rules are written. reference/manual/rules.md explains them; the other files here are presets.
 
 ---@class Premise
 ---@field word string
