@@ -1,6 +1,6 @@
 /* Calls the functions of a protocol file, and keeps what went wrong in them and in the adapter.
  *
- * A vote whose view, sequence number or signer is unknown accuses no replica. In the following cases the claim
+ * A vote with an unknown view, sequence number or signer accuses no replica. In the following cases the claim
  * `safety` stays open (exit code 3), and the verdict names the cause:
  *
  * - No message has a field that an entry of `says` names, or the field has a form that turncoat cannot read.

@@ -19,7 +19,7 @@
  * - If a request or its answer is dropped, the caller waits until its own deadline. With HTTP/1.1, the caller gets
  *   no later answer on that connection, and does not see the target close it. Other calls of HTTP/2 go on.
  * - If a correct replica still waits for a dropped call when the run ends, a halt accuses no replica.
- * - A request that is repeated or sent by a script is a separate call, whose answer reaches no node. Scripts and
+ * - A request that is repeated or sent by a script is a separate call. Its answer reaches no node. Scripts and
  *   oracles do get the answer to a script's call.
  * - A call gets only one answer. c:send replaces an answer that waits as hold("answer").
  * - In a gRPC stream or WebSocket, a dropped message is simply missing, and an added message joins the stream.
@@ -32,7 +32,7 @@
  * or their events:
  *
  * - A body that began before the attack, or is incomplete when the attack ends.
- * - A body without Content-Length whose type is text/event-stream, multipart/x-mixed-replace, application/x-ndjson,
+ * - A body without Content-Length of the type text/event-stream, multipart/x-mixed-replace, application/x-ndjson,
  *   application/ndjson, application/jsonl, application/json-seq or application/stream+json.
  * - A body without Content-Length that answers a request which is still streaming, or of which more arrives after a
  *   second.
