@@ -1,5 +1,5 @@
 """compare_http.py TURNCOAT PROGRAMS CLIENT DIRECTORY: makes the exchanges of exchanges.tsv directly, through turncoat without an
-attack, and through an attack that changes nothing. Fails on a difference that proxy/wire/http/README.md does not list.
+attack, and through an attack that changes nothing. Fails on a difference that tests/differential/README.md does not list.
 
 A server prints its ports as "PROTOCOLS=SCHEME:PORT …", then a line for each event. A client reads a line "PROTOCOL URL MODE FILE
 OPTION" for each exchange, and prints its result. It pauses by reading one more line."""
@@ -141,9 +141,9 @@ def make_exchange(client: Program, host: str, case: Case) -> str:
 
 
 def read_listed() -> dict[str, set[str]]:
-    """The exchanges that the manual names in the last column of its two tables of differences."""
-    manual = (HERE.parents[2] / "proxy/wire/http/README.md").read_text()
-    always, _, during = manual.partition("\n### Always\n")[2].partition("\n### During an attack\n")
+    """The exchanges that ../README.md names in the last column of its two tables of differences."""
+    section = (HERE.parent / "README.md").read_text().partition("\n## HTTP\n")[2].partition("\n## ")[0]
+    always, _, during = section.partition("\n### Always\n")[2].partition("\n### During an attack\n")
     quiet, attack = (set(re.findall(r"\| `([a-z-]+)` \|$", part, re.MULTILINE)) for part in (always, during))
     return {"quiet": quiet, "attack": quiet | attack}
 

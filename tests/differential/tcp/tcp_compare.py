@@ -1,4 +1,4 @@
-"""Makes the exchanges of tcp_exchanges.py directly and in a laboratory. Fails if the differences are not those that the manual lists.
+"""Makes the exchanges of tcp_exchanges.py directly and in a laboratory. Fails if the differences are not those that ../README.md lists.
 
 usage: tcp_compare.py TURNCOAT DIRECTORY SERVER DIALLER HOST [OPTION…]
 
@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-MANUAL = HERE.parents[2] / "proxy/lab/README.md"
+PAGE = HERE.parent / "README.md"
 NODE = [sys.executable, "-S", str(HERE / "tcp_exchanges.py")]
 BY_CHANCE = {"peer-port"}  # two ports may happen to be equal
 
@@ -71,14 +71,15 @@ def run_in_laboratory(turncoat: str, directory: Path, server: str, dialler: str,
 
 
 def main(turncoat: str, directory: str, server: str, dialler: str, host: str, *options: str) -> int:
-    listed = set(re.findall(r"^\|.*\| `([a-z-]+)` \|$", MANUAL.read_text(), re.MULTILINE))
+    section = PAGE.read_text().partition("\n## TCP and UDP\n")[2].partition("\n## ")[0]
+    listed = set(re.findall(r"^\|.*\| `([a-z-]+)` \|$", section, re.MULTILINE))
     direct = run_directly(Path(directory), server.rpartition(":")[2], host)
     through = run_in_laboratory(turncoat, Path(directory), server, dialler, host, list(options))
     problems = [f"{key}: no answer directly: {saw}" for key, saw in direct.items() if "timeout" in saw or "False" in saw]
     differing = [key for key in direct if through.get(key) != direct[key]]
     problems += [f"{key}: directly {direct[key]}; in the laboratory {through.get(key)}"
                  for key in differing if key.split()[0] not in listed]
-    problems += [f"{name}: the manual lists a difference, but there is none"
+    problems += [f"{name}: {PAGE} lists a difference, but there is none"
                  for name in listed - BY_CHANCE - {key.split()[0] for key in differing}]
     print(*problems, f"{len(direct)} observations, {len(differing)} differ, {len(problems)} problems", sep="\n")
     return 1 if problems else 0

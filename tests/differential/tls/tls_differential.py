@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """tls_differential.py TURNCOAT GROUP: makes each exchange of the group directly and through turncoat, and compares what client and
-server saw. It fails on a difference that proxy/tls/README.md does not list, and on a listed one that is gone. It writes into the
+server saw. It fails on a difference that ../README.md does not list, and on a listed one that is gone. It writes into the
 current directory."""
 import signal
 import socket
@@ -13,7 +13,7 @@ from pathlib import Path
 from tls_exchanges import GROUPS, Exchange, Side
 from tls_peer import HANG_S, Ended, Peer
 
-MANUAL = Path(__file__).resolve().parents[3] / "proxy/tls/README.md"
+PAGE = Path(__file__).resolve().parents[1] / "README.md"
 DIRECT, THROUGH = ("127.0.0.1", 7001), ("127.64.1.1", 17001)  # replica 1, and turncoat's listener for the link from replica 0
 Seen = dict[str, list[str]]
 
@@ -104,8 +104,8 @@ def compare(exchange: Exchange, listener: socket.socket) -> str:
     direct, through = observe(exchange, listener, DIRECT), observe(exchange, listener, THROUGH)
     if exchange.expected not in str(direct):
         return f"expected '{exchange.expected}' without turncoat, found {direct}"
-    if exchange.instead and f"\n| {exchange.difference} |" not in MANUAL.read_text():
-        return f"{MANUAL} has no row '{exchange.difference}'"
+    if exchange.instead and f"\n| {exchange.difference} |" not in PAGE.read_text():
+        return f"{PAGE} has no row '{exchange.difference}'"
     return "" if through == predict(exchange, direct) else f"directly {direct}, through turncoat {through}"
 
 

@@ -24,7 +24,7 @@ class Exchange:
     expected: str  # a part of what both saw without turncoat: the exchange does what its name says
     server_name: str | None = None
     resumes: bool = False
-    difference: str = ""  # its name in the manual
+    difference: str = ""  # its name in ../README.md
     instead: dict[str, str] = field(default_factory=dict)  # the last thing that "client" or "server" then sees; "": nothing
 
 
