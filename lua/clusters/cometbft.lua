@@ -8,6 +8,32 @@
 -- Entries may differ: replicas = { { home = "a", rpc = "10.0.0.1:26657" }, { home = "b" }, … } in place of n and home.
 -- Without `home`, a replica needs `address` and `public_key`, the validator's key in hexadecimal digits, and the cluster `id`,
 -- its chain_id. Without `rpc`, `powers = { 40, 20, 20, 20 }` gives the voting powers.
+--
+-- Where the settings come from, unless this file gives them:
+--  - turncoat authenticates as a node with config/node_key.json, and signs for a traitor with the
+--    priv_validator_key_file. config.toml gives addresses, timeouts, idling and packet sizes, where the slowest node
+--    counts. genesis.json gives the chain id and the first powers.
+--  - `address` is what other homes have in persistent_peers or seeds, else external_address, else [p2p] laddr. A
+--    host name is looked up once.
+--  - Flags override variables such as CMT_P2P_PEX or SIMD_P2P_PEX, and both override config.toml. Addresses and
+--    peers are read from `start`, `environment` and turncoat's environment. Timeouts and idling are also read from
+--    the node's process, to see what a script added. If the process cannot be read, empty blocks are due only once
+--    the chain was seen to make them.
+--  - With a remote signer (priv_validator_laddr), the key file is ignored. Without a key file, the public key comes
+--    from `rpc`, else it is the only key in genesis.json that no other replica has. If votes pass before the key is
+--    known, oracles that need all messages are skipped. Setting `public_key` prevents that, and --verify-all
+--    requires it.
+--  - A validator with a BLS, ML-DSA, secp256k1eth or sr25519 key is identified by the address in its votes. Its
+--    proposals have no signer, and justification is not tested. With --verify-all, the run is inconclusive.
+--  - Validators that this file omits are named, and their power counts.
+--
+-- Without `home`, turncoat assumes CometBFT's defaults and uses a node id of its own for each replica, which
+-- --dry-run prints. Attacks that sign are then refused. To convert a key in genesis.json for `public_key`, run:
+--
+--   base64 -d <<<"$key" | od -An -vtx1 | tr -d ' \n'
+--
+-- In the lines that --dry-run prints, only the lower-numbered node of each pair connects. If homes are configured to
+-- connect to turncoat and the nodes are not running, turncoat starts them in this machine's network.
 return cluster {
   protocol = "cometbft", n = 4,
   home  = function(id) return "net/node" .. id end,

@@ -1,4 +1,20 @@
 -- Reads Compose files into one project, as `docker compose config` does: variables, include, extends, merging, profiles.
+--
+-- This module and service.lua support:
+--  - Files: anchors and <<, several files and documents, !reset, !override, include, extends and profiles. The
+--    override file is merged only into a single file named compose or docker-compose, with the ending .yaml or .yml.
+--  - Variables: $A, ${A}, $$, the operators :- - :? ? :+ +, environment and env_file. The shell's variables override
+--    .env.
+--  - Programs: image, build (context, dockerfile, target, args), entrypoint, command, user, working_dir,
+--    deploy.replicas and scale.
+--  - Host names: the service's name, PROJECT-SERVICE-N, container_name, hostname, aliases, links, and extra_hosts
+--    with a service's address.
+--  - Addresses: the first ipv4_address or ipv6_address. With network_mode: host, the address is 127.0.0.1.
+--  - Mounts: volumes, volumes_from, tmpfs, secrets and configs.
+--  - Order: depends_on, and test and interval of healthcheck.
+--
+-- Every other key of a started service is listed as ignored. tests/differential/README.md compares the result with
+-- Docker Compose.
 local host = ...
 local nodes, paths, forms = host.import("nodes"), host.import("paths"), host.import("forms")
 local variables, parse, read_service = host.import("variables"), host.import("yaml"), host.import("service")

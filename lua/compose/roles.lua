@@ -1,4 +1,14 @@
 -- Infers which containers are the replicas, which is the load, and on which port a replica has its links.
+--
+--  - Replicas are services whose names differ only in a number, or that have the same image and command. Services
+--    that mention each other are preferred. Ids follow the names, with node9 before node10.
+--  - The load has a name like client, load or bench. Otherwise it is the service that mentions or depends on the
+--    most replicas.
+--  - The port is the port with which other services mention the replica. Otherwise it comes from a setting like
+--    --port or LISTEN, from `expose`, from `ports`, or from EXPOSE in the Dockerfile.
+--
+-- A service mentions another service in its command, its environment, or a small configuration file in its mounts or
+-- build context. steps.lua handles the remaining services.
 local host = ...
 local nodes, mentions = host.import("nodes"), host.import("mentions")
 local has_any = mentions.has_any

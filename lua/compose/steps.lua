@@ -1,4 +1,11 @@
 -- Orders the containers that are neither replicas nor the load as steps of `setup`, which share the load's network.
+--
+--  - A service always runs to its end first if another service awaits it with service_completed_successfully. So
+--    does a replica's dependency with a name like keygen or init.
+--  - A further client has a client's name, or mentions or depends on replicas. It starts with the load, unless
+--    `load` names other services or its port is taken. Clients do not wait for each other.
+--  - A failure or a missing image ends the run if a replica depends on the service. Otherwise it is only noted.
+--  - A `setup` beside `compose` in a cluster file replaces all these steps.
 local host = ...
 local nodes, mentions, roles = host.import("nodes"), host.import("mentions"), host.import("roles")
 

@@ -1,9 +1,24 @@
--- Ethereum's beacon chain, seen on the standard HTTP API between validator clients and beacon nodes. reference/beacon/README.md is the
+-- Ethereum's beacon chain, seen on the standard HTTP API between validator clients and beacon nodes. reference/manual/beacon.md is the
 -- manual. The chain itself is read from the lines of reference/beacon/follow.py.
 --
 -- A vote names its signer only by a place in a committee, and its signature covers the chain's identity. `decode` learns both from
 -- earlier answers, and adds to each vote `validator`, `pubkey` and the `root` of its data. The first vote of a list becomes the message,
 -- the rest `others`. Votes in SSZ get the members that they have in JSON, and the message gets `is_ssz`.
+--
+-- In an attack script, a vote has the members that the API gives it, with its `signature` without 0x. The further
+-- votes of a call are in m.statements. m:sign(node) signs with the vote's own key. A key belongs to the node to
+-- which its first vote was posted. A node is a traitor once turncoat has signed with one of its keys. The sequence
+-- number of a decision is its epoch. All validators count with equal stake.
+--
+-- Votes are read in JSON and SSZ, on the paths of both API versions, in the forms before and since Electra. Duties
+-- and slashings must be JSON. SSZ and version 2 are tested only against tests/targets/beacon-mock/mock.py. The
+-- signer and domain come from the answers to duties/attester, genesis and spec, and the adapter verifies every vote.
+-- A vote that has another form or does not verify is not judged, and leaves the claim `safety` open.
+--
+-- The attack slashable-votes signs a second vote with another head for one key. For another key, it signs a vote
+-- from epoch 0 that surrounds the previous vote. It posts both votes to the next node, and then each pair to that
+-- node's pool/attester_slashings. Each of these calls replaces an aggregate, so that node needs a validator that
+-- aggregates.
 
 local VOTES, SLASHINGS = "^/eth/v[12]/beacon/pool/attestations$", "^/eth/v[12]/beacon/pool/attester_slashings$"
 local ATTESTER_DOMAIN = "\1\0\0\0"

@@ -1,4 +1,12 @@
--- The BFT orderer of Hyperledger Fabric 3: SmartBFT's messages in gRPC streams. reference/fabric/README.md is its manual.
+-- The BFT orderer of Hyperledger Fabric 3: SmartBFT's messages in gRPC streams. reference/manual/fabric.md is its manual.
+--
+-- An orderer signs the TLS session at the start of each stream. turncoat signs that message again for its own
+-- session, which does not make the orderer a traitor. Decisions are read from each orderer's Deliver service, with
+-- that orderer's identity. Their values are the digests that votes name, not block hashes. A second proposal is the
+-- block without its last transaction, or with its only transaction twice.
+--
+-- Consensus messages do not name their channel. The orderers of a second channel therefore cannot reach each other.
+-- The run reports this, and the claim `safety` stays open.
 
 local SEEK_INFO, FORBIDDEN, PRINTABLE = 5, 403, 19
 local channel -- as the orderers name it to each other

@@ -1,5 +1,9 @@
 /* turncoat between replicas that run already and dial each other: in network namespaces of their own (containers), or
- * all on this machine. */
+ * all on this machine.
+ *
+ * In separate namespaces, turncoat adds routes to the other replicas. On the loopback, nft redirects the
+ * connections. Existing connections are closed once. CometBFT's are closed in two halves, so that the chain keeps
+ * deciding. */
 #define _GNU_SOURCE
 #include "intercept.h"
 #include "lab.h"

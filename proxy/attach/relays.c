@@ -1,8 +1,17 @@
 /* The ports of a laboratory. For each socket on which a member listens, its owner, turncoat keeps one with the same
- * address in the network of each other member, its viewer: a relay. proxy/lab/README.md has the rules.
+ * address in the network of each other member, its viewer: a relay.
  *
  * A twin is a viewer of its own, but no owner: the relays of its replica stand for the sockets of the process to which
- * their viewer is connected. */
+ * their viewer is connected.
+ *
+ * A port on which the owner does not listen refuses connections. A cut resets the connections between two nodes, and
+ * resets new connections as soon as they are made.
+ *
+ * Nodes with the same host, or with loopback addresses, also reach each other's ports at 127.0.0.1 and ::1 if the
+ * owner listens there. The `address` of a replica at localhost is reached by both, whichever it listens on. Several
+ * such nodes may bind the same port, which then leads to no other node. To allow that, a port that the cluster file
+ * does not name gets its relays only once all replicas are ready, or after a connection to it was refused. A node
+ * that binds the port later, when exactly one other node has it, finds it taken. */
 #include "sockets.h"
 #include "twins.h"
 

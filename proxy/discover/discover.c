@@ -1,4 +1,12 @@
-/* Turns groups of services into clusters: addresses, numbers, clients. */
+/* Turns groups of services into clusters: addresses, numbers, clients.
+ *
+ *  - A process that only connects to replicas is a client.
+ *  - Replicas of a known protocol are found even if they are not connected, for example while they wait for
+ *    turncoat.
+ *  - If each machine has one replica, the local replica's connections name the others. Nodes with public addresses
+ *    are left out.
+ *  - The `home` of a node in a container is a path through /proc/PID/root, which is valid while that process runs.
+ *  - The sources are the kernel's tables, /proc and the container runtime. */
 #include "discover.h"
 
 #include "internal.h"

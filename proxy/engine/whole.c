@@ -1,6 +1,13 @@
 /* Protocols in which a message takes a whole connection. An empty connection is itself a message there, so during an
  * attack the receiver is dialled only once there is something to write to it, and a sender that waits for an answer
- * gets neither that nor a FIN. How each node uses its connections is learnt from those before. */
+ * gets neither that nor a FIN. How each node uses its connections is learnt from those before.
+ *
+ * If the receiver of a dropped message usually answers, the sender's connection stays open and silent. It is reset
+ * after 30 s or at the end of the attack, or at once if 512 such connections exist. A dropped answer is treated in
+ * the same way.
+ *
+ * The receiver does see an empty connection with TLS, if it speaks first, or if the sender connected before the
+ * attack. To learn whether a node speaks first, the first connection to it is held for a quarter to half a second. */
 #include "internal.h"
 
 /* A dialler that sends nothing for this long waits for the other node to speak first. */

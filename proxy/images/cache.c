@@ -2,7 +2,10 @@
  *
  *   ID/root, ID/config.json   an image. It appears by a rename, so it is complete, and it never changes
  *   from-HASH                 a link to the ID of an archive or of an engine's image
- *   partial                   belongs to the process that has locked the folder */
+ *   partial                   belongs to the process that has locked the folder
+ *
+ * The folder is turncoat/images in $XDG_CACHE_HOME or ~/.cache, or /var/tmp/turncoat.images.UID without a home.
+ * Several commands can use it at once. */
 #define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"

@@ -1,4 +1,9 @@
-/* Completes the entries of a process from its image, or without an engine from its Dockerfile. */
+/* Completes the entries of a process from its image, or without an engine from its Dockerfile.
+ *
+ * There is no engine if neither 'docker info' nor 'podman info' succeeds. A process with `build` or an image name
+ * then gets a writable copy of the machine's files, and turncoat's user and environment. The result has the note
+ * no-engine. CMD, ENTRYPOINT, SHELL, ENV, ARG, WORKDIR, VOLUME and COPY apply, and ADD counts as COPY. RUN, COPY
+ * --from and .dockerignore do not apply. If the machine has no `python`, that name runs python3. */
 #define _GNU_SOURCE
 #include "internal.h"
 

@@ -1,4 +1,4 @@
-/* Container images: finds, builds and unpacks those that a cluster names (README.md). An edge. Not thread-safe. */
+/* Container images: finds, builds and unpacks those that a cluster names. An edge. Not thread-safe. */
 #ifndef TC_IMAGES_H
 #define TC_IMAGES_H
 

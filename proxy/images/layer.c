@@ -1,7 +1,10 @@
 /* Unpacks archives and layers: https://github.com/opencontainers/image-spec/blob/main/layer.md
  *
  * The kernel resolves the parent of each entry within the root (paths.h), and the entry itself is never followed. A
- * layer is read twice, first for its whiteouts, since they apply only to lower layers wherever they stand. */
+ * layer is read twice, first for its whiteouts, since they apply only to lower layers wherever they stand.
+ *
+ * A path with ".." or more than 1,024 bytes is refused. Devices, extended attributes and the set-user-ID bit are
+ * left out. */
 #define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"

@@ -1,7 +1,10 @@
 /* Finds an image in a folder: https://github.com/opencontainers/image-spec/blob/main/image-layout.md
  *
  *   OCI           index.json → perhaps further indexes → manifest → configuration, layers; all in blobs/sha256/
- *   docker save   manifest.json → configuration, layers; by their paths */
+ *   docker save   manifest.json → configuration, layers; by their paths
+ *
+ * Among several platforms, this machine's is chosen. The digests of manifests, configuration and layers are
+ * verified. An image that is broken, too large or for another processor is a usage error (exit code 64). */
 #define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"

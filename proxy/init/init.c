@@ -1,4 +1,38 @@
-/* Opens the sandbox of lua/init, and calls a module. */
+/* Opens the sandbox of lua/init, and calls a module.
+ *
+ * lua/init/main.lua is the command. trials.lua orders the runs, experiment.lua is their attack, and learn.lua calls
+ * the steps of the inference, one file each. These modules run in the sandbox of a protocol file, with the functions
+ * of this folder (lua/init/host.d.lua). A formula that they verify therefore means the same in the file that they
+ * write. To teach them a new format, first add a made-up run to tests/init/cases.lua.
+ *
+ * Each experiment runs on a fresh cluster. It is stopped after 150 real seconds, or after ten minutes in a live run.
+ * All links have a latency of 5 ms, which separates the voting phases. The experiments are:
+ *  - "calm" injects no fault for 4 s, or for up to 120 s until there are 12 sequence numbers. It shows the framing,
+ *    message types, proposals, votes, signers, digests and the log line.
+ *  - "silent" silences the leader for up to 65 s, and then withholds all proposals for a while. It shows views, view
+ *    changes, the order of leaders and the timeouts.
+ *  - "prepared" drops the last votes of a sequence number and silences its leader. It shows what view changes and
+ *    new views carry.
+ *  - "deaf" keeps all messages from one replica for six sequence numbers. It shows catch-up and `loss`.
+ *  - "restart" kills and restarts a replica. It shows `start_time`.
+ *  - "resign" encodes and signs a vote that the quorum needs, first correctly and then wrongly. It tests `sign` and
+ *    the keys.
+ *  - "second" sends all backups a changed proposal, and tries up to five changes. It tests `second`.
+ *
+ * Finally, "prepared" and "deaf" are repeated with the complete protocol file, and the oracles judge them.
+ *
+ * The inference recognises these formats:
+ *  - Messages travel over HTTP, gRPC, WebSocket or TCP. On TCP they have a length (2, 4 or 8 bytes, a varint or
+ *    digits), a delimiter, a connection each, or no framing. A header or trailer may surround the payload.
+ *  - JSON and msgpack may be inside an envelope or a protobuf field. Protobuf is read with the project's .proto
+ *    files. Without them it is read by field numbers, which are written to messages.proto.
+ *  - Votes go to all replicas or to a collector, and may be relayed.
+ *  - The hashed or signed bytes are a field, a part of the message, or up to nine fields in a row. A part may omit
+ *    members, and may be sorted or spaced. Fields in a row have a separator, are packed, or are in DER.
+ *  - Signatures use the schemes and key files of proxy/wire/keys.
+ *  - A decision is a line that all replicas print after the votes. It may contain the sequence number, the digest or
+ *    its prefix, or the request, but need not. Without such a line, replies to clients are used if they contain the
+ *    sequence number. */
 #define _GNU_SOURCE
 #include "host.h"
 

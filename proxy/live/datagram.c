@@ -1,6 +1,9 @@
 /* UDP. The datagrams between two sockets of nodes are a flow, which the engine gets as a pair. Each side of it has no
  * descriptor of its own, but the port that stands for the other node's socket. A flow ends when a node closes its
- * socket, or an attack cuts it. */
+ * socket, or an attack cuts it.
+ *
+ * Datagrams keep their boundaries and their sender's address and port. A cut loses them silently. At most 4 MiB wait
+ * between two sockets. Further datagrams are lost, which the run reports if an attack held them up. */
 #include "internal.h"
 
 #include <string.h>

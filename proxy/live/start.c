@@ -1,4 +1,7 @@
-/* Waits until the replicas that were started with the run are ready. */
+/* Waits until the replicas that were started with the run are ready.
+ *
+ * With --before 0s, no connection or datagram passes until the attack is in place. A replica may need its peers to
+ * become ready, though. So if connections are waiting after half of ready_timeout, the attack begins then. */
 #include "start.h"
 
 #include "internal.h"

@@ -1,4 +1,12 @@
-/* The two sessions of a connection, over buffers in memory. */
+/* The two sessions of a connection, over buffers in memory.
+ *
+ * Besides the hello (tls.h), these pass from one side to the other:
+ *  - the request for a client certificate, and whether the client shows a certificate
+ *  - an alert during the handshake
+ *  - the end of the connection, after the preceding bytes and in its original form: close_notify, a FIN without it,
+ *    or a reset. None of these counts as a broken link.
+ *
+ * tests/differential/README.md lists what does not pass. */
 #include "internal.h"
 
 #include <openssl/err.h>

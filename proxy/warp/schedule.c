@@ -1,6 +1,16 @@
 /* Whose turn it is, and when the clock moves. Each node has one processor, which wakes soon, and works for a time that
  * the seed chooses before it writes to the network. The host goes first and takes no time. When no thread can run, the
- * clock jumps to the next moment at which one can. */
+ * clock jumps to the next moment at which one can.
+ *
+ * One thread runs at a time, until it would wait. That is a turn. The seed chooses:
+ *  - the order of a node's ready threads
+ *  - the cost of a turn: 10, 20, 50, 100, 200 or 400 microseconds before a write to the network, and an eighth of
+ *    that to wake. Each cost varies by up to a half, and one turn in 200 stalls up to 40 times as long.
+ *  - how late each node starts, up to 50 ms, which shifts its timers
+ *  - whether a runtime sees 1, 2 or 4 processors
+ *  - the bytes of getrandom, /dev/urandom and AT_RANDOM. Addresses are not randomised, and rdrand is hidden if the
+ *    processor can trap cpuid.
+ *  - ports and process ids, in the run's namespaces */
 #define _GNU_SOURCE
 #include "internal.h"
 

@@ -1,6 +1,9 @@
 /* A clock that stands still. A turn takes next to no virtual time, however long it really lasts, so a thread can hold
  * the clock by sleeping in the kernel or by computing between its calls. Both are sampled at the ticks of the watchdog.
- * A thread that waits for a processor or for a disk does neither, so the load of the machine does not count. */
+ * A thread that waits for a processor or for a disk does neither, so the load of the machine does not count.
+ *
+ * The run ends as inconclusive once threads have slept in the kernel for 3 real seconds while the clock moved less
+ * than 0.3 s. virtual.standstill in result.json then names the node, the thread and the call. */
 #define _GNU_SOURCE
 #include "internal.h"
 

@@ -1,4 +1,4 @@
-/* Virtual time for unmodified programs (README.md). A function of turncoat, the *host*, runs in a process of its own,
+/* Virtual time for unmodified programs (see warp.c). A function of turncoat, the *host*, runs in a process of its own,
  * and all that it starts runs under a scheduler: one thread at a time, with clocks, random bytes, ports and process ids
  * that follow from a seed. The host's own work takes no virtual time and draws nothing from what the others draw, so
  * what it prints or writes cannot change a run. */

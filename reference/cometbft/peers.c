@@ -1,5 +1,9 @@
 /* Both ends of a pair. With an identity of turncoat's own, the node id in NodeInfo must match the key that was proved,
- * so NodeInfo's second field is replaced. */
+ * so NodeInfo's second field is replaced.
+ *
+ * A link may be refused (another network or block version, or a peer that breaks the rules), never finish its
+ * handshake, or never be opened. It is reported once with the reason, and the run continues without it. If turncoat
+ * did not start the cluster, a refused or unfinished link makes the run inconclusive. */
 #include "peers.h"
 
 #include "mconnection.h"

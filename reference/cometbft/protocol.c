@@ -2,7 +2,23 @@
  *
  * A view is a round of one height, so views restart at every sequence number (height). All nodes relay proposals and
  * votes. So the link does not identify the author of a message; its signature does (proposal), or its address and
- * signature (vote). */
+ * signature (vote).
+ *
+ * Findings are weighed by the voting powers at their height. Jailing and slashing count from the height at which
+ * they take effect. A cut link is charged to the validators of least power that explain it. If not all nodes are
+ * linked, a validator is unreachable while no working links join it to the group with the most power. That happens
+ * behind a sentry that is down, paused or a traitor. Votes signed before the run do not count as this run's. A
+ * decision's latency includes the failed rounds of its height.
+ *
+ * Recovery is timed by the nodes' timeouts, from the moment when the cut links are up again. A node never resends a
+ * vote, block part or step announcement on the same connection. So when the attack ends, turncoat closes each
+ * connection on which such a message was lost. With create_empty_blocks = false, no block is due without
+ * transactions. A phase of the run with fewer than two blocks is lengthened. A silent halt is reported after three
+ * times the protocol's bound, or after little more than the bound if three blocks preceded the attack.
+ *
+ * trace.pcap holds the plaintext as the frames of protocol_decode.c, without pings. The length counts the bytes
+ * after it, and the channel ff is NodeInfo. The connection from turncoat to the receiver comes from the link's
+ * address, which identifies the sender. */
 #include "protocol.h"
 #include "mconnection.h"
 #include "peers.h"

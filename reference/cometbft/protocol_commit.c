@@ -5,7 +5,11 @@
  * only signature and time. The signature covers the validator's precommit, so that vote is reconstructed and embedded
  * in the certificate; oracles then read it like any other vote.
  *
- * Commits in gossiped block parts are ignored: a node that relays a part does not claim that its content is valid. */
+ * Commits in gossiped block parts are ignored: a node that relays a part does not claim that its content is valid.
+ *
+ * A script finds each certificate in m.statements, followed by its precommits, and changes it through
+ * m.fields.block.last_commit. A correct node is blamed if it sends a commit without valid precommits of more than
+ * two thirds of the power. */
 #include "protocol_parts.h"
 #include "proxy/base/nodeset.h"
 
