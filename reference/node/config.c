@@ -14,6 +14,7 @@
  *     turncoat replica --config nodes/node$i.json --id $i --key nodes/node$i.key --data data/$i >logs/node$i.out &
  *   done
  *   turncoat client --config nodes/node128.json --key-dir nodes --clients 4 >logs/clients.out &
+ *   sleep 1    # until the replicas listen
  *   turncoat discover --write mine.lua
  *   turncoat run equivocate-half --cluster mine.lua */
 #define _GNU_SOURCE
