@@ -20,7 +20,7 @@ struct tc_ci {
     /* Objects with texts, which may be missing: `name`, `protocol`, `world`, `verdict`, `finding` (an oracle or metric:
      * equal ones share an annotation), `text` (the same in a sentence), `headline` (shorter), `because`, `first_bad`,
      * `repeat` (a command line), `dir` (run directory), `file` (of the scenario), `time` (how long it took). And
-     * `weight`, see below. */
+     * TC_NAMES_KEY, and `weight`, see below. */
     json_t *cases;
     /* Objects with `kind`, `text` and perhaps `cases`, or NULL; and the verdict of a gate, which is static, or NULL. */
     json_t *remarks;

@@ -34,11 +34,13 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
     size_t k;
     for (uint32_t i = 0; i < gate->case_count; i++) {
         const struct tc_gate_case *c = &gate->cases[tc_gate_nth(gate, i)];
+        const struct tc_gate_run *run = tc_gate_decisive(gate, tc_gate_nth(gate, i));
         json_array_foreach(c->remarks, k, remark)
         {
             json_t *copy = tc_gate_is_reason(remark) ? json_copy(remark) : NULL;
             if (copy) {
                 set_text(copy, "cases", c->name);
+                tc_names_store(copy, run ? run->names : NULL);
                 json_array_append_new(all, copy);
             }
         }

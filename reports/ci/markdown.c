@@ -68,6 +68,7 @@ static void add_remarks(struct tc_doc *root, const json_t *remarks)
         tc_doc_format(item, " %s", tc_json_string(remark, "text"));
         if (*tc_json_string(remark, "cases"))
             tc_doc_format(item, " · %s", tc_json_string(remark, "cases"));
+        tc_doc_name_replicas(item, tc_names_of(remark));
     }
     if (json_array_size(remarks) > TC_CI_ROWS_MAX)
         tc_doc_add(list, TC_DOC_ITEM, "The page of the gate has more remarks.");

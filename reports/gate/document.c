@@ -20,7 +20,7 @@
 
 static const char style[] = ".seeds .pill{margin-right:12px}"
                             "#remarks td:first-child,#cases td:first-child{white-space:nowrap}"
-                            "#remarks td:last-child{min-width:11em}#untested td{min-width:9em}"
+                            "#remarks td:last-child{min-width:11em}"
                             "#cases .cmd{margin-top:22px}";
 
 static enum tc_tone choose_tone(enum tc_gate_verdict verdict)
@@ -72,6 +72,7 @@ static void add_head(struct tc_doc *root, const struct tc_gate_result *r)
     tc_buf_duration(&detail, (uint64_t)(r->seconds * 1e9));
     struct tc_summary summary = {0};
     tc_gate_summarise(r, &summary);
+    tc_buf_free(&summary.repeat); /* the section of the worst case has it */
     tc_untested_add_head(root, &summary, tc_buf_get(&detail),
                          json_array_size(r->untested) > 0 ? "untested" : "remarks");
     tc_summary_free(&summary);

@@ -30,13 +30,13 @@ static void note_name(json_t *names, const char *name)
     json_object_set_new_nocheck(names, name, json_null());
 }
 
-/* Adds "a, b and c" or "a, b, c and 5 more". */
+/* Adds "a, b and c" or "a, b, c and 5 more". Each name is quoted, since many are ordinary words. */
 static void add_names(json_t *names, struct tc_buf *out)
 {
     const size_t count = json_object_size(names), shown = count > NAMES_SHOWN ? NAMES_SHOWN - 1 : count;
     void *at = json_object_iter(names);
     for (size_t i = 0; i < shown; i++, at = json_object_iter_next(names, at))
-        tc_buf_format(out, "%s%s", i == 0 ? "" : i + 1 == count ? " and " : ", ", json_object_iter_key(at));
+        tc_buf_format(out, "%s\"%s\"", i == 0 ? "" : i + 1 == count ? " and " : ", ", json_object_iter_key(at));
     if (shown < count)
         tc_buf_format(out, " and %zu more", count - shown);
 }
@@ -109,7 +109,7 @@ static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const
 {
     s->outcome = verdicts[run->verdict].outcome;
     tc_names_apply(run->names, get_headline(run), &s->headline);
-    tc_buf_format(&s->happened, "In the case %s", name);
+    tc_buf_format(&s->happened, "In the case \"%s\"", name);
     json_object_del(names, name);
     if (json_object_size(names) > 0) {
         tc_buf_add(&s->happened, " (and likewise in ");

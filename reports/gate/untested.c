@@ -31,6 +31,7 @@ void tc_untested_add_section(struct tc_doc *root, const json_t *untested)
         {.name = "kind of bug"}, {.name = "to test it, add to"}, {.name = "this line"}};
     if (json_array_size(untested) == 0)
         return;
+    tc_doc_style(root, "#untested td{min-width:10em}");
     struct tc_doc *section = tc_doc_section(root, "untested", "Not tested");
     struct tc_doc *table = tc_doc_table(tc_doc_only(section, TC_PAGE), columns, sizeof columns / sizeof *columns);
     struct tc_doc *pairs = tc_doc_pairs(tc_doc_only(section, TC_TERMINAL), LABEL_WIDTH);

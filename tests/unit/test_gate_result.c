@@ -97,7 +97,7 @@ static void the_summary_is_short_and_hides_no_caveat(void **state)
     expect_summary("Passed: ", "Failed, but in quarantine");
     make((enum tc_gate_verdict[]){TC_GATE_PASSED}, 1);
     tc_gate_remark(&result.cases[0].remarks, TC_GATE_SET_ASIDE, "lock", "why");
-    expect_summary("Passed: ", "Failed, but waived: lock");
+    expect_summary("Passed: ", "Failed, but waived: \"lock\"");
     make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_NOT_RUN}, 2);
     expect_summary("Inconclusive: ", "--budget");
     make((enum tc_gate_verdict[]){TC_GATE_INCONCLUSIVE, TC_GATE_THRESHOLD}, 2);
