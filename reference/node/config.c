@@ -3,7 +3,7 @@
  * A `quorum` of 0 means the protocol's default, and `authentication` is "signature" or "mac". `cluster` is the `id`
  * of the cluster file. config.h shows a whole file.
  *
- * Every run of the built-in replicas leaves their configurations and keys in nodes/. Clients are numbered from 128.
+ * Every run of the reference replicas leaves their configurations and keys in nodes/. Clients are numbered from 128.
  * These commands start such a cluster by hand on fixed ports, and make it connect to turncoat:
  *
  *   turncoat run correct --during 1s
