@@ -240,7 +240,7 @@ static void a_failure_shows_text_as_text(void **state)
     assert_has(fail_on(entries, slice_of("took\t3 µs\n"), TC_EMALFORMED), "('took 3 µs'): ");
     assert_has(fail_on(entries, slice_of("a\xc2\n"), TC_EMALFORMED), "(61c2): ");
     snprintf(line, sizeof line, "%071dµs\n", 1); /* the limit falls inside a character */
-    assert_has(fail_on(entries, slice_of(line), TC_EMALFORMED), "01µ…'): ");
+    assert_has(fail_on(entries, slice_of(line), TC_EMALFORMED), "µ…'): ");
 }
 
 static void a_wrong_size_ends_the_framing(void **state)

@@ -54,8 +54,9 @@ static void show_bytes(struct tc_slice bytes, char *out, size_t size)
         len += measure_character(bytes, len);
     if (len == bytes.len || len >= SHOWN_TEXT) {
         snprintf(out, size, "'%.*s%s'", (int)len, (const char *)bytes.data, len < bytes.len ? "…" : "");
-        for (char *at = strpbrk(out, "\t\n\r\033"); at; at = strpbrk(at, "\t\n\r\033"))
-            *at = ' ';
+        for (char *at = out; *at; at++)
+            if ((uint8_t)*at < ' ')
+                *at = ' ';
         return;
     }
     for (size_t i = 0; i < bytes.len && i < SHOWN_BYTES; i++)
