@@ -1,10 +1,6 @@
 -- The frame of schedules: makes an attack of `schedule "name" { FAULT, … }`.
 -- reference/manual/catalogue/strategies.md describes the format.
 --
--- The attack begins one second after the cluster's first decision, unless `phases = { before = 2 }` sets another time. It ends
--- when the faults are over and the cluster has decided twice more, or when the recovery bound has passed. `decisions = N` makes
--- it last for at least N decisions. The last note of the run lists the faults, and marks the faults that had no effect.
---
 -- A schedule with `draw` is a run of `turncoat hunt`. At its end, every schedule hands over a table (proxy/hunt/schedule_search.c).
 
 local new_random = schedule.use "random"
