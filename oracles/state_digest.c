@@ -26,17 +26,17 @@ static void report_digests(struct tc_oracle *o, const struct tc_observation *obs
     tc_text_add(&t, " the state of ");
     tc_text_who(&t, earlier->witness.node);
     tc_text_add(&t, " is ");
-    tc_text_value(&t, &earlier->executed->state);
+    tc_text_value_unlike(&t, &earlier->executed->state, state);
     tc_text_add(&t, ", that of ");
     tc_text_who(&t, observation->node);
     tc_text_add(&t, " ");
-    tc_text_value(&t, state);
+    tc_text_value_unlike(&t, state, &earlier->executed->state);
     t = tc_finding_fact(&f, earlier->witness.time_ns, earlier->witness.node);
     tc_text_add(&t, "state ");
-    tc_text_value(&t, &earlier->executed->state);
+    tc_text_value_unlike(&t, &earlier->executed->state, state);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "state ");
-    tc_text_value(&t, state);
+    tc_text_value_unlike(&t, state, &earlier->executed->state);
     o->env->report(o->env->judge, &f);
 }
 

@@ -50,11 +50,11 @@ static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, 
     tc_text_add(&t, ": ");
     tc_text_who(&t, a->node);
     tc_text_add(&t, " executed ");
-    tc_text_value(&t, &a->value);
+    tc_text_value_unlike(&t, &a->value, &b->value);
     tc_text_add(&t, ", ");
     tc_text_who(&t, b->node);
     tc_text_add(&t, " executed ");
-    tc_text_value(&t, &b->value);
+    tc_text_value_unlike(&t, &b->value, &a->value);
     if (tc_derived_count(o->env->derived) > 0)
         tc_text_add(&t, " (values derived from messages)");
     add_execution_fact(&f, a);

@@ -63,6 +63,25 @@ void tc_text_value(struct tc_text *t, const struct tc_value *value)
     tc_text_add(t, "%s", tc_value_brief(value, brief));
 }
 
+void tc_text_value_unlike(struct tc_text *t, const struct tc_value *value, const struct tc_value *other)
+{
+    char brief[TC_VALUE_BRIEF_MAX], other_brief[TC_VALUE_BRIEF_MAX], digits[65];
+    if (strcmp(tc_value_brief(value, brief), tc_value_brief(other, other_brief)) != 0 ||
+        value->state != TC_VALUE_BYTES) {
+        tc_text_add(t, "%s", brief);
+        return;
+    }
+    size_t len = TC_VALUE_SIZE, printable = 0;
+    while (len > 1 && value->bytes[len - 1] == 0)
+        len--;
+    for (size_t i = 0; i < len; i++)
+        printable += value->bytes[i] >= ' ' && value->bytes[i] <= '~' && value->bytes[i] != '"';
+    if (printable == len)
+        tc_text_add(t, "\"%.*s\"", (int)len, (const char *)value->bytes);
+    else
+        tc_text_add(t, "%s", tc_value_text(value, len, digits));
+}
+
 void tc_text_nodes(struct tc_text *t, const struct tc_nodeset *set)
 {
     const char *between = "";

@@ -27,6 +27,8 @@ void tc_text_number(struct tc_text *t, uint64_t number);
 
 /* Appends a shortened value: first two bytes … last byte in hexadecimal, "nil" or "nothing". */
 void tc_text_value(struct tc_text *t, const struct tc_value *value);
+/* The same, but in full if the shortened value would look like `other`. */
+void tc_text_value_unlike(struct tc_text *t, const struct tc_value *value, const struct tc_value *other);
 
 /* Appends the members of a set: "0, 2, c1"; "none" if it is empty. */
 void tc_text_nodes(struct tc_text *t, const struct tc_nodeset *set);
