@@ -278,14 +278,36 @@ struct tc_sequence *tc_sequence_new(const json_t *result, json_t *lanes, const c
     struct tc_sequence *s = malloc(sizeof *s);
     if (!s)
         return NULL;
-    *s = (struct tc_sequence){
-        .result = result, .lanes = lanes, .protocol = tc_words_protocol(result), .table = strdup(messages)};
+    *s = (struct tc_sequence){.result = result,
+                              .lanes = lanes,
+                              .names = tc_names_of(result),
+                              .protocol = tc_words_protocol(result),
+                              .table = strdup(messages)};
     if (!s->table || tc_sequence_read(s) < 0 || make_items(s, lanes) < 0) {
         tc_sequence_free(s);
         return NULL;
     }
     tc_sequence_select(s);
     return s;
+}
+
+void tc_sequence_add_text(const struct tc_sequence *s, enum tc_escape escape, const char *text, struct tc_buf *out)
+{
+    struct tc_buf named = {0};
+    tc_names_apply(s->names, text, &named);
+    tc_buf_escape(out, escape, tc_buf_get(&named));
+    out->failed |= named.failed;
+    tc_buf_free(&named);
+}
+
+unsigned tc_sequence_name_width(const struct tc_sequence *s)
+{
+    size_t width = 0;
+    for (size_t i = 0; i < json_array_size(s->names); i++) {
+        const size_t len = json_string_length(json_array_get(s->names, i));
+        width = len > width ? len : width;
+    }
+    return (unsigned)width;
 }
 
 void tc_sequence_free(struct tc_sequence *s)

@@ -7,6 +7,7 @@
 #define TC_SEQUENCE_H
 
 #include "reference/protocol/protocol.h"
+#include "reports/replica_names.h"
 #include "reports/story/events.h"
 
 #define TC_SEQUENCE_CHOSEN_MAX 72u    /* rows, if a finding selects them */
@@ -63,6 +64,7 @@ struct tc_sequence_item {
 struct tc_sequence {
     const json_t *result, *lanes;       /* borrowed */
     const struct tc_protocol *protocol; /* for its words; NULL: the usual ones */
+    const json_t *names;                /* of the replicas, valid and borrowed; NULL: none */
     char *table;
     struct tc_sequence_row *rows;
     uint32_t row_count;
@@ -107,6 +109,10 @@ bool tc_sequence_has_messages(const struct tc_sequence *s); /* in the choice */
 /* The item's row behind this one; NULL at the end. */
 const struct tc_sequence_row *tc_sequence_next(const struct tc_sequence *s, const struct tc_sequence_item *item,
                                                const struct tc_sequence_row *row);
+/* Adds a text of turncoat's own, escaped and with the replicas' names. */
+void tc_sequence_add_text(const struct tc_sequence *s, enum tc_escape escape, const char *text, struct tc_buf *out);
+/* The length of the longest name of a replica; 0 without names. */
+unsigned tc_sequence_name_width(const struct tc_sequence *s);
 /* The lane of a node. */
 uint32_t tc_sequence_lane(const struct tc_sequence *s, uint32_t node);
 

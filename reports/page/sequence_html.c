@@ -1,7 +1,6 @@
 /* A row of the sequence diagram as a <details> element: it opens, also without a script, to the times of its messages
  * and to their fields. */
 #include "oracles/facts/text.h"
-#include "proxy/base/names.h"
 #include "reports/words.h"
 #include "sequence.h"
 
@@ -73,11 +72,13 @@ static void add_seconds(struct tc_buf *out, const char *before, uint64_t time_ns
 
 static void add_receivers(const struct tc_sequence *s, const struct tc_sequence_item *item, struct tc_buf *out)
 {
+    const char *noun = s->names ? "" : "replica ";
     uint32_t count = 0;
     char name[8];
     for (const struct tc_sequence_row *row = item->row; row && count < RECEIVERS_MAX;
          row = tc_sequence_next(s, item, row), count++) {
-        tc_buf_format(out, "<br>%s %s", item->kind == TC_SEQ_MARK ? "replica" : "to", tc_node_name(row->to, name));
+        tc_buf_format(out, "<br>%s%s", item->kind == TC_SEQ_MARK ? noun : "to ",
+                      tc_names_node(s->names, row->to, name));
         if (row->sent_ns != TC_NEVER_NS && row->sent_ns != row->delivered_ns)
             add_seconds(out, ", sent at ", row->sent_ns);
         if (row->delivered_ns != TC_NEVER_NS)
@@ -99,7 +100,7 @@ static void add_variants(const struct tc_sequence *s, const struct tc_sequence_i
         if (!*row->fields || strcmp(row->fields, shown) == 0 || count++ >= VARIANTS_MAX)
             continue;
         if (*shown)
-            tc_buf_format(out, "<p>To %s:</p>", tc_node_name(row->to, name));
+            tc_buf_format(out, "<p>To %s:</p>", tc_names_node(s->names, row->to, name));
         add_fields(shown = row->fields, out);
     }
     if (count == 0)
@@ -138,10 +139,10 @@ static void add_message(const struct tc_sequence *s, const struct tc_sequence_it
         tc_buf_add(out, steps[row->fate - TC_SEQ_EXECUTED]);
     } else {
         tc_buf_escape_bytes(out, TC_ESCAPE_MARKUP, type, strnlen(type, 64));
-        tc_buf_format(out, " from %s", tc_node_name(row->from, name));
+        tc_buf_format(out, " from %s", tc_names_node(s->names, row->from, name));
     }
     if (row->signer != row->from)
-        tc_buf_format(out, ", signed by %s", tc_node_name(row->signer, name));
+        tc_buf_format(out, ", signed by %s", tc_names_node(s->names, row->signer, name));
     add_place(s, row, out);
     tc_buf_format(out, ".%s", fates[row->fate]);
     add_receivers(s, item, out);
@@ -150,10 +151,10 @@ static void add_message(const struct tc_sequence *s, const struct tc_sequence_it
         add_variants(s, item, out);
 }
 
-static void add_event(const struct tc_run_event *event, struct tc_buf *out)
+static void add_event(const struct tc_sequence *s, const struct tc_run_event *event, struct tc_buf *out)
 {
     struct tc_buf line = {0};
-    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, event->text);
+    tc_sequence_add_text(s, TC_ESCAPE_TERMINAL, event->text, &line);
     add_seconds(out, event->end_ns > event->begin_ns ? "<p>From " : "<p>At ", event->begin_ns);
     if (event->end_ns > event->begin_ns)
         add_seconds(out, " to ", event->end_ns);
@@ -172,7 +173,7 @@ void tc_sequence_html_row(const struct tc_sequence *s, const struct tc_sequence_
     if (item->row)
         add_message(s, item, out);
     else
-        add_event(item->event, out);
+        add_event(s, item->event, out);
     tc_buf_add(out, "</div></details>");
     for (char *at = out->failed ? NULL : strchr(out->data + begin, '\n'); at; at = strchr(at, '\n'))
         *at = ' '; /* of a label or a protocol's word */

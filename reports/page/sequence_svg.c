@@ -1,7 +1,6 @@
 /* Draws the rows of the sequence diagram: a lane for each node, time from top to bottom. Horizontal positions are
  * percentages, so that the diagram fits any width while its text keeps its size. */
 #include "oracles/facts/text.h"
-#include "proxy/base/names.h"
 #include "sequence.h"
 #include "sequence_css.h"
 
@@ -10,6 +9,11 @@
 #define LEFT       15.0 /* per cent that the times take; timeline.css has the same number */
 #define LINE_Y     21   /* of a row's arrows; its label is above */
 #define FILE_WIDTH 900
+
+/* Room for names, in characters. Where they do not fit, lanes have numbers and a mark counts its replicas. */
+#define HEAD_LETTERS        72u
+#define HEAD_LETTERS_NARROW 36u
+#define MARK_LETTERS        24u
 
 static double lane_width(const struct tc_sequence *s)
 {
@@ -166,7 +170,7 @@ static void draw_fan(const struct tc_sequence *s, const struct tc_sequence_item 
     begin_label(lane_x(s, from), out);
     tc_buf_add(out, is_arrival ? "arrives: " : row->same_value ? "created: " : fates[row->fate].word);
     if (row->signer != row->from)
-        tc_buf_format(out, "%s's ", tc_node_name(row->signer, name));
+        tc_buf_format(out, "%s's ", tc_names_node(s->names, row->signer, name));
     const char *type = *row->type ? row->type : row->kind;
     tc_buf_escape_bytes(out, TC_ESCAPE_MARKUP, type, strnlen(type, 40));
     add_place(s, item, out);
@@ -181,7 +185,7 @@ static void draw_mark(const struct tc_sequence *s, const struct tc_sequence_item
     uint32_t extent[2];
     char names[32];
     struct tc_text t = tc_text_begin(names, sizeof names);
-    if (count > 4)
+    if (count > 4 || (count > 1 && count * tc_sequence_name_width(s) > MARK_LETTERS))
         tc_text_add(&t, "%u replicas", count);
     else
         tc_text_nodes(&t, &item->nodes);
@@ -189,11 +193,12 @@ static void draw_mark(const struct tc_sequence *s, const struct tc_sequence_item
     tc_buf_add(out, "<g class=\"step\">");
     mark_lanes(s, item, row->fate == TC_SEQ_EXECUTED ? "square" : "diamond", 0, out);
     begin_label(lane_x(s, extent[0]), out);
+    tc_names_apply_list(s->names, names, out);
     if (row->fate == TC_SEQ_EXECUTED) {
-        tc_buf_format(out, "%s execute%s", names, ending);
+        tc_buf_format(out, " execute%s", ending);
         add_place(s, item, out);
     } else {
-        tc_buf_format(out, row->fate == TC_SEQ_ENTERS ? "%s enter%s " : "%s ask%s for ", names, ending);
+        tc_buf_format(out, row->fate == TC_SEQ_ENTERS ? " enter%s " : " ask%s for ", ending);
         tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_view_word(s->protocol));
         tc_buf_format(out, " %llu", (unsigned long long)row->view);
     }
@@ -227,7 +232,7 @@ static void draw_event(const struct tc_sequence *s, const struct tc_sequence_ite
                                                  : "ring",
                    0, out);
     begin_label(lane_x(s, -0.5) + 15, out);
-    tc_buf_escape(out, TC_ESCAPE_MARKUP, event->label);
+    tc_sequence_add_text(s, TC_ESCAPE_MARKUP, event->label, out);
     tc_buf_add(out, "</text></g>");
 }
 
@@ -252,6 +257,20 @@ void tc_sequence_draw_row(const struct tc_sequence *s, const struct tc_sequence_
         draw_fan(s, item, out);
 }
 
+/* timeline.css shows the number in place of a long name on a narrow screen. */
+static void add_lane_name(const struct tc_sequence *s, uint32_t lane, struct tc_buf *out)
+{
+    char number[8];
+    const unsigned letters = (tc_sequence_name_width(s) + 1) * s->lane_count;
+    const char *name = tc_names_node(s->names, lane, number);
+    if (!s->names || letters <= HEAD_LETTERS_NARROW)
+        tc_buf_format(out, ">%s</text>", name);
+    else if (letters <= HEAD_LETTERS)
+        tc_buf_format(out, "><tspan class=\"long\">%s</tspan><tspan class=\"short\">%u</tspan></text>", name, lane);
+    else
+        tc_buf_format(out, "><title>%s</title>%u</text>", name, lane);
+}
+
 void tc_sequence_draw_head(const struct tc_sequence *s, struct tc_buf *out)
 {
     const uint32_t step = s->lane_count > 50 ? 10 : s->lane_count > TC_SEQUENCE_LANES_MAX ? 5 : 1;
@@ -274,7 +293,7 @@ void tc_sequence_draw_head(const struct tc_sequence *s, struct tc_buf *out)
         if (lane == replica_count)
             tc_buf_add(out, s->lane_count > 8 ? ">c</text>" : ">clients</text>");
         else
-            tc_buf_format(out, ">%u</text>", lane);
+            add_lane_name(s, lane, out);
         if (!is_traitor || s->lane_count > 8)
             continue;
         add_percent(out, "<text class=\"name traitor small\" y=\"10\" x=\"", lane_x(s, lane));

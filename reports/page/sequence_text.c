@@ -1,7 +1,6 @@
 /* Writes the selected messages as text: a column for each node, a line for each broadcast, all characters of ASCII
  * except those of the labels, so that every font keeps the columns. */
 #include "oracles/facts/text.h"
-#include "proxy/base/names.h"
 #include "sequence.h"
 
 #include <string.h>
@@ -89,7 +88,7 @@ static void describe_message(struct text *t, const struct tc_sequence_row *row)
 {
     char name[8];
     if (row->signer != row->from)
-        tc_buf_format(t->out, "%s's ", tc_node_name(row->signer, name));
+        tc_buf_format(t->out, "%s's ", tc_names_node(t->s->names, row->signer, name));
     tc_buf_escape(t->out, TC_ESCAPE_TERMINAL, *row->type ? row->type : row->kind);
     if (row->view != TC_NEVER_NS)
         tc_buf_format(t->out, " %s %llu", tc_view_word(t->protocol), (unsigned long long)row->view);
@@ -106,7 +105,7 @@ static void add_mark(struct text *t, const struct tc_sequence_row *row)
     add_time(t, tc_sequence_start_ns(row));
     begin_lanes(t, line);
     line[find_column(t, row->from) * LANE] = '*';
-    tc_buf_format(t->out, "%s%s ", line, tc_node_name(row->from, name));
+    tc_buf_format(t->out, "%s%s ", line, tc_names_node(t->s->names, row->from, name));
     if (row->fate == TC_SEQ_EXECUTED) {
         tc_buf_add(t->out, "executes ");
         tc_buf_escape_bytes(t->out, TC_ESCAPE_TERMINAL, row->digest, strnlen(row->digest, 4));
@@ -125,7 +124,7 @@ static void add_item(struct text *t, const struct tc_sequence_item *item)
     } else if (item->kind == TC_SEQ_EVENT) {
         add_time(t, item->time_ns);
         tc_buf_add(t->out, item->event->kind == TC_EVENT_FINDING ? "!! " : "-- ");
-        tc_buf_escape(t->out, TC_ESCAPE_TERMINAL, item->event->label);
+        tc_sequence_add_text(t->s, TC_ESCAPE_TERMINAL, item->event->label, t->out);
         tc_buf_add(t->out, "\n");
     } else if (item->kind == TC_SEQ_FAN && find_column(t, item->row->from) >= 0) {
         add_time(t, item->time_ns);
@@ -137,13 +136,17 @@ static void add_item(struct text *t, const struct tc_sequence_item *item)
 
 static void add_head(struct text *t)
 {
+    char number[8];
+    const json_t *names = tc_sequence_name_width(t->s) < LANE ? t->s->names : NULL;
+    if (t->s->names && !names) {
+        tc_buf_format(t->out, "%14s", "");
+        tc_names_legend(t->s->names, t->out);
+        tc_buf_add(t->out, "\n");
+    }
     tc_buf_format(t->out, "%14s", "");
     for (uint32_t i = 0; i < t->lane_count; i++) {
         const bool client = t->s->has_clients && t->lanes[i] + 1u == t->s->lane_count;
-        if (client)
-            tc_buf_format(t->out, "%-*s", LANE, "clients");
-        else
-            tc_buf_format(t->out, "%-*u", LANE, t->lanes[i]);
+        tc_buf_format(t->out, "%-*s", LANE, client ? "clients" : tc_names_node(names, t->lanes[i], number));
     }
     tc_buf_add(t->out, "\n");
 }

@@ -160,8 +160,11 @@ static void add_diagram(const struct tc_sequence *s, struct tc_buf *out)
         tc_buf_escape(out, TC_ESCAPE_MARKUP, words[i]);
         tc_buf_add(out, ", ");
     }
-    tc_buf_add(out,
-               "then the digest; 2's = signed by 2, relayed. Shaded lanes are cut off, down or paused.</p></div>\n");
+    char number[8];
+    const char *signer = tc_names_node(s->names, 2, number);
+    tc_buf_format(
+        out, "then the digest; %s's = signed by %s, relayed. Shaded lanes are cut off, down or paused.</p></div>\n",
+        signer, signer);
 }
 
 /* Its output, its standard error where that is kept apart, and the output of its twin; each if it is not empty. */
@@ -185,7 +188,8 @@ static void add_log(const char *dir, const struct tc_sequence *s, uint32_t node,
     for (const char *line = lines; strchr(line, '\n') && strtoull(line, NULL, 10) <= s->focus_ns;
          line = strchr(line, '\n') + 1)
         before++;
-    tc_buf_format(out, "<h4>Replica %u", node);
+    char number[8];
+    tc_buf_format(out, "<h4>%s%s", s->names ? "" : "Replica ", tc_names_node(s->names, node, number));
     add_log_links(dir, node, out);
     tc_buf_format(out, "</h4><ol tabindex=\"0\" data-node=\"%u\">", node);
     for (const char *line = lines, *end; (end = strchr(line, '\n')) && at < before + LINES_AFTER;
@@ -227,6 +231,7 @@ void tc_timeline_add(struct tc_doc *root, const char *dir, const struct tc_seque
                           json_array_size(json_object_get(s->lanes, "gaps")) > 0;
     tc_timeline_read_logs(dir, s, is_brief ? LOG_BYTES_BRIEF : LOG_BYTES, logs);
     struct tc_doc *section = tc_doc_section(root, "timeline", "Timeline");
+    set_time(section, "data-begin", tc_timeline_begin_ns(s));
     set_time(section, "data-end", s->events.end_ns);
     set_time(section, "data-focus", s->focus_ns);
     tc_doc_style(section, (const char *)timeline_css);

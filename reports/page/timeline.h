@@ -12,6 +12,8 @@ void tc_timeline_add(struct tc_doc *root, const char *dir, const struct tc_seque
 
 /* ---- between the files ---- */
 
+/* The time at the left edge of the lanes. They leave out the time in which the replicas were only starting. */
+uint64_t tc_timeline_begin_ns(const struct tc_sequence *s);
 /* The lanes with their names, last sequence numbers and legend. */
 void tc_timeline_add_lanes(const struct tc_sequence *s, struct tc_buf *out);
 

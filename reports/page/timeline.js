@@ -21,6 +21,7 @@
     const control = name => /** @type {HTMLInputElement} */ (find(`[name=${name}]`));
     const pan = find('.pan'), plot = find('.plot'), list = find('.rows'), caption = find('.diagram .caption');
     const runEnd = Number(section.dataset.end), focus = Number(section.dataset.focus);
+    const begin = Number(section.dataset.begin), span = runEnd - begin; // of the lanes
     const word = find('.controls label span').textContent;
     const original = {rows: list.innerHTML, caption: caption.textContent};
 
@@ -47,6 +48,8 @@
 
     /** @param {number} time */
     const seconds = time => (time / 1e9).toFixed(4);
+    /** Where the moment is on the lanes, from 0 to 1. */
+    const position = () => Math.max(0, moment - begin) / span;
 
     /**
      * How many of the rows are not later than this time.
@@ -64,8 +67,8 @@
      */
     function setMoment(time) {
         moment = Math.min(Math.max(Math.round(time), 0), runEnd);
-        find('.cursor').setAttribute('x', `${Math.min(99.8, 100 * moment / runEnd)}%`);
-        const x = plot.getBoundingClientRect().width * moment / runEnd;
+        find('.cursor').setAttribute('x', `${Math.min(99.8, 100 * position())}%`);
+        const x = plot.getBoundingClientRect().width * position();
         if (x < pan.scrollLeft || x > pan.scrollLeft + pan.clientWidth)
             pan.scrollLeft = x - pan.clientWidth / 2;
         control('moment').value = seconds(moment);
@@ -154,7 +157,7 @@
     function setZoom(factor) {
         zoom = Math.min(Math.max(factor, 1), ZOOM_MAX);
         plot.style.width = `${100 * zoom}%`;
-        pan.scrollLeft = plot.getBoundingClientRect().width * moment / runEnd - pan.clientWidth / 2;
+        pan.scrollLeft = plot.getBoundingClientRect().width * position() - pan.clientWidth / 2;
     }
 
     /** @param {boolean} isForward */
@@ -194,8 +197,8 @@
     };
     /** @type {Record<string, () => void>} */
     const keys = {
-        ArrowLeft: () => pickMoment(moment - runEnd / STEPS / zoom),
-        ArrowRight: () => pickMoment(moment + runEnd / STEPS / zoom),
+        ArrowLeft: () => pickMoment(moment - span / STEPS / zoom),
+        ArrowRight: () => pickMoment(moment + span / STEPS / zoom),
         Home: () => pickMoment(0),
         End: () => pickMoment(runEnd),
         PageUp: buttons.previous,
@@ -216,7 +219,7 @@
     });
     plot.addEventListener('click', event => {
         const box = plot.getBoundingClientRect();
-        pickMoment(runEnd * (event.clientX - box.left) / box.width);
+        pickMoment(begin + span * (event.clientX - box.left) / box.width);
     });
     list.addEventListener('toggle', event => {
         const row = /** @type {HTMLDetailsElement} */ (event.target);

@@ -9,11 +9,13 @@
 #include <math.h>
 #include <string.h>
 
-#define HEAD        18  /* height of the rows of phases, of cuts and of kept messages */
-#define AXIS        18  /* height of the axis */
-#define LEVELS      4   /* heights of the bars of decisions */
-#define NARROW_BINS 3u  /* successive views that are each shorter than this are drawn as one */
-#define LABEL_SHARE 4.0 /* per cent of the run from which a span gets a label */
+#define HEAD         18  /* height of the rows of phases, of cuts and of kept messages */
+#define AXIS         18  /* height of the axis */
+#define LEVELS       4   /* heights of the bars of decisions */
+#define NARROW_BINS  3u  /* successive views that are each shorter than this are drawn as one */
+#define LABEL_SHARE  4.0 /* per cent of the run from which a span gets a label */
+#define NAME_LETTERS 16u /* with a longer name, the lanes have numbers */
+#define LETTER_WIDTH 8u
 
 enum column { SENT, EXECUTED, FAULTS, CHANGING, VIEW, SEQUENCE }; /* of a bin of timeline.json */
 
@@ -22,6 +24,7 @@ struct lanes {
     struct tc_buf *out;
     const json_t *replicas;
     uint64_t bin_ns;
+    double begin_ns, span_ns; /* the time that is drawn; the span is at least 1 */
     uint32_t count, bin_count;
     int top, height;      /* of the first lane; of each */
     double executed_mean; /* in the bins that have decisions: a full bar */
@@ -30,7 +33,7 @@ struct lanes {
 
 static double share_of(const struct lanes *l, double time_ns)
 {
-    return fmin(100, 100 * time_ns / (double)l->s->events.end_ns);
+    return fmax(0, fmin(100, 100 * (time_ns - l->begin_ns) / l->span_ns));
 }
 
 static const json_t *get_cell(const struct lanes *l, uint32_t node, uint32_t bin, enum column column)
@@ -52,9 +55,11 @@ static double begin_span(struct lanes *l, const char *element, const char *class
 static void add_labelled(struct lanes *l, const char *class, double from_ns, double to_ns, int y, int height,
                          const char *label, const char *tooltip)
 {
+    if (to_ns < l->begin_ns)
+        return;
     const double width = begin_span(l, "svg", class, from_ns, to_ns, y, height);
     tc_buf_add(l->out, "><title>");
-    tc_buf_escape(l->out, TC_ESCAPE_MARKUP, tooltip);
+    tc_sequence_add_text(l->s, TC_ESCAPE_MARKUP, tooltip, l->out);
     tc_buf_add(l->out, "</title><rect width=\"100%\" height=\"100%\"/>");
     if (height >= 11 && width >= LABEL_SHARE && *label) {
         /* On a narrow screen one per cent has room for less than half a character. */
@@ -103,9 +108,9 @@ static int view_height(const struct lanes *l)
 static void add_all_bars(struct lanes *l)
 {
     const int thin = l->height >= 12 ? 2 : 1, room = l->height - view_height(l) - 2 * thin;
-    tc_buf_format(l->out, "<svg y=\"%d\" height=\"%u\" viewBox=\"0 0 %.3f %u\" preserveAspectRatio=\"none\">", l->top,
-                  l->count * (unsigned)l->height, (double)l->s->events.end_ns / (double)l->bin_ns,
-                  l->count * (unsigned)l->height);
+    tc_buf_format(l->out, "<svg y=\"%d\" height=\"%u\" viewBox=\"%.0f 0 %.3f %u\" preserveAspectRatio=\"none\">",
+                  l->top, l->count * (unsigned)l->height, l->begin_ns / (double)l->bin_ns,
+                  l->span_ns / (double)l->bin_ns, l->count * (unsigned)l->height);
     for (uint32_t node = 0; node < l->count; node++) {
         const int y = (int)node * l->height, base = y + view_height(l) + room;
         add_bars(l, node, SENT, "sent", base, thin);
@@ -174,7 +179,7 @@ static void add_finding(struct lanes *l, const struct tc_run_event *event, int b
 {
     const double x = fmin(99.8, share_of(l, (double)event->begin_ns));
     tc_buf_format(l->out, "<g class=\"finding%s\"><title>", event->is_deciding ? " deciding" : "");
-    tc_buf_escape(l->out, TC_ESCAPE_MARKUP, event->text);
+    tc_sequence_add_text(l->s, TC_ESCAPE_MARKUP, event->text, l->out);
     tc_buf_format(l->out, "</title><line x1=\"%.2f%%\" x2=\"%.2f%%\" y1=\"%d\" y2=\"%d\"/>", x, x,
                   event->is_deciding ? 2 : HEAD, bottom);
     if (event->is_deciding) {
@@ -196,8 +201,12 @@ static void add_events(struct lanes *l, int bottom)
             add_labelled(l, "gap", from_ns, to_ns, bottom + 6, 7, "", event->text);
         else if (event->kind != TC_EVENT_FINDING)
             add_state(l, event);
-        if (event->kind == TC_EVENT_CUT)
-            add_labelled(l, "links", from_ns, to_ns, l->top - HEAD, HEAD - 3, event->brief, event->text);
+        if (event->kind == TC_EVENT_CUT) {
+            struct tc_buf label = {0};
+            tc_names_apply_list(l->s->names, event->brief, &label);
+            add_labelled(l, "links", from_ns, to_ns, l->top - HEAD, HEAD - 3, tc_buf_get(&label), event->text);
+            tc_buf_free(&label);
+        }
     }
     for (const struct tc_run_event *event = events->items; event < events->items + events->count; event++)
         if (event->kind == TC_EVENT_FINDING)
@@ -220,13 +229,16 @@ static void add_phases(struct lanes *l)
 
 static void add_axis(struct lanes *l, int y)
 {
-    const double end_s = (double)l->s->events.end_ns / 1e9, power = pow(10, floor(log10(end_s / 3)));
-    const double step = power * (end_s / power > 15 ? 5 : end_s / power > 6 ? 2 : 1);
-    for (int i = 0; i * step < 0.95 * end_s; i++)
+    const double power = pow(10, floor(log10(l->span_ns / 3)));
+    const double step_ns = power * (l->span_ns / power > 15 ? 5 : l->span_ns / power > 6 ? 2 : 1);
+    const double first_ns = ceil(l->begin_ns / step_ns) * step_ns;
+    for (int i = 0; first_ns - l->begin_ns + i * step_ns < 0.95 * l->span_ns; i++) {
+        const double time_ns = first_ns + i * step_ns, x = share_of(l, time_ns);
         tc_buf_format(l->out,
                       "<rect class=\"tick\" x=\"%.2f%%\" y=\"%d\" width=\"1\" height=\"14\"/>"
                       "<text x=\"%.2f%%\" dx=\"4\" y=\"%d\">%g s</text>",
-                      100 * i * step / end_s, y, 100 * i * step / end_s, y + 13, i * step);
+                      x, y, x, y + 13, time_ns / 1e9);
+    }
 }
 
 /* Whether a lane has a name: all, or in a large cluster some. */
@@ -237,18 +249,23 @@ static bool is_named(const struct lanes *l, uint32_t node)
 
 static void add_names(struct lanes *l, int bottom)
 {
-    tc_buf_format(l->out, "<svg class=\"names\" height=\"%d\" aria-hidden=\"true\">", bottom + HEAD + AXIS);
+    char number[8];
+    const unsigned letters = tc_sequence_name_width(l->s);
+    const json_t *names = letters <= NAME_LETTERS ? l->s->names : NULL;
+    const unsigned right = names && letters > 2 ? letters * LETTER_WIDTH : 22;
+    tc_buf_format(l->out, "<svg class=\"names\" width=\"%u\" height=\"%d\" aria-hidden=\"true\">", right + 7,
+                  bottom + HEAD + AXIS);
     if (l->has_kind[TC_EVENT_CUT])
         tc_buf_format(l->out, "<text y=\"%d\">cuts</text>", l->top - 7);
     for (uint32_t node = 0; node < l->count; node++) {
         const bool is_traitor = tc_json_has_node(json_object_get(l->s->result, "traitors"), node);
         const int y = l->top + (int)node * l->height;
         if (is_traitor)
-            tc_buf_format(l->out, "<rect class=\"traitor\" x=\"26\" y=\"%d\" width=\"3\" height=\"%d\"/>", y,
+            tc_buf_format(l->out, "<rect class=\"traitor\" x=\"%u\" y=\"%d\" width=\"3\" height=\"%d\"/>", right + 4, y,
                           l->height - 1);
         if (is_named(l, node))
-            tc_buf_format(l->out, "<text class=\"name%s\" x=\"22\" y=\"%d\">%u</text>", is_traitor ? " traitor" : "",
-                          y + l->height / 2 + 4, node);
+            tc_buf_format(l->out, "<text class=\"name%s\" x=\"%u\" y=\"%d\">%s</text>", is_traitor ? " traitor" : "",
+                          right, y + l->height / 2 + 4, tc_names_node(names, node, number));
     }
     tc_buf_format(l->out, "<text y=\"%d\">kept</text></svg>", bottom + 13);
 }
@@ -324,8 +341,35 @@ static void add_legend(struct lanes *l)
     tc_buf_add(l->out, "</p>\n");
 }
 
+static bool is_bin_used(const json_t *replicas, size_t bin)
+{
+    for (size_t node = 0; node < json_array_size(replicas); node++)
+        for (size_t column = SENT; column <= CHANGING; column++)
+            if (json_integer_value(json_array_get(json_array_get(json_array_get(replicas, node), bin), column)) > 0)
+                return true;
+    return false;
+}
+
+uint64_t tc_timeline_begin_ns(const struct tc_sequence *s)
+{
+    const int64_t bin_ns = tc_json_integer(s->lanes, "bin_ns");
+    uint64_t limit_ns = s->focus_ns < s->events.end_ns ? s->focus_ns : s->events.end_ns - 1, bin = 0;
+    while (bin < TC_LANES_BINS_MAX && !is_bin_used(json_object_get(s->lanes, "replicas"), bin))
+        bin++;
+    if (bin_ns <= 0 || bin == TC_LANES_BINS_MAX)
+        return 0;
+    for (const struct tc_run_event *event = s->events.items; event < s->events.items + s->events.count; event++)
+        if (event->kind != TC_EVENT_GAP && event->begin_ns < limit_ns)
+            limit_ns = event->begin_ns;
+    const uint64_t limit = limit_ns / (uint64_t)bin_ns;
+    return (bin < limit ? bin : limit) * (uint64_t)bin_ns;
+}
+
 static void measure_lanes(struct lanes *l)
 {
+    const uint64_t begin_ns = tc_timeline_begin_ns(l->s);
+    l->begin_ns = (double)begin_ns;
+    l->span_ns = (double)(l->s->events.end_ns - begin_ns);
     const int64_t bin_ns = tc_json_integer(l->s->lanes, "bin_ns");
     l->bin_ns = bin_ns > 0 ? (uint64_t)bin_ns : 1;
     for (uint32_t node = 0; node < l->count; node++) {
