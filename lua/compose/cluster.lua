@@ -222,6 +222,10 @@ end
 local function make_replica(plan, id, options)
   local container = plan.replicas[id + 1]
   local replica = make_process(container)
+  -- Compose allows some names that `name` refuses.
+  if #container.name < 64 and container.name:find("%a") and not container.name:find("^c%d+$") and not container.name:find("[^%w._-]") then
+    replica.name = container.name
+  end
   if options.port then
     local port = type(options.port) == "function" and options.port(id) or options.port
     if math.type(port) ~= "integer" or port < 1 or port > 65535 then refuse("port: expected 1 to 65535, found %s", port) end

@@ -7,6 +7,7 @@
 ---@field use fun(name: string): any what a file of this folder returns; each runs once
 ---@field compile fun(text: string): any what this source text returns; raises its error
 ---@field print fun(line: string)
+---@field named fun(text: string): string with the replicas' names of the cluster that was read last
 ---@field progress fun(text: string) shows the text on a terminal until the next line is printed
 ---@field refuse fun(text: string, exit_code: integer?) ends the command with this error; the exit code is 64 if not given
 ---@field json fun(text: string): table? nil if the text is no JSON object

@@ -95,13 +95,14 @@ end
 
 ---Prints one line of the summary.
 ---@param label string
----@param summary string
+---@param summary string a program's own output begins with "| "
 ---@param evidence? string
 function writer.print_line(label, summary, evidence)
   summary = code.plain(summary)
+  if not summary:find("^| ") then summary = host.named(summary) end
   local gap = SUMMARY_WIDTH - utf8.len(summary)
   local space = gap >= 2 and (" "):rep(gap) or "\n" .. (" "):rep(16 + SUMMARY_WIDTH)
-  host.print(("  %-14s%s%s"):format(label, summary, evidence and space .. code.plain(evidence) or ""))
+  host.print(("  %-13s %s%s"):format(host.named(label), summary, evidence and space .. host.named(code.plain(evidence)) or ""))
 end
 
 ---Prints what was learned, and then what needs the reader's attention.

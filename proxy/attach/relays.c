@@ -12,6 +12,7 @@
  * such nodes may bind the same port, which then leads to no other node. To allow that, a port that the cluster file
  * does not name gets its relays only once all replicas are ready, or after a connection to it was refused. A node
  * that binds the port later, when exactly one other node has it, finds it taken. */
+#include "reports/replica_names.h"
 #include "sockets.h"
 #include "twins.h"
 
@@ -530,8 +531,8 @@ void tc_run_lab_show(struct tc_run_nodes *nodes)
 {
     char text[TC_ENDPOINT_TEXT_MAX];
     for (uint16_t node = 0; net.owners && node < net.n; node++) {
-        printf("%-9s replica %u at %s for clients", node == 0 ? "reach" : "", node,
-               tc_run_dialled(nodes, TC_NODE_NONE, node));
+        tc_names_print(stdout, "%-9s replica %u at %s for clients", node == 0 ? "reach" : "", node,
+                       tc_run_dialled(nodes, TC_NODE_NONE, node));
         uint16_t port;
         for (size_t i = 1; (port = tc_run_declared_port(nodes, node, i)); i++) {
             const struct relay *relay = net.owners[node].relays[OUTSIDE];

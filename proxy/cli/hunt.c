@@ -5,6 +5,7 @@
 #include "lua/config/compose_output.h"
 #include "proxy/base/random.h"
 
+#include "proxy/cluster/names.h"
 #include "reference/registry.h"
 #include "reference/replica/replica.h"
 #include "reports/ci/ci.h"
@@ -318,6 +319,7 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
     else
         printf("started from %s", request->scenario->cluster.path);
     printf("%s%s · %s\n", *result->bug ? " · seeded bug " : "", result->bug, request->run->world->label);
+    tc_cluster_print_names(&request->scenario->cluster);
     tc_compose_print_notes(&request->scenario->cluster);
     printf("strategy ");
     for (uint32_t i = 0; i < result->strategy_count; i++)
@@ -328,8 +330,8 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
     printf("\n");
     print_run_length(request);
     if (request->search == &tc_hunt_by_schedules && protocol && protocol->loss == TC_LOSS_FINAL)
-        printf("note      a replica that lost messages or was restarted need not catch up; if yours do, say loss = "
-               "\"retransmitted\" in the protocol file\n");
+        printf("note      The hunt does not expect a replica to catch up after lost messages or a restart.\n"
+               "          If your replicas do catch up, write loss = \"retransmitted\" in the protocol file.\n");
     printf("seed      0x%08" PRIx64 "\n", result->seed);
     fflush(stdout);
 }
@@ -338,7 +340,7 @@ static int report_hunt(const struct tc_arguments *a, const struct tc_hunt_reques
                        const struct tc_hunt_result *result, struct tc_error *err)
 {
     int status = tc_hunt_report(request->dir, result, err);
-    char *text = tc_hunt_terminal(result, request->dir, request->run->color);
+    char *text = tc_hunt_terminal(result, request->dir, request->run->color, tc_arguments_has(a, TC_OPTION_VERBOSE));
     tc_screen_painted(text);
     free(text);
     if (!tc_arguments_has(a, TC_OPTION_RUN_DIR)) { /* else a gate shows it */
@@ -448,6 +450,8 @@ int tc_command_hunt(const struct tc_arguments *a, struct tc_error *err)
     snprintf(result.command, sizeof result.command, "%s", request.repeat);
     request.dir = place.dir;
     choose_corpus(a, &request, &result);
+    tc_names_set_current(tc_cluster_names(&scenario.cluster));
+    tc_hunt_set_names(&result, tc_names_current());
     print_hunt_head(&request, &result);
     if (request.search == &tc_hunt_by_schedules)
         status = tc_command_hunt_prepare(a, &request, err);

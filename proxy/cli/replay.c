@@ -355,14 +355,14 @@ static int store_smallest_run(const char *path, struct tc_run_request *request, 
     request->repeat = repeat;
     request->repeats[0] = whole;
     request->notes[0] = note;
+    printf("shrunk    from %u faults to %u in %u run%s%s: %s\n", decisions->tape.choice_count, shrunk->result.kept,
+           shrunk->result.tried, shrunk->result.tried == 1 ? "" : "s",
+           shrunk->result.minimal ? "" : " (perhaps not minimal)", to);
+    (void)fflush(stdout);
     int status = tc_run(request, result, err);
     snprintf(from, sizeof from, "%s/decisions.jsonl", result->dir);
     if (status == 0)
         status = tc_hunt_copy(from, to, err);
-    if (status == 0)
-        printf("shrunk    from %u faults to %u in %u run%s%s: %s\n", decisions->tape.choice_count, shrunk->result.kept,
-               shrunk->result.tried, shrunk->result.tried == 1 ? "" : "s",
-               shrunk->result.minimal ? "" : " (perhaps not minimal)", to);
     return status;
 }
 

@@ -104,10 +104,11 @@ static int add_results_below(struct shards *s, const char *dir, struct tc_error 
     return status;
 }
 
-static int report_hunt_result(const struct tc_hunt_result *result, const char *dir, struct tc_error *err)
+static int report_hunt_result(const struct tc_arguments *a, const struct tc_hunt_result *result, const char *dir,
+                              struct tc_error *err)
 {
     const int status = tc_hunt_report(dir, result, err);
-    char *text = tc_hunt_terminal(result, dir, false);
+    char *text = tc_hunt_terminal(result, dir, false, tc_arguments_has(a, TC_OPTION_VERBOSE));
     if (status == 0)
         fputs(text ? text : "", stdout);
     free(text);
@@ -172,7 +173,7 @@ static int merge_shards(const struct tc_arguments *a, const struct shards *s, st
     if (status == 0)
         status = tc_hunt_write(dir, &whole, err);
     if (status == 0)
-        status = report_hunt_result(&whole, dir, err);
+        status = report_hunt_result(a, &whole, dir, err);
     if (status >= 0)
         tc_run_index(tc_arguments_text(a, TC_OPTION_OUT, "out"));
     return status;
@@ -208,14 +209,14 @@ static int report_results(const struct tc_arguments *a, struct shards *s, struct
         if (status == 0 && is_hunt && (one.shards > 1 || strcmp(one.name, sharded) == 0))
             s->list[shards++] = s->list[i];
         else if (status == 0 && is_hunt)
-            status = report_hunt_result(&one, s->list[i].dir, err);
+            status = report_hunt_result(a, &one, s->list[i].dir, err);
         worst = tc_command_worse_exit(worst, status);
     }
     s->count = shards;
     if (status >= 0 && shards == 1) {
         status = tc_hunt_read(s->list[0].dir, &one, err);
         if (status == 0)
-            status = report_hunt_result(&one, s->list[0].dir, err);
+            status = report_hunt_result(a, &one, s->list[0].dir, err);
     } else if (status >= 0 && shards > 1) {
         status = merge_shards(a, s, err);
     }

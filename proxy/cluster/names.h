@@ -8,4 +8,7 @@
 /* A valid list of names, which the caller releases. NULL if the replicas have none, or if there is no memory. */
 json_t *tc_cluster_names(const struct tc_cluster_spec *spec);
 
+/* Prints the line that says which number each name has, unless the notes of a Compose project say that. */
+void tc_cluster_print_names(const struct tc_cluster_spec *spec);
+
 #endif

@@ -10,6 +10,7 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
 #include "proxy/cluster/follow.h"
+#include "reports/replica_names.h"
 #include "signers.h"
 
 #include <inttypes.h>
@@ -178,7 +179,7 @@ static void report_trouble(void *self, uint16_t node, const char *text)
     if (is_called(checks->nodes) && checks->session->judge)
         tc_judge_executions_partial(checks->session->judge);
     if (!checks->silent)
-        fprintf(stderr, "turncoat: rpc of replica %u: %s\n", node, text);
+        tc_names_print(stderr, "turncoat: rpc of replica %u: %s\n", node, text);
 }
 
 /* Nothing is missing if the node's output is read as well. If it was only queried and stopped answering, its decisions

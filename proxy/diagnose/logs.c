@@ -4,6 +4,7 @@
 
 #include "proxy/base/nodeset.h"
 #include "proxy/live/log.h"
+#include "reports/replica_names.h"
 
 #include <stdio.h>
 
@@ -13,7 +14,7 @@ static void print_message(void *self, const char *text)
 {
     const struct tc_run_checks *checks = self;
     if (!checks->silent)
-        fprintf(stderr, "turncoat: %s\n", text);
+        tc_names_print(stderr, "turncoat: %s\n", text);
 }
 
 /* Without its log, the replica's executions are known only from RPC or, in part, from messages. */

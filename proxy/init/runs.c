@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "host.h"
 
+#include "proxy/cluster/names.h"
 #include "proxy/cluster/open.h"
 #include "proxy/images/images.h"
 
@@ -63,6 +64,7 @@ static int read_cluster(lua_State *L)
     if (tc_cluster_open(host->request->lua_dir, luaL_checkstring(L, 1), false, spec, &err) != 0 ||
         tc_images_resolve(spec, &err) != 0)
         return tc_init_fail(L, &err);
+    tc_names_set_current(tc_cluster_names(spec));
     lua_newtable(L);
     set_open_row(L, "notes", spec->base_notes);
     tc_init_set_text(L, "fallback", tc_images_note(spec));
@@ -127,4 +129,15 @@ static int run_commands(lua_State *L)
     return 1;
 }
 
-const luaL_Reg tc_init_runs[] = {{"cluster", read_cluster}, {"run", run_commands}, {NULL, NULL}};
+static int name_replicas(lua_State *L)
+{
+    static struct tc_buf named; /* static, because Lua may raise an error before it is freed */
+    tc_buf_free(&named);
+    tc_names_apply(tc_names_current(), luaL_checkstring(L, 1), &named);
+    lua_pushstring(L, named.failed ? lua_tostring(L, 1) : tc_buf_get(&named));
+    tc_buf_free(&named);
+    return 1;
+}
+
+const luaL_Reg tc_init_runs[] = {
+    {"named", name_replicas}, {"cluster", read_cluster}, {"run", run_commands}, {NULL, NULL}};

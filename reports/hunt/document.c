@@ -1,34 +1,36 @@
-/* The document of a hunt: the violations with the commands that repeat them, then the runs. */
+/* The document of a hunt: its summary, the violations with the commands that repeat them, then the runs. */
 #include "document.h"
 
 #include "proxy/base/worlds.h"
+#include "reports/document/names.h"
 #include "reports/page/blocks.h"
 
 #include <inttypes.h>
 
-#define LIST_WIDTH 8u /* of the labels below the table of strategies */
+#define LIST_WIDTH  8u /* of the labels below the table of strategies */
+#define KEEP_ADVICE "Copy the attack.lua of this command into your project, and run it as a regression test."
 
 /* The two lists of pairs in the section of a violation look like one. */
 static const char style[] = ".why+.why{margin-top:10px}section .why dt{min-width:8em}";
 
 struct verdict {
     enum tc_tone tone;
-    const char *word, *status; /* on a terminal, and on a page */
+    const char *word;
 };
 
 static struct verdict choose_verdict(int exit_code)
 {
     switch (exit_code) {
     case 0:
-        return (struct verdict){TC_TONE_GOOD, "PASS", "nothing found"};
+        return (struct verdict){TC_TONE_GOOD, "PASS"};
     case 1:
-        return (struct verdict){TC_TONE_BAD, "FAIL", "violated"};
+        return (struct verdict){TC_TONE_BAD, "FAIL"};
     case 3:
-        return (struct verdict){TC_TONE_WARN, "INCONCLUSIVE", "inconclusive"};
+        return (struct verdict){TC_TONE_WARN, "INCONCLUSIVE"};
     case 130:
-        return (struct verdict){TC_TONE_WARN, "INTERRUPTED", "interrupted"};
+        return (struct verdict){TC_TONE_WARN, "INTERRUPTED"};
     default:
-        return (struct verdict){TC_TONE_BAD, "ERROR", "error"};
+        return (struct verdict){TC_TONE_BAD, "ERROR"};
     }
 }
 
@@ -52,10 +54,15 @@ static void add_effort(struct tc_doc *line, const struct tc_hunt_result *r)
     }
 }
 
-static void add_head(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir)
+static bool has_regression_attack(const struct tc_hunt_result *r)
 {
-    const int code = tc_hunt_exit_code(r);
-    const struct verdict verdict = choose_verdict(code);
+    const struct tc_hunt_group *lead = tc_hunt_leading_group(r);
+    return lead && lead->attack_command[0];
+}
+
+static void add_head(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir,
+                     const struct tc_summary *summary)
+{
     struct tc_doc *mast = tc_doc_mast(root);
     tc_doc_addf(mast, TC_DOC_SPAN, "hunt %s", r->name);
     tc_doc_add(mast, TC_DOC_SPAN, r->protocol);
@@ -63,21 +70,11 @@ static void add_head(struct tc_doc *root, const struct tc_hunt_result *r, const 
     tc_doc_add(mast, TC_DOC_SPAN, r->cluster);
     tc_page_link_owners(mast, dir);
 
-    struct tc_doc *headline =
-        tc_doc_page_headline(root, &(struct tc_headline){.tone = verdict.tone, .status = verdict.status});
-    struct tc_doc *title = tc_doc_title(headline);
-    if (r->error[0])
-        tc_doc_text(title, r->error);
-    else if (r->group_count == 0)
-        tc_doc_text(title, code == 3 ? "The hunt proves nothing" : "No violation was found");
-    else
-        tc_doc_format(title, "%u kind%s of violation found", r->group_count, r->group_count == 1 ? "" : "s");
-    add_effort(tc_doc_styled(headline, TC_DOC_PARAGRAPH, "fine", NULL), r);
-    tc_doc_add(headline, TC_DOC_COMMAND, r->command);
-    struct tc_doc *notes = tc_doc_pairs(headline, 0);
-    if (code == 3)
-        tc_doc_pair(notes, "why", tc_hunt_why(r));
-    tc_hunt_notes(r, add_note, notes);
+    struct tc_doc *headline = tc_summary_headline(root, summary, NULL);
+    tc_summary_details(headline, summary);
+    if (has_regression_attack(r))
+        tc_doc_styled(headline, TC_DOC_PARAGRAPH, "fine", KEEP_ADVICE);
+    tc_doc_names_legend(headline, summary->names);
 }
 
 /* Only a page groups the digits. */
@@ -129,13 +126,17 @@ static void add_strategies(struct tc_doc *root, const struct tc_hunt_result *r)
          .width = 8},
         {.name = "effective faults", .is_number = true, .width = 18},
         {.name = "inconclusive", .is_number = true, .width = 14},
-        {.name = "violated", .is_number = true, .width = 10},
+        {.name = "failed", .terminal_name = "violated", .is_number = true, .width = 10},
         {.name = "first find", .gap = 2},
     };
     struct tc_doc *section = tc_doc_section(root, NULL, "Strategies");
+    add_effort(tc_doc_page_lead(section, NULL), r);
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     for (uint32_t i = 0; i < r->strategy_count; i++)
         add_strategy(table, r, i);
+    if (r->group_count > 0) /* else the summary has this command */
+        tc_doc_add(tc_doc_styled(tc_doc_only(section, TC_PAGE), TC_DOC_GROUP, "repeat", NULL), TC_DOC_COMMAND,
+                   r->command);
 }
 
 static void add_oracles(struct tc_doc *root, const struct tc_hunt_result *r)
@@ -149,7 +150,7 @@ static void add_oracles(struct tc_doc *root, const struct tc_hunt_result *r)
     };
     if (r->oracle_count == 0)
         return;
-    struct tc_doc *section = tc_doc_section(root, NULL, "Oracles that were violated");
+    struct tc_doc *section = tc_doc_section(root, NULL, "Oracles that failed");
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     table->headless = TC_TERMINAL;
     for (uint32_t i = 0; i < r->oracle_count; i++) {
@@ -205,10 +206,9 @@ static void add_slowest(struct tc_doc *root, const struct tc_hunt_result *r)
     }
 }
 
-static void add_closing(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir)
+static void add_remarks(struct tc_doc *root, const struct tc_hunt_result *r)
 {
     const int code = tc_hunt_exit_code(r);
-    const struct verdict verdict = choose_verdict(code);
     const bool can_resume = r->interrupted || (!r->complete && !r->error[0]);
     tc_doc_add(root, TC_DOC_GAP, NULL);
     struct tc_doc *notes = tc_doc_pairs(tc_doc_only(root, TC_TERMINAL), TC_HUNT_LABEL_WIDTH);
@@ -224,7 +224,12 @@ static void add_closing(struct tc_doc *root, const struct tc_hunt_result *r, con
     if (r->shards_merged > 0 && r->shards_merged < r->shards)
         tc_doc_format(tc_doc_pair(notes, "note", NULL), "%u of %u shards: the others are missing", r->shards_merged,
                       r->shards);
+}
 
+static void add_last_line(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir)
+{
+    const int code = tc_hunt_exit_code(r);
+    const struct verdict verdict = choose_verdict(code);
     struct tc_doc *line = tc_doc_verdict_line(root, verdict.tone, verdict.word);
     tc_doc_text(line, "  ");
     tc_hunt_add_effort(r, tc_doc_buf(line));
@@ -235,17 +240,14 @@ static void add_closing(struct tc_doc *root, const struct tc_hunt_result *r, con
     tc_doc_format(line, "   report %s/report.html", dir);
 }
 
-static void describe_hunt(struct tc_document *document, const struct tc_hunt_result *r, const char *dir)
+static void add_sections(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir)
 {
-    struct tc_doc *root = tc_doc_begin(document, "hunt ");
-    tc_doc_text(tc_doc_title(root), r->name);
-    tc_doc_style(root, style);
-    add_head(root, r, dir);
-    tc_doc_add(root, TC_DOC_GAP, NULL);
-    for (uint32_t i = 0; i < r->group_count; i++) {
-        tc_hunt_describe_group(root, r, &r->groups[i], dir);
-        tc_doc_add(root, TC_DOC_GAP, NULL);
-    }
+    const struct tc_hunt_group *lead = tc_hunt_leading_group(r);
+    if (lead)
+        tc_hunt_describe_group(root, r, lead, dir);
+    for (const struct tc_hunt_group *g = r->groups; g < r->groups + r->group_count; g++)
+        if (g != lead)
+            tc_hunt_describe_group(root, r, g, dir);
     if (r->groups_lost > 0)
         tc_doc_format(tc_doc_line(root, 2), "%" PRIu64 " more violated runs, of kinds that were not kept",
                       r->groups_lost);
@@ -254,25 +256,55 @@ static void describe_hunt(struct tc_document *document, const struct tc_hunt_res
     add_oracles(root, r);
     add_beyond(root, tc_hunt_total(r).expected);
     add_slowest(root, r);
-    add_closing(root, r, dir);
+    add_remarks(root, r);
     tc_hunt_describe_tests(root, r, dir);
     tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});
+}
+
+static void add_brief(struct tc_doc *root, const struct tc_hunt_result *r, const struct tc_summary *summary)
+{
+    const bool has_attack = has_regression_attack(r);
+    tc_summary_terminal(root, summary, TC_SUMMARY_LINES - has_attack);
+    if (has_attack)
+        tc_doc_pair(tc_doc_pairs(root, TC_SUMMARY_LABEL_WIDTH), "keep", KEEP_ADVICE);
+}
+
+/* A document that is not `whole` has only the summary for a terminal. */
+static void describe_hunt(struct tc_document *document, const struct tc_hunt_result *r, const char *dir, bool whole)
+{
+    json_t *names = tc_hunt_names(r);
+    struct tc_summary summary = {.names = names};
+    struct tc_doc *root = tc_doc_begin(document, "hunt ");
+    tc_doc_text(tc_doc_title(root), r->name);
+    tc_doc_style(root, style);
+    tc_hunt_summarise(&summary, r, dir);
+    tc_doc_add(root, TC_DOC_GAP, NULL);
+    if (whole) {
+        add_head(root, r, dir, &summary);
+        add_sections(root, r, dir);
+    } else {
+        add_brief(root, r, &summary);
+    }
+    tc_doc_name_replicas(root, names);
+    add_last_line(root, r, dir);
+    tc_summary_free(&summary);
+    json_decref(names);
 }
 
 int tc_hunt_report(const char *dir, const struct tc_hunt_result *result, struct tc_error *err)
 {
     struct tc_document document;
-    describe_hunt(&document, result, dir);
+    describe_hunt(&document, result, dir, true);
     const int status = tc_doc_save_all(&document, dir, NULL, err);
     tc_doc_free(&document);
     return status;
 }
 
-char *tc_hunt_terminal(const struct tc_hunt_result *result, const char *dir, bool color)
+char *tc_hunt_terminal(const struct tc_hunt_result *result, const char *dir, bool color, bool verbose)
 {
     struct tc_document document;
     struct tc_buf out = {0};
-    describe_hunt(&document, result, dir);
+    describe_hunt(&document, result, dir, verbose);
     tc_doc_terminal(&document, color, &out);
     tc_doc_free(&document);
     if (!out.failed)

@@ -4,9 +4,15 @@
 
 #include "hunt.h"
 #include "reports/document/idioms.h"
+#include "reports/page/summary.h"
 
 #define TC_HUNT_LABEL_WIDTH 18u
 
+/* summary.c: the group with which the summary begins; NULL if there is none. */
+const struct tc_hunt_group *tc_hunt_leading_group(const struct tc_hunt_result *r);
+/* Fill an empty summary, for the hunt and for one group. `shrunk` is of tc_hunt_load_story, and may be NULL. */
+void tc_hunt_summarise(struct tc_summary *s, const struct tc_hunt_result *r, const char *dir);
+void tc_hunt_summarise_group(struct tc_summary *s, const struct tc_hunt_group *g, const json_t *shrunk);
 /* violation.c: a section on one of the hunt's groups: what differs, why, the faults, and how to repeat it. */
 void tc_hunt_describe_group(struct tc_doc *parent, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
                             const char *dir);

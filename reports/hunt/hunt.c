@@ -86,20 +86,63 @@ static bool can_do_nothing(const struct tc_hunt_result *r)
     return r->strategy_count > 0;
 }
 
-const char *tc_hunt_why(const struct tc_hunt_result *r)
+const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
 {
+    enum { NO_STRATEGY, NO_VERDICT, MISSING_SHARD, CUT_SHARD, CUT, NO_EFFECT };
+    static const struct tc_hunt_doubt doubts[] = {
+        [NO_STRATEGY] = {"no strategy can do anything with this cluster: nothing was tested",
+                         "no chosen strategy can attack this cluster, so nothing was tested",
+                         "Choose another --strategy, or add what the strategy needs to the cluster or protocol file."},
+        [NO_VERDICT] = {"more than half of the runs ended without a verdict",
+                        "more than half of the runs ended without a verdict",
+                        "Fix the error that ended the first of these runs, and hunt again."},
+        [MISSING_SHARD] = {"some shards are missing: their results are not known", "some shards are missing",
+                           "Run the missing shards, and give all shards to 'turncoat report'."},
+        [CUT_SHARD] = {"a shard was interrupted: the results of its other runs are not known",
+                       "a shard was interrupted before it had made all its runs",
+                       "Run the command of that shard with --resume, and merge the shards again."},
+        [CUT] = {"it was interrupted: the results of its other runs are not known",
+                 "the hunt was interrupted before it had made all its runs",
+                 "To continue, run the same command with --resume."},
+        [NO_EFFECT] = {"no fault took effect in any run: nothing was tested",
+                       "no fault took effect in any run, so nothing was tested",
+                       "Check that a client keeps the replicas busy. Then raise --during or --runs."},
+    };
     if (r->group_count > 0 || tc_hunt_total(r).violated > 0)
         return NULL;
     if (can_do_nothing(r))
-        return "no strategy can do anything with this cluster: nothing was tested";
+        return &doubts[NO_STRATEGY];
     if (has_failed_mostly(r))
-        return "more than half of the runs ended without a verdict";
+        return &doubts[NO_VERDICT];
     if (r->shards_merged > 0 && r->shards_merged < r->shards)
-        return "some shards are missing: their results are not known";
+        return &doubts[MISSING_SHARD];
     if (!r->complete)
-        return r->shards_merged > 0 ? "a shard was interrupted: the results of its other runs are not known"
-                                    : "it was interrupted: the results of its other runs are not known";
-    return tc_hunt_total(r).effective == 0 ? "no fault took effect in any run: nothing was tested" : NULL;
+        return &doubts[r->shards_merged > 0 ? CUT_SHARD : CUT];
+    return tc_hunt_total(r).effective == 0 ? &doubts[NO_EFFECT] : NULL;
+}
+
+const char *tc_hunt_why(const struct tc_hunt_result *r)
+{
+    const struct tc_hunt_doubt *doubt = tc_hunt_doubt(r);
+    return doubt ? doubt->why : NULL;
+}
+
+void tc_hunt_set_names(struct tc_hunt_result *r, const json_t *names)
+{
+    r->name_count = tc_names_are_valid(names) ? (uint32_t)json_array_size(names) : 0;
+    for (uint32_t i = 0; i < r->name_count; i++)
+        snprintf(r->names[i], sizeof r->names[i], "%s", json_string_value(json_array_get(names, i)));
+}
+
+json_t *tc_hunt_names(const struct tc_hunt_result *r)
+{
+    json_t *names = r->name_count > 0 ? json_array() : NULL;
+    for (uint32_t i = 0; i < r->name_count; i++)
+        if (json_array_append_new(names, tc_json_text(r->names[i])) < 0) {
+            json_decref(names);
+            return NULL;
+        }
+    return names;
 }
 
 struct tc_hunt_group *tc_hunt_group(struct tc_hunt_result *r, const char *oracle, const char *rule)

@@ -8,7 +8,7 @@
 #include "proxy/base/error.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/types.h"
-#include "reports/json.h"
+#include "reports/replica_names.h"
 
 #define TC_HUNT_STRATEGIES_MAX 16
 #define TC_HUNT_GROUPS_MAX     32 /* different violations kept; further ones are counted */
@@ -136,7 +136,13 @@ struct tc_hunt_result {
     struct tc_reach_list types, rules;
     uint32_t point_count;
     struct tc_hunt_point points[TC_HUNT_POINTS_MAX]; /* by time */
+    uint32_t name_count;                             /* 0: the replicas have no names */
+    char names[TC_REPLICAS_MAX][TC_NAME_MAX];
 };
+
+/* Copies the replicas' names into the result, and out of it. The caller releases the list; NULL: there are none. */
+void tc_hunt_set_names(struct tc_hunt_result *result, const json_t *names);
+json_t *tc_hunt_names(const struct tc_hunt_result *result);
 
 /* 1 violated, 130 interrupted, 70 error, 3 it proves nothing (tc_hunt_why), else 0. */
 int tc_hunt_exit_code(const struct tc_hunt_result *result);
@@ -148,7 +154,13 @@ void tc_hunt_shrunk_of(const struct tc_hunt_group *group, const char *before, co
 /* Whether the `rule` of the group is neither a rule nor the cause of a crash, but "" or like "after-restart". */
 bool tc_hunt_names_circumstances(const struct tc_hunt_group *group);
 
-/* Why the hunt proves nothing (exit 3), as a sentence; NULL if it does. */
+struct tc_hunt_doubt {
+    const char *why;      /* for result.json and JUnit */
+    const char *headline; /* for the summary */
+    const char *cure;
+};
+/* Why the hunt proves nothing (exit 3); NULL if it does. Static. tc_hunt_why returns only the member `why`. */
+const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *result);
 const char *tc_hunt_why(const struct tc_hunt_result *result);
 
 void tc_hunt_add_sum(struct tc_hunt_sum *to, const struct tc_hunt_sum *from);
@@ -214,8 +226,9 @@ void tc_hunt_notes(const struct tc_hunt_result *result, tc_hunt_note_fn *note, v
 /* Writes DIR/junit.xml and DIR/report.html. TC_EIO, TC_EMEMORY. */
 int tc_hunt_report(const char *dir, const struct tc_hunt_result *result, struct tc_error *err);
 
-/* The summary for the terminal. The returned text is malloc'ed. NULL if out of memory. */
-char *tc_hunt_terminal(const struct tc_hunt_result *result, const char *dir, bool color);
+/* The summary for the terminal, or with `verbose` all findings and tables. The returned text is malloc'ed. NULL if out
+ * of memory. */
+char *tc_hunt_terminal(const struct tc_hunt_result *result, const char *dir, bool color, bool verbose);
 
 #define TC_HUNT_PATH_MAX 1600
 

@@ -168,6 +168,8 @@ static json_t *result_json(const struct tc_hunt_result *r)
     tc_json_set(o, "protocol", tc_json_text(r->protocol));
     tc_json_set(o, "world", tc_json_text(r->world));
     tc_json_set(o, "cluster", tc_json_text(r->cluster));
+    if (r->name_count > 0)
+        tc_json_set(o, TC_NAMES_KEY, tc_hunt_names(r));
     tc_json_set(o, "bug", tc_json_text(r->bug));
     tc_json_set(o, "command", tc_json_text(r->command));
     tc_json_set(o, "seed", make_hex(r->seed));
@@ -388,6 +390,7 @@ static void read_hunt(const json_t *o, struct tc_hunt_result *r)
     r->groups_lost = read_count_member(o, "violations_lost");
     copy_member(o, "world", r->world, sizeof r->world);
     copy_member(o, "cluster", r->cluster, sizeof r->cluster);
+    tc_hunt_set_names(r, tc_names_of(o));
     copy_member(o, "failure", r->failure, sizeof r->failure);
     r->failed_runs = read_count_member(o, "failed_runs");
     read_lists(o, r);

@@ -59,7 +59,18 @@ static void add_heading(struct tc_doc *section, const struct tc_hunt_group *g)
         tc_doc_format(line, ", with %u traitor%s", traitors, traitors == 1 ? "" : "s");
     else if (g->cause != TC_HUNT_UNKNOWN)
         tc_doc_text(line, ", with no traitor");
-    tc_doc_add(section, TC_DOC_PARAGRAPH, g->text)->indent = 2;
+    tc_doc_text(tc_doc_line(section, 2), g->text);
+}
+
+/* The head of the page explains the leading group. */
+static void add_explanation(struct tc_doc *page, const struct violation *v, const json_t *shrunk)
+{
+    struct tc_summary summary = {0};
+    if (v->group == tc_hunt_leading_group(v->hunt))
+        return;
+    tc_hunt_summarise_group(&summary, v->group, shrunk);
+    tc_summary_details(page, &summary);
+    tc_summary_free(&summary);
 }
 
 /* A terminal lists the schedule, or else the faults in the story of the shrunk run. */
@@ -69,7 +80,7 @@ static void add_faults(struct tc_doc *pairs, const struct tc_hunt_group *g, cons
     for (const char *line = g->faults; *line;) {
         line += strspn(line, " \n");
         const size_t len = strcspn(line, "\n");
-        tc_doc_addf(faults, TC_DOC_PARAGRAPH, "%.*s", (int)len, line);
+        tc_doc_addf(faults, TC_DOC_LISTING, "%.*s", (int)len, line);
         line += len;
     }
     if (g->faults[0] || g->kept < 2)
@@ -190,6 +201,9 @@ void tc_hunt_describe_group(struct tc_doc *parent, const struct tc_hunt_result *
 
     json_t *shrunk = tc_hunt_load_story(r, g, dir);
     struct tc_doc *page = tc_doc_only(v.section, TC_PAGE);
+    add_explanation(page, &v, shrunk);
+    if (g->faults[0])
+        tc_doc_styled(page, TC_DOC_HEADING, "at-halt", "The faults of the attack");
     tc_doc_add(page, TC_DOC_LISTING, g->faults);
     if (shrunk)
         tc_doc_styled(page, TC_DOC_HEADING, "at-halt", "The shrunk run");
@@ -203,4 +217,5 @@ void tc_hunt_describe_group(struct tc_doc *parent, const struct tc_hunt_result *
     add_first_run(v.pairs, g);
     add_files(&v);
     add_commands(&v);
+    tc_doc_add(parent, TC_DOC_GAP, NULL);
 }

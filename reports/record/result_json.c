@@ -158,6 +158,8 @@ static json_t *make_oracle_json(struct tc_recorder *r, const struct tc_protocol 
     tc_json_set(o, "compared", tc_json_count(j->result.compared));
     set_protocol_text(o, "unit", protocol, j->result.unit);
     tc_json_set(o, "reason", tc_json_text(j->result.reason));
+    if (j->result.justifier && protocol && protocol->justifier && protocol->justifier->off)
+        tc_json_set(o, "rules_off", tc_json_text(protocol->justifier->off(j->result.justifier)));
     if (j->result.foreign)
         tc_json_set(o, "foreign", json_true());
     tc_json_set(o, "findings_total", tc_json_count(j->finding_total));

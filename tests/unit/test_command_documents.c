@@ -102,7 +102,7 @@ static bool is_shown(const struct tc_hunt_group *group, const char *text)
     struct tc_hunt_result *hunt = test_calloc(1, sizeof *hunt);
     memcpy(hunt->world, "sim", sizeof "sim");
     hunt->groups[hunt->group_count++] = *group;
-    char *terminal = tc_hunt_terminal(hunt, "missing", false);
+    char *terminal = tc_hunt_terminal(hunt, "missing", false, true);
     assert_non_null(terminal);
     const bool is_found = terminal && strstr(terminal, text);
     free(terminal);

@@ -220,7 +220,7 @@ static void missing_parts_are_inconclusive(void **state)
     for (uint32_t i = 0; i < 2; i++)
         assert_int_equal(tc_hunt_merge(&whole, &shards[i], "a", &err), 0);
     assert_int_equal(tc_hunt_exit_code(&whole), 3);
-    char *sent = tc_hunt_terminal(&whole, dir, false);
+    char *sent = tc_hunt_terminal(&whole, dir, false, true);
     assert_non_null(strstr(sent, "a shard was interrupted"));
     assert_non_null(strstr(sent, "INCONCLUSIVE"));
     free(sent);
@@ -264,10 +264,53 @@ static void reports_contain_the_violations(void **state)
     assert_non_null(strstr(tc_buf_get(&text), "run 41 &lt;&amp;&gt;"));
     assert_non_null(strstr(tc_buf_get(&text), "/found/1-agreement/shrunk.jsonl"));
     tc_buf_free(&text);
-    char *sent = tc_hunt_terminal(&r, dir, false);
+    char *sent = tc_hunt_terminal(&r, dir, false, true);
     assert_non_null(strstr(sent, "VIOLATED  agreement"));
     assert_non_null(strstr(sent, "exit 1"));
     free(sent);
+}
+
+static void expect_brief(const struct tc_hunt_result *r, const char *text)
+{
+    char *brief = tc_hunt_terminal(r, dir, false, false);
+    unsigned lines = 0;
+    for (const char *at = brief + strspn(brief, "\n"); *at; at++)
+        lines += *at == '\n';
+    if (!strstr(brief, text) || lines > 12)
+        fail_msg("expected \"%s\" in at most 12 lines, found:%s", text, brief);
+    free(brief);
+}
+
+static void the_summary_has_names_and_caveats(void **state)
+{
+    static struct tc_hunt_result r, back;
+    struct tc_error err = {0};
+    json_t *names = json_pack("[ss]", "ann", "bob");
+    begin(&r, 0, 1);
+    r.strategies[1].sum.inconclusive = 3;
+    r.failed_runs = 2;
+    expect_brief(&r, "3 runs were inconclusive");
+    expect_brief(&r, "no verdict for 2 of 10 runs");
+
+    add_find(&r, "justification", "decide", 1);
+    add_find(&r, "agreement", "", 41);
+    r.groups[0].is_unprovoked = true;
+    r.groups[1].cause = TC_HUNT_TRAITOR;
+    r.groups[1].kept = r.groups[1].confirmed = 1;
+    r.groups[1].confirmed_of = 3;
+    tc_nodeset_add(&r.groups[1].traitors, 1);
+    tc_hunt_set_names(&r, names);
+    json_decref(names);
+    assert_int_equal(tc_hunt_write(dir, &r, &err), 0);
+    assert_int_equal(tc_hunt_read(dir, &back, &err), 0);
+    expect_brief(&back, "(oracle agreement).\n  what happened");
+    expect_brief(&back, "with bob as the traitor. It recurred in only 1 of 3");
+
+    for (char rule[] = "a"; *rule <= 'z'; ++*rule)
+        add_find(&r, "crashes", rule, 50);
+    r.interrupted = true;
+    expect_brief(&r, "more in the report");
+    expect_brief(&r, "--resume");
 }
 
 /* A traitor is not the cause if the network alone suffices in another run; the report names the run that was shrunk. */
@@ -301,7 +344,7 @@ static void reports_name_the_cause(void **state)
         assert_int_equal(tc_hunt_write(dir, &r, &err), 0);
         static struct tc_hunt_result back;
         assert_int_equal(tc_hunt_read(dir, &back, &err), 0);
-        char *sent = tc_hunt_terminal(&back, dir, false);
+        char *sent = tc_hunt_terminal(&back, dir, false, true);
         assert_non_null(strstr(sent, cases[i].sent));
         assert_null(strstr(sent, cases[i].never));
         free(sent);
@@ -384,7 +427,7 @@ static void all_reports_tell_what_was_found_and_what_was_not_tested(void **state
     expect_in_file(dir, "report.html", (const char *[]){"States over time", "#finding-1", "runs/hour", NULL});
     expect_in_file(dir, "junit.xml", parts);
     expect_in_file(dir, "result.json", (const char *[]){parts[0], NULL});
-    char *sent = tc_hunt_terminal(&back, dir, false);
+    char *sent = tc_hunt_terminal(&back, dir, false, true);
     for (size_t i = 0; parts[i]; i++)
         assert_non_null(strstr(sent, parts[i]));
     assert_null(strchr(sent, '\033'));
@@ -499,6 +542,7 @@ int main(void)
         cmocka_unit_test(reports_contain_the_violations),
         cmocka_unit_test(missing_parts_are_inconclusive),
         cmocka_unit_test(reports_name_the_cause),
+        cmocka_unit_test(the_summary_has_names_and_caveats),
         cmocka_unit_test(all_reports_tell_what_was_found_and_what_was_not_tested),
         cmocka_unit_test(a_hunt_that_could_not_test_proves_nothing),
         cmocka_unit_test(points_are_thinned_out_evenly),

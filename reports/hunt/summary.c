@@ -1,0 +1,211 @@
+/* The texts of a hunt's short summary. */
+#include "document.h"
+
+#include "proxy/base/nodeset.h"
+
+#include <string.h>
+
+static void add_counted(struct tc_buf *out, uint64_t count, const char *noun)
+{
+    tc_buf_count(out, count);
+    tc_buf_format(out, " %s%s", noun, count == 1 ? "" : "s");
+}
+
+static int rank_group(const struct tc_hunt_group *g)
+{
+    return 4 * (g->cause != TC_HUNT_OUTSIDE) + 2 * !g->is_unprovoked + g->stored;
+}
+
+const struct tc_hunt_group *tc_hunt_leading_group(const struct tc_hunt_result *r)
+{
+    const struct tc_hunt_group *lead = NULL;
+    for (const struct tc_hunt_group *g = r->groups; g < r->groups + r->group_count; g++)
+        if (!lead || rank_group(g) > rank_group(lead))
+            lead = g;
+    return lead;
+}
+
+/* The finding of the shrunk run is preferred, because that is the run which the printed command repeats. */
+void tc_hunt_summarise_group(struct tc_summary *s, const struct tc_hunt_group *g, const json_t *shrunk)
+{
+    const json_t *first = json_object_get(shrunk, "first");
+    if (json_is_object(first) && (!g->has_rule || strcmp(tc_json_string(first, "rule"), g->rule) == 0)) {
+        tc_summary_of_finding(s, first);
+        return;
+    }
+    json_t *finding = json_object();
+    tc_json_set(finding, "oracle", tc_json_text(g->oracle));
+    tc_json_set(finding, g->has_rule ? "rule" : "cause", tc_json_text(g->rule));
+    tc_json_set(finding, "text", tc_json_text(g->text));
+    tc_json_set(finding, "because", tc_json_text(g->because));
+    s->headline.failed |= !finding;
+    tc_summary_of_finding(s, finding);
+    json_decref(finding);
+}
+
+static void add_cause(struct tc_buf *out, const struct tc_hunt_group *g)
+{
+    char list[256];
+    json_t *traitors = tc_json_nodes(&g->traitors);
+    if (g->is_unprovoked || g->kept == 0) {
+        tc_buf_add(out, "This also happens without any fault.");
+    } else {
+        tc_buf_format(out, "%u fault%s enough to cause this", g->kept, g->kept == 1 ? " is" : "s are");
+        if (g->cause == TC_HUNT_NETWORK)
+            tc_buf_add(out, ", without a traitor");
+        else if (g->cause == TC_HUNT_FORGED)
+            tc_buf_add(out, ", without a valid signature");
+        else if (!tc_nodeset_empty(&g->traitors))
+            tc_buf_format(out, ", with %s as the traitor%s", tc_json_node_list(traitors, list, sizeof list),
+                          json_array_size(traitors) == 1 ? "" : "s");
+        tc_buf_add(out, g->cause == TC_HUNT_OUTSIDE ? ". That is more traitors than the protocol tolerates." : ".");
+    }
+    json_decref(traitors);
+    if (g->confirmed < g->confirmed_of)
+        tc_buf_format(out, " It recurred in only %u of %u repetitions.", g->confirmed, g->confirmed_of);
+    if (g->live < g->live_of)
+        tc_buf_format(out, " In real time it recurred in %u of %u runs.", g->live, g->live_of);
+}
+
+static void add_leading(struct tc_summary *s, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
+                        const char *dir)
+{
+    char line[TC_SHELL_LINE_MAX];
+    json_t *shrunk = tc_hunt_load_story(r, g, dir);
+    tc_hunt_summarise_group(s, g, shrunk);
+    json_decref(shrunk);
+    if (g->cause != TC_HUNT_UNKNOWN || g->is_unprovoked)
+        add_cause(tc_summary_entry(&s->notes), g);
+    else
+        tc_buf_add(tc_summary_entry(&s->notes), "The hunt has not reduced this finding to the faults that it needs.");
+    if (g->attack_command[0])
+        tc_buf_add(&s->repeat, g->attack_command);
+    else if (tc_hunt_repeat(r, g, dir, "shrunk.jsonl", line) || tc_hunt_repeat(r, g, dir, "decisions.jsonl", line))
+        tc_buf_add(&s->repeat, line);
+}
+
+static void add_further(struct tc_buf *entry, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
+                        const char *dir)
+{
+    struct tc_summary own = {0};
+    json_t *shrunk = tc_hunt_load_story(r, g, dir);
+    tc_hunt_summarise_group(&own, g, shrunk);
+    tc_buf_add(entry, tc_buf_get(&own.headline));
+    if (g->is_unprovoked)
+        tc_buf_add(entry, ", even without an attack");
+    else if (g->rule[0] && !g->has_rule)
+        tc_buf_format(entry, ": %s", g->rule);
+    entry->failed |= own.headline.failed;
+    json_decref(shrunk);
+    tc_summary_free(&own);
+}
+
+static void add_tried(struct tc_buf *out, const struct tc_hunt_result *r)
+{
+    const struct tc_hunt_sum total = tc_hunt_total(r);
+    uint32_t count = 0, shown = 0;
+    for (uint32_t i = 0; i < r->strategy_count; i++)
+        count += r->strategies[i].sum.runs > 0;
+    tc_buf_add(out, "The hunt made ");
+    add_counted(out, total.runs, "run");
+    if (count > 0)
+        tc_buf_add(out, count == 1 ? " with the strategy" : " with the strategies");
+    for (uint32_t i = 0; i < r->strategy_count; i++) {
+        if (r->strategies[i].sum.runs == 0)
+            continue;
+        shown++;
+        tc_buf_format(out, "%s %s", shown == 1 ? "" : shown == count ? " and" : ",", r->strategies[i].name);
+    }
+    tc_buf_add(out, ". In all, ");
+    add_counted(out, total.effective, "fault");
+    tc_buf_add(out, " took effect.");
+}
+
+static void add_no_finding(struct tc_summary *s, const struct tc_hunt_result *r, int exit_code)
+{
+    add_tried(&s->happened, r);
+    if (exit_code == 0) {
+        tc_buf_add(&s->headline, "the hunt found no violation");
+        tc_buf_add(&s->happened, " These runs are a sample of all attacks, so they do not prove the replicas correct.");
+        tc_buf_add(&s->check, "To search further, raise --budget or --runs, or use another --seed.");
+    } else if (exit_code == 3) {
+        tc_buf_add(&s->headline, tc_hunt_doubt(r)->headline);
+        tc_buf_add(&s->check, tc_hunt_doubt(r)->cure);
+    } else if (tc_hunt_total(r).violated > 0) {
+        tc_buf_add(&s->headline, "a run failed, but the hunt did not keep its finding");
+    } else {
+        tc_buf_add(&s->headline, "the hunt ended early, and had found no violation until then");
+    }
+}
+
+/* tc_hunt_notes has the labels of result.json and JUnit. */
+static void add_untested(void *summary, const char *label, const char *text)
+{
+    static const char *const leads[][2] = {{"no verdict", "there is no verdict for "},
+                                           {"not tried", "the strategy "},
+                                           {"left out", "faults that were left out "},
+                                           {"never sent", "message types that were never sent: "},
+                                           {"never applied", "rules that never applied: "}};
+    struct tc_buf *entry = tc_summary_entry(&((struct tc_summary *)summary)->untested);
+    for (size_t i = 0; i < sizeof leads / sizeof *leads; i++)
+        if (strcmp(label, leads[i][0]) == 0)
+            tc_buf_add(entry, leads[i][1]);
+    tc_buf_escape(entry, TC_ESCAPE_TSV, text);
+}
+
+/* Why the hunt did not make all its runs. An inconclusive hunt says that in its headline. */
+static void add_ending(struct tc_summary *s, const struct tc_hunt_result *r, int exit_code)
+{
+    if (r->error[0]) {
+        tc_buf_add(tc_summary_entry(&s->notes), "An error ended the hunt: ");
+        tc_buf_escape(&s->notes, TC_ESCAPE_TSV, r->error);
+    }
+    if (exit_code != 3 && (r->interrupted || (!r->complete && !r->error[0])))
+        tc_buf_format(tc_summary_entry(&s->notes), "%s was interrupted. To continue, run its command with --resume.",
+                      r->shards_merged > 0 ? "A shard" : "The hunt");
+    if (r->shards_merged > 0 && r->shards_merged < r->shards)
+        tc_buf_format(tc_summary_entry(&s->untested), "this report has only %u of the %u shards", r->shards_merged,
+                      r->shards);
+}
+
+static void add_counts(struct tc_summary *s, const struct tc_hunt_result *r)
+{
+    const struct tc_hunt_sum total = tc_hunt_total(r);
+    const struct tc_hunt_slow *slowest = NULL;
+    if (total.inconclusive > 0 && r->group_count == 0) {
+        add_counted(tc_summary_entry(&s->notes), total.inconclusive, "run");
+        tc_buf_format(&s->notes, " %s inconclusive.", total.inconclusive == 1 ? "was" : "were");
+    }
+    if (total.expected > 0) {
+        add_counted(tc_summary_entry(&s->notes), total.expected, "run");
+        tc_buf_add(&s->notes, " failed as expected, with more faulty replicas than the protocol tolerates.");
+    }
+    if (r->groups_lost > 0) {
+        add_counted(tc_summary_entry(&s->notes), r->groups_lost, "more run");
+        tc_buf_add(&s->notes, " failed with findings that the hunt had no room to keep.");
+    }
+    for (const struct tc_hunt_slow *slow = r->slowest; slow < r->slowest + r->slow_count; slow++)
+        slowest = !slowest || slow->times > slowest->times ? slow : slowest;
+    if (slowest)
+        tc_buf_format(tc_summary_entry(&s->notes),
+                      "A traitor made the cluster up to %.1f times slower. The report says how.", slowest->times);
+}
+
+void tc_hunt_summarise(struct tc_summary *s, const struct tc_hunt_result *r, const char *dir)
+{
+    const int exit_code = tc_hunt_exit_code(r);
+    const struct tc_hunt_group *lead = tc_hunt_leading_group(r);
+    add_ending(s, r, exit_code);
+    if (lead)
+        add_leading(s, r, lead, dir);
+    else
+        add_no_finding(s, r, exit_code);
+    s->outcome = lead ? TC_SUMMARY_FAILED : tc_summary_outcome(exit_code);
+    for (const struct tc_hunt_group *g = r->groups; g < r->groups + r->group_count; g++)
+        if (g != lead)
+            add_further(tc_summary_entry(&s->also), r, g, dir);
+    tc_hunt_notes(r, add_untested, s);
+    add_counts(s, r);
+    if (s->repeat.len == 0)
+        tc_buf_add(&s->repeat, r->command);
+}
