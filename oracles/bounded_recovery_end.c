@@ -142,7 +142,7 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
         tc_text_add(t, " faulty, %s the bound of ", is_over ? "which exceeds" : "and it ended before");
         tc_text_duration(t, o->stall_bound_ns);
         tc_text_add(t, "%s", is_over ? ", but not clearly enough to count as a halt" : "");
-        tc_text_add(t, ": give the attack no length, or a longer one (--during, --max-wait)");
+        tc_text_add(t, ": let the attack last longer (--during, --max-wait)");
     } else if (o->decisions == 0) {
         tc_text_add(t, "nothing was decided");
     } else if (has_work(o) && is_recovery_unseen(o)) {

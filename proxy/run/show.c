@@ -174,13 +174,10 @@ static void show_traitors(struct tc_run *run)
     if (tc_run_is_quiet(run) || !is_news || !run->session.ledger->frozen)
         return;
     run->display.traitors_shown = count;
-    printf("traitors ");
-    for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
-        char name[8];
-        if (tc_nodeset_has(&run->session.ledger->traitors, node))
-            printf(" %s", tc_names_node(tc_names_current(), node, name));
-    }
-    printf("%s\n", count ? "" : " none");
+    json_t *traitors = tc_json_nodes(&run->session.ledger->traitors);
+    char list[TC_NODES_MAX * 8];
+    tc_names_print(stdout, "traitors  %s\n", tc_json_node_list(traitors, list, sizeof list));
+    json_decref(traitors);
     fflush(stdout);
 }
 

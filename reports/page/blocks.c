@@ -4,8 +4,9 @@
 
 #include <string.h>
 
-#define PLOT_MAX      ((size_t)8 << 20)
-#define CLAUSES_BYTES 120u /* a shorter explanation stays in one piece */
+#define PLOT_MAX         ((size_t)8 << 20)
+#define CLAUSES_BYTES    120u /* a shorter explanation stays in one piece */
+#define CLAUSE_BYTES_MIN 40u  /* a shorter clause stays with the clause before it */
 
 const char *tc_page_verdict(const json_t *result)
 {
@@ -31,12 +32,23 @@ void tc_page_status(struct tc_doc *parent, enum tc_tone tone, const char *status
     tc_doc_status(parent, tone, tc_summary_translate(status))->formats = TC_PAGE;
 }
 
-void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const char *text)
+void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const json_t *result)
 {
-    const bool is_long = strlen(text) > CLAUSES_BYTES;
-    for (const char *end; is_long && (end = strstr(text, "; ")); text = end + 2)
-        tc_doc_addf(parent, kind, "%.*s; ", (int)(end - text), text);
+    struct tc_buf named = {0};
+    /* Whether a number stands for a replica can depend on an earlier clause. */
+    tc_names_apply(tc_names_of(result), tc_json_string(json_object_get(result, "first"), "because"), &named);
+    const char *text = tc_buf_get(&named);
+    for (const char *end = text; named.len > CLAUSES_BYTES && (end = strstr(end, "; "));) {
+        end += 2;
+        if (strcspn(end, ";") < CLAUSE_BYTES_MIN)
+            continue;
+        tc_doc_addf(parent, kind, "%.*s", (int)(end - text), text);
+        text = end;
+    }
     tc_doc_add(parent, kind, text);
+    if (tc_names_of(result))
+        tc_doc_name_replicas(parent, NULL);
+    tc_buf_free(&named);
 }
 
 struct tc_doc *tc_page_table(struct tc_doc *parent, const char *const *names, size_t count, size_t first_number)

@@ -73,7 +73,7 @@ void tc_page_because(struct tc_doc *parent, const json_t *result)
         return;
     }
     if (json_array_size(json_object_get(result, "story")) == 0)
-        tc_page_clauses(tc_doc_pair(pairs, "Because", NULL), TC_DOC_GROUP, tc_json_string(first, "because"));
+        tc_page_clauses(tc_doc_pair(pairs, "Because", NULL), TC_DOC_GROUP, result);
     tc_json_blame(result, tc_doc_buf(tc_doc_pair(pairs, "Faulty replicas", NULL)));
     tc_doc_pair(pairs, "First bad fault", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));
     add_evidence_name(tc_doc_pair(pairs, "Found by", tc_json_string(first, "oracle")), first);

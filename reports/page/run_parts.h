@@ -26,8 +26,8 @@ bool tc_page_is_routine_note(const json_t *result, size_t index);
 
 /* A status of result.json: unchanged in the lists of --verbose, and translated by tc_summary_translate on the page. */
 void tc_page_status(struct tc_doc *parent, enum tc_tone tone, const char *status);
-/* Adds a long explanation as one node of this kind for each part between semicolons. */
-void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const char *text);
+/* Adds the `because` of the first finding as nodes of this kind. A long text is divided at its semicolons. */
+void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const json_t *result);
 
 /* A section of the page. `lead` is a sentence below its title, which gets the protocol's words. */
 struct tc_doc *tc_page_section(struct tc_doc *root, const json_t *result, const char *id, const char *title,

@@ -34,7 +34,7 @@ static void add_time(struct tc_doc *item, uint64_t time_ns, bool has_timeline)
     tc_doc_format(time, "%.3f s", (double)time_ns / 1e9);
 }
 
-static void add_step(struct tc_doc *steps, const json_t *line, const char *because, bool has_timeline)
+static void add_step(struct tc_doc *steps, const json_t *line, const json_t *result, bool has_timeline)
 {
     const char *role = tc_json_string(line, "role");
     const bool is_finding = strcmp(role, "wrong") == 0 || strcmp(role, "stall") == 0;
@@ -48,10 +48,10 @@ static void add_step(struct tc_doc *steps, const json_t *line, const char *becau
     }
     item->tone = is_finding || strcmp(role, "missed") == 0 ? TC_TONE_BAD : TC_TONE_MUTE;
     text->cut = FINDING_BYTES;
-    if (is_finding && *because) {
+    if (is_finding && *tc_json_string(json_object_get(result, "first"), "because")) {
         struct tc_doc *page = tc_doc_only(text, TC_PAGE);
         tc_doc_text(page, " ");
-        tc_page_clauses(page, TC_DOC_SMALL, because);
+        tc_page_clauses(page, TC_DOC_SMALL, result);
     }
 }
 
@@ -109,12 +109,11 @@ bool tc_page_has_story(const json_t *result)
 void tc_page_story(struct tc_doc *parent, const json_t *result, bool has_timeline)
 {
     const json_t *story = json_object_get(result, "story");
-    const char *because = tc_json_string(json_object_get(result, "first"), "because");
     struct tc_doc *steps = tc_doc_styled(parent, TC_DOC_STEPS, "story", NULL);
     steps->indent = 2;
     tc_doc_attribute(steps, "aria-label", "What happened");
     for (size_t i = 0; i < json_array_size(story) && i < TC_STORY_LINES_MAX; i++)
-        add_step(steps, json_array_get(story, i), because, has_timeline);
+        add_step(steps, json_array_get(story, i), result, has_timeline);
     if (!tc_story_is_halt(result))
         parent = tc_doc_styled(tc_doc_only(parent, TC_PAGE), TC_DOC_FOLD, "folded", "The halt that followed");
     add_halt(parent, json_object_get(result, "halt"));

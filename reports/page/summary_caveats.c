@@ -2,7 +2,10 @@
  * because a terminal may only have room to count the others. */
 #include "run_parts.h"
 
-#define NAMES_SHOWN 4u /* of oracles that were not tested */
+#include <string.h>
+
+#define COMPOSE_LABEL "Compose: " /* as in tc_compose_join_notes */
+#define NAMES_SHOWN   4u          /* of oracles that were not tested */
 
 static void add_entry(struct tc_buf *out, const char *before, const char *text)
 {
@@ -19,10 +22,10 @@ static bool is_central(const json_t *oracle)
 }
 
 /* Whether an oracle's silence leaves a gap. It does not if the oracle is for other protocols, only measures or names
- * traitors, or is a cross-check that few programs provide the data for. Any protocol could state rules. */
+ * traitors, or needs data that only the reference replicas and models report. Any protocol could state rules. */
 static bool is_gap(const json_t *oracle)
 {
-    static const char *const minor[] = {"message-cost", "bad-signatures", "lasso"};
+    static const char *const minor[] = {"message-cost", "bad-signatures", "lasso", "client-validity", "exactly-once"};
     if (!tc_page_is(oracle, "status", "not judged") && !tc_page_is(oracle, "status", "inconclusive"))
         return false;
     if (tc_json_integer(oracle, "findings_total") > 0)
@@ -98,6 +101,9 @@ static void add_unjudged_thresholds(struct tc_buf *out, const json_t *result)
 bool tc_page_is_routine_note(const json_t *result, size_t index)
 {
     const enum tc_note_kind kind = tc_json_note_kind(result, index);
+    const char *note = json_string_value(json_array_get(json_object_get(result, "notes"), index));
+    if (kind == TC_NOTE_ASSUMED && note) /* a run begins by saying how it has read a Compose file */
+        return strncmp(note, COMPOSE_LABEL, strlen(COMPOSE_LABEL)) == 0;
     return kind == TC_NOTE_NO_TRACE || kind == TC_NOTE_VIRTUAL_TIME || kind == TC_NOTE_LENGTHENED;
 }
 

@@ -110,7 +110,7 @@ static void caveats_stay_visible(void **state)
         {"'oracles':[{'name':'equivocation','status':'not judged','findings_total':1,'reason':'found'}]", ": found"},
         {"'oracles':[]", "no oracle was enabled"},
         {"'excuses':[{'text':'it was wiped'}]", "it was wiped"},
-        {"'notes':['a key is readable'],'note_kinds':['key-mode']", "a key is readable"},
+        {"'notes':['a key is readable'],'note_kinds':['assumed']", "a key is readable"},
         {"'repeat_caveat':'it may not repeat'", "it may not repeat"},
         {"'verdict':'threshold','exit':2,'claims':[" OPEN("safety") "]", "not tested     the claim safety"},
     };
@@ -123,7 +123,7 @@ static void caveats_stay_visible(void **state)
 
 static void what_cannot_apply_is_left_out(void **state)
 {
-    json_t *result = make_result(PASS ",'notes':['no trace'],'note_kinds':['no-trace']", 0);
+    json_t *result = make_result(PASS ",'notes':['x','Compose: y'],'note_kinds':['no-trace','assumed']", 0);
     update(result, "'oracles':[{'name':'evidence','property':'safety','status':'not judged','foreign':true}]", 0);
     expect_words(print(result), "Passed: no violation was found.\n  repeat ");
 }
