@@ -247,25 +247,20 @@ static void print_oracle_bugs(const char *oracle)
     tc_buf_free(&names);
 }
 
-static void print_advice(const struct tc_advice *advice)
-{
-    print_labelled("finding", advice->means);
-    print_labelled("advice", advice->check);
-}
-
-/* The advice for findings with this rule or cause, and for an open claim of this name. */
-static bool print_advice_for(const char *name)
+/* The advice for findings with this oracle, rule or cause, and for an open claim of this name. */
+static bool print_advice(const char *name)
 {
     const struct tc_advice *advice;
     const struct tc_claim_advice *open = tc_claim_advice_find(name, NULL);
     bool found = *open->claim != '\0';
     if (found)
         print_labelled("if open", open->cure);
-    for (size_t i = 0; (advice = tc_advice_at(i)); i++) {
-        if (!*advice->keys || tc_advice_find(advice->oracle, name, NULL) != advice)
+    for (size_t i = 0; *name && (advice = tc_advice_at(i)); i++) {
+        if (*advice->keys ? tc_advice_find(advice->oracle, name, NULL) != advice : strcmp(advice->oracle, name) != 0)
             continue;
-        printf("%s (oracle %s): %s\n", name, advice->oracle, advice->headline);
-        print_advice(advice);
+        printf("finding   %s (oracle %s)\n", advice->headline, advice->oracle);
+        print_labelled("meaning", advice->means);
+        print_labelled("advice", advice->check);
         found = true;
     }
     return found;
@@ -284,9 +279,8 @@ static bool print_oracle(const char *name)
         printf("oracle %s\n", name);
         print_entry("oracle", name, "checks");
         print_labelled("type", properties[tc_oracle_classes[i]->property]);
-        print_advice(tc_advice_find(name, NULL, NULL));
         print_oracle_bugs(name);
-        printf("see       %scatalogue/oracles.md\n", tc_manual_folder());
+        printf("see       %scatalogue/oracles.md\n\n", tc_manual_folder());
         return true;
     }
     return false;
@@ -373,7 +367,7 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     }
     /* A name can have several meanings, such as 'scenario', 'replace' or 'pbft'. All are printed. */
     query.found |= print_oracle(query.name);
-    query.found |= print_advice_for(query.name);
+    query.found |= print_advice(query.name);
     query.found |= print_bug(query.name);
     query.found |= print_strategy(query.name);
     query.found |= print_entry("fault", query.name, "fault");

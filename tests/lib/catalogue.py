@@ -220,13 +220,15 @@ def library() -> Blocks:
 
 
 def families() -> Blocks:
-    titles = {"words": "Settings", "oracles": "Oracles", "measures": "Metrics", "not": "Built-in oracles that it switches off"}
+    titles = {"words": "Settings", "measures": "Metrics", "not": "Built-in oracles that it switches off"}
     for name, summary in list_kind("families").items():
         said = explain(name).split(f"family {name}: ")[1].split("\nprotocol ")[0]
         yield from (f"## {name}", prose(summary))
-        for title, rows in re.findall(rf"^({'|'.join(titles)})\b.*\n((?:  .*\n)+)", said, re.M):
-            yield from (titles[title] + ":", definitions(re.findall(r"  (\S+) +(.*)", rows)))
+        parts = {title: re.findall(r"  (\S+) +(.*)", rows) for title, rows in re.findall(r"^(\w+).*\n((?:  .*\n)+)", said, re.M)}
+        yield from (f"{heading}:\n\n{definitions(parts[title])}" for title, heading in titles.items() if title in parts)
         yield from (prose(names + ".", "Facts that it reads: ") for names in read_labelled(said, "facts:"))
+        for oracle, text in parts.get("oracles", []):
+            yield from (f"### The oracle {oracle}", prose(sentence(text)), *advise(oracle, ""), *advise(oracle, "####"))
 
 
 def commands() -> Blocks:
