@@ -22,20 +22,20 @@ local function check_reading(made, say)
   if proposals == 0 or votes == 0 then
     say("wrong", "messages", ("%d proposals and %d votes were read: check `frame`, `type` and `says`"):format(proposals, votes))
   elseif add_up(made, "unmatched") > votes / 2 then
-    say("wrong", "messages", "most votes name a value that no proposal has: check `value` in their rows")
+    say("wrong", "messages", "most votes name a value that no proposal has: check `value` in their entries of `says`")
   else
     say("fits", "messages", ("%d proposals and %d votes were read"):format(proposals, votes))
   end
   if decisions == 0 then
-    say("missing", "decisions", "none was read: check `decided`")
+    say("missing", "decisions", "no decision was read: check `decided`")
   elseif proposals > 0 and add_up(made, "strange") > decisions / 2 then
-    say("wrong", "decisions", "most have a value that no proposal has: check `decided`")
+    say("wrong", "decisions", "most decisions have a value that no proposal has: check `decided`")
   else
     say("fits", "decisions", ("%d were read"):format(decisions))
   end
   local misled = add_up(made, "misled")
   if proposals > 0 then
-    say(misled > 0 and "wrong" or "fits", "leader", ("%d of %d proposals came from it"):format(proposals - misled, proposals))
+    say(misled > 0 and "wrong" or "fits", "leader", ("%d of %d proposals came from the expected leader"):format(proposals - misled, proposals))
   end
 end
 
@@ -44,18 +44,19 @@ local function check_lies(setup, cluster, honest, model, say)
   local second, sign = table.unpack(trials.make(setup, cluster, { "second", signs and "resign" or nil }, false))
   if not sign then
     local is_signed = lists.find(model.votes or {}, "signature")
-    say(is_signed and "missing" or "fits", "signatures", is_signed and "votes have one, and the file has no `sign`" or "the file has none")
+    say(is_signed and "missing" or "fits", "signatures",
+      is_signed and "votes are signed, but the protocol file has no `sign`" or "the protocol file has no `sign`, and votes seem unsigned")
   elseif add_up(honest, "unverified") > 0 then
-    say("wrong", "signatures", "those of correct replicas do not verify: check `sign` and the keys")
+    say("wrong", "signatures", "the signatures of correct replicas do not verify: check `sign` and the keys")
   elseif sign.error then
     say("missing", "signatures", sign.error)
   elseif sign.report.is_undecided then
-    say("fits", "signatures", "those of correct replicas verify; a re-signed vote was not tested, since the leader changes")
+    say("fits", "signatures", "genuine signatures verify. A re-signed vote was not tested, since the leader changes")
   elseif sign.report.accepts_wrong then
     say("wrong", "signatures", "the program accepted a vote with a wrong signature")
   else
     say(sign.report.is_accepted and "fits" or "missing", "signatures",
-      sign.report.is_accepted and "a re-signed vote was accepted, and a wrong one was not" or "no re-signed vote was seen to be accepted")
+      sign.report.is_accepted and "a re-signed vote was accepted, a corrupt vote was not" or "no re-signed vote was seen to be accepted")
   end
   local why = second.error or second.report.why
   if second.report.is_accepted then
@@ -72,7 +73,7 @@ local function check_gaps(report, model, say)
     local is_known = report.kinds[row.kind] or (row.is_transfer and report.kinds.sync)
     if LABELS[row.kind] and (not is_known or (#row.carries > 0 and not has_carried and not row.is_transfer)) then
       say("missing", LABELS[row.kind],
-        ("%s %s. This row fits the runs:"):format(row.name, is_known and "carries statements" or "has no row"))
+        ("%s %s. This entry of `says` fits the runs:"):format(row.name, is_known and "contains signed messages" or "is not described"))
       host.print((("\n" .. rows.write_one(model, row)):gsub("\n", "\n" .. (" "):rep(18)):sub(2)))
     end
   end
@@ -92,21 +93,22 @@ return function(setup, model)
   if failed then say("wrong", "run", failed.error) else check_reading(honest, say) end
   for _, finding in ipairs(findings) do
     say("wrong", finding.oracle == "justification" and "rules" or "oracles",
-      ("without lies, %s. Either the program or the description is wrong (%s)"):format(finding.text:match("^[^;]*"), finding.because))
+      ("without forged messages, %s. Either the program or the protocol file is wrong (%s)")
+        :format(finding.text:match("^[^;]*"), finding.because))
   end
   local report = honest[1].report
   if report.has_begun then
     check_lies(setup, cluster, honest, model, say)
     if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
-      say("wrong", "rules", "the leader votes beside its proposal: add proposal_votes = false")
+      say("wrong", "rules", "the leader also votes for its proposal: add proposal_votes = false")
     elseif not lists.find(findings, function(finding) return finding.oracle == "justification" end) then
-      say(report.has_rules and "fits" or "missing", "rules", report.has_rules and "the runs keep them" or "probes need `rules`")
+      say(report.has_rules and "fits" or "missing", "rules", report.has_rules and "the replicas followed them" or "probes need `rules`")
     end
     if model.proposal then check_gaps(report, model, say) end
   elseif exit == 0 then
-    say("missing", "experiments", "too few proposals came for them")
+    say("missing", "experiments", "the cluster made too few proposals")
   end
-  host.print(({ [0] = "  The description fits.", "  The description and the program disagree.",
-    [3] = "  The description is incomplete." })[exit])
+  host.print(({ [0] = "  The protocol file fits.", "  The protocol file and the program disagree.",
+    [3] = "  The protocol file is incomplete." })[exit])
   return exit
 end

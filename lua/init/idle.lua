@@ -19,7 +19,7 @@ local function find_cause(model, calm)
   elseif not is_asked then
     return "no request of the client reached the replicas' addresses. Check where it sends them"
   end
-  return "the replicas refuse the requests or each other's messages, or the client stops too early: it must send requests without end"
+  return "the replicas refuse the requests or each other's messages, or the client stops too early: it must send requests continuously"
 end
 
 local function print_tail(label, lines, secrets)

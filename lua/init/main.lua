@@ -66,9 +66,9 @@ local function write_files(options, setup, model)
   writer.print_summary(lists.join { described, measured })
   host.cluster(options.out .. "/cluster.lua") -- ends with the file and line of a mistake
   local is_usable = model.proposal and model.decided
-  host.print(("  wrote %s/%s.  Next: %s"):format(options.out, table.concat(FILES, ", ", 1, #texts),
+  host.print(("Wrote %s/%s.\nNext: %s"):format(options.out, table.concat(FILES, ", ", 1, #texts),
     is_usable and "turncoat gate " .. options.quoted_out .. "/suite.lua"
-      or "fill in what is not known, then turncoat init --check " .. options.quoted_out .. "/cluster.lua"))
+      or "fill in the entries that are not known, then run turncoat init --check " .. options.quoted_out .. "/cluster.lua"))
   return is_usable and 0 or EXIT_INCOMPLETE
 end
 
@@ -81,7 +81,7 @@ return function(options)
       :format(options.out, present))
   end
   if not options.check and (select(2, host.stat(options.out)) or "directory") ~= "directory" then
-    host.refuse(options.out .. " is no directory: name one with --out")
+    host.refuse(options.out .. " is not a directory. Name a directory with --out")
   end
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
   local setup, model, calm = observe(options)

@@ -50,8 +50,8 @@ local function describe_messages(model, folder)
   entries[#entries + 1] = typing
     and (not typing.written and typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
     or write_function("type", "m, c", typing.written or typing.body))
-  return { basis = "seen", label = "messages", summary = ("%s; %d types"):format(frames.summarise(model.wire), #model.rows),
-    evidence = ("%d of %d messages between replicas decode"):format(model.decoded_count, model.message_count), entries = entries }
+  return { basis = "seen", label = "messages", summary = ("%s, %d types"):format(frames.summarise(model.wire), #model.rows),
+    evidence = ("%d of %d messages were decoded"):format(model.decoded_count, model.message_count), entries = entries }
 end
 
 local function name_rows(model, selector)
@@ -60,8 +60,8 @@ end
 
 local function describe_rows(model)
   if not model.proposal then
-    return describe_unknown("which messages are proposals and votes", "No type went from one replica to all, with votes for it. "
-      .. "With these rows, oracles judge votes", model.typing and rows.write(model) or 'type = "kind", says = { … }')
+    return describe_unknown("which messages are proposals and votes", "No type of message looked like a proposal that gets votes. "
+      .. "Once `says` describes them, oracles can check the votes", model.typing and rows.write(model) or 'type = "kind", says = { … }')
   end
   local called, entries = model.called, { rows.write(model) }
   local formula = called and code.by_replica(called, model.n)
@@ -76,18 +76,18 @@ local function describe_rows(model)
   local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
   return { basis = "seen", label = "proposal", entries = entries,
     summary = ("%s; votes: %s"):format(model.proposal.name, table.concat(lists.map(model.votes, "name"), ", ")),
-    evidence = ("%d slots had these steps%s"):format(#model.slots, relayed ~= "" and "; replicas relay " .. relayed or "") }
+    evidence = ("%d decisions went through these steps%s"):format(#model.slots, relayed ~= "" and ", and replicas relay " .. relayed or "") }
 end
 
 local function describe_changes(model)
   local changes = name_rows(model, function(row) return row.kind == "view_change" or row.kind == "new_view" end)
   if changes ~= "" then
-    return { basis = "seen", label = "view change", summary = changes, evidence = "they followed the leader's silence" }
+    return { basis = "seen", label = "view change", summary = changes, evidence = "replicas sent these when the leader fell silent" }
   end
   if model.has_view_changed then return nil end
-  local consequence = model.proposal.view and ", so `view` above rests on the field's name. " or ". "
+  local consequence = model.proposal.view and ", so `view` above is a guess from the field's name. " or ". "
   return describe_unknown("how views change", "No view change was seen" .. consequence
-    .. 'If there is one, its row view_change { view = "FIELD" } in `says` lets probes ask about it')
+    .. 'If your protocol has a view change, add view_change { view = "FIELD" } to `says`, so that probes can test it')
 end
 
 -- A member that was always empty may hold statements in a situation that the runs did not reach.
@@ -104,45 +104,46 @@ local function describe_unseen(model)
       unseen[#unseen + 1] = not is_seen and row.name .. field:sub(2) or nil
     end
   end
-  return #unseen > 0 and describe_unknown("what these hold: " .. table.concat(unseen, ", "),
-    "They were always empty, also while a slot was prepared and not decided. "
-    .. "If they hold proposals or votes, name them in `carries` of their rows") or nil
+  return #unseen > 0 and describe_unknown("what these fields contain: " .. table.concat(unseen, ", "),
+    "They were always empty, even while a value was prepared but not yet decided. "
+    .. "If they can contain proposals or votes, list them under `carries` in `says`") or nil
 end
 
 local function describe_slow_path(model)
   local unplaced = name_rows(model, function(row) return row.is_like_vote and row.kind == "sync" end)
-  return unplaced ~= "" and describe_unknown("the phase of " .. unplaced,
-    "They look like votes or certificates, and came only with faults. "
-    .. "As `sync` they excuse decisions; as vote(PHASE, { … }) they are judged") or nil
+  return unplaced ~= "" and describe_unknown("the voting phase of " .. unplaced,
+    "These messages look like votes or certificates, but appeared only after faults. "
+    .. "They are now treated as catch-up messages. To have them checked, replace `sync` with vote(PHASE, { … })") or nil
 end
 
 local function describe_leader(model)
   local leader = model.leader
   local parameters = (leader.formula or ""):find("sequence") and "view, n, sequence" or "view, n"
   return { basis = leader.leaders > 1 and "seen" or "guess", label = "leader", summary = leader.formula or "the replica that proposes",
-    evidence = leader.leaders > 1 and ("%d proposals of %d leaders"):format(leader.proposals, leader.leaders) or "only one leader was seen",
+    evidence = leader.leaders > 1 and ("this fits %d proposals from %d leaders"):format(leader.proposals, leader.leaders)
+      or "only one leader was seen",
     entries = { leader.formula and write_function("leader", parameters, "return " .. leader.formula) or 'leader = "who proposes"' } }
 end
 
 local function describe_decisions(model)
   local decided = model.decided
   if not decided then
-    return describe_unknown("the log line of a decision", "No line of the replicas' output came once for each slot. If they log to "
+    return describe_unknown("the log line of a decision", "The replicas printed no line once per decision. If they log to "
       .. "files, give `log` in the cluster file. With this entry, oracles find forks and halts",
       'decided = log("committed (%d+)", function(sequence) return { sequence = tonumber(sequence) } end)')
   end
   if decided.reply then
     return { basis = "guess", label = "decisions", summary = "the replies " .. decided.reply.name, entries = { 'decided = "reply"' },
-      evidence = "no log line fits. A replica that decides without replying will seem to skip a slot" }
+      evidence = "no log line fits. A replica that decides without replying will seem to skip a decision" }
   end
   local parameters = lists.join { #decided.captures > 0 and decided.captures or { "_" }, { decided.prelude and "c" } }
   local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub("\n", "\n  ")
   local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…")
   shown = shown:gsub("%[%%w%.%]%+", "…"):gsub("%.%-", "…"):gsub("……", "…"):gsub(" %+", " ")
-  local evidence = decided.is_counted and "the line has no sequence number, so it is counted, and the rule `decide` is off"
-    or decided.is_named_only and "its words suggest it, and its number rises by one on all replicas"
-    or decided.has_value and ("%d agree on all replicas"):format(decided.agreed)
-    or ("%d on all replicas; their values are taken from the votes"):format(decided.agreed)
+  local evidence = decided.is_counted and "the line has no sequence number, so lines are counted and the rule `decide` is off"
+    or decided.is_named_only and "its words suggest a decision, and its number rises by one on all replicas"
+    or decided.has_value and ("all replicas logged the same %d decisions"):format(decided.agreed)
+    or ("all replicas logged %d decisions, whose values are taken from the votes"):format(decided.agreed)
   return { basis = (decided.is_counted or decided.is_named_only) and "guess" or "seen", label = "decisions", evidence = evidence,
     summary = '"' .. shown:gsub("%%(%p)", "%1"):gsub("[\1\2]", { ["\1"] = "(", ["\2"] = ")" }) .. '"',
     entries = { ("decided = log(%s, function(%s)\n  %s\nend)"):format(code.quote(decided.pattern), table.concat(parameters, ", "), body) } }
@@ -155,7 +156,7 @@ local function describe_loss(model)
       evidence = "a replica that had lost messages caught up", entries = { 'loss = "retransmitted"' } }
   end
   if model.has_caught_up == nil then
-    return describe_unknown("what becomes of lost messages", "With this entry, a replica that stays behind is a finding",
+    return describe_unknown("whether lost messages are sent again", "With this entry, a replica that stays behind is a finding",
       'loss = "retransmitted"')
   end
   return { basis = "guess", label = "catch-up", summary = "none", entries = { 'loss = "final"' },
@@ -166,16 +167,16 @@ local function describe_signatures(model)
   local signing, common = model.signing, rows.find_common_signing(model)
   if not signing then
     return model.keys and not lists.find(lists.join { model.votes, { model.proposal } }, "signature")
-      and { basis = "seen", label = "signatures", summary = "none", evidence = "no field of a proposal or vote looks like one" } or nil
+      and { basis = "seen", label = "signatures", summary = "none", evidence = "no field of a proposal or vote is like a signature" } or nil
   end
   local over = signatures.write_over(signing)
   local left_out = over:match('^encode%(m, { without = (%b"")')
   local scheme = ({ ed25519 = "Ed25519" })[signing.scheme.made] or signing.scheme.made:upper()
-  local others = model.tested.sign and common and common ~= signing and "; the signatures of other rows verify" or ""
+  local others = model.tested.sign and common and common ~= signing and ". The signatures of other message types are valid" or ""
   return { basis = model.tested.sign and "tested" or "seen", label = "signatures",
     entries = { common and "sign = " .. rows.write_signing(model, common) },
     summary = ("%s over %s"):format(scheme, left_out and "the message without " .. left_out or over),
-    evidence = model.tested.sign and model.tested.sign .. others or ("%d signatures verify"):format(model.verified) }
+    evidence = model.tested.sign and model.tested.sign .. others or ("%d signatures were verified"):format(model.verified) }
 end
 
 local function describe_unverified(model)
@@ -184,17 +185,17 @@ local function describe_unverified(model)
   local cause = model.key_count == 0 and "No key was found among the project's files: give `key` in the cluster file. "
     or "No key of the project verifies a usual encoding of these messages. "
   return row and describe_unknown("how these are signed: " .. name_rows(model, is_open),
-    cause .. "With this entry, traitors can sign their lies",
+    cause .. "With this entry, turncoat can sign forged messages",
     ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(code.term(row.signature, model.layer and model.layer.name)))
 end
 
 local function describe_value(model)
   if not lists.all(model.votes, "value") then
     return describe_unknown("the value that votes name",
-      "No field of these votes follows the proposal. With `value` in their rows, oracles compare them")
+      "No field of these votes matches the proposal. Add `value` to their entries in `says`, so that oracles can compare them")
   end
   return not (model.proposal.value or model.proposal.computed_value) and describe_unknown("how the value follows from a proposal",
-    "With value = function(m) return sha256(…) end in the proposal's row, rules and second proposals can be added") or nil
+    "Add value = function(m) return sha256(…) end to the proposal's entry in `says`. Both `rules` and `second` need it") or nil
 end
 
 local function describe_second(model)
@@ -202,29 +203,29 @@ local function describe_second(model)
   local entry = write_function("second", "m, c", table.concat(lines or { "m.request = …", "m.digest = …" }, "\n"))
   if not model.second then
     return describe_unknown("how a second proposal is made",
-      (lines and model.second_refusal .. ". " or "") .. "With one, traitors can equivocate", entry)
+      (lines and model.second_refusal .. ". " or "") .. "With this entry, traitors can equivocate", entry)
   end
   return { basis = model.tested.second and "tested" or "guess", label = "second",
-    evidence = model.tested.second or model.second_evidence or "it was not sent",
-    summary = lines[1]:find("^local") and "the content of an earlier proposal" or "another " .. lines[1]:match("^m%.?(%S+)"),
+    evidence = model.tested.second or model.second_evidence or "it was not sent to a replica",
+    summary = lines[1]:find("^local") and "the content of an earlier proposal" or "a proposal with another " .. lines[1]:match("^m%.?(%S+)"),
     entries = { entry } }
 end
 
 local function describe_rules(model)
   if not model.rules then
     return describe_unknown("the rules",
-      (model.rules_refusal or "They need the sequence number and the value of proposals and votes")
-        .. ". With them, probes find missing checks",
+      (model.rules_refusal or "Rules need the sequence number and the value of proposals and votes")
+        .. ". With rules, probes can find missing checks",
       "rules = pbft {}")
   end
   local text = rules.write(model.rules)
   return { basis = model.rules_evidence and "seen" or "guess", label = "rules", summary = text, entries = { "rules = " .. text },
-    evidence = model.rules_evidence or "no run could be judged by them" }
+    evidence = model.rules_evidence or "no run was checked against these rules" }
 end
 
 local function describe_broken(broken)
-  return { basis = "possible bug", summary = ("a run without lies breaks the rule `%s`"):format(broken.rule),
-    evidence = ("%s. %s"):format(broken.text:match("^[^;]*"), broken.is_weakened and "The rules have a weaker variant, which the runs keep"
+  return { basis = "possible bug", summary = ("a run without forged messages breaks the rule `%s`"):format(broken.rule),
+    evidence = ("%s. %s"):format(broken.text:match("^[^;]*"), broken.is_weakened and "This file therefore uses a weaker form of the rule"
       or ("If that is intended, add %s = false to the rules"):format(broken.rule)) }
 end
 

@@ -56,7 +56,7 @@ function start.list_bases(options)
     end
   end
   if #bases == 0 then
-    host.refuse(("all replicas listen on port %d. Say by which hosts they know each other, as in --address 'node{id+1}:%d'")
+    host.refuse(("all replicas listen on port %d. Give the host names that they use for each other, as in --address 'node{id+1}:%d'")
       :format(ports[0][1], ports[0][1]))
   end
   return bases

@@ -73,7 +73,7 @@ local function test_signing(setup, model)
     add_doubt(model, "possible bug", "a vote with a wrong signature was accepted",
       "The leader went on, though it needed that vote for a quorum")
   elseif report.is_accepted then
-    model.tested.sign = "a re-signed vote was accepted, and a wrong one was not"
+    model.tested.sign = "a re-signed vote was accepted, a corrupt vote was not"
   end
 end
 
@@ -82,10 +82,11 @@ local function test_seconds(setup, model)
     model.second = lines
     local run = trials.make(setup, runs.draft(setup, model), { "second" }, false)[1]
     local why = run.error or run.report.why
-    model.second_refusal = model.second_refusal or (why and "This one could not be sent: " .. why or "This one got no vote")
+    model.second_refusal = model.second_refusal
+      or (why and "The proposal below could not be sent: " .. why or "The proposal below got no vote")
     if run.report.is_accepted then
       model.tested.second = model.votes[1].value and "the second proposal got a vote"
-      model.second_evidence = "a vote followed it, but votes name no value"
+      model.second_evidence = "a replica then voted, but its vote does not say for which value"
       return
     end
   end
@@ -108,7 +109,7 @@ local function test_rules(setup, model)
   note_errors(model, made)
   for _, finding in ipairs(findings) do
     if finding.oracle ~= "justification" then
-      add_doubt(model, "possible bug", ("a run without lies violates %s"):format(finding.oracle),
+      add_doubt(model, "possible bug", ("a run without forged messages violates %s"):format(finding.oracle),
         ("In the experiment `%s`, %s. Either the program or this file is wrong"):format(finding.run.name, finding.text))
     end
   end
@@ -116,7 +117,7 @@ local function test_rules(setup, model)
   for _, oracle in ipairs(lists.join(lists.map(made, function(run) return run.result.oracles end))) do
     if oracle.name == "justification" then steps = steps + oracle.compared end
   end
-  model.rules_evidence = steps > 0 and ("%d steps of runs with faults were judged"):format(steps) or nil
+  model.rules_evidence = steps > 0 and ("%d steps were checked against these rules"):format(steps) or nil
 end
 
 ---Tests signatures, second proposals and rules, and changes the model by the results.

@@ -41,6 +41,6 @@ return function(options)
   local described, keys = sections.list(model, options.folder), select(2, writer.write_cluster({}, model, options.folder))[1]
   host.create(options.folder, options.name, writer.write_protocol(options.name, described))
   writer.print_summary(described)
-  if keys.label == "keys" then writer.print_line("keys", "for the cluster file: " .. keys.entries[1]) end
+  if keys.label == "keys" then writer.print_line("keys", "add to the cluster file: " .. keys.entries[1]) end
   return 0
 end

@@ -2,9 +2,15 @@
 local code, lists, project = host.use "code", host.use "lists", host.use "project"
 local writer = {}
 
-local WIDTH, SUMMARY_WIDTH = 124, 46
-local LEGEND = "-- Written by turncoat, and yours to edit. \"Tested\" was tried on the program, \"seen\" fits what it sent, and a guess\n"
-  .. "-- needs your check. 'turncoat help api' explains the entries, and 'turncoat init --check' tests them again.\n"
+local WIDTH, SUMMARY_WIDTH = 118, 42
+local LEGEND = [[
+-- turncoat wrote this file, and you may edit it. Each comment says how certain the entry below it is:
+--   Tested      An experiment on your program confirmed the entry.
+--   Seen        The entry matches what your replicas sent and printed.
+--   Guess       Check the entry against your code.
+--   Not known   Fill in the entry if you can, so that turncoat can test more.
+-- 'turncoat help api' explains all entries. After an edit, 'turncoat init --check' tests them again.
+]]
 
 local function write_comment(text)
   local lines = { "--" }
@@ -55,8 +61,8 @@ local function describe_keys(model, folder)
   local is_shared = #lists.distinct(lists.keys(files), function(id) return files[id] end) == 1
   local formula = count == model.n and (is_shared and code.quote(files[0]) or code.by_replica(files, model.n)) or "(" .. listed .. ")[id]"
   return { basis = "seen", label = "keys", summary = files[lists.keys(files)[1]] .. (is_shared and "" or ", …"),
-    evidence = ("they verify the signatures of %d replicas%s")
-      :format(count, is_secret and "" or "; traitors need the secret ones, as `key`"),
+    evidence = ("these keys verify the signatures of %d replicas%s")
+      :format(count, is_secret and "" or ". To forge messages, set `key` to the private keys"),
     entries = { ("%s = function(id) return %s end"):format(is_secret and "key" or "public_key", formula) } }
 end
 
@@ -64,20 +70,19 @@ local function describe_timers(model)
   if model.project.cluster.has_timer then return nil end
   if not model.timeout then
     return { basis = "not known", summary = "the view timer", entries = { "view_timeout = 0.5, view_timeout_max = 8" },
-      evidence = "No replica was seen to give up on a leader. The bounds of liveness follow from these defaults, in seconds" }
+      evidence = "No replica was seen to give up on a leader. turncoat uses these defaults, in seconds, to judge progress" }
   end
   local longest = round(model.timeout_max or 8 * model.timeout)
   return { basis = model.timeout_max and "seen" or "guess", label = "timers",
     summary = ("%s s, at most %s s"):format(round(model.timeout), longest),
-    evidence = "the wait for a silent leader; "
-      .. (model.timeout_max and "the longest while no proposal arrived" or "its limit was not seen"),
+    evidence = "replicas waited this long for a silent leader" .. (model.timeout_max and "" or ", but the maximum was not seen"),
     entries = { ("view_timeout = %s, view_timeout_max = %s"):format(round(model.timeout), longest) } }
 end
 
 local function describe_start(model)
   local seconds = model.start_time and not model.project.cluster.has_start_time and round(math.max(model.start_time, 0.1))
   return seconds and { basis = "seen", label = "start", summary = seconds .. " s", entries = { "start_time = " .. seconds },
-    evidence = "from a replica's restart to its first message" } or nil
+    evidence = "a replica took this long to restart" } or nil
 end
 
 ---The text of a cluster file, and its sections.

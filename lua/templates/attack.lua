@@ -1,30 +1,30 @@
--- An attack to start from. As it stands, the leader keeps its proposals from one backup.
+-- An attack to start from. As it stands, the leader withholds its proposals from one backup.
 --
---   turncoat run FILE --world sim     in the simulation, in a few seconds
---   turncoat run FILE                 on real processes
---   turncoat help FILE                its arguments, and the protocols that it fits
+--   turncoat run FILE --world sim               attacks turncoat's built-in replicas in a simulation
+--   turncoat run FILE --cluster mycluster.lua   attacks your replicas
+--   turncoat help FILE                          shows its arguments, and the protocols that it fits
 --
--- 'turncoat help api' explains all that an attack can use, 'turncoat help pbft' the fields of PBFT's messages.
+-- 'turncoat help api' explains everything that an attack can use. 'turncoat help pbft' lists the fields of PBFT's messages.
 return attack "NAME" {
-  summary = "The leader keeps its proposals from one backup, which must catch up by what the others send.",
+  summary = "The leader withholds its proposals from one backup, which must catch up with the help of the others.",
 
   -- The messages that on_message gets: propose, vote, certificate, view_change, request, reply …, or "all".
   kinds = { "propose" },
 
-  -- Arguments: default and meaning. Another value: --arg share=0.5
+  -- Each argument has a default and a meaning. To change this argument, pass --arg share=0.5.
   args = {
     share = { 1.0, "share of the proposals that are lost, 0 to 1", min = 0, max = 1 },
   },
 
-  -- What a run claims, and a PASS needs to see: 'turncoat help claims'.
+  -- What a run must demonstrate to pass. See 'turncoat help claims'.
   expect = { safety = true, liveness = true },
 
-  -- Who lies: asked once, when the attack begins. At most f replicas.
+  -- Chooses at most f replicas whose messages the attack may forge. It is called once, when the attack begins.
   traitors = function(c, a)
     return { c:traitor(c:leader(c.view)) }
   end,
 
-  -- What becomes of a message. Nothing returned: it is forwarded as it is.
+  -- Decides what happens to a message. If it returns nothing, the message is forwarded unchanged.
   on_message = function(c, m, a)
     if not c:is_traitor(m.from) then return end
     local victim = c:backups(m.view)[1]
@@ -36,5 +36,6 @@ return attack "NAME" {
     -- return replace(m:perturb():sign(m.signer))        another proposal, signed by the traitor
   end,
 
-  -- Also: on_start, on_decide, on_view, on_timer, on_end, and c:partition, c:kill, c:after, c:note, c:finish …
+  -- Other handlers are on_start, on_decide, on_view, on_timer and on_end.
+  -- They can call, for example, c:partition, c:kill, c:after, c:note and c:finish.
 }

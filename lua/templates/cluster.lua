@@ -2,23 +2,23 @@
 --
 --   turncoat run silent-leader --cluster FILE     attacks the cluster
 --
--- As it stands, it is a cluster of turncoat's own replicas. For yours, fill in the table `own`: see the last lines.
--- If the cluster runs on this machine, 'turncoat discover --write FILE' writes its file by itself; of CometBFT, a directory
--- that 'cometbft testnet' made can be used in place of a file. 'turncoat help cluster' explains all entries.
+-- As it stands, it starts turncoat's built-in replicas. It uses yours once you fill in `start`, `key` or `log` below.
+-- If the cluster runs on this machine, 'turncoat discover --write FILE' writes a cluster file for you.
+-- For CometBFT, you can pass the directory that 'cometbft testnet' made instead. 'turncoat help cluster' explains all entries.
 local own = cluster {
-  -- "pbft" is the wire format of turncoat's own replicas. For yours: the file that describes it, such as "my-protocol.lua"; a name of
-  -- 'turncoat list protocols'; or "tcp", with which messages are not read.
+  -- "pbft" is the wire format of the built-in replicas. Replace it with your protocol file, such as "my-protocol.lua",
+  -- or with a name from 'turncoat list protocols'. With "tcp", turncoat does not decode messages.
   protocol = "pbft",
-  id       = "turncoat", -- the name of the cluster, if its replicas sign one
+  id       = "turncoat", -- the name of the cluster, if it is part of what replicas sign
   n        = 4,
 
-  -- What differs from replica to replica is a function of its number, from 0.
+  -- A setting that differs between replicas is a function of the replica's number. Numbers start at 0.
   address = function(id) return "127.0.0.1:" .. 7000 + id end,
 
-  -- How to start a replica. Without it, the replicas run already: see --intercept in 'turncoat help run'.
+  -- How to start a replica. Leave it out if the replicas already run, and see --intercept in 'turncoat help run'.
   -- start = function(id) return "./node --id " .. id end,
 
-  -- Its secret key, for attacks that sign as the traitor, and what it prints, for oracles that judge executions.
+  -- Attacks need a replica's private key to forge its messages. Oracles need its log to check its decisions.
   -- key   = function(id) return "node" .. id .. ".key" end,
   -- log   = function(id) return "node" .. id .. ".log" end,
 }

@@ -5,7 +5,7 @@ turncoat:
   image: debian:12
   timeout: 90m
   variables:
-    TURNCOAT_REPOSITORY: ""               # the git URL that you cloned turncoat from; empty: its sources are in your checkout
+    TURNCOAT_REPOSITORY: ""               # the git URL that you cloned turncoat from. Leave it empty if your repository has its sources
     TURNCOAT_REF: HEAD                    # the tag, branch or full commit id to fetch from there
     TURNCOAT_SOURCE: third_party/turncoat # where its sources are fetched to, or where you keep them as a submodule or a copy
     REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"

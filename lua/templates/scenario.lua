@@ -11,7 +11,7 @@ return scenario "NAME" {
   -- pbft, hotstuff, chained-hotstuff, tendermint or cometbft.
   protocol = "pbft",
 
-  -- Replicas that turncoat starts. Your own: cluster = load "mycluster.lua" ('turncoat new cluster mycluster').
+  -- Replicas that turncoat starts. To use your replicas, write cluster = load "mycluster.lua" ('turncoat new cluster mycluster').
   cluster = reference { n = 4, clients = 4 },
 
   -- A name ('turncoat list attacks') or a file beside this one, and its arguments.
@@ -21,9 +21,9 @@ return scenario "NAME" {
   -- Seconds before, during and after the attack.
   phases = { before = 1, during = 3, after = 2 },
 
-  -- holds: the cluster withstands it. evidence = true: the traitor must be caught by its signatures, too.
+  -- "holds" means that no oracle may fail. Add evidence = true if the traitor's signatures must also expose it.
   expect = { verdict = "holds" },
 
-  -- Measured values that must be met, else the exit code is 2 ('turncoat help thresholds').
+  -- Limits for measured values. If a limit is missed, the exit code is 2 ('turncoat help thresholds').
   -- thresholds = { ["decision_latency{phase:after}"] = { "p(99)<800ms" } },
 }

@@ -7,22 +7,22 @@
 return suite "NAME" {
   summary = "A correct cluster, a leader that lies and one that falls silent.",
 
-  -- Scenarios or attacks by name ('turncoat list scenarios'), or files beside this one. A table says more about one.
+  -- Scenarios or attacks by name ('turncoat list scenarios'), or files beside this one. Use a table to add settings.
   scenarios = {
     "correct",
     "equivocate-half",
     { "silent-leader", seeds = 2, protocols = { "pbft", "hotstuff" } },
     -- "probe", -- the questions of 'turncoat probe'
-    -- { "hunt", budget = 300, corpus = "corpus" }, -- 'turncoat hunt' for so many seconds
+    -- { "hunt", budget = 300, corpus = "corpus" }, -- 'turncoat hunt' for 300 seconds
   },
 
-  -- Your replicas in place of turncoat's own ('turncoat new cluster mycluster'): live, one run at a time.
+  -- Tests your replicas instead of the built-in replicas ('turncoat new cluster mycluster' writes such a file).
   -- cluster = "mycluster.lua",
 
-  -- Oracles that must have been judged, and claims that may stay open. The gate names what is waived.
+  -- `require` lists oracles that must be tested. `waive` lists claims that may stay open.
   -- require = { "agreement" },
   -- waive   = { "clients" },
 
-  -- Seconds that all of it may take. What did not run by then fails the gate.
+  -- The time limit of the whole suite, in seconds. The gate does not pass if runs are left over.
   budget = 600,
 }

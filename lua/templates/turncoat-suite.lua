@@ -2,14 +2,14 @@
 --
 --   turncoat gate turncoat-suite.lua     runs the same on this machine
 --
--- 'turncoat help suite' explains all entries, and 'turncoat help ci' the workflow.
+-- 'turncoat help suite' explains all entries. 'turncoat help ci' explains the workflow.
 return suite "NAME" {
   summary = "Attacks, probes and a short hunt on the project's own replicas.",
   cluster = "FILE",
-  world   = "virtual", -- a seed repeats a run, and a busy runner changes no verdict. Needs x86-64; elsewhere write "live"
-  partial = true,      -- what the protocol file or the cluster file does not suffice for is listed as not tested, and fails nothing
+  world   = "virtual", -- virtual time makes runs repeatable. It needs x86-64, so write "live" on other machines
+  partial = true,      -- if a case needs an entry that your files lack, list it as "not tested" and do not fail
 
-  -- 'turncoat list scenarios' names more. Add the attack.lua of each finding of a hunt here, as its regression test.
+  -- 'turncoat list scenarios' names more. When a hunt finds a bug, add its attack.lua here as a regression test.
   scenarios = {
     "correct",
     "equivocate-half",
@@ -17,11 +17,12 @@ return suite "NAME" {
     "partition-and-heal",
     "reorder-and-duplicate",
 
-    -- To accept a check that your replicas omit on purpose, put the name of its question into `waive`; for the hunt, of an oracle.
+    -- The probe sends invalid messages. The hunt tries random faults for `budget` seconds.
+    -- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.
     { "probe", waive = {} },
     { "hunt", budget = 60, corpus = ".turncoat/corpus", waive = {} },
   },
 
-  -- Seconds that all of it may take. What did not run by then fails the gate.
+  -- The time limit of the whole suite, in seconds. The gate does not pass if runs are left over.
   budget = 2400,
 }

@@ -29,8 +29,8 @@ static const struct tc_found_cluster *choose_cluster(const struct tc_arguments *
     }
     if (found->cluster_count == 0) {
         tc_error_set(err, TC_ENOT_FOUND,
-                     "no cluster found: no three processes of one program listen here and are connected with each "
-                     "other%s",
+                     "no cluster found: this machine has no three listening processes of one program that are "
+                     "connected to each other%s",
                      found->hidden || found->closed ? ", as far as this user can see" : "");
         return NULL;
     }
@@ -73,15 +73,17 @@ static void print_next_step(const struct tc_found_cluster *cluster, const char *
         connections += cluster->replicas[i].peers;
         apart += cluster->replicas[i].is_apart;
     }
-    printf("written: %s. ", path);
+    printf("The cluster file %s was written.\n", path);
     if (!has_protocol)
-        printf("Its protocol is not known. Add `start` and `load` to the file, and learn it by experiment:\n"
+        printf("The protocol is not known. To let turncoat learn it, add `start` and `load` to the file, and run:\n"
                "  turncoat init %s\n",
                word);
     else if (connections > 0 && cluster->remote_count == 0 && (apart == 0 || apart == cluster->replica_count))
-        printf("To attack the cluster as it is:\n  sudo turncoat run slow-leader --cluster %s --intercept\n", word);
+        printf("To attack the running cluster:\n  sudo turncoat run slow-leader --cluster %s --intercept\n", word);
     else
-        printf("Which addresses its replicas must dial:\n  turncoat proxy --cluster %s --dry-run\n", word);
+        printf("The replicas must connect to each other through turncoat. This command lists the addresses:\n  "
+               "turncoat proxy --cluster %s --dry-run\n",
+               word);
 }
 
 /* Writes the protocol file `name` from the cluster's traffic. 0; more if that tells too little; errors of tc_init_run.

@@ -237,7 +237,7 @@ static int write_workflow(const char *lua_dir, bool is_github, const char *clust
     if (status == 0)
         status = write_file(lua_dir, is_github ? "github.yml" : "gitlab.yml", &workflow, err);
     if (status == 0 && access(suite.path, F_OK) == 0)
-        printf("kept      %s, with the cluster that it names\n", suite.path);
+        printf("kept      %s, which the workflow runs\n", suite.path);
     else if (status == 0)
         status = write_file(lua_dir, SUITE_FILE, &suite, err);
     if (status < 0)

@@ -74,17 +74,18 @@ static void add_missing(struct tc_buf *t, const struct tc_found_cluster *cluster
 {
     const struct missing missing = find_missing(cluster);
     if (missing.numbers)
-        tc_buf_add(t, "-- The ids follow the addresses: give each replica the number that it has itself.\n");
+        tc_buf_add(
+            t,
+            "-- The ids were assigned in the order of the addresses. Check that this is the order of your replicas.\n");
     if (missing.is_inside)
-        tc_buf_add(t,
-                   "-- Paths through /proc lead into a container, as long as its process runs. A copy will do, too.\n");
+        tc_buf_add(t, "-- Paths through /proc lead into a container, and work only while it runs. You may copy the "
+                      "files instead.\n");
     if (missing.keys)
-        tc_buf_add(t,
-                   "-- Keys are not known of every replica. Attacks that sign need the traitor's: key = \"FILE\", or "
-                   "home = \"DIR\" for CometBFT.\n");
+        tc_buf_add(t, "-- Some keys are missing. To forge the messages of a replica, give it key = \"FILE\", or "
+                      "home = \"DIR\" for CometBFT.\n");
     if (missing.logs)
         tc_buf_add(t,
-                   "-- Logs are not known of every replica. Without log = \"FILE\" its executions are not judged.\n");
+                   "-- Some logs are missing. To have the decisions of a replica checked, give it log = \"FILE\".\n");
 }
 
 void tc_found_describe(const struct tc_found_cluster *cluster, const char *folder, const char *learned,
@@ -109,7 +110,7 @@ void tc_found_describe(const struct tc_found_cluster *cluster, const char *folde
     if (program->f)
         tc_buf_format(t, "  f        = %u,\n", program->f);
     else
-        tc_buf_format(t, "  f        = %zu, -- not known: the most that %zu replicas can withstand\n",
+        tc_buf_format(t, "  f        = %zu, -- assumed: the most faulty replicas that %zu replicas can tolerate\n",
                       (cluster->replica_count - 1) / 3, cluster->replica_count);
     tc_buf_add(t, "  replicas = {\n");
     for (size_t i = 0; i < cluster->replica_count; i++)

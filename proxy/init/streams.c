@@ -44,12 +44,19 @@ static bool is_same_host(const struct tc_socket_end *end, const struct tc_captur
     return memcmp(end->ip, other->ip, sizeof end->ip) == 0;
 }
 
-/* The process with a connection from this end; 0: there was none when the capture began. */
-static pid_t find_dialler(const struct tc_survey *survey, const struct tc_capture_end *end)
+static bool is_same_end(const struct tc_socket_end *end, const struct tc_capture_end *other)
+{
+    return end->port == other->port && is_same_host(end, other);
+}
+
+/* The process that made this connection; 0: there was none when the capture began. Both ends are compared, because
+ * connections to different servers may have the same local port. */
+static pid_t find_dialler(const struct tc_survey *survey, const struct tc_capture_end *client,
+                          const struct tc_capture_end *server)
 {
     for (size_t i = 0; survey->space_count > 0 && i < survey->spaces[0].sockets.connection_count; i++) {
         const struct tc_socket *socket = &survey->spaces[0].sockets.connections[i];
-        if (socket->local.port == end->port && is_same_host(&socket->local, end)) {
+        if (is_same_end(&socket->local, client) && is_same_end(&socket->peer, server)) {
             const struct tc_process *owner = tc_survey_owner(survey, socket->inode);
             return owner ? owner->pid : 0;
         }
@@ -61,12 +68,12 @@ static pid_t find_dialler(const struct tc_survey *survey, const struct tc_captur
 static bool find_replicas(const struct collector *c, const struct tc_capture_end *client,
                           const struct tc_capture_end *server, struct head *head)
 {
-    const pid_t pid = find_dialler(&c->survey, client);
+    const pid_t pid = find_dialler(&c->survey, client, server);
     head->dialler = head->listener = TC_NODE_NONE;
     for (size_t i = 0; i < c->running->replica_count; i++) {
         const struct tc_found_replica *replica = &c->running->replicas[i];
         const struct tc_socket_end *address = &replica->process.address;
-        if (address->port == server->port && is_same_host(address, server))
+        if (is_same_end(address, server))
             head->listener = (uint16_t)i;
         if (replica->is_apart || !replica->process.pid ? is_same_host(address, client) : replica->process.pid == pid)
             head->dialler = (uint16_t)i;
