@@ -86,7 +86,9 @@ def replace_output(step: Step, printed: list[str]) -> None:
 
 def main() -> int:
     directory = Path(sys.argv[1]).absolute()
-    directory.mkdir()
+    directory.mkdir(exist_ok=True)
+    for earlier in directory.glob("*.exit"):
+        earlier.unlink()
     steps = [step for page in sys.argv[2:] for step in read_steps(Path(page))]
     run_steps(steps, directory)
     outdated = []
