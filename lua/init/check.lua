@@ -35,7 +35,7 @@ local function check_reading(made, say)
   end
   local misled = add_up(made, "misled")
   if proposals > 0 then
-    say(misled > 0 and "wrong" or "fits", "leader", ("%d of %d proposals came from the expected leader"):format(proposals - misled, proposals))
+    say(misled > 0 and "wrong" or "fits", "leader", ("%d of %d proposals came from the leader"):format(proposals - misled, proposals))
   end
 end
 

@@ -76,7 +76,8 @@ local function describe_rows(model)
   local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
   return { basis = "seen", label = "proposal", entries = entries,
     summary = ("%s; votes: %s"):format(model.proposal.name, table.concat(lists.map(model.votes, "name"), ", ")),
-    evidence = ("%d decisions went through these steps%s"):format(#model.slots, relayed ~= "" and ", and replicas relay " .. relayed or "") }
+    evidence = ("%d decisions went through these steps%s")
+      :format(#model.slots, relayed ~= "" and ", and replicas relay " .. relayed or "") }
 end
 
 local function describe_changes(model)
@@ -207,7 +208,8 @@ local function describe_second(model)
   end
   return { basis = model.tested.second and "tested" or "guess", label = "second",
     evidence = model.tested.second or model.second_evidence or "it was not sent to a replica",
-    summary = lines[1]:find("^local") and "the content of an earlier proposal" or "a proposal with another " .. lines[1]:match("^m%.?(%S+)"),
+    summary = lines[1]:find("^local") and "the content of an earlier proposal"
+      or "a proposal with another " .. lines[1]:match("^m%.?(%S+)"),
     entries = { entry } }
 end
 

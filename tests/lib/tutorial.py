@@ -3,7 +3,7 @@
 In a ```console block, a line that begins with "$ " is a command, and the lines below it are its whole output. Spacing, times, dates,
 digests and the names of run directories may differ. A line "…" stands for any lines, and "…" within a line for any text in one line.
 A command must exit with 0, unless its output on the page ends in a verdict that has another exit code.
-A ```lua block whose first line is "-- PATH" is saved at that path.
+A ```lua block whose first line is "-- NAME" is saved as turncoat/NAME.
 
 DIRECTORY gets the output of each command. With TC_GOLDEN_UPDATE=1, output that differs is replaced on the page, in full.
 """
@@ -43,8 +43,8 @@ def read_steps(page: Path) -> list[Step]:
                     steps.append(Step(page, number, line[2:]))
                 else:
                     steps[-1].shown.append(line)
-        elif path := re.match(r"-- (\S+)\n", block[2]):
-            steps.append(Step(page, first, f"printf %s {shlex.quote(block[2])} >{shlex.quote(path[1])}"))
+        elif name := re.match(r"-- (\S+)\n", block[2]):
+            steps.append(Step(page, first, f"printf %s {shlex.quote(block[2])} >turncoat/{shlex.quote(name[1])}"))
     if not steps:
         sys.exit(f"FAILED: {page} has no commands")
     return steps
