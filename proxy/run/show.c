@@ -3,6 +3,7 @@
 #include "lua/config/compose_output.h"
 #include "proxy/attach/tls.h"
 #include "proxy/base/pattern.h"
+#include "proxy/cluster/names.h"
 #include "proxy/diagnose/links.h"
 #include "signatures.h"
 
@@ -64,16 +65,6 @@ static void show_logs(const struct tc_run *run)
     fflush(stdout);
 }
 
-/* Options and scripts name replicas by their numbers. */
-static void show_names(void)
-{
-    struct tc_buf legend = {0};
-    tc_names_legend(tc_names_current(), &legend);
-    if (legend.len > 0)
-        printf("replicas  %s\n", tc_buf_get(&legend));
-    tc_buf_free(&legend);
-}
-
 void tc_run_show_head(const struct tc_run *run, const char *how)
 {
     char unused[200];
@@ -92,7 +83,7 @@ void tc_run_show_head(const struct tc_run *run, const char *how)
         printf("%s %s · ", tc_run_has_commands(&run->nodes) ? "started from" : "already running,",
                scenario->cluster.path);
     printf("%s\n", how);
-    show_names();
+    tc_cluster_print_names(&scenario->cluster);
     tc_compose_print_notes(&scenario->cluster);
     if (tc_run_links_text(&run->nodes)[0])
         printf("links     %s\n", tc_run_links_text(&run->nodes));
