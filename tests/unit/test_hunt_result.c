@@ -261,7 +261,7 @@ static void reports_contain_the_violations(void **state)
     assert_non_null(strstr(tc_buf_get(&text), "no fault took effect")); /* random did nothing */
     tc_buf_free(&text);
     assert_int_equal(tc_out_read(dir, "report.html", 1 << 20, &text, &err), 0);
-    assert_non_null(strstr(tc_buf_get(&text), "run 41 &lt;&amp;&gt;"));
+    assert_non_null(strstr(tc_buf_get(&text), "Run 41 &lt;&amp;&gt;"));
     assert_non_null(strstr(tc_buf_get(&text), "/found/1-agreement/shrunk.jsonl"));
     tc_buf_free(&text);
     char *sent = tc_hunt_terminal(&r, dir, false, true);
