@@ -184,7 +184,7 @@ tc_folder(proxy/live USES proxy/capture proxy/net proxy/tls injectors/process re
 tc_folder(proxy/driver USES lua/config injectors/process proxy/sockets)
 tc_folder(reference/cometbft/driver USES proxy/driver reference/cometbft/node)
 tc_folder(proxy/images USES proxy/driver LIBS PkgConfig::ARCHIVE PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::SSL)
-tc_folder(proxy/cluster USES proxy/images proxy/capture reference/cometbft/driver LIBS PkgConfig::CURL)
+tc_folder(proxy/cluster USES reports proxy/images proxy/capture reference/cometbft/driver LIBS PkgConfig::CURL PkgConfig::JANSSON)
 tc_folder(proxy/discover USES proxy/cluster reports)
 tc_folder(proxy/attach USES proxy/wire/keys proxy/session proxy/cluster proxy/lab proxy/live proxy/sockets LIBS PkgConfig::JANSSON)
 tc_folder(proxy/diagnose USES proxy/attach)
