@@ -59,7 +59,7 @@ struct tc_schedule_job {
     struct tc_run_outcome outcome;   /* of the last run */
 };
 
-/* Does a struct tc_schedule_job in a worker, whose number names its scratch directory. */
+/* Does a struct tc_schedule_job in a worker. The worker's number names its scratch directory. */
 void tc_schedule_job_do(struct tc_hunt *hunt, uint32_t worker, void *shared);
 
 /* Writes attack.lua into the job's `dir`, and the line that runs it into its `command`; or sets its error. */

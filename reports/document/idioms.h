@@ -16,7 +16,7 @@ struct tc_doc *tc_doc_page_headline(struct tc_doc *root, const struct tc_headlin
 /* The paragraph that introduces a section of a page. */
 struct tc_doc *tc_doc_page_lead(struct tc_doc *section, const char *text);
 
-/* A pair that has one name on a terminal and another on a page. The format whose name is NULL leaves it out. */
+/* A pair that has one name on a terminal and another on a page. A format with the name NULL leaves it out. */
 struct tc_doc *tc_doc_pair_as(struct tc_doc *pairs, const char *terminal_name, const char *page_name,
                               const char *value);
 /* The command that repeats a result: the pair `name` on a terminal, a block at the end of `section` on a page. */

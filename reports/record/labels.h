@@ -1,4 +1,4 @@
-/* The suspects of a run in its directory: windows.csv, whose labels say which replicas were traitors, and the member
+/* The suspects of a run in its directory: windows.csv, with labels for which replicas were traitors, and the member
  * `suspects` of result.json. The labels come from the attack's decisions, which the detector never sees. */
 #ifndef TC_LABELS_H
 #define TC_LABELS_H

@@ -54,7 +54,7 @@ struct tc_run_info {
 /* A run that keeps no files has NULL for a recorder: the functions that are called during a run then do nothing. */
 struct tc_recorder;
 
-/* Recorders take this as the time at which they are opened, for a process whose clock is virtual. 0: the clock's. */
+/* Recorders take this as the time at which they are opened, for a process with a virtual clock. 0: the clock's. */
 void tc_recorder_fix_date(int64_t seconds);
 
 /* Makes OUT/NAME/TIME-SEED and `latest`, and opens the logs. `path` receives the directory. TC_EIO with path and
