@@ -3,7 +3,7 @@ std = "lua54"
 max_line_length = 140
 unused_args = false -- handlers get (c, m, a) whether they need them or not
 ignore = { "432" }  -- a timer's function gets the context again, by the same name
-read_globals = {    -- of protocol files (reference/README.md)
+read_globals = {    -- of protocol files (reference/manual/protocol.md)
   "request", "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "reply", "sync", "other",
   "tcp", "http", "grpc", "websocket", "length", "varint", "delimited", "connection", "custom", "proto", "json", "msgpack", "layout",
   "adapter", "ed25519", "ecdsa", "rsa", "hmac", "endpoint", "call", "log", "from_hex", "base64", "from_base64", "sha256", "crc32",

@@ -1,4 +1,4 @@
-/* Reads `rules` of a protocol file (lua/rules/README.md). */
+/* Reads `rules` of a protocol file (reference/manual/rules.md). */
 #ifndef TC_PROTOCOL_RULES_H
 #define TC_PROTOCOL_RULES_H
 

@@ -1,4 +1,5 @@
-/* Reads the entries of a cluster that say how its clients read, and what they may expect (reference/pbft/reads.md). */
+/* Reads the entries of a cluster that say how its clients read, and what they may expect
+ * (reference/manual/coverage.md). */
 #include "reference/replica/replica.h"
 #include "scenario_read.h"
 

@@ -1,5 +1,5 @@
 -- Aggregation of vectors, as in federated learning. The inputs are read from proposals and requests, and replicas report each result:
--- { fact = "aggregate", round = …, authors = { … }, result = { … } }. lua/scenarios/aggregation.md has examples.
+-- { fact = "aggregate", round = …, authors = { … }, result = { … } }. tests/bench/aggregation.md has examples.
 
 local shared = ...
 local read_number = shared.read_number

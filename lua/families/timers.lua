@@ -1,6 +1,6 @@
 -- View timers that a policy sets. Replicas report { fact = "timer", sequence = …, view = …, seconds = …, leader = … } when they work in
 -- a view, and { fact = "expired", sequence = …, view = … } when they give up on it by their own timer or prediction. Without `sequence`
--- views last across sequence numbers. lua/scenarios/timeouts.md has examples.
+-- views last across sequence numbers. tests/bench/timeouts.md has examples.
 
 local shared = ...
 local read_number = shared.read_number

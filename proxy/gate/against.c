@@ -1,4 +1,8 @@
-/* The cases that compare this build with another one, and their runs. */
+/* The cases that compare this build with another one, and their runs.
+ *
+ * These runs are live even in a virtual gate, because only a real processor shows which build computes faster. The
+ * gate refuses fewer runs than the statistical tests need. For reference replicas, the other program is another
+ * build of turncoat. tests/bench/tools.md has the method and its error rates. */
 #include "compare.h"
 
 #include "proxy/base/random.h"

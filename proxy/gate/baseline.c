@@ -1,4 +1,8 @@
-/* Compares the runs of a gate with stored ones, by what no machine changes. */
+/* Compares the runs of a gate with stored ones, by what no machine changes.
+ *
+ * The compared values are messages and bytes per decision, views, all times of simulated runs, and the modelled
+ * times of virtual runs. Simulated runs are compared seed by seed. A live or virtual case needs a difference beyond
+ * chance, because another build or date orders a program's threads differently. */
 #include "compare.h"
 
 #include <stdio.h>

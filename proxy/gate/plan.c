@@ -1,4 +1,9 @@
-/* Plans the runs of a gate. */
+/* Plans the runs of a gate.
+ *
+ * A case is a scenario with its protocol, attack and arguments. If a scenario runs on two clusters or in two worlds,
+ * its cases have cluster=… or world=… in their names. Notes name each Lua file of a directory that is not run, each
+ * protocol that a scenario does not list, and each attack or argument of the suite that an entry replaces. A
+ * scenario file without `return` is refused. */
 #include "gate.h"
 
 #include "compare.h"

@@ -1,5 +1,10 @@
 /* The corpus: one file for each schedule that reached a new state, named by the hash of its content. Its first line
- * lists these states, so the directories of several hunts can be copied together. */
+ * lists these states, so the directories of several hunts can be copied together.
+ *
+ * A state is how far the replicas lag behind each other in view and height, together with the step that each replica
+ * is at. A new kind of log line is also a state. A file that is too large or is not a schedule is named on standard
+ * error and left out. Schedules are never cut, so a drawn schedule that is too large ends the hunt with an error. A
+ * shard varies only the schedules that it began with or found itself. Merging shards also merges their corpora. */
 #define _GNU_SOURCE
 #include "corpus.h"
 

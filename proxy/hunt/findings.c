@@ -1,4 +1,16 @@
-/* The record of a hunt's findings. It depends on the numbers of the runs, and not on the order in which they end. */
+/* The record of a hunt's findings. It depends on the numbers of the runs, and not on the order in which they end.
+ *
+ * On processes, findings are told apart by their oracle and their cause. The cause depends on the oracle:
+ *
+ *   justification      the rule
+ *   crashes            the innermost frames of the panic, and whether the last two numbers of its message rise, which
+ *                      tells a value that is too low from a value that is too high. Without frames: the message
+ *                      without its numbers, the signal or the exit code.
+ *   bounded-recovery   whether replicas asked for a view change during the halt, or even went through three views with
+ *                      proposals, whether a replica was down, and whether a replica had been restarted
+ *   others             whether a replica had been restarted
+ *
+ * What follows a fork in the same run is not counted, and neither is a halt after a crash. */
 #include "parent.h"
 
 #include <assert.h>

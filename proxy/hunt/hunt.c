@@ -1,4 +1,6 @@
-/* The parent process of every hunt: runs the jobs of a search on the pool, keeps the time, and saves the result. */
+/* The parent process of every hunt: runs the jobs of a search on the pool, keeps the time, and saves the result.
+ *
+ * proxy/cli/hunt.c chooses the search. On processes, what run N finds is independent of the jobs for up to 16 jobs. */
 #define _GNU_SOURCE
 #include "parent.h"
 

@@ -1,4 +1,13 @@
-/* Chooses which runs of each finding are shrunk, stored and tried live, and keeps the best attack. */
+/* Chooses which runs of each finding are shrunk, stored and tried live, and keeps the best attack.
+ *
+ * Half of the jobs examine findings while the search continues. Shrinking removes faults and then their conditions,
+ * in at most 80 runs. The result is tried with two to four other seeds. It may be long, fail with few of those
+ * seeds, or need a traitor. If there is time, up to three later runs with the finding are then shrunk too. That a
+ * traitor is needed is reported with the number of runs without a traitor that did not have the finding.
+ *
+ * A live hunt cannot repeat a run, so it tries each step of shrinking twice. A finding that does not come again in
+ * three runs keeps its whole schedule. With --strategy script there is no schedule. The recorded faults are then
+ * shrunk in at most 60 runs, and full/ holds the whole run. */
 #include "schedule_search.h"
 
 #include "proxy/base/nodeset.h"

@@ -1,4 +1,13 @@
-/* The jobs of the search by schedules. The attack of each run is a file that is written for it. */
+/* The jobs of the search by schedules. The attack of each run is a file that is written for it.
+ *
+ * Run 0 has no faults, and shows how fast the cluster decides. The default strategy adds three surveys. Their
+ * findings count for run 0. A run ends when the cluster has recovered from its last fault, and leaves files only if
+ * it has a finding. A virtual run is interrupted without a verdict if it takes 30 times as long as the first run,
+ * and more than 30 real seconds. The summary shows the faults of the first such run.
+ *
+ * Every eighth run begins before the first decision, unless the strategy is performance or the cluster starts so
+ * slowly that this would look like a halt. Such a run can find a halt only if work is known to be pending, from
+ * described requests or from decides = "always". */
 #define _GNU_SOURCE
 #include "schedule_run.h"
 #include "schedule_search.h"

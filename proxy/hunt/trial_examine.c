@@ -1,4 +1,9 @@
-/* Examines a violation that a hunt found: repeats its run, then confirms, shrinks, attributes and stores it. */
+/* Examines a violation that a hunt found: repeats its run, then confirms, shrinks, attributes and stores it.
+ *
+ * Only the first run of each oracle and rule is examined. To confirm it, the same strategy also runs with other
+ * seeds. Delta debugging shrinks it until every fault is needed. It is attributed to a faulty network, a traitor,
+ * messages forged without a key, or more than f traitors. found/N-RULE/ holds decisions.jsonl and shrunk.jsonl, with
+ * their run directories full/ and shrunk/. */
 #define _GNU_SOURCE
 #include "trial_search.h"
 

@@ -1,4 +1,17 @@
-/* The parent's side of the search by trials. */
+/* The parent's side of the search by trials.
+ *
+ * After the attack the network is healed, but the traitors continue. Recovery is judged in that phase. With the
+ * strategy script, a run lasts for all phases of its scenario. An attack without a scenario gets 2.2 s instead of
+ * the usual 9 s.
+ *
+ * A protocol file with `replicas = "pbft"` can read and judge the reference replicas, which tests that file:
+ *
+ *   turncoat hunt hunt-pbft --protocol tests/zoo/described/pbft.lua --bug prepared-dropped
+ *
+ * Decisions, views and clients' histories then come from the replicas, so `decided` is not used. The file names the
+ * leaders, so the strategy twins enumerates only partitions. 32 runs without an adversary find the rules that are
+ * broken without any attack, by a mistake of the program or of the file. Each such rule is reported once, with
+ * "without_attack": true, and does not count towards --stop-after. */
 #include "trial_search.h"
 
 #include "proxy/jobs/pool.h"

@@ -1,5 +1,10 @@
 /* Reads what a run found: the tables of the frame (lua/probe_prelude.lua) and the ends of replicas in
- * observations.jsonl, and the oracles' findings in result.json. */
+ * observations.jsonl, and the oracles' findings in result.json.
+ *
+ * A probe withholds messages, so a halt during a question is not a finding. A crash is a finding, because no delay
+ * justifies it. If the crash comes before the doubtful message, or also in the control run, it is listed as a
+ * violation, and the question stays open or is asked again. A finding that its control run does not show is
+ * `confirmed`. */
 #define _GNU_SOURCE
 #include "probe.h"
 

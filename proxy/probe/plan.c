@@ -1,4 +1,6 @@
-/* Finds the probes, and lists their questions for a cluster. */
+/* Finds the probes, and lists their questions for a cluster.
+ *
+ * The library's probes with the tag `quick` come first, and the probes with the tag `slow` come last. */
 #include "probe.h"
 
 #include "lua/config/protocol_file.h"

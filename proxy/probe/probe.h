@@ -2,7 +2,10 @@
  *
  * Neighbouring questions form a *lane*, which is worked off by one run after the other: a run ends where its cluster is
  * no longer fit for the next question. A finding is followed by its *control run*: the same run without the doubtful
- * message. Lanes take place side by side, but do not depend on the number of jobs. */
+ * message. Lanes take place side by side, but do not depend on the number of jobs.
+ *
+ * Only one run takes place at a time if the cluster runs already, has a data_dir or network = "host", or is live
+ * with fixed addresses outside a laboratory. */
 #ifndef TC_PROBE_H
 #define TC_PROBE_H
 

@@ -1,4 +1,7 @@
-/* The directories of a probe's runs: only those with a finding are worth plots and a page. */
+/* The directories of a probe's runs: only those with a finding are worth plots and a page.
+ *
+ * Runs with an error or an open question are kept without a page. --verbose keeps all runs, and control runs as
+ * cNNN. */
 #define _GNU_SOURCE
 #include "probe.h"
 

@@ -1,4 +1,10 @@
-/* The length of a run: the attack and the phase after it go on until the judge has settled the claims. */
+/* The length of a run: the attack and the phase after it go on until the judge has settled the claims.
+ *
+ * A phase grows in steps of 0.1 s, and --max-wait limits the sum. Its default is ten bounds of liveness in virtual
+ * time and four in a live run, and at least 120 s. The attack goes on until the cluster has decided under its faults
+ * or the bound is over, and for at most one bound until its premise and checks are settled. The phase after it goes
+ * on until the cluster, each replica and each client have followed, or their bounds are over. A violation ends the
+ * lengthening, except that a missed bound is followed up. A replay lasts as long as its recording. */
 #include "internal.h"
 #include "lua/api/script.h"
 #include "oracles/facts/text.h"

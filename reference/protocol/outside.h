@@ -18,7 +18,7 @@ struct tc_protocol_files {
     uint32_t schema_count;
 };
 
-/* A program that decodes, encodes, signs or verifies for the protocol (reference/adapters/README.md). */
+/* A program that decodes, encodes, signs or verifies for the protocol (reference/manual/adapters.md). */
 struct tc_adapter {
     void *self;
     /* Sends `request` and copies the answer into the arena, both without their newline. `is_pure`: an earlier answer

@@ -1,4 +1,4 @@
-/* A protocol's rules as data, and the justifier that judges by them. lua/rules/README.md explains the words, and
+/* A protocol's rules as data, and the justifier that judges by them. reference/manual/rules.md explains the words, and
  * lua/config/protocol_rules.c reads them from a protocol file. Pure. */
 #ifndef TC_RULES_H
 #define TC_RULES_H

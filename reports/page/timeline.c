@@ -1,5 +1,15 @@
 /* Writes the section. All rows of the diagram and all chosen log lines are stored in it as HTML, compressed; the script
- * only selects among them. Each stored line is: time_ns, end_ns, kind, number, HTML, with tabs between them. */
+ * only selects among them. Each stored line is: time_ns, end_ns, kind, number, HTML, with tabs between them.
+ *
+ * The lanes and the first diagram need no JavaScript. Picking another moment needs a browser with
+ * DecompressionStream. For a halt or a stuck replica, the diagram begins where progress stopped. These limits keep a
+ * page at a few MB:
+ *
+ * - Lanes have 128 to 256 bins of time, and the first and the last 1,000 events.
+ * - A message has 1 KB of fields: 8 bytes of a binary field, 64 of a string, and 16 elements of a list.
+ * - The diagram shows 72 rows at first, and the page holds 40,000.
+ * - The logs have 1 MB in all, first from around the finding and then from around events. A line has 400 bytes, and
+ *   one millisecond 4 KB. Simulations and captures have no logs. */
 #include "timeline.h"
 
 #include "oracles/facts/text.h"

@@ -1,5 +1,5 @@
 /* The section "Timeline" of report.html: a lane for each replica, the sequence diagram, and the replicas' log lines.
- * timeline.md describes it. timeline.c writes the section, timeline_lanes.c its lanes, timeline_logs.c reads the logs.
+ * timeline.c writes the section, timeline_lanes.c its lanes, timeline_logs.c reads the logs.
  */
 #ifndef TC_TIMELINE_H
 #define TC_TIMELINE_H

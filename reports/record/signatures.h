@@ -5,7 +5,7 @@
 #include "injectors/signature_cost.h"
 #include "reports/json.h"
 
-/* The member `signatures` (lua/scenarios/signatures.md), released by the caller. NULL if out of memory. */
+/* The member `signatures` (tests/bench/signatures.md), released by the caller. NULL if out of memory. */
 json_t *tc_signatures_json(const struct tc_signature_totals *totals);
 
 /* The row of the largest message; -1 if no message was charged. */

@@ -1,4 +1,4 @@
-/* The reports of a sweep. All are made from its result.json (proxy/sweep/README.md), which may have been edited. */
+/* The reports of a sweep. All are made from its result.json (reference/manual/sweep.md), which may have been edited. */
 #ifndef TC_REPORTS_SWEEP_H
 #define TC_REPORTS_SWEEP_H
 

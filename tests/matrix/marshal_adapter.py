@@ -1,4 +1,4 @@
-"""The adapter (reference/adapters/README.md) of the encoding "adapter"."""
+"""The adapter (reference/manual/adapters.md) of the encoding "adapter"."""
 from __future__ import annotations
 
 import binascii
