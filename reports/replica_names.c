@@ -68,7 +68,11 @@ static const struct form {
     {"cannot continue: >", NULL},
     {"continued without it: >", NULL},
     {"had reported: >", NULL},
+    {"stopped responding: >", NULL},
     {"is stopped: >", NULL},
+    {"it exited: >", NULL},
+    {"it halted: >", NULL},
+    {"it panicked: >", NULL},
     {"exits: >", NULL},
     {"halts: >", NULL},
     {"panics: >", NULL},
@@ -143,6 +147,8 @@ static bool is_node_end(const char *end)
         return !isalnum((unsigned char)end[1]);
     if (*end && (isalpha((unsigned char)*end) || strchr("/-_%", *end)))
         return false;
+    if (*end == ' ' && isalpha((unsigned char)end[1]) && end[1 + strcspn(end + 1, " \n/")] == '/')
+        return false; /* "node 1 test/cluster.lua" */
     return !begins_with(end, "…") && !begins_with_word(end, units);
 }
 

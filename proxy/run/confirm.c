@@ -4,6 +4,7 @@
 #include "outcome.h"
 #include "reports/json.h"
 #include "reports/out.h"
+#include "reports/replica_names.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
 
@@ -30,12 +31,14 @@ static bool is_distrusted(const char *dir)
 /* The label is followed by a text that may quote a replica. */
 static void print_line(const char *label, const char *text)
 {
-    struct tc_buf line = {0};
+    struct tc_buf line = {0}, named = {0};
+    tc_names_apply(tc_names_current(), text, &named);
     tc_buf_add(&line, label);
-    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, text);
+    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, tc_buf_get(&named));
     tc_buf_add(&line, "\n");
     tc_screen_painted(tc_buf_get(&line));
     tc_buf_free(&line);
+    tc_buf_free(&named);
 }
 
 /* `latest` names the run that gave the exit code. */

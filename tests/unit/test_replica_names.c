@@ -43,6 +43,7 @@ static void each_form_gets_names(void **state)
         {"two values have a quorum of votes: a from 0, 1, 2…ff",
          "two values have a quorum of votes: a from ann, bob, 2…ff"},
         {"replica 2 ended with exit code 1: replica 1 is slow", "cy ended with exit code 1: replica 1 is slow"},
+        {"replica 2 stopped responding: node 1 is slow", "cy stopped responding: node 1 is slow"},
         {"replica 0 ended\nits last output:\nnode 1 up", "ann ended\nits last output:\nnode 1 up"},
         {"\"to \\\" replica 1\" came from replica 1", "\"to \\\" replica 1\" came from bob"},
     };
@@ -61,6 +62,10 @@ static void other_numbers_stay(void **state)
         "slower than other replicas 3 times, a node 1.5 s late, node 1.2.3.4, node c0",
         "turncoat run 'my replica 1' --replicas 3 --out my/node 1/x logs/node-1.log",
         "{ \"drop\", from = 1, to = { 2, 3 }, node = 0 }",
+        "the corpus node 1 test/corpus",
+        "it exited: no vote of node 1",
+        "it halted: no vote of node 1",
+        "it panicked: no vote of node 1",
         "a cut line: \"hello replica 1\\",
     };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
