@@ -274,6 +274,8 @@ static int ask_questions(const struct tc_arguments *a, struct parts *p, struct t
     json_t *result = begin_result(a, p, name);
     if (!tc_arguments_has(a, TC_OPTION_QUIET)) {
         printf("cluster   %s\n", tc_json_string(result, "subject"));
+        tc_cluster_print_names(&p->scenario.cluster);
+        tc_compose_print_notes(&p->scenario.cluster);
         printf("probe     %u question%s · %s, %u run%s at a time\nseed      %s\n", p->plan.item_count,
                p->plan.item_count == 1 ? "" : "s", p->world->label, p->request.jobs, p->request.jobs == 1 ? "" : "s",
                p->seed_text);
