@@ -88,7 +88,7 @@ static bool can_do_nothing(const struct tc_hunt_result *r)
 
 const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
 {
-    enum { NO_STRATEGY, NO_VERDICT, MISSING_SHARD, CUT_SHARD, CUT, NO_EFFECT };
+    enum { NO_STRATEGY, NO_VERDICT, MISSING_SHARD, CUT_SHARD, CUT, NO_RUN, NO_EFFECT };
     static const struct tc_hunt_doubt doubts[] = {
         [NO_STRATEGY] = {"no strategy can do anything with this cluster: nothing was tested",
                          "no chosen strategy can attack this cluster, so nothing was tested",
@@ -104,6 +104,9 @@ const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
         [CUT] = {"it was interrupted: the results of its other runs are not known",
                  "the hunt was interrupted before it had made all its runs",
                  "To continue, run the same command with --resume."},
+        [NO_RUN] = {"no fault took effect in any run: nothing was tested",
+                    "the hunt ended before its first run with faults, so nothing was tested",
+                    "Raise --budget or --runs. A hunt on processes first spends some time on watching the cluster."},
         [NO_EFFECT] = {"no fault took effect in any run: nothing was tested",
                        "no fault took effect in any run, so nothing was tested",
                        "Check that a client keeps the replicas busy. Then raise --during or --runs."},
@@ -118,7 +121,9 @@ const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
         return &doubts[MISSING_SHARD];
     if (!r->complete)
         return &doubts[r->shards_merged > 0 ? CUT_SHARD : CUT];
-    return tc_hunt_total(r).effective == 0 ? &doubts[NO_EFFECT] : NULL;
+    if (tc_hunt_total(r).effective > 0)
+        return NULL;
+    return &doubts[tc_hunt_total(r).runs == 0 ? NO_RUN : NO_EFFECT];
 }
 
 const char *tc_hunt_why(const struct tc_hunt_result *r)

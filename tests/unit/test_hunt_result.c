@@ -287,6 +287,9 @@ static void the_summary_has_names_and_caveats(void **state)
     struct tc_error err = {0};
     json_t *names = json_pack("[ss]", "ann", "bob");
     begin(&r, 0, 1);
+    r.strategies[0].sum = r.strategies[1].sum = (struct tc_hunt_sum){0};
+    expect_brief(&r, "Raise --budget");
+    begin(&r, 0, 1);
     r.strategies[1].sum.inconclusive = 3;
     r.failed_runs = 2;
     expect_brief(&r, "3 runs were inconclusive");
