@@ -2,7 +2,7 @@
 #include "gate.h"
 
 #include "proxy/base/worlds.h"
-#include "reports/hunt/hunt.h"
+#include "reports/hunt/summary.h"
 
 #include <stdio.h>
 
@@ -22,22 +22,6 @@ static void describe_replicas(const struct tc_hunt_result *r, struct tc_gate_cas
         tc_gate_describe_own(r->protocol, r->bug, tc_world_label(what->world), what->whose, sizeof what->whose);
 }
 
-/* Of the violations after the first, a summary has only the headlines. */
-static void summarise_violation(const struct tc_hunt_group *g, struct tc_summary *summary)
-{
-    struct tc_summary further = {0};
-    json_t *finding = json_object();
-    tc_json_set(finding, "oracle", tc_json_text(g->oracle));
-    tc_json_set(finding, g->has_rule ? "rule" : "cause", tc_json_text(g->rule));
-    tc_json_set(finding, "text", tc_json_text(g->text));
-    tc_json_set(finding, "because", tc_json_text(g->because));
-    tc_summary_of_finding(summary->headline.len > 0 ? &further : summary, finding);
-    if (further.headline.len > 0)
-        tc_buf_add(tc_summary_entry(&summary->also), tc_buf_get(&further.headline));
-    tc_summary_free(&further);
-    json_decref(finding);
-}
-
 /* The first violation describes the run, and each is a reason of its verdict. */
 static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_group *g, struct tc_gate_run *run)
 {
@@ -55,7 +39,7 @@ static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_g
         if (g->has_attack || tc_hunt_repeat(r, g, run->dir, "shrunk.jsonl", line))
             tc_gate_set_text(&run->repeat, g->has_attack ? g->attack_command : line);
     }
-    summarise_violation(g, &run->summary);
+    tc_hunt_summarise_finding(&run->summary, r, g, run->dir);
     tc_hunt_add_attribution(g, &text);
     if (g->has_attack) {
         tc_buf_add(&text, "; ");
@@ -114,6 +98,9 @@ bool tc_gate_read_hunt(struct tc_quarantine *quarantine, struct tc_gate_case *wh
                    tc_buf_get(&effort));
     tc_buf_free(&effort);
     tc_hunt_notes(&r, add_note, run);
+    if (r.failed_runs > 0)
+        tc_gate_remark(&run->remarks, TC_GATE_GAP, "the runs that ended without a verdict",
+                       "the runs of the hunt that ended without a verdict");
     if (run->verdict == TC_GATE_VIOLATED)
         return true;
     /* The result is also written during the hunt, which may have failed later. */

@@ -228,6 +228,35 @@ static void count_oracles(const json_t *result, struct tc_gate_run *run)
     tc_buf_free(&names);
 }
 
+/* What limits a pass. The gate's summary shows the names of these remarks. */
+static void remark_gaps(const json_t *result, struct tc_gate_run *run)
+{
+    const json_t *oracle;
+    size_t i;
+    if (*tc_json_string(result, "partial"))
+        tc_gate_remark(&run->remarks, TC_GATE_GAP, "what could not be read", "what could not be read: %s",
+                       tc_json_string(result, "partial"));
+    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
+    {
+        const char *name = tc_json_string(oracle, "name"), *off = tc_json_string(oracle, "rules_off");
+        if (*off)
+            tc_gate_remark(&run->remarks, TC_GATE_GAP, "the rules that the protocol file turns off",
+                           "the rules that the protocol file turns off: %s", off);
+        if (strcmp(name, "agreement") == 0 && strcmp(tc_json_string(oracle, "status"), "not judged") == 0)
+            tc_gate_remark(&run->remarks, TC_GATE_GAP, name, "%s: %s", name, tc_json_string(oracle, "reason"));
+    }
+}
+
+/* A gate lacks some options of a run, and does not pass on what a run prints about its error. */
+static void summarise_run(const json_t *result, struct tc_summary *s)
+{
+    tc_summary_of_run(s, result);
+    if (strstr(tc_buf_get(&s->check), "--during") || strstr(tc_buf_get(&s->check), "--after"))
+        tc_buf_add(&s->check, " In a suite, `phases` takes the place of --during and --after.");
+    if (s->outcome == TC_SUMMARY_ERROR && s->check.len == 0)
+        tc_buf_add(&s->check, "Repeat the run to see the whole error message, or read the logs in the run's report.");
+}
+
 void tc_gate_read_outcome(const struct tc_gate_request *request, const char *last_line, struct tc_gate_result *result,
                           uint32_t at)
 {
@@ -277,8 +306,10 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
     count_oracles(json, run);
     if (run->exit_code != 0)
         find_breaches(&f);
+    else if (!json_is_object(json_object_get(json, "first")))
+        remark_gaps(json, run);
     if (!f.quarantined) /* else the run's own summary may lead with a finding that does not count */
-        tc_summary_of_run(&run->summary, json);
+        summarise_run(json, &run->summary);
     if (f.oracle)
         describe_breach(&f, run);
     else if (f.threshold)

@@ -53,6 +53,7 @@ static void summarise_questions(const json_t *result, bool is_partial, struct tc
         if (is_in_gap(result, json_array_get(questions, i)))
             json_array_remove(questions, i);
     tc_probe_summarise(copy, &run->summary);
+    run->summary.names = run->names; /* the copy's names are freed with it */
     json_decref(copy);
 }
 

@@ -105,7 +105,7 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
 #define TC_GATE_UNCOMPARED "not compared"   /* with the baseline */
 #define TC_GATE_UNJUDGED   "not judged"     /* a threshold */
 #define TC_GATE_UNSTEADY   "may not repeat" /* a run in a world that repeats others */
-#define TC_GATE_GAP        "not tested"     /* a kind of bug, or a question */
+#define TC_GATE_GAP        "not tested"     /* a kind of bug, a question, or a named part of a run */
 #define TC_GATE_NOTE       "note"           /* of a run */
 #define TC_GATE_REPLICAS   "replicas"       /* which ones ran */
 #define TC_GATE_JUDGED     "judged"         /* how many oracles */

@@ -107,7 +107,6 @@ static json_t *group_cases(const struct tc_gate_result *r)
 
 static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const char *name, json_t *names)
 {
-    s->outcome = verdicts[run->verdict].outcome;
     tc_names_apply(run->names, get_headline(run), &s->headline);
     tc_buf_format(&s->happened, "In the case \"%s\"", name);
     json_object_del(names, name);
@@ -131,7 +130,7 @@ static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const
 static void add_further(struct tc_summary *s, const struct tc_gate_run *run, json_t *names)
 {
     const enum tc_summary_outcome outcome = verdicts[run->verdict].outcome;
-    const bool fits_label = outcome == (s->outcome == TC_SUMMARY_FAILED ? s->outcome : TC_SUMMARY_INCONCLUSIVE);
+    const bool fits_label = outcome == (s->outcome == TC_SUMMARY_INCONCLUSIVE ? s->outcome : TC_SUMMARY_FAILED);
     struct tc_buf *out = tc_summary_entry(fits_label ? &s->also : &s->notes);
     add_names(names, out);
     if (!fits_label)
@@ -140,6 +139,13 @@ static void add_further(struct tc_summary *s, const struct tc_gate_run *run, jso
     tc_names_apply(run->names, !tc_gate_has_summary(run) && run->text ? run->text : get_headline(run), out);
     if (tc_gate_has_summary(run) && run->summary.also.len > 0)
         tc_buf_add(out, ", among others");
+}
+
+/* Copies one of the texts of a run's own summary. */
+static void add_entries_of(const struct tc_gate_run *run, const struct tc_buf *text, struct tc_buf *out)
+{
+    if (tc_gate_has_summary(run) && text->len > 0)
+        tc_names_apply(run->names, tc_buf_get(text), tc_summary_entry(out));
 }
 
 static void add_findings(struct tc_summary *s, const struct tc_gate_result *r)
@@ -152,12 +158,14 @@ static void add_findings(struct tc_summary *s, const struct tc_gate_result *r)
         if (worst) {
             add_further(s, run, json_object_get(group, "names"));
         } else {
+            if (!r->interrupted || verdicts[run->verdict].outcome == TC_SUMMARY_FAILED)
+                s->outcome = verdicts[run->verdict].outcome;
             add_worst(s, run, r->cases[run->at].name, json_object_get(group, "names"));
             worst = run;
         }
     }
-    if (worst && tc_gate_has_summary(worst) && worst->summary.also.len > 0)
-        tc_names_apply(worst->names, tc_buf_get(&worst->summary.also), tc_summary_entry(&s->also));
+    if (worst && worst->summary.outcome == s->outcome)
+        add_entries_of(worst, &worst->summary.also, &s->also);
     json_decref(groups);
 }
 
@@ -208,13 +216,39 @@ static const struct caveat {
     {TC_GATE_UNCOMPARED, "all or part of the comparison with the baseline in ", "", false, true},
 };
 
+static bool is_named_gap(const json_t *remark)
+{
+    return strcmp(tc_json_string(remark, "kind"), TC_GATE_GAP) == 0 && *tc_json_string(remark, "name");
+}
+
+/* What the runs themselves left untested: an entry for each name, with its cases. */
+static void add_named_gaps(struct tc_summary *s, const struct tc_gate_result *r)
+{
+    json_t *gaps = json_object();
+    for (uint32_t at = 0; at < r->case_count; at++)
+        for (size_t i = 0; i < json_array_size(r->cases[at].remarks); i++) {
+            const json_t *remark = json_array_get(r->cases[at].remarks, i);
+            const char *name = tc_json_string(remark, "name");
+            if (!is_named_gap(remark))
+                continue;
+            if (!json_object_get(gaps, name))
+                json_object_set_new_nocheck(gaps, name, json_object());
+            note_name(json_object_get(gaps, name), r->cases[at].name);
+        }
+    for (void *at = json_object_iter(gaps); at; at = json_object_iter_next(gaps, at)) {
+        tc_buf_format(tc_summary_entry(&s->untested), "%s, in ", json_object_iter_key(at));
+        add_case_names(json_object_iter_value(at), &s->untested);
+    }
+    json_decref(gaps);
+}
+
 static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, const struct caveat *caveat)
 {
     json_t *names = json_object();
     for (uint32_t at = 0; at < r->case_count; at++)
         for (size_t i = 0; i < json_array_size(r->cases[at].remarks); i++) {
             const json_t *remark = json_array_get(r->cases[at].remarks, i);
-            if (strcmp(tc_json_string(remark, "kind"), caveat->kind) == 0)
+            if (strcmp(tc_json_string(remark, "kind"), caveat->kind) == 0 && !is_named_gap(remark))
                 note_name(names, caveat->has_names ? tc_json_string(remark, "name") : r->cases[at].name);
         }
     if (json_object_size(names) > 0) {
@@ -252,16 +286,21 @@ void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
     } else {
         add_findings(s, r);
     }
-    if (r->interrupted && s->outcome != TC_SUMMARY_FAILED)
-        s->outcome = TC_SUMMARY_INTERRUPTED;
-    else if (r->missing[0] && tc_gate_count(r, TC_GATE_NOT_RUN) == 0 && s->outcome != TC_SUMMARY_PASSED)
+    if (r->missing[0] && tc_gate_count(r, TC_GATE_NOT_RUN) == 0 && s->outcome != TC_SUMMARY_PASSED &&
+        s->outcome != TC_SUMMARY_INTERRUPTED)
         tc_buf_format(tc_summary_entry(&s->notes), "Runs may be missing, because %s.", r->missing);
     add_cases_with(r, TC_GATE_QUARANTINED, "Failed, but in quarantine: ", &s->notes);
     for (size_t i = 0; i < sizeof caveats / sizeof *caveats; i++)
         add_caveat(s, r, &caveats[i]);
     tc_untested_summarise(r->untested, s);
+    if (s->outcome != TC_SUMMARY_FAILED)
+        add_named_gaps(s, r);
     for (uint32_t i = 0; i < r->note_count; i++)
         tc_buf_add(tc_summary_entry(&s->notes), r->notes[i]);
-    if (s->outcome != TC_SUMMARY_FAILED)
+    if (s->outcome == TC_SUMMARY_FAILED) { /* a note may cast doubt on the finding */
+        const struct tc_gate_run *worst = tc_gate_decisive(r, tc_gate_nth(r, 0));
+        add_entries_of(worst, &worst->summary.notes, &s->notes);
+    } else {
         add_noted_cases(s, r);
+    }
 }

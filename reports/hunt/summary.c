@@ -1,6 +1,7 @@
 /* The texts of a hunt's short summary. */
-#include "document.h"
+#include "summary.h"
 
+#include "document.h"
 #include "proxy/base/nodeset.h"
 
 #include <string.h>
@@ -98,6 +99,15 @@ static void add_further(struct tc_buf *entry, const struct tc_hunt_result *r, co
     entry->failed |= own.headline.failed;
     json_decref(shrunk);
     tc_summary_free(&own);
+}
+
+void tc_hunt_summarise_finding(struct tc_summary *s, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
+                               const char *dir)
+{
+    if (s->headline.len == 0)
+        add_leading(s, r, g, dir);
+    else
+        add_further(tc_summary_entry(&s->also), r, g, dir);
 }
 
 static void add_tried(struct tc_buf *out, const struct tc_hunt_result *r)

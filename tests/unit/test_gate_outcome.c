@@ -268,6 +268,39 @@ static void test_the_note_on_virtual_time_is_known_by_its_kind(void **state)
     assert_string_equal(tc_json_string(json_array_get(result.runs[0].remarks, 0), "text"), "3 virtual seconds in 1");
 }
 
+/* The summary of a gate with one such run has this text. Its line breaks count as spaces. */
+static void expect_summary(int exit_code, const char *members, const char *wanted)
+{
+    struct tc_buf json = {0}, shown = {0}, words = {0};
+    tc_buf_format(&json, "{\"exit\": %d, %s}", exit_code, members);
+    read_run(exit_code, tc_buf_get(&json));
+    tc_gate_judge(&result);
+    tc_gate_terminal_summary(&result, false, &shown);
+    for (const char *at = tc_buf_get(&shown); *at; at += strspn(at, " \n")) {
+        tc_buf_format(&words, "%.*s ", (int)strcspn(at, " \n"), at);
+        at += strcspn(at, " \n");
+    }
+    if (!strstr(tc_buf_get(&words), wanted))
+        fail_msg("expected '%s' in:\n%s", wanted, tc_buf_get(&shown));
+    tc_buf_free(&json);
+    tc_buf_free(&shown);
+    tc_buf_free(&words);
+}
+
+static void the_summary_keeps_the_caveats_of_a_run(void **state)
+{
+    expect_summary(0, "\"partial\": \"cut\"", "not tested what could not be read, in the case \"a\"");
+    expect_summary(0, "\"oracles\": [{\"rules_off\": \"enter\"}]", "not tested the rules that the protocol file");
+    expect_summary(0, "\"oracles\": [" ORACLE("agreement", "not judged") "]", "not tested agreement, in the case");
+    expect_summary(1, "\"first\": {\"oracle\": \"lock\"}, \"notes\": [\"a doubt\"]", "note a doubt");
+}
+
+static void the_summary_says_what_a_user_of_a_gate_needs(void **state)
+{
+    expect_summary(3, "\"claims\": [" PREMISE "]", "`phases` takes the place of --during");
+    expect_summary(69, "\"verdict\": \"error\", \"error\": \"replica 0 ended\"", "what to do Repeat the run");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +315,8 @@ int main(void)
         cmocka_unit_test_setup(every_report_says_what_a_pass_leaves_out, set_up),
         cmocka_unit_test_setup(a_threshold_that_is_not_judged_is_named_and_fails_nothing, set_up),
         cmocka_unit_test_setup(a_skipped_run_is_no_pass_and_hides_no_failure, set_up),
+        cmocka_unit_test_setup(the_summary_keeps_the_caveats_of_a_run, set_up),
+        cmocka_unit_test_setup(the_summary_says_what_a_user_of_a_gate_needs, set_up),
     };
     if (!mkdtemp(out))
         return 1;

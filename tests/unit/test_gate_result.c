@@ -106,6 +106,17 @@ static void the_summary_is_short_and_hides_no_caveat(void **state)
     expect_summary("Failed: ", "(inconclusive)");
 }
 
+static void an_open_case_is_never_called_failed(void **state)
+{
+    make((enum tc_gate_verdict[]){TC_GATE_ERROR, TC_GATE_INCONCLUSIVE}, 2);
+    expect_summary("Error: ", "(inconclusive)");
+    make((enum tc_gate_verdict[]){TC_GATE_NOT_RUN, TC_GATE_INCONCLUSIVE}, 2);
+    result.interrupted = true;
+    expect_summary("Interrupted: ", "(inconclusive)");
+    make((enum tc_gate_verdict[]){TC_GATE_ERROR, TC_GATE_THRESHOLD}, 2);
+    expect_summary("Error: ", "also failed");
+}
+
 static void text_stays_text(void **state)
 {
     static const enum tc_gate_verdict verdicts[] = {TC_GATE_VIOLATED, TC_GATE_ERROR, TC_GATE_PASSED,
@@ -136,6 +147,7 @@ int main(void)
         cmocka_unit_test(a_repeated_run_does_not_count),
         cmocka_unit_test(the_worst_case_comes_first),
         cmocka_unit_test(the_summary_is_short_and_hides_no_caveat),
+        cmocka_unit_test(an_open_case_is_never_called_failed),
         cmocka_unit_test(text_stays_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
