@@ -156,7 +156,7 @@ static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
     static struct tc_cluster_spec spec;
     struct tc_error err = {0};
     tc_found_describe(cluster, "/tmp", NULL, &text);
-    assert_non_null(strstr(tc_buf_get(&text), "Keys are not known"));
+    assert_non_null(strstr(tc_buf_get(&text), "Some keys are missing"));
     const int fd = mkstemps(path, 4);
     assert_int_equal(write(fd, tc_buf_get(&text), text.len), (ssize_t)text.len);
     close(fd);
