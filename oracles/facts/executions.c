@@ -25,6 +25,8 @@ struct log_end {
     uint64_t sequence;
     uint32_t incarnation;
     bool is_known; /* false until its first execution, and again after a restart */
+    /* Exits that may still explain a gap. The log of an external replica does not show where a new process begins. */
+    uint32_t exits;
 };
 
 struct tc_executions {
@@ -162,8 +164,10 @@ static uint64_t advance_log(struct tc_executions *store, const struct tc_observa
 {
     struct log_end *end = &store->ends[observation->node];
     const uint64_t sequence = observation->executed.sequence;
+    const bool is_ahead = sequence > end->sequence;
+    const bool is_gap_of_exit = end->exits > 0 && end->is_known && is_ahead && sequence - end->sequence > 1;
     const bool may_have_lost_lines =
-        sequence > end->sequence && tc_nodeset_has(&store->env->faults->disk_failed, observation->node);
+        is_gap_of_exit || (is_ahead && tc_nodeset_has(&store->env->faults->disk_failed, observation->node));
     const bool is_continued = end->is_known && end->incarnation == observation->incarnation && !may_have_lost_lines;
     const uint64_t predecessor = is_continued ? end->sequence : TC_NO_PREDECESSOR;
     if (is_continued && observation->executed.origin == TC_EXEC_REPLAYED && sequence < end->sequence)
@@ -171,7 +175,10 @@ static uint64_t advance_log(struct tc_executions *store, const struct tc_observa
     /* Such a line stands for the decisions between two answers of an endpoint. */
     const bool is_unshown = store->env->protocol->has_gaps && observation->executed.origin == TC_EXEC_TRANSFERRED &&
                             observation->executed.value.state == TC_VALUE_ABSENT;
-    *end = (struct log_end){.sequence = sequence, .incarnation = observation->incarnation, .is_known = !is_unshown};
+    *end = (struct log_end){.sequence = sequence,
+                            .incarnation = observation->incarnation,
+                            .is_known = !is_unshown,
+                            .exits = end->exits - is_gap_of_exit};
     return predecessor;
 }
 
@@ -205,6 +212,8 @@ void tc_executions_begin(struct tc_executions *store, const struct tc_observatio
     assert(observation->node < TC_REPLICAS_MAX);
     if (observation->kind == TC_OBS_NODE_UP)
         store->ends[observation->node].is_known = false;
+    if (observation->kind == TC_OBS_NODE_EXIT && observation->incarnation == 0)
+        store->ends[observation->node].exits++;
 
     if (observation->kind == TC_OBS_EXECUTED && observation->executed.origin != TC_EXEC_TENTATIVE)
         read_execution(store, observation);

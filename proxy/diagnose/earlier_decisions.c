@@ -15,7 +15,7 @@ void tc_run_past_observe(struct tc_run_checks *checks, const struct tc_observati
         tc_judge_links_hidden(checks->session->judge,
                               tc_run_has_commands(checks->nodes)
                                   ? EARLIER_STATE
-                                  : "the replicas decide, but none of their messages passed turncoat");
+                                  : "the replicas made decisions before turncoat had seen any of their messages");
     }
     if (o->kind != TC_OBS_MESSAGE || o->message.message->statement_count == 0 ||
         !o->message.message->statements[0].has_sequence)

@@ -72,6 +72,21 @@ static void a_log_on_a_full_disk_may_have_gaps_but_not_go_back(void **state)
     bench_close(&b);
 }
 
+static void each_exit_of_an_external_replica_explains_one_gap(void **state)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    bench_execute(&b, 1, 0, 1, 'a');
+    bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_EXIT, .node = 1, .exit.asked = true});
+    bench_execute(&b, 1, 0, 2, 'b'); /* the old process's last line is read late */
+    bench_execute(&b, 1, 0, 4, 'd');
+    bench_execute(&b, 1, 0, 6, 'f');
+    const struct tc_judgement *j = bench_finish(&b, NAME);
+    assert_int_equal(j->finding_total, 1);
+    assert_int_equal(j->findings[0].sequence, 6);
+    bench_close(&b);
+}
+
 static void different_operations_are_a_breach(void **state)
 {
     struct bench b;
@@ -239,6 +254,7 @@ int main(void)
         cmocka_unit_test(a_gap_that_may_be_a_transfer_says_how_to_report_one),
         cmocka_unit_test(a_step_back_is_a_breach),
         cmocka_unit_test(a_log_on_a_full_disk_may_have_gaps_but_not_go_back),
+        cmocka_unit_test(each_exit_of_an_external_replica_explains_one_gap),
         cmocka_unit_test(different_operations_are_a_breach),
         cmocka_unit_test(transfers_and_restarts_may_leave_gaps),
         cmocka_unit_test(late_reports_do_not_change_the_last_height),
