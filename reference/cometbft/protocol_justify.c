@@ -10,7 +10,7 @@
  * always allowed.
  *
  * Any validator may propose until the order of proposers is learnt from accepted blocks. With equal powers, that
- * takes as many heights as there are validators.
+ * takes as many heights as there are validators. The order is learnt again whenever the powers change.
  *
  * These are not judged:
  *  - the height at which the run began, and the next height
