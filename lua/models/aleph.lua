@@ -1,6 +1,6 @@
 -- Aleph: every replica signs one unit a round, whose parents are a quorum of the units of the round before. No vote is sent:
 -- each replica elects one head a round from its copy of the graph, and outputs what that head adds to the earlier ones.
--- The election is that of AlephBFT 0.45, which has no coin. lua/families/dag.md says what is left out.
+-- The election is that of AlephBFT 0.45, which has no coin. tests/zoo/families.md says what is left out.
 
 local WAITING_MAX = 64 -- units of one creator that may wait for their parents
 local ANSWER_MAX = 48  -- units in one answer

@@ -1,4 +1,4 @@
--- Casper FFG (Buterin and Griffith, arXiv 1710.09437) on a longest chain. lua/families/ffg.md says what it leaves out.
+-- Casper FFG (Buterin and Griffith, arXiv 1710.09437) on a longest chain. tests/zoo/families.md says what it leaves out.
 --
 -- Time is divided into slots, and a lottery says which replicas may add a block in each. A chain's checkpoint of epoch e is its last
 -- block up to the epoch's first slot. Each validator votes once an epoch, in a slot of its own, for a link from the justified checkpoint

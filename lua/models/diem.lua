@@ -1,4 +1,4 @@
--- DiemBFT v4 (the Diem team, 2021), with the epochs and the state sync of its heirs. ../families/diem.md describes the settings.
+-- DiemBFT v4 (the Diem team, 2021), with the epochs and the state sync of its heirs. tests/zoo/families.md describes the settings.
 --
 -- Each epoch is a consensus of its own, whose rounds count from 1. Its members order `epoch_length` blocks, execute them, and sign a
 -- seal: the state, and the members of the next epoch. A quorum of seals ends the epoch. Replicas without a seat follow without a vote.

@@ -1,5 +1,5 @@
 -- Federated aggregation on QBFT. The proposer of a height proposes its own vector. A training round ends after n heights, once it has
--- the vectors of n - f replicas; each replica then aggregates them in fixed point. See lua/scenarios/aggregation.md.
+-- the vectors of n - f replicas; each replica then aggregates them in fixed point. See tests/bench/aggregation.md.
 
 local SCALE = 1000                     -- units of fixed point in 1
 local LARGEST, DIMENSION_MAX = 1e4, 64 -- with these, Krum's scores fit into 63 bits for 128 replicas

@@ -1,6 +1,6 @@
 -- Hashgraph (Baird, SWIRLDS-TR-2016-01): an event names its creator's previous event and one of another replica. No vote is
 -- sent: each replica computes the rounds, the fame of their witnesses and the order from its copy of the graph.
--- lua/families/dag.md says what is left out.
+-- tests/zoo/families.md says what is left out.
 
 local WAITING_MAX = 64 -- events of one creator that may wait for their parents
 local ANSWER_MAX = 48  -- events in one answer

@@ -1,5 +1,5 @@
 -- IBFT 1.0. A validator that has a quorum of prepares locks on the value: it prepares and proposes no other at this height. Nothing
--- unlocks, and round changes carry nothing, so two different locks can stop the chain for ever. See lua/families/ibft.md.
+-- unlocks, and round changes carry nothing, so two different locks can stop the chain for ever. See tests/zoo/families.md.
 
 local function replica(r)
   local on = {}

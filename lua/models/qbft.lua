@@ -1,5 +1,5 @@
 -- QBFT: IBFT without locks. A round change carries the value that its sender prepared last, with the certificate, and the proposal of a
--- later round carries a quorum of round changes and repeats the highest of their values. See lua/families/ibft.md.
+-- later round carries a quorum of round changes and repeats the highest of their values. See tests/zoo/families.md.
 
 ---@class Hooks what a model that extends this one may replace
 ---@field proposer? fun(height: integer, round: integer): integer

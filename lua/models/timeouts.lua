@@ -1,5 +1,5 @@
 -- QBFT in which a policy sets the timer of each round, and a leader keeps its place for `term` heights. A correct leader proposes a fifth
--- of the cluster's view_timeout after a height begins. See lua/scenarios/timeouts.md.
+-- of the cluster's view_timeout after a height begins. See tests/bench/timeouts.md.
 
 local KEPT = 64       -- heights that a replica remembers
 local SHARED_EVERY = 8 -- heights between two of its measurements
