@@ -3,35 +3,15 @@
 -- oracles of forks, of outputs and of the election, which read it.
 --
 -- Describe a unit in `says` as propose { sequence = ROUND, signer = CREATOR, value = DIGEST }. Relayed and embedded units count too.
--- lua/protocols/aleph-bft.lua is a complete example. If one decision orders several units, read them as facts:
+-- Add decides = "always" to detect halts. lua/protocols/aleph-bft.lua is a complete example, and `turncoat help dag` lists the settings.
 --
---   judged = { dag = { parents = "header.parents", output = "facts" } },
---   facts = log("ordered (%d+) (%x+)", function(place, unit) return { fact = "ordered", place = tonumber(place), unit = unit } end),
+-- If one decision orders several units, set output = "facts" and report { fact = "ordered", place = …, unit = DIGEST }, or a list `units`.
+-- Places count from 1. After a gap, add transferred = true. Latency runs from a unit to the decision with the same value, so it is not
+-- measured for such batches. With `alerts`, report { fact = "forker", creator = … }, where the creator is optional.
 --
--- - Digests of parents are bytes or hexadecimal text. If parents have no digests, `parents_hash` and `hash_parents` tell which side of a
---   fork is meant.
--- - Places in the output count from 1. The fact `ordered` has `place`, and `unit` or a list `units`. After a gap, add transferred =
---   true.
--- - With `alerts`, a replica that has both units of a fork among its ancestors must report { fact = "forker", creator = … } in time. The
---   creator is optional.
--- - unit-parents also forbids building on, or outputting, a unit that lacks a quorum of parents.
--- - election requires each batch to hold the elected head and its new ancestors, in any order. turncoat computes the election from all
---   units that it sees, so it needs the run from the first round on.
--- - Units older than `keep` are not judged. Quorums use the weights from the beginning of the run, and changes of members are not
---   followed.
---
--- The attacks dag-fork and dag-asynchrony fit every such protocol, and dag-split-vote fits those that are `layered`. equivocate-half and
--- conflicting-proposals fork a unit, and their premise is its delivery. amnesia kills a replica after only the traitor has received its
--- unit.
---
--- The probe `units` leaves a replica one unit short of a quorum, and sends it an invalid unit. A check is missing if the replica makes
--- its next unit before the units of correct replicas arrive. Before each question, the traitor's valid unit, rebuilt in the same way,
--- must complete the quorum. Hunts fork a unit with other content or other parents, and then disturb fetching and alerts. Probes and
--- hunts can change parents if `parents` is a path to a list of digests, or if the protocol is named aleph-bft. Replicas must have equal
--- weights.
---
--- Halts are judged with decides = "always". Latency runs from a unit to the decision with the same value, so it is not measured if
--- decisions name batches. view-monotonicity is not judged, because an old unit may answer a request.
+-- Digests of parents are bytes or hexadecimal text. Without digests, `parents_hash` and `hash_parents` tell which side of a fork is meant.
+-- A replica must not build on or output a unit that lacks a quorum of parents. Quorums use the members and weights at the start of the run.
+-- The oracle election needs the run from its first round. Each batch must hold the elected head and its new ancestors, in any order.
 
 local shared = ...
 local read_number, shorten = shared.read_number, shared.shorten
@@ -611,7 +591,7 @@ return {
                      type = "boolean or string" },
     election     = { '"aleph": the output must follow from the election of AlephBFT 0.45', type = "string" },
     alerts       = { "seconds in which a replica that has both units of a fork reports the fact `forker`", type = "number" },
-    keep         = { "how many units and places are remembered", default = 8192 },
+    keep         = { "how many units and places are remembered. Older units are not checked", default = 8192 },
   },
   oracles  = {
     ["unit-uniqueness"]  = { "safety", "a correct replica makes one unit for each round, also after a restart", unit = "units" },

@@ -1,27 +1,15 @@
--- Casper FFG: votes link a source checkpoint to a target checkpoint. Buterin and Griffith, arXiv 1710.09437.
+-- Casper FFG: votes link a source checkpoint to a target checkpoint. Buterin and Griffith, arXiv 1710.09437. For example:
 --
--- This family works with or without longest_chain. For example:
---
---   judged = { ffg = {
---     votes = function(m)
---       if m.type == "attest" then return { key = m.fields.validator, source = m.fields.from, target = m.fields.to } end
---     end,
---     holder = function(key) return key // 8 end, keys = 32, epoch_length = 8,
---   } },
+--   judged = { ffg = { holder = function(key) return key // 8 end, keys = 32, epoch_length = 8, votes = function(m)
+--     if m.type == "attest" then return { key = m.fields.validator, source = m.fields.from, target = m.fields.to } end
+--   end } },
 --
 -- `votes` receives the messages that `says` describes as proposals, votes or certificates. It returns a vote, a list of votes, or nil.
--- If a vote has `source_block`, `target_block` or `data` (a digest of everything signed), these are compared too. A vote inside another
--- replica's message is evidence only with `is_valid`, or with the `statement` that verifies it. The oracles of votes are inconclusive if
--- a correct replica sends an unreadable vote, or a vote whose key has no `holder` or is not among `keys`.
+-- A vote's optional `data` is a digest of everything signed. A vote inside another replica's message is evidence only with `is_valid`, or
+-- with the `statement` that verifies it. The oracles of votes are inconclusive if a correct replica sends an unreadable vote, or a vote
+-- whose key has no `holder` or is not among `keys`. If a vote does not pass through turncoat, report its fields as the fact `vote`.
 --
--- The family reads these facts. Numbers may be texts. Digests are hexadecimal, and may begin with 0x.
---
--- - block { block, parent, height, work }, in any order. Heights may skip. Give `work` for all blocks or for none.
--- - head { block, height }, in each replica's order. With `parent`, it also counts as a `block`.
--- - justified { epoch, block } and finalized { epoch, block }. A replica may skip epochs, and epoch 0 is ignored.
--- - vote, with the fields that `votes` returns. Use it for votes that do not pass through turncoat.
---
--- A missing block leaves the oracle finality inconclusive. finality-quorum needs `sees_all_votes`.
+-- longest_chain.lua describes the other facts. A missing block leaves finality inconclusive. finality-quorum needs `sees_all_votes`.
 
 local shared = ...
 local read_number, read_digest, shorten = shared.read_number, shared.read_digest, shared.shorten

@@ -2,8 +2,14 @@
 --
 --   judged = { longest_chain = { is_heaviest = true, confirmations = 6 } },
 --
--- The family reads the facts block, head, justified and finalized, which ffg.lua describes. It also works without ffg. A confirmed block
--- stays only with some probability, so a breach of common-prefix is reported as expected.
+-- A confirmed block stays only with some probability, so a breach of common-prefix is reported as expected.
+--
+-- This family and the family ffg both read the following facts, but each family also works alone. Numbers may be texts. Digests are
+-- hexadecimal, and may begin with 0x.
+--
+-- - block { block, parent, height, work }, in any order. Heights may skip. Give `work` for all blocks or for none.
+-- - head { block, height }, in each replica's order. With `parent`, it also counts as a `block`.
+-- - justified { epoch, block } and finalized { epoch, block }. A replica may skip epochs, and epoch 0 is ignored.
 
 local shared = ...
 local read_digest, shorten = shared.read_digest, shared.shorten
