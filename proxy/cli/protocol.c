@@ -1,5 +1,8 @@
 /* turncoat protocol FILE --trace CAPTURE: holds a protocol file against recorded messages. This file cuts the streams
- * into frames; protocol_report.c examines them. */
+ * into frames; protocol_report.c examines them.
+ *
+ * A run's trace has each connection twice, once on each side of turncoat. Only the sender's side counts. The addresses
+ * that tell the sides apart, and the public keys, come from --cluster or from the cluster.lua beside the trace. */
 #include "protocol.h"
 
 #include "lua/config/protocol_file.h"
