@@ -1,11 +1,13 @@
 -- The frame of probes: makes an attack of `probe "name" { … }`, which asks one question after the other.
 --
 -- `turncoat probe` reads two tables from the run (proxy/probe/answers.c): "probe.question" before a question, and
--- "probe.answer" after it. probes/lib/experiment.lua adds two of its own. The texts of their notes are only shown.
+-- "probe.answer" after it. probes/lib/experiment.lua adds "probe.experiment" when an experiment begins, and
+-- "probe.doubt" at the moment of the invalid message. The tables are attached to notes in observations.jsonl. The
+-- texts of these notes are only shown.
 --
 -- After each answer the frame calls c:intercept(nil) and c:release(). The probe itself waits for its replica to
--- catch up. The time limits of questions grow (`slowness`) with a view timer above 2 s, or a time to start above 10
--- s.
+-- catch up. The time limits of questions grow (`slowness`) with a view timer above 2 s, or a time to start above
+-- 10 s.
 
 local QUESTIONS_MAX, EVIDENCE_MAX, TEXT_MAX = 1000, 32, 1000
 local LIMIT_MAX = 86400 -- seconds

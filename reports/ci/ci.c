@@ -2,8 +2,8 @@
  *
  * On GitHub, a commit gets at most ten annotations, at the scenario's file if that is in the repository. Runs with
  * the same finding share an annotation, which has the command that repeats the first run. The output of a replica or
- * script must never be read as a workflow command. So turncoat writes ": :" for "::" at the start of a line, and "##
- * [" for "##[". On GitLab, a failed test has its reports as attachments. */
+ * script must never be read as a workflow command. So turncoat writes ": :" for "::" at the start of a line, and
+ * "## [" for "##[". On GitLab, a failed test has its reports as attachments. */
 #define _GNU_SOURCE
 #include "ci_parts.h"
 

@@ -1,4 +1,5 @@
-/* result.json of a gate. */
+/* result.json of a gate. `cases` lists the worst case first. Each case lists all its runs in `results`, and each
+ * run names its `directory`. `date` is the date at which all virtual runs began. */
 #include "gate.h"
 
 #include "reports/json.h"

@@ -1,4 +1,16 @@
-/* What the reports say about a case beside its verdict. */
+/* What the reports say about a case beside its verdict. A remark has one of these kinds:
+ *
+ *   broken, open     a claim that kept the case from passing
+ *   set aside        an oracle that had findings, but was waived
+ *   waived           a claim that stayed open, but was waived
+ *   not tested       what the protocol file or cluster file lacks for a case or a question
+ *   not judged       a threshold that depends on processor speed, in a virtual run
+ *   may not repeat   a virtual run that was influenced by real time, with its seed and the cause
+ *   repeated         an earlier try, with its seed, the premise that it missed, and its directory
+ *   not compared     why the case, or one of its values, was not compared with the baseline
+ *   replicas         which replicas ran: turncoat's own replicas, or the replicas of a cluster file
+ *   judged           how many oracles were tested, and which were not, in the run that tested the fewest oracles
+ *   note             a note from a run, or something that a hunt did not test */
 #include "gate.h"
 
 #include "reports/json.h"

@@ -5,11 +5,14 @@
  *   error                     what ended the command early
  *   questions                 each has probe, name, text and answer. Where known, it has replica, view, sequence,
  *                             detail, reason, variant, confirmed, waived, evidence, oracle, rule, violation, run,
- * advice and repeat. `gap` names the entry of `untested` that would explain it. `evidence_heads` counts the bytes of
- * each line of evidence before the fields of its message. findings                  violations that no question shows,
- * once for each rule: oracle, rule, violation, because, during or unprovoked, run and repeat untested the kinds of bug
- * that no question could reach assumed                   what turncoat assumed about a Compose project protocol,
- * subject, world, seed, runs, seconds, notes   what was asked, and how */
+ *                             advice and repeat. `gap` names the entry of `untested` that would explain it.
+ *                             `evidence_heads` counts the bytes of each line of evidence before its message's fields.
+ *   findings                  violations that no question shows, once for each rule. Each has oracle, rule,
+ *                             violation, because, during or unprovoked, run and repeat. A rule that the cluster
+ *                             breaks without any attack is listed too.
+ *   untested                  the kinds of bug that no question could reach
+ *   assumed                   what turncoat assumed about a Compose project
+ *   protocol, subject, world, seed, runs, seconds, notes   what was asked, and how */
 #ifndef TC_PROBE_RESULT_H
 #define TC_PROBE_RESULT_H
 
