@@ -7,6 +7,9 @@
  * that was only wiped may forget its promises, but it must not crash, must catch up, and must execute what the
  * others did. A detector that names a correct replica has found a violation.
  *
+ * A wrong clock, a slow processor or a bad disk never makes a replica Byzantine. The replica must not equivocate,
+ * disagree or forget its promises, however many replicas have such a fault.
+ *
  * The reference PBFT with `authentication = "mac"` has the known weakness of MAC vectors: only some replicas may
  * accept a client's authenticator. A threshold that it misses under an attack is therefore expected. */
 #include <inttypes.h>

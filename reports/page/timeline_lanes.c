@@ -1,5 +1,8 @@
 /* Draws the lanes of the timeline. Horizontal positions are percentages of the run, so that the script zooms by making
- * the picture wider. */
+ * the picture wider.
+ *
+ * The number to the right of a lane is the last sequence number that the replica executed. In the row of cuts,
+ * "0, 3 | 1, 2" is a partition, and "3 ↔ 0, 1" stands for two links of replica 3. */
 #include "oracles/facts/text.h"
 #include "proxy/base/nodeset.h"
 #include "reports/record/lanes.h"
