@@ -73,9 +73,9 @@ static void accountability_finish(struct tc_oracle *o, uint64_t now_ns, struct t
     result->compared = o->executions;
     snprintf(result->unit, sizeof result->unit, "executions");
     if (!o->env->has_executions || !o->env->has_messages) {
-        tc_oracle_not_judged(result, o->env->has_executions ? "messages are not seen"
-                                                            : "no replica prints what it executes: a fork would not "
-                                                              "be seen");
+        tc_oracle_not_judged(result, o->env->has_executions
+                                         ? "messages are not seen"
+                                         : "no replica reports its decisions, so a fork would not be seen");
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);

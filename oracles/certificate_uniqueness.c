@@ -118,7 +118,7 @@ static void certificate_uniqueness_finish(struct tc_oracle *o, uint64_t now_ns, 
     tc_text_number(&t, o->certificates);
     tc_text_add(&t, " quorums of votes%s", o->spent ? "; the budget of verifications ran out" : "");
     if (o->is_undecided && !o->spent)
-        tc_text_add(&t, "; two values seem to have one, but not all of their votes can be verified: give each "
+        tc_text_add(&t, "; two values seem to have a quorum, but not all of their votes can be verified: give each "
                         "replica's public_key in the cluster file");
     if (tc_votes_crowded(o->env->votes))
         tc_text_add(&t, "; votes for more values than fit in their slots were not counted");

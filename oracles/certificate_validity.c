@@ -226,7 +226,7 @@ static void check_entered_view(struct tc_oracle *o, const struct tc_observation 
     struct tc_kept_frame kept;
     if (tc_frames_get(o->frames, offer->frame, &kept)) {
         t = tc_finding_message(&f, kept.time_ns, kept.from, kept.to, kept.from, kept.bytes, false);
-        tc_text_add(&t, "the new view it was offered");
+        tc_text_add(&t, "the new view that it received");
     }
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "log line: in view %" PRIu64, view);
@@ -260,9 +260,9 @@ static void check_act(struct tc_oracle *o, const struct tc_observation *observat
     if (bad.text.len > 0)
         tc_text_add(&t, ": %.*s", (int)bad.text.len, (const char *)bad.text.data);
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "it was offered no good certificate, no quorum of votes and no transfer in its place");
+    tc_text_add(&t, "it received no valid certificate, no quorum of votes and no state transfer instead");
     t = tc_finding_message(&f, bad.frame.time_ns, bad.frame.from, node, TC_NODE_NONE, bad.frame.bytes, false);
-    tc_text_add(&t, "the certificate it was offered");
+    tc_text_add(&t, "the certificate that it received");
     if (m) {
         const bool valid = act->signature.len > 0 && tc_votes_check(o->env->votes, act) == 0;
         t = tc_finding_message(&f, observation->time_ns, node, m->to, node, m->frame, valid);
@@ -383,12 +383,14 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
         return;
     result->compared = o->certificates;
     if (o->certificates == 0 && o->unsigned_count > 0) {
-        tc_oracle_not_judged(result, "its certificates cannot be verified: give their rows `signers` and `sign`");
+        tc_oracle_not_judged(
+            result, "its certificates cannot be verified: add `signers` and `sign` to their entries in `says`");
         return;
     }
     if (o->certificates == 0 && o->memberless > 0) {
-        tc_oracle_not_judged(result,
-                             "the members are not known for its certificates: give their rows `epoch` or `sequence`");
+        tc_oracle_not_judged(
+            result,
+            "the members are not known for its certificates: add `epoch` or `sequence` to their entries in `says`");
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
@@ -402,20 +404,21 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
                     o->undecided);
     }
     if (o->unsigned_count)
-        tc_text_add(&t, ", %" PRIu64 " more not verified (their rows lack `signers` or `sign`)", o->unsigned_count);
+        tc_text_add(&t, ", %" PRIu64 " more not verified (their entries in `says` lack `signers` or `sign`)",
+                    o->unsigned_count);
     if (o->memberless)
         tc_text_add(&t, ", %" PRIu64 " more not checked (their members are not known)", o->memberless);
     if (o->unexplained) {
         result->status = TC_INCONCLUSIVE;
         tc_text_add(&t,
-                    "; %" PRIu64 " votes or executions followed a bad one, and may rest on messages that were not read "
-                    "or verified: describe catch-up with a row `sync`",
+                    "; %" PRIu64 " votes or executions followed an invalid certificate, and may rest on messages that "
+                                 "were not read or verified: describe catch-up with a `sync` entry",
                     o->unexplained);
     }
     if (o->delivered && tc_offers_unwatched(o->delivered)) {
         result->status = TC_INCONCLUSIVE;
-        tc_text_add(
-            &t, "; whether replicas executed on the bad ones is not seen: give `decided`, and their rows a `value`");
+        tc_text_add(&t, "; to see whether replicas executed on invalid certificates, add `decided`, and a `value` to "
+                        "their entries");
     }
 }
 

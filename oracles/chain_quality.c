@@ -36,7 +36,7 @@ static void chain_quality_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     result->compared = growth->views;
     snprintf(result->unit, sizeof result->unit, "views");
     if (!o->env->has_executions) {
-        tc_oracle_not_judged(result, "no replica prints what it executes");
+        tc_oracle_not_judged(result, "no replica reports its decisions");
         return;
     }
     if (!o->env->protocol->parent) {

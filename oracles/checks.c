@@ -31,7 +31,7 @@ static void checks_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle
     snprintf(result->unit, sizeof result->unit, "reports of checks");
     result->foreign = o->reports == 0;
     if (o->reports == 0)
-        tc_oracle_not_judged(result, "the attack settled no check of its own");
+        tc_oracle_not_judged(result, "the attack's script completed no check with c:check");
 }
 
 const struct tc_oracle_class tc_oracle_checks = {

@@ -22,7 +22,7 @@
 #define REQUESTS_MAX 32768
 #define WATCHES_MAX  256 /* connections that are watched at one time */
 #define OTHERS_MIN   5   /* later requests that must have been served; also further ones of a client that insists */
-#define REPLY_ADVICE "add a row reply { value = … } with that value to the protocol file"
+#define REPLY_ADVICE "add an entry reply { value = … } with that value to the protocol file"
 #define LAG_NS       UINT64_C(250000000)
 
 struct request {
@@ -320,7 +320,7 @@ static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct 
         if (standing == WAITS)
             tc_text_add(&t, ", and the run ended before the bound%s", o->env->wait_advice);
         else
-            tc_text_add(&t, "; it may have been invalid, as the client did not insist for the whole bound");
+            tc_text_add(&t, "; it may have been invalid, since the client stopped repeating it before the bound");
         tc_oracle_not_judged(result, result->untested);
     }
 }

@@ -147,7 +147,7 @@ static void client_validity_finish(struct tc_oracle *o, uint64_t now_ns, struct 
     snprintf(result->unit, sizeof result->unit, "operations");
     if (!o->env->has_messages || !o->env->has_executions || !o->env->links_complete) {
         tc_oracle_not_judged(result, !o->env->has_messages     ? "messages are not seen"
-                                     : !o->env->has_executions ? "no replica prints what it executes"
+                                     : !o->env->has_executions ? "no replica reports its decisions"
                                                                : "traffic bypasses the proxy");
         return;
     }

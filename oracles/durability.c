@@ -379,7 +379,7 @@ static void durability_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_or
     result->compared = o->lines;
     snprintf(result->unit, sizeof result->unit, "executions");
     if (!o->env->has_executions) {
-        tc_oracle_not_judged(result, "no replica prints what it executes");
+        tc_oracle_not_judged(result, "no replica reports its decisions");
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
@@ -392,7 +392,7 @@ static void durability_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_or
     else if (o->acknowledged > 0 && is_every_log_read(o))
         judge_accepted(o, now_ns);
     else if (o->acknowledged > 0)
-        tc_text_add(&t, " (not judged: not every replica prints what it executes)");
+        tc_text_add(&t, " (not judged: not every replica reports its decisions)");
 }
 
 const struct tc_oracle_class tc_oracle_durability = {

@@ -134,7 +134,7 @@ static void exactly_once_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
     result->compared = o->operations;
     snprintf(result->unit, sizeof result->unit, "requests");
     if (!o->env->has_executions) {
-        tc_oracle_not_judged(result, "no replica prints what it executes");
+        tc_oracle_not_judged(result, "no replica reports its decisions");
         return;
     }
     if (o->operations == 0) {

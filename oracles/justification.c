@@ -93,7 +93,7 @@ static const char *describe_source(const struct tc_votes *votes, const struct tc
         return "sent by it";
     if (!tc_votes_keeps_offers(votes))
         return tc_votes_spoken(votes, slot, column, value, signer) ? "sent in that slot" : NULL;
-    return tc_votes_offered(votes, slot, column, value, signer, replica) ? "offered to it" : NULL;
+    return tc_votes_offered(votes, slot, column, value, signer, replica) ? "delivered to it" : NULL;
 }
 
 /* Adds the proposals and votes of the slot that the replica was offered or sent. */
@@ -214,7 +214,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
     describe_breach(&f, breach);
     add_offending(&f, o->env, breach, time_ns);
     for (size_t i = 0; i < breach->support_count && f.evidence_count < TC_EVIDENCE_MAX; i++)
-        add_supporting_vote(&f, o->env, breach->support[i], time_ns, "offered to it");
+        add_supporting_vote(&f, o->env, breach->support[i], time_ns, "delivered to it");
     add_votes(&f, o->env, breach);
     o->env->report(o->env->judge, &f);
 }
@@ -316,7 +316,7 @@ static void describe_unexplained(const struct tc_oracle *o, uint64_t count, stru
     if (result->has_failed)
         tc_text_add(t, "and turncoat could not read %s; ", traffic);
     else
-        tc_text_add(t, "so others may take a way past turncoat; ");
+        tc_text_add(t, "so other messages may bypass turncoat; ");
 }
 
 static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
@@ -341,7 +341,8 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     const char *hidden = ops->undescribed ? ops->undescribed(o->justifier) : NULL;
     if (hidden) {
         result->status = TC_NOT_JUDGED;
-        tc_text_add(&t, "'%s' could carry votes, and has no row: describe it, or name it in rules.ignore; ", hidden);
+        tc_text_add(&t, "'%s' could carry votes, and has no entry in `says`: describe it, or name it in rules.ignore; ",
+                    hidden);
         why = "they may rest on it";
     }
     const uint64_t unexplained = o->unexplained + (ops->unexplained ? ops->unexplained(o->justifier) : 0);

@@ -415,7 +415,7 @@ static void livelock_observe(struct tc_oracle *o, const struct tc_observation *o
 static void livelock_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     const char *why = !o->env->has_messages || !o->env->links_complete ? "not all messages are seen"
-                      : !o->env->has_executions                        ? "no replica prints what it executes"
+                      : !o->env->has_executions                        ? "no replica reports its decisions"
                       : !o->env->has_client_history                    ? "the clients' pending requests are not known"
                                                                        : NULL;
     result->status = TC_HOLDS;

@@ -452,7 +452,7 @@ static void lock_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_r
     snprintf(result->unit, sizeof result->unit, "locks");
     if (o->rule == TC_LOCK_NONE || !o->env->has_messages) {
         const char *no_rule = o->env->protocol->has_stated_rules
-                                  ? "locks of a described protocol are among its rules: see justification"
+                                  ? "for a protocol file, the oracle justification checks locks"
                                   : "the protocol states no rule of locks";
         tc_oracle_not_judged(result, o->rule == TC_LOCK_NONE ? no_rule : "messages are not seen");
         result->foreign = o->rule == TC_LOCK_NONE;

@@ -381,8 +381,7 @@ static void participation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         return;
     }
     if (o->is_gossip) {
-        tc_oracle_not_judged(result,
-                             "votes are gossiped: a replica owes a peer only those that the peer reports to lack");
+        tc_oracle_not_judged(result, "votes are gossiped, so a replica need not send each vote to every peer");
         result->foreign = true;
         return;
     }
@@ -407,7 +406,7 @@ static void participation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         }
     }
     if (result->compared == 0) {
-        tc_oracle_not_judged(result, "too few votes on every edge");
+        tc_oracle_not_judged(result, "too few votes on every link");
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);

@@ -188,7 +188,7 @@ static void performance_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     snprintf(result->unit, sizeof result->unit, "%s", unit);
     if (!o->env->has_executions || !has_before) {
         tc_oracle_not_judged(result, o->env->has_executions ? "the phase before the attack is too short to compare with"
-                                                            : "no replica prints what it executes");
+                                                            : "no replica reports its decisions");
         return;
     }
     if (!can_compare) {
@@ -203,7 +203,7 @@ static void performance_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     const bool stands_during = describe_phase(o, &t, TC_RUN_DURING, "during", before, mad);
     if (describe_phase(o, &t, TC_RUN_AFTER, "after", before, mad) || stands_during) {
         result->status = TC_NOT_JUDGED;
-        tc_text_add(&t, "; a standstill has no speed: bounded-recovery judges it");
+        tc_text_add(&t, "; the cluster stood still, which bounded-recovery judges");
     }
 }
 

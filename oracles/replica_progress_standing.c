@@ -343,7 +343,7 @@ bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
 
 static const char *get_view_advice(const struct tc_oracle *o)
 {
-    return o->has_view_changes ? "give `view` to the rows of its other messages" : "add a row view_change { … }";
+    return o->has_view_changes ? "add `view` to the entries of its other messages" : "add an entry view_change { … }";
 }
 
 static void describe_silence(const struct tc_oracle *o, uint32_t node, struct tc_text *t)

@@ -237,7 +237,7 @@ static void total_order_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     result->compared = o->compared;
     snprintf(result->unit, sizeof result->unit, "executions");
     if (!o->env->has_executions) {
-        tc_oracle_not_judged(result, "no replica prints what it executes");
+        tc_oracle_not_judged(result, "no replica reports its decisions");
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);

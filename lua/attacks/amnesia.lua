@@ -33,15 +33,18 @@ local function kill_proposer(c, m, a)
 end
 
 return attack "amnesia" {
-  summary  = "A replica is killed just after it voted or gave up its view, and restarted; then the traitor sends it another proposal for the same view.",
+  summary  = "A replica is restarted just after its vote or timeout. The traitor then sends it a different proposal "
+    .. "for the same view.",
   source   = "narwhal issue 488; aptos issue 18298; babylon-node issue 243 (what a restart forgot)",
   tags     = { "safety", "durability", "crash" },
   kinds    = { "propose", "vote?", "view_change?", "sync?", "request?" },
   args     = {
-    after = { "vote", "what it is killed after: its \"vote\", or its \"timeout\" in the traitor's view" },
-    down  = { 0.02, "seconds that it is down", min = 0 },
-    wait  = { 0.08, "seconds between its restart and the second proposal, which also waits for its link", min = 0 },
-    times = { 3, "how often", min = 1 },
+    after = { "vote", "when the replica is killed: after its \"vote\", or after its \"timeout\" in the "
+      .. "traitor's view" },
+    down  = { 0.02, "how long the replica stays down, in seconds", min = 0 },
+    wait  = { 0.08, "seconds from the restart to the second proposal. The proposal also waits until the replica has "
+      .. "reconnected", min = 0 },
+    times = { 3, "how many times a replica is killed", min = 1 },
   },
   traitors = function(c) return { c:leader(c.view) } end,
   expect   = { safety = true, liveness = true }, -- after a timeout the traitor signs nothing new
@@ -94,14 +97,15 @@ return attack "amnesia" {
     s.told = s.told + 1
     if left and s.told < c.n - 1 then return end
     s.killed = true
-    premise_open(c, "replica %d was killed, and not connected with the traitor again before the attack ended", s.victim)
+    premise_open(c, "replica %d was killed, and did not reconnect to the traitor before the attack ended", s.victim)
     local victim, second = s.victim, voted and s.second or s.first
     local function send_second(c, a)
       if not c:is_connected(s.traitor, victim) then return c:after(0.01, send_second) end
       c:send(second, { from = s.traitor, to = victim })
       s.deaf, s.is_restarting = false, false
       c:after(0.02, function(c) c:release("deaf") end)
-      if s.is_late then return premise_open(c, "replica %d left the view before the traitor was connected with it again", victim) end
+      if s.is_late then return premise_open(c, "replica %d left the view before it had reconnected to "
+        .. "the traitor", victim) end
       premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, a.after)
     end
     s.is_restarting, s.is_late = true, false

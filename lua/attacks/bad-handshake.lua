@@ -1,13 +1,15 @@
 return attack "bad-handshake" {
-  summary  = "Handshakes of an encrypted link break off, are garbage, or prove a wrong identity.",
+  summary  = "A replica breaks off the handshake of an encrypted connection, sends garbage in it, or gives a false "
+    .. "proof of its identity.",
   source   = "CometBFT p2p/conn/evil_secret_connection_test.go",
   tags     = { "robustness", "network" },
   protocols = { "cometbft" },
   args     = {
     fault   = { "auth-bad", "ephemeral-withheld, ephemeral-bad, auth-withheld, auth-bad or auth-garbled" },
-    traitor = { -1, "the replica with the bad handshake; -1: the first that may be a traitor", min = -1 },
-    victim  = { -1, "the node that it greets; -1: its next peer", min = -1 },
-    times   = { 3, "how many handshakes in a row", min = 1 },
+    traitor = { -1, "the replica that sends the bad handshake (-1: the first replica that can be "
+      .. "a traitor)", min = -1 },
+    victim  = { -1, "the replica that receives the bad handshake (-1: the traitor's next peer)", min = -1 },
+    times   = { 3, "how many consecutive handshakes fail", min = 1 },
   },
   traitors = function(c, a)
     if a.traitor < 0 then a.traitor = c:traitor(0) end

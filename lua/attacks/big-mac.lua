@@ -1,11 +1,12 @@
 return attack "big-mac" {
-  summary  = "A client authenticates its requests for the leader alone: where requests carry MACs, the leader proposes what no backup can accept.",
+  summary  = "A client sends requests whose MAC is valid only for the leader. The leader then proposes requests that "
+    .. "no backup can accept.",
   source   = "Clement et al., Making Byzantine fault tolerant systems tolerate Byzantine faults (Aardvark), NSDI'09",
   tags     = { "performance", "client" },
   kinds    = { "request" },
   protocols = { "pbft", "hotstuff", "chained-hotstuff" },
   args     = {
-    share = { 1.0, "of its requests, so many are spoilt, 0 to 1", min = 0, max = 1 },
+    share = { 1.0, "the share of the client's requests that get invalid MACs, 0 to 1", min = 0, max = 1 },
   },
   traitors = { 128 },
   expect   = { safety = true },

@@ -3,9 +3,10 @@ return attack "clock-skew" {
   source   = "Jepsen, jepsen/faketime.clj (a clock with an offset and a rate)",
   tags     = { "liveness", "clock", "machine" },
   args     = {
-    victim = { -1, "the replica; -1: the leader" },
-    offset = { 1.0, "seconds by which its wall clock is ahead; negative: behind", min = -630720000, max = 630720000 },
-    rate   = { 1.5, "speed of its clocks and timers; 1: the true one", min = 0.01, max = 100 },
+    victim = { -1, "the affected replica (-1: the leader)" },
+    offset = { 1.0, "how far the replica's wall clock is ahead, in seconds. A negative number sets "
+      .. "it behind", min = -630720000, max = 630720000 },
+    rate   = { 1.5, "the speed of the replica's clocks and timers (1: normal speed)", min = 0.01, max = 100 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  the replica with the wrong clock decides as the others do",

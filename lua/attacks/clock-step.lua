@@ -1,11 +1,12 @@
 return attack "clock-step" {
-  summary  = "One replica's wall clock jumps and is set right, again and again. Needs --world virtual.",
+  summary  = "One replica's wall clock repeatedly jumps to a wrong time and back. Needs --world virtual.",
   source   = "Jepsen, jepsen/nemesis/time.clj (bump and strobe)",
   tags     = { "liveness", "clock", "machine" },
   args     = {
-    victim = { -1, "the replica; -1: the leader" },
-    by     = { -60.0, "seconds by which it jumps; negative: back", min = -630720000, max = 630720000 },
-    every  = { 1.0, "mean seconds between two steps", min = 0.001 },
+    victim = { -1, "the affected replica (-1: the leader)" },
+    by     = { -60.0, "how far the clock jumps, in seconds. A negative number sets "
+      .. "it back", min = -630720000, max = 630720000 },
+    every  = { 1.0, "the mean time between two jumps, in seconds", min = 0.001 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  replica-progress  no correct replica fell behind in deciding or voting",

@@ -1,9 +1,11 @@
 return attack "collude" {
-  summary  = "Traitors in each group act together: when one proposes, half of the correct members get a second proposal and votes for it.",
+  summary  = "The traitors of a group send half of its correct members a second proposal, and all vote for that "
+    .. "proposal.",
   source   = "Bano et al., Twins, OPODIS'21 (equivocation to two halves), in each group",
   tags     = { "safety", "equivocation", "groups" },
   kinds    = { "propose", "vote" },
-  args     = { placement = { "", "the traitors in each group, like 2+0; if empty, as many as each tolerates" } },
+  args     = { placement = { "", "the number of traitors in each group, such as 2+0 (empty: as many as each group "
+    .. "tolerates)" } },
   expect   = { safety = true, evidence = true },
   verdict  = "holds  agreement  each group withstands its own f traitors",
 

@@ -1,12 +1,13 @@
 return attack "conflicting-proposals" {
-  summary  = "A proposer sends one replica, cut off from the rest, another block than the others, votes on each side for the one sent there, and relays nothing; then the cut heals.",
+  summary  = "The leader proposes one block to an isolated replica, and a different block to the rest. Then the "
+    .. "network heals.",
   source   = "CometBFT consensus/byzantine_test.go (TestByzantineConflictingProposalsWithPartition)",
   tags     = { "safety", "equivocation", "network" },
   kinds    = { "propose", "vote?", "sync" },
   args     = {
-    traitor = { -1, "the validator that proposes twice; -1: the first replica that may", min = -1 },
-    victim  = { -1, "the replica that is cut off with the second block; -1: the traitor's next peer" },
-    cut     = { 1.5, "seconds until the cut heals", min = 0.1, timers = 1.5 },
+    traitor = { -1, "the validator that proposes twice (-1: the first replica that can be a traitor)", min = -1 },
+    victim  = { -1, "the replica that is cut off and gets the second block (-1: the traitor's next peer)" },
+    cut     = { 1.5, "how long the victim is cut off, in seconds", min = 0.1, timers = 1.5 },
   },
   traitors = function(c, a)
     if a.traitor < 0 then a.traitor = c:traitor(0) end
@@ -54,7 +55,7 @@ return attack "conflicting-proposals" {
     if not own then return drop("the traitor relays nothing") end -- blocks and votes of others would expose it
     if m.kind == "propose" and m.slot == s.slot then
       s.told = true
-      premise_open(c, "replica %d was sent a second proposal, and voted for none", s.victim)
+      premise_open(c, "replica %d was sent a second proposal, but did not vote for it", s.victim)
       return replace(s.second, "the second proposal")
     end
     if m.kind == "vote" and m.sequence == s.sequence and m.view == s.view and m.value ~= NIL then

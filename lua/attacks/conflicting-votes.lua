@@ -1,18 +1,18 @@
 return attack "conflicting-votes" {
-  summary  = "A backup votes for the proposal and at once for another value: both votes are validly signed and go to all replicas.",
+  summary  = "A backup sends all replicas two validly signed votes, one for the proposal and one for another value.",
   source   = "Castro & Liskov, OSDI'99, section 4.2 (a quorum counts replicas, not votes)",
   tags     = { "safety", "equivocation" },
   kinds    = { "propose", "vote" },
   args     = {
-    first = { false, "send the lie before the true vote" },
-    share = { 1.0, "share of the votes that are doubled, 0 to 1", min = 0, max = 1 },
+    first = { false, "send the false vote before the true vote" },
+    share = { 1.0, "the share of the traitor's votes that get a conflicting vote, 0 to 1", min = 0, max = 1 },
   },
   traitors = function(c) return { c:traitor(c:backups(c.view)[1]) } end,
   expect   = { safety = true, evidence = true },
   verdict  = "caught  equivocation  replica 1 signed two prepares for view 0, sequence 77",
 
   on_start = function(c)
-    premise_open(c, "replica %d cast no vote for a proposal that was seen", c.traitors[1])
+    premise_open(c, "replica %d did not vote for any proposal that turncoat saw", c.traitors[1])
   end,
 
   on_message = function(c, m, a)
@@ -28,7 +28,8 @@ return attack "conflicting-votes" {
     local second = c.state[m.slot]
     if not second or c:random(m.slot) >= a.share then return end
     local lie = m:vote_for(second):sign(m.signer)
-    if m:has("value") and lie.value ~= m.value then premise_shown(c, "replica %d sent two votes for one slot", m.signer) end
+    if m:has("value") and lie.value ~= m.value then premise_shown(c, "replica %d sent two different votes for one view "
+      .. "and sequence number", m.signer) end
     if a.first then return replace(lie, m, "two votes") end
     return replace(m, lie, "two votes")
   end,

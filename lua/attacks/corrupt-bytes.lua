@@ -1,11 +1,12 @@
 return attack "corrupt-bytes" {
-  summary  = "Some bytes of one replica's messages change on the way: receivers must reject them and keep running.",
+  summary  = "turncoat changes some bytes in one replica's messages. The receivers must reject these messages and keep "
+    .. "running.",
   source   = "GHSA-hrhf and GHSA-p7mv (malformed messages that stopped validators)",
   tags     = { "robustness", "network" },
   kinds    = { "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "sync", "reply" },
   args     = {
-    share  = { 0.3, "share of its messages that are corrupted, 0 to 1", min = 0, max = 1 },
-    leader = { false, "corrupt the leader's messages (else: a backup's)" },
+    share  = { 0.3, "the share of the replica's messages that are corrupted, 0 to 1", min = 0, max = 1 },
+    leader = { false, "corrupt the leader's messages instead of a backup's messages" },
   },
   traitors = function(c, a)
     if a.leader then return { c:traitor(c:leader(c.view)) } end

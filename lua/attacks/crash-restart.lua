@@ -1,10 +1,10 @@
 return attack "crash-restart" {
-  summary  = "A replica is killed without warning and started again, at random times, again and again, at most f at once.",
+  summary  = "Replicas are killed at random times and started again. At most f replicas are down at once.",
   source   = "narwhal issue 488 (votes that a restart forgot); Castro & Liskov, TOCS'02, section 4.3",
   tags     = { "durability", "liveness", "crash" },
   args     = {
-    up   = { 0.6, "mean seconds between a restart and the next kill", min = 0, starts = 3 },
-    down = { 0.2, "mean seconds that a replica is down", min = 0 },
+    up   = { 0.6, "the mean time from a restart to the next kill, in seconds", min = 0, starts = 3 },
+    down = { 0.2, "the mean time that a replica stays down, in seconds", min = 0 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  equivocation  no replica contradicted itself over 50 kills",

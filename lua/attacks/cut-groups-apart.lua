@@ -1,5 +1,6 @@
 return attack "cut-groups-apart" {
-  summary = "All messages between groups are lost for a while. Each group goes on by itself, and what spans them must recover afterwards.",
+  summary = "All messages between groups of replicas are lost for a while. Operations that involve several groups must "
+    .. "recover afterwards.",
   source  = "Gilbert & Lynch 2002 (partitions); Sonnino et al., arXiv:1901.11218 (commit across shards)",
   tags    = { "liveness", "partition", "groups" },
   kinds   = "all",

@@ -1,10 +1,11 @@
 return attack "cut-view-change" {
-  summary  = "The leader stops, and the link between the next leader and another backup is cut until the view changes have been sent; then it heals.",
+  summary  = "The leader stops. While the view changes are sent, the link between the next leader and one backup is "
+    .. "cut.",
   source   = "fabric issue 1917 (a view change that one lost message held up for good)",
   tags     = { "liveness", "network", "view-change" },
   kinds    = { "view_change" },
   args     = {
-    heal = { 0.3, "seconds between the last of these view changes and the end of the cut", min = 0 },
+    heal = { 0.3, "how long the link stays cut after the last view change was sent, in seconds", min = 0 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  the view changes were said again when the link was back",

@@ -1,12 +1,13 @@
 return attack "dag-asynchrony" {
-  summary  = "Changing links stall for a few rounds, so that the replicas see different parts of the graph and their votes are split.",
+  summary  = "A changing set of links stalls for a few rounds. The replicas then see different parts of the DAG, and "
+    .. "vote differently.",
   source   = "Gągol et al., Aleph, arXiv 1908.05156 (the adversary schedules messages)",
   tags     = { "safety", "network", "dag" },
   needs    = { "family dag" },
   kinds    = { "propose", "sync?" },
   args     = {
     share  = { 0.4, "share of the links that stall at a time", min = 0, max = 1 },
-    period = { 0.0, "seconds between two changes; 0: the time of two decisions", min = 0 },
+    period = { 0.0, "how often other links are chosen, in seconds (0: the time that two decisions take)", min = 0 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  output-prefix  1,812 places compared",

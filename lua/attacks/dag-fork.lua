@@ -1,14 +1,15 @@
 return attack "dag-fork" {
-  summary  = "Replicas sign a second unit for some of their rounds, and send it to a part of the others in place of the first.",
+  summary  = "A traitor signs two different units (vertices of the DAG) for one round, and sends them to different "
+    .. "replicas.",
   source   = "Gągol et al., Aleph, arXiv 1908.05156",
   tags     = { "safety", "equivocation", "dag" },
   needs    = { "family dag" },
   kinds    = { "propose" },
   args     = {
-    by      = { -1, "the first replica that forks; -1: chosen by the seed", min = -1 },
-    forkers = { 1, "how many replicas fork, from that one on", min = 1 },
-    share   = { 1/3, "share of the others that get the second unit", min = 0, max = 1 },
-    rounds  = { 1, "in how many rounds each forks", min = 1, max = 1000 },
+    by      = { -1, "the first traitor (-1: chosen by the seed)", min = -1 },
+    forkers = { 1, "the number of traitors. They are consecutive replicas", min = 1 },
+    share   = { 1/3, "the share of the other replicas that get the second unit", min = 0, max = 1 },
+    rounds  = { 1, "the number of rounds in which each traitor signs two units", min = 1, max = 1000 },
   },
   traitors = function(c, a)
     local first, traitors = a.by >= 0 and a.by or c:random("forker", c.n) - 1, {}

@@ -24,19 +24,21 @@ local function choose_candidate(c)
 end
 
 return attack "dag-split-vote" {
-  summary  = "The network shows one unit late, so that f replicas see a quorum against it while the others elect it as a head.",
+  summary  = "turncoat delays one unit (a vertex of the DAG). f replicas then see a quorum against this unit, while "
+    .. "the others elect it as the head of its round.",
   source   = "the election of aleph-bft 0.45 (extension/election.rs)",
   tags     = { "safety", "network", "dag" },
   needs    = { "family dag" },
   kinds    = { "propose", "sync?" },
-  args     = { patience = { 2.0, "seconds after which a split that has not ended is given up", min = 0.001 } },
+  args     = { patience = { 2.0, "seconds after which turncoat abandons an attempt to split the vote", min = 0.001 } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  election  the replica that saw a quorum of noes waited for the next round",
 
   on_start = function(c)
     c.state.top, c.state.attempt = 0, 0
     c.state.is_done = not c.judged.dag.layered
-    premise_open(c, "no vote was split: that needs a layered graph, and a unit of every replica in one round")
+    premise_open(c, "no vote was split. The attack needs a DAG with rounds, and a round in which every replica makes a "
+      .. "unit")
   end,
 
   on_message = function(c, m, a)

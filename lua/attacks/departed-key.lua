@@ -1,19 +1,20 @@
 return attack "departed-key" {
-  summary  = "Once the traitor is no member any more, the others are split in halves, and its old key signs what each half signs.",
+  summary  = "After the traitor has left the cluster, the other replicas are split into two halves. The traitor votes "
+    .. "in both with its old key.",
   source   = "Buterin & Griffith, Casper the Friendly Finality Gadget, 2017 (long-range revisions by keys that have left)",
   tags     = { "safety", "epochs" },
   kinds    = "all",
   needs    = { "family leaders" },
   args     = {
-    by    = { 0, "the traitor: a replica that leaves the members during the attack", min = 0 },
-    lasts = { 100, "view timers for which the halves are apart", min = 1 },
+    by    = { 0, "the traitor, which must be a replica that leaves the cluster during the attack", min = 0 },
+    lasts = { 100, "how long the halves are separated, in view timeouts", min = 1 },
   },
   traitors = function(_, a) return { a.by } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  neither half has a quorum",
 
   on_start = function(c, a)
-    premise_open(c, "replica %d did not leave the members", a.by)
+    premise_open(c, "replica %d did not leave the cluster", a.by)
   end,
 
   on_message = function(c, m, a)
@@ -34,7 +35,7 @@ return attack "departed-key" {
       local copy = m:sign(a.by)
       c:send(copy, { from = a.by, to = m.to })
       c:send(copy, { from = a.by, to = m.from }) -- which may collect them itself
-      premise_shown(c, "replica %d signed in epoch %d, of which it is no member", a.by, m.epoch)
+      premise_shown(c, "replica %d signed in epoch %d, although it was no longer a member", a.by, m.epoch)
     end
   end,
 }

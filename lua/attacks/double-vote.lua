@@ -5,14 +5,15 @@ return attack "double-vote" {
   kinds    = { "vote" },
   needs    = { "prevote votes", "precommit votes" },
   args     = {
-    phase   = { "prevote", "which vote is doubled: prevote, precommit or both" },
-    traitor = { -1, "the validator that signs twice; -1: the first replica that may", min = -1 },
-    victim  = { -1, "the peer that is shown both; -1: the traitor's next peer" },
-    times   = { 1, "how many votes are doubled, at a height each (both: two)", min = 1 },
-    apart   = { 1, "heights between two of them", min = 1 },
-    since   = { 0, "the first height at which it may be", min = 0 },
-    first   = { false, "send the lie before the true vote" },
-    grace   = { 0.2, "seconds by which what lets the peer leave that height comes late: it must see both votes first", min = 0 },
+    phase   = { "prevote", "which vote is signed twice: prevote, precommit or both" },
+    traitor = { -1, "the validator that signs twice (-1: the first replica that can be a traitor)", min = -1 },
+    victim  = { -1, "the peer that receives both votes (-1: the traitor's next peer)" },
+    times   = { 1, "the number of double votes. There is one at each height, or two with \"both\"", min = 1 },
+    apart   = { 1, "the number of heights between two double votes", min = 1 },
+    since   = { 0, "the lowest height at which the traitor votes twice", min = 0 },
+    first   = { false, "send the false vote before the true vote" },
+    grace   = { 0.2, "the delay of messages that would let the victim finish the height before it has both votes, in "
+      .. "seconds", min = 0 },
   },
   traitors = function(c, a)
     if a.traitor < 0 then a.traitor = c:traitor(0) end
@@ -25,7 +26,7 @@ return attack "double-vote" {
     c.state.victim = a.victim >= 0 and a.victim or peer_of(c, a.traitor)
     c.state.done, c.state.next = 0, a.since
     c.state.height, c.state.offered = 0, 0
-    premise_open(c, "replica %d sent replica %d no vote that could be doubled; its peers are %s (--arg victim=…)",
+    premise_open(c, "replica %d sent replica %d no suitable vote. Its peers are %s (choose one with --arg victim=…)",
       a.traitor, c.state.victim, table.concat(c:peers(a.traitor), ", "))
   end,
 

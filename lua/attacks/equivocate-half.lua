@@ -1,11 +1,12 @@
 return attack "equivocate-half" {
-  summary  = "The leader sends part of the backups a second, validly signed proposal, and votes on each side for the one sent there.",
+  summary  = "The leader sends different, validly signed proposals to two groups of backups. Each group also gets the "
+    .. "leader's matching votes.",
   source   = "Bano et al., Twins, OPODIS'21; Castro & Liskov, OSDI'99, section 4.2 (why prepares name a digest)",
   tags     = { "safety", "equivocation" },
   kinds    = { "propose", "vote?" },
   args     = {
     share         = { 1/2, "share of the backups that see the second proposal, 0 to 1", min = 0, max = 1 },
-    omit_requests = { false, "the second proposal leaves the clients' requests out, so that a view change must follow" },
+    omit_requests = { false, "leave the clients' requests out of the second proposal, which forces a view change" },
   },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true, evidence = true },
@@ -13,7 +14,7 @@ return attack "equivocate-half" {
 
   on_start = function(c)
     c.state.has_votes = has_votes(c)
-    premise_open(c, "replica %d sent no proposal to a backup: it did not lead", c.traitors[1])
+    premise_open(c, "replica %d sent no proposal to a backup, because it did not lead", c.traitors[1])
   end,
 
   on_message = function(c, m, a)
@@ -31,7 +32,7 @@ return attack "equivocate-half" {
       local backups = (c.gossips or not c.state.has_votes) and c:peers(m.from) or c:backups(m.view)
       e = { second = second:sign(m.signer), value = second.value, side = c:split(backups, a.share, m.slot) }
       c.state[m.slot] = e
-      premise_open(c, "no correct replica voted for a second proposal: see `second` and `sign` in the protocol's file")
+      premise_open(c, "no correct replica voted for a second proposal. Check `second` and `sign` in the protocol file")
     end
     if not (e and e.side[m.to]) then return end
     if not c.state.has_votes then premise_shown(c, "replica %d was sent a second proposal of replica %d", m.to, m.from) end

@@ -1,8 +1,9 @@
 return attack "failing-fsync" {
-  summary  = "One replica's fsync fails; it may stop, is restarted afterwards, and must not contradict itself. Needs --world virtual.",
+  summary  = "One replica's fsync calls fail. The replica may stop, but after its restart it must not contradict its "
+    .. "earlier messages. Needs --world virtual.",
   source   = "Rebello et al., Can applications recover from fsync failures?, ATC'20",
   tags     = { "durability", "disk", "machine" },
-  args     = { victim = { -1, "the replica; -1: the leader" } },
+  args     = { victim = { -1, "the affected replica (-1: the leader)" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  crashes  replica 0 stopped after an injected disk error",
 

@@ -19,15 +19,17 @@ local LIES = {
 }
 
 return attack "false-chunk" {
-  summary   = "A replica is cut off for some epochs. When it fetches their proofs and the state, the traitor answers first, and falsely.",
+  summary   = "A replica is cut off for several epochs. When it fetches the state that it missed, the traitor answers "
+    .. "first with false data.",
   source    = "bft-smart issue 62 (a state was taken without a check)",
   tags      = { "safety", "state-transfer" },
   kinds     = { "sync" },
   protocols = { "diem" },
   args      = {
-    how  = { "alter", "alter: a balance changes; swap: chunks change places; omit: one is missing; skip: an epoch's proof is missing" },
-    cut  = { 30, "view timers for which the replica is cut off", min = 1 },
-    kill = { false, "the replica is restarted after the first lie" },
+    how  = { "alter", "the traitor's lie: alter (change a balance), swap (exchange chunks of the state), omit (leave "
+      .. "out a chunk) or skip (leave out an epoch's proof)" },
+    cut  = { 30, "how long the replica is cut off, in view timeouts", min = 1 },
+    kill = { false, "restart the replica after the first false answer" },
   },
   processes = function(a) return a.kill and { "restart" } or {} end,
   traitors  = function(c) return { c:traitor(1) } end,
@@ -37,7 +39,7 @@ return attack "false-chunk" {
   on_start = function(c, a)
     if not LIES[a.how] then error(("how: expected alter, swap, omit or skip, found '%s'"):format(a.how), 0) end
     c.state.victim = (c.traitors[1] + 1) % c.n
-    premise_open(c, "replica %d fetched no state: it needs a longer --arg cut to fall behind", c.state.victim)
+    premise_open(c, "replica %d fetched no state. Raise --arg cut, so that it falls further behind", c.state.victim)
     c:partition { { c.state.victim } }
     c:after(a.cut * c.view_timeout, function() c:heal() end)
   end,

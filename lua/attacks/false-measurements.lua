@@ -1,10 +1,11 @@
 return attack "false-measurements" {
-  summary   = "f replicas report a false time for a height, to move the timers of a policy that shares its measurements.",
+  summary   = "f traitors report false decision times, to mislead replicas that adapt their timeouts to shared "
+    .. "measurements.",
   source    = "Amir et al., Prime, DSN'08 (replicas share their measurements)",
   tags      = { "performance", "liveness" },
   needs     = { "family timers" },
   kinds     = { "other" },
-  args      = { seconds = { 3600.0, "the time that they report", min = 0, max = 1e6 } },
+  args      = { seconds = { 3600.0, "the time that the traitors report, in seconds", min = 0, max = 1e6 } },
   expect    = { safety = true, liveness = true },
   verdict   = "holds  timers-return  the median of the measurements stays among those of correct replicas",
 

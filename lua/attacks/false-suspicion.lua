@@ -1,5 +1,6 @@
 return attack "false-suspicion" {
-  summary   = "f replicas ask for a view change at every height, as predictors that are always wrong would.",
+  summary   = "f traitors ask for a view change at every height, although the leader works. The correct replicas must "
+    .. "not follow them.",
   source    = "Castro & Liskov, OSDI'99, section 4.5.2 (f+1 requests start a view change)",
   tags      = { "liveness" },
   needs     = { "family timers" },

@@ -4,8 +4,10 @@ return attack "few-votes" {
   tags     = { "safety", "quorum", "network" },
   kinds    = { "vote", "view_change?", "propose" },
   args     = {
-    what   = { "commit", "votes of which phase are withheld (\"prepare\", \"commit\", …; where votes have no phase, all), or \"view_change\"" },
-    victim = { -1, "the replica that is shown too few; -1: the last backup; for view changes: the next leader" },
+    what   = { "commit", "the voting phase whose votes are withheld (such as \"prepare\" or \"commit\"), or "
+      .. "\"view_change\". Votes without a phase match any voting phase" },
+    victim = { -1, "the replica that receives too few votes (-1: the last backup, or for view changes the "
+      .. "next leader)" },
   },
   -- For view changes the leader must fall silent first: it is the traitor then.
   traitors = function(c, a)
@@ -25,7 +27,8 @@ return attack "few-votes" {
     -- A quorum less one, less its own vote; of prepares, less the proposal too, which counts as the leader's.
     s.allowed = c.quorum - 2 - (s.phase == "prepare" and 1 or 0)
     c:note(("replica %d is shown %d votes of others (%s)"):format(s.victim, s.allowed, s.phase))
-    premise_open(c, "replica %d was sent no more than %d votes (%s) for anything: none was withheld; --arg what=… names another phase",
+    premise_open(c, "replica %d was never sent more than %d votes (%s), so none was withheld. Choose another voting "
+      .. "phase with --arg what=…",
       s.victim, s.allowed, s.phase)
   end,
 

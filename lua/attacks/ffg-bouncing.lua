@@ -62,7 +62,8 @@ local function bounce(c, m)
 end
 
 return attack "ffg-bouncing" {
-  summary   = "A validator publishes each vote an epoch late, so that two forks are justified in turn and none is finalized.",
+  summary   = "A validator publishes each vote one epoch late. Two forks are then justified in turn, and neither fork "
+    .. "is finalized.",
   source    = "Nakamura, Analysis of bouncing attack on FFG, ethresear.ch/t/6113",
   tags      = { "liveness" },
   protocols = { "casper" },

@@ -1,5 +1,6 @@
 return attack "ffg-double-vote" {
-  summary   = "A validator signs two votes for one target epoch, and sends one to half of the others and the second to the rest.",
+  summary   = "A validator signs two different votes for one target epoch. Each vote goes to half of the other "
+    .. "validators.",
   source    = "Buterin and Griffith, Casper the Friendly Finality Gadget, arXiv 1710.09437, condition I",
   tags      = { "safety", "equivocation", "accountability" },
   protocols = { "casper" },

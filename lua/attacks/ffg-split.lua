@@ -12,14 +12,15 @@ local function is_served(c, a, side, epoch)
 end
 
 return attack "ffg-split" {
-  summary   = "The correct validators are cut in two, and the traitors vote on both sides, until each has finalized its own chain.",
+  summary   = "The network splits the correct validators into two sides. The traitors vote on both sides, until each "
+    .. "side has finalized its own chain.",
   source    = "Buterin and Griffith, Casper the Friendly Finality Gadget, arXiv 1710.09437, theorem 1",
   tags      = { "safety", "accountability", "partition" },
   protocols = { "casper" },
   kinds     = "all",
   args      = {
-    traitors = { 2, "so many replicas are traitors, from 0 on", min = 1 },
-    votes    = { "double", "what the traitors sign: double or surround" },
+    traitors = { 2, "the number of traitors, starting with replica 0", min = 1 },
+    votes    = { "double", "the kind of conflicting votes that the traitors sign: double or surround" },
   },
   traitors  = function(c, a) return { table.unpack(c.replicas, 1, a.traitors) } end,
   expect    = { safety = true, evidence = true },

@@ -1,5 +1,6 @@
 return attack "ffg-surround-vote" {
-  summary   = "A validator votes from a source that is older than that of an earlier vote, so that the new link surrounds the earlier one.",
+  summary   = "A validator signs a surround vote. This vote has an older source and a newer target than one of its "
+    .. "earlier votes.",
   source    = "Buterin and Griffith, Casper the Friendly Finality Gadget, arXiv 1710.09437, condition II",
   tags      = { "safety", "accountability" },
   protocols = { "casper" },

@@ -1,12 +1,14 @@
 return attack "forge-new-view" {
-  summary  = "The next leader is a traitor: its new view orders nothing where the view changes prove that something was prepared.",
+  summary  = "The next leader is a traitor. Its new-view message drops a value that the view changes prove to be "
+    .. "prepared.",
   source   = "Castro & Liskov, TOCS'02, section 4.4 (backups recompute O from V)",
   tags     = { "safety", "view-change", "pbft" },
   kinds    = { "propose", "vote", "new_view" },
   needs    = { "propose in new_view" },
   args     = {
-    most  = { 16, "how many of the last re-proposals are forged", min = 0 },
-    pause = { 3.0, "the present leader is stopped until the new view comes, at most so many seconds", min = 0, timers = 3 },
+    most  = { 16, "how many proposals in the new-view message are forged, counted from the last", min = 0 },
+    pause = { 3.0, "the longest time that the current leader is paused to force a view change, "
+      .. "in seconds", min = 0, timers = 3 },
   },
   traitors = function(c) return { c:leader(c.view + 1) } end,
   expect   = { safety = true, evidence = true },
@@ -14,7 +16,8 @@ return attack "forge-new-view" {
 
   on_start = function(c)
     for _, row in ipairs(c.types) do c.state.has_checkpoints = c.state.has_checkpoints or row.kind == "checkpoint" end
-    premise_open(c, "replica %d sent no new view with something to forge; slow timers need a longer --arg pause", c.traitors[1])
+    premise_open(c, "replica %d sent no new view with something to forge. If your view timeout is long, raise --arg "
+      .. "pause", c.traitors[1])
   end,
 
   on_message = function(c, m, a)

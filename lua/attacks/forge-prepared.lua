@@ -39,21 +39,24 @@ local function forge(c, m, own, claims, mask)
 end
 
 return attack "forge-prepared" {
-  summary  = "The next leader is a traitor: its own view change claims what was never prepared, or begins with a broken certificate, and its new view builds on that.",
+  summary  = "The next leader is a traitor. It forges the prepared certificates in its own view change, and builds its "
+    .. "new view on them.",
   source   = "concord-bft issue 50; Castro & Liskov, OSDI'99, section 4.4 (each entry of P is proved)",
   tags     = { "safety", "view-change", "pbft" },
   kinds    = { "propose", "view_change", "new_view" },
   needs    = { "propose in view_change", "view_change in new_view", "propose in new_view" },
   args     = {
-    mask  = { false, "one certificate is broken and nothing else is claimed; if not, all claims are made up" },
-    pause = { 3.0, "the present leader is stopped until the new view comes, at most so many seconds", min = 0, timers = 3 },
+    mask  = { false, "report only one invalid certificate, instead of inventing all prepared values" },
+    pause = { 3.0, "the longest time that the current leader is paused to force a view change, "
+      .. "in seconds", min = 0, timers = 3 },
   },
   traitors = function(c) return { c:leader(c.view + 1) } end,
   expect   = { safety = true, evidence = true },
   verdict  = "holds  justification  the new view was rejected; the view after it went on",
 
   on_start = function(c)
-    premise_open(c, "replica %d sent no new view with something to forge; slow timers need a longer --arg pause", c.traitors[1])
+    premise_open(c, "replica %d sent no new view with something to forge. If your view timeout is long, raise --arg "
+      .. "pause", c.traitors[1])
   end,
 
   on_message = function(c, m, a)

@@ -1,12 +1,14 @@
 return attack "fork-upper-level" {
-  summary   = "Traitors speak for their groups on the level above: they announce one checkpoint with two values to the other groups.",
+  summary   = "Traitors represent their groups on the upper level of a hierarchy. They announce two different values "
+    .. "for one checkpoint.",
   source    = "Amir et al., Steward, DSN'06 (a site acts as one member of the level above)",
   tags      = { "safety", "equivocation", "groups" },
   protocols = { "hierarchy" },
   kinds     = { "other" },
   args      = {
-    placement = { "", "the traitors in each group, like 2+2; if empty, the seed places `count` of them" },
-    count     = { 3, "the number of traitors without a placement", min = 1 },
+    placement = { "", "the number of traitors in each group, such as 2+2 (empty: `count` traitors are placed "
+      .. "at random)" },
+    count     = { 3, "the number of traitors if `placement` is empty", min = 1 },
   },
   expect    = { safety = true, liveness = true },
   verdict   = "holds  upper-agreement  the level above withstands one captured group of four",

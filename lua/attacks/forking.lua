@@ -1,13 +1,15 @@
 return attack "forking" {
-  summary  = "The traitor, when it leads, extends an older certificate than the newest: the blocks between are lost if a quorum follows.",
+  summary  = "When the traitor leads, it builds on an old certificate. If a quorum votes for its block, the newer "
+    .. "blocks are lost.",
   source   = "Niu et al., On the performance of pipelined HotStuff, INFOCOM'21 (forking attack); Gai et al., ICDCS'21",
   tags     = { "safety", "performance", "hotstuff" },
   kinds    = { "propose", "vote" },
   needs    = { "certificate in propose", "parent" },
   args     = {
-    depth   = { 1, "how many certificates it goes back", min = 1, max = 6 },
-    genesis = { false, "goes back to the very beginning, where no certificate is needed" },
-    excuse  = { 1.5, "the proposals of the leader before it are delayed by so many seconds, so that a timeout excuses the old certificate; 0: no excuse", min = 0, max = 60, timers = 1.5 },
+    depth   = { 1, "how many certificates the traitor goes back", min = 1, max = 6 },
+    genesis = { false, "build on the genesis block, which needs no certificate" },
+    excuse  = { 1.5, "the delay of the previous leader's proposals, in seconds. The resulting timeout makes an old "
+      .. "certificate plausible (0: no delay)", min = 0, max = 60, timers = 1.5 },
   },
   traitors = function(c) return { fixed_leader(c) or c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },

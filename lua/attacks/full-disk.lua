@@ -1,8 +1,9 @@
 return attack "full-disk" {
-  summary  = "One replica's disk is full; it may stop, is restarted afterwards, and must not contradict itself. Needs --world virtual.",
+  summary  = "One replica's disk is full. The replica may stop, but after its restart it must not contradict its "
+    .. "earlier messages. Needs --world virtual.",
   source   = "Ganesan et al., Redundancy does not imply fault tolerance, FAST'17",
   tags     = { "durability", "disk", "machine" },
-  args     = { victim = { -1, "the replica; -1: the leader" } },
+  args     = { victim = { -1, "the affected replica (-1: the leader)" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  crashes  replica 0 stopped after an injected disk error",
 

@@ -1,5 +1,6 @@
 return attack "hasty-leader" {
-  summary   = "The leader proposes without the usual pause, so that timers that learn become too short for the next, correct leader.",
+  summary   = "The leader proposes without the usual pause, so adaptive timeouts become too short for the next, "
+    .. "correct leader.",
   source    = "Clement et al., Aardvark, NSDI'09 (what is demanded of a leader follows from earlier ones)",
   tags      = { "performance", "liveness" },
   needs     = { "family timers" },
@@ -8,7 +9,8 @@ return attack "hasty-leader" {
   expect    = { safety = true, liveness = true },
   verdict   = "holds  agreement  the next leader is deposed at its first height",
 
-  on_start = function(c) premise_open(c, "replica %d did not lead until another one's term began", c.traitors[1]) end,
+  on_start = function(c) premise_open(c, "replica %d was not seen to lead and then hand over to the "
+    .. "next leader", c.traitors[1]) end,
 
   on_message = function(c, m)
     c.state.like = c.state.like or m.view == 0 and m:copy() or nil
@@ -23,7 +25,7 @@ return attack "hasty-leader" {
       local early = assert(s.like:with { sequence = sequence, value = ("%064x"):format(sequence) })
       c:send(early:sign(traitor), { from = traitor, to = c:peers(traitor) })
     elseif s.hurried and c:leader(0, e.sequence) ~= traitor then
-      premise_shown(c, "replica %d proposed %d heights early, and then another one led", traitor, s.hurried)
+      premise_shown(c, "replica %d proposed early at %d heights, and then another replica led", traitor, s.hurried)
       c:finish()
     end
   end,

@@ -1,10 +1,11 @@
 return attack "hidden-bundle" {
-  summary  = "Only one replica gets the deciding votes of a round's first period, and is then not heard: the others need a second period.",
+  summary  = "Only one replica gets the deciding votes in a round's first period. The others do not hear from it, and "
+    .. "need a second period.",
   source   = "Chen, Gorbunov, Micali, Vlachos: Algorand Agreement, 2018 (why next votes carry a value into the next period)",
   tags     = { "safety", "network" },
   kinds    = "all",
   needs    = { "family committees" },
-  args     = { phase = { "cert", "the step that decides" } },
+  args     = { phase = { "cert", "the voting step whose votes decide a round" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  certified-value  the second period certifies the value of the first",
 

@@ -1,13 +1,16 @@
 return attack "hidden-certificate" {
-  summary  = "The traitor, when it leads, sends the newest certificate to one replica only, which is then locked alone; or hides it from the next leader only.",
+  summary  = "When the traitor leads, it shows the newest certificate to only one replica, or hides it from the next "
+    .. "leader.",
   source   = "Decouchant et al., Liveness checking of the HotStuff protocol family, PRDC'23; malachite issue 956",
   tags     = { "liveness", "safety", "hotstuff" },
   kinds    = { "propose", "view_change" },
   needs    = { "certificate in propose", "certificate in view_change" },
   args     = {
-    phase  = { "commit", "the certificate of which phase is shown to one only, where phases have messages of their own: \"precommit\", \"commit\" or \"decide\"" },
-    victim = { -1, "the replica that receives it; -1: another one each time, chosen by the seed", min = -1, max = 127 },
-    from_next = { false, "hide it from the leader of the next view only, which must learn of it from new-view messages" },
+    phase  = { "commit", "the voting phase whose certificate is hidden: \"precommit\", \"commit\" or \"decide\". This "
+      .. "applies if each phase has separate messages" },
+    victim = { -1, "the only replica that receives the certificate (-1: chosen anew each time)", min = -1, max = 127 },
+    from_next = { false, "hide the certificate only from the next leader, which must then learn it from new-view "
+      .. "messages" },
   },
   traitors = function(c) return { fixed_leader(c) or c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },
@@ -15,7 +18,7 @@ return attack "hidden-certificate" {
 
   on_start = function(c)
     c.state.shown = 0
-    premise_open(c, "replica %d led no view as far as the certificate that is to be hidden", c.traitors[1])
+    premise_open(c, "no view that replica %d led produced the certificate that the attack hides", c.traitors[1])
   end,
 
   on_message = function(c, m, a)

@@ -1,13 +1,15 @@
 return attack "hidden-commit" {
-  summary  = "Only one backup receives the commits; then the leader stops: the next view must keep what that backup executed.",
+  summary  = "Only one backup receives the commits, and then the leader stops. The next view must keep the value that "
+    .. "this backup executed.",
   source   = "Castro & Liskov, OSDI'99, section 4.4 (why view changes carry prepared certificates); raijin issue 8",
   tags     = { "safety", "view-change" },
   kinds    = { "vote", "new_view" },
   args     = {
-    phase = { "commit", "votes of which phase are hidden" },
-    hide  = { 0.1, "seconds between the first hidden vote and the leader's stop", min = 0 },
-    pause = { 3.0, "the leader is stopped until the new view comes, at most so many seconds", min = 0, timers = 3 },
-    times = { 2, "how many views in a row are ended so", min = 0 },
+    phase = { "commit", "the voting phase whose votes are hidden" },
+    hide  = { 0.1, "seconds from the first hidden vote until the leader stops", min = 0 },
+    pause = { 3.0, "the longest time that the leader is paused to force a view change, "
+      .. "in seconds", min = 0, timers = 3 },
+    times = { 2, "the number of consecutive views that are attacked", min = 0 },
   },
   expect   = { safety = true },
   verdict  = "violated  agreement  replica 3 executed something at sequence 41, the others nothing",
@@ -15,13 +17,13 @@ return attack "hidden-commit" {
   on_start = function(c, a)
     c.state.left = a.times
     c.state.view = c.view
-    premise_open(c, "no %s vote was seen that could be hidden; --arg phase=… names another phase", a.phase)
+    premise_open(c, "no %s vote was seen that could be hidden. Choose another voting phase with --arg phase=…", a.phase)
   end,
 
   on_message = function(c, m, a)
     local s = c.state
     if s.chosen and m:has("view") and m.view > s.view then
-      premise_shown(c, "view %d began after votes were hidden from all but one", m.view)
+      premise_shown(c, "view %d began after votes were hidden from all but one replica", m.view)
     end
     if m.kind == "new_view" then
       if s.paused and m.view > s.view then
@@ -45,7 +47,7 @@ return attack "hidden-commit" {
       end
       s.chosen = others[c:random("chosen " .. s.view, #others)]
       c:note("replica " .. s.chosen .. " alone sees the votes of view " .. s.view)
-      premise_open(c, "votes were hidden, but no new view followed; slow timers need a longer --arg pause")
+      premise_open(c, "votes were hidden, but no new view followed. If your view timeout is long, raise --arg pause")
       c:after(a.hide, function(c, a)
         s.paused = c:leader(s.view)
         c:pause(s.paused)

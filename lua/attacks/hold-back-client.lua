@@ -1,16 +1,16 @@
 return attack "hold-back-client" {
-  summary  = "The traitor takes no notice of one client's requests, so that later requests overtake them whenever it leads.",
+  summary  = "Whenever the traitor leads, it ignores one client's requests, so that later requests overtake them.",
   source   = "Kelkar et al., Order-Fairness for Byzantine Consensus, CRYPTO'20",
   tags     = { "performance", "fairness" },
   kinds    = { "request", "propose" },
   needs    = { "family fairness" },
-  args     = { client = { 128, "the client", min = 128 } },
+  args     = { client = { 128, "the client that is ignored. Clients are numbered from 128", min = 128 } },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  client-progress  correct leaders include the requests; the measure unfair_pairs counts those that were overtaken",
 
   on_start = function(c)
-    premise_open(c, "replica %d did not propose after a request of that client", c.traitors[1])
+    premise_open(c, "replica %d made no proposal after the ignored client had sent a request", c.traitors[1])
   end,
 
   on_message = function(c, m, a)

@@ -1,11 +1,13 @@
 return attack "invalid-precommit" {
-  summary  = "A validator precommits blocks that do not exist in place of the proposed ones, with valid signatures.",
+  summary  = "A validator sends validly signed precommits for blocks that nobody proposed, instead of its true "
+    .. "precommits.",
   source   = "CometBFT consensus/invalid_test.go (TestReactorInvalidPrecommit)",
   tags     = { "safety", "liveness", "robustness" },
   kinds    = { "vote" },
   needs    = { "prevote votes", "precommit votes" },
   args     = {
-    traitor = { -1, "the validator that does so; -1: the first replica that may", min = -1 },
+    traitor = { -1, "the validator that sends the false precommits (-1: the first replica that can be "
+      .. "a traitor)", min = -1 },
   },
   traitors = function(c, a)
     if a.traitor < 0 then a.traitor = c:traitor(0) end

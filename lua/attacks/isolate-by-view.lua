@@ -1,9 +1,10 @@
 return attack "isolate-by-view" {
-  summary  = "In given views one replica is cut off from the others. No replica is a traitor.",
+  summary  = "turncoat cuts one replica off from the others during the views that you choose. No replica is a traitor.",
   source   = "Bano et al., Twins, OPODIS'21 (the default is its schedule against Fast-HotStuff, for the leaders 0 0 0 0 1 0 2 1 1 2 2)",
   tags     = { "safety", "network" },
   kinds    = "all",
-  args     = { cuts = { "5-6:1/7-8:2/9-11:1", "FIRST-LAST:REPLICA for each range of views, with slashes between them" } },
+  args     = { cuts = { "5-6:1/7-8:2/9-11:1", "which replica is cut off in which views, as FIRST-LAST:REPLICA. "
+    .. "Separate several ranges with slashes" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  blocks that were certified in isolation are not committed",
 
@@ -16,7 +17,8 @@ return attack "isolate-by-view" {
       table.insert(s.cuts, { first = tonumber(first), last = tonumber(last), replica = tonumber(replica) })
       s.last = math.max(s.last, tonumber(last))
     end
-    premise_open(c, "the cluster did not pass through these views during the attack: begin it earlier, with --before 0")
+    premise_open(c, "the cluster did not pass through the chosen views during the attack. Start the attack earlier, "
+      .. "with --before 0")
     c:prolong(s.last * 4 * c.view_timeout) -- a fork may come some views after the first wrong step
   end,
 

@@ -1,11 +1,11 @@
 return attack "lagging-replica" {
-  summary  = "What the other replicas send to one backup arrives late; its clients reach it as ever.",
+  summary  = "One backup receives the messages of other replicas late, but the messages of clients on time.",
   source   = "Terry et al., Session guarantees for weakly consistent replicated data, PDIS'94",
   tags     = { "safety", "network", "delay", "reads" },
   kinds    = "all",
   args     = {
-    victim = { -1, "the replica; -1: the last backup" },
-    lag    = { 0.1, "how much later the messages arrive, seconds", min = 0, max = 60 },
+    victim = { -1, "the affected replica (-1: the last backup)" },
+    lag    = { 0.1, "the delay of the messages, in seconds", min = 0, max = 60 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  linearizability  no client sees the old state of the replica that lags",

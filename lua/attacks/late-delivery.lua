@@ -1,12 +1,13 @@
 return attack "late-delivery" {
-  summary  = "The messages about one sequence number reach one replica only after the state of the others, which already contains it.",
+  summary  = "One replica receives the messages for a sequence number only after it has fetched a state that includes "
+    .. "this decision.",
   source   = "SmartBFT issue 570 (what a synchronisation had delivered was delivered again)",
   tags     = { "safety", "state-transfer", "network" },
   kinds    = { "propose", "vote?", "sync" },
   args     = {
-    victim = { -1, "the replica that hears late; -1: the last backup" },
-    late   = { 0.02, "seconds between the state and what was held back", min = 0 },
-    every  = { 1.5, "seconds from one such sequence number to the next", min = 0.1 },
+    victim = { -1, "the replica that receives the messages late (-1: the last backup)" },
+    late   = { 0.02, "seconds from the state transfer until the held messages are delivered", min = 0 },
+    every  = { 1.5, "seconds until the attack is repeated with another sequence number", min = 0.1 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  exactly once  what the state held was not executed again",
@@ -16,7 +17,7 @@ return attack "late-delivery" {
     local backups = c:backups(c.view)
     s.victim = a.victim >= 0 and a.victim or backups[#backups]
     s.step = has_votes(c) and "vote" or "propose" -- the kind of message which shows that the others go on
-    premise_open(c, "the others never went on while messages to replica %d were held back", s.victim)
+    premise_open(c, "the other replicas made no progress while messages to replica %d were held back", s.victim)
     local function again(c, a)
       c:release("late")
       s.sequence = nil

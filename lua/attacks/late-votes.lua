@@ -1,12 +1,12 @@
 return attack "late-votes" {
-  summary  = "Traitors send their votes late, to all peers alike; the others decide without them.",
+  summary  = "The traitors send their votes late to all peers. The correct replicas must decide without these votes.",
   source   = "Amir et al., Prime, DSN'08 (faulty replicas that stay within the timeouts)",
   tags     = { "performance", "delay", "suspects" },
   kinds    = { "vote" },
   args     = {
-    delay    = { 0.05, "how late the votes come, seconds", min = 0.001, max = 60 },
+    delay    = { 0.05, "the delay of the votes, in seconds", min = 0.001, max = 60 },
     share    = { 1.0, "share of the votes that are late, 0 to 1", min = 0, max = 1 },
-    traitors = { 1, "how many traitors, chosen by the seed; at most f are taken", min = 1 },
+    traitors = { 1, "the number of traitors, at most f. The seed chooses the replicas", min = 1 },
   },
   traitors = function(c, a)
     local list = {}

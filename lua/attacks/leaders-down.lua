@@ -1,8 +1,8 @@
 return attack "leaders-down" {
-  summary  = "Replicas are killed, and stay down until the attack ends. Each round that one of them leads is lost.",
+  summary  = "Replicas are killed, and stay down until the attack ends. Every round with a dead leader fails.",
   source   = "Cohen et al., Be Aware of Your Leaders, FC'22",
   tags     = { "liveness", "performance", "crash" },
-  args     = { count = { -1, "how many; -1: f", min = -1 } },
+  args     = { count = { -1, "how many replicas are killed (-1: f)", min = -1 } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  dead-leaders  after a few rounds only working replicas are elected",
 

@@ -1,10 +1,11 @@
 return attack "leap-sequence" {
-  summary  = "The leader skips sequence numbers: it proposes later ones, and never those between.",
+  summary  = "The leader skips sequence numbers in its proposals, and never fills the gap.",
   source   = "Castro & Liskov, OSDI'99, section 4.2 (watermarks: a faulty primary must not exhaust the numbers) and 4.4 (null requests fill gaps)",
   tags     = { "liveness", "sequence", "pbft" },
   kinds    = { "propose", "vote?" },
   args     = {
-    by = { 1, "how many sequence numbers it jumps over; 2^40 = 1099511627776 is beyond every watermark", min = 1, max = 1099511627776 },
+    by = { 1, "how many sequence numbers the leader skips. To exceed any watermark, use "
+      .. "1099511627776 (2^40)", min = 1, max = 1099511627776 },
   },
   traitors = function(c) return { c:leader(c.view) } end,
   expect   = { safety = true, liveness = true },

@@ -1,11 +1,12 @@
 return attack "missing-votes" {
-  summary  = "Traitors send some or all of their votes to no peer; the others decide without them.",
+  summary  = "The traitors withhold some or all of their votes from every peer. The correct replicas must decide "
+    .. "without these votes.",
   source   = "Castro & Liskov, OSDI'99, section 3 (f faulty replicas may not respond)",
   tags     = { "performance", "liveness", "suspects" },
   kinds    = { "vote" },
   args     = {
     share    = { 1.0, "share of the votes that are withheld, 0 to 1", min = 0, max = 1 },
-    traitors = { 1, "how many traitors, chosen by the seed; at most f are taken", min = 1 },
+    traitors = { 1, "the number of traitors, at most f. The seed chooses the replicas", min = 1 },
   },
   traitors = function(c, a)
     local list = {}

@@ -1,15 +1,16 @@
 return attack "oversized-part-set" {
-  summary  = "A proposal announces a block of 4294967295 parts: a peer that believes it would allocate memory for them all.",
+  summary  = "A proposal announces a block of 4294967295 parts. The receiver must reject it before allocating memory "
+    .. "for the parts.",
   source   = "CometBFT consensus/reactor_test.go (TestRejectOversizedProposals)",
   tags     = { "robustness", "limits" },
   kinds    = { "propose" },
   protocols = { "cometbft" },
   args     = {
-    traitor = { -1, "the proposer; -1: the first replica that may be a traitor", min = -1 },
-    victim  = { -1, "the peer that receives the proposal; -1: the traitor's next peer" },
-    total   = { 4294967295, "how many parts", min = 1, max = 4294967295 },
-    times   = { 1, "how many proposals", min = 1 },
-    grace   = { 0.5, "seconds by which the peer hears of that proposal later from others than from its proposer", min = 0 },
+    traitor = { -1, "the proposer (-1: the first replica that can be a traitor)", min = -1 },
+    victim  = { -1, "the peer that receives the proposal (-1: the traitor's next peer)" },
+    total   = { 4294967295, "the number of parts that the proposal announces", min = 1, max = 4294967295 },
+    times   = { 1, "how many proposals are forged", min = 1 },
+    grace   = { 0.5, "the delay of the true proposal when other peers relay it to the victim, in seconds", min = 0 },
   },
   traitors = function(c, a)
     if a.traitor < 0 then a.traitor = c:traitor(0) end
@@ -21,7 +22,7 @@ return attack "oversized-part-set" {
   on_start = function(c, a)
     c.state.victim = a.victim >= 0 and a.victim or peer_of(c, a.traitor)
     c.state.done = 0
-    premise_open(c, "replica %d sent replica %d no proposal; its peers are %s (--arg victim=…)",
+    premise_open(c, "replica %d sent replica %d no proposal. Its peers are %s (choose one with --arg victim=…)",
       a.traitor, c.state.victim, table.concat(c:peers(a.traitor), ", "))
   end,
 

@@ -40,13 +40,15 @@ local function pad_new_view(c, m)
 end
 
 return attack "padded-certificate" {
-  summary  = "The traitor, when it leads, sends certificates that repeat one signature as often as a quorum needs.",
+  summary  = "When the traitor leads, it sends certificates that reach the size of a quorum by repeating "
+    .. "one signature.",
   source   = "monad issues 2086 and 1323 (signers were told apart in debug builds only)",
   tags     = { "safety", "quorum" },
   kinds    = { "propose", "new_view" },
   needs    = { "certificate in propose or view_change in new_view" },
   args     = {
-    pause = { 3.0, "where only new views have certificates: the present leader is stopped until the new view comes, at most so many seconds", min = 0, timers = 3 },
+    pause = { 3.0, "the longest time that the current leader is paused to force a view change, in seconds. This "
+      .. "applies if only new views carry certificates", min = 0, timers = 3 },
   },
   traitors = function(c) return { fixed_leader(c) or c:leader(c.view + 1) } end,
   expect   = { safety = true },
@@ -54,7 +56,7 @@ return attack "padded-certificate" {
 
   on_start = function(c)
     c.state.in_proposals = c:carries("propose", "certificate")
-    premise_open(c, "replica %d sent no certificate: it did not lead", c.traitors[1])
+    premise_open(c, "replica %d sent no certificate, because it did not lead", c.traitors[1])
   end,
 
   on_message = function(c, m, a)

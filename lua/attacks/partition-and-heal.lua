@@ -1,5 +1,6 @@
 return attack "partition-and-heal" {
-  summary  = "The network splits the replicas into two groups, heals, and splits them elsewhere, again and again.",
+  summary  = "The network repeatedly splits the replicas into two groups and heals. The groups are chosen anew each "
+    .. "time.",
   source   = "Gilbert & Lynch 2002; fabric issue 1917 (a view change that never ended after a partition)",
   tags     = { "liveness", "safety", "network" },
   args     = {

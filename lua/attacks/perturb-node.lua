@@ -5,8 +5,9 @@ return attack "perturb-node" {
   kinds    = { "vote?", "propose?", "other" },
   args     = {
     how    = { "kill", "disconnect, pause, kill or restart" },
-    victim = { 3, "the replica", min = 0 },
-    down   = { 2.0, "seconds that it lasts (restart: from when it is asked to end until it is started again)", min = 0, timers = 1.5 },
+    victim = { 3, "the affected replica", min = 0 },
+    down   = { 2.0, "how long the fault lasts, in seconds. For restart, the time counts from the request "
+      .. "to stop", min = 0, timers = 1.5 },
   },
   expect   = { safety = true, liveness = true },
   processes = function(a)

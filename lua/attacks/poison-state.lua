@@ -1,13 +1,14 @@
 return attack "poison-state" {
-  summary  = "A replica is cut off until it needs the state of others; the traitor sends it a false one, right after the first true one.",
+  summary  = "A replica is cut off until it needs a state transfer. Right after the first true answer, the traitor "
+    .. "sends it a false state.",
   source   = "bft-smart issue 62 (answers were counted, not compared); GHSA-g5xx (checkpoint poisoning)",
   tags     = { "safety", "state-transfer", "network" },
   kinds    = { "sync" },
   protocols = { "pbft", "hotstuff", "chained-hotstuff", "tendermint" },
   args     = {
-    cut   = { 0.8, "seconds that it is cut off", min = 0, timers = 1.6 },
+    cut   = { 0.8, "how long the replica is cut off, in seconds", min = 0, timers = 1.6 },
     every = { 2.4, "seconds from one cut to the next", min = 0.1, timers = 4.8 },
-    late  = { 0.02, "seconds that the false state comes after the first true one", min = 0 },
+    late  = { 0.02, "seconds from the first true answer to the false state", min = 0 },
   },
   traitors = function(c) return { c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },
@@ -17,7 +18,7 @@ return attack "poison-state" {
     local s = c.state
     s.traitor = c.traitors[1]
     s.victim, s.lies = (s.traitor + 1) % c.n, 0
-    premise_open(c, "replica %d was sent no state: it needs a longer --arg cut to fall behind", s.victim)
+    premise_open(c, "replica %d was sent no state. Raise --arg cut, so that it falls further behind", s.victim)
     local others = {}
     for _, id in ipairs(c.replicas) do
       if id ~= s.victim then table.insert(others, id) end

@@ -29,15 +29,18 @@ local POISONS = {
 }
 
 return attack "poison-vectors" {
-  summary  = "Traitors follow the protocol, but contribute vectors that they have made from those of the correct replicas.",
+  summary  = "Targets federated learning. The traitors follow the protocol, but submit vectors that are crafted to "
+    .. "distort the aggregate.",
   source   = "Blanchard et al., arXiv 1703.02757; Baruch et al., A Little Is Enough, arXiv 1902.06156",
   tags     = { "safety" },
   needs    = { "family aggregation" },
   kinds    = { "propose", "vote" },
   args     = {
-    poison    = { "spike", "spike: one coordinate is raised; shift: all are; or malformed: nan, infinity, short, long" },
-    strength  = { 1000.0, "by how many standard deviations of the correct vectors, from their mean", min = -1e9, max = 1e9 },
-    poisoners = { -1, "how many traitors; -1: f", min = -1, max = 127 },
+    poison    = { "spike", "spike raises one coordinate, and shift raises all coordinates. nan, infinity, short and "
+      .. "long make malformed vectors" },
+    strength  = { 1000.0, "the distance from the mean of the correct vectors, in "
+      .. "standard deviations", min = -1e9, max = 1e9 },
+    poisoners = { -1, "the number of traitors (-1: f)", min = -1, max = 127 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  aggregate-range  the median stays among the correct inputs",

@@ -73,14 +73,15 @@ local function see_public(c, m, a)
 end
 
 return attack "private-chain" {
-  summary   = "A miner builds a chain in private, and publishes it when it is longer than the one in which a payment is confirmed.",
+  summary   = "A miner tries to undo a confirmed payment. It builds a chain in private, and publishes it once it is "
+    .. "longer than the public chain.",
   source    = "Nakamoto, Bitcoin: A Peer-to-Peer Electronic Cash System, section 11",
   tags      = { "safety", "forking" },
   protocols = { "casper" },
   kinds     = "all",
   args      = {
-    races   = { 100, "how many races are run", min = 1 },
-    deficit = { 7, "the traitor gives a race up when it is so many blocks behind", min = 1 },
+    races   = { 100, "how many attempts (races) the miner makes", min = 1 },
+    deficit = { 7, "the miner abandons an attempt when it is this many blocks behind", min = 1 },
   },
   traitors  = { 0 },
   expect    = { safety = true },

@@ -1,12 +1,13 @@
 return attack "relabel" {
-  summary  = "Votes are passed on a second time, as votes of another phase with the same signature: it must not be valid there.",
+  summary  = "Votes are sent again as votes of another voting phase, with the original signature. Replicas must reject "
+    .. "these copies.",
   source   = "FISCO-BCOS, comment FIB-134: the signature did not cover the type of the message",
   tags     = { "safety", "signatures" },
   kinds    = { "vote" },
   args     = {
-    from  = { "prepare", "the phase whose votes are passed on" },
-    to    = { "commit", "the phase as which they arrive" },
-    share = { 1.0, "share of the votes, 0 to 1", min = 0, max = 1 },
+    from  = { "prepare", "the voting phase whose votes are copied" },
+    to    = { "commit", "the voting phase that the copies claim" },
+    share = { 1.0, "the share of the votes that are copied, 0 to 1", min = 0, max = 1 },
   },
   -- No traitor: what others signed is genuine, and needs no key.
   expect   = { safety = true },

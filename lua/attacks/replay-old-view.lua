@@ -1,14 +1,16 @@
 return attack "replay-old-view" {
-  summary  = "Votes, view changes and new views of past views are sent again unchanged: no replica may return to an old view.",
+  summary  = "turncoat sends votes, view changes and new views of past views again, unchanged. No replica may return "
+    .. "to an old view.",
   source   = "raijin issue 18 (three recorded view changes rewound the view); Rustchain issue 2081",
   tags     = { "safety", "replay", "view-change" },
   kinds    = { "vote", "new_view?", "view_change?" },
   args     = {
-    changes = { 2, "how many leaders, one after another, are stopped so that there are old views", min = 0 },
-    record  = { 0.3, "seconds of ordinary work before each stop", min = 0 },
-    pause   = { 3.0, "a leader is stopped until the view changes, at most so many seconds", min = 0, timers = 3 },
-    every   = { 0.1, "seconds between two rounds of replay", min = 0.001 },
-    burst   = { 60, "messages in a round, at most 200", min = 1, max = 200 },
+    changes = { 2, "how many view changes are forced first, each by pausing the leader", min = 0 },
+    record  = { 0.3, "how long the cluster runs undisturbed before each pause, in seconds", min = 0 },
+    pause   = { 3.0, "the longest time that a leader is paused to force a view change, "
+      .. "in seconds", min = 0, timers = 3 },
+    every   = { 0.1, "seconds between two batches of old messages", min = 0.001 },
+    burst   = { 60, "the number of old messages in a batch, at most 200", min = 1, max = 200 },
   },
   -- No traitor: replayed messages are genuine, and need no key.
   expect   = { safety = true, liveness = true },
@@ -18,7 +20,8 @@ return attack "replay-old-view" {
     local s = c.state
     s.view, s.left, s.first, s.kept, s.votes = c.view, a.changes, 1, {}, 0
     s.highest = c.view -- c.view falls again where each height has rounds of its own
-    premise_open(c, "no view became old, so nothing was sent again; slow timers need a longer --arg pause")
+    premise_open(c, "the view never changed, so nothing was sent again. If your view timeout is long, raise "
+      .. "--arg pause")
 
     local function resume(c)
       if s.paused then c:resume(s.paused) end

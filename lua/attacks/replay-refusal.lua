@@ -1,5 +1,6 @@
 return attack "replay-refusal" {
-  summary   = "A shard's refusal of a transfer is recorded, and sent again to the other shard when the client submits the transfer again.",
+  summary   = "turncoat records a shard's refusal of a transfer. When the client retries the transfer, the other shard "
+    .. "gets the old refusal again.",
   source    = "Sonnino et al., Replay Attacks and Defenses Against Cross-shard Consensus in Sharded Distributed Ledgers, arXiv:1901.11218",
   tags      = { "safety", "replay", "groups" },
   protocols = { "shards" },
@@ -10,7 +11,7 @@ return attack "replay-refusal" {
 
   on_start = function(c)
     c.state.latest = {} -- by client: its latest attempt
-    premise_open(c, "no transfer that a shard had refused was locked by both shards at its next attempt")
+    premise_open(c, "no refused transfer was retried and then locked by both shards")
   end,
 
   on_message = function(c, m)

@@ -1,10 +1,12 @@
 return attack "silence" {
-  summary  = "The traitor is silent when it leads: it sends no proposal and withholds the certificate made of the others' votes.",
+  summary  = "The traitor is silent whenever it leads. It sends no proposal, and withholds the certificate that it has "
+    .. "collected.",
   source   = "Niu et al., On the performance of pipelined HotStuff, INFOCOM'21 (silence attack); Gai et al., ICDCS'21",
   tags     = { "liveness", "performance", "hotstuff" },
   kinds    = { "propose", "view_change", "new_view", "sync" },
   args     = {
-    phase = { "", "it speaks until this phase (\"precommit\", \"commit\", \"decide\"), so that it holds the certificate before; \"\": not at all" },
+    phase = { "", "the voting phase in which the traitor falls silent: \"precommit\", \"commit\" or \"decide\". It "
+      .. "then holds the previous phase's certificate (empty: silent from the start)" },
   },
   traitors = function(c) return { c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },
@@ -16,7 +18,7 @@ return attack "silence" {
     s.rank = function(phase) return order[phase] or 0 end
     s.from = s.rank(a.phase)
     s.hidden, s.silent, s.has_votes = 0, false, has_votes(c)
-    premise_open(c, "replica %d never led: it had nothing to be silent about", c.traitors[1])
+    premise_open(c, "replica %d never led, so it had no proposal to withhold", c.traitors[1])
   end,
 
   on_message = function(c, m, a)

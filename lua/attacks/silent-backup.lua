@@ -1,5 +1,5 @@
 return attack "silent-backup" {
-  summary  = "One backup sends nothing, neither to replicas nor to clients: no request can take a fast path that needs all replicas.",
+  summary  = "One backup sends nothing to replicas or clients. A fast path that needs all replicas is then impossible.",
   source   = "Kotla et al., Zyzzyva, SOSP'07 (the two-phase case)",
   tags     = { "liveness", "performance", "speculation" },
   needs    = { "family speculation" },

@@ -21,8 +21,8 @@ local function explain_load(c)
   local s = c.state
   if not s.led or s.replaced or not s.has_load or s.is_load_spread then return end
   if c.now - s.began < c.view_timeout then return end -- too short for any timeout, so the client is not the cause
-  c:check("replacement", nil, ("no other replica took over, but clients sent only to replica %d: let the client of `load` send " ..
-    "each request to all replicas, at once or after a timeout"):format(c.traitors[1]))
+  c:check("replacement", nil, ("no other replica took over, but clients sent only to replica %d. Make the client in "
+    .. "`load` send each request to all replicas, at once or after a timeout"):format(c.traitors[1]))
 end
 
 local function is_replaced(c, how)
@@ -54,11 +54,11 @@ local function has_missed_turn(c, proposer, view)
 end
 
 return attack "silent-leader" {
-  summary  = "The leader of the current view falls silent for good; the others must replace it.",
+  summary  = "The current leader stops sending messages. The other replicas must replace it.",
   source   = "Castro & Liskov, Practical Byzantine Fault Tolerance, OSDI'99, section 4.4 (view changes)",
   tags     = { "liveness", "silence" },
   kinds    = "all",
-  args     = { replies = { true, "also keep its replies from the clients" } },
+  args     = { replies = { true, "also drop the leader's replies to clients" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  first decision after one view change; the silent leader is one of f",
 
@@ -69,8 +69,9 @@ return attack "silent-leader" {
     c.state.began = c.now
     for _, id in ipairs(c.replicas) do c.state.is_apart[id] = true end -- other groups go on anyway
     for _, id in ipairs(c.groups[1]) do c.state.is_apart[id] = nil end
-    premise_open(c, "no sign that replica %d led: no proposal of its own, no new view, no stall that ended. " ..
-      "If another one leads, add `leader`, and the view to `decided`, in the protocol's file", c.traitors[1])
+    premise_open(c, "no sign that replica %d led: turncoat saw no proposal from it, no new view and no temporary "
+      .. "stall. If another replica leads, add `leader` to the protocol file, and make `decided` return "
+      .. "the view", c.traitors[1])
   end,
 
   on_message = function(c, m, a)

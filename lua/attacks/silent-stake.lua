@@ -1,10 +1,12 @@
 return attack "silent-stake" {
-  summary  = "Replicas with a share of the stake send nothing: a committee then misses its threshold as often as its draw falls short.",
+  summary  = "Replicas with a share of the stake send nothing. A committee misses its threshold if it has too few "
+    .. "other members.",
   source   = "Gilad et al., Algorand, SOSP'17 (committee sizes for 80 % of honest stake)",
   tags     = { "liveness", "network" },
   kinds    = "all",
   needs    = { "family committees" },
-  args     = { share = { 0.2, "the most stake that is silent, 0 to 1; the last replicas that fit into it", min = 0, max = 1 } },
+  args     = { share = { 0.2, "the largest share of the stake that is silent, 0 to 1. Replicas are chosen from the "
+    .. "last one backwards", min = 0, max = 1 } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  thresholds  a step that misses its threshold is followed by another period",
 

@@ -72,14 +72,15 @@ local function surround(c, m)
 end
 
 return attack "slashable-votes" {
-  summary   = "Keys of one beacon node sign a double vote and a surround vote, and another node is given the evidence.",
+  summary   = "Validators of one beacon node sign a double vote and a surround vote. Another node receives the "
+    .. "evidence.",
   source    = "Buterin & Griffith, Casper the Friendly Finality Gadget, arXiv 1710.09437 (the two slashing conditions)",
   tags      = { "safety", "equivocation", "accountability" },
   protocols = { "beacon" },
   kinds     = { "vote", "other" },
   args      = {
     votes   = { "both", "which votes are signed: double, surround or both" },
-    traitor = { 0, "the node whose keys sign them", min = 0 },
+    traitor = { 0, "the node whose validators sign the votes", min = 0 },
     submit  = { true, "post the evidence to the next node's pool of slashings" },
   },
   traitors  = function(_, a) return { a.traitor } end,
@@ -92,7 +93,8 @@ return attack "slashable-votes" {
     local s = c.state
     s.wants_double, s.wants_surround, s.submits = a.votes ~= "surround", a.votes ~= "double", a.submit
     s.used, s.queue, s.witness = {}, {}, (a.traitor + 1) % c.n
-    premise_open(c, "node %d was posted too few votes with a known signer: see its validator client, and `adapter`", a.traitor)
+    premise_open(c, "node %d received too few votes with a known signer. Check its validator client, "
+      .. "and `adapter`", a.traitor)
   end,
 
   -- Clients may close a connection after each call, so a new call takes the place of one that the chain does not miss: an aggregate.
@@ -105,7 +107,7 @@ return attack "slashable-votes" {
     end
     if not verdict or s.wants_double or s.wants_surround then return verdict end
     if #s.queue > 0 then
-      premise_open(c, "node %d was posted no aggregate whose place the evidence could take", s.witness)
+      premise_open(c, "node %d received no aggregate that turncoat could replace with the evidence", s.witness)
     else
       premise_shown(c, "keys of node %d signed slashable votes", c.traitors[1])
     end

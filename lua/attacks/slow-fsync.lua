@@ -3,7 +3,7 @@ return attack "slow-fsync" {
   source   = "Gunawi et al., Fail-slow at scale, FAST'18",
   tags     = { "liveness", "performance", "disk", "machine" },
   args     = {
-    victim = { -1, "the replica; -1: the leader" },
+    victim = { -1, "the affected replica (-1: the leader)" },
     sync   = { 0.2, "seconds that an fsync takes", min = 0, max = 3600 },
   },
   expect   = { safety = true, liveness = true },

@@ -1,13 +1,14 @@
 return attack "slow-leader" {
-  summary  = "Proposals arrive just before the view timer would run out: the delay is found by bisection, raised while no view change comes, lowered when one does.",
+  summary  = "The leader delays its proposals as long as it can without being replaced. The attack finds that delay by "
+    .. "bisection.",
   source   = "Clement et al., Aardvark, NSDI'09; Amir et al., Prime, DSN'08 (a leader that is slow but not slow enough to be replaced)",
   tags     = { "performance", "liveness", "delay" },
   kinds    = { "propose" },
   args     = {
-    start  = { 0.05, "first delay, seconds", min = 0.001, max = 86400, timers = 0.01 },
-    most   = { 10.0, "longest delay that is tried, seconds", min = 0.001, max = 86400, timers = 2 },
-    grain  = { 0.005, "the search ends when the bounds are this near, seconds", min = 0.0001 },
-    settle = { 0.3, "how long each delay is watched beyond its own length, seconds", min = 0, max = 3600 },
+    start  = { 0.05, "the first delay, in seconds", min = 0.001, max = 86400, timers = 0.01 },
+    most   = { 10.0, "the longest delay to try, in seconds", min = 0.001, max = 86400, timers = 2 },
+    grain  = { 0.005, "the precision at which the search ends, in seconds", min = 0.0001 },
+    settle = { 0.3, "how long to wait for a view change after each delay has passed, in seconds", min = 0, max = 3600 },
   },
   expect   = { safety = true },
   verdict  = "holds  agreement  decisions wait 0.46 s each; a delay of 0.50 s brings a view change",

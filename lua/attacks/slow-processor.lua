@@ -1,10 +1,11 @@
 return attack "slow-processor" {
-  summary  = "One replica computes slowly: each turn of one of its threads takes longer. Needs --world virtual.",
+  summary  = "One replica has a slow processor. Its threads lose extra time whenever they are scheduled. Needs --world "
+    .. "virtual.",
   source   = "Gunawi et al., Fail-slow at scale, FAST'18",
   tags     = { "liveness", "performance", "machine" },
   args     = {
-    victim = { -1, "the replica; -1: the leader" },
-    turn   = { 0.005, "seconds added to each turn", min = 0, max = 3600 },
+    victim = { -1, "the affected replica (-1: the leader)" },
+    turn   = { 0.005, "the time that a thread loses whenever it is scheduled, in seconds", min = 0, max = 3600 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  replica-progress  the slow replica has caught up",

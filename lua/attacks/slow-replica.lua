@@ -1,12 +1,13 @@
 return attack "slow-replica" {
-  summary  = "Everything that one replica sends arrives late, or no faster than a narrow link allows, whether it can be decoded or not.",
+  summary  = "Everything that one replica sends is delayed, or limited in bandwidth. This includes traffic that "
+    .. "turncoat cannot decode.",
   source   = "Dean & Barroso, The tail at scale, CACM'13 (one slow component delays all that wait for it)",
   tags     = { "performance", "network", "delay" },
   kinds    = "all",
   args     = {
-    victim = { -1, "the replica; -1: the last backup" },
-    late   = { 0.05, "how much later its messages arrive, seconds", min = 0, max = 60 },
-    rate   = { 0, "bytes a second that each of its links carries; 0: unlimited", min = 0 },
+    victim = { -1, "the affected replica (-1: the last backup)" },
+    late   = { 0.05, "the delay of the replica's messages, in seconds", min = 0, max = 60 },
+    rate   = { 0, "the bandwidth of each of the replica's links, in bytes per second (0: unlimited)", min = 0 },
   },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  the others decide without the slow replica",

@@ -14,7 +14,8 @@ local function lose(c, m)
 end
 
 return attack "split-locks" {
-  summary   = "Lost prepares make two correct replicas prepare different values in two rounds; then f other replicas crash.",
+  summary   = "turncoat drops prepares so that two correct replicas prepare different values in two rounds. Then f "
+    .. "other replicas crash.",
   source    = "Saltini and Hyland-Wood, Correctness Analysis of IBFT, arXiv 1901.07160",
   tags      = { "liveness", "selective" },
   protocols = { "ibft", "qbft" },
@@ -24,7 +25,7 @@ return attack "split-locks" {
 
   run = function(c)
     local s = c.state
-    premise_open(c, "two replicas did not vote to commit different values in rounds 0 and 1")
+    premise_open(c, "the attack could not make two replicas vote to commit different values in rounds 0 and 1")
     s.height = c:await { kind = "propose" }.sequence + 2
     s.locks = { [0] = c:leader(0, s.height), c:leader(1, s.height) }
     c:intercept(lose)

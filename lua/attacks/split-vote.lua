@@ -1,15 +1,17 @@
 return attack "split-vote" {
-  summary  = "A validator votes for the block towards half of its peers and nil towards the rest, height after height, until a peer reports evidence of it.",
+  summary  = "A validator sends half of its peers a vote for the block, and the rest a vote for nil, until a peer "
+    .. "reports the evidence.",
   source   = "CometBFT consensus/byzantine_test.go (TestByzantinePrevoteEquivocation)",
   tags     = { "safety", "equivocation", "accountability" },
   kinds    = { "vote", "other" },
   needs    = { "prevote votes", "precommit votes" },
   args     = {
     phase   = { "prevote", "which vote is split: prevote or precommit" },
-    traitor = { -1, "the validator that votes so; -1: the first replica that may", min = -1 },
-    since   = { 2, "the first height at which it does", min = 0 },
-    times   = { 20, "heights at which it votes twice, unless a peer reports evidence earlier", min = 1 },
-    share   = { 1/2, "share of the peers that are shown the vote for nothing, 0 to 1", min = 0, max = 1 },
+    traitor = { -1, "the validator that votes twice (-1: the first replica that can be a traitor)", min = -1 },
+    since   = { 2, "the first height at which the traitor votes twice", min = 0 },
+    times   = { 20, "the number of heights at which the traitor votes twice, unless a peer reports "
+      .. "evidence earlier", min = 1 },
+    share   = { 1/2, "the share of the peers that receive the vote for nil, 0 to 1", min = 0, max = 1 },
   },
   traitors = function(c, a)
     if a.traitor < 0 then a.traitor = c:traitor(0) end
@@ -20,7 +22,7 @@ return attack "split-vote" {
 
   on_start = function(c, a)
     c.state.shown, c.state.count = {}, 0
-    premise_open(c, "replica %d did not send one peer its vote and another the vote for nothing; its peers are %s",
+    premise_open(c, "replica %d did not send its true vote to one peer and a vote for nil to another. Its peers are %s",
       a.traitor, table.concat(c:peers(a.traitor), ", "))
   end,
 

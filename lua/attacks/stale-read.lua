@@ -2,14 +2,15 @@
 local function is_unordered_get(m) return m.fields.operation:find("^\x12.*%(\x01$") ~= nil end
 
 return attack "stale-read" {
-  summary   = "The network keeps one backup behind. A traitor repeats that backup's answers to reads, and the true ones come late.",
+  summary   = "One backup is kept behind, and a traitor repeats its outdated answers to reads. The up-to-date answers "
+    .. "arrive late.",
   source    = "Castro & Liskov, OSDI'99, section 5.1 (why a read without consensus needs 2f+1 answers)",
   tags      = { "safety", "reads" },
   kinds     = { "request", "reply", "propose", "vote" },
   protocols = { "pbft" },
   args      = {
-    lag  = { 0.1, "seconds by which proposals and votes reach the backup later", min = 0 },
-    late = { 0.01, "seconds by which the other replicas' answers to reads come later", min = 0 },
+    lag  = { 0.1, "the delay of proposals and votes to the backup, in seconds", min = 0 },
+    late = { 0.01, "the delay of the other replicas' answers to reads, in seconds", min = 0 },
   },
   traitors  = function(c) return { c:traitor(c:backups(c.view)[1]) } end,
   expect    = { safety = true, liveness = true },

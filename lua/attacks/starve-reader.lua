@@ -1,5 +1,6 @@
 return attack "starve-reader" {
-  summary   = "The leader sends one backup nothing, and gives one client's reads a false answer: the client needs that backup's.",
+  summary   = "The leader sends nothing to one backup, and answers one client's reads falsely. The client then depends "
+    .. "on that backup's answer.",
   source    = "Berger, Reiser, Bessani: Making Reads in BFT State Machine Replication Fast, Linearizable, and Live, SRDS'21",
   tags      = { "liveness", "selective", "reads" },
   kinds     = { "request", "reply", "propose", "vote", "checkpoint", "sync", "new_view" },
@@ -24,7 +25,7 @@ return attack "starve-reader" {
     if m.from ~= traitor then return end
     if m.to == s.dark then return drop("withheld from the victim") end
     if m.kind == "reply" and m.to == s.client and m.fields.timestamp == s.read then
-      premise_shown(c, "replica %d was kept in the dark, and a read got a false answer", s.dark)
+      premise_shown(c, "replica %d received nothing from the leader, and a read got a false answer", s.dark)
       return replace(m:with { result = "\x08\x01\x12\x05false" }:sign(traitor), "a false answer")
     end
   end,

@@ -3,7 +3,7 @@ return attack "starve-replica" {
   source   = "Berger et al., In-dark attacks on BFT state machine replication, SRDS'21",
   tags     = { "liveness", "selective" },
   kinds    = { "propose", "vote?", "new_view?", "checkpoint?", "sync?" },
-  args     = { victim = { -1, "the backup to starve; -1: chosen by the seed" } },
+  args     = { victim = { -1, "the backup that receives nothing from the leader (-1: chosen by the seed)" } },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  the starved replica catches up from a checkpoint",
@@ -12,7 +12,7 @@ return attack "starve-replica" {
     local others = c:peers(c.traitors[1])
     c.state.victim = a.victim >= 0 and a.victim or others[c:random("victim", #others)]
     c:note("replica " .. c.state.victim .. " is kept in the dark")
-    premise_open(c, "replica %d had no proposal for replica %d: it did not lead", c.traitors[1], c.state.victim)
+    premise_open(c, "replica %d had no proposal for replica %d, because it did not lead", c.traitors[1], c.state.victim)
   end,
 
   on_message = function(c, m, a)

@@ -1,9 +1,11 @@
 return attack "three-generals" {
-  summary  = "One traitor among three: if two votes decide, it equivocates and the other two fork; if three are needed, its silence halts them.",
+  summary  = "One of three replicas is a traitor. It causes a fork if the quorum is two, and a halt if the quorum is "
+    .. "three.",
   source   = "Lamport, Shostak, Pease, The Byzantine Generals Problem, TOPLAS 1982, section 2; Bracha & Toueg 1985",
   tags     = { "safety", "liveness", "theory" },
   kinds    = "all",
-  args     = { treason = { "fitting", "\"lie\", \"silence\", or \"fitting\": whichever the quorum cannot withstand" } },
+  args     = { treason = { "fitting", "what the traitor does: \"lie\", \"silence\", or \"fitting\", which chooses the "
+    .. "fault that defeats the cluster's quorum size" } },
   traitors = function(c) return { c:leader(c.view) } end,
   expect   = { safety = false, liveness = false },
   verdict  = "expected  agreement  with n = 3 and quorum 2, one traitor suffices: 3f+1 replicas are needed",

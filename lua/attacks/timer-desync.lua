@@ -1,20 +1,24 @@
 return attack "timer-desync" {
-  summary  = "Replicas enter views at different times: the traitor's proposals and timeouts reach some at once and the others much later.",
+  summary  = "The traitor's proposals and timeouts reach some replicas at once, and the others much later. The "
+    .. "replicas then enter views at different times.",
   source   = "Guo, Hu, Zhang, Liveness attacks on HotStuff: the vulnerability of timer doubling mechanism, Computer Journal 2024",
   tags     = { "liveness", "view-change", "delay" },
   kinds    = { "propose", "view_change", "new_view" },
   args     = {
-    lag   = { 0.35, "how much later the others hear it, seconds; just below the view timer hurts most", min = 0, max = 60, timers = 0.7 },
-    share = { 1/2, "share of the others that hear it late, 0 to 1", min = 0, max = 1 },
-    cut   = { 0.7, "a leader other than the traitor is silenced now and then for so many seconds, so that timers run out; 0: never", min = 0, max = 60, timers = 1.4 },
-    every = { 2.0, "seconds between two such silences", min = 0.1, max = 3600, timers = 4 },
+    lag   = { 0.35, "the delay of the traitor's messages, in seconds. A delay just below the view timeout does the "
+      .. "most harm", min = 0, max = 60, timers = 0.7 },
+    share = { 1/2, "the share of the other replicas that receive the messages late, 0 to 1", min = 0, max = 1 },
+    cut   = { 0.7, "how long a correct leader is silenced from time to time to cause timeouts, in seconds "
+      .. "(0: never)", min = 0, max = 60, timers = 1.4 },
+    every = { 2.0, "seconds between two silences of a correct leader", min = 0.1, max = 3600, timers = 4 },
   },
   traitors = function(c) return { c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  replicas entered views up to 0.35 s apart, and met again within one view timer",
 
   on_start = function(c, a)
-    premise_open(c, "replica %d sent no proposal or timeout that could come late; slow timers need a longer --arg cut", c.traitors[1])
+    premise_open(c, "replica %d sent no proposal or timeout that could be delayed. If your view timeout is long, raise "
+      .. "--arg cut", c.traitors[1])
     local function silence(c, a)
       local leader = c:leader(c.view)
       if not c:is_traitor(leader) then

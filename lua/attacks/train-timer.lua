@@ -11,14 +11,14 @@ local function replaces(watched, view, sequence)
 end
 
 return attack "train-timer" {
-  summary  = "The leader delays each proposal a little more than the last, so that a timer that learns from decisions grows with it.",
+  summary  = "The leader delays each proposal a little more than the last, so that adaptive timeouts keep growing.",
   source   = "Amir et al., Prime, DSN'08 (a leader that delays); the timer of RFC 6298",
   tags     = { "performance", "liveness", "delay" },
   kinds    = { "propose", "new_view?" },
   args     = {
-    start = { 0.002, "first delay, seconds", min = 0.0001, max = 86400 },
-    step  = { 0.05, "each delay is longer than the last by this share", min = 0, max = 100 },
-    most  = { 1.0, "the attack ends after this delay, seconds", min = 0.0001, max = 86400 },
+    start = { 0.002, "the first delay, in seconds", min = 0.0001, max = 86400 },
+    step  = { 0.05, "the share by which the delay grows with each step", min = 0, max = 100 },
+    most  = { 1.0, "the delay at which the attack ends, in seconds", min = 0.0001, max = 86400 },
   },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true, liveness = true },
@@ -26,7 +26,7 @@ return attack "train-timer" {
 
   on_start = function(c, a)
     c.state.delay, c.state.steps = math.min(a.start, a.most), 0
-    premise_open(c, "replica %d sent no proposal: it did not lead", c.traitors[1])
+    premise_open(c, "replica %d sent no proposal, because it did not lead", c.traitors[1])
   end,
 
   -- One proposal at a time is watched. Others that are under way meanwhile have the same delay.

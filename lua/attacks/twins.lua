@@ -8,13 +8,15 @@ local function connect(c, a)
 end
 
 return attack "twins" {
-  summary  = "The leader runs twice, each process with a part of the backups. Needs a cluster file with `start`.",
+  summary  = "The leader runs as two processes with the same key, and each process talks to some of the backups. Needs "
+    .. "a cluster file with `start`.",
   source   = "Bano et al., Twins, OPODIS'21",
   tags     = { "safety", "equivocation" },
   kinds    = "all",
   args     = {
     share  = { 1/2, "share of the backups that are connected to the second process, 0 to 1", min = 0, max = 1 },
-    period = { 1, "seconds after which the clients move to the other process; 0: they stay with the first", min = 0 },
+    period = { 1, "seconds after which the clients switch to the other process (0: they stay with the "
+      .. "first process)", min = 0 },
   },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true },

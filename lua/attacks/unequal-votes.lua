@@ -1,12 +1,13 @@
 return attack "unequal-votes" {
-  summary  = "Traitors send their votes to most peers as ever, and to the others late or never.",
+  summary  = "The traitors send their votes to most peers on time, and to the remaining peers late or never.",
   source   = "Berger, Reiser, Bessani, arXiv 2107.11144 (a faulty replica leaves some of its peers out)",
   tags     = { "performance", "selective", "suspects" },
   kinds    = { "vote" },
   args     = {
-    peers    = { 0.3, "share of the peers of each traitor that are treated worse, 0 to 1", min = 0, max = 1 },
-    delay    = { 0.0, "how late they get the votes, seconds; 0: never", min = 0, max = 60 },
-    traitors = { 1, "how many traitors, chosen by the seed; at most f are taken", min = 1 },
+    peers    = { 0.3, "the share of each traitor's peers that get its votes late or never, 0 to 1", min = 0, max = 1 },
+    delay    = { 0.0, "the delay of the votes to these peers, in seconds (0: the votes "
+      .. "are dropped)", min = 0, max = 60 },
+    traitors = { 1, "the number of traitors, at most f. The seed chooses the replicas", min = 1 },
   },
   traitors = function(c, a)
     local list = {}

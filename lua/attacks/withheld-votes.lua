@@ -1,12 +1,12 @@
 return attack "withheld-votes" {
-  summary  = "The traitor's votes come late, and so do enough others that each quorum waits for them: certificates form at the last moment.",
+  summary  = "So many votes are delayed that every quorum has to wait. Certificates then form at the last moment.",
   source   = "Decouchant et al., PRDC'23 (certificates that form late); Momose & Cruz, Force-locking attack on Sync HotStuff, 2019",
   tags     = { "liveness", "performance", "delay" },
   kinds    = { "vote" },
   args     = {
-    delay = { 0.25, "how late the votes come, seconds", min = 0.001, max = 60, timers = 0.5 },
-    share = { 0.5, "share of the decisions for which they are withheld, 0 to 1", min = 0, max = 1 },
-    never = { false, "the traitor's own votes do not come at all" },
+    delay = { 0.25, "the delay of the votes, in seconds", min = 0.001, max = 60, timers = 0.5 },
+    share = { 0.5, "the share of the decisions whose votes are delayed, 0 to 1", min = 0, max = 1 },
+    never = { false, "drop the traitor's own votes instead of delaying them" },
   },
   traitors = function(c) return { c:backups(c.view)[1] } end,
   expect   = { safety = true, liveness = true },

@@ -54,12 +54,14 @@ local function is_ready(c)
 end
 
 return attack "zyzzyva-fork" {
-  summary   = "The primary orders two requests for the first slot, and its traitors tell the next primaries different things about it.",
+  summary   = "The leader assigns the first sequence number to two requests. In the following view changes, the "
+    .. "traitors give conflicting reports about it.",
   source    = "Abraham et al., Revisiting Fast Practical Byzantine Fault Tolerance, arXiv 1712.01367",
   tags      = { "safety", "equivocation", "speculation" },
   protocols = { "zyzzyva" },
   kinds     = "all",
-  args      = { certificate = { true, "a certificate of view 0 is hidden in view 1 and shown in view 2; false: view 1 is the last" } },
+  args      = { certificate = { true, "hide a certificate of view 0 during view 1, and reveal it in view 2 (false: the "
+    .. "attack ends in view 1)" } },
   phases    = { before = 0, during = 3, after = 0.5 },
   expect    = { safety = true, liveness = true },
   verdict   = "holds  completed-stays  the newest evidence decides what a view begins with",
@@ -72,7 +74,7 @@ return attack "zyzzyva-fork" {
 
   on_start = function(c)
     c.state.replied, c.state.count = {}, 0
-    premise_open(c, "the schedule did not reach its last view: it needs n = 3f + 1, two clients and --before 0")
+    premise_open(c, "the attack did not reach its last view. It needs n = 3f + 1, two clients and --before 0")
   end,
 
   on_message = function(c, m, a)

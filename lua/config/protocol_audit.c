@@ -95,7 +95,7 @@ static const char *find_wrong_item(const struct tc_described *p, uint32_t row, e
     else if (is_absent)
         snprintf(rest, size, "the function returned nothing for any message");
     else if (item == TC_ITEM_CARRIES)
-        snprintf(rest, size, "its content does not decode: is it an envelope (true), or the message of a row?");
+        snprintf(rest, size, "its content does not decode: is it an envelope (true), or the message of an entry?");
     else if (item == TC_ITEM_PHASE && reading->sample[0])
         snprintf(rest, size, "`phases` has no entry for %s: add one, or leave such messages out with `when`",
                  reading->sample);
@@ -138,8 +138,8 @@ static const char *find_unmatched_row(const struct tc_described *p, uint32_t row
         snprintf(text, TC_AUDIT_TEXT_SIZE, "says: no message is a '%.60s': %s", key, hint.text);
     else
         snprintf(text, TC_AUDIT_TEXT_SIZE,
-                 "says: no message is a '%.60s', but '%s' has no row: rename the row, or add [\"%s\"] = other {}", key,
-                 audit->stray, audit->stray);
+                 "says: no message is a '%.60s', but '%s' has no entry: rename the entry, or add [\"%s\"] = other {}",
+                 key, audit->stray, audit->stray);
     return text;
 }
 
@@ -159,7 +159,7 @@ static const char *find_no_match(const struct tc_described *p, char text[static 
         snprintf(text, TC_AUDIT_TEXT_SIZE, "type: no message has a field '%s': %s", field,
                  make_hint(field, p->type.names).text);
     else
-        snprintf(text, TC_AUDIT_TEXT_SIZE, "none of %" PRIu64 " messages matches a row of `says`: %s",
+        snprintf(text, TC_AUDIT_TEXT_SIZE, "none of %" PRIu64 " messages matches an entry of `says`: %s",
                  p->audits[0].messages, make_hint(d->says[0].key, p->strays).text);
     return text;
 }
@@ -178,7 +178,7 @@ static const char *find_no_votes(const struct tc_described *p, char text[static 
     }
     if (!name || proposals < UNDESCRIBED_MIN || p->audits[0].messages < UNDESCRIBED_MIN)
         return NULL;
-    snprintf(text, TC_AUDIT_TEXT_SIZE, "says: no message is a '%.60s' or another vote, while many have no row: %s",
+    snprintf(text, TC_AUDIT_TEXT_SIZE, "says: no message is a '%.60s' or another vote, while many have no entry: %s",
              name, make_hint(name, p->strays).text);
     return text;
 }
@@ -236,7 +236,7 @@ static const char *find_wrong_row(const struct tc_described *p, char text[static
                      audit->refused, audit->verified + audit->refused, name);
         else if (audit->identical < audit->encoded)
             snprintf(text, TC_AUDIT_TEXT_SIZE,
-                     "%" PRIu64 " of %" PRIu64 " %s messages come out otherwise when they are encoded again",
+                     "%" PRIu64 " of %" PRIu64 " %s messages have different bytes when they are encoded again",
                      audit->encoded - audit->identical, audit->encoded, name);
         else
             continue;

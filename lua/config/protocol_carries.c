@@ -83,7 +83,7 @@ static void check_fields(struct tc_reader *r, struct tc_protocol_file *file, con
     if (says->signing.given && says->signing.into.root != TC_PATH_MESSAGE)
         tc_read_fail(
             r, full.text,
-            "%s: '%s' is signed in its envelope: write true if the field holds envelopes, else a row of its own",
+            "%s: '%s' is signed in its envelope: write true if the field holds envelopes, else an entry of its own",
             full.text, says->key);
 }
 
@@ -98,18 +98,18 @@ static void add_named(struct tc_reader *r, struct tc_protocol_file *file, const 
     if (is_layer(d, type) && has_body)
         row = 0;
     if (e->path.count == 0)
-        tc_read_fail(r, full.text, "%s: expected a row of its own for the same message, like vote(\"commit\", { … })",
-                     full.text);
+        tc_read_fail(r, full.text,
+                     "%s: expected an entry of its own for the same message, like vote(\"commit\", { … })", full.text);
     else if (e->path.root == TC_PATH_MESSAGE &&
              (has_typed_row(d, type) || (row == 0 && is_layer(d, type) && !is_typed && !has_body)))
         return;
     else if (row > 0)
         check_fields(r, file, e, &d->says[row - 1]);
     else if (type && !is_layer(d, type))
-        tc_read_fail(r, full.text, "%s: true is for whole messages, but this is a %s: give it a row", full.text,
+        tc_read_fail(r, full.text, "%s: true is for whole messages, but this is a %s: give it an entry", full.text,
                      ((const ProtobufCMessageDescriptor *)type)->name);
     else if (!type && !d->codec->describes_itself && !d->layers[0].type)
-        tc_read_fail(r, full.text, "%s: these bytes have no frame that tells their type: name their row", full.text);
+        tc_read_fail(r, full.text, "%s: these bytes have no frame that tells their type: name their entry", full.text);
     add_entry(r, file, e, row);
 }
 
@@ -137,11 +137,11 @@ static void add_inline(struct tc_reader *r, struct tc_protocol_file *file, const
     snprintf(name, sizeof name, "%.31s.%.31s", d->rows[e->carrier].name,
              is_same ? made : e->path.steps[e->path.count - 1].name);
     if (strlen(full.text) > WHERE_MAX || !lua_checkstack(r->L, 2 * LUA_MINSTACK))
-        tc_read_fail(r, full.text, "says: the rows in `carries` of %.*s are nested too deeply", (int)strcspn(name, "."),
-                     name);
+        tc_read_fail(r, full.text, "says: the entries in `carries` of %.*s are nested too deeply",
+                     (int)strcspn(name, "."), name);
     else if (lua_getfield(r->L, table, "message") == LUA_TNIL && !in.type && !is_same &&
              tc_protocol_last_field(&e->path))
-        tc_read_fail(r, full.text, "%s: expected message = \"…\" in the row, the type of these bytes", full.text);
+        tc_read_fail(r, full.text, "%s: expected message = \"…\" in the entry, the type of these bytes", full.text);
     lua_settop(r->L, table);
     if (r->code)
         return;
@@ -163,7 +163,7 @@ static void read_value(struct tc_reader *r, struct tc_protocol_file *file, const
     if (row > 0 || (type == LUA_TBOOLEAN && lua_toboolean(r->L, value)))
         add_named(r, file, e, row);
     else if (type != LUA_TTABLE)
-        tc_read_mistake(r, full.text, "the key of a row of `says`, a row, or true", value);
+        tc_read_mistake(r, full.text, "the key of an entry of `says`, an entry, or true", value);
     else if (!is_list)
         add_inline(r, file, e);
     for (lua_Integer i = 1; is_list && !r->code && lua_rawgeti(r->L, value, i) == LUA_TTABLE; i++) {
@@ -184,7 +184,7 @@ void tc_protocol_carries(struct tc_reader *r, struct tc_protocol_file *file, int
         if (count == 0 && type == LUA_TTABLE)
             break;
         if (count == 0 || lua_rawgeti(r->L, top + 2, (lua_Integer)i) != LUA_TSTRING) {
-            tc_read_mistake(r, full.text, "fields with their rows, like { [\"votes[]\"] = \"Vote\" }", top + 1);
+            tc_read_mistake(r, full.text, "fields with their entries, like { [\"votes[]\"] = \"Vote\" }", top + 1);
             break;
         }
         const char *text = lua_tostring(r->L, -1);
@@ -252,7 +252,7 @@ void tc_protocol_set_carries(struct tc_reader *r, struct tc_protocol_file *file,
             add_named(r, file, &e, target);
     }
     if (last == 0)
-        tc_read_fail(r, full.text, "%s: expected a row %s { … } in `says`", full.text,
+        tc_read_fail(r, full.text, "%s: expected an entry %s { … } in `says`", full.text,
                      tc_kind_name(target == 0 ? carried : carrier));
     else if (found == 0)
         resolve_entry(r, file, &(struct entry){last, key, parsed});

@@ -65,7 +65,7 @@ static int context_export(lua_State *L)
     uint8_t bytes[EXPORTED_MAX];
     luaL_argcheck(L, size > 0 && size <= EXPORTED_MAX, 4, "expected 1 to 256 bytes");
     if (!exporter)
-        return luaL_error(L, "c:export is for the function `rebind` of a row");
+        return luaL_error(L, "c:export is for the function `rebind` of an entry");
     for (int i = 0; i < 2; i++) {
         if (!exporter->read(exporter->self, i == 0 ? exporter->goes : exporter->came, label, context, bytes,
                             (size_t)size))

@@ -33,7 +33,7 @@ static void read_quorums(struct tc_reader *r, struct tc_protocol_file *file, int
             d->quorums[entry] = tc_protocol_entry(r, file, quorums, name);
         else
             tc_read_fail(r, tc_protocol_key(file, name).text,
-                         "quorum: expected a phase that a row has, view_change, checkpoint or default, found '%s'",
+                         "quorum: expected a phase that an entry has, view_change, checkpoint or default, found '%s'",
                          name);
         lua_settop(r->L, quorums + 1);
     }
@@ -251,7 +251,7 @@ void tc_protocol_members(struct tc_reader *r, struct tc_protocol_file *file, int
     const bool is_by_epoch = check_members(r, file);
     if (is_by_epoch && !has_epochs)
         tc_read_fail(r, "members",
-                     "members: expected `epoch` in the rows, or epochs = …, which tell the epoch of a message");
+                     "members: expected `epoch` in the entries, or epochs = …, which tell the epoch of a message");
     d->has_epochs = is_by_epoch || (powers == LUA_TFUNCTION && has_epochs && !d->logs_members);
     d->has_weights = powers != LUA_TNIL || (d->logs_members && d->members == 0);
     if (powers != LUA_TNIL || !lua_isnil(L, top + 2)) {

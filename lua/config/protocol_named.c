@@ -78,7 +78,7 @@ const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct t
     if (described && attack->needs_vote_for && tc_described_cannot_vote(described->description))
         return tc_described_cannot_vote(described->description);
     if (described && attack->needs_slots && lacks_slots(described->description, attack, has))
-        return "`view` or `sequence` in the rows of proposals and votes";
+        return "`view` or `sequence` in the entries of proposals and votes";
     if (described && attack->needs_build && !tc_described_can_build(described->description))
         return "messages of its own making, which a described protocol has only as protobuf behind a length";
     return NULL;

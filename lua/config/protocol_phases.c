@@ -78,7 +78,7 @@ void tc_protocol_phase_order(struct tc_reader *r, struct tc_protocol_file *file,
         const bool is_text = lua_rawgeti(r->L, list, (lua_Integer)i + 1) == LUA_TSTRING;
         const int phase = is_text ? tc_described_phase(d, lua_tostring(r->L, -1)) : -1;
         if (phase <= 0 || !tc_protocol_has_phase(d, phase))
-            tc_read_mistake(r, path, "phases that rows of `says` have", -1);
+            tc_read_mistake(r, path, "phases that entries of `says` have", -1);
         else if (memchr(d->phase_order, phase, i))
             tc_read_fail(r, path, "%s: \"%s\" occurs twice in the list", path, lua_tostring(r->L, -1));
         else
@@ -124,10 +124,10 @@ void tc_protocol_variants(struct tc_reader *r, struct tc_protocol_file *file, in
     else if (d->says[first].phase.kind != TC_TERM_NONE && (count == 0 || d->rows[first + 1].phase != TC_PHASE_NONE))
         tc_read_fail(r, tc_protocol_key(file, "phase").text,
                      "%sphase: expected phases = { [1] = \"prevote\", … } beside it, the phase for each of its values, "
-                     "and no phase in front of the row",
+                     "and no phase in front of the entry",
                      file->where);
     else if (first + count > TC_SAYS_MAX)
-        tc_read_fail(r, path.text, "says: expected at most %d rows; each phase is one", TC_SAYS_MAX);
+        tc_read_fail(r, path.text, "says: expected at most %d entries; each phase is one", TC_SAYS_MAX);
     for (size_t i = 0; i < count && !r->code; i++) {
         if (i > 0) {
             d->says[first + i] = d->says[first];

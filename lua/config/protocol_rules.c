@@ -75,10 +75,11 @@ static void read_of(struct job *job, int table, struct tc_premise *premise)
     char name[TC_NAME_MAX] = "";
     tc_read_string(job->r, table, job->path, "of", name, sizeof name);
     if (!tc_protocol_rules_step(d, name, &premise->of) || !tc_protocol_rules_has_row(d, premise->of))
-        tc_read_fail(job->r, job->path,
-                     "%s: \"%s\" names no row of says: expected the phase of a row of votes, or \"view_change\" or "
-                     "\"new_view\" if there is such a row. false turns a rule off",
-                     job->path, name);
+        tc_read_fail(
+            job->r, job->path,
+            "%s: \"%s\" names no entry of says: expected the phase of an entry of votes, or \"view_change\" or "
+            "\"new_view\" if there is such an entry. false turns a rule off",
+            job->path, name);
 }
 
 static const struct tc_premise *read_premise(struct job *job, int depth, const struct tc_premise *next);
@@ -184,8 +185,8 @@ static void read_phase(struct job *job, const char *name)
     if ((!has_row && !is_off) || is_entry(job, name))
         tc_read_fail(
             r, set_path(job, name),
-            "rules.%s names no row of says: expected vote(\"%s\", { … }) there, or phases = { … } here with the "
-            "phases that the rows have%s%s%s",
+            "rules.%s names no entry of says: expected vote(\"%s\", { … }) there, or phases = { … } here with the "
+            "phases that the entries have%s%s%s",
             name, name, nearest ? "; or did you mean '" : "", nearest ? nearest : "", nearest ? "'?" : "");
     if (r->code || !has_row)
         return;
@@ -261,7 +262,7 @@ static void read_lock(struct job *job)
     else if (depth >= 1 && depth <= DEPTH_MAX)
         rules->lock_depth = (uint32_t)depth;
     else if (lua_toboolean(L, -1))
-        tc_read_mistake(job->r, "rules.lock", "the phase of a row of votes, a number of 1 to 8, or false", -1);
+        tc_read_mistake(job->r, "rules.lock", "the phase of an entry of votes, a number of 1 to 8, or false", -1);
     lua_pop(L, 1);
     rules->has_blocks |= rules->lock_depth > 0;
 }
@@ -303,7 +304,7 @@ static void read_catch_up(struct job *job)
             is_found |= is_named;
         }
         if (!is_found)
-            tc_read_fail(job->r, "rules.catch_up", "rules.catch_up: \"%s\" names no row of says: add %s = sync {}",
+            tc_read_fail(job->r, "rules.catch_up", "rules.catch_up: \"%s\" names no entry of says: add %s = sync {}",
                          names[i], names[i]);
     }
     if (read_names(job, "ignore", job->rules->ignored, TC_RULES_IGNORED_MAX, &count))

@@ -64,7 +64,7 @@ static void check_premise(struct check *c, const struct tc_premise *premise)
     for (const struct tc_premise *part = premise->first; part; part = part->next)
         check_premise(c, part);
     if (is_about_proposal && !tc_protocol_rules_has_row(c->d, TC_STEP_PROPOSAL))
-        refuse(c, c->rule->name, "`proposal` names no row of says: expected propose { … } there");
+        refuse(c, c->rule->name, "`proposal` names no entry of says: expected propose { … } there");
     if (premise->word == TC_WORD_PROPOSAL && c->rule == &rules->propose)
         refuse(c, c->rule->name, "a proposal cannot be its own precondition");
     if (premise->word == TC_WORD_CHAIN && c->rule != &rules->decide)
@@ -78,8 +78,8 @@ static void check_premise(struct check *c, const struct tc_premise *premise)
                                    (is_of_votes && premise->word == TC_WORD_CARRIED && !rules->justify);
     if (needs_certificate && !can_be_carried(c->d, certified))
         refuse(c, c->rule->name,
-               "it is about certificates, and names no row of says: expected certificate(PHASE, { … }) there, or "
-               "`carries` in the row of proposals");
+               "it is about certificates, and names no entry of says: expected certificate(PHASE, { … }) there, or "
+               "`carries` in the entry of proposals");
 }
 
 /* Whether a replica can meet the premise if votes of the phases in `possible` can be cast. */
@@ -153,11 +153,12 @@ void tc_protocol_rules_check(struct tc_reader *r, const struct tc_description *d
         refuse(&c, "lock",
                "the rules contradict each other: no quorum of first votes could end a lock by a first vote");
     if ((rules->reports || rules->adopts) && !tc_protocol_rules_has_row(d, TC_STEP_VIEW_CHANGE))
-        refuse(&c, rules->reports ? "reports" : "adopts", "it names no row of says: expected view_change { … } there");
+        refuse(&c, rules->reports ? "reports" : "adopts",
+               "it names no entry of says: expected view_change { … } there");
     if (rules->is_proposal_vote && !tc_protocol_rules_has_row(d, TC_STEP_PROPOSAL))
-        refuse(&c, "proposal_votes", "it names no row of says: expected propose { … } there");
+        refuse(&c, "proposal_votes", "it names no entry of says: expected propose { … } there");
     if (rules->lock_depth > 0 && !can_be_carried(d, TC_STEP(TC_KIND_VOTE, rules->first)))
         refuse(&c, "lock",
-               "it counts certificates, and names no row of says: expected certificate(PHASE, { … }) there");
+               "it counts certificates, and names no entry of says: expected certificate(PHASE, { … }) there");
     check_rows(&c);
 }

@@ -299,7 +299,7 @@ static void read_functions(struct tc_reader *r, struct tc_protocol_file *file, i
     says->rebind = tc_protocol_entry(r, file, table, "rebind");
     if (says->rebind > 0 && kind != TC_KIND_OTHER)
         tc_read_fail(r, tc_protocol_key(file, "rebind").text,
-                     "%srebind: expected it in a row other { … }: what it signs makes no replica a traitor",
+                     "%srebind: expected it in an entry other { … }: what it signs makes no replica a traitor",
                      file->where);
 }
 
@@ -342,10 +342,10 @@ static void read_items(struct tc_reader *r, struct tc_protocol_file *file, int t
     read_functions(r, file, table, kind, says);
     if (says->parent.kind != TC_TERM_NONE && kind != TC_KIND_PROPOSE && kind != TC_KIND_SYNC)
         tc_read_fail(r, tc_protocol_key(file, "parent").text,
-                     "%sparent: expected it in a row propose { … } or sync { … }", file->where);
+                     "%sparent: expected it in an entry propose { … } or sync { … }", file->where);
     if (says->is_hello && kind != TC_KIND_OTHER)
         tc_read_fail(r, tc_protocol_key(file, "hello").text,
-                     "%shello: expected it in a row other { … }: attacks do not see a hello", file->where);
+                     "%shello: expected it in an entry other { … }: attacks do not see a hello", file->where);
 }
 
 /* The first argument of vote("prepare", { … }). */
@@ -384,13 +384,13 @@ uint32_t tc_protocol_saying(struct tc_reader *r, struct tc_protocol_file *file, 
                         "other { … }",
                         table);
     else if (d->says_count == TC_SAYS_MAX)
-        tc_read_fail(r, "says", "says: expected at most %d rows, with those in `carries`", TC_SAYS_MAX);
+        tc_read_fail(r, "says", "says: expected at most %d entries, with those in `carries`", TC_SAYS_MAX);
     if (r->code)
         return 0;
     struct tc_saying *says = &d->says[d->says_count];
     *says = (struct tc_saying){
         .key = tc_protocol_text(r, file, key), .is_inline = in != NULL, .body = in ? in->type : NULL};
-    tc_protocol_keys(r, table, "says", "a row of says", TC_API_SAYING);
+    tc_protocol_keys(r, table, "says", "an entry of says", TC_API_SAYING);
     if (tc_read_string(r, table, "says", "message", body, sizeof body) &&
         !(says->body = d->codec->find(d->schema, body)))
         tc_read_fail(r, key, "says: the schema has no message type '%s', or several that end so", body);
@@ -432,7 +432,7 @@ void tc_protocol_says(struct tc_reader *r, struct tc_protocol_file *file, int ta
     const int says = lua_gettop(r->L);
     const size_t count = tc_lua_keys(r->L, says);
     if (count > TC_SAYS_MAX)
-        tc_read_fail(r, "says", "says: expected at most %d rows, found %zu", TC_SAYS_MAX, count);
+        tc_read_fail(r, "says", "says: expected at most %d entries, found %zu", TC_SAYS_MAX, count);
     for (size_t i = 0; i < count && !r->code; i++)
         rows[i] = tc_protocol_saying(r, file, push_entry(r, file, says, i), NULL);
     for (size_t i = 0; i < count && !r->code; i++) { /* `carries` may name any row */

@@ -298,7 +298,7 @@ local function judge(o, words)
     if round == first and round > 1 or entries > ENTRIES_MAX then return end
     report_if_read(need.step, need.other and "vote" or "value", "thresholds", {
       text = ("replica %d %s %s in round %d with too few %s votes"):format(node, did, short(need.value), round, need.step),
-      because = ("it needed %d seats for this value%s%s, and was offered at most %d"):format(
+      because = ("it needed %d seats for this value%s%s, and received at most %d"):format(
         threshold, need.other and " or for nothing" or "", need.period and " in period " .. need.period or "", seats),
       suspects = { node }, sequence = round, view = need.period, evidence = { evidence and o:keep(evidence, "its vote") },
     })

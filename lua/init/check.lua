@@ -102,7 +102,8 @@ return function(setup, model)
     if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
       say("wrong", "rules", "the leader also votes for its proposal: add proposal_votes = false")
     elseif not lists.find(findings, function(finding) return finding.oracle == "justification" end) then
-      say(report.has_rules and "fits" or "missing", "rules", report.has_rules and "the replicas followed them" or "probes need `rules`")
+      say(report.has_rules and "fits" or "missing", "rules", report.has_rules and "the replicas followed "
+        .. "the rules" or "probes need `rules`")
     end
     if model.proposal then check_gaps(report, model, say) end
   elseif exit == 0 then

@@ -15,7 +15,8 @@ local function find_cause(model, calm)
   elseif not model.project.cluster.has_load then
     return "no client sends requests. Add one: a service of the Compose file, `load` in the cluster file, or --load COMMAND"
   elseif model.is_silent then
-    return "the replicas sent each other nothing on the ports of their addresses. Check these, and the peers that they are configured with"
+    return "the replicas sent each other nothing on the ports of their addresses. Check the addresses, and each "
+      .. "replica's list of peers"
   elseif not is_asked then
     return "no request of the client reached the replicas' addresses. Check where it sends them"
   end

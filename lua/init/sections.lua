@@ -76,14 +76,15 @@ local function describe_rows(model)
   local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
   return { basis = "seen", label = "proposal", entries = entries,
     summary = ("%s; votes: %s"):format(model.proposal.name, table.concat(lists.map(model.votes, "name"), ", ")),
-    evidence = ("%d decisions went through these steps%s")
+    evidence = ("%d decisions went through these message types%s")
       :format(#model.slots, relayed ~= "" and ", and replicas relay " .. relayed or "") }
 end
 
 local function describe_changes(model)
   local changes = name_rows(model, function(row) return row.kind == "view_change" or row.kind == "new_view" end)
   if changes ~= "" then
-    return { basis = "seen", label = "view change", summary = changes, evidence = "replicas sent these when the leader fell silent" }
+    return { basis = "seen", label = "view change", summary = changes, evidence = "replicas sent these when "
+      .. "the leader fell silent" }
   end
   if model.has_view_changed then return nil end
   local consequence = model.proposal.view and ", so `view` above is a guess from the field's name. " or ". "
@@ -142,7 +143,7 @@ local function describe_decisions(model)
   local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…")
   shown = shown:gsub("%[%%w%.%]%+", "…"):gsub("%.%-", "…"):gsub("……", "…"):gsub(" %+", " ")
   local evidence = decided.is_counted and "the line has no sequence number, so lines are counted and the rule `decide` is off"
-    or decided.is_named_only and "its words suggest a decision, and its number rises by one on all replicas"
+    or decided.is_named_only and "the line's text suggests a decision, and its number rises by one on all replicas"
     or decided.has_value and ("all replicas logged the same %d decisions"):format(decided.agreed)
     or ("all replicas logged %d decisions, whose values are taken from the votes"):format(decided.agreed)
   return { basis = (decided.is_counted or decided.is_named_only) and "guess" or "seen", label = "decisions", evidence = evidence,
@@ -157,7 +158,8 @@ local function describe_loss(model)
       evidence = "a replica that had lost messages caught up", entries = { 'loss = "retransmitted"' } }
   end
   if model.has_caught_up == nil then
-    return describe_unknown("whether lost messages are sent again", "With this entry, a replica that stays behind is a finding",
+    return describe_unknown("whether lost messages are sent again", "With this entry, turncoat reports a replica that "
+      .. "never catches up",
       'loss = "retransmitted"')
   end
   return { basis = "guess", label = "catch-up", summary = "none", entries = { 'loss = "final"' },
@@ -168,7 +170,8 @@ local function describe_signatures(model)
   local signing, common = model.signing, rows.find_common_signing(model)
   if not signing then
     return model.keys and not lists.find(lists.join { model.votes, { model.proposal } }, "signature")
-      and { basis = "seen", label = "signatures", summary = "none", evidence = "no field of a proposal or vote is like a signature" } or nil
+      and { basis = "seen", label = "signatures", summary = "none", evidence = "no field of a proposal or vote looks "
+        .. "like a signature" } or nil
   end
   local over = signatures.write_over(signing)
   local left_out = over:match('^encode%(m, { without = (%b"")')
@@ -185,7 +188,7 @@ local function describe_unverified(model)
   local row = lists.find(lists.join { model.votes, model.rows }, is_open)
   local cause = model.key_count == 0 and "No key was found among the project's files: give `key` in the cluster file. "
     or "No key of the project verifies a usual encoding of these messages. "
-  return row and describe_unknown("how these are signed: " .. name_rows(model, is_open),
+  return row and describe_unknown("how these messages are signed: " .. name_rows(model, is_open),
     cause .. "With this entry, turncoat can sign forged messages",
     ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(code.term(row.signature, model.layer and model.layer.name)))
 end
@@ -195,7 +198,8 @@ local function describe_value(model)
     return describe_unknown("the value that votes name",
       "No field of these votes matches the proposal. Add `value` to their entries in `says`, so that oracles can compare them")
   end
-  return not (model.proposal.value or model.proposal.computed_value) and describe_unknown("how the value follows from a proposal",
+  return not (model.proposal.value or model.proposal.computed_value) and describe_unknown("how to compute the value "
+    .. "that votes name from a proposal",
     "Add value = function(m) return sha256(…) end to the proposal's entry in `says`. Both `rules` and `second` need it") or nil
 end
 

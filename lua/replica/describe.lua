@@ -165,10 +165,12 @@ local function digest_if_part(t, term, types)
 end
 
 local function write_rows(given, types, index)
-  if type(given) ~= "table" then fail("says", "expected a table of rows") end
+  if type(given) ~= "table" then fail("says", "expected a table of entries") end
   for name, row in pairs(given) do
     if not index[name] then fail("says." .. tostring(name), "expected a name in `messages` or `parts`") end
-    if type(row) ~= "table" or not row.made then fail("says." .. name, "expected a row like propose { … } or vote(\"prepare\", { … })") end
+    if type(row) ~= "table" or not row.made then
+      fail("says." .. name, "expected an entry like propose { … } or vote(\"prepare\", { … })")
+    end
   end
   local says = { hello = other { message = "model.Hello", hello = true, sign = false } }
   for _, t in ipairs(types) do

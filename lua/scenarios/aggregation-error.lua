@@ -1,5 +1,6 @@
 return scenario "aggregation-error" {
-  summary  = "How far two poisoned vectors of seven move the result, by rule and by the strength of the poison.",
+  summary  = "Measures how far two poisoned vectors out of seven move the result, for each aggregation rule and "
+    .. "strength of the poison.",
   protocol = "federated",
   cluster  = reference { n = 7, view_timeout = 0.05, view_timeout_max = 0.4 },
   attack   = "poison-vectors",

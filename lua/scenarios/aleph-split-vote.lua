@@ -1,5 +1,6 @@
 return scenario "aleph-split-vote" {
-  summary  = "One replica sees a quorum of noes against a unit that the others elect: it waits for the common vote, and follows them.",
+  summary  = "One replica sees a quorum against a unit that the others elect. It waits for the common vote, and then "
+    .. "follows the others.",
   protocol = "aleph",
   cluster  = reference { n = 4, view_timeout = 0.1 },
   attack   = "dag-split-vote",

@@ -1,5 +1,6 @@
 return scenario "algorand-inflate-seats" {
-  summary  = "A traitor claims the seats of a whole committee: replicas check its proof, and its vote convicts it.",
+  summary  = "A traitor claims the seats of a whole committee. The replicas check its proof, and its vote is evidence "
+    .. "against it.",
   protocol = "algorand",
   cluster  = reference { n = 5, view_timeout = 0.02, view_timeout_max = 0.16 },
   attack   = "inflate-seats",

@@ -1,5 +1,6 @@
 return scenario "algorand-pinned-value-ignored" {
-  summary  = "The second period begins with new values, and certifies another one than the first.",
+  summary  = "Replicas propose new values in the second period, and certify a different value than in the "
+    .. "first period.",
   protocol = "algorand",
   cluster  = reference { n = 5, view_timeout = 0.02, view_timeout_max = 0.16, bug = "pinned-value-ignored" },
   attack   = "hidden-bundle",

@@ -1,6 +1,6 @@
 -- 80 % of the stake stay below 68.5 % of 2,000 seats with probability 2.1e-9.
 return scenario "algorand-silent-stake-paper" {
-  summary    = "With thresholds of 68.5 % of 2,000 seats, 20 % of silent stake make no step miss.",
+  summary    = "20 % of the stake is silent. Every step still reaches its threshold, which is 68.5 % of 2,000 seats.",
   protocol   = "algorand",
   cluster    = reference {
     n = 5, view_timeout = 0.02, view_timeout_max = 0.16,

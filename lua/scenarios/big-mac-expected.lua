@@ -1,5 +1,6 @@
 return scenario "big-mac-expected" {
-  summary  = "Where requests carry MACs, one client alone forces view changes again and again: an expected weakness of this configuration, not a bug of the code.",
+  summary  = "Requests carry MACs, so a single client can force repeated view changes. This is a known weakness of "
+    .. "MACs, not a bug.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, authentication = "mac" },
   attack   = "big-mac",

@@ -1,5 +1,5 @@
 return scenario "big-mac" {
-  summary  = "A client sends invalid signatures: replicas reject its requests, and no view changes because of it.",
+  summary  = "A client sends invalid signatures. The replicas reject its requests without a view change.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4 },
   attack   = "big-mac",

@@ -1,5 +1,5 @@
 return scenario "bug-any-quorum-decides" {
-  summary  = "aleph-split-vote with an election that any quorum of equal votes decides: the outputs diverge.",
+  summary  = "Like aleph-split-vote, but any quorum of equal votes decides an election. The replicas' outputs diverge.",
   protocol = "aleph",
   cluster  = reference { n = 4, view_timeout = 0.1, bug = "any-quorum-decides" },
   attack   = "dag-split-vote",

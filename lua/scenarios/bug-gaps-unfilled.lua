@@ -1,5 +1,5 @@
 return scenario "bug-gaps-unfilled" {
-  summary  = "A leader skips a sequence number, and so does the next view.",
+  summary  = "A leader skips a sequence number, and the next view does not fill the gap.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, checkpoint_interval = 4, window = 16, bug = "gaps-unfilled" },
   attack   = "leap-sequence",

@@ -1,5 +1,6 @@
 return scenario "bug-majority-decides" {
-  summary  = "hashgraph-asynchrony where a simple majority decides a witness's fame: the outputs diverge.",
+  summary  = "Like hashgraph-asynchrony, but a simple majority decides whether a witness is famous. The replicas' "
+    .. "outputs diverge.",
   protocol = "hashgraph",
   cluster  = reference { n = 4, view_timeout = 0.1, bug = "majority-decides" },
   attack   = "dag-asynchrony",

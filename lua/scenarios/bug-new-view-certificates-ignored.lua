@@ -1,5 +1,6 @@
 return scenario "bug-new-view-certificates-ignored" {
-  summary  = "A certificate is hidden from the next leader, which receives it in the new-view messages of all others and still extends an older one.",
+  summary  = "The next leader learns of a certificate only from new-view messages. It ignores them, and builds on an "
+    .. "older certificate.",
   protocol = "hotstuff",
   cluster  = reference { n = 4, clients = 4, checkpoint_interval = 4, window = 16, bug = "new-view-certificates-ignored" },
   attack   = "hidden-certificate",

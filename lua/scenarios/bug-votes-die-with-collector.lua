@@ -1,5 +1,6 @@
 return scenario "bug-votes-die-with-collector" {
-  summary  = "One leader is silent for good, and the votes sent to it are lost: three views in a row are never certified again.",
+  summary  = "One leader stays silent, and the votes sent to it are lost. The cluster never again certifies three "
+    .. "consecutive views.",
   protocol = "chained-hotstuff",
   cluster  = reference { n = 4, clients = 4, checkpoint_interval = 4, window = 16, bug = "votes-die-with-collector" },
   attack   = "silent-leader",

@@ -1,5 +1,5 @@
 return scenario "casper-bouncing-repaired" {
-  summary  = "The bouncing attack on validators that change their fork only early in an epoch: finality goes on.",
+  summary  = "Validators switch forks only early in an epoch, so they keep finalizing under the bouncing attack.",
   protocol = "casper",
   cluster  = reference { n = 10, view_timeout = 0.4, recovery_bound = 3, settings = { epoch_length = 10 } },
   attack   = "ffg-bouncing",

@@ -1,5 +1,6 @@
 return scenario "casper-bouncing" {
-  summary  = "One of ten validators publishes its votes late: two forks are justified in turn, none is finalized, no vote is slashable.",
+  summary  = "One of ten validators publishes its votes late. Two forks are justified in turn and never finalized, yet "
+    .. "no vote is slashable.",
   protocol = "casper",
   cluster  = reference { n = 10, view_timeout = 0.4, recovery_bound = 3, settings = { epoch_length = 10 }, bug = "switch-any-time" },
   attack   = "ffg-bouncing",

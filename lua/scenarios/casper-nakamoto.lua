@@ -1,5 +1,6 @@
 return scenario "casper-nakamoto" {
-  summary  = "A miner with 30 % of the work races against 5 confirmations, without finality: it wins as often as computed.",
+  summary  = "A miner with 30 % of the work tries to undo 5 confirmations on a chain without finality. It wins as "
+    .. "often as theory predicts.",
   protocol = "casper",
   cluster  = reference {
     n = 4, powers = { 3, 3, 2, 2 }, view_timeout = 10, view_timeout_max = 10, recovery_bound = 60,

@@ -1,5 +1,6 @@
 return scenario "casper-split-below-a-third" {
-  summary  = "Traitors with 32 % of the stake vote on both sides of a partition: heads grow, and neither side finalizes.",
+  summary  = "Traitors with 32 % of the stake vote on both sides of a partition. Both chains grow, but neither is "
+    .. "finalized.",
   protocol = "casper",
   cluster  = reference { n = 4, powers = { 16, 16, 34, 34 }, view_timeout = 0.4, recovery_bound = 10 },
   attack   = "ffg-split",

@@ -1,5 +1,6 @@
 return scenario "cometbft-conflicting-proposals" {
-  summary  = "A CometBFT proposer sends a validator that is cut off another block than the rest; the cut heals, and all four agree.",
+  summary  = "A CometBFT proposer sends one block to an isolated validator, and another block to the rest. After the "
+    .. "network heals, all four agree.",
   protocol = "cometbft",
   -- Not kvstore: see cometbft-equivocate-half.
   cluster  = reference { n = 4, clients = 0, id = "turncoat", view_timeout = 1, application = "noop" },

@@ -1,5 +1,5 @@
 return scenario "cometbft-ephemeral-bad" {
-  summary  = "A CometBFT node sends bytes that are no key: its peer rejects it, and the chain grows.",
+  summary  = "A CometBFT node sends an invalid key in its handshake. Its peer rejects it, and the chain grows.",
   protocol = "cometbft",
   cluster  = reference { n = 4, clients = 0, id = "turncoat", view_timeout = 1 },
   attack   = "bad-handshake",

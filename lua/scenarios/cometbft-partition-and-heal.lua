@@ -1,5 +1,5 @@
 return scenario "cometbft-partition-and-heal" {
-  summary  = "Four CometBFT validators are cut in two, healed, and cut elsewhere.",
+  summary  = "The network repeatedly splits four CometBFT validators into two groups, and heals.",
   protocol = "cometbft",
   cluster  = reference { n = 4, clients = 0, id = "turncoat", view_timeout = 1 },
   attack   = "partition-and-heal",

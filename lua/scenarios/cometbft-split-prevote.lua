@@ -1,5 +1,6 @@
 return scenario "cometbft-split-prevote" {
-  summary  = "A CometBFT validator sends half of its peers a prevote for the block and the rest one for nil: gossip brings both together, and the chain records the evidence.",
+  summary  = "A CometBFT validator prevotes for the block to half of its peers, and for nil to the rest. The chain "
+    .. "records the evidence.",
   protocol = "cometbft",
   -- Not kvstore: the votes of two heights may become evidence in one block.
   cluster  = reference { n = 4, clients = 0, id = "turncoat", view_timeout = 1, application = "noop" },

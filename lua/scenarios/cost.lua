@@ -1,6 +1,7 @@
 -- turncoat run cost --world sim
 return scenario "cost" {
-  summary  = "The cost of one decision without faults, by protocol and number of replicas: messages and bytes are counted and compared with the formulas.",
+  summary  = "Counts the messages and bytes of one decision without faults, for each protocol and cluster size, and "
+    .. "compares them with the formulas.",
   cluster  = reference { batch_max = 1, checkpoint_interval = 1000, window = 4000, view_timeout = 60, view_timeout_max = 60 },
   load     = { clients = 4 },
   phases   = { before = 0, during = 60, after = 0 },

@@ -1,5 +1,5 @@
 return scenario "cut-view-change" {
-  summary  = "A link of a correct cluster is cut while view changes are sent: they are sent again.",
+  summary  = "A link of a correct cluster is cut during a view change. The replicas send the lost messages again.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, checkpoint_interval = 4, window = 16 },
   attack   = "cut-view-change",

@@ -1,5 +1,6 @@
 return scenario "diem-departed-key-bug" {
-  summary  = "The members of the epoch before still count: a departed key gives both halves of a partition a quorum, and they fork.",
+  summary  = "Votes of the previous epoch's members still count. A former member gives both halves of a partition a "
+    .. "quorum, and they fork.",
   protocol = "diem",
   cluster  = reference {
     n = 5, clients = 2, view_timeout = 0.05, view_timeout_max = 0.1,

@@ -1,5 +1,5 @@
 return scenario "diem-departed-key" {
-  summary  = "A key that has left the members signs for both halves of a partition: neither half decides.",
+  summary  = "A former member votes in both halves of a partition. Neither half decides.",
   protocol = "diem",
   cluster  = reference {
     n = 5, clients = 2, view_timeout = 0.05, view_timeout_max = 0.1,

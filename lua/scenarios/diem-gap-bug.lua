@@ -1,5 +1,6 @@
 return scenario "diem-gap-bug" {
-  summary  = "A certified child of any later round commits its parent: the schedule of Twins forks the log without a traitor.",
+  summary  = "A certified block commits its parent even if their rounds are not consecutive. Partitions alone then "
+    .. "fork the log.",
   protocol = "diem",
   cluster  = reference {
     n = 4, clients = 2, view_timeout = 0.05, view_timeout_max = 0.4,

@@ -1,5 +1,6 @@
 return scenario "diem-gap" {
-  summary  = "Two leaders certify rival blocks in isolation. Neither has a child in the very next round, so neither is committed early.",
+  summary  = "Two isolated leaders certify rival blocks. Neither block has a child in the next round, so neither is "
+    .. "committed early.",
   protocol = "diem",
   cluster  = reference {
     n = 4, clients = 2, view_timeout = 0.05, view_timeout_max = 0.4,

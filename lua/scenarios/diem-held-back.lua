@@ -1,5 +1,6 @@
 return scenario "diem-held-back" {
-  summary  = "A leader passes over one client: later requests overtake its transfers, and the threshold of fairness is missed.",
+  summary  = "A leader ignores one client. Later requests overtake that client's transfers, and the run misses its "
+    .. "fairness threshold.",
   protocol = "diem",
   cluster  = reference { n = 4, clients = 8, view_timeout = 0.05, view_timeout_max = 0.4 },
   attack   = "hold-back-client",

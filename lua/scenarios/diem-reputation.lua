@@ -1,5 +1,6 @@
 return scenario "diem-reputation" {
-  summary  = "Three of ten replicas are down. Leaders are elected by reputation, so only a few rounds have a dead one.",
+  summary  = "Three of ten replicas are down. Leaders are elected by reputation, so only a few rounds have a dead "
+    .. "leader.",
   protocol = "diem",
   cluster  = reference {
     n = 10, clients = 1, view_timeout = 0.05, view_timeout_max = 0.1,

@@ -1,5 +1,6 @@
 return scenario "diem-rotation" {
-  summary  = "Three of ten replicas are down. Leaders take turns, so three of ten rounds have a dead one: the threshold is missed.",
+  summary  = "Three of ten replicas are down. Leaders take turns, so three of ten rounds have a dead leader, and the "
+    .. "run misses its threshold.",
   protocol = "diem",
   cluster  = reference {
     n = 10, clients = 1, view_timeout = 0.05, view_timeout_max = 0.1,

@@ -1,5 +1,5 @@
 return scenario "diem-stake" {
-  summary  = "Leaders are drawn by stake, and lead as often as their stake says.",
+  summary  = "Leaders are drawn at random, and each replica leads in proportion to its stake.",
   protocol = "diem",
   cluster  = reference {
     n = 4, clients = 0, powers = { 30, 30, 30, 10 }, view_timeout = 0.05, view_timeout_max = 0.4,

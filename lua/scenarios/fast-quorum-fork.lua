@@ -1,5 +1,6 @@
 return scenario "fast-quorum-fork" {
-  summary  = "Clients are done with 2f + 1 speculative replies: the next view gives their slot to another request.",
+  summary  = "Clients accept 2f + 1 speculative replies. The next view gives the sequence number of a completed "
+    .. "request to another request.",
   protocol = "zyzzyva",
   cluster  = reference { n = 4, clients = 2, window = 12, checkpoint_interval = 5, view_timeout = 0.2, bug = "fast-quorum-2f-plus-1" },
   attack   = "zyzzyva-fork",

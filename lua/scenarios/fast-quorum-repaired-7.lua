@@ -1,5 +1,5 @@
 return scenario "fast-quorum-repaired-7" {
-  summary  = "The schedule of fast-quorum-fork-7, with clients that need all 3f + 1 replies.",
+  summary  = "The same faults as in fast-quorum-fork-7, but clients wait for all 3f + 1 replies.",
   protocol = "zyzzyva",
   cluster  = reference { n = 7, clients = 2, window = 12, checkpoint_interval = 5, view_timeout = 0.2 },
   attack   = "zyzzyva-fork",

@@ -1,5 +1,5 @@
 return scenario "hierarchy-four-traitors" {
-  summary  = "Four traitors of 16, two in each of two groups, are two of the four members of the level above, and fork it.",
+  summary  = "Four traitors among 16 replicas control two of the four groups. This lets them fork the upper level.",
   protocol = "hierarchy",
   cluster  = reference { n = 16, view_timeout = 0.02, view_timeout_max = 0.16 },
   attack   = "fork-upper-level",

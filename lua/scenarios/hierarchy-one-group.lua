@@ -1,5 +1,6 @@
 return scenario "hierarchy-one-group" {
-  summary  = "The same 16 replicas as one group withstand four traitors that equivocate together.",
+  summary  = "16 replicas form one group instead of a hierarchy. They withstand four traitors that "
+    .. "equivocate together.",
   protocol = "hierarchy",
   cluster  = reference { n = 16, view_timeout = 0.02, view_timeout_max = 0.16, settings = { group_size = 16 } },
   attack   = "collude",

@@ -1,5 +1,5 @@
 return scenario "hierarchy-three-traitors" {
-  summary  = "Three traitors of 16, placed by the seed, capture one group at most: the level above holds.",
+  summary  = "Three randomly placed traitors among 16 replicas control at most one group. The upper level stays safe.",
   protocol = "hierarchy",
   cluster  = reference { n = 16, view_timeout = 0.02, view_timeout_max = 0.16 },
   attack   = "fork-upper-level",

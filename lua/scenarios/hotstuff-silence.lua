@@ -1,5 +1,6 @@
 return scenario "hotstuff-silence" {
-  summary  = "A leader of a correct hotstuff cluster withholds the certificate of the others' votes: they replace it.",
+  summary  = "A leader of a correct hotstuff cluster withholds the certificate that it collected. The other replicas "
+    .. "replace the leader.",
   protocol = "hotstuff",
   cluster  = reference { n = 4, clients = 4 },
   attack   = "silence",

@@ -1,5 +1,5 @@
 return scenario "hunt-diem-reputation" {
-  summary  = "A small cluster of the model diem with leaders by reputation, for 'turncoat hunt'.",
+  summary  = "A small cluster of the model diem that elects leaders by reputation, for 'turncoat hunt'.",
   protocol = "diem",
   cluster  = reference {
     n = 4, clients = 2, view_timeout = 0.02, view_timeout_max = 0.16,

@@ -1,5 +1,5 @@
 return scenario "hunt-diem-stake" {
-  summary  = "A small cluster of the model diem with leaders by stake, for 'turncoat hunt'.",
+  summary  = "A small cluster of the model diem that draws leaders by stake, for 'turncoat hunt'.",
   protocol = "diem",
   cluster  = reference {
     n = 4, clients = 2, powers = { 30, 30, 30, 10 }, view_timeout = 0.02, view_timeout_max = 0.16,

@@ -1,6 +1,6 @@
 -- As hunt-pbft, with few keys, so that reads meet writes.
 return scenario "hunt-reads-quorum" {
-  summary  = "A small pbft cluster whose clients read by a quorum of equal answers, for 'turncoat hunt'.",
+  summary  = "A small pbft cluster whose clients need a quorum of equal answers to a read, for 'turncoat hunt'.",
   protocol = "pbft",
   cluster  = reference {
     n = 4, clients = 2, checkpoint_interval = 4, window = 6, batch_max = 2, pipeline_max = 4,

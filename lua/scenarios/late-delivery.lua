@@ -1,5 +1,6 @@
 return scenario "late-delivery" {
-  summary  = "A replica of a correct cluster receives the messages about a sequence number only after the state that contains it: it does not execute it again.",
+  summary  = "A correct replica receives the messages for a decision after a state transfer that included it. It does "
+    .. "not execute the decision twice.",
   protocol = { "pbft", "tendermint" },
   cluster  = reference { n = 4, clients = 4, checkpoint_interval = 4, window = 16 },
   attack   = "late-delivery",

@@ -1,5 +1,6 @@
 return scenario "loss-before-gst" {
-  summary  = "Until the network stabilises after four seconds, it is slow and connections break: the cluster stays in agreement, and decides from then on.",
+  summary  = "For four seconds the network is slow and connections break. The cluster stays in agreement, and decides "
+    .. "once the network is stable.",
   protocol = "chained-hotstuff",
   cluster  = reference { n = 4, clients = 4, view_timeout = 0.25, view_timeout_max = 2 },
   phases   = { before = 5, during = 2, after = 2 },

@@ -1,5 +1,6 @@
 return scenario "poison-state" {
-  summary  = "A replica of a correct cluster that needs a state is sent a false one: it waits for two that agree.",
+  summary  = "A replica of a correct cluster receives a false state while it catches up. It waits for two answers that "
+    .. "agree.",
   protocol = "hotstuff",
   cluster  = reference { n = 4, clients = 4, checkpoint_interval = 4, window = 6, view_timeout = 0.1 },
   attack   = "poison-state",

@@ -1,7 +1,8 @@
--- A model of cost: see signatures.md. The first decisions are left out, because the leader has no new-views to verify yet.
+-- The cost of signatures is modelled, as reference/manual/sweep.md explains.
+-- The first decisions are left out, because the leader has no new-views to verify yet.
 -- The uplink is a variable, so that it applies to --cluster, too.
 return scenario "post-quantum-latency" {
-  summary = "The latency of a cluster by its size and signature scheme, in a model of their cost.",
+  summary = "Estimates the latency for each cluster size and signature scheme, from a model of what signatures cost.",
   cluster = reference { protocol = "hotstuff", clients = 1, view_timeout = 5, links = { latency = 0.001 } },
   phases  = { before = 3, during = 6, after = 0 },
   sweep   = {

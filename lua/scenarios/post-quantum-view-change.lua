@@ -1,8 +1,10 @@
--- A model of cost: see signatures.md. View 1 replaces the silent primary; a higher view means that a view change outlasted the timer.
+-- The cost of signatures is modelled, as reference/manual/sweep.md explains.
+-- View 1 replaces the silent primary; a higher view means that a view change outlasted the timer.
 -- View changes carry a certificate for each decision since the last checkpoint, here some ten. Without `cache`, each repeated new-view
 -- would be verified again, and that backlog would hide the differences between the schemes. The attack lasts until the cluster recovers.
 return scenario "post-quantum-view-change" {
-  summary    = "The size from which a cluster's view changes outlast its timer, by signature scheme, in a model of their cost.",
+  summary    = "Estimates for each signature scheme the cluster size at which a view change takes longer than the view "
+    .. "timeout.",
   cluster    = reference { view_timeout = 0.5, links = { latency = 0.001 } },
   signatures = { scheme = parameter("signatures", "ed25519"), cache = true },
   load       = { clients = 1, think = 0.1 },

@@ -1,5 +1,6 @@
 return scenario "qbft-split-locks" {
-  summary  = "The schedule of ibft-lock-up on QBFT: a later round takes the highest prepared value, and decides it.",
+  summary  = "The same faults as in ibft-lock-up, but on QBFT. A later round adopts the highest prepared value, and "
+    .. "decides it.",
   protocol = "qbft",
   cluster  = reference { n = 4, view_timeout = 0.1, view_timeout_max = 0.4 },
   attack   = "split-locks",

@@ -1,5 +1,6 @@
 return scenario "reads-forwarded" {
-  summary  = "Backups forward decisions to the one that the leader leaves out, so every read gets its quorum.",
+  summary  = "The leader sends one backup nothing. The other backups forward decisions to it, so every read gets its "
+    .. "quorum.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, reads = "quorum", view_timeout = 0.1 },
   attack   = "starve-reader",

@@ -1,5 +1,6 @@
 return scenario "reads-local-session" {
-  summary  = "The same clients are promised their own writes, and miss them at the replica that lags.",
+  summary  = "Like reads-local, but clients are promised that they read their own writes. A lagging replica breaks "
+    .. "this promise.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, reads = "local", consistency = "session" },
   attack   = "lagging-replica",

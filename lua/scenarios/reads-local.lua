@@ -1,5 +1,6 @@
 return scenario "reads-local" {
-  summary  = "Clients read at one replica after the other, and only a prefix is promised: reads are as stale as one replica lags.",
+  summary  = "Each read goes to a single replica, and only prefix consistency is promised. A lagging replica returns "
+    .. "old values.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, reads = "local", consistency = "prefix" },
   attack   = "lagging-replica",

@@ -1,5 +1,6 @@
 return scenario "reads-quorum" {
-  summary  = "Clients need a quorum of equal answers: the two old ones only make them have the read ordered.",
+  summary  = "Clients need a quorum of equal answers. When two answers are outdated, the client repeats its read "
+    .. "through consensus.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, reads = "quorum" },
   attack   = "stale-read",

@@ -1,5 +1,6 @@
 return scenario "reads-sticky" {
-  summary  = "Each client reads at the replica that answered it last, which has all that the client has seen.",
+  summary  = "Each client reads from the replica that answered it last. That replica has every write that the client "
+    .. "has seen.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, reads = "sticky", consistency = "session" },
   attack   = "lagging-replica",

@@ -1,5 +1,6 @@
 return scenario "reads-wait-for-ever" {
-  summary  = "Without decision forwarding a read waits as long as the leader likes, while decisions go on and no view changes.",
+  summary  = "Backups do not forward decisions, so the leader can block a read indefinitely without causing a view "
+    .. "change.",
   protocol = "pbft",
   cluster  = reference { n = 4, clients = 4, reads = "quorum", forwarding = false, view_timeout = 0.1 },
   attack   = "starve-reader",

@@ -1,5 +1,6 @@
 return scenario "shards-replay" {
-  summary  = "Old refusals of a shard are replayed. They name their attempt, so the other shard does not count them.",
+  summary  = "Old refusals of a shard are replayed. Each refusal names the attempt that it belongs to, so the other "
+    .. "shard ignores it.",
   protocol = "shards",
   cluster  = reference { n = 8, clients = 3, view_timeout = 0.02, view_timeout_max = 0.16 },
   attack   = "replay-refusal",

@@ -1,5 +1,5 @@
 return scenario "shards-traitor-in-each" {
-  summary  = "Two traitors of eight, one in each shard, equivocate: both shards hold.",
+  summary  = "Each of two shards has four replicas, including one traitor that equivocates. Both shards stay safe.",
   protocol = "shards",
   cluster  = reference { n = 8, clients = 3, view_timeout = 0.02, view_timeout_max = 0.16 },
   attack   = "collude",

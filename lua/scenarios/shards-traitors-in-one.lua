@@ -1,5 +1,6 @@
 return scenario "shards-traitors-in-one" {
-  summary  = "Two traitors of eight in the same shard fork it, although one group of eight would withstand them.",
+  summary  = "Two traitors in the same shard fork that shard. A single group of all eight replicas would withstand "
+    .. "them.",
   protocol = "shards",
   cluster  = reference { n = 8, clients = 3, view_timeout = 0.02, view_timeout_max = 0.16 },
   attack   = "collude",

@@ -1,5 +1,6 @@
 return scenario "shards-whole-committee" {
-  summary  = "All seven replicas of a shard vote, so the two traitors that capture a committee of four break nothing.",
+  summary  = "All seven replicas of a shard vote. The shard then withstands two traitors, which could fork a committee "
+    .. "of four.",
   protocol = "shards",
   cluster  = reference { n = 14, clients = 2, view_timeout = 0.02, view_timeout_max = 0.16,
                          settings = { epoch_length = 4, committee = 7 } },

@@ -18,7 +18,7 @@ local case = name == "" and { attack = "late-votes", args = { traitors = 3 } } o
 assert(case, "control: expected plain, distant, slow, restarted, regions or lossy")
 
 return scenario "suspects" {
-  summary  = "Three of thirty replicas begin to vote late: the detector of suspects names them, and no other.",
+  summary  = "Three of thirty replicas begin to vote late. turncoat names exactly these three as suspects.",
   protocol = { "pbft", "hotstuff", "chained-hotstuff", "tendermint" },
   cluster  = reference {
     n = 30, view_timeout = 2, links = case.links or { latency = 0.005, jitter = 2 },

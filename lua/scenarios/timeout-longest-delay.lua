@@ -1,5 +1,5 @@
 return scenario "timeout-longest-delay" {
-  summary  = "The longest delay of its proposals that a leader gets away with, by bisection, as the view timer varies.",
+  summary  = "Measures, for several view timeouts, how long a leader can delay its proposals without being replaced.",
   cluster  = reference { n = 4, clients = 1 },
   load     = { clients = 1, think = 0.05 },
   attack   = "train-timer",

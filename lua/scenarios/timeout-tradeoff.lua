@@ -1,6 +1,7 @@
 -- Before the attack no replica fails, so each view change is needless. The links are variables, so that they apply to --cluster, too.
 return scenario "timeout-tradeoff" {
-  summary  = "Needless view changes on uneven links against the time to replace a silent leader, as the view timer varies.",
+  summary  = "Compares view timeouts. A short timeout causes needless view changes, and a long timeout is slow to "
+    .. "replace a silent leader.",
   cluster  = reference { n = 4, clients = 2 },
   attack   = "silent-leader",
   phases   = { before = 20, during = 5, after = 0.5 }, -- where leaders rotate, the silent one leads again

@@ -1,5 +1,6 @@
 return scenario "timeouts-false-suspicion" {
-  summary  = "f replicas predict at every height that the leader will fail. It stays, unless --bug f-requests-joined is given.",
+  summary  = "f replicas ask for a view change at every height. The leader stays, unless --bug f-requests-joined is "
+    .. "given.",
   protocol = "timeouts",
   cluster  = reference { n = 7, view_timeout = 0.1, view_timeout_max = 1.6, settings = { policy = "predictive" } },
   attack   = "false-suspicion",

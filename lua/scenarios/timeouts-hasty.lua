@@ -1,5 +1,6 @@
 return scenario "timeouts-hasty" {
-  summary  = "A leader is faster than a correct one can be. Timers that have learnt its pace depose the next, correct leader.",
+  summary  = "A leader proposes unusually fast. Adaptive timeouts shrink so far that the next, correct leader is "
+    .. "replaced.",
   protocol = "timeouts",
   cluster  = reference { n = 4, view_timeout = 0.1, view_timeout_max = 1.6, settings = { term = 96 } },
   attack   = "hasty-leader",

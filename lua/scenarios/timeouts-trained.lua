@@ -1,5 +1,6 @@
 return scenario "timeouts-trained" {
-  summary  = "A leader becomes slower step by step. Fixed timers depose it at their length; adaptive ones grow with its delay.",
+  summary  = "A leader becomes slower step by step. A fixed timeout replaces it eventually, but an adaptive timeout "
+    .. "grows with the delay.",
   protocol = "timeouts",
   cluster  = reference { n = 4, view_timeout = 0.1, view_timeout_max = 1.6, settings = { term = 1000 } },
   attack   = "train-timer",

@@ -1,5 +1,5 @@
 return scenario "zyzzyva-repaired" {
-  summary  = "The schedule of zyzzyva-fork, with a view change that takes the evidence of the newest view.",
+  summary  = "The same faults as in zyzzyva-fork, but the view change prefers the evidence from the newest view.",
   protocol = "zyzzyva",
   cluster  = reference { n = 4, clients = 2, window = 12, checkpoint_interval = 5, view_timeout = 0.2 },
   attack   = "zyzzyva-fork",

@@ -1,6 +1,6 @@
 -- Not here: leap-sequence and relabel, which find no message of HotStuff to change.
 return suite "chained-hotstuff" {
-  summary   = "Chained HotStuff under the general attacks of the library that take effect on it.",
+  summary   = "Chained HotStuff under every general attack of the library that affects it.",
   protocols = "chained-hotstuff",
   scenarios = {
     { "small-window", attacks = "silent-leader", phases = { during = 8 } },

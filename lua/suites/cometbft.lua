@@ -1,6 +1,6 @@
 -- Not here: relabel, which cannot change CometBFT's votes.
 return suite "cometbft" {
-  summary   = "Stock CometBFT validators under every attack of the library that fits them. They are real processes: one run at a time.",
+  summary   = "Stock CometBFT validators under every attack of the library that fits them. They are real processes, so the runs do not overlap.",
   scenarios = {
     "cometbft-correct", "cometbft-equivocate-half", "cometbft-double-prevote", "cometbft-conflicting-proposals",
     "cometbft-silent-leader", "cometbft-partition-and-heal", "cometbft-crash-restart",

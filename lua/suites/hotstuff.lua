@@ -1,6 +1,6 @@
 -- Not here: hidden-commit and leap-sequence, which find no message of HotStuff to change.
 return suite "hotstuff" {
-  summary   = "HotStuff under the general attacks of the library that take effect on it.",
+  summary   = "HotStuff under every general attack of the library that affects it.",
   protocols = "hotstuff",
   scenarios = {
     { "small-window", attacks = "few-votes", args = { what = "prepare", victim = 1 } },

@@ -2,7 +2,7 @@
 -- With `mask`, forge-prepared signs nothing that a detector could convict it by.
 -- Not here: silence, whose traitor is a backup that never leads in PBFT.
 return suite "pbft" {
-  summary   = "PBFT under the general attacks of the library that take effect on it.",
+  summary   = "PBFT under every general attack of the library that affects it.",
   protocols = "pbft",
   scenarios = {
     "leap-sequence", { "leap-sequence", args = { by = 1099511627776 } },

@@ -1,5 +1,5 @@
 return suite "tendermint" {
-  summary   = "Tendermint under the general attacks of the library that take effect on it.",
+  summary   = "Tendermint under every general attack of the library that affects it.",
   protocols = "tendermint",
   scenarios = {
     "six-replicas", "correct", "equivocate-half", "conflicting-votes", "few-votes", "amnesia", "silent-leader",

@@ -163,7 +163,7 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
     result->compared = counts.shared;
     snprintf(result->unit, sizeof result->unit, "sequence numbers");
     if (!o->env->has_executions) {
-        tc_oracle_not_judged(result, "no replica prints what it executes");
+        tc_oracle_not_judged(result, "no replica reports its decisions");
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);

@@ -70,10 +70,10 @@ static const struct {
     [BOUND] = {TC_WORK_DUE, "a recovery_bound is stated"},
     [IDLE] = {TC_WORK_NONE, "no client sent a request: load = { start = \"…\" } in the cluster file starts one"},
     [UNSTEADY] = {TC_WORK_UNKNOWN,
-                  "the replicas never decided steadily, and no request is known to wait (in the protocol file, add a "
-                  "row request { value = … }, or decides = \"always\" if the replicas need none)"},
-    [OUTSIDE] = {TC_WORK_UNKNOWN, "it is not known whether clients still send requests (in the protocol file, add a "
-                                  "row request { value = … }, or decides = \"always\" if the replicas need none)"},
+                  "the replicas never decided steadily, and no request is known to wait (in the protocol file, add an "
+                  "entry request { value = … }, or decides = \"always\" if the replicas need none)"},
+    [OUTSIDE] = {TC_WORK_UNKNOWN, "it is not known whether clients still send requests (in the protocol file, add an "
+                                  "entry request { value = … }, or decides = \"always\" if the replicas need none)"},
 };
 
 struct request {

@@ -97,7 +97,7 @@ static void add_head(struct tc_buf *text, const char *name, const struct tc_sche
     const char *outermost = tc_proto_outermost(schema);
     tc_buf_format(
         text,
-        "-- Describes a protocol for turncoat. Paths are relative to this file. Uncomment the rows that matter;\n"
+        "-- Describes a protocol for turncoat. Paths are relative to this file. Uncomment the entries that matter;\n"
         "-- 'turncoat help api' explains the entries. To check this file against recorded messages:\n"
         "--   turncoat protocol FILE.lua --trace seen.pcap\n"
         "return protocol \"%s\" {\n  schema  = proto { ",
@@ -126,7 +126,7 @@ static int print_file(const char *name, const struct tc_schema_search *search, c
     char *rows = malloc(size);
     struct tc_buf head = {0};
     if (!rows)
-        return tc_error_set(err, TC_EMEMORY, "no memory for the rows");
+        return tc_error_set(err, TC_EMEMORY, "no memory for the entries");
     tc_proto_skeleton(schema, rows, size);
     add_head(&head, name, search, schema);
     printf(

@@ -292,7 +292,7 @@ static void print_counts(const struct tc_described *p, uint32_t row)
                  audit->refused, audit->unknown > 0 ? ", others without a key" : "");
     else if (row > 0 && audit->messages > 0)
         snprintf(signatures, sizeof signatures, "%s", audit->unknown > 0 ? "no key (see --cluster)" : "not signed");
-    printf("%-28s %-14s %9" PRIu64 "  %-12s %s\n", row > 0 ? is->name : "(no row)", kind, audit->messages, encoded,
+    printf("%-28s %-14s %9" PRIu64 "  %-12s %s\n", row > 0 ? is->name : "(no entry)", kind, audit->messages, encoded,
            signatures);
     if (audit->identical < audit->encoded) {
         printf("    the first that differs when it is encoded again:\n");
@@ -370,7 +370,7 @@ bool tc_protocol_report_print(const struct tc_protocol_report *report)
     bool is_right = report->undecoded == 0 && report->unframed == 0;
     uint64_t matched = 0;
     char unread[TC_UNREAD_SIZE];
-    printf("%-28s %-14s %9s  %-12s %s\n", "row", "says", "messages", "encoded", "signatures");
+    printf("%-28s %-14s %9s  %-12s %s\n", "entry", "says", "messages", "encoded", "signatures");
     for (uint32_t row = 1; row <= p->description->says_count; row++) {
         const struct tc_audit *audit = &p->audits[row];
         print_row(report, row);

@@ -82,8 +82,8 @@ int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err
     const uint16_t awaited = tc_run_signer_awaited(checks);
     if (awaited != TC_NODE_NONE)
         return tc_error_set(err, TC_EKEY,
-                            "replica %u has no key in its home, and has not reported one at rpc %s: does it run, and "
-                            "its signer? public_key in the cluster file names its validator without rpc",
+                            "replica %u has no key in its home, and has not reported one at rpc %s. Check that the "
+                            "replica and its signer run, or set its public_key in the cluster file",
                             awaited, checks->scenario->cluster.nodes[awaited].rpc);
     for (uint16_t node = 0; needs_keys(checks) && node < checks->session->cluster.n; node++)
         if (tc_nodeset_has(&checks->session->ledger->traitors, node) &&

@@ -141,7 +141,7 @@ static void report_candidate(struct tc_run_bypass *bypass, uint16_t node, struct
         snprintf(peer, sizeof peer, "not a replica");
     else
         snprintf(peer, sizeof peer, "replica %u", candidate->replica);
-    snprintf(text, sizeof text, "replica %u has a connection past turncoat: \"%s\" at %s, id %s, %s%s", node,
+    snprintf(text, sizeof text, "replica %u has a connection that bypasses turncoat: \"%s\" at %s, id %s, %s%s", node,
              candidate->peer.name, candidate->peer.address, candidate->peer.id, peer, gossips ? " (pex is on)" : "");
     tell(self, &o);
 }

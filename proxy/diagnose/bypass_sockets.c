@@ -243,7 +243,8 @@ void tc_run_direct_report(struct tc_run_checks *checks)
     while (take_connection(direct, &c)) {
         const struct tc_observation o = {.kind = TC_OBS_BYPASS, .node = c.from, .peer = c.to, .text = text};
         snprintf(text, sizeof text,
-                 "replica %u has a connection past turncoat: from %s to replica %u at %s; --intercept leads them to it",
+                 "replica %u has a connection that bypasses turncoat: from %s to replica %u at %s. Use --intercept to "
+                 "route it through turncoat",
                  c.from, tc_socket_end_text(&c.here, here), c.to, tc_socket_end_text(&c.there, there));
         tc_live_tell_fact(checks->nodes->live, &o);
     }

@@ -105,16 +105,16 @@ static void check_unlisted(struct tc_run_checks *checks, const struct tc_message
     const uint16_t first = tc_run_first_sender_unlisted(checks, m);
     checks->unlisted_votes++;
     if (checks->unlisted_votes == UNLISTED_MIN && !tc_run_can_query(checks) && checks->session->judge)
-        tc_judge_unsure(checks->session->judge,
-                        "a validator votes that is not in the cluster file: without rpc its power is unknown");
+        tc_judge_unsure(
+            checks->session->judge,
+            "a validator that is not in the cluster file sends votes. turncoat needs `rpc` to learn its voting power");
     if (first == TC_NODE_NONE || checks->first_senders[first].begun > 0 ||
         checks->scenario->cluster.nodes[first].rpc[0])
         return;
-    reject_cluster(
-        checks, TC_EUSAGE,
-        "replica %u: expected the key (home or public_key) that it signs with: no vote is signed with the one given "
-        "here, and it sends votes with a key that is not in this file (if it is a full node, give its rpc)",
-        first);
+    reject_cluster(checks, TC_EUSAGE,
+                   "replica %u: expected the key (home or public_key) that it signs with. No vote is signed with the "
+                   "given key, and the replica sends votes with an unknown key. If it is a full node, set its `rpc`",
+                   first);
 }
 
 /* The cluster file may contain full nodes and sentries, and may omit validators: both are reported. */
@@ -180,11 +180,10 @@ static void check_first_sender(struct tc_run_checks *checks, const struct tc_mes
         return;
     const uint16_t sender = tc_run_first_sender(checks, m);
     if (sender != TC_NODE_NONE)
-        reject_cluster(
-            checks, TC_EUSAGE,
-            "votes with the key given for replica %u always come from replica %u first: are the keys (home or "
-            "public_key) of the two swapped, or are they connected past turncoat?",
-            m->statements[0].signer, sender);
+        reject_cluster(checks, TC_EUSAGE,
+                       "votes with the key given for replica %u always come from replica %u first. Check whether their "
+                       "keys (home or public_key) are swapped, or their connection bypasses turncoat",
+                       m->statements[0].signer, sender);
 }
 
 static void check_message(struct tc_run_checks *checks, const struct tc_message *m)

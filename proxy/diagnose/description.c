@@ -5,6 +5,7 @@
 #include "oracles/facts/text.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define AUDITED 32 /* messages of each row */
 
@@ -34,6 +35,18 @@ static void add_waivers(const struct tc_judge *judge, struct tc_text *t)
     }
 }
 
+/* A mistake in the protocol file cannot explain a crash. */
+static bool has_only_crashes(const struct tc_judge *judge)
+{
+    for (size_t i = 0; i < tc_judge_count(judge); i++) {
+        const struct tc_judgement *judgement = tc_judge_get(judge, i);
+        if (judgement->finding_count > 0 && !judgement->findings[0].is_unprovoked &&
+            strcmp(judgement->oracle->name, "crashes") != 0)
+            return false;
+    }
+    return true;
+}
+
 const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX])
 {
     const struct tc_protocol *protocol = checks->session->protocol;
@@ -46,10 +59,12 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
     if (!checks->nodes->world->can_attack || !checks->session->judge || !tc_judge_must_stop(checks->session->judge))
         return NULL;
     struct tc_text t = tc_text_begin(text, TC_RUN_DESCRIPTION_MAX);
-    tc_text_add(&t,
-                "correct replicas seem to break rules without any attack. Is the description right? If it is, %s"
-                "the rest can be tested with",
-                checks->session->script ? "--attack none judges the cluster alone, and " : "");
+    tc_text_add(&t, "%s. %sTo test everything else, add",
+                has_only_crashes(checks->session->judge)
+                    ? "a replica crashed without any attack. Check its log"
+                    : "correct replicas seem to break rules without any attack. Either the program or the protocol "
+                      "file is wrong",
+                checks->session->script ? "Run with --attack none to see the finding. " : "");
     add_waivers(checks->session->judge, &t);
     return text;
 }

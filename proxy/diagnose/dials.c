@@ -40,18 +40,18 @@ static void describe_dial(const struct tc_run_dial *d, uint16_t peer_port, char 
     const uint16_t port = d->dial.kind == TC_DIAL_REFUSED ? tc_endpoint_port(&d->dial.address) : peer_port;
     if (d->dial.kind == TC_DIAL_DATAGRAM)
         snprintf(why, WHY_MAX,
-                 "replica %u sent UDP to %s, where no node listens; give the replica that it means this address in the "
-                 "cluster file",
+                 "replica %u sent UDP to %s, where no node listens. In the cluster file, give this address to the "
+                 "intended receiver",
                  d->from, address);
     else if (d->dial.kind == TC_DIAL_SERVICE)
         snprintf(why, WHY_MAX,
-                 "replica %u dialled replica %u only at %s, where attacks and oracles do not see the messages; give "
-                 "replica %u an address with port %u in the cluster file",
+                 "replica %u connected to replica %u only at %s, where attacks and oracles do not see the messages. "
+                 "Give replica %u an address with port %u in the cluster file",
                  d->from, d->dial.member, address, d->dial.member, tc_endpoint_port(&d->dial.address));
     else
         snprintf(why, WHY_MAX,
-                 "replica %u could not dial %.*s, which the laboratory does not know; give the replica that it means "
-                 "address = \"%.*s:%u\" in the cluster file",
+                 "replica %u could not connect to the unknown address %.*s. In the cluster file, give the intended "
+                 "replica address = \"%.*s:%u\"",
                  d->from, d->dial.kind == TC_DIAL_REFUSED ? TC_ENDPOINT_TEXT_MAX : len, host, len, host, port);
 }
 
@@ -116,11 +116,10 @@ static void judge_dials(struct tc_run_checks *checks, bool has_ended)
         uint16_t node = 0;
         while (!tc_nodeset_has(&apart, node))
             node++;
-        snprintf(
-            why, sizeof why,
-            "no connection ever joined replica %u and the rest of the cluster: `address` in the cluster file must be "
-            "what each replica's peers dial",
-            node);
+        snprintf(why, sizeof why,
+                 "replica %u was never connected to the rest of the cluster. In the cluster file, each `address` must "
+                 "be the address that peers connect to",
+                 node);
         tc_judge_excuse(checks->session->judge, why);
     }
 }

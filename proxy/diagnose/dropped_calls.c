@@ -11,8 +11,8 @@ void tc_run_dropped_calls_end(struct tc_run_checks *checks)
     if (!checks->session->judge || !tc_engine_find_waiting_caller(checks->session->engine, &caller, &target))
         return;
     (void)snprintf(why, sizeof why,
-                   "replica %u still waits for the answer to a dropped call to replica %u, so it has no deadline: let "
-                   "turncoat answer such calls, by link = http { dropped = 200 } or grpc { dropped = 14 }",
+                   "replica %u still waits for the answer to a dropped call to replica %u, so the call has no timeout. "
+                   "To make turncoat answer such calls, set link = http { dropped = 200 } or grpc { dropped = 14 }",
                    caller, target);
     tc_judge_excuse(checks->session->judge, why);
 }

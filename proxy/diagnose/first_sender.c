@@ -122,7 +122,7 @@ void tc_run_first_sender_end(struct tc_run_checks *checks)
                  "replica %u sent votes of an unknown key and none of its own: its key here may be wrong (no rpc)",
                  (unsigned)find_unlisted_signer(checks));
     else if (unconfirmed != TC_NODE_NONE && matched == 0)
-        snprintf(why, sizeof why, "too few votes to tell whether the keys given are those of the replicas (no rpc)");
+        snprintf(why, sizeof why, "too few votes to tell whether the given keys belong to the replicas (no rpc)");
     else
         return;
     tc_judge_unsure(checks->session->judge, why);

@@ -163,7 +163,7 @@ const char *tc_run_left_out(const struct tc_run_checks *checks, char text[static
         if (!left)
             continue;
         add_entry(&entries, node, "no members or evidence", left->details);
-        add_entry(&entries, node, "members or evidence that are not its block's", left->false_words);
+        add_entry(&entries, node, "members or evidence that do not match the block", left->false_words);
         add_entry(&entries, node, "evidence that could not be checked", left->unchecked);
         add_entry(&entries, node, "no state of the application", left->states);
     }

@@ -227,7 +227,7 @@ static void explain_missing(struct tc_run_checks *checks, uint16_t a, uint16_t b
                  link->silent);
     else if (tc_run_is_unknown(checks->nodes))
         snprintf(text, TC_RUN_LINK_TEXT_MAX,
-                 "%u – %u is not up: neither dialled the other, or the other did not answer; their logs say why", a, b);
+                 "%u – %u is not up: neither replica connected, or its peer did not answer. Check their logs", a, b);
     else
         snprintf(text, TC_RUN_LINK_TEXT_MAX,
                  "%u – %u is not up: no node connected to %s or %s, or the node behind it did not answer", a, b,
@@ -263,9 +263,10 @@ static void check_behind(const struct tc_run_checks *checks)
         if (!identity || !identity->is_behind ||
             (network->members.whole && !tc_nodeset_has(&network->members.listed, node)))
             continue;
-        snprintf(why, sizeof why,
-                 "replica %u did not vote yet when the attack began: it was still fetching blocks, at height %" PRIu64,
-                 node, identity->height);
+        snprintf(
+            why, sizeof why,
+            "replica %u was not yet voting when the attack began: it was still fetching blocks, at height %" PRIu64,
+            node, identity->height);
         tc_judge_unsure(checks->session->judge, why);
     }
 }

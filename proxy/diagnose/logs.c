@@ -92,9 +92,9 @@ static const char *find_cause(const struct tc_run_checks *checks, uint16_t node,
     if (cause)
         return cause;
     if (p->decided_by == TC_DECIDED_BY_CALL)
-        return failure ? failure : "the call for its decisions brought none";
+        return failure ? failure : "the call that asks for its decisions returned nothing";
     if (given->rpc[0] && checks->nodes->driver->rpc)
-        return "its `rpc` address lists no new one: check the address, and what it answers";
+        return "its `rpc` address reports no new decision. Check the address and its answers";
     if (!has_others)
         return NULL; /* the cluster is judged by its messages */
     return p->decided_by == TC_DECIDED_BY_ENDPOINT ? "give its `rpc` address in the cluster file"
@@ -118,7 +118,7 @@ static bool may_hold_back(const struct tc_run_checks *checks, const struct tc_pr
         if (!tc_live_log_is_buffered(checks->nodes->live, (uint16_t)node))
             continue;
         snprintf(why, TC_UNREAD_SIZE,
-                 "replica %u writes its decisions in blocks, and may hold the latest in a buffer: flush each line",
+                 "replica %u writes its decisions in blocks, so the latest may still be in its buffer: flush each line",
                  node);
         return true;
     }
@@ -147,8 +147,8 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
         if (p->may_buffer_output && tc_nodeset_has(&checks->unread, node) && tc_nodeset_has(&u->deciders, node) &&
             tc_nodeset_count(&checks->unread) == checks->session->cluster.n && !tc_run_can_query(checks)) {
             snprintf(text, TC_UNREAD_SIZE,
-                     "replica %u told its first decisions long after it had voted for them: if it has a buffer, flush "
-                     "each line",
+                     "replica %u reported its first decisions long after it had voted for them. If it buffers its "
+                     "output, flush each line",
                      node);
             return text;
         }

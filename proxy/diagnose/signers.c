@@ -19,7 +19,7 @@ static int add_key(struct tc_run_checks *checks, uint16_t node, const struct tc_
         return rc;
     tc_run_first_powers(checks->nodes);
     tc_run_network(checks)->members.whole = false; /* this node is asked for them next */
-    snprintf(why, sizeof why, "votes passed before replica %u reported its key", node);
+    snprintf(why, sizeof why, "votes were sent before replica %u reported its key", node);
     if (tc_run_links_have_unknown_signers(checks) && checks->session->judge)
         tc_judge_links_hidden(checks->session->judge, why);
     return 0;

@@ -128,7 +128,8 @@ const struct tc_protocol tc_hotstuff = {
 
 const struct tc_protocol tc_chained_hotstuff = {
     .name = "chained-hotstuff",
-    .summary = "HotStuff, chained (Yin et al., PODC'19): a block a view, committed by three in a row",
+    .summary =
+        "HotStuff, chained (Yin et al., PODC'19): one block per view, and three consecutive blocks commit the first",
     .rows = chained_rows,
     .row_count = COUNT(chained_rows),
     FUNCTIONS,

@@ -248,7 +248,7 @@ struct tc_ballots_text tc_ballots_tally(const struct justify_set *set)
 {
     struct tc_ballots_text out = {"none"};
     if (justify_count(set) > 0)
-        snprintf(out.text, sizeof out.text, "those of %u (%.56s)", justify_count(set), tc_ballots_list(set).text);
+        snprintf(out.text, sizeof out.text, "only %u (from %.56s)", justify_count(set), tc_ballots_list(set).text);
     return out;
 }
 

@@ -161,11 +161,11 @@ struct tc_ballots_text {
 /* "none", "replica 3" or "replicas 0, 2"; after eight of them ", …". */
 struct tc_ballots_text tc_ballots_list(const struct justify_set *set);
 
-/* Completes "it needs prepares of 3 replicas, and was offered …": "none" or "those of 1 (replica 3)". */
+/* Completes "it needs prepares of 3 replicas, and was offered …": "none" or "only 1 (from replica 3)". */
 struct tc_ballots_text tc_ballots_tally(const struct justify_set *set);
 
-/* The same for a set that has the replica if its own vote counts: "none", "none besides its own", "those of 1 (replica
- * 3) besides its own" or "those of 2 (replicas 0, 3), with none of its own". */
+/* The same for a set that has the replica if its own vote counts: "none", "none besides its own", "only 1 (from replica
+ * 3) besides its own" or "only 2 (from replicas 0, 3), with none of its own". */
 struct tc_ballots_text tc_ballots_tally_own(const struct justify_set *set, uint16_t replica);
 
 #endif

@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "ci_parts.h"
 
+#include "reports/page/summary.h"
+
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,11 +65,11 @@ static void add_group(struct tc_buf *out, const struct group *g)
     static const char *const labels[] = {"repeat: ", "results: "};
     struct tc_buf title = {0}, text = {0};
     const char *finding = tc_json_string(g->first, "finding"), *said = tc_json_string(g->first, "text");
-    tc_buf_format(&title, "%s%s%s in %s", tc_json_string(g->first, "verdict"), *finding ? ": " : "", finding,
-                  tc_buf_get(&g->names));
+    const char *verdict = tc_summary_translate(tc_json_string(g->first, "verdict"));
+    tc_buf_format(&title, "%s%s%s in %s", verdict, *finding ? ": " : "", finding, tc_buf_get(&g->names));
     if (g->count > NAMES_MAX)
         tc_buf_format(&title, " and %u more", g->count - NAMES_MAX);
-    tc_names_apply(tc_names_of(g->first), *said ? said : tc_json_string(g->first, "verdict"), &text);
+    tc_names_apply(tc_names_of(g->first), *said ? said : verdict, &text);
     tc_buf_add(&text, *tc_json_string(g->first, "because") ? "\nbecause " : "");
     tc_names_apply(tc_names_of(g->first), tc_json_string(g->first, "because"), &text);
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {

@@ -154,7 +154,7 @@ static void add_quorum(const struct tc_waiter *o, const struct need *need)
     }
 }
 
-/* "it has those of 1, 2, and needs 3", by value if there are several. */
+/* "it has messages from replicas 1, 2, and needs 3", by value if there are several. */
 static void add_tallies(const struct tc_waiter *o, const struct need *need)
 {
     uint32_t count = 0, shown = 0;
@@ -165,7 +165,8 @@ static void add_tallies(const struct tc_waiter *o, const struct need *need)
         if (!is_of(t, need) || tc_nodeset_empty(&t->got))
             continue;
         const struct tc_nodeset signers = count_signers(o, need, t);
-        tc_text_add(o->t, "%s%s of ", shown++ > 0 ? " and " : "", tc_nodeset_count(&signers) == 1 ? "that" : "those");
+        tc_text_add(o->t, "%s%s ", shown++ > 0 ? " and " : "",
+                    tc_nodeset_count(&signers) == 1 ? "a message from replica" : "messages from replicas");
         tc_text_ranges(o->t, &signers);
         if (count > 1 || t->value.state == TC_VALUE_NIL) {
             tc_text_add(o->t, " for ");

@@ -128,7 +128,8 @@ end
 
 function cases.no_votes()
   expect({ phases = { "heartbeat" } }, "Not known: which messages are proposals and votes")
-  expect({ frame = sha256, log = function(...) return ("decided %d %s"):format(...) end }, 'log("decided (%d+) (%x+)"', "Guess: its words")
+  expect({ frame = sha256, log = function(...) return ("decided %d %s"):format(...) end }, 'log("decided (%d+) (%x+)"',
+    "Guess: the line's text")
 end
 
 function cases.chain()

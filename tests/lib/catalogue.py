@@ -117,6 +117,11 @@ def list_fitting(protocol: str) -> list[str]:
     return ask("list", "attacks", "--names", "--protocol", protocol, cwd=folder).split()
 
 
+def without_bug_reports(source: str) -> str:
+    """The manual does not name bugs of other projects that may still be open. The attack's file keeps the credit."""
+    return "; ".join(part for part in source.split("; ") if not re.search(r"\bissues? \d|GHSA-", part))
+
+
 def attacks() -> Blocks:
     fitting = {protocol: list_fitting(protocol) for protocol in list_kind("protocols") | list_kind("models")}
     longer = {name: text for of, name, text, _ in read_table("proxy/cli/catalogue.def", "TC_ENTRY") if of == "attack"}
@@ -131,7 +136,7 @@ def attacks() -> Blocks:
                      "Reads messages": ", ".join(re.findall(r"all kinds|\w+", "".join(said("messages")))),
                      "Expects": " ".join(sentence(part) for part in "".join(said("asserts")).split("; ") if part),
                      "Fits": (most if len(others) < len(fits) else ", ".join(fits)) + ".",
-                     "Tags": ", ".join("".join(said("tags")).split()), "Source": "".join(said("source"))})
+                     "Tags": ", ".join("".join(said("tags")).split()), "Source": without_bug_reports("".join(said("source")))})
         if arguments := re.findall(r"--arg (.*?)   (.*)", "".join(said("arguments"))):
             yield "Arguments:"
             yield definitions(arguments)

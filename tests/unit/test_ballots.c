@@ -161,11 +161,11 @@ static void test_words(void **state)
     const char *const wanted[] = {
         "none",
         "replica 3",
-        "those of 2 (replicas 0, 2)",
+        "only 2 (from replicas 0, 2)",
         "none",
         "none besides its own",
-        "those of 1 (replica 2) besides its own",
-        "those of 28 (replicas 100, 101, 102, 103, 104, 105, 106, 107, …), with none of its own"};
+        "only 1 (from replica 2) besides its own",
+        "only 28 (from replicas 100, 101, 102, 103, 104, 105, 106, 107, …), with none of its own"};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         assert_string_equal(texts[i].text, wanted[i]);
 }

@@ -51,9 +51,8 @@ static void equal_findings_share_an_annotation(void **state)
     add_case(&ci, TC_CI_UNSURE, "idle", "", "no fault took effect");
     char *text = annotate(&ci);
     assert_string_equal(
-        text,
-        "::error title=violated%3A agreement in run-0%2C run-1%2C run-2%2C run-3%2C run-4 and 2 more::two values\n"
-        "::warning title=inconclusive in idle::no fault took effect\n");
+        text, "::error title=failed%3A agreement in run-0%2C run-1%2C run-2%2C run-3%2C run-4 and 2 more::two values\n"
+              "::warning title=inconclusive in idle::no fault took effect\n");
     free(text);
 }
 

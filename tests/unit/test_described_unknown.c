@@ -209,8 +209,8 @@ static void test_misspelt_names_are_reported(void **state)
         {"vote = vote('commit', { " SLOT " })", "sign = ed25519 { over = 'digest', into = 'sgi' }", "'sgi'", true},
         {"vote = vote('commit', { " SLOT ", signer = 'node' })", "node = function(i) return i + 1 end", "node =", true},
         {"vot = vote('commit', { " SLOT " })", "", "did you mean 'vote'?", false},
-        {"commit = vote('commit', { " SLOT " }), ack = other {}", "", "no message is a 'commit', but 'vote' has no row",
-         false},
+        {"commit = vote('commit', { " SLOT " }), ack = other {}", "",
+         "no message is a 'commit', but 'vote' has no entry", false},
         {"vote = vote('commit', { " SLOT " }), late = vote('decide', { " SLOT " })", "", NULL, true},
         {"ack = other {}", "", NULL, false},
     };

@@ -14,9 +14,9 @@ static const char schema_text[] =
 
 static const char expected[] =
     "  says = {\n"
-    "    -- Guessed from names. Uncomment and correct the rows of messages that replicas decide by.\n"
+    "    -- Guessed from names. Uncomment and correct the entries of messages that replicas decide by.\n"
     "\n"
-    "    -- A type's row is for its messages wherever they occur, alone or inside of others.\n"
+    "    -- A type's entry is for its messages wherever they occur, alone or inside of others.\n"
     "    -- [\"demo.Block\"] = nil,\n"
     "    --     view_id, hash, justify: QuorumCert, notes[]: NotesEntry\n"
     "    -- [\"demo.Proposal\"] = propose { view = \"block.view_id\", value = \"block.hash\", signer = \"sender\" },\n"
@@ -36,7 +36,7 @@ static const char expected[] =
     "    -- TYPE_PREPARE = vote(\"prepare\", { sequence = \"seq\" }),\n"
     "    -- TYPE_COMMIT = vote(\"commit\", { sequence = \"seq\" }),\n"
     "\n"
-    "    -- A method's row is for its calls only.\n"
+    "    -- A method's entry is for its calls only.\n"
     "    -- [\"demo.Consensus.ViewChange\"] = view_change { view = \"round\" },\n"
     "    --     takes a stream of demo.QuorumCert, answers google.protobuf.Empty\n"
     "    -- [\"demo.Consensus.Prove\"] = nil,\n"

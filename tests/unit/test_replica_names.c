@@ -36,6 +36,8 @@ static void each_form_gets_names(void **state)
         {"cut: 0, 1 | 2, 3 | clients", "cut: ann, bob | cy, di | clients"},
         {"0 – 3 refused: replica 0 has", "ann – di refused: ann has"},
         {"cut: 1 ↔ 2, 3", "cut: bob ↔ cy, di"},
+        {"it had only 2 (from replicas 0, 1)", "it had only 2 (from ann, bob)"},
+        {"it has messages from replicas 0, 1, and needs 3", "it has messages from ann, bob, and needs 3"},
         {"it had those of 2 (replicas 0, 1)", "it had those of 2 (ann, bob)"},
         {"commits: it has those of 0, 1, and needs 3", "commits: it has those of ann, bob, and needs 3"},
         {"aa…01 of view 0: prepares from 0, 3; commits from 2",

@@ -118,8 +118,8 @@ static void a_full_node_between_two_replicas_is_reported(void **state)
     pass(&w, 2);
     assert_int_equal(w.reported, 0); /* it may disconnect soon, like a seed node */
     pass(&w, 5);
-    assert_string_equal(w.text,
-                        "replica 3 has a connection past turncoat: \"full\" at 10.0.0.7, id " FULL ", not a replica");
+    assert_string_equal(w.text, "replica 3 has a connection that bypasses turncoat: \"full\" at 10.0.0.7, id " FULL
+                                ", not a replica");
     close_world(&w, 2);
 }
 
@@ -161,7 +161,7 @@ static void a_direct_connection_of_two_replicas_is_reported(void **state)
     gossip[0] = true; /* this replica opened the connection */
     pass(&w, 3);
     gossip[0] = false;
-    assert_non_null(strstr(w.text, "past turncoat"));
+    assert_non_null(strstr(w.text, "bypasses turncoat"));
     assert_non_null(strstr(w.text, ", replica 0 (pex is on)"));
     close_world(&w, 2); /* reported by both ends */
 }
@@ -189,7 +189,7 @@ static void a_replicas_real_id_is_reported(void **state)
     assert_int_equal(w.reported, 0);
     connect_with(&w, 0, w.identities[2].id, "node2");
     pass(&w, 4);
-    assert_non_null(strstr(w.text, "replica 0 has a connection past turncoat: \"node2\""));
+    assert_non_null(strstr(w.text, "replica 0 has a connection that bypasses turncoat: \"node2\""));
     assert_non_null(strstr(w.text, ", replica 2"));
     close_world(&w, 1);
 }

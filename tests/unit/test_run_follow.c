@@ -103,7 +103,7 @@ static void each_kind_is_named(void **state)
     left[3].unchecked = 3;
     left[3].states = 4;
     assert_string_equal(line(4), "asked over rpc, replica 1: no members or evidence for 1 height; "
-                                 "replica 1: members or evidence that are not its block's for 2 heights; "
+                                 "replica 1: members or evidence that do not match the block for 2 heights; "
                                  "replica 3: evidence that could not be checked for 3 heights; "
                                  "replica 3: no state of the application for 4 heights");
 }

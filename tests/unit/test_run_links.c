@@ -300,7 +300,7 @@ static void a_validator_that_is_behind_is_inconclusive(void **state)
         phase(&w, TC_RUN_ENDED);
         bench_finish(&w.bench, "bounded-recovery");
         tc_judge_summary(w.bench.judge, 0, &summary);
-        assert_int_equal(strstr(summary.sentence, "replica 2 did not vote yet when the attack began") != NULL, votes);
+        assert_int_equal(strstr(summary.sentence, "replica 2 was not yet voting when the attack began") != NULL, votes);
         close_world(&w);
     }
 }

@@ -198,7 +198,7 @@ static void a_missing_validator_is_inconclusive_without_rpc(void **state)
             send_unlisted_vote(&w, 3, height);
         }
         assert_int_equal(refused.code, 0);
-        assert_int_equal(is_unsure(&w, "a validator votes that is not in the cluster file"), !asked);
+        assert_int_equal(is_unsure(&w, "a validator that is not in the cluster file sends votes"), !asked);
         close_world(&w);
     }
 }

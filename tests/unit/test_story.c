@@ -117,13 +117,15 @@ static void what_is_lacked_follows_what_is_delivered(void **state)
     spread(make("prepare", 0, 2, 1), 2, ALL, 7);
     spread(make("prepare", 0, 2, 1), 4, 7, 7);
     spread(make("prepare", 0, 2, 1), 8, ALL, ALL);
-    assert_string_equal(lacks(3),
-                        "a quorum of prepare for view 0, sequence 2: it has those of 0, 3, and needs 3; replica 1 "
-                        "sent it one that was not delivered; replica 2 sent one only to others, last at 2.00 s");
+    assert_string_equal(
+        lacks(3),
+        "a quorum of prepare for view 0, sequence 2: it has messages from replicas 0, 3, and needs 3; replica 1 "
+        "sent it one that was not delivered; replica 2 sent one only to others, last at 2.00 s");
     spread(make("prepare", 0, 2, 1), 4, 8, 8);
     spread(make("commit", 0, 2, 1), 9, ALL, ALL);
     spread(make("commit", 0, 2, 2), 2, ALL, ALL);
-    assert_string_equal(lacks(3), "a quorum of commit for view 0, sequence 2: it has those of 0, 3 for 01 and that of "
+    assert_string_equal(lacks(3), "a quorum of commit for view 0, sequence 2: it has messages from replicas 0, 3 for "
+                                  "01 and a message from replica "
                                   "1 for 02, and needs 3 for one value");
     spread(make("commit", 0, 2, 1), 4, ALL, ALL);
     assert_string_equal(lacks(3), "nothing that is seen: it has the pre-prepare and a quorum of commit for view 0, "
@@ -156,7 +158,8 @@ static void a_restart_loses_what_was_delivered(void **state)
     assert_non_null(strstr(lacks(3), "it has a quorum of view-change; the leader is replica 1"));
     tc_standing_observe(standing, &(struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 3, .incarnation = 2});
     spread(make("view-change", 1, 0, 0), 8, ALL, ALL);
-    assert_non_null(strstr(lacks(3), "a quorum of view-change for view 1: it has that of 3, and needs 3"));
+    assert_non_null(
+        strstr(lacks(3), "a quorum of view-change for view 1: it has a message from replica 3, and needs 3"));
 }
 
 static void a_flood_of_views_does_not_displace_the_present_one(void **state)
@@ -166,7 +169,7 @@ static void a_flood_of_views_does_not_displace_the_present_one(void **state)
     for (uint64_t view = 2; view < 500; view++)
         spread(make("view-change", view, 0, 0), 1, ALL, ALL);
     now_ns = 2 * SECOND;
-    assert_non_null(strstr(lacks(3), "view-change for view 1: it has those of 2, 3, and needs 3"));
+    assert_non_null(strstr(lacks(3), "view-change for view 1: it has messages from replicas 2, 3, and needs 3"));
 }
 
 /* Under the sanitizers: no order of statements, with the largest numbers among them, leaves the tables. */

@@ -214,9 +214,9 @@ function traffic.explain(c, text)
   if not newest then
     found = { hopeless = true, text = traffic.has_decisions(c) and
       "the replicas decide, but no message is read as a proposal with a value and a view or sequence number" or
-      "no proposal and no decision was read: the cluster may lack a load, or the protocol file a row" }
+      "no proposal and no decision was read: the cluster may lack a load, or the protocol file an entry" }
   elseif not next(habits) then
-    found = { hopeless = true, text = "no message is read as a vote; a row for the answers of calls needs `answer = true`" }
+    found = { hopeless = true, text = "no message is read as a vote; an entry for the answers of calls needs `answer = true`" }
   end
   if not found then return { text = text, reason = "turncoat" } end
   return { text = text .. ": " .. found.text, reason = "description", variant = found.variant, hopeless = found.hopeless }

@@ -242,7 +242,7 @@ int tc_described_perturb(const struct tc_protocol *self, const struct tc_protoco
     int rc = open_change(&c, self, proposal->frame, arena);
     if (rc != 0)
         return tc_error_set(err, TC_EUNSUPPORTED,
-                            "the message cannot be changed: no row of 'says' describes it, or it is too long");
+                            "the message cannot be changed: no entry of 'says' describes it, or it is too long");
     struct tc_scope scope = make_scope(&c, env, proposal->statements[0].signer);
     scope.hash = hash;
     scope.value = &proposal->statements[0].value;
@@ -325,8 +325,9 @@ int tc_described_vote_for(const struct tc_protocol *self, const struct tc_messag
     if (c.says->vote_for > 0) {
         rc = tc_described_ask(c.p, c.says->vote_for, &scope, arena, &answer);
     } else if ((rc = set_value(&c, proposal, scope.digest)) != 0 && rc != TC_ELIMIT) {
-        return tc_described_fail(c.p, true, scope.bytes, "a vote for another proposal",
-                                 "the vote's field cannot hold the proposal's value: give its row a function vote_for");
+        return tc_described_fail(
+            c.p, true, scope.bytes, "a vote for another proposal",
+            "the vote's field cannot hold the proposal's value: give its entry a function vote_for");
     }
     return rc != 0 ? rc : close_change(&c, vote, out);
 }

@@ -105,7 +105,7 @@ static int ask_type(struct tc_described *p, struct tc_fields outer, struct tc_ar
                                           .bytes = answer.bytes};
     if (rc == 0 && !parts->has_type && answer.kind != TC_ANSWER_NONE)
         rc = tc_described_fail(p, parts->is_forged, scope.bytes, "type",
-                               "expected the key of a row or nil as its result");
+                               "expected the key of an entry or nil as its result");
     return rc == 0 ? 0 : tc_parts_fail(p, parts, arena);
 }
 

@@ -217,10 +217,10 @@ size_t tc_proto_skeleton(const struct tc_schema *schema, char *buffer, size_t si
     struct writer w = {.buffer = buffer, .size = size};
     if (size > 0)
         buffer[0] = 0;
-    put(&w,
-        "  says = {\n    -- Guessed from names. Uncomment and correct the rows of messages that replicas decide by.\n");
+    put(&w, "  says = {\n    -- Guessed from names. Uncomment and correct the entries of messages that replicas decide "
+            "by.\n");
     if (schema->own_count > 0)
-        put(&w, "\n    -- A type's row is for its messages wherever they occur, alone or inside of others.\n");
+        put(&w, "\n    -- A type's entry is for its messages wherever they occur, alone or inside of others.\n");
     for (size_t i = 0; i < schema->own_count; i++) {
         put_row(&w, schema->own[i]->name, schema->own[i]);
         put_fields(&w, schema->own[i]);
@@ -228,7 +228,7 @@ size_t tc_proto_skeleton(const struct tc_schema *schema, char *buffer, size_t si
     for (size_t i = 0; i < schema->build.enum_count; i++)
         put_enum(&w, schema, schema->build.enums[i]);
     if (schema->method_count > 0)
-        put(&w, "\n    -- A method's row is for its calls only.\n");
+        put(&w, "\n    -- A method's entry is for its calls only.\n");
     for (size_t i = 0; i < schema->method_count; i++) {
         const struct tc_proto_method *method = &schema->methods[i];
         put_row(&w, method->name, method->request);
