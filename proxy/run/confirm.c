@@ -84,7 +84,7 @@ void tc_run_confirm_live(const struct tc_run_request *request, struct tc_run_res
     if (status == 0)
         print_line("live run  ", live.dir);
     if (status == 0 && outcome.status == TC_VIOLATED && live.exit_code != INTERRUPTED) {
-        print_line("FAIL  the live run failed too: ", outcome.findings[0].text);
+        print_line("VIOLATED   live, too: ", outcome.findings[0].text);
         *result = live;
         return;
     }
