@@ -268,7 +268,7 @@ local function describe(project, plan, options)
   end
   add(("replicas 0 to %d: "):format(#plan.replicas - 1), join_names(plan.replicas))
   if not options.has_addresses then
-    add("port of a replica's links: ", ("%s (%s)"):format(table.concat(ports, ", "), plan.replicas[1].port_reason))
+    add("port between replicas: ", ("%s (%s)"):format(table.concat(ports, ", "), plan.replicas[1].port_reason))
   end
   add("load: ", plan.load and plan.load.name or "no service")
   for _, row in ipairs({ { "client", "with the load: " }, { "setup", "set-up: " }, { "service", "beside the replicas: " } }) do

@@ -84,8 +84,8 @@ local function choose_port(replica, common)
   local own = mentions.listening(service.process)
   local is_common = not next(own) or own[next(common) or 0]
   local sources = {
-    { "at which the others name it", replica.dialled },
-    { "at which the others name it", is_common and common or {} },
+    { "from the peer addresses", replica.dialled },
+    { "from the peer addresses", is_common and common or {} },
     { "from the command or environment", own },
     { "from `expose`", score_equally(service.expose) },
     { "from `ports`", score_equally(service.ports) },

@@ -185,13 +185,13 @@ local function list_questions(c)
   end
   if c.f == 0 then return list end
   if next(find_types(c)) then
-    add("alone", "a single transfer, with another value", "alone", { series = "alone", copies = 1, doubt = true })
-    add("twice", "the same false transfer counted f + 1 times", "alone", { series = "alone", copies = c.f + 1, doubt = true })
-    add("last", "a false transfer after f true ones", "alone", { series = "last", copies = 1, doubt = true })
+    add("alone", "a single catch-up message with a false decision", "alone", { series = "alone", copies = 1, doubt = true })
+    add("twice", "the same false catch-up message, sent f + 1 times", "alone", { series = "alone", copies = c.f + 1, doubt = true })
+    add("last", "a false catch-up message after f true ones", "alone", { series = "last", copies = 1, doubt = true })
   end
   local quorum = not c.rules.blocks and c:carries("sync", "certificate") and premises.find(c.rules.decide, "quorum")
   for _, doubt in ipairs(quorum and proofs.doubts or {}) do
-    add(doubt.name, "a transfer whose certificate has " .. doubt.text:format(quorum.of), "short",
+    add(doubt.name, "a catch-up message whose certificate has " .. doubt.text:format(quorum.of), "short",
         { attempt = attempt_proof, series = "proof", group = "proof", of = quorum.of, doubt = doubt.fill, reads_once = true })
   end
   return list

@@ -142,7 +142,7 @@ static void close_phase(struct tc_run *run, uint64_t now_ns)
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
         effective += tc_engine_stats(run->session.engine)->effective[verb];
     if (run->checks.phase != TC_RUN_BEFORE && effective)
-        printf("   %" PRIu64 " fault%s took effect", effective, effective == 1 ? "" : "s");
+        printf("   %" PRIu64 " fault%s took effect so far", effective, effective == 1 ? "" : "s");
     printf("\n");
     fflush(stdout);
 }

@@ -148,7 +148,7 @@ void tc_gate_collect_remarks(struct tc_gate_result *r)
             tc_gate_remark(&c->remarks, TC_GATE_REPLICAS, NULL, "%s", c->whose);
         if (least)
             tc_gate_remark(&c->remarks, TC_GATE_JUDGED, NULL, "%u of %u oracles%s%s", least->judged, least->oracles,
-                           least->unjudged ? "; not " : "", least->unjudged ? least->unjudged : "");
+                           least->unjudged ? ". Not tested: " : "", least->unjudged ? least->unjudged : "");
     }
 }
 

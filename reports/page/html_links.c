@@ -63,7 +63,7 @@ bool tc_page_link(struct tc_doc *parent, const char *dir, const char *file, cons
 
 void tc_page_link_owners(struct tc_doc *mast, const char *dir)
 {
-    static const char *const owners[][2] = {{"hunt-", "its hunt"}, {"probe-", "its probe"}};
+    static const char *const owners[][2] = {{"hunt[-/]*", "its hunt"}, {"probe[-/]*", "its probe"}};
     char path[PATH_MAX];
     char *name = dir && realpath(dir, path) ? strrchr(path, '/') : NULL;
     uint32_t depth = 0;
@@ -76,7 +76,7 @@ void tc_page_link_owners(struct tc_doc *mast, const char *dir)
     const char *parent = memrchr(path, '/', (size_t)(name - path));
     const char *owner = "its sweep";
     for (size_t i = 0; parent && i < sizeof owners / sizeof *owners; i++)
-        owner = strncmp(parent + 1, owners[i][0], strlen(owners[i][0])) == 0 ? owners[i][1] : owner;
+        owner = fnmatch(owners[i][0], parent + 1, 0) == 0 ? owners[i][1] : owner;
     if (depth > 0)
         link_upwards(mast, depth, "", "report.html", owner);
     struct tc_buf gate = {0};

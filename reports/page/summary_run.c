@@ -213,11 +213,13 @@ static const json_t *choose_open_claim(const json_t *result)
 
 static void describe_open(struct tc_summary *summary, const json_t *result, const json_t *open)
 {
+    const char *name = tc_json_string(open, "name");
+    const bool is_required_oracle = tc_page_is(open, "oracle", name);
     const struct tc_claim_advice *advice =
-        tc_claim_advice_find(tc_json_string(open, "name"), tc_json_string(open, "cause"));
+        tc_claim_advice_find(is_required_oracle ? "require" : name, tc_json_string(open, "cause"));
     const json_t *claim;
     size_t i;
-    tc_buf_format(&summary->headline, "%s (open claim: %s)", advice->headline, tc_json_string(open, "name"));
+    tc_buf_format(&summary->headline, "%s (open claim: %s)", advice->headline, name);
     add_sentence(&summary->happened, "%s", tc_json_string(open, "text"));
     tc_buf_add(&summary->means, "A claim is something that a run must demonstrate to pass. This run neither "
                                 "demonstrated nor refuted this claim.");

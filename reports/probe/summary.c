@@ -62,11 +62,9 @@ static void add_course(const json_t *question, struct tc_buf *out)
 {
     static const char *const parts[] = {"view", "sequence"};
     const char *before = " at ";
-    tc_buf_format(out, "turncoat tested \"%s\"", tc_json_string(question, "text"));
-    if (tc_json_has(question, "replica")) {
-        tc_buf_add(out, " on ");
-        add_replica(question, out);
-    }
+    tc_buf_add(out, "turncoat tested ");
+    add_replica(question, out);
+    tc_buf_format(out, " with \"%s\"", tc_json_string(question, "text"));
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (!tc_json_has(question, parts[i]))
             continue;
@@ -77,7 +75,7 @@ static void add_course(const json_t *question, struct tc_buf *out)
         tc_buf_format(out, ": %s", tc_json_string(question, "detail"));
     tc_buf_add(out, ".");
     if (tc_json_true(question, "confirmed"))
-        tc_buf_add(out, " This did not happen in a second run without the invalid message.");
+        tc_buf_add(out, " In a second run without the invalid message, the replica behaved correctly.");
 }
 
 /* An acceptance shows a missing check only if the rules and the protocol file are right. */

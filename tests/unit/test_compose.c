@@ -143,17 +143,17 @@ static void roles_are_inferred(void **state)
 {
     static const char *const rows[][2] = {
         {"services: {n10: &n {image: x, ports: ['1:7'], restart: always}, n9: *n, client: *n, grafana: {image: g}}",
-         "n9, n10; port of a replica's links: 7 (from `ports`); load: client; not started: grafana; ignored: ports, "
+         "n9, n10; port between replicas: 7 (from `ports`); load: client; not started: grafana; ignored: ports, "
          "restart"},
         {"services: {a: &n {image: x, environment: ['ALL=a:7,b:7,c:7', 'RPC=a:5']}, b: *n, c: *n, d: *n}",
-         "a, b, c; port of a replica's links: 7 (at which the others name it); load: d"},
+         "a, b, c; port between replicas: 7 (from the peer addresses); load: d"},
         {"services: {boss: {image: x, command: lead}, n1: &n {image: x, command: 'follow boss:7'}, n2: *n}",
-         "boss, n1, n2; port of a replica's links: 7 "},
+         "boss, n1, n2; port between replicas: 7 "},
         {"services: {app1: &a {image: a}, app2: *a, node1: &n {image: x, command: --rpc-port 5 --port=7}, node2: *n}",
-         "node1, node2; port of a replica's links: 7 (from the command"},
+         "node1, node2; port between replicas: 7 (from the command"},
         {"services: {n1: &n {image: x, volumes: ['./sub:/etc/n']}, n2: *n}", "links: 71, 72 (at which"},
         {"name: p\nservices: {n: {image: x, expose: [7, 8], scale: 2}}",
-         "p-n-1, p-n-2; port of a replica's links: 7 (a guess among 7, 8"},
+         "p-n-1, p-n-2; port between replicas: 7 (a guess among 7, 8"},
         {PAIR("depends_on: {keys: &c {condition: service_completed_successfully}}") " keys: {image: x, depends_on: "
                                                                                     "{z: *c}}\n z: {image: x}",
          "load: no service; set-up: z, keys"},

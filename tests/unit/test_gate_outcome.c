@@ -173,7 +173,7 @@ static void quarantine_does_not_hide_an_open_claim(void **state)
 static void every_report_says_what_a_pass_leaves_out(void **state)
 {
     static const char *const parts[] = {"seed 0x00000000 missed its premise: why", "clients: why", "lock: why",
-                                        "yours, of c.lua", "1 of 2 oracles; not agreement"};
+                                        "yours, of c.lua", "1 of 2 oracles. Not tested: agreement"};
     const struct tc_gate_request request = {.cases = cases, .quarantine = &quarantine};
     struct tc_buf junit = {0}, terminal = {0};
     read_run(3, CLAIMED(PREMISE, "", ""));
