@@ -211,8 +211,8 @@ void tc_executions_begin(struct tc_executions *store, const struct tc_observatio
         return;
     assert(observation->node < TC_REPLICAS_MAX);
     if (observation->kind == TC_OBS_NODE_UP)
-        store->ends[observation->node].is_known = false;
-    if (observation->kind == TC_OBS_NODE_EXIT && observation->incarnation == 0)
+        store->ends[observation->node] = (struct log_end){0};
+    if (observation->kind == TC_OBS_NODE_EXIT)
         store->ends[observation->node].exits++;
 
     if (observation->kind == TC_OBS_EXECUTED && observation->executed.origin != TC_EXEC_TENTATIVE)
