@@ -136,13 +136,12 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
     if (o->stall_ns > 0) {
         tc_text_add(t, "nothing was decided in the last ");
         tc_text_duration(t, o->stall_ns);
-        tc_text_add(t, " of the attack, with ");
+        tc_text_add(t, " of the attack on ");
         tc_text_whos(t, &o->stalled_by);
         const bool is_over = o->stall_ns >= o->stall_bound_ns;
-        tc_text_add(t, " faulty, %s the bound of ", is_over ? "which exceeds" : "and it ended before");
+        tc_text_add(t, ". A stall counts as a halt only %s ", is_over ? "if it clearly exceeds" : "after");
         tc_text_duration(t, o->stall_bound_ns);
-        tc_text_add(t, "%s", is_over ? ", but not clearly enough to count as a halt" : "");
-        tc_text_add(t, ": let the attack last longer (--during, --max-wait)");
+        tc_text_add(t, ", so let the attack last longer");
     } else if (o->decisions == 0) {
         tc_text_add(t, "nothing was decided");
     } else if (has_work(o) && is_recovery_unseen(o)) {

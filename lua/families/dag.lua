@@ -121,7 +121,7 @@ local function make_graph(o, words, report)
       elseif not was_offered(unit.creator, want) and is_observable(unit.creator, want) then
         if not (g.has_linked or units[want.name]) then return o:open("unit-parents", NOT_FOUND) end
         local parent = want.name and shorten(want.name) or ("of replica %d in round %d"):format(want.creator, want.round)
-        return report("unit-parents", unit.creator, ("%s: its parent %s was never offered to it"):format(describe(unit), parent),
+        return report("unit-parents", unit.creator, ("%s: its creator never received the parent %s"):format(describe(unit), parent),
           { cause = "parent-unseen", because = "if units also travel in other messages, these need `carries` in the protocol file" })
       end
     end
@@ -417,7 +417,7 @@ local function make_outputs(o, words, report, g)
     elseif not (words.parents and words.causal) then
       o:skip("output-causality", words.parents and "the protocol file says causal = false" or "the protocol file has no word `parents`")
     elseif not newest_round then
-      o:open("output-causality", "no unit of the outputs was seen on a link: both must name a unit by the `value` of its row")
+      o:open("output-causality", "no unit of the outputs was seen on a link: both must name a unit by its `value` in `says`")
     end
   end
 
@@ -565,7 +565,7 @@ local function judge(o, words)
     forks.finish()
     outputs.finish()
     if election then election.finish() else o:skip("election", "it needs the words `election` and `parents`, and a layered graph") end
-    if g.has_unread then o:open("unit-uniqueness", "the round, creator or digest of a unit was not read: see its row of `says`") end
+    if g.has_unread then o:open("unit-uniqueness", "the round, creator or digest of a unit was not read: see its entry in `says`") end
     if g.has_shared_names then o:open("unit-uniqueness", "units of two creators have one digest: `value` must cover the creator") end
     if not words.parents then return o:skip("unit-parents", "the protocol file has no word `parents`") end
     if g.count > 0 and not g.weights then return o:open("unit-parents", "the powers of the replicas are not known") end
@@ -595,7 +595,7 @@ return {
   },
   oracles  = {
     ["unit-uniqueness"]  = { "safety", "a correct replica makes one unit for each round, also after a restart", unit = "units" },
-    ["unit-parents"]     = { "safety", "parents were offered, are valid, and are of a quorum of the round before", unit = "units" },
+    ["unit-parents"]     = { "safety", "parents were received, are valid, and form a quorum of the previous round", unit = "units" },
     ["output-prefix"]    = { "safety", "outputs are prefixes of each other, and have no unit twice", unit = "places" },
     ["output-causality"] = { "safety", "a unit is output after its parents", unit = "units" },
     ["election"]         = { "safety", "each batch of the output belongs to the head that the graph elects", unit = "heads" },

@@ -21,7 +21,7 @@ local REPORTS_MAX = 4 -- for one key or replica, and one oracle
 local KEYS_MAX = 65536 -- whose origin is stored
 local CLIENT_FIRST = 128
 local NONE = {}
-local NO_VOTE = "no vote was read: its message needs a row in `says` and the word `votes`, or report the fact `vote`"
+local NO_VOTE = "no vote was read: its message needs an entry in `says` and the key `votes`, or report the fact `vote`"
 
 local function name_checkpoint(c) return ("%s of epoch %d"):format(shorten(c.block), c.epoch) end
 

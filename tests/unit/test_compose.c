@@ -151,7 +151,7 @@ static void roles_are_inferred(void **state)
          "boss, n1, n2; port between replicas: 7 "},
         {"services: {app1: &a {image: a}, app2: *a, node1: &n {image: x, command: --rpc-port 5 --port=7}, node2: *n}",
          "node1, node2; port between replicas: 7 (from the command"},
-        {"services: {n1: &n {image: x, volumes: ['./sub:/etc/n']}, n2: *n}", "links: 71, 72 (at which"},
+        {"services: {n1: &n {image: x, volumes: ['./sub:/etc/n']}, n2: *n}", "replicas: 71, 72 (from the peer"},
         {"name: p\nservices: {n: {image: x, expose: [7, 8], scale: 2}}",
          "p-n-1, p-n-2; port between replicas: 7 (a guess among 7, 8"},
         {PAIR("depends_on: {keys: &c {condition: service_completed_successfully}}") " keys: {image: x, depends_on: "
