@@ -90,7 +90,7 @@ static const char *describe_source(const struct tc_votes *votes, const struct tc
                                    uint8_t value, uint16_t signer, uint16_t replica)
 {
     if (signer == replica && tc_votes_spoken(votes, slot, column, value, signer))
-        return "sent by it";
+        return "its own message";
     if (!tc_votes_keeps_offers(votes))
         return tc_votes_spoken(votes, slot, column, value, signer) ? "sent in that slot" : NULL;
     return tc_votes_offered(votes, slot, column, value, signer, replica) ? "delivered to it" : NULL;

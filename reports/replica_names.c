@@ -14,7 +14,7 @@
 /* The first form that matches at the beginning of a word is used. In a pattern, these characters are special:
  *
  *   #  one node               *  a list of nodes: "0, 2–7 and c1"       %  a number that is no node
- *   ~  drops the text so far  !  the verb of a fault must follow        >  the rest is a program's own output */
+ *   ~  drops the text so far  !  a fault's verb and its messages        >  the rest is a program's own output */
 static const struct form {
     const char *pattern;
     const char *context; /* must occur in the text; NULL: any text */
@@ -35,10 +35,10 @@ static const struct form {
     {"# ↔ *", NULL},
     {"link between # and #", NULL},
     {"link from # to #", NULL},
-    {"from * to *!", NULL},
-    {"from * to % nodes!", NULL},
-    {"from *!", NULL},
-    {"to *!", NULL},
+    {"turncoat! from * to *", NULL},
+    {"turncoat! from % nodes to *", NULL},
+    {"turncoat! from *", NULL},
+    {"turncoat! to *", NULL},
     {"from % to %", NULL},
     {"from *", "two values have a quorum of "},
     {"from *", " of view "},
@@ -212,10 +212,15 @@ static const char *match_bytes(const char *at, size_t len, struct tc_buf *out)
     return len > 0 ? at + len : NULL;
 }
 
-static bool has_fault_verb(const char *at)
+/* " dropped 2 × vote", as in reports/story/faults.c */
+static const char *match_fault(const char *at, struct tc_buf *out)
 {
-    const char *place_end = begins_with(at, " (") ? strchr(at, ')') : NULL;
-    return begins_with_word(place_end ? place_end + 1 : at, fault_verbs);
+    if (!begins_with_word(at, fault_verbs))
+        return NULL;
+    const char *end = at;
+    while (!strchr("(\n", *end) && !begins_with(end, " from ") && !begins_with(end, " to "))
+        end++;
+    return match_bytes(at, (size_t)(end - at), out);
 }
 
 static const char *match_pattern(const json_t *names, const char *pattern, const char *at, struct tc_buf *out)
@@ -237,7 +242,7 @@ static const char *match_pattern(const json_t *names, const char *pattern, const
             tc_buf_free(out);
             break;
         case '!':
-            at = has_fault_verb(at) ? at : NULL;
+            at = match_fault(at, out);
             break;
         case '>':
             at = match_bytes(at, strlen(at), out);

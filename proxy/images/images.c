@@ -328,7 +328,7 @@ const char *tc_images_note(const struct tc_cluster_spec *spec)
         is_lacking |= lacks_image(&spec->nodes[i].start);
     for (uint32_t i = 0; i < spec->setup_count; i++)
         is_lacking |= lacks_image(&spec->setup[i]);
-    return is_lacking ? "neither docker nor podman works here, so commands run on this machine's programs and not in "
-                        "their images; a Dockerfile's RUN and COPY --from are left out"
+    return is_lacking ? "neither docker nor podman works here, so the services ran without their images, using the "
+                        "programs on this machine. turncoat skipped RUN and COPY --from in Dockerfiles"
                       : NULL;
 }

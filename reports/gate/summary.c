@@ -260,12 +260,12 @@ static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, con
     json_decref(names);
 }
 
-/* The notes of runs are long, and most are the same in every case. */
+/* The notes of runs are long, and most are the same in every case. A case is left out if its notes are shown. */
 static void add_noted_cases(struct tc_summary *s, const struct tc_gate_result *r)
 {
     json_t *names = json_object();
     for (const struct tc_gate_run *run = r->runs; run && run < r->runs + r->run_count; run++)
-        if (run->summary.notes.len > 0 && !run->is_other && !run->is_repeated)
+        if (!strstr(tc_buf_get(&s->notes), tc_buf_get(&run->summary.notes)) && !run->is_other && !run->is_repeated)
             note_name(names, r->cases[run->at].name);
     if (json_object_size(names) > 0) {
         tc_buf_add(tc_summary_entry(&s->notes), "See the reports for notes on ");
@@ -295,12 +295,13 @@ void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
     tc_untested_summarise(r->untested, s);
     if (s->outcome != TC_SUMMARY_FAILED)
         add_named_gaps(s, r);
-    for (uint32_t i = 0; i < r->note_count; i++)
-        tc_buf_add(tc_summary_entry(&s->notes), r->notes[i]);
     if (s->outcome == TC_SUMMARY_FAILED) { /* a note may cast doubt on the finding */
         const struct tc_gate_run *worst = tc_gate_decisive(r, tc_gate_nth(r, 0));
         add_entries_of(worst, &worst->summary.notes, &s->notes);
-    } else {
-        add_noted_cases(s, r);
     }
+    for (uint32_t i = 0; i < r->note_count; i++)
+        if (!strstr(tc_buf_get(&s->notes), r->notes[i]))
+            tc_buf_add(tc_summary_entry(&s->notes), r->notes[i]);
+    if (s->outcome != TC_SUMMARY_FAILED)
+        add_noted_cases(s, r);
 }

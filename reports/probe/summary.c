@@ -73,7 +73,7 @@ static void add_course(const json_t *question, struct tc_buf *out)
     }
     if (*tc_json_string(question, "detail"))
         tc_buf_format(out, ": %s", tc_json_string(question, "detail"));
-    tc_buf_add(out, ".");
+    tc_buf_add(out, tc_answer_of(question) == TC_ANSWER_ACCEPTED ? ". The replica acted on it." : ".");
     if (tc_json_true(question, "confirmed"))
         tc_buf_add(out, " In a second run without the invalid message, the replica behaved correctly.");
 }

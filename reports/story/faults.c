@@ -143,7 +143,7 @@ static void add_span(struct tc_text *t, const struct tc_protocol *protocol, cons
     tc_text_add(t, ")");
 }
 
-/* "pre-prepare from 0 to 1, 3 (view 0, sequence 727) dropped: only the victim is to know" */
+/* "turncoat dropped pre-prepare from 0 to 1, 3 (view 0, sequence 727): only the victim is to know" */
 static void write_group(const struct tc_protocol *protocol, const struct group *g, struct tc_fault_line *line)
 {
     static const char *const verbs[] = {
@@ -152,6 +152,7 @@ static void write_group(const struct tc_protocol *protocol, const struct group *
     struct tc_text t = tc_text_begin(line->text, sizeof line->text);
     const bool is_one = g->count <= tc_nodeset_count(&g->to) && g->sequence.min >= g->sequence.max && !g->has_types;
     line->time_ns = g->time_ns.min;
+    tc_text_add(&t, "turncoat %s ", verbs[g->verb]);
     if (!is_one) {
         tc_text_number(&t, g->count);
         tc_text_add(&t, g->has_types || !*g->type ? " " : " × ");
@@ -160,18 +161,18 @@ static void write_group(const struct tc_protocol *protocol, const struct group *
     add_nodes(&t, " from ", &g->from);
     add_nodes(&t, " to ", &g->to);
     add_span(&t, protocol, g);
-    tc_text_add(&t, " %s", verbs[g->verb]);
     if (g->delay_ns.max > 0) {
         tc_text_add(&t, "%s %s", g->verb == TC_DELAY ? " by" : " after",
                     g->delay_ns.min < g->delay_ns.max ? "up to " : "");
         tc_text_duration(&t, g->delay_ns.max);
     }
-    if (g->later > 0)
-        tc_text_add(&t, ", and %llu more up to %.3f s", (unsigned long long)g->later, (double)g->later_ns / 1e9);
-    else if (!is_one && g->time_ns.max - g->time_ns.min >= 1000000)
-        tc_text_add(&t, ", the last at %.3f s", (double)g->time_ns.max / 1e9);
     if (!g->has_reasons && *g->why)
         tc_text_add(&t, ": %s", g->why);
+    if (g->later > 0)
+        tc_text_add(&t, ". It %s %llu more by %.3f s", verbs[g->verb], (unsigned long long)g->later,
+                    (double)g->later_ns / 1e9);
+    else if (!is_one && g->time_ns.max - g->time_ns.min >= 1000000)
+        tc_text_add(&t, ". This went on until %.3f s", (double)g->time_ns.max / 1e9);
 }
 
 /* Returns the number of faults. */

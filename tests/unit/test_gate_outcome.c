@@ -295,6 +295,21 @@ static void the_summary_keeps_the_caveats_of_a_run(void **state)
     expect_summary(1, "\"first\": {\"oracle\": \"lock\"}, \"notes\": [\"a doubt\"]", "note a doubt");
 }
 
+static void a_note_of_both_the_gate_and_a_run_is_shown_once(void **state)
+{
+    static const char *const runs[] = {"{\"exit\": 0, \"notes\": [\"a doubt\"]}",
+                                       "{\"exit\": 1, \"first\": {\"oracle\": \"lock\"}, \"notes\": [\"a doubt\"]}"};
+    for (int exit_code = 0; exit_code < 2; exit_code++) {
+        struct tc_summary summary = {0};
+        read_run(exit_code, runs[exit_code]);
+        tc_gate_note(&result, "a doubt");
+        tc_gate_judge(&result);
+        tc_gate_summarise(&result, &summary);
+        assert_string_equal(tc_buf_get(&summary.notes), "a doubt");
+        tc_summary_free(&summary);
+    }
+}
+
 static void the_summary_says_what_a_user_of_a_gate_needs(void **state)
 {
     expect_summary(3, "\"claims\": [" PREMISE "]", "`phases` takes the place of --during");
@@ -316,6 +331,7 @@ int main(void)
         cmocka_unit_test_setup(a_threshold_that_is_not_judged_is_named_and_fails_nothing, set_up),
         cmocka_unit_test_setup(a_skipped_run_is_no_pass_and_hides_no_failure, set_up),
         cmocka_unit_test_setup(the_summary_keeps_the_caveats_of_a_run, set_up),
+        cmocka_unit_test_setup(a_note_of_both_the_gate_and_a_run_is_shown_once, set_up),
         cmocka_unit_test_setup(the_summary_says_what_a_user_of_a_gate_needs, set_up),
     };
     if (!mkdtemp(out))

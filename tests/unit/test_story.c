@@ -236,9 +236,10 @@ static void few_faults_are_each_told_and_stay_text(void **state)
     add_drop(&faults, 3, 7, "\"bitten\":false");
     add_drop(&faults, 10, 8, "\"bitten\":true");
     struct tc_buf text = tell(&faults, &html);
-    assert_non_null(strstr(text.data, "1.000 s    fault      commit from 0 to 1 (sequence 5) dropped\n  2.000 s"));
+    assert_non_null(
+        strstr(text.data, "1.000 s    fault      turncoat dropped commit from 0 to 1 (sequence 5)\n  2.000 s"));
     assert_true(!strstr(text.data, "sequence 7") && !strstr(text.data, "sequence 8") && !strchr(text.data, '\033'));
-    assert_true(strstr(html.data, "dropped: &lt;b&gt;") && strstr(html.data, "&lt;i&gt;") &&
+    assert_true(strstr(html.data, "(sequence 6): &lt;b&gt;") && strstr(html.data, "&lt;i&gt;") &&
                 !strchr(html.data, '\033'));
     tc_buf_free(&text);
     tc_buf_free(&html);
@@ -250,12 +251,11 @@ static void of_many_faults_those_of_the_finding_stay_apart(void **state)
     for (int sequence = 1; sequence <= 2000; sequence++)
         add_drop(&faults, sequence < 7 ? 1 : 2, sequence, "\"bitten\":true");
     struct tc_buf text = tell(&faults, &html);
-    assert_string_equal(
-        text.data,
-        "  1.000 s    fault      1,999 × commit from 0 to 1 (sequence 1 to 2,000) dropped, the last at 2.000 s\n"
-        "  2.000 s    fault      commit from 0 to 1 (sequence 7) dropped\n"
-        "  9.000 s    wrong step <i>\n"
-        "             then       no other oracle was violated\n");
+    assert_string_equal(text.data, "  1.000 s    fault      turncoat dropped 1,999 × commit from 0 to 1 (sequence 1 to "
+                                   "2,000). This went on until 2.000 s\n"
+                                   "  2.000 s    fault      turncoat dropped commit from 0 to 1 (sequence 7)\n"
+                                   "  9.000 s    wrong step <i>\n"
+                                   "             then       no other oracle was violated\n");
     tc_buf_free(&text);
     tc_buf_free(&html);
 }
