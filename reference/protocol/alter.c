@@ -273,6 +273,20 @@ static uint8_t add_to_character(uint8_t character, int64_t number)
     return 0;
 }
 
+/* The length of a text without the padding of base64, and without a last digit that has spare bits. Many decoders
+ * ignore those bits, so a replica would read the old value where the oracles read a new one. */
+static size_t measure_significant(struct tc_slice text)
+{
+    enum { DIGEST_DIGITS_MIN = 22 };
+    size_t len = text.len;
+    while (len > 0 && text.data[len - 1] == '=')
+        len--;
+    bool may_be_base64 = len < text.len;
+    for (size_t i = 0; len >= DIGEST_DIGITS_MIN && i < len; i++)
+        may_be_base64 |= text.data[i] >= 'G' && text.data[i] <= 'Z';
+    return len - (may_be_base64 && len % 4 >= 2);
+}
+
 static int add(struct tc_edit *e, const struct step *at, int64_t number)
 {
     struct tc_field_value value = at->value;
@@ -284,6 +298,8 @@ static int add(struct tc_edit *e, const struct step *at, int64_t number)
     uint8_t *bytes = value.bytes.len > 0 ? tc_arena_alloc(e->arena, value.bytes.len) : NULL;
     value.bytes.data = bytes ? memcpy(bytes, value.bytes.data, value.bytes.len) : NULL;
     size_t end = bytes ? value.bytes.len : 0;
+    if (end > 0 && value.type == TC_FIELD_STRING)
+        end = measure_significant(value.bytes);
     while (end > 0 && value.type == TC_FIELD_STRING && !add_to_character(bytes[end - 1], 0))
         end--;
     if (end > 0 && value.type == TC_FIELD_STRING)

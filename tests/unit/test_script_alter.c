@@ -94,6 +94,22 @@ static void each_change_gives_its_message(void **state)
     world_free(w);
 }
 
+static void adding_to_base64_changes_the_bytes_that_it_stands_for(void **state)
+{
+    static const char *const cases[][2] = {
+        {"{'t':'s','h':'o5Vgo5g='}", "{'t':'s','h':'o5Vgo6g='}"},
+        {"{'t':'s','h':'o5Vgow=='}", "{'t':'s','h':'o5Vgpw=='}"},
+        {"{'t':'s','h':'o5Vgo5Vgo5Vgo5Vgo5Vgow'}", "{'t':'s','h':'o5Vgo5Vgo5Vgo5Vgo5Vgpw'}"},
+        {"{'t':'s','h':'0x00000000000000000000'}", "{'t':'s','h':'0x00000000000000000001'}"},
+    };
+    struct world *w = describe(JSON ROWS);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        handle_line(w, cases[i][0], 0, "return replace(to('h', { add = 1 }))");
+        expect_line(w, cases[i][1]);
+    }
+    world_free(w);
+}
+
 static void a_large_number_is_written_back_as_it_was_read(void **state)
 {
     struct world *w = describe(JSON ROWS);
@@ -233,6 +249,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_gives_its_message),
         cmocka_unit_test(a_large_number_is_written_back_as_it_was_read),
+        cmocka_unit_test(adding_to_base64_changes_the_bytes_that_it_stands_for),
         cmocka_unit_test(what_cannot_be_done_is_refused),
         cmocka_unit_test(another_variant_replaces_the_statement),
         cmocka_unit_test(objects_in_text_are_reached),
