@@ -87,7 +87,7 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
         tc_text_add(&t, "nothing was ever decided");
     }
     tc_text_add(&t, "; faulty or cut off: ");
-    tc_text_nodes(&t, &o->env->faults->liveness);
+    tc_text_whos(&t, &o->env->faults->liveness);
     t = tc_finding_fact(&f, o->clock_ns, TC_NODE_NONE);
     tc_text_add(&t, "the wait began; view timer then ");
     tc_text_duration(&t, tc_pace_timeout_ns(o->env->pace, o->env));

@@ -59,7 +59,7 @@ static const struct {
     [SECOND] = {"second", "",
                 "forks when a leader proposes two values, and replicas that forget their votes in a restart",
                 "second = function(m) m.FIELD = OTHER end"},
-    [VOTE_FOR] = {"vote-for", "says", "votes that are counted for the wrong value",
+    [VOTE_FOR] = {"vote-for", "", "votes that are counted for the wrong value",
                   "vote_for = function(m, proposal) m.FIELD = proposal.FIELD end"},
     [RULES] = {TC_GAP_RULES, "", "quorums that are too small and other missing checks, unless they lead to a fork",
                "rules = pbft {} -- or ibft, tendermint, hotstuff, diem"},

@@ -214,7 +214,7 @@ static const char *find_omitted_view(const struct tc_described *p, char text[sta
             tc_described_has_read(p, row, TC_ITEM_VIEW) || find_wrong_item(p, row, TC_ITEM_VIEW, false, text))
             continue;
         snprintf(text, TC_AUDIT_TEXT_SIZE,
-                 "no message has the field '%s', or another number in its place: the view is 0",
+                 "no message has the field '%s', so the view is read as 0. That is normal if your encoder omits zeros",
                  get_missing_name(&term->path, reading));
         return text;
     }

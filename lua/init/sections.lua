@@ -54,8 +54,13 @@ local function describe_messages(model, folder)
     evidence = ("%d of %d messages were decoded"):format(model.decoded_count, model.message_count), entries = entries }
 end
 
+-- A bare number would be read as a count.
+local function name_row(row)
+  return (tonumber(row.name) and "type " or "") .. row.name
+end
+
 local function name_rows(model, selector)
-  return table.concat(lists.map(lists.filter(model.rows, selector), "name"), ", ")
+  return table.concat(lists.map(lists.filter(model.rows, selector), name_row), ", ")
 end
 
 local function describe_rows(model)
@@ -75,7 +80,7 @@ local function describe_rows(model)
   entries[#entries + 1] = not model.project.cluster.has_load and 'decides = "always"' or nil
   local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
   return { basis = "seen", label = "proposal", entries = entries,
-    summary = ("%s; votes: %s"):format(model.proposal.name, table.concat(lists.map(model.votes, "name"), ", ")),
+    summary = ("%s; votes: %s"):format(name_row(model.proposal), table.concat(lists.map(model.votes, name_row), ", ")),
     evidence = ("%d decisions went through these message types%s")
       :format(#model.slots, relayed ~= "" and ", and replicas relay " .. relayed or "") }
 end

@@ -25,7 +25,7 @@ static void close_miss(const struct tc_judge *judge, struct tc_finding *f, bool 
         tc_text_add(&t, "; recovered late, after ");
     } else if (is_confirmed(miss, now_ns)) {
         miss->sequel = TC_SEQUEL_HALTED;
-        tc_text_add(&t, "; halted, with no recovery in ");
+        tc_text_add(&t, ". turncoat kept watching, and it was still halted after ");
     } else {
         miss->sequel = TC_SEQUEL_UNKNOWN;
         return;

@@ -71,7 +71,8 @@ static bool read_fault(const json_t *line, struct group *fault)
     const uint64_t from = tc_json_ns(line, "from"), to = tc_json_ns(line, "to");
     tc_nodeset_add(&fault->from, from < TC_NODES_MAX ? (uint32_t)from : TC_NODE_NONE);
     tc_nodeset_add(&fault->to, to < TC_NODES_MAX ? (uint32_t)to : TC_NODE_NONE);
-    snprintf(fault->type, sizeof fault->type, "%s", tc_json_string(line, "type"));
+    const char *type = tc_json_string(line, "type");
+    snprintf(fault->type, sizeof fault->type, "%s%s", strspn(type, "0123456789") ? "type " : "", type);
     const char *why = tc_json_string(line, "why");
     size_t len = strnlen(why, sizeof fault->why - sizeof "…");
     while (len > 0 && ((unsigned char)why[len] & 0xc0u) == 0x80u)

@@ -18,6 +18,7 @@
 #include "lacks.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define WAIT_MIN_NS UINT64_C(1000000000) /* without an execution, before a replica counts as waiting */
 #define STEP_KINDS  ((2u << TC_KIND_VIEW_CHANGE) - (1u << TC_KIND_PROPOSE)) /* from proposals to view changes */
@@ -50,7 +51,8 @@ static void describe_state(const struct tc_waiter *o)
 static void add_latest(const struct tc_waiter *o, uint32_t type)
 {
     const struct tc_latest *latest = &o->r->latest[type];
-    tc_text_add(o->t, "%s%s", o->t->len > 0 ? "; " : "", tc_halt_type_name(o->s, type));
+    const char *name = tc_halt_type_name(o->s, type);
+    tc_text_add(o->t, "%s%s%s", o->t->len > 0 ? "; " : "", strspn(name, "0123456789") ? "type " : "", name);
     tc_text_add(o->t, latest->has_view || latest->has_sequence ? " for " : "");
     tc_text_place(o->t, o->s->protocol, latest->has_view ? &latest->view : NULL,
                   latest->has_sequence ? &latest->sequence : NULL);

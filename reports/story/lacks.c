@@ -2,6 +2,7 @@
  * no protocol is named here. */
 #include "lacks.h"
 
+#include <ctype.h>
 #include <string.h>
 
 /* One step of one sequence number and view, as the replica has it. */
@@ -12,13 +13,14 @@ struct need {
     uint32_t step;
 };
 
-/* Votes of several phases may have one type. */
+/* Votes of several phases may have one type. A type that is a number would be read as a count. */
 static const char *name_step(const struct tc_standing *s, uint32_t step)
 {
     const uint8_t type = s->steps[step].type;
+    const bool is_number = isdigit((unsigned char)*tc_halt_type_name(s, type));
     const bool is_shared = tc_standing_is_vote(step) && type < s->protocol->row_count &&
-                           s->protocol->rows[type].phase != tc_standing_phase(step);
-    if (s->steps[step].order == 0)
+                           (is_number || s->protocol->rows[type].phase != tc_standing_phase(step));
+    if (s->steps[step].order == 0 || (is_number && (step == 0 || step >= TC_STANDING_STEPS)))
         return step == 0 ? "proposal" : step == TC_STANDING_ASK ? "view change" : "new view";
     return is_shared ? tc_protocol_phase_name(s->protocol, tc_standing_phase(step)) : tc_halt_type_name(s, type);
 }
@@ -410,7 +412,7 @@ void tc_lacks_decision(const struct tc_waiter *o)
         }
     }
     need.step = had;
-    tc_text_add(o->t, "nothing that is seen: it has the %s and %s %s", name_step(o->s, 0),
+    tc_text_add(o->t, "no message: it has the %s and %s %s", name_step(o->s, 0),
                 needs_quorum(had) ? "a quorum of" : "the", name_step(o->s, had));
     add_place(o, &need);
     tc_text_add(o->t, o->r->has_executed ? ", and has not executed that" : ", and no execution of it is seen");

@@ -128,7 +128,7 @@ static void what_is_lacked_follows_what_is_delivered(void **state)
                                   "01 and a message from replica "
                                   "1 for 02, and needs 3 for one value");
     spread(make("commit", 0, 2, 1), 4, ALL, ALL);
-    assert_string_equal(lacks(3), "nothing that is seen: it has the pre-prepare and a quorum of commit for view 0, "
+    assert_string_equal(lacks(3), "no message: it has the pre-prepare and a quorum of commit for view 0, "
                                   "sequence 2, and has not executed that");
     assert_int_equal(tc_standing_resumed_ns(standing), TC_NEVER_NS);
     execute(2, 8);
@@ -245,6 +245,16 @@ static void few_faults_are_each_told_and_stay_text(void **state)
     tc_buf_free(&html);
 }
 
+static void a_type_that_is_a_number_is_called_a_type(void **state)
+{
+    struct tc_buf faults = {0}, html = {0};
+    tc_buf_add(&faults, "{\"t\":1,\"verb\":\"drop\",\"from\":0,\"to\":1,\"type\":\"3\",\"bitten\":true}\n");
+    struct tc_buf text = tell(&faults, &html);
+    assert_non_null(strstr(text.data, "turncoat dropped type 3 from 0 to 1"));
+    tc_buf_free(&text);
+    tc_buf_free(&html);
+}
+
 static void of_many_faults_those_of_the_finding_stay_apart(void **state)
 {
     struct tc_buf faults = {0}, html = {0};
@@ -270,6 +280,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_flood_of_views_does_not_displace_the_present_one, set_up, tear_down),
         cmocka_unit_test_setup_teardown(any_order_can_be_described, set_up, tear_down),
         cmocka_unit_test(few_faults_are_each_told_and_stay_text),
+        cmocka_unit_test(a_type_that_is_a_number_is_called_a_type),
         cmocka_unit_test(of_many_faults_those_of_the_finding_stay_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

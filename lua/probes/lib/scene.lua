@@ -174,7 +174,7 @@ local function withhold(s, m, is_for_now)
   elseif m ~= s.proposal and traffic.has_answers and (m.kind == "propose" or m.kind == "certificate") then
     s.held[copy] = "probe"
   end
-  return copy, s.held[copy] and hold(s.held[copy], "the probe delivers it") or drop("the probe delivers it")
+  return copy, s.held[copy] and hold(s.held[copy], "the probe keeps a copy") or drop("the probe keeps a copy")
 end
 
 -- Sends the message on a link. One that is on hold there is released, unless its connection has closed.
@@ -420,7 +420,7 @@ function Scene:close()
     if verdict then return verdict end
     if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX or traffic.has_answers or c:is_answer(m) then return end
     waiting[#waiting + 1] = m:copy()
-    return drop("the probe delivers it")
+    return drop("the probe keeps a copy")
   end)
   while sent < #waiting do
     sent = sent + 1
