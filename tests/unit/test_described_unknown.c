@@ -148,6 +148,21 @@ static void test_the_beginning_of_a_long_digest_names_it(void **state)
     }
 }
 
+static void test_a_beginning_that_two_proposals_share_names_neither(void **state)
+{
+    struct tc_described *p =
+        describe_json("block = propose { " SLOT " }",
+                      "decided = log('%x+', function(d) return { sequence = 1, value = prefix(from_hex(d)) } end)");
+    const struct tc_value first = vote_with(p, "block", "'a1a1a1a1a1a1a1a1'").statements[0].value;
+    vote_with(p, "block", "'a1a1a1a1b2b2b2b2'");
+    struct tc_observation o = {0};
+    struct tc_error err = {0};
+    assert_int_equal(tc_described_line(p, slice_of("a1a1a1a1"), &arena, &o, &err), 1);
+    assert_int_equal(o.executed.value.state, TC_VALUE_ABSENT);
+    assert_int_equal(tc_described_line(p, slice_of("a1a1a1a1a1"), &arena, &o, &err), 1);
+    assert_memory_equal(o.executed.value.bytes, first.bytes, TC_VALUE_SIZE);
+}
+
 static void test_a_decision_may_lack_its_value(void **state)
 {
     struct tc_described *p =
@@ -331,6 +346,7 @@ int main(void)
         cmocka_unit_test(test_fields_functions_and_decisions_agree),
         cmocka_unit_test(test_the_beginning_of_a_long_digest_names_it),
         cmocka_unit_test(test_a_decision_may_lack_its_value),
+        cmocka_unit_test(test_a_beginning_that_two_proposals_share_names_neither),
         cmocka_unit_test(test_numbers_are_read_or_unknown),
         cmocka_unit_test(test_misspelt_names_are_reported),
         cmocka_unit_test(test_votes_of_another_type_are_reported),

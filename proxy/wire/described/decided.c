@@ -8,15 +8,19 @@
 #define TOLD_KEPT   1024 /* decisions of an endpoint that are remembered */
 #define HOLE_ROUNDS 10   /* answers in which a missing sequence number is awaited */
 
-/* A decided value that shows only its first bytes is that of the proposal that begins with them. */
+/* A decided value that shows only its first bytes is that of the proposal that begins with them. It is unknown if two
+ * proposals do, as after a fault that changed the end of a digest. */
 static void set_decided_value(const struct tc_described *p, const struct tc_answer *answer, struct tc_value *value)
 {
-    const struct tc_slice kept = {answer->bytes.data,
-                                  answer->bytes.len < TC_VALUE_KEPT ? answer->bytes.len : TC_VALUE_KEPT};
-    const struct tc_seen_proposal *proposal = answer->is_prefix ? tc_seen_find(p->seen, answer->bytes) : NULL;
-    if (answer->is_prefix && !proposal) /* of a long digest */
-        proposal = tc_seen_find(p->seen, kept);
-    if (proposal)
+    struct tc_slice prefix = answer->bytes;
+    const struct tc_seen_proposal *proposal = answer->is_prefix ? tc_seen_find(p->seen, prefix) : NULL;
+    if (answer->is_prefix && !proposal && prefix.len > TC_VALUE_KEPT) { /* of a long digest */
+        prefix.len = TC_VALUE_KEPT;
+        proposal = tc_seen_find(p->seen, prefix);
+    }
+    if (proposal && tc_seen_is_ambiguous(p->seen, proposal, prefix.len))
+        *value = (struct tc_value){.state = TC_VALUE_ABSENT};
+    else if (proposal)
         *value = proposal->value;
     else if (answer->fields.base)
         tc_value_read_message(answer->fields, value);

@@ -380,6 +380,8 @@ void tc_seen_clear(struct tc_seen *seen);
 void tc_seen_add(struct tc_seen *seen, const struct tc_seen_proposal *proposal);
 /* The latest proposal with a value that begins with these bytes, or NULL. Valid until the next one is added. */
 const struct tc_seen_proposal *tc_seen_find(const struct tc_seen *seen, struct tc_slice prefix);
+/* Whether another value for the sequence number of `found` has the same first `len` bytes, 2 to TC_VALUE_SIZE. */
+bool tc_seen_is_ambiguous(const struct tc_seen *seen, const struct tc_seen_proposal *found, size_t len);
 /* The proposal that has `age` newer ones, or NULL; valid as long. */
 const struct tc_seen_proposal *tc_seen_at(const struct tc_seen *seen, uint32_t age);
 /* The latest proposal in the view, or NULL; valid as long. */

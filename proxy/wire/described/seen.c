@@ -114,6 +114,17 @@ const struct tc_seen_proposal *tc_seen_find(const struct tc_seen *seen, struct t
     return NULL;
 }
 
+bool tc_seen_is_ambiguous(const struct tc_seen *seen, const struct tc_seen_proposal *found, size_t len)
+{
+    for (uint32_t at = seen->first[find_bucket(found->value.bytes)]; at != 0; at = seen->next[at - 1]) {
+        const struct tc_seen_proposal *other = &seen->items[at - 1];
+        if (other->sequence == found->sequence && memcmp(other->value.bytes, found->value.bytes, len) == 0 &&
+            memcmp(other->value.bytes, found->value.bytes, TC_VALUE_SIZE) != 0)
+            return true;
+    }
+    return false;
+}
+
 const struct tc_seen_proposal *tc_seen_at(const struct tc_seen *seen, uint32_t age)
 {
     return age < seen->added && age < KEPT ? &seen->items[(seen->added - 1 - age) % KEPT] : NULL;
