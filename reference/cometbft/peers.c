@@ -1,5 +1,8 @@
-/* Both ends of a pair. With an identity of turncoat's own, the node id in NodeInfo must match the key that was proved,
- * so NodeInfo's second field is replaced.
+/* Both ends of a pair. turncoat ends SecretConnection on each side with the key of the node on the other side. Each
+ * node therefore sees the real id of its peer.
+ *
+ * With an identity of turncoat's own, the node id in NodeInfo must match the key that was proved, so NodeInfo's second
+ * field is replaced.
  *
  * A link may be refused (another network or block version, or a peer that breaks the rules), never finish its
  * handshake, or never be opened. It is reported once with the reason, and the run continues without it. If turncoat

@@ -19,8 +19,9 @@
  * has at most 63 bytes, and is hashed at most 5 million times.
  *
  * A key that fits no scheme of the protocol file ends the run with exit code 64. If other users can access a secret
- * key without a password, a run or gate prints one note. A run directory keeps only public keys, so that `turncoat
- * check` can verify signatures on any machine. Long keys, such as RSA's, are in its protocol/replica-N.pub. */
+ * key without a password, a run or gate prints one note. The cluster.lua of a run directory has only the public keys.
+ * With them, `turncoat check` can verify signatures on any machine. Long keys, such as RSA's, are in
+ * protocol/replica-N.pub beside that file. */
 #define _GNU_SOURCE
 #include "bundle.h"
 #include "fields.h"
