@@ -49,7 +49,7 @@ jobs:
       - id: corpus
         uses: actions/cache/restore@v5
         with:
-          path: .turncoat/corpus
+          path: ".turncoat/corpus"
           key: turncoat-corpus-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: turncoat-corpus-
       - name: Gate
@@ -59,7 +59,7 @@ jobs:
       - uses: actions/cache/save@v5
         if: always()
         with:
-          path: .turncoat/corpus
+          path: ".turncoat/corpus"
           key: ${{ steps.corpus.outputs.cache-primary-key }}
 
       - uses: actions/upload-artifact@v7
