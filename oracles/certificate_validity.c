@@ -412,7 +412,7 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
         result->status = TC_INCONCLUSIVE;
         tc_text_add(&t,
                     "; %" PRIu64 " votes or executions followed an invalid certificate, and may rest on messages that "
-                                 "were not read or verified: describe catch-up with a `sync` entry",
+                    "were not read or verified: describe catch-up with a `sync` entry",
                     o->unexplained);
     }
     if (o->delivered && tc_offers_unwatched(o->delivered)) {

@@ -111,7 +111,7 @@ local function describe_unseen(model)
       unseen[#unseen + 1] = not is_seen and row.name .. field:sub(2) or nil
     end
   end
-  return #unseen > 0 and describe_unknown("what these fields contain: " .. table.concat(unseen, ", "),
+  return #unseen > 0 and describe_unknown("the contents of " .. table.concat(unseen, ", "),
     "They were always empty, even while a value was prepared but not yet decided. "
     .. "If they can contain proposals or votes, list them under `carries` in `says`") or nil
 end

@@ -117,7 +117,7 @@ function writer.print_summary(sections)
     writer.print_line(section.label, section.summary, section.basis .. ": " .. section.evidence)
   end
   for _, section in ipairs(sections) do
-    if not section.label then writer.print_line(section.basis, section.summary .. ": " .. section.place) end
+    if not section.label then writer.print_line(section.basis, ("%s (see %s)"):format(section.summary, section.place)) end
   end
 end
 

@@ -1,7 +1,8 @@
 /* Deletes the large files of runs that passed: CI stores the runs of many commits.
  *
  * A pruned run keeps result.json, junit.xml, metrics.tsv, its evidence, a short report.html and the tables that
- * comparisons read. Runs that fail or are in quarantine keep everything. */
+ * comparisons read. Its report has no timeline, but its `repeat` command makes a complete run. Runs that fail or are in
+ * quarantine keep everything. */
 #define _GNU_SOURCE
 #include "prune.h"
 

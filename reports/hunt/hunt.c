@@ -104,7 +104,7 @@ const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
         [CUT] = {"it was interrupted: the results of its other runs are not known",
                  "the hunt was interrupted before it had made all its runs",
                  "To continue, run the same command with --resume."},
-        [NO_RUN] = {"no fault took effect in any run: nothing was tested",
+        [NO_RUN] = {"the hunt ended before its first run with faults: nothing was tested",
                     "the hunt ended before its first run with faults, so nothing was tested",
                     "Raise --budget or --runs. A hunt on processes first spends some time on watching the cluster."},
         [NO_EFFECT] = {"no fault took effect in any run: nothing was tested",

@@ -91,8 +91,9 @@ static struct plot begin_plot(struct tc_doc *parent, const struct tc_hunt_result
 static void add_states(struct tc_doc *parent, const struct tc_hunt_result *r)
 {
     const struct plot p = begin_plot(parent, r, (double)r->states, TC_TONE_INFO, "States",
-                                     "Different positions of the replicas, message types and kinds of log line. While "
-                                     "the curve rises, more time reaches more.");
+                                     "The number of different situations that the hunt has seen, judged by messages, "
+                                     "logs and the replicas' progress. While "
+                                     "the curve rises, a longer hunt is likely to see new situations.");
     tc_buf_format(p.out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
     for (uint32_t i = 0; i < r->point_count; i++)
         tc_buf_format(p.out, "L%.1f %.1f", place_x(&p, r->points[i].seconds), place_y(&p, (double)r->points[i].states));
@@ -112,8 +113,9 @@ static uint32_t count_earlier(const struct tc_hunt_result *r, uint32_t at)
 static void add_findings(struct tc_doc *parent, const struct tc_hunt_result *r)
 {
     uint32_t order[TC_HUNT_GROUPS_MAX] = {0};
-    const struct plot p = begin_plot(parent, r, r->group_count, r->group_count ? TC_TONE_BAD : TC_TONE_GOOD, "Findings",
-                                     "Different violations. Each dot is the first run with one, and leads to it.");
+    const struct plot p =
+        begin_plot(parent, r, r->group_count, r->group_count ? TC_TONE_BAD : TC_TONE_GOOD, "Findings",
+                   "The number of different violations. Each dot marks a new violation, and links to its report.");
     for (uint32_t i = 0; i < r->group_count; i++)
         order[count_earlier(r, i)] = i;
     tc_buf_format(p.out, "<path d=\"M%.0f %.0f", LEFT, BOTTOM);
