@@ -170,7 +170,7 @@ static void write_group(const struct tc_protocol *protocol, const struct group *
     if (!g->has_reasons && *g->why)
         tc_text_add(&t, ": %s", g->why);
     if (g->later > 0)
-        tc_text_add(&t, ". It %s %llu more by %.3f s", verbs[g->verb], (unsigned long long)g->later,
+        tc_text_add(&t, ". It %s %llu more, until %.3f s", verbs[g->verb], (unsigned long long)g->later,
                     (double)g->later_ns / 1e9);
     else if (!is_one && g->time_ns.max - g->time_ns.min >= 1000000)
         tc_text_add(&t, ". This went on until %.3f s", (double)g->time_ns.max / 1e9);
