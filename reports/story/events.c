@@ -213,6 +213,15 @@ static void add_handshake(struct tc_run_events *events, uint16_t from, uint16_t 
     tc_nodeset_add(&event->nodes, from);
 }
 
+/* An order to restart is written after the start that it caused, with the same time. */
+static bool has_just_started(const struct tc_run_events *events, uint32_t node, uint64_t time_ns)
+{
+    for (const struct tc_run_event *event = events->items; event < events->items + events->count; event++)
+        if (event->kind == TC_EVENT_DOWN && event->end_ns == time_ns && tc_nodeset_has(&event->nodes, node))
+            return true;
+    return false;
+}
+
 static void add_process_event(struct tc_run_events *events, const json_t *source, uint64_t time_ns,
                               const struct process_word *word)
 {
@@ -221,7 +230,8 @@ static void add_process_event(struct tc_run_events *events, const json_t *source
     const bool is_asked = tc_json_true(source, "asked");
     char text[400];
     struct tc_text t = tc_text_begin(text, sizeof text);
-    if (node >= TC_REPLICAS_MAX)
+    if (node >= TC_REPLICAS_MAX ||
+        (strcmp(word->what, "restart") == 0 && has_just_started(events, (uint32_t)node, time_ns)))
         return;
     const bool is_down = has_state(events, BIT(DOWN), (uint32_t)node);
     if (word->kind == TC_EVENT_DOWN &&

@@ -75,6 +75,7 @@ static void events_become_states_with_their_ends(void **state)
         parse("{'events':[{'what':'heal','t':20},{'what':'partition','t':10,'blocks':[[1,5]]},"
               "{'what':'node_exit','t':30,'node':2,'status':-9,'asked':true},{'what':'kill','t':30,'node':2},"
               "{'what':'node_up','t':41,'node':2},{'what':'restart','t':40,'node':2},"
+              "{'what':'kill','t':43,'node':2},{'what':'node_up','t':45,'node':2},{'what':'restart','t':45,'node':2},"
               "{'what':'sever','t':50,'from':3,'to':0},{'what':'sever','t':50,'from':3,'to':4},"
               "{'what':'pause','t':60,'node':1},{'what':'wipe','t':70,'node':0},"
               "{'what':'node_exit','t':90,'node':5,'status':-11,'text':'boom'}]}");
@@ -89,6 +90,8 @@ static void events_become_states_with_their_ends(void **state)
                                             "20-20 all links are healed [0 0 0]\n"
                                             "30-41 replica 2 is killed [0 4 0]\n"
                                             "41-41 replica 2 restarts [0 0 0]\n"
+                                            "43-45 replica 2 is killed [0 4 0]\n"
+                                            "45-45 replica 2 restarts [0 0 0]\n"
                                             "50-80 cut: 3 ↔ 0, 4 [8 0 0]\n"
                                             "60-80 replica 1 is paused [8 0 2]\n"
                                             "70-100 replica 0 is killed, its disk wiped [8 1 2]\n"
