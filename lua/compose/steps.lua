@@ -4,7 +4,8 @@
 --    does a replica's dependency with a name like keygen or init.
 --  - A further client has a client's name, or mentions or depends on replicas. It starts with the load, unless
 --    `load` names other services or its port is taken. Clients do not wait for each other.
---  - A failure or a missing image ends the run if a replica depends on the service. Otherwise it is only noted.
+--  - A failure or a missing image ends the run if a replica depends on the service, or if the load waits for it to
+--    finish. Otherwise it is only noted.
 --  - A `setup` beside `compose` in a cluster file replaces all these steps.
 local host = ...
 local nodes, mentions, roles = host.import("nodes"), host.import("mentions"), host.import("roles")

@@ -75,7 +75,8 @@ local function describe_timers(model)
   local longest = round(model.timeout_max or 8 * model.timeout)
   return { basis = model.timeout_max and "seen" or "guess", label = "timers",
     summary = ("%s s, at most %s s"):format(round(model.timeout), longest),
-    evidence = "replicas waited this long for a silent leader" .. (model.timeout_max and "" or ", but the maximum was not seen"),
+    evidence = "replicas waited this long for a silent leader"
+      .. (model.timeout_max and ", at first and after backing off" or ", but the maximum was not seen"),
     entries = { ("view_timeout = %s, view_timeout_max = %s"):format(round(model.timeout), longest) } }
 end
 

@@ -131,12 +131,12 @@ local function play_second(c, q)
   local wait = math.max(3 * (c.now - began), c.view_timeout / 16)
   if q.restarts and not s:restart(o.traitor) then return "skipped", { text = "no connection after the restart", alone = true } end
   o.has_restarted = q.restarts
-  if (q.restarts and offer_until_awake or offer_second)(c, o, wait) then return "accepted", trial.details(s, "it voted for both") end
+  if (q.restarts and offer_until_awake or offer_second)(c, o, wait) then return "accepted", trial.details(s, "it voted twice") end
   local details = trial.details(s)
   s:close()
   details.alone = true -- it voted for a value that was not decided, and the leader may lose its view over it
   why = q.restarts and await_waking(c, o, wait)
-  if s.step then return "accepted", trial.details(s, "it voted for both, once it had caught up") end
+  if s.step then return "accepted", trial.details(s, "it voted twice, once it had caught up") end
   if why then return "skipped", { text = why, alone = true } end
   experiment.note_able()
   return "refused", details

@@ -79,7 +79,7 @@ static void print_next_step(const struct tc_found_cluster *cluster, const char *
                "  turncoat init %s\n",
                word);
     else if (connections > 0 && cluster->remote_count == 0 && (apart == 0 || apart == cluster->replica_count))
-        printf("To attack the running cluster:\n  sudo turncoat run slow-leader --cluster %s --intercept\n", word);
+        printf("To attack the running cluster:\n  sudo turncoat run silent-leader --cluster %s --intercept\n", word);
     else
         printf("The replicas must connect to each other through turncoat. This command lists the addresses:\n  "
                "turncoat proxy --cluster %s --dry-run\n",

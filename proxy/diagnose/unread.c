@@ -224,7 +224,7 @@ static void add_unframed(const struct tc_session *session)
 const char *tc_run_unread_note(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
 {
     struct tc_text t = tc_text_begin(text, TC_UNREAD_SIZE);
-    tc_text_add(&t, "not read, although they may hold proposals or votes: ");
+    tc_text_add(&t, "turncoat could not read this traffic, which may hold proposals or votes: ");
     const bool is_expected = checks->pass_through || checks->session->protocol->is_undecoded;
     return !is_expected && tc_unread_describe(tc_judge_unread_account(checks->session->judge), &t) ? text : NULL;
 }

@@ -109,7 +109,7 @@ static void judge_prepare(struct tc_justifier *j, uint16_t replica, const struct
         tc_justify_in_view(j, replica, m, "prepared", key->view, slot->number, key->value.bytes);
 }
 
-/* Names also the offered prepares for other digests: "; replica 2's prepare names 9c41…". */
+/* Names also the offered prepares for other digests: ". Replica 2 prepared 9c41… instead". */
 static void report_commit(struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
                           const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
                           const struct justify_set *prepares)
@@ -121,12 +121,12 @@ static void report_commit(struct tc_justifier *j, uint16_t replica, const struct
         for (uint32_t r = 0; r < j->n && used + 48 < sizeof others; r++)
             if (justify_has(&signers, r) && !justify_has(prepares, r) &&
                 !tc_ballots_is_same_value(&b->key.value, &key->value))
-                used += (size_t)snprintf(others + used, sizeof others - used, "; replica %u's prepare names %s", r,
+                used += (size_t)snprintf(others + used, sizeof others - used, ". Replica %u prepared %s instead", r,
                                          tc_justify_short(b->key.value.bytes, digest));
     }
     tc_justify_breach(j, replica, m, "commit-without-prepared", NORMAL_CASE, key->view, slot->number,
-                      "replica %u committed %s in view %llu, sequence %llu: it needs the pre-prepare and prepares of "
-                      "%u backups, and received %s%s",
+                      "replica %u committed %s in view %llu, sequence %llu. It needed matching prepares from "
+                      "%u backups, but had %s%s",
                       replica, tc_justify_short(key->value.bytes, digest), (unsigned long long)key->view,
                       (unsigned long long)slot->number, j->quorum - 1, tc_ballots_tally_own(prepares, replica).text,
                       others);

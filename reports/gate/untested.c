@@ -73,8 +73,10 @@ void tc_untested_summarise(const json_t *untested, struct tc_summary *summary)
     struct tc_buf *out = tc_summary_entry(&summary->untested);
     if (summary->outcome != TC_SUMMARY_FAILED) {
         tc_untested_add_sentence(first, out);
-        if (more > 0)
-            tc_buf_format(tc_summary_entry(out), "%zu more kind%s of bug" HINT, more, more == 1 ? "" : "s");
+        if (more == 1)
+            tc_buf_format(tc_summary_entry(out), "%s" HINT, tc_json_string(json_array_get(untested, 1), "bugs"));
+        else if (more > 1)
+            tc_buf_format(tc_summary_entry(out), "%zu more kinds of bug" HINT, more);
     } else if (more > 0) {
         tc_buf_format(out, "%zu kinds of bug" HINT, more + 1);
     } else {

@@ -2,6 +2,8 @@
  * because a terminal may only have room to count the others. */
 #include "run_parts.h"
 
+#include "reports/story/events.h"
+
 #include <string.h>
 
 #define COMPOSE_LABEL "Compose: " /* as in tc_compose_join_notes */
@@ -118,8 +120,10 @@ static void add_replica_notes(struct tc_buf *out, const json_t *result)
         add_entry(out, "voting power: ", tc_json_string(validators, "text"));
     json_array_foreach(json_object_get(suspects, "named"), i, item)
     {
-        tc_buf_format(tc_summary_entry(out), "replica %d looks suspicious: %s", (int)tc_json_integer(item, "replica"),
-                      tc_json_string(item, "text"));
+        const unsigned replica = (unsigned)tc_json_integer(item, "replica");
+        const bool is_traitor = tc_json_has_node(json_object_get(result, "traitors"), replica);
+        tc_buf_format(tc_summary_entry(out), "replica %u%s looks suspicious: %s", replica,
+                      is_traitor ? ", a traitor of this attack," : "", tc_json_string(item, "text"));
     }
     add_entry(out, "", tc_json_string(suspects, "incomplete"));
 }

@@ -73,7 +73,9 @@ static void add_course(const json_t *question, struct tc_buf *out)
     }
     if (*tc_json_string(question, "detail"))
         tc_buf_format(out, ": %s", tc_json_string(question, "detail"));
-    tc_buf_add(out, tc_answer_of(question) == TC_ANSWER_ACCEPTED ? ". The replica acted on it." : ".");
+    else if (tc_answer_of(question) == TC_ANSWER_ACCEPTED)
+        tc_buf_add(out, ". The replica did not wait for a valid message");
+    tc_buf_add(out, ".");
     if (tc_json_true(question, "confirmed"))
         tc_buf_add(out, " In a second run without the invalid message, the replica behaved correctly.");
 }
