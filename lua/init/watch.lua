@@ -33,6 +33,8 @@ return function(options)
     return EXIT_NOT_LEARNED
   end
   learn.complete(model)
+  -- Rules that fit one view would blame correct replicas in the next.
+  model.rules, model.rules_refusal = nil, "Normal traffic does not show what a view change allows. 'turncoat init' learns that"
   model.second = model.seconds[1]
   local schema = options.name:gsub("%.lua$", ".proto")
   if model.schema and model.schema.text then
