@@ -58,7 +58,7 @@ static const struct {
     [ACTIVE] = {TC_WORK_DUE, "there is work to decide"},
     [INACTIVE] = {TC_WORK_NONE, "there was nothing to decide (create_empty_blocks is off, and no transactions came)"},
     [NO_REQUEST] = {TC_WORK_NONE, "no client sent a request"},
-    [DECLARED] = {TC_WORK_DUE, "the protocol decides by itself"},
+    [DECLARED] = {TC_WORK_DUE, "decisions are due even without requests"},
     [BY_ITSELF] = {TC_WORK_DUE, "the replicas had been deciding steadily without any client"},
     [REQUESTS] = {TC_WORK_DUE, NULL},
     [ENDED] = {TC_WORK_NONE, NULL},
