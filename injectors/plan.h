@@ -46,12 +46,12 @@ struct tc_verdict {
 
 /* An action other than a verdict on the current message. */
 struct tc_op {
-    enum tc_verb verb; /* SEND … TWIN */
+    enum tc_verb verb; /* SEND … BURST */
     uint16_t from, to; /* SEND, SEVER, HANDSHAKE (TC_NODE_NONE, TC_NODE_NONE: none) */
-    uint16_t node;     /* PAUSE … WIPE, STOP … TWIN */
+    uint16_t node;     /* PAUSE … WIPE, STOP … BURST */
     struct tc_slice
         frame; /* SEND: whole frames; RELEASE: only the messages with these ids (tc_held_id), sorted; empty = all */
-    const char *name; /* RELEASE: hold name; NULL = all */
+    const char *name; /* RELEASE: hold name; DAMAGE: pattern of files; NULL = all */
     /* PARTITION: nodes in different blocks cannot communicate: connections between them are reset and new ones refused,
      * until HEAL or the end of the attack. Replicas that are in no block form one more block; clients that are in no
      * block reach every node. SEVER does the same to the link from – to, in both directions (a connection has two).
@@ -68,6 +68,8 @@ struct tc_op {
      * offset, and the drift; STEP_CLOCK: added to the offset; SLOW_DOWN: added to each turn; SLOW_SYNC: of each sync.
      */
     int64_t amount_ns, drift_ppm;
+    enum tc_how how;                       /* POWER_OFF, DAMAGE, JOIN, BURST */
+    uint32_t request_count, request_bytes; /* BURST; 0 bytes: as the load's other requests */
 };
 
 #define TC_PLAN_TABLES_MAX 8

@@ -325,9 +325,10 @@ static int call_without_forging(void *self, const struct tc_call *call, struct t
         h->_ledger->signed_for = signed_for;
     if (status < 0)
         return status;
+    const uint64_t byzantine = TC_VERB_BIT(TC_SEND) | TC_VERB_BIT(TC_TWIN) | TC_VERBS_THAT_ERASE;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < plan->op_count; i++)
-        if (plan->ops[i].verb != TC_SEND && plan->ops[i].verb != TC_WIPE && plan->ops[i].verb != TC_TWIN)
+        if (!(TC_VERB_BIT(plan->ops[i].verb) & byzantine))
             plan->ops[kept++] = plan->ops[i];
     plan->op_count = kept;
     if (plan->verdict.verb == TC_REPLACE && plan->verdict.frame_count > 0)

@@ -1,4 +1,5 @@
-/* Links and processes: peers; partition, sever, heal; pause, resume, kill, restart, wipe; broken handshakes. */
+/* Links and processes: peers; partition, sever, heal; pause, resume, kill, restart, wipe; broken handshakes; twins;
+ * incidents of operation. */
 #include "injectors/network.h"
 #include "internal.h"
 #include "proxy/base/names.h"
@@ -142,9 +143,10 @@ static const char *find_obstacle(const struct tc_call *call, enum tc_verb verb)
 {
     if (call->cannot)
         return call->cannot[verb];
-    if (verb == TC_TWIN)
-        return "it needs real processes: run with --world virtual or live";
-    return verb >= TC_SKEW ? "it needs --world virtual" : NULL;
+    if (TC_VERB_BIT(verb) & TC_VERBS_OF_MACHINES)
+        return "it needs --world virtual";
+    return TC_VERB_BIT(verb) & TC_VERBS_OF_PROGRAMS ? "it needs real processes: run with --world virtual or live"
+                                                    : NULL;
 }
 
 /* c:can(action) */
@@ -189,6 +191,97 @@ static int context_twin(lua_State *L)
     return 0;
 }
 
+/* Adds an action on the replica in argument 2. Raises an error if the cluster does not allow it. */
+static struct tc_op *add_operation(lua_State *L, enum tc_verb verb)
+{
+    const char *const *cannot = tc_script_running(L)->call->cannot;
+    const uint16_t node = tc_lua_node(L, 2);
+    if (node >= TC_CLIENT_FIRST)
+        tc_lua_expected(L, 2, "a replica");
+    if (cannot && cannot[verb])
+        luaL_error(L, "%s: %s", tc_verb_name(verb), cannot[verb]);
+    struct tc_op *op = tc_plan_op(L, verb);
+    op->node = node;
+    return op;
+}
+
+static enum tc_how read_how(lua_State *L, int argument, enum tc_verb verb, const char *expected)
+{
+    const int how = tc_how_parse(verb, luaL_optstring(L, argument, ""));
+    if (how < 0)
+        tc_lua_expected(L, argument, expected);
+    return (enum tc_how)how;
+}
+
+/* c:power_off(replica [, how]) */
+static int context_power_off(lua_State *L)
+{
+    const enum tc_how how = read_how(L, 3, TC_POWER_OFF, "\"all\", \"suffix\" or \"torn\"");
+    add_operation(L, TC_POWER_OFF)->how = how;
+    return 0;
+}
+
+/* c:damage(replica [, how [, files]]) */
+static int context_damage(lua_State *L)
+{
+    const enum tc_how how = read_how(L, 3, TC_DAMAGE, "\"truncate\" or \"flip\"");
+    const char *files = luaL_optstring(L, 4, NULL);
+    struct tc_op *op = add_operation(L, TC_DAMAGE);
+    op->how = how;
+    op->name = files ? tc_plan_text(L, files) : NULL;
+    return 0;
+}
+
+static int context_back_up(lua_State *L)
+{
+    add_operation(L, TC_BACK_UP);
+    return 0;
+}
+
+static int context_restore(lua_State *L)
+{
+    add_operation(L, TC_RESTORE);
+    return 0;
+}
+
+/* c:join(replica [, how]) */
+static int context_join(lua_State *L)
+{
+    const enum tc_how how = read_how(L, 3, TC_JOIN, "\"blocks\" or \"snapshot\"");
+    add_operation(L, TC_JOIN)->how = how;
+    return 0;
+}
+
+static int context_upgrade(lua_State *L)
+{
+    add_operation(L, TC_UPGRADE);
+    return 0;
+}
+
+static int context_downgrade(lua_State *L)
+{
+    add_operation(L, TC_DOWNGRADE);
+    return 0;
+}
+
+/* c:burst(replica, count [, bytes | "queries"]) */
+static int context_burst(lua_State *L)
+{
+    static const char expected[] = "a size of at most 32 MiB in bytes, or \"queries\"";
+    const bool has_word = lua_type(L, 4) == LUA_TSTRING;
+    const enum tc_how how = has_word ? read_how(L, 4, TC_BURST, expected) : TC_HOW_ANY;
+    const lua_Integer count = luaL_checkinteger(L, 3), bytes = has_word ? 0 : luaL_optinteger(L, 4, 0);
+    if (count < 1 || count > TC_BURST_COUNT_MAX)
+        return tc_lua_expected(L, 3, "1 to 100,000 requests");
+    if (bytes < 0 || bytes > TC_BURST_BYTES_MAX)
+        return tc_lua_expected(L, 4, expected);
+    struct tc_op *op = add_operation(L, TC_BURST);
+    op->how = how;
+    op->request_count = (uint32_t)count;
+    op->request_bytes = (uint32_t)bytes;
+    return 0;
+}
+
 void tc_api_cluster_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"peers", context_peers},
@@ -202,6 +295,14 @@ void tc_api_cluster_methods(lua_State *L)
                                        {"restart", context_restart},
                                        {"wipe", context_wipe},
                                        {"twin", context_twin},
+                                       {"power_off", context_power_off},
+                                       {"damage", context_damage},
+                                       {"back_up", context_back_up},
+                                       {"restore", context_restore},
+                                       {"join", context_join},
+                                       {"upgrade", context_upgrade},
+                                       {"downgrade", context_downgrade},
+                                       {"burst", context_burst},
                                        {"can", context_can},
                                        {"break_handshake", context_break_handshake},
                                        {NULL, NULL}};

@@ -37,6 +37,8 @@ struct tc_script_info {
     uint32_t protocol_count;           /* 0: any protocol */
     char needs[8][TC_SCRIPT_NEED_MAX]; /* parts that a protocol must have */
     uint32_t need_count;
+    char require[8][TC_NAME_MAX]; /* claims and oracles that its runs must show */
+    uint32_t require_count;
     struct tc_script_arg args[TC_SCRIPT_ARGS_MAX];
     uint32_t arg_count;
     enum tc_expect expect_safety, expect_liveness, expect_evidence;
@@ -47,7 +49,7 @@ struct tc_script_info {
     bool needs_slots;                /* it is of the library, and chooses messages by their view or slot */
     bool needs_vote_for;             /* it makes votes name other proposals (m:vote_for) */
     bool needs_build;                /* it makes messages of its own (c:build, c:certificate) */
-    uint32_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
+    uint64_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
     uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
     bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
 };

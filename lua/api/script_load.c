@@ -329,6 +329,9 @@ static int check_attack(lua_State *L)
         rc = read_strings(script, "protocols", info->protocols[0], sizeof info->protocols[0],
                           sizeof info->protocols / sizeof info->protocols[0], &info->protocol_count, err);
     if (!rc)
+        rc = read_strings(script, "require", info->require[0], sizeof info->require[0],
+                          sizeof info->require / sizeof info->require[0], &info->require_count, err);
+    if (!rc)
         rc = read_needs(script, err);
     if (!rc)
         rc = read_handlers(script, err);

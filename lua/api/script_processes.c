@@ -5,34 +5,48 @@
 #include "proxy/base/names.h"
 #include <string.h>
 
-static const enum tc_verb verbs[] = {TC_PAUSE,      TC_STOP,      TC_KILL,      TC_RESTART,   TC_WIPE,      TC_SKEW,
-                                     TC_STEP_CLOCK, TC_SLOW_DOWN, TC_SLOW_SYNC, TC_FAIL_SYNC, TC_FILL_DISK, TC_TWIN};
+#define VERBS                                                                                                          \
+    (TC_VERB_BIT(TC_PAUSE) | TC_VERBS(TC_KILL, TC_WIPE) | TC_VERBS(TC_STOP, TC_FILL_DISK) | TC_VERBS_OF_PROGRAMS)
 
-#define VERB_COUNT (sizeof verbs / sizeof *verbs)
-
-static uint32_t find_calls(const struct tc_source *source)
+static uint64_t find_calls(const struct tc_source *source)
 {
-    uint32_t found = tc_source_uses(source, "pause_for") ? 1u << TC_PAUSE : 0;
-    for (size_t i = 0; i < VERB_COUNT; i++)
-        if (tc_source_calls(source, tc_verb_name(verbs[i])))
-            found |= 1u << verbs[i];
-    return found;
+    uint64_t found = tc_source_uses(source, "pause_for") ? TC_VERB_BIT(TC_PAUSE) : 0;
+    for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++) {
+        /* A script's own objects may have methods with such common names as join and restore. */
+        const char *name = tc_verb_name(verb);
+        if (verb > TC_POWER_OFF ? tc_source_calls_on(source, "c", name) : tc_source_calls(source, name))
+            found |= TC_VERB_BIT(verb);
+    }
+    return found & VERBS;
 }
 
 /* The verb of the name on top of the stack; 0: none. */
-static uint32_t parse_verb(lua_State *L)
+static uint64_t parse_verb(lua_State *L)
 {
     const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "";
-    for (size_t i = 0; i < VERB_COUNT; i++)
-        if (strcmp(name, tc_verb_name(verbs[i])) == 0)
-            return 1u << verbs[i];
+    for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++)
+        if (strcmp(name, tc_verb_name(verb)) == 0)
+            return TC_VERB_BIT(verb) & VERBS;
     return 0;
+}
+
+static int refuse_verb(lua_State *L)
+{
+    luaL_Buffer names;
+    luaL_buffinit(L, &names);
+    for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++)
+        if (TC_VERB_BIT(verb) & VERBS) {
+            luaL_addstring(&names, verb == TC_PAUSE ? "" : ", ");
+            luaL_addstring(&names, tc_verb_name(verb));
+        }
+    luaL_pushresult(&names);
+    return luaL_error(L, "processes: expected names out of %s", lua_tostring(L, -1));
 }
 
 /* processes = function(a) return { "pause" } end */
 static int read_declared(lua_State *L)
 {
-    uint32_t *found = lua_touserdata(L, 1);
+    uint64_t *found = lua_touserdata(L, 1);
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
     const int type = lua_getfield(L, -1, "processes");
     if (type == LUA_TNIL)
@@ -43,10 +57,9 @@ static int read_declared(lua_State *L)
     lua_call(L, 1, 1);
     *found = 0;
     for (lua_Integer i = 1; lua_istable(L, -1) && lua_rawgeti(L, -1, i) != LUA_TNIL; i++) {
-        const uint32_t verb = parse_verb(L);
+        const uint64_t verb = parse_verb(L);
         if (!verb)
-            return luaL_error(L, "processes: expected names out of pause, stop, kill, restart, wipe, skew, step_clock, "
-                                 "slow_down, slow_sync, fail_sync, fill_disk, twin");
+            return refuse_verb(L);
         *found |= verb;
         lua_pop(L, 1);
     }
@@ -57,6 +70,6 @@ int tc_script_find_processes(struct tc_script *script, struct tc_error *err)
 {
     script->info.processes = find_calls(&script->source);
     const int result = tc_sandbox_protect(&script->box, read_declared, &script->info.processes, err);
-    script->info.needs_machines = (script->info.processes & ~(1u << TC_TWIN)) >> TC_SKEW != 0;
+    script->info.needs_machines = script->info.processes & TC_VERBS_OF_MACHINES;
     return result;
 }

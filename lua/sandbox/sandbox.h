@@ -49,6 +49,9 @@ bool tc_source_uses(const struct tc_source *source, const char *name);
 /* Whether a method of this name is called: ":name". */
 bool tc_source_calls(const struct tc_source *source, const char *name);
 
+/* True if the script has the call `object:name`. */
+bool tc_source_calls_on(const struct tc_source *source, const char *object, const char *name);
+
 /* The line of the key that `path` (names joined by '.') leads to: "cluster.n" is the first `n =` after the first
  * `cluster =` (or `["cluster"] =`), "id#3" the third. If a part is missing, the line of the part before it; at least
  * `line`. */

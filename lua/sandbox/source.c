@@ -285,6 +285,15 @@ bool tc_source_calls(const struct tc_source *source, const char *name)
     return false;
 }
 
+bool tc_source_calls_on(const struct tc_source *source, const char *object, const char *name)
+{
+    for (size_t i = 2; i < source->token_count; i++)
+        if (is_token(source, &source->tokens[i - 2], object, strlen(object)) && source->tokens[i - 1].type == ':' &&
+            is_token(source, &source->tokens[i], name, strlen(name)))
+            return true;
+    return false;
+}
+
 /* The index of the '=' of `name =` or `["name"] =` that begins at token i; 0 if there is none. */
 static size_t match_key(const struct tc_source *source, size_t i, const char *name, size_t len)
 {

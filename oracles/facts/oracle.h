@@ -75,6 +75,7 @@ struct tc_finding {
     struct tc_nodeset suspects; /* detector: the replicas it blames; property: those that breached it */
     bool has_view, has_sequence;
     bool is_unprovoked; /* a described protocol's rule that was broken before any fault: the run goes on past it */
+    bool is_binding;    /* it counts even if its oracle is optional and not required */
     /* TC_VIOLATED or TC_EXPECTED where the oracle knows whether the faults exceed the protocol's bound; else 0, and
      * the judge weighs the faulty replicas */
     enum tc_status stated;
@@ -109,6 +110,7 @@ struct tc_oracle_env {
     bool has_claims;                      /* tc_faults.missing is known, and the run can wait for its claims */
     bool is_bound_exact, claims_liveness; /* as in struct tc_judge_config */
     const char *wait_advice;              /* for finish: ends a reason that more time would have removed */
+    const char *require;                  /* as in struct tc_judge_config; see tc_oracle_is_required */
     bool has_no_outside_clients;          /* requests can come only from a load that turncoat starts */
     uint32_t checkpoint_interval;         /* of a described protocol, if the cluster file gives it; else 0 */
     struct tc_pace *pace; /* the cluster's timers and speed (pace.h); bounded-recovery keeps it current */
@@ -128,6 +130,9 @@ struct tc_oracle_env {
     void (*end_miss)(void *judge, uint64_t id, bool has_recovered, uint64_t now_ns);
     void *judge;
 };
+
+/* True if the scenario, the attack or an option requires the oracle or claim of this name. */
+bool tc_oracle_is_required(const struct tc_oracle_env *env, const char *name);
 
 /* A value that an oracle has measured, for the metrics. */
 struct tc_measure {
@@ -168,7 +173,10 @@ struct tc_oracle_class {
     uint32_t kinds;
     /* needs every message: once a connection is spliced, its findings are dropped and it is not judged */
     bool needs_links;
-    bool binds_wiped;      /* a replica that lost its disk has its duties, though it is in the Byzantine set */
+    bool binds_wiped; /* a replica that lost its disk has its duties, though it is in the Byzantine set */
+    /* Unless the run requires the oracle, its findings are only a note, and it opens no claim and lengthens no phase.
+     */
+    bool is_optional;
     bool needs_simulation; /* other worlds neither run nor list it */
     size_t size;           /* of the class's struct tc_oracle; the judge allocates it, zeroed but for env */
     /* Initialises the struct; NULL if zeroes are enough. False: out of memory; `release` is called nevertheless. */

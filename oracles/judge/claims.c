@@ -16,6 +16,7 @@
  * - premise comes with any attack. It is shown if a fault took effect, the lies were delivered, and what the attack
  *   states came true.
  * - A check of the attack has the outcome of its last report, but a broken check stays broken.
+ * - An optional oracle is a claim of its own, which is made only if it is required.
  * - run is listed only if it is open.
  *
  * A required oracle or check must be judged and hold, and an unknown required name stays open. A note lists the
@@ -52,11 +53,19 @@ static bool is_listed(const char *list, const char *name)
     return false;
 }
 
+/* True if the oracle only writes notes in this run. */
+static bool is_advisory(const struct tc_judge *judge, const struct tc_oracle_class *oracle)
+{
+    return oracle->is_optional && !is_listed(judge->config.require, oracle->name);
+}
+
 /* The claim to which an oracle's findings belong; NULL: none. */
 static const char *find_claim_name(const struct tc_oracle_class *oracle)
 {
     if (oracle == &tc_oracle_checks || oracle->property == TC_MEASURE)
         return NULL;
+    if (oracle->is_optional)
+        return oracle->name;
     if (oracle->property != TC_LIVENESS)
         return "safety";
     if (oracle == &tc_oracle_client_progress || oracle == &tc_oracle_starvation)
@@ -125,9 +134,30 @@ static bool find_waiver(const struct tc_judge *judge, const struct tc_finding *f
     return false;
 }
 
+static void note_finding(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding)
+{
+    const size_t used = strlen(judge->noted);
+    struct tc_text t = tc_text_begin(judge->noted + used, sizeof judge->noted - used);
+    if (subscriber->has_noted)
+        return;
+    subscriber->has_noted = true;
+    tc_text_add(&t, "%s", used > 0 ? "; " : "");
+    tc_text_words(&t, judge->config.protocol, finding->text);
+    tc_text_add(&t, " (add --require %s to judge this)", finding->oracle);
+}
+
+const char *tc_judge_noted_findings(const struct tc_judge *judge)
+{
+    return judge->noted;
+}
+
 bool tc_judge_set_aside(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding)
 {
     char name[TC_NAME_MAX];
+    if (is_advisory(judge, subscriber->judgement.oracle) && !finding->is_binding) {
+        note_finding(judge, subscriber, finding);
+        return true;
+    }
     const bool is_caught =
         finding->property == TC_DETECTOR && tc_nodeset_subset(&finding->suspects, &judge->faults.signed_for);
     if (is_caught || !find_waiver(judge, finding, name))
@@ -182,8 +212,8 @@ bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, 
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         const struct subscriber *subscriber = &judge->subscribers[i];
         const struct tc_oracle_class *oracle = subscriber->judgement.oracle;
-        if (oracle->needs_time && !tc_judge_is_blameless(judge, subscriber) && !tc_judge_replaced(judge, subscriber) &&
-            !is_listed(judge->config.waive, oracle->name) &&
+        if (oracle->needs_time && !is_advisory(judge, oracle) && !tc_judge_is_blameless(judge, subscriber) &&
+            !tc_judge_replaced(judge, subscriber) && !is_listed(judge->config.waive, oracle->name) &&
             (subscriber->oracle ? oracle->needs_time(subscriber->oracle, phase, now_ns, now_ns - added_ns)
                                 : tc_judge_groups_need_time(judge, subscriber, phase, now_ns, now_ns - added_ns)))
             return true;
@@ -289,7 +319,8 @@ static void add_judgement(struct tc_judge *judge, const char *name, const struct
     const struct tc_oracle_result *result = &judgement->result;
     const enum tc_status status = judgement->status;
     const bool is_broken = (status == TC_VIOLATED || status == TC_EXPECTED) && judgement->finding_count > 0;
-    const bool is_doubt = status == TC_INCONCLUSIVE && judgement->oracle->property != TC_DETECTOR;
+    const bool is_doubt = status == TC_INCONCLUSIVE && judgement->oracle->property != TC_DETECTOR &&
+                          !is_advisory(judge, judgement->oracle);
     const bool is_shown_anyway = status == TC_NOT_JUDGED && result->shown[0] && judgement->finding_count == 0 &&
                                  strcmp(name, judgement->oracle->name) != 0;
     const bool is_shown = (status == TC_HOLDS || status == TC_CAUGHT || is_shown_anyway) && !result->untested[0];
@@ -341,8 +372,8 @@ static void add_safety(struct tc_judge *judge)
         const struct tc_judgement *judgement = &subscriber->judgement;
         const struct tc_oracle_class *oracle = judgement->oracle;
         unjudged += judgement->status == TC_NOT_JUDGED;
-        holding += oracle->property == TC_SAFETY && oracle != &tc_oracle_checks && judgement->status == TC_HOLDS &&
-                   judgement->result.compared > 0;
+        holding += oracle->property == TC_SAFETY && !oracle->is_optional && oracle != &tc_oracle_checks &&
+                   judgement->status == TC_HOLDS && judgement->result.compared > 0;
         if (oracle != &tc_oracle_agreement && oracle != &tc_oracle_justification)
             continue;
         if (judgement->status != TC_NOT_JUDGED || subscriber->set_aside > 0)
@@ -385,7 +416,7 @@ static bool is_claimed_of(const struct tc_judge *judge, const struct tc_judgemen
 {
     const struct tc_oracle_class *oracle = judgement->oracle;
     if (oracle->property != TC_LIVENESS || oracle == &tc_oracle_livelock || oracle->needs_simulation ||
-        (oracle->bind && judgement->status == TC_NOT_JUDGED))
+        oracle->is_optional || (oracle->bind && judgement->status == TC_NOT_JUDGED))
         return false;
     const bool is_unseen =
         oracle == &tc_oracle_client_progress && judgement->status == TC_NOT_JUDGED && !judgement->result.untested[0];

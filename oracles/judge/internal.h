@@ -9,7 +9,7 @@
 #include "oracles/facts/pace.h"
 #include "proxy/base/notes.h"
 
-#define SUBSCRIBERS_MAX (32 + TC_OWN_ORACLES_MAX)
+#define SUBSCRIBERS_MAX (40 + TC_OWN_ORACLES_MAX)
 #define ASIDES_MAX      16 /* names by which findings are set aside */
 
 /* One oracle with its findings. */
@@ -20,6 +20,7 @@ struct subscriber {
     size_t findings_size;
     uint64_t violations, expected; /* among findings that were not kept */
     uint64_t set_aside;            /* findings that the user has waived */
+    bool has_noted;                /* it is optional and not required, and has found something */
     struct tc_nodeset named;       /* detectors: all nodes ever named */
 };
 
@@ -37,6 +38,7 @@ struct tc_judge {
     struct tc_oracle_env env;
     struct tc_faults faults; /* as of the last TC_OBS_FAULTS; oracles read it through env */
     uint32_t n, f;
+    char noted[1536];       /* the first finding of each oracle that has_noted; "": none */
     uint64_t attack_end_ns; /* when the attack last could cause faults; 0: it still can, or there is none */
     uint64_t decided;       /* highest sequence number executed */
     struct subscriber subscribers[SUBSCRIBERS_MAX];

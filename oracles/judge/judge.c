@@ -107,6 +107,7 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
                                         .is_bound_exact = config->is_bound_exact,
                                         .claims_liveness = config->claims_liveness,
                                         .wait_advice = "",
+                                        .require = config->require,
                                         .has_no_outside_clients = config->has_no_outside_clients,
                                         .checkpoint_interval = config->checkpoint_interval,
                                         .pace = &judge->pace,

@@ -151,6 +151,9 @@ const char *tc_judge_partial(const struct tc_judge *judge, char text[static 240]
  * none. Call after tc_judge_finish. */
 const char *tc_judge_unknown_waivers(const struct tc_judge *judge, char text[static 240]);
 
+/* What optional oracles have found that the run does not require; "" if nothing. Valid as long as the judge. */
+const char *tc_judge_noted_findings(const struct tc_judge *judge);
+
 /* The number of oracles that are not left out, and the outcome of each in the order of the table; NULL past the end.
  * Borrowed until free. */
 size_t tc_judge_count(const struct tc_judge *judge);

@@ -85,7 +85,7 @@ static uint16_t find_missing(const struct tc_run_nodes *nodes, const struct tc_r
 static int check_attack(const struct tc_run_nodes *nodes, struct tc_run_processes *processes, struct tc_error *err)
 {
     const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
-    const uint32_t needs = info ? info->processes : 0;
+    const uint64_t needs = info ? info->processes : 0;
     const uint64_t until_ns = tc_loop_clock_ns() + AWAIT_NS;
     for (enum tc_verb verb = TC_RESTART; needs && verb <= TC_WIPE; verb++)
         if (needs & 1u << verb && (verb == TC_WIPE || !tc_adopted_can_start(processes->adopted)))
@@ -134,7 +134,7 @@ static bool lacks_data(const struct tc_run_nodes *nodes)
 static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb verb)
 {
     const struct tc_run_processes *processes = nodes->processes;
-    if (verb >= TC_SKEW && verb <= TC_REPAIR)
+    if (TC_VERB_BIT(verb) & TC_VERBS_OF_MACHINES)
         return nodes->world->has_machines ? NULL : "it needs --world virtual";
     if (verb == TC_TWIN)
         return tc_run_twin_obstacle(nodes);
@@ -142,7 +142,7 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
         return "the cluster file does not name the directory to empty: add data = …";
     if (!processes || verb < TC_PAUSE || verb == TC_HANDSHAKE)
         return NULL;
-    if (verb == TC_WIPE || (verb == TC_RESTART && !tc_adopted_can_start(processes->adopted)))
+    if (verb == TC_WIPE || verb >= TC_POWER_OFF || (verb == TC_RESTART && !tc_adopted_can_start(processes->adopted)))
         return "the replicas run already, and turncoat did not start them";
     return find_missing(nodes, processes) < nodes->session->cluster.n ? "the process of a replica is out of reach"
                                                                       : NULL;
@@ -158,6 +158,10 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
     if (info && info->processes & 1u << TC_WIPE && lacks_data(nodes))
         return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot wipe a replica: %s", info->name,
                             find_obstacle(nodes, TC_WIPE));
+    for (enum tc_verb verb = TC_POWER_OFF; info && verb < TC_VERB_COUNT; verb++)
+        if (info->processes & TC_VERB_BIT(verb) && find_obstacle(nodes, verb))
+            return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot use c:%s: %s", info->name, tc_verb_name(verb),
+                                find_obstacle(nodes, verb));
     if (nodes->processes)
         tc_run_start_again(nodes, nodes->processes->adopted);
     const int result = nodes->processes ? check_attack(nodes, nodes->processes, err) : 0;

@@ -8,14 +8,18 @@ static const char *const kinds[TC_KIND_COUNT] = {
 };
 static const char *const phases[TC_PHASE_OWN] = {"", "prepare", "precommit", "commit", "decide", "prevote"};
 static const char *const verbs[TC_VERB_COUNT] = {
-    "forward",   "drop",  "delay",      "duplicate", "reorder",   "replace",   "hold",      "send",   "release",
-    "partition", "sever", "heal",       "pause",     "resume",    "kill",      "restart",   "wipe",   "handshake",
-    "stop",      "skew",  "step_clock", "slow_down", "slow_sync", "fail_sync", "fill_disk", "repair", "twin",
+    "forward",   "drop",   "delay",      "duplicate", "reorder",   "replace",   "hold",      "send",   "release",
+    "partition", "sever",  "heal",       "pause",     "resume",    "kill",      "restart",   "wipe",   "handshake",
+    "stop",      "skew",   "step_clock", "slow_down", "slow_sync", "fail_sync", "fill_disk", "repair", "twin",
+    "power_off", "damage", "back_up",    "restore",   "join",      "upgrade",   "downgrade", "burst",
 };
+static const char *const hows[TC_HOW_COUNT] = {"",     "all",    "suffix",   "torn",   "truncate",
+                                               "flip", "blocks", "snapshot", "queries"};
 static const char *const observations[TC_OBS_COUNT] = {
-    "message", "executed",  "view",    "stable",   "requested", "replied", "complaint", "node_up", "node_exit",
-    "link_up", "link_down", "spliced", "overflow", "phase",     "faults",  "note",      "halted",  "broken",
-    "accused", "member",    "unread",  "panicked", "bypass",    "check",   "history",   "fact",
+    "message",   "executed", "view",      "stable",  "requested",   "replied",  "complaint", "node_up",
+    "node_exit", "link_up",  "link_down", "spliced", "overflow",    "phase",    "faults",    "note",
+    "halted",    "broken",   "accused",   "member",  "unread",      "panicked", "bypass",    "check",
+    "history",   "fact",     "disk",      "usage",   "transaction",
 };
 static const char *const outcomes[TC_OUTCOME_COUNT] = {"shown", "open", "broken"};
 static const char *const run_phases[TC_RUN_PHASE_COUNT] = {"before", "during", "after", "ended"};
@@ -47,6 +51,22 @@ const char *tc_phase_name(enum tc_phase phase)
 const char *tc_verb_name(enum tc_verb verb)
 {
     return find_name(verbs, TC_VERB_COUNT, (size_t)verb);
+}
+
+const char *tc_how_name(enum tc_how how)
+{
+    return find_name(hows, TC_HOW_COUNT, (size_t)how);
+}
+
+int tc_how_parse(enum tc_verb verb, const char *word)
+{
+    static const enum tc_verb owners[TC_HOW_COUNT] = {
+        [TC_HOW_ALL] = TC_POWER_OFF,   [TC_HOW_SUFFIX] = TC_POWER_OFF, [TC_HOW_TORN] = TC_POWER_OFF,
+        [TC_HOW_TRUNCATE] = TC_DAMAGE, [TC_HOW_FLIP] = TC_DAMAGE,      [TC_HOW_BLOCKS] = TC_JOIN,
+        [TC_HOW_SNAPSHOT] = TC_JOIN,   [TC_HOW_QUERIES] = TC_BURST,
+    };
+    const int how = parse_name(hows, TC_HOW_COUNT, word);
+    return how <= TC_HOW_ANY || owners[how] == verb ? how : -1;
 }
 
 const char *tc_observation_name(enum tc_observation_kind kind)

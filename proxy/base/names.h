@@ -9,6 +9,7 @@
 const char *tc_kind_name(enum tc_kind kind);
 const char *tc_phase_name(enum tc_phase phase); /* TC_PHASE_NONE is ""; see tc_protocol_phase_name */
 const char *tc_verb_name(enum tc_verb verb);
+const char *tc_how_name(enum tc_how how); /* TC_HOW_ANY is "" */
 const char *tc_observation_name(enum tc_observation_kind kind);
 const char *tc_run_phase_name(enum tc_run_phase phase);
 const char *tc_execution_origin_name(enum tc_execution_origin origin);
@@ -16,6 +17,7 @@ const char *tc_execution_origin_name(enum tc_execution_origin origin);
 /* The inverse; returns the number or -1 if no such word. */
 int tc_kind_parse(const char *word);
 int tc_phase_parse(const char *word);
+int tc_how_parse(enum tc_verb verb, const char *word); /* also -1 if it is a variant of another verb */
 
 /* "2" for a replica, "c0" for a client, "-" for TC_NODE_NONE. Returns `buffer`. */
 const char *tc_node_name(uint32_t node, char buffer[static 8]);

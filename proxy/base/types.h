@@ -157,8 +157,47 @@ enum tc_verb {
     TC_FILL_DISK,
     TC_REPAIR,
     TC_TWIN, /* a second process of a replica */
+    /* incidents and chores of operation */
+    TC_POWER_OFF, /* kills a replica, and discards what it has not made durable */
+    TC_DAMAGE,    /* kills a replica, and damages one of its files */
+    TC_BACK_UP,   /* copies a replica's data */
+    TC_RESTORE,   /* kills a replica, and puts that copy back */
+    TC_JOIN,      /* starts a replica without data */
+    TC_UPGRADE,   /* restarts a replica with its second program */
+    TC_DOWNGRADE, /* restarts a replica with its first program */
+    TC_BURST,     /* the built-in load sends many requests to a replica at once */
     TC_VERB_COUNT
 };
+
+/* Sets of verbs. */
+#define TC_VERB_BIT(verb)     (UINT64_C(1) << (verb))
+#define TC_VERBS(first, last) (2 * TC_VERB_BIT(last) - TC_VERB_BIT(first))
+#define TC_VERBS_OF_MACHINES  (TC_VERBS(TC_SKEW, TC_REPAIR) | TC_VERB_BIT(TC_POWER_OFF))  /* need virtual time */
+#define TC_VERBS_OF_PROGRAMS  TC_VERBS(TC_TWIN, TC_BURST)                                 /* need real processes */
+#define TC_VERBS_THAT_START   (TC_VERB_BIT(TC_RESTART) | TC_VERBS(TC_JOIN, TC_DOWNGRADE)) /* a new process follows */
+/* After these the replica may have lost its votes through no fault of its own. */
+#define TC_VERBS_THAT_ERASE (TC_VERB_BIT(TC_WIPE) | TC_VERB_BIT(TC_DAMAGE) | TC_VERB_BIT(TC_RESTORE))
+
+/* The variant of a verb. */
+enum tc_how {
+    TC_HOW_ANY = 0, /* the seed decides, or the verb has its default */
+    /* TC_POWER_OFF: which of the unsynced data is lost */
+    TC_HOW_ALL,
+    TC_HOW_SUFFIX,
+    TC_HOW_TORN,
+    /* TC_DAMAGE */
+    TC_HOW_TRUNCATE,
+    TC_HOW_FLIP,
+    /* TC_JOIN */
+    TC_HOW_BLOCKS,
+    TC_HOW_SNAPSHOT,
+    /* TC_BURST */
+    TC_HOW_QUERIES,
+    TC_HOW_COUNT
+};
+
+#define TC_BURST_COUNT_MAX 100000
+#define TC_BURST_BYTES_MAX (UINT32_C(32) << 20)
 
 /* One line of decisions.jsonl: any verdict other than forward, and any other action of a script. */
 struct tc_decision {
@@ -253,9 +292,25 @@ enum tc_observation_kind {
     TC_OBS_CHECK,    /* a script reports on one of its own claims; `text` is its reason */
     TC_OBS_HISTORY,  /* a line about an operation of an outside client, with the client's own times; `text` is the line
                       */
-    TC_OBS_FACT, /* a node reports something for the oracles of a family; `text` is a JSON object, or why none was read
-                  */
+    TC_OBS_FACT,  /* a node reports something for the oracles of a family; `text` is a JSON object, or why none was read
+                   */
+    TC_OBS_DISK,  /* turncoat discarded or damaged data of a node; `text` is the file's path as the node sees it */
+    TC_OBS_USAGE, /* a sample of the resources that a node's processes use */
+    TC_OBS_TRANSACTION, /* a transaction of a chain has reached a stage at a node */
     TC_OBS_COUNT
+};
+
+/* What has happened to a file. */
+enum tc_disk_change {
+    TC_DISK_LOST = 0,  /* written bytes were not durable */
+    TC_DISK_TORN,      /* the same, and the first part of the write was kept */
+    TC_DISK_UNCREATED, /* its creation was not durable */
+    TC_DISK_UNRENAMED, /* its renaming to this path was not durable */
+    TC_DISK_UNREMOVED, /* its removal was not durable */
+    TC_DISK_TRUNCATED,
+    TC_DISK_FLIPPED,
+    TC_DISK_RESTORED, /* it was put back to an earlier copy */
+    TC_DISK_CHANGE_COUNT
 };
 
 /* The origin of an execution line. Lines that are not `executed` do not count as new executions. */
@@ -306,7 +361,22 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             enum tc_execution_origin origin;
             const struct tc_operation *operations;
             uint32_t operation_count;
+            int64_t time_ns; /* the time that the decision carries, since 1970; 0: none */
         } executed;
+        struct {
+            enum tc_verb verb; /* the fault that caused it */
+            enum tc_disk_change change;
+            uint64_t offset, bytes;
+        } disk;
+        struct {
+            int64_t memory_bytes, open_files, disk_bytes; /* -1: not known */
+        } usage;
+        struct {
+            struct tc_value hash;
+            uint64_t sequence; /* of the block that holds it; 0: none */
+            uint32_t bytes;
+            uint8_t stage;
+        } transaction;
         struct {
             uint64_t view;
             bool active;

@@ -130,9 +130,9 @@ static void print_attack(const struct tc_script_info *info, const char *run)
     if (info->source[0])
         printf("source    %s\n", info->source);
     printf("file      %s\nrun       turncoat run %s%s\n", info->path, run,
-           info->processes & 1u << TC_TWIN ? " --cluster mine.lua --world virtual"
-           : info->needs_machines          ? " --world virtual"
-                                           : "");
+           info->processes & TC_VERBS_OF_PROGRAMS ? " --cluster mine.lua --world virtual"
+           : info->needs_machines                 ? " --world virtual"
+                                                  : "");
 }
 
 static void match_attack(void *self, const struct tc_script_info *info)

@@ -29,11 +29,12 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
                             "attack '%s' changes the clock, processor or disk of a replica, which the world '%s' "
                             "cannot do: run it with --world %s",
                             info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
-    if (info->processes & 1u << TC_TWIN && !checks->nodes->world->has_processes)
-        return tc_error_set(err, TC_EUSAGE,
-                            "attack '%s' starts a replica a second time, which the world '%s' cannot do: run it with "
-                            "--cluster FILE and --world %s",
-                            info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
+    if (info->processes & TC_VERBS_OF_PROGRAMS && !checks->nodes->world->has_processes)
+        return tc_error_set(
+            err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --cluster FILE and --world %s",
+            info->name,
+            info->processes & TC_VERB_BIT(TC_TWIN) ? "starts a replica a second time" : "operates real programs",
+            checks->nodes->world->name, TC_WORLD(virtual)->name);
     if (!needs_keys(checks))
         return 0;
     /* A replica that turncoat starts may still make its key; tc_run_traitor_keys checks that. */

@@ -132,6 +132,7 @@ struct tc_action {
         const struct tc_decision *decision;
         const struct tc_machine *machine;
         const struct tc_nodeset *nodes;
+        const struct tc_op *op; /* TC_ACT_NODE from TC_POWER_OFF on: the script's action, with its arguments */
     };
 };
 

@@ -3,6 +3,9 @@
 #include "note.h"
 #include "twin.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 static struct tc_decision start_decision(struct tc_engine *e, const struct tc_op *op)
 {
     struct tc_decision d = tc_engine_decide(e, op->verb, NULL);
@@ -181,16 +184,37 @@ static bool heal_links(struct tc_engine *e)
 
 /* ---- processes ---- */
 
-static void act_on_node(struct tc_engine *e, uint16_t node, enum tc_verb verb)
+static bool is_start(enum tc_verb verb)
+{
+    return TC_VERB_BIT(verb) & TC_VERBS_THAT_START;
+}
+
+static struct tc_action *act_on_node(struct tc_engine *e, uint16_t node, enum tc_verb verb)
 {
     struct tc_action *action = tc_engine_add_action(e, TC_ACT_NODE);
     action->node = node;
     action->verb = verb;
     e->faults_dirty = true;
-    if (verb == TC_RESTART)
+    if (is_start(verb))
         tc_nodeset_add(&e->restarting, node);
-    if (verb == TC_RESTART && !tc_engine_has_disk_errors(e, node))
+    if (is_start(verb) && !tc_engine_has_disk_errors(e, node))
         tc_nodeset_remove(&e->restart_due, node);
+    return action;
+}
+
+/* A copy that is valid until the next step, since the script may be called again in this one. NULL: out of memory. */
+static const struct tc_op *keep_op(struct tc_engine *e, const struct tc_op *op)
+{
+    const size_t name_size = op->name ? strlen(op->name) + 1 : 0;
+    struct tc_op *copy = malloc(sizeof *copy + name_size);
+    if (!copy) {
+        e->out_of_memory = true;
+        return NULL;
+    }
+    *copy = *op;
+    copy->name = op->name ? memcpy(copy + 1, op->name, name_size) : NULL;
+    tc_engine_retire(e, copy);
+    return copy;
 }
 
 static void mark_stale(struct tc_engine *e, uint16_t node)
@@ -221,19 +245,19 @@ static void defer_or_resolve(struct tc_engine *e, const struct tc_decision *d, e
 static void stop_process(struct tc_engine *e, const struct tc_op *op, struct tc_decision *d)
 {
     bool runs = !tc_nodeset_has(&e->exited, op->node);
-    if (op->verb == TC_WIPE)
+    if (TC_VERB_BIT(op->verb) & TC_VERBS_THAT_ERASE)
         tc_nodeset_add(&e->wiped, op->node);
-    if (op->verb != TC_RESTART)
+    if (!is_start(op->verb))
         tc_nodeset_add(&e->killed, op->node);
     else
         tc_nodeset_remove(&e->killed, op->node);
     if (runs) {
         tc_nodeset_add(&e->exit_asked, op->node);
         defer_or_resolve(e, d, TC_WAIT_EXIT);
-    } else if (op->verb == TC_RESTART) {
+    } else if (is_start(op->verb)) {
         defer_or_resolve(e, d, TC_WAIT_UP);
     } else {
-        d->effective = op->verb == TC_WIPE;
+        d->effective = op->verb != TC_KILL && op->verb != TC_STOP;
         tc_engine_resolve(e, d);
     }
 }
@@ -249,7 +273,17 @@ static void run_node_op(struct tc_engine *e, const struct tc_op *op)
         observe_note(e, TC_NODE_NONE, TC_NODE_NONE, "there is no such node to act on");
         return;
     }
-    act_on_node(e, op->node, op->verb);
+    const struct tc_op *kept = op->verb >= TC_POWER_OFF ? keep_op(e, op) : NULL;
+    if (op->verb >= TC_POWER_OFF && (!kept || !e->cannot || e->cannot[op->verb] || op->node >= TC_REPLICAS_MAX)) {
+        tc_engine_resolve(e, &d);
+        return;
+    }
+    act_on_node(e, op->node, op->verb)->op = kept;
+    if (op->verb == TC_BACK_UP || op->verb == TC_BURST) {
+        d.effective = op->verb == TC_BURST && !tc_nodeset_has(&e->exited, op->node);
+        tc_engine_resolve(e, &d);
+        return;
+    }
     if (tc_nodeset_has(&e->traitors, op->node))
         e->traitors_acted = true;
     if (op->verb != TC_PAUSE && op->verb != TC_RESUME) {
@@ -302,6 +336,14 @@ void tc_engine_run_ops(struct tc_engine *e)
         case TC_KILL:
         case TC_RESTART:
         case TC_WIPE:
+        case TC_POWER_OFF:
+        case TC_DAMAGE:
+        case TC_BACK_UP:
+        case TC_RESTORE:
+        case TC_JOIN:
+        case TC_UPGRADE:
+        case TC_DOWNGRADE:
+        case TC_BURST:
             run_node_op(e, op);
             break;
         case TC_HANDSHAKE:

@@ -497,7 +497,7 @@ void tc_live_dedup_free(struct tc_live *live); /* also closes the feed */
 int tc_live_nodes_open(struct tc_live *live, struct tc_error *err);
 /* TC_ACT_NODE: forwards the action to the supervisor, or to the process that was found; if there is none, or it cannot
  * be done, it only adds a note. */
-void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb);
+void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, const struct tc_op *op);
 
 /* ---- twin.c ---- */
 

@@ -79,7 +79,7 @@ int tc_live_nodes_open(struct tc_live *live, struct tc_error *err)
     return 0;
 }
 
-void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb)
+void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, const struct tc_op *op)
 {
     struct tc_error err = {0};
     char name[8];

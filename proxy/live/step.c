@@ -89,7 +89,7 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
         if (action->verb == TC_TWIN)
             tc_live_twin_act(live, action->node, action->nodes);
         else
-            tc_live_node_act(live, action->node, action->verb);
+            tc_live_node_act(live, action->node, action->verb, action->op);
         break;
     case TC_ACT_MACHINE:
         tc_live_machine_act(live, action);

@@ -125,6 +125,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     if (summary->status == TC_EXPECTED)
         tc_run_note(info, TC_NOTE_SCENARIO, run->scenario->summary);
     tc_run_signatures_report(run, info);
+    tc_run_note(info, TC_NOTE_NOT_REQUIRED, tc_judge_noted_findings(run->session.judge));
     tc_run_note(info, TC_NOTE_UNKNOWN_WAIVERS, tc_judge_unknown_waivers(run->session.judge, waivers));
     tc_run_note(info, TC_NOTE_LENGTHENED, tc_run_length_note(run, added));
     if (run->world->describe_trace)

@@ -208,6 +208,20 @@ static int64_t read_signed(struct tc_decisions_reader *r, const json_t *line, co
     return json_integer_value(value);
 }
 
+static void read_variant(struct tc_decisions_reader *r, const json_t *line, struct tc_op *op)
+{
+    const char *word = json_string_value(json_object_get(line, "how"));
+    const int how = tc_how_parse(op->verb, word ? word : "");
+    const int64_t count = read_signed(r, line, "request_count"), bytes = read_signed(r, line, "request_bytes");
+    if (how < 0 || count < 0 || count > TC_BURST_COUNT_MAX || bytes < 0 || bytes > TC_BURST_BYTES_MAX) {
+        tc_decisions_error(r, TC_EMALFORMED, "expected arguments that c:%s accepts", tc_verb_name(op->verb));
+        return;
+    }
+    op->how = (enum tc_how)how;
+    op->request_count = (uint32_t)count;
+    op->request_bytes = (uint32_t)bytes;
+}
+
 static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_verb verb, struct tc_tape_item *item)
 {
     struct tc_op *op = tc_arena_zalloc(&r->arena, sizeof *op);
@@ -218,12 +232,13 @@ static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_v
     item->kind = TC_TAPE_OP;
     item->op = op;
     op->verb = verb;
-    op->name = tc_decisions_copy(r, json_string_value(json_object_get(line, "hold")));
+    op->name = tc_decisions_copy(r, json_string_value(json_object_get(line, verb == TC_DAMAGE ? "files" : "hold")));
     op->from = tc_decisions_node(r, line, "from");
     op->to = tc_decisions_node(r, line, "to");
     op->node = tc_decisions_node(r, line, "node");
     op->amount_ns = read_signed(r, line, "amount_ns");
     op->drift_ppm = read_signed(r, line, "drift_ppm");
+    read_variant(r, line, op);
     if (verb == TC_SEND || (verb == TC_RELEASE && json_object_get(line, "bytes")))
         op->frame = tc_decisions_bytes(r, line);
     if (verb == TC_PARTITION || verb == TC_TWIN)

@@ -198,6 +198,14 @@ static void add_op(struct tc_buf *out, const struct tc_op *op)
         tc_buf_format(out, ",\"amount_ns\":%" PRId64, op->amount_ns);
     if (op->verb == TC_SKEW && op->drift_ppm)
         tc_buf_format(out, ",\"drift_ppm\":%" PRId64, op->drift_ppm);
+    if (op->verb >= TC_POWER_OFF && op->how)
+        add_text(out, "how", tc_how_name(op->how));
+    if (op->verb == TC_DAMAGE && op->name)
+        add_text(out, "files", op->name);
+    if (op->verb == TC_BURST) {
+        add_number(out, "request_count", op->request_count);
+        add_number(out, "request_bytes", op->request_bytes);
+    }
     if (op->verb != TC_PARTITION && op->verb != TC_TWIN)
         return;
     tc_buf_add(out, ",\"blocks\":[");

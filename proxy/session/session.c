@@ -2,6 +2,7 @@
 
 #include "guard.h"
 #include "injectors/signature_cost.h"
+#include "oracles/facts/text.h"
 #include "proxy/sim/sim.h"
 #include "reference/replica/bugs.h"
 
@@ -206,6 +207,16 @@ static int open_engine(struct tc_session *s, struct tc_error *err)
     return s->engine ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the engine");
 }
 
+static const char *join_required(struct tc_session *s, const struct tc_script_info *info)
+{
+    _Static_assert(sizeof s->require >= TC_CLAIM_NAMES_MAX + sizeof info->require, "all names have room");
+    struct tc_text t = tc_text_begin(s->require, sizeof s->require);
+    tc_text_add(&t, "%s", s->config.scenario->require);
+    for (uint32_t i = 0; i < info->require_count; i++)
+        tc_text_add(&t, ",%s", info->require[i]);
+    return s->require;
+}
+
 /* Takes the claims from the attack's `expect`. A replay has no script, so its file is read for that alone; the file
  * may have gone since the recording. */
 static void set_claims(struct tc_session *s, struct tc_judge_config *config)
@@ -226,6 +237,8 @@ static void set_claims(struct tc_session *s, struct tc_judge_config *config)
         tc_script_find(s->config.lua_dir, "attacks", scenario->attack, path, &ignored) == 0 &&
         tc_script_describe(s->config.lua_dir, path, &recorded, &is_attack, &ignored) == 0)
         info = &recorded;
+    if (info && info->require_count > 0)
+        config->require = join_required(s, info);
     if (!info || (info->expect_safety == TC_EXPECT_UNSET && info->expect_liveness == TC_EXPECT_UNSET &&
                   info->expect_evidence == TC_EXPECT_UNSET))
         return;

@@ -58,6 +58,7 @@ enum tc_session_stage {
 };
 
 struct tc_session {
+    char require[TC_CLAIM_NAMES_MAX + 8 * TC_NAME_MAX]; /* the names of the scenario and of its attack */
     enum tc_session_stage stage;
     struct tc_session_config config;
     const struct tc_protocol *protocol;

@@ -23,7 +23,7 @@ void tc_recorder_note_error(struct tc_recorder *r, const struct tc_error *err)
 
 bool tc_recorder_is_repair(int verb)
 {
-    return verb == TC_HEAL || verb == TC_RESUME || verb == TC_RESTART || verb == TC_REPAIR;
+    return verb == TC_HEAL || verb == TC_RESUME || verb == TC_RESTART || verb == TC_REPAIR || verb == TC_BACK_UP;
 }
 
 static time_t fixed_date;
