@@ -164,6 +164,7 @@ struct tc_call {
     bool first;                               /* DECIDE: no replica has executed this or a later sequence before */
     uint64_t token;                           /* TIMER */
     enum tc_run_phase phase;                  /* PHASE */
+    const struct tc_nodeset *upgraded;        /* whose latest process has the second program; NULL: none */
     const char *const *cannot;                /* as of tc_engine_set_limits; NULL: the world has no processes */
 };
 

@@ -48,6 +48,30 @@ function premise_shown(c, format, ...)
   c:check("premise", true, format:format(...))
 end
 
+local function find_highest(c)
+  local highest = 0
+  for _, id in ipairs(c.replicas) do highest = math.max(highest, c:decided(id) or 0) end
+  return highest
+end
+
+---Waits in `run` until the replicas run the given program, have made new decisions with it, and have caught up.
+---@param c table the context
+---@param replicas integer[]
+---@param is_second boolean
+function await_program(c, replicas, is_second)
+  local name = is_second and "second" or "first"
+  c:prolong(10 + c.start_time + 2 * c.recovery_bound) -- a replica has 10 s to exit
+  for _, id in ipairs(replicas) do
+    premise_open(c, "replica %d was not started with the %s program", id, name)
+    c:await(function() return c:is_upgraded(id) == is_second end)
+  end
+  local before = find_highest(c)
+  for _, id in ipairs(replicas) do
+    premise_open(c, "replica %d did not catch up and decide with the %s program", id, name)
+    c:await(function() return (c:decided(id) or 0) >= math.max(before + 2, find_highest(c) - 1) end)
+  end
+end
+
 ---A default victim: a replica that has a link to the given one, also if that stands behind sentries.
 ---@param c table the context
 ---@param replica integer

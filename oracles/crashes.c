@@ -22,6 +22,7 @@
 #include "oracles/facts/cause.h"
 #include "oracles/facts/excuses.h"
 #include "oracles/facts/oracles.h"
+#include "proxy/base/notes.h"
 #include "proxy/base/random.h"
 
 #define NO_EXCUSE TC_EXCUSE_KINDS
@@ -270,6 +271,8 @@ static void crashes_observe(struct tc_oracle *o, const struct tc_observation *ob
         record_decision(o, observation);
     else if (observation->kind == TC_OBS_NODE_UP)
         record_process_start(o, observation);
+    else if (observation->kind == TC_OBS_NOTE)
+        begin_stop(o, observation, observation->note.kind == TC_NOTE_PLANNED_STOP ? TC_EXCUSE_PLANNED_STOP : NO_EXCUSE);
     else if (observation->kind == TC_OBS_UNREAD)
         o->unread_node = o->unread++ ? o->unread_node : observation->node;
     else if (follows_disk_error(o, observation))
@@ -320,7 +323,8 @@ const struct tc_oracle_class tc_oracle_crashes = {
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_NODE_UP) | TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_COMPLAINT) |
                     TC_OBS_BIT(TC_OBS_HALTED) | TC_OBS_BIT(TC_OBS_PANICKED) | TC_OBS_BIT(TC_OBS_UNREAD) |
-                    TC_OBS_BIT(TC_OBS_PHASE) | TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_EXECUTED),
+                    TC_OBS_BIT(TC_OBS_PHASE) | TC_OBS_BIT(TC_OBS_FAULTS) | TC_OBS_BIT(TC_OBS_EXECUTED) |
+                    TC_OBS_BIT(TC_OBS_NOTE),
     .binds_wiped = true,
     .size = sizeof(struct tc_oracle),
     .observe = crashes_observe,

@@ -13,6 +13,7 @@ struct tc_process_child {
     bool known, start_again, wipe;
     bool wiped; /* at least once */
     bool is_client, has_terminal;
+    bool is_draining; /* it counts as running until its whole process group has ended */
     int listen_fd, net_fd;
     struct tc_process_files files;
     struct sockaddr_storage address; /* of listen_fd */

@@ -122,6 +122,7 @@ int tc_supervisor_scratch(struct tc_supervisor *supervisor, const char *path, st
 /* TC_PAUSE, TC_RESUME (SIGSTOP, SIGCONT), TC_STOP (SIGTERM), TC_KILL (SIGKILL), TC_RESTART (kill if running, start
  * again), TC_WIPE (kill, empty its data directory; TC_RESTART starts it again). TC_ENOT_FOUND if the node was never
  * spawned. */
+/* TC_UPGRADE is TC_STOP, but the exit is reported only once each process of the group has ended by itself. */
 int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_verb verb, struct tc_error *err);
 
 /* Sends SIGTERM to a process. TC_ENOT_FOUND if it does not run. Only used by tests of processes that handle SIGTERM,

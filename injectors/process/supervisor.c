@@ -248,6 +248,7 @@ static void handle_exit(struct supervisor *supervisor, uint16_t id, int wait_sta
     const int status = WIFSIGNALED(wait_status) ? -WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
     end_group(supervisor, node->pid);
     node->pid = 0;
+    node->is_draining = false;
     stop_listening(node);
     send_report(supervisor, &(struct tc_process_report){.node = id, .incarnation = node->incarnation, .status = status},
                 NULL, 0);
@@ -257,15 +258,20 @@ static void handle_exit(struct supervisor *supervisor, uint16_t id, int wait_sta
         start_child(supervisor, id);
 }
 
+/* SIGTERM ends a shell at once, while the program that it started is still closing its files. */
+static bool has_drained(const struct tc_process_child *node)
+{
+    siginfo_t info;
+    return waitid(P_PGID, (id_t)node->pid, &info, WEXITED | WNOHANG | WNOWAIT) < 0;
+}
+
 static void reap_children(struct supervisor *supervisor)
 {
     int status;
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
         for (size_t i = 0; i < TC_NODES_MAX; i++)
-            if (supervisor->nodes[i].pid == pid) {
+            if (supervisor->nodes[i].is_draining ? has_drained(&supervisor->nodes[i]) : supervisor->nodes[i].pid == pid)
                 handle_exit(supervisor, (uint16_t)i, status);
-                break;
-            }
 }
 
 /* ---- commands ---- */
@@ -286,7 +292,9 @@ static void execute_verb(struct supervisor *supervisor, uint16_t id, enum tc_ver
 {
     struct tc_process_child *node = &supervisor->nodes[id];
     switch (verb) {
+    case TC_UPGRADE:
     case TC_STOP:
+        node->is_draining |= verb == TC_UPGRADE && node->pid > 0 && !node->stop[0];
         terminate_child(node);
         return;
     case TC_PAUSE:

@@ -163,6 +163,15 @@ static int context_decided(lua_State *L)
     return 1;
 }
 
+/* c:is_upgraded(replica) */
+static int context_is_upgraded(lua_State *L)
+{
+    const struct tc_nodeset *upgraded = tc_script_running(L)->call->upgraded;
+    const uint16_t node = read_replica(L, 2);
+    lua_pushboolean(L, upgraded && tc_nodeset_has(upgraded, node));
+    return 1;
+}
+
 /* c:view_of(replica) */
 static int context_view_of(lua_State *L)
 {
@@ -199,9 +208,9 @@ static int context_betray(lua_State *L)
 
 void tc_api_member_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"power", context_power},         {"carries", context_carries},
-                                       {"quorum_of", context_quorum_of}, {"is_quorum", context_is_quorum},
-                                       {"decided", context_decided},     {"view_of", context_view_of},
-                                       {"betray", context_betray},       {NULL, NULL}};
+    static const luaL_Reg methods[] = {
+        {"power", context_power},         {"carries", context_carries},         {"quorum_of", context_quorum_of},
+        {"is_quorum", context_is_quorum}, {"decided", context_decided},         {"view_of", context_view_of},
+        {"betray", context_betray},       {"is_upgraded", context_is_upgraded}, {NULL, NULL}};
     tc_lua_register(L, methods);
 }

@@ -82,7 +82,7 @@ static void fill_handler(struct tc_script *script)
         calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_TRANSFER | 1u << TC_CALL_VIEW | 1u << TC_CALL_END;
     if (script->has_run || tc_source_calls(&script->source, "intercept"))
         calls |= 1u << TC_CALL_MESSAGE;
-    if (tc_source_calls(&script->source, "decided"))
+    if (tc_source_calls(&script->source, "decided") || tc_source_uses(&script->source, "await_program"))
         calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_TRANSFER;
     if (tc_source_calls(&script->source, "view_of"))
         calls |= 1u << TC_CALL_VIEW;

@@ -36,6 +36,7 @@ local PATHS = {
   adapter = { directory = always },
 }
 PATHS.load, PATHS.setup = PATHS, { ["*"] = PATHS }
+PATHS.upgrade, PATHS.join = PATHS, PATHS
 
 -- The value with its paths relative to the first file. Values of a wrong type are left to the reader in C.
 local function rebase(value, rule, layer)

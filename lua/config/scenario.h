@@ -21,6 +21,7 @@
 #include "injectors/signature_scheme.h"
 #include "lua/api/script.h"
 #include "proxy/base/error.h"
+#include "proxy/base/starts.h"
 #include "proxy/base/types.h"
 #include "proxy/sim/models.h"
 #include "reference/protocol/cluster.h"
@@ -103,6 +104,9 @@ struct tc_start_spec {
     struct tc_texts healthy; /* the command that succeeds once it is ready */
     uint64_t healthy_interval_ns;
     struct tc_nodeset after; /* the replicas that must be ready before it starts */
+    /* Only of `upgrade` and `join`, which also have `left_out`: */
+    const char *program;  /* replaces the program in its commands; NULL: none does */
+    bool has_other_image; /* than `start` */
     /* Only of a step of `setup`: */
     enum tc_step_runs runs;
     bool is_optional;     /* if it fails, the run goes on */
@@ -126,6 +130,11 @@ bool tc_start_is_due(const struct tc_start_spec *start, const struct tc_nodeset 
 /* A copy of `size` bytes that lasts as long as the process; equal ones are shared. NULL: out of memory. Not
  * thread-safe. */
 const char *tc_start_keep(const char *row, size_t size);
+
+static inline const struct tc_start_spec *tc_start_keep_spec(const struct tc_start_spec *start)
+{
+    return (const void *)tc_start_keep((const char *)start, sizeof *start);
+}
 
 /* Points `list` to each of `count` texts in a row, followed by NULL. Returns the place after that. */
 const char **tc_start_list(const char *row, uint32_t count, const char **list);
@@ -163,6 +172,8 @@ struct tc_cluster_node {
     bool peers_known;        /* its home could be read, which says */
     struct tc_nodeset peers; /* whom it dials */
     struct tc_start_spec start;
+    /* Of tc_start_keep_spec. NULL: not given, as always for TC_START_FIRST. */
+    const struct tc_start_spec *others[TC_START_KINDS];
     struct tc_tls_spec tls;         /* of all replicas, or of none */
     uint16_t ports[TC_PORTS_MAX];   /* others on which it can be reached; 0 = no more */
     char key_password[TC_NAME_MAX]; /* of `key`; "" = none */
@@ -242,6 +253,8 @@ struct tc_cluster_spec {
     uint32_t vote_extensions;         /* CometBFT: first height with vote extensions; 0 none */
     char data_dir[TC_PATH_MAX];       /* for replica state; "" = tmpfs if there is one */
     char note[256];                   /* what turncoat chose for a cluster without a cluster file; "" = nothing */
+    char upgrade[TC_PATH_MAX];        /* only with `start`: the second program, or its version; "" = none */
+    struct tc_planned_stop planned_stop;
     struct tc_links_spec links;
     struct tc_signature_model signatures;
     struct tc_adapter_spec adapter;

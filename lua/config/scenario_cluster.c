@@ -270,6 +270,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     tc_read_string(r, table, path, "container", node->container, sizeof node->container);
     tc_read_string(r, table, path, "organisation", node->organisation, sizeof node->organisation);
     tc_start_read(r, table, path, &node->start);
+    tc_other_starts_read(r, table, node);
     tc_ports_read(r, table, path, node->ports);
     tc_tls_spec_read(r, table, path, &node->tls);
     tc_home_files_read(r, path, spec->protocol, node);

@@ -86,6 +86,11 @@ void tc_ports_read(struct tc_reader *r, int table, const char *path, uint16_t po
 /* Reads the network; checks that all replicas have a command, or none. */
 void tc_start_check(struct tc_reader *r, int cluster, struct tc_cluster_spec *spec);
 
+/* scenario_upgrade.c: reads `upgrade` and `join` of the replica at `table`. */
+void tc_other_starts_read(struct tc_reader *r, int table, struct tc_cluster_node *node);
+/* Reads `planned_stop`, and `upgrade` of reference { … }. */
+void tc_upgrades_read(struct tc_reader *r, int cluster, struct tc_cluster_spec *spec);
+
 /* scenario_tls.c: reads `tls` of the table at `table`, a replica's or the load's. */
 void tc_tls_spec_read(struct tc_reader *r, int table, const char *path, struct tc_tls_spec *tls);
 /* Checks that all replicas have a certificate, or none. */

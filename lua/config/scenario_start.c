@@ -497,6 +497,7 @@ void tc_start_check(struct tc_reader *r, int cluster, struct tc_cluster_spec *sp
             tc_read_fail(r, "replicas", "replica %u has no start, others have: expected one for each, or for none", i);
     spec->commands = started > 0 && !spec->start;
     read_setup(r, cluster, spec);
+    tc_upgrades_read(r, cluster, spec);
     if (spec->commands)
         check_order(r, spec);
     tc_read_choice(r, cluster, "", "network", networks, 2, &network);

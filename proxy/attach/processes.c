@@ -9,6 +9,7 @@
 #include "proxy/net/loop.h"
 #include "settings.h"
 #include "twins.h"
+#include "upgrade.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -138,6 +139,8 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
         return nodes->world->has_machines ? NULL : "it needs --world virtual";
     if (verb == TC_TWIN)
         return tc_run_twin_obstacle(nodes);
+    if (verb == TC_UPGRADE || verb == TC_DOWNGRADE)
+        return tc_run_upgrade_obstacle(nodes);
     if (verb == TC_WIPE && lacks_data(nodes))
         return "the cluster file does not name the directory to empty: add data = …";
     if (!processes || verb < TC_PAUSE || verb == TC_HANDSHAKE)

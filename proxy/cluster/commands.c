@@ -3,6 +3,8 @@
 
 #include "copy.h"
 #include "injectors/process/mounts.h"
+#include "program.h"
+#include "proxy/base/nodeset.h"
 #include "proxy/base/pattern.h"
 #include "proxy/driver/launch_files.h"
 #include "view.h"
@@ -24,7 +26,25 @@ struct tc_twin_view {
     struct tc_view_copy temporary[TC_VIEW_SHARED_MAX];
     struct tc_process_files files;
     bool is_wiped;
+    uint16_t number; /* its place in tc_commands.twins, after which its copies are named */
 };
+
+static int list_starts(struct tc_commands *c, uint16_t node, struct tc_error *err)
+{
+    const struct tc_cluster_node *given = &c->spec->nodes[node];
+    c->starts[node][TC_START_FIRST] = &given->start;
+    for (int kind = 0; kind < TC_START_KINDS; kind++) {
+        if (!given->others[kind])
+            continue;
+        struct tc_start_spec start = *given->others[kind];
+        if (!start.left_out && tc_cluster_other_program(c->spec, &start, err) < 0)
+            return tc_error_wrap(err, "to run %s, give the whole command", start.program);
+        c->starts[node][kind] = tc_start_keep_spec(&start);
+        if (!c->starts[node][kind])
+            return tc_error_set(err, TC_EMEMORY, "no memory for a command");
+    }
+    return 0;
+}
 
 int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands **out, struct tc_error *err)
 {
@@ -34,7 +54,9 @@ int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands *
         return tc_error_set(err, TC_EMEMORY, "no memory for the replicas' directories");
     c->spec = spec;
     c->files = TC_PROCESS_FILES_NONE;
-    const int status = tc_views_make(c, err);
+    int status = tc_views_make(c, err);
+    for (uint16_t node = 0; status == 0 && node < spec->cluster.n; node++)
+        status = list_starts(c, node, err);
     if (status < 0) {
         tc_commands_free(c);
         return status;
@@ -148,7 +170,7 @@ static void list_mounts(const struct tc_commands *c, uint16_t node, const struct
     for (size_t i = 0; i < view->bind_count; i++) {
         const struct tc_view_bind *bind = &view->binds[i];
         char *copy = list->paths[list->count];
-        tc_commands_twin_path(c, node, bind->by, copy);
+        tc_commands_twin_path(c, twin ? twin->number : node, bind->by, copy);
         insert_mount(list, first,
                      (struct tc_process_mount){bind->is_read_only ? TC_MOUNT_READ_ONLY : TC_MOUNT_BIND, bind->at,
                                                twin && *copy ? copy : bind->by, NULL});
@@ -184,6 +206,8 @@ static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor
                          int user_fd, int net_fd, struct tc_error *err)
 {
     struct tc_twin_view *twin = process != node ? c->twins[node] : NULL;
+    if (tc_nodeset_has(&c->afresh, node))
+        twin = c->twins[TC_REPLICAS_MAX + node];
     const struct tc_view *view = twin ? &twin->view : c->views[node];
     const struct tc_start_spec *start = view->start;
     struct tc_process_files *files = twin ? &twin->files : &c->files;
@@ -233,6 +257,17 @@ int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, u
                       struct tc_error *err)
 {
     return start_process(c, supervisor, node, node, user_fd, net_fd, err);
+}
+
+int tc_commands_choose(struct tc_commands *c, uint16_t node, enum tc_start_kind kind, struct tc_error *err)
+{
+    const struct tc_start_spec *start = c->starts[node][kind];
+    assert(start);
+    if (start->left_out)
+        return tc_error_set(err, TC_EUSAGE, "%s: %s", start->origin, start->left_out);
+    return tc_view_switch(c,
+                          tc_nodeset_has(&c->afresh, node) ? &c->twins[TC_REPLICAS_MAX + node]->view : c->views[node],
+                          node, start, err);
 }
 
 bool tc_commands_can_wipe(const struct tc_commands *c, uint16_t node)
@@ -303,7 +338,8 @@ static int copy_for_twin(const struct tc_commands *c, uint16_t node, char path[s
     return status < 0 ? status : tc_copy_changes(from, to, room_bytes, err);
 }
 
-int tc_commands_add_twin(struct tc_commands *c, uint16_t node, bool is_wiped, struct tc_error *err)
+static int copy_view(struct tc_commands *c, const struct tc_view *view, uint16_t node, bool is_wiped,
+                     struct tc_error *err)
 {
     uint64_t room_bytes = TC_VIEW_COPY_BYTES;
     char volumes[TC_PATH_MAX];
@@ -311,7 +347,7 @@ int tc_commands_add_twin(struct tc_commands *c, uint16_t node, bool is_wiped, st
     struct tc_twin_view *twin = c->twins[node] = malloc(sizeof *twin);
     if (!twin)
         return tc_error_set(err, TC_EMEMORY, "no memory for its directories");
-    *twin = (struct tc_twin_view){.view = *c->views[node], .files = TC_PROCESS_FILES_NONE, .is_wiped = is_wiped};
+    *twin = (struct tc_twin_view){.view = *view, .files = TC_PROCESS_FILES_NONE, .is_wiped = is_wiped, .number = node};
     memcpy(twin->temporary, c->temporary, sizeof twin->temporary);
     int status = twin->view.wiped[0] ? copy_for_twin(c, node, twin->view.wiped, "", &room_bytes, err) : 0;
     if (status == 0 && twin->view.root.by[0])
@@ -327,6 +363,27 @@ int tc_commands_add_twin(struct tc_commands *c, uint16_t node, bool is_wiped, st
         return tc_error_set(err, TC_ELIMIT,
                             "expected at most 1 GiB to copy, but the replica has written more: start its twin earlier");
     return status;
+}
+
+int tc_commands_add_twin(struct tc_commands *c, uint16_t node, bool is_wiped, struct tc_error *err)
+{
+    return copy_view(c, c->views[node], node, is_wiped, err);
+}
+
+void tc_commands_keep_fresh(struct tc_commands *c, uint16_t node)
+{
+    struct tc_error ignored = {0};
+    if (copy_view(c, c->views[node], TC_REPLICAS_MAX + node, false, &ignored) == 0)
+        return;
+    free(c->twins[TC_REPLICAS_MAX + node]);
+    c->twins[TC_REPLICAS_MAX + node] = NULL;
+}
+
+bool tc_commands_use_fresh(struct tc_commands *c, uint16_t node)
+{
+    if (c->twins[TC_REPLICAS_MAX + node])
+        tc_nodeset_add(&c->afresh, node);
+    return tc_nodeset_has(&c->afresh, node);
 }
 
 int tc_commands_start_twin(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, uint16_t process,
@@ -346,7 +403,7 @@ void tc_commands_free(struct tc_commands *c)
     if (!c)
         return;
     tc_mounts_close(&c->files);
-    for (size_t i = 0; i < TC_REPLICAS_MAX; i++) {
+    for (size_t i = 0; i < (size_t)2 * TC_REPLICAS_MAX; i++) {
         if (c->twins[i])
             tc_mounts_close(&c->twins[i]->files);
         free(c->twins[i]);

@@ -26,6 +26,16 @@ int tc_commands_log(const struct tc_commands *commands, uint16_t node, char out[
 int tc_commands_start(struct tc_commands *commands, struct tc_supervisor *supervisor, uint16_t node, int user_fd,
                       int net_fd, struct tc_error *err);
 
+/* Chooses the command for the replica's next tc_commands_start; the cluster file must give it. TC_EUSAGE: its image
+ * cannot be used. */
+int tc_commands_choose(struct tc_commands *commands, uint16_t node, enum tc_start_kind kind, struct tc_error *err);
+
+/* Keeps a copy of the replica's files as they are now, if it fits in 1 GiB. Once for each replica. */
+void tc_commands_keep_fresh(struct tc_commands *commands, uint16_t node);
+
+/* Makes tc_commands_choose and tc_commands_start use that copy from now on. False: there is none. */
+bool tc_commands_use_fresh(struct tc_commands *commands, uint16_t node);
+
 /* After the step of `setup` with this node's number has ended: gives the processes that follow what it has written in
  * its directories. TC_ELIMIT: more than 1 GiB; TC_EIO with the path. */
 int tc_commands_end_step(struct tc_commands *commands, uint16_t step, struct tc_error *err);

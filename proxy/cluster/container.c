@@ -342,9 +342,8 @@ static int add_mounts(struct tc_commands *c, uint16_t node, struct tc_error *err
 
 /* ---- the whole ---- */
 
-static int set_identity(const struct tc_commands *c, uint16_t node, struct tc_error *err)
+static int set_identity(const struct tc_commands *c, struct tc_view *view, uint16_t node, struct tc_error *err)
 {
-    struct tc_view *view = c->views[node];
     const struct tc_container_spec *container = &view->start->container;
     struct tc_process_identity *identity = &view->identity;
     const char *name = container->names.count > 0 ? container->names.row : "";
@@ -377,7 +376,7 @@ static int contain(struct tc_commands *c, uint16_t node, struct tc_error *err)
         return tc_error_set(err, TC_EUSAGE, "this command cannot start an image: use 'turncoat run'");
     if (container->workdir)
         find_target(c, view, container->workdir, view->directory);
-    int status = set_identity(c, node, err);
+    int status = set_identity(c, view, node, err);
     if (status == 0 && view->start->data[0])
         status = find_data(c, node, err);
     const bool lacks_data =
@@ -398,4 +397,16 @@ int tc_view_contain(struct tc_commands *c, uint16_t node, struct tc_error *err)
 {
     const char *origin = c->views[node]->start->origin;
     return contain(c, node, err) < 0 ? tc_error_wrap(err, "%s", origin ? origin : c->spec->path) : 0;
+}
+
+int tc_view_switch(const struct tc_commands *c, struct tc_view *view, uint16_t node, const struct tc_start_spec *start,
+                   struct tc_error *err)
+{
+    assert(!view->root.from == !start->container.root);
+    view->start = start;
+    view->root.from = start->container.root;
+    if (start->container.workdir)
+        find_target(c, view, start->container.workdir, view->directory);
+    view->identity = (struct tc_process_identity){0};
+    return set_identity(c, view, node, err);
 }

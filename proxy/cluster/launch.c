@@ -4,6 +4,7 @@
 
 #include "driver.h"
 #include "lua/config/protocol_file.h"
+#include "program.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/driver/launch_files.h"
 #include "proxy/net/listen.h"
@@ -270,6 +271,7 @@ struct arguments {
     const char *items[ARGUMENTS_MAX + 1];
     char texts[ARGUMENTS_MAX][TEXT_MAX + 64];
     size_t count;
+    const char *second; /* the program of `upgrade`, if that is started; else NULL */
 };
 
 static void add_argument(struct arguments *a, const char *option, const char *format, ...)
@@ -316,7 +318,7 @@ static int spawn_node(const struct tc_launch *launch, struct tc_supervisor *supe
     struct tc_process_spec spec = {.node = id,
                                    .argv = a->items,
                                    .listen_fd = id < TC_REPLICAS_MAX ? launch->listen_fds[id] : -1,
-                                   .stderr_path = stderr_path,
+                                   .stderr_path = a->second ? NULL : stderr_path,
                                    .data_dir = data_dir};
     return tc_supervisor_spawn(supervisor, &spec, err);
 }
@@ -326,7 +328,7 @@ static int spawn_replica(const struct tc_launch *launch, struct tc_supervisor *s
 {
     char data_dir[TEXT_MAX + 64];
     (void)snprintf(data_dir, sizeof data_dir, "%s/node%u", launch->data_dir, (unsigned)id);
-    const char *other = launch->scenario.cluster.program;
+    const char *other = a->second ? a->second : launch->scenario.cluster.program;
     a->count = 0;
     add_argument(a, NULL, "%s", *other ? other : launch->program);
     add_argument(a, NULL, "replica");
@@ -386,6 +388,20 @@ int tc_launch_start(struct tc_launch *launch, struct tc_supervisor *supervisor, 
         rc = spawn_clients(launch, supervisor, a, err);
     free(a);
     return rc;
+}
+
+int tc_launch_restart(const struct tc_launch *launch, struct tc_supervisor *supervisor, uint16_t node, bool is_second,
+                      struct tc_error *err)
+{
+    const struct tc_cluster_spec *spec = &launch->scenario.cluster;
+    const char *file = spec->path[0] ? spec->path : launch->scenario.path, *slash = strrchr(file, '/');
+    const bool is_relative = slash && spec->upgrade[0] != '/' && strchr(spec->upgrade, '/');
+    char path[PATH_MAX];
+    struct arguments a = {.second = is_second ? path : NULL};
+    if (!tc_cluster_find_version(spec, spec->upgrade, path))
+        (void)snprintf(path, sizeof path, "%.*s%s", is_relative ? (int)(slash - file) + 1 : 0, file, spec->upgrade);
+    return launch->launcher ? launch->launcher->restart(launch->launched, supervisor, node, a.second, err)
+                            : spawn_replica(launch, supervisor, node, &a, err);
 }
 
 void tc_launch_free(struct tc_launch *launch)

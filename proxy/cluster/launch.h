@@ -38,6 +38,11 @@ int tc_launch_keys(const struct tc_launch *launch, struct tc_keyring *keys, stru
 int tc_launch_start(struct tc_launch *launch, struct tc_supervisor *supervisor, tc_dialled_fn *dialled, void *self,
                     struct tc_error *err);
 
+/* Kills a replica if it runs, and starts it with its first program or that of `upgrade`. The standard error of the
+ * second is read like its output. TC_EIO. */
+int tc_launch_restart(const struct tc_launch *launch, struct tc_supervisor *supervisor, uint16_t node, bool is_second,
+                      struct tc_error *err);
+
 /* Removes the data directory (not the run directory) and frees. Safe on NULL. Call after tc_supervisor_stop. */
 void tc_launch_free(struct tc_launch *launch);
 

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "program.h"
 
+#include "driver.h"
 #include "proxy/base/shell.h"
 
 #include <stdio.h>
@@ -402,7 +403,7 @@ static int replace_words(const char **command, uint32_t argument_count, const st
 
 /* A command beside the replica's may run the same program in another role, such as that of a worker. */
 static int replace_beside(const struct tc_cluster_spec *spec, struct tc_beside_spec *beside, const struct word *program,
-                          const char *quoted, struct tc_error *err)
+                          const char *word, const char *quoted, struct tc_error *err)
 {
     const struct tc_start_spec start = {.argument_count = beside->argument_count, .command = beside->command};
     struct command c = {.spec = spec, .start = &start};
@@ -411,13 +412,13 @@ static int replace_beside(const struct tc_cluster_spec *spec, struct tc_beside_s
     for (size_t i = 0; i < c.count; i++)
         if (is_same_word(&c.words[i], program))
             c.words[count++] = c.words[i];
-    return replace_words(&beside->command, beside->argument_count, c.words, count, c.is_line ? quoted : spec->program,
-                         err);
+    return replace_words(&beside->command, beside->argument_count, c.words, count, c.is_line ? quoted : word, err);
 }
 
-/* `named` is the other program as the user wrote it, spec->program its file. */
-static int replace_program(struct tc_cluster_spec *spec, struct tc_start_spec *start, const char *named,
-                           struct tc_error *err)
+/* `named` is the other program as the user wrote it, and `word` goes into the commands. With `is_file` that is a file
+ * of this machine, and is checked. */
+static int replace_program(const struct tc_cluster_spec *spec, struct tc_start_spec *start, const char *named,
+                           const char *word, bool is_file, struct tc_error *err)
 {
     static struct choice choice;
     struct command c = {.spec = spec, .start = start, .wanted = get_file_name(named)};
@@ -427,16 +428,15 @@ static int replace_program(struct tc_cluster_spec *spec, struct tc_start_spec *s
     int status = choose_program(&c, &choice, places, &count, err);
     if (status < 0)
         return status;
-    if (choice.is_script && is_binary(spec->program))
+    if (is_file && choice.is_script && is_binary(word))
         return tc_error_set(err, TC_EUSAGE, "expected a script in place of %.*s, which an interpreter reads",
                             (int)choice.word.len, choice.word.at);
-    if (!choice.is_script && access(spec->program, X_OK) != 0)
+    if (is_file && !choice.is_script && access(word, X_OK) != 0)
         return tc_error_set(err, TC_EUSAGE, "expected an executable file");
-    tc_shell_add(quoted, sizeof quoted, spec->program);
-    status =
-        replace_words(&start->command, start->argument_count, places, count, c.is_line ? quoted : spec->program, err);
+    tc_shell_add(quoted, sizeof quoted, word);
+    status = replace_words(&start->command, start->argument_count, places, count, c.is_line ? quoted : word, err);
     for (uint32_t i = 0; status == 0 && i < start->beside_count; i++)
-        status = replace_beside(spec, &start->beside[i], &choice.word, quoted, err);
+        status = replace_beside(spec, &start->beside[i], &choice.word, word, quoted, err);
     return status;
 }
 
@@ -455,8 +455,24 @@ int tc_cluster_program(struct tc_cluster_spec *spec, const char *program, struct
     memcpy(spec->program, path, strlen(path) + 1);
     for (uint32_t i = 0; status == 0 && spec->commands && i < spec->cluster.n; i++)
         if (spec->nodes[i].start.argument_count > 0)
-            status = replace_program(spec, &spec->nodes[i].start, program, err);
+            status = replace_program(spec, &spec->nodes[i].start, program, spec->program, true, err);
     return status < 0 ? tc_error_wrap(err, "--program %s", program) : 0;
+}
+
+bool tc_cluster_find_version(const struct tc_cluster_spec *spec, const char *name, char path[static PATH_MAX])
+{
+    const struct tc_protocol *protocol = tc_protocol_find(spec->protocol);
+    const struct tc_driver *driver = protocol ? tc_driver_of(protocol) : NULL;
+    return driver && driver->launcher && driver->launcher->find_version(name, path);
+}
+
+int tc_cluster_other_program(const struct tc_cluster_spec *spec, struct tc_start_spec *start, struct tc_error *err)
+{
+    char path[PATH_MAX];
+    if (!start->program)
+        return 0;
+    const char *word = tc_cluster_find_version(spec, start->program, path) ? path : start->program;
+    return replace_program(spec, start, word, word, false, err);
 }
 
 int tc_cluster_find_program(const struct tc_cluster_spec *spec, uint32_t replica, const char *program,

@@ -13,6 +13,13 @@
  * cluster. */
 int tc_cluster_program(struct tc_cluster_spec *spec, const char *program, struct tc_error *err);
 
+/* Whether `name` is a version of the program that the protocol's driver knows; `path` is then where it belongs. */
+bool tc_cluster_find_version(const struct tc_cluster_spec *spec, const char *name, char path[static PATH_MAX]);
+
+/* Puts start->program, if there is one, into the commands of `start` in the same way. The replica looks for that file
+ * when it starts. TC_EUSAGE: the command has no single program. */
+int tc_cluster_other_program(const struct tc_cluster_spec *spec, struct tc_start_spec *start, struct tc_error *err);
+
 /* Finds the file that `program` would replace in the command of a replica, and writes its absolute path. For "" it is
  * the command's program. TC_EUSAGE: the command has no single program, or its file is not found. */
 int tc_cluster_find_program(const struct tc_cluster_spec *spec, uint32_t replica, const char *program,

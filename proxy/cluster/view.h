@@ -46,8 +46,11 @@ struct tc_commands {
     /* Shared by all processes. If a mount has a source elsewhere, the last is the root, which only binds show. */
     struct tc_view_copy temporary[TC_VIEW_SHARED_MAX];
     size_t temporary_count;
-    struct tc_process_files files;               /* in which those are mounted, from the first start on */
-    struct tc_twin_view *twins[TC_REPLICAS_MAX]; /* NULL: the replica has none */
+    struct tc_process_files files; /* in which those are mounted, from the first start on */
+    /* Those of the replicas' twins, then those of tc_commands_keep_fresh. NULL: there is none. */
+    struct tc_twin_view *twins[2 * TC_REPLICAS_MAX];
+    struct tc_nodeset afresh; /* the replicas that start on their fresh copies */
+    const struct tc_start_spec *starts[TC_REPLICAS_MAX][TC_START_KINDS]; /* with their programs; NULL: not given */
 };
 
 /* ---- view.c ---- */
@@ -79,6 +82,11 @@ int tc_view_place_copy(const struct tc_commands *c, struct tc_view_copy *copy, c
 /* Adds root, binds, working directory, data and identity to the view of `node`, as far as its entries ask for them.
  * All views must have their `start`. */
 int tc_view_contain(struct tc_commands *c, uint16_t node, struct tc_error *err);
+
+/* Gives the view of a replica another command, with the root, user and working directory of its image. What the replica
+ * has written stays. */
+int tc_view_switch(const struct tc_commands *c, struct tc_view *view, uint16_t node, const struct tc_start_spec *start,
+                   struct tc_error *err);
 
 /* The innermost bind that covers `path`; NULL: none does. */
 const struct tc_view_bind *tc_view_find_bind(const struct tc_view *view, const char *path);

@@ -16,6 +16,8 @@ struct tc_launcher_class {
     /* Writes the path of the program in this version ("": its default); `path` has room for PATH_MAX bytes.
      * TC_EUNREACHABLE: it is not installed. */
     int (*find_program)(const char *version, char *path, struct tc_error *err);
+    /* Whether `name` has the form of a version. `path` is then that of exactly this version, installed or not. */
+    bool (*find_version)(const char *name, char *path);
     /* Finds the program, derives keys from `seed`, reserves ports, and does whatever else is possible before the
      * proxy's addresses are known. Node files are written below `data_dir`. TC_EUNREACHABLE: the program is not
      * installed (the error tells how to install it); TC_EIO, TC_EUSAGE, TC_EMEMORY. */
@@ -30,6 +32,9 @@ struct tc_launcher_class {
     /* Writes the configurations and starts the nodes. */
     int (*start)(struct tc_launched *launched, struct tc_supervisor *supervisor, tc_dialled_fn *dialled, void *self,
                  struct tc_error *err);
+    /* Kills a node if it runs, and starts it with this program; NULL: its first one. */
+    int (*restart)(const struct tc_launched *launched, struct tc_supervisor *supervisor, uint32_t node,
+                   const char *program, struct tc_error *err);
     void (*free)(struct tc_launched *launched); /* wipes the keys; safe on NULL */
 };
 

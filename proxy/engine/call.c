@@ -181,6 +181,7 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .view = e->leaders.view,
                                  .leaders = &e->leaders,
                                  .linked = &e->linked,
+                                 .upgraded = &e->upgraded,
                                  .is_connected = is_link_connected,
                                  .get_held = tc_engine_get_held,
                                  .is_answer = tc_engine_is_answer,

@@ -148,7 +148,10 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
     case TC_EV_TIMER:
         break; /* tc_engine_step has delivered what is due */
     case TC_EV_NODE_UP:
-        tc_engine_node_up(e, event->node, event->incarnation);
+        tc_engine_node_up(e, event->node, event->incarnation, event->text);
+        break;
+    case TC_EV_NODE_STOPPING:
+        tc_engine_node_stopping(e, event->node);
         break;
     case TC_EV_NODE_EXIT:
         tc_engine_node_exit(e, event);

@@ -34,13 +34,14 @@ enum tc_event_kind {
                       changes to or from 0, or crosses a quarter of the budget) */
     TC_EV_CLOSED,  /* conn: no more bytes will arrive; reset: none can be written either */
     TC_EV_TIMER,   /* the deadline was reached */
-    TC_EV_NODE_UP, /* node, incarnation */
-    TC_EV_NODE_EXIT, /* node, incarnation, status (exit code or minus signal) */
-    TC_EV_OBSERVED,  /* observation: a log line, a client's history line, an RPC fact */
-    TC_EV_VERIFIED,  /* token, ok */
-    TC_EV_PHASE,     /* phase: the run enters it (DURING: the attack begins) */
-    TC_EV_RELOAD,    /* handler: replaces the current one */
-    TC_EV_STOP,      /* the run ends: pending decisions are resolved, faults are not healed */
+    TC_EV_NODE_UP, /* node, incarnation; text: the name of its second program, if it runs that */
+    TC_EV_NODE_STOPPING, /* node: the world asks it to exit if it runs, and will start it again */
+    TC_EV_NODE_EXIT,     /* node, incarnation, status (exit code or minus signal) */
+    TC_EV_OBSERVED,      /* observation: a log line, a client's history line, an RPC fact */
+    TC_EV_VERIFIED,      /* token, ok */
+    TC_EV_PHASE,         /* phase: the run enters it (DURING: the attack begins) */
+    TC_EV_RELOAD,        /* handler: replaces the current one */
+    TC_EV_STOP,          /* the run ends: pending decisions are resolved, faults are not healed */
     TC_EV_NETWORK, /* ok: from now on the network delivers within its bounds; else it is asynchronous, and nothing has a
                       deadline */
     TC_EV_EFFECT,  /* node, part: since TC_ACT_MACHINE, a fault of this part has changed what the node did or saw. Once

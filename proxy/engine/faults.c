@@ -136,6 +136,7 @@ static void compute_faults(struct tc_engine *e)
     tc_nodeset_union(&f->signed_for, &e->wiped);
     f->down = e->exited;
     tc_nodeset_union(&f->down, &e->paused);
+    tc_nodeset_union(&f->down, &e->ending);
     f->liveness = f->signed_for;
     tc_nodeset_union(&f->liveness, &f->down);
     if (e->traitors_acted)

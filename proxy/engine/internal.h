@@ -266,6 +266,7 @@ struct tc_engine {
     uint32_t incarnation[TC_NODES_MAX];
     struct tc_nodeset paused, exited, killed; /* killed: by turncoat, and not running since */
     struct tc_nodeset exit_asked;
+    struct tc_nodeset ending, upgraded; /* asked to exit for another program; last started with the second one */
     struct tc_nodeset restarting;       /* a restart was ordered, and the new process is not reported yet */
     struct tc_nodeset byzantine;        /* beside the ledger: twinned, or an unsigned message was replaced */
     struct tc_nodeset wiped;            /* also in the Byzantine set */
@@ -555,6 +556,7 @@ void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to);
 
 /* Restarts the node without a decision, unless the attack has killed or restarted it already. */
 void tc_engine_restart(struct tc_engine *e, uint16_t node);
+void tc_engine_node_stopping(struct tc_engine *e, uint16_t node);
 
 /* ---- machine.c: clocks, processors and disks ---- */
 
@@ -570,7 +572,7 @@ bool tc_engine_machine_faults(struct tc_engine *e);
 /* ---- node.c: processes and facts ---- */
 
 /* The events of the same names. */
-void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation);
+void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation, const char *program);
 void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event);
 void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observation);
 void tc_engine_verified(struct tc_engine *e, uint64_t token, bool ok);

@@ -15,7 +15,15 @@ static bool starts_slowly(const struct tc_engine *e)
     return start_ns > QUICK_START_NS && start_ns > QUICK_START_TIMERS * e->config.env.cluster->view_timeout_ns;
 }
 
-void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation)
+static const char *copy_observation_text(struct tc_engine *e, const char *text)
+{
+    if (!text || !text[0])
+        return NO_TEXT;
+    struct tc_slice copy = tc_arena_copy(&e->arena, (struct tc_slice){(const uint8_t *)text, strlen(text) + 1});
+    return copy.data ? (const char *)copy.data : NO_TEXT;
+}
+
+void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation, const char *program)
 {
     if (node >= TC_NODES_MAX)
         return;
@@ -33,16 +41,12 @@ void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation)
     if (!tc_nodeset_has(&e->restart_due, node)) /* else it was started before the repair */
         tc_nodeset_remove(&e->faults.disk_failed, node);
     e->faults_dirty = true;
-    tc_engine_observe(e, TC_OBS_NODE_UP, node, TC_NODE_NONE);
+    if (program && *program)
+        tc_nodeset_add(&e->upgraded, node);
+    else
+        tc_nodeset_remove(&e->upgraded, node);
+    tc_engine_observe(e, TC_OBS_NODE_UP, node, TC_NODE_NONE)->text = copy_observation_text(e, program);
     tc_engine_resolve_node_ops(e, TC_WAIT_UP, node, true);
-}
-
-static const char *copy_observation_text(struct tc_engine *e, const char *text)
-{
-    if (!text || !text[0])
-        return NO_TEXT;
-    struct tc_slice copy = tc_arena_copy(&e->arena, (struct tc_slice){(const uint8_t *)text, strlen(text) + 1});
-    return copy.data ? (const char *)copy.data : NO_TEXT;
 }
 
 void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
@@ -60,6 +64,7 @@ void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
     o->exit.asked = e->ended || e->config.nodes_untold || tc_nodeset_has(&e->exit_asked, node);
     tc_nodeset_remove(&e->exit_asked, node);
     tc_nodeset_remove(&e->paused, node);
+    tc_nodeset_remove(&e->ending, node);
     tc_nodeset_add(&e->exited, node);
     e->faults_dirty = true;
     tc_engine_resolve_node_ops(e, TC_WAIT_EXIT, node, true);
@@ -104,6 +109,8 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
     o->text = copy_observation_text(e, observation->text);
     if (o->kind == TC_OBS_CHECK)
         o->check.name = copy_observation_text(e, observation->check.name);
+    if (o->kind == TC_OBS_HALTED && tc_nodeset_has(&e->ending, o->node)) /* its application may have ended first */
+        o->kind = TC_OBS_PANICKED;
     if (o->kind == TC_OBS_PANICKED)
         o->exit.asked = e->ended || tc_nodeset_has(&e->exit_asked, o->node);
     if (o->kind == TC_OBS_EXECUTED) {

@@ -236,6 +236,17 @@ void tc_engine_restart(struct tc_engine *e, uint16_t node)
     act_on_node(e, node, TC_RESTART);
 }
 
+void tc_engine_node_stopping(struct tc_engine *e, uint16_t node)
+{
+    tc_nodeset_add(&e->restarting, node);
+    if (tc_nodeset_has(&e->exited, node))
+        return;
+    tc_nodeset_add(&e->exit_asked, node);
+    tc_nodeset_add(&e->ending, node);
+    mark_stale(e, node);
+    e->faults_dirty = true;
+}
+
 static void defer_or_resolve(struct tc_engine *e, const struct tc_decision *d, enum tc_wait wait)
 {
     if (!tc_engine_add_pending(e, d, wait, 1))
@@ -251,6 +262,8 @@ static void stop_process(struct tc_engine *e, const struct tc_op *op, struct tc_
         tc_nodeset_add(&e->killed, op->node);
     else
         tc_nodeset_remove(&e->killed, op->node);
+    if (op->verb == TC_UPGRADE || op->verb == TC_DOWNGRADE)
+        tc_engine_node_stopping(e, op->node);
     if (runs) {
         tc_nodeset_add(&e->exit_asked, op->node);
         defer_or_resolve(e, d, TC_WAIT_EXIT);

@@ -304,13 +304,33 @@ static int resolve_step(const char *file, struct tc_start_spec *step, struct tc_
     return step->left_out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a message");
 }
 
+/* Without an engine both images would be this machine's programs, and an upgrade would change nothing. */
+static int resolve_replica(const char *file, struct tc_cluster_node *node, struct tc_error *err)
+{
+    int status = resolve_start(file, &node->start, err);
+    for (int kind = 0; status == 0 && kind < TC_START_KINDS; kind++) {
+        if (!node->others[kind])
+            continue;
+        struct tc_start_spec other = *node->others[kind];
+        if (!other.has_other_image || node->start.container.root)
+            status = resolve_start(file, &other, err);
+        if (other.has_other_image && !other.container.root)
+            other.left_out = "a second image needs a replica that runs in a first one, and for both docker, podman or "
+                             "an archive of 'docker save'";
+        node->others[kind] = tc_start_keep_spec(&other);
+        if (!node->others[kind])
+            status = tc_error_set(err, TC_EMEMORY, "no memory for a command");
+    }
+    return status;
+}
+
 int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err)
 {
     int status = 0;
     if (!spec->commands)
         return 0;
     for (uint32_t i = 0; status == 0 && i < spec->cluster.n; i++)
-        status = resolve_start(spec->path, &spec->nodes[i].start, err);
+        status = resolve_replica(spec->path, &spec->nodes[i], err);
     for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
         status = resolve_step(spec->path, &spec->setup[i], err);
     return status < 0 ? status : resolve_start(spec->path, &spec->clients, err);

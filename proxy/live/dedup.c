@@ -1,6 +1,7 @@
 /* Deduplication of executions that have two sources: a node's output and its replies to queries. The first report is
  * used, the second only compared with it. */
 #include "internal.h"
+#include "upgrade.h"
 
 #include "proxy/base/names.h"
 
@@ -122,6 +123,7 @@ void tc_live_tell_fact(struct tc_live *live, const struct tc_observation *observ
     o.time_ns = tc_live_time_ns(live);
     if (!o.text)
         o.text = "";
+    tc_live_upgrade_observe(live, &o);
     if (!live->status && tc_live_dedup_accept(live, &o, TC_LIVE_FROM_QUERY))
         tc_live_step(live, &(struct tc_event){.kind = TC_EV_OBSERVED, .node = o.node, .observation = &o});
 }

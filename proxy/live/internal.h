@@ -244,6 +244,8 @@ struct tc_live {
     } votes[TC_REPLICAS_MAX];
     struct tc_nodeset printers; /* replicas with a decision in the output of any incarnation */
 
+    struct tc_live_upgrades *upgrades; /* see upgrade.h; NULL: not opened */
+
     struct tc_live_twin *twins; /* a list; NULL: the run has had none */
     struct tc_live_machine machines[TC_REPLICAS_MAX];
     uint16_t machine_count; /* none from here on was changed */

@@ -4,6 +4,7 @@
 
 #include "internal.h"
 #include "start.h"
+#include "upgrade.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -80,6 +81,7 @@ static void run_chores(struct tc_live *live)
             tc_live_resume_accepting(live);
         tc_live_dial_check(live);
         tc_live_sources_poll(live);
+        tc_live_upgrades_turn(live);
         check_capture(live);
         if (live->machine_count > 0) /* a step reports the effects of their faults, also in a silent cluster */
             tc_live_step(live, &(struct tc_event){.kind = TC_EV_TIMER});
@@ -279,5 +281,6 @@ void tc_live_free(struct tc_live *live)
     tc_loop_free(live->loop);
     tc_live_transit_free(live);
     free(live->read_buffer);
+    free(live->upgrades);
     free(live);
 }

@@ -1,6 +1,7 @@
 /* Processes: forwards events of the supervisor to the engine, and actions of the engine to the supervisor. */
 #include "internal.h"
 #include "proxy/base/names.h"
+#include "upgrade.h"
 
 #include <errno.h>
 #include <string.h>
@@ -21,16 +22,18 @@ static void handle_process_event(struct tc_live *live, const struct tc_process_e
         if (live->config.starting.up)
             live->config.starting.up(live->config.starting.self, what->node, what->pid);
         event.kind = TC_EV_NODE_UP;
+        tc_live_upgrade_event(live, &event);
     } else {
         tc_live_source_finish(live, what->node); /* report its remaining output before its exit */
         event.kind = TC_EV_NODE_EXIT;
         event.text = tc_live_panic_text(live, what->node);
-        if (tc_live_start_exited(live, what->node, what->status))
+        if (!tc_live_upgrade_event(live, &event) || tc_live_start_exited(live, what->node, what->status))
             return;
         tc_live_survey(live, what->node, true);
     }
     tc_live_survey_soon(live);
     tc_live_step(live, &event);
+    tc_live_upgrades_turn(live);
 }
 
 static void read_supervisor(void *self, uint32_t events)
@@ -84,6 +87,8 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
     struct tc_error err = {0};
     char name[8];
     int result;
+    if (tc_live_upgrade_act(live, node, verb))
+        return;
     if (live->config.supervisor)
         result = tc_supervisor_act(live->config.supervisor, node, verb, &err);
     else if (live->config.adopted)

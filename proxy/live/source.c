@@ -7,6 +7,7 @@
 
 #include "proxy/base/names.h"
 #include "repeats.h"
+#include "upgrade.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -127,6 +128,7 @@ static void report_line(struct tc_live_stream *stream, struct tc_slice line, str
         tc_live_copy_output(live, source->node, line);
         tc_live_copy_output(live, source->node, (struct tc_slice){(const uint8_t *)"\n", 1});
     }
+    tc_live_upgrade_observe(live, observation);
     if (tc_live_dedup_accept(live, observation, TC_LIVE_FROM_OUTPUT))
         tc_live_step(live,
                      &(struct tc_event){.kind = TC_EV_OBSERVED, .node = observation->node, .observation = observation});
@@ -146,6 +148,7 @@ static void handle_line(struct tc_live_stream *stream, struct tc_slice line)
     if (source->node < TC_REPLICAS_MAX)
         tc_trace_read(&live->traces[source->node], line);
     read_failed_command(source, line);
+    tc_live_upgrade_line(live, source->node, line);
     struct tc_live_source *log = find_log(source);
     if (log && log->log.is_written)
         return; /* what it reports stands there; else its log is where the user had led its output */

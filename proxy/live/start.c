@@ -7,6 +7,7 @@
 #include "internal.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "upgrade.h"
 
 #include <ctype.h>
 #include <fcntl.h>
@@ -50,6 +51,13 @@ static size_t make_plain(char *text, size_t len)
     return kept;
 }
 
+const char *tc_live_start_reason(char *text, size_t len)
+{
+    while (len > 0 && isspace((unsigned char)text[len - 1]))
+        len--;
+    return find_reason(text, make_plain(text, len));
+}
+
 /* Writes the node's last lines, each on a line of its own. */
 static void read_tail(const struct tc_live *live, uint16_t node, char tail[static TAIL_MAX + 1])
 {
@@ -63,9 +71,7 @@ static void read_tail(const struct tc_live *live, uint16_t node, char tail[stati
     size_t len = got > 0 ? (size_t)got : 0;
     if (fd >= 0)
         close(fd);
-    while (len > 0 && isspace((unsigned char)text[len - 1]))
-        len--;
-    snprintf(tail, TAIL_MAX + 1, "%s", find_reason(text, make_plain(text, len)));
+    snprintf(tail, TAIL_MAX + 1, "%s", tc_live_start_reason(text, len));
 }
 
 static void fail_start(struct tc_live *live, uint16_t node, const char *what)
@@ -163,7 +169,8 @@ bool tc_live_start_turn(struct tc_live *live)
 
 bool tc_live_start_halted(struct tc_live *live, uint16_t node, enum tc_observation_kind kind)
 {
-    if (!live->config.starting.ready || has_begun(live) || (kind != TC_OBS_HALTED && kind != TC_OBS_PANICKED))
+    if (!live->config.starting.ready || has_begun(live) || tc_live_has_planned_stop(live, node) ||
+        (kind != TC_OBS_HALTED && kind != TC_OBS_PANICKED))
         return false;
     if (kind == TC_OBS_HALTED) /* its process may go on; one that panicked exits, once it has said why */
         fail_start(live, node, "cannot continue, before the run began");
@@ -182,7 +189,8 @@ bool tc_live_start_exited(struct tc_live *live, uint16_t node, int status)
         if (live->config.starting.ended(live->config.starting.self, node, status, tail))
             return false;
     }
-    if (!live->config.starting.ready || (has_begun(live) && !is_missing) || (is_client && status == 0))
+    if (!live->config.starting.ready || (has_begun(live) && !is_missing) || (is_client && status == 0) ||
+        tc_live_has_planned_stop(live, node))
         return false;
     if (tc_nodeset_has(&live->failed_beside, node))
         snprintf(what, sizeof what, "ended before the run began: %s", reason);

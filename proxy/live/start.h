@@ -3,6 +3,7 @@
 #define TC_LIVE_START_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct tc_live;
@@ -21,6 +22,9 @@ bool tc_live_start_may_accept(const struct tc_live *live);
 
 /* True while the first slot is to be attacked and the attack has not begun. Datagrams wait in the kernel meanwhile. */
 bool tc_live_start_awaits_attack(const struct tc_live *live);
+
+/* The part of a process's output that tells why it failed. Changes `text`, which has room for `len` bytes and a NUL. */
+const char *tc_live_start_reason(char *text, size_t len);
 
 /* phase.c: begins the attack although a replica is not ready. Its time runs from when all are. */
 void tc_live_phase_attack_early(struct tc_live *live);

@@ -46,6 +46,8 @@ static bool is_fact(const struct tc_observation *o)
         return true;
     case TC_OBS_OVERFLOW:
         return o->not_carried;
+    case TC_OBS_NOTE:
+        return o->note.kind == TC_NOTE_PLANNED_STOP;
     default:
         return false;
     }

@@ -8,9 +8,11 @@
 #include "proxy/attach/settings.h"
 #include "proxy/attach/setup.h"
 #include "proxy/attach/tls.h"
+#include "proxy/attach/upgrade.h"
 #include "proxy/diagnose/follow.h"
 #include "proxy/diagnose/links.h"
 #include "proxy/images/images.h"
+#include "proxy/live/upgrade.h"
 
 #include "proxy/base/nodeset.h"
 
@@ -249,6 +251,8 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
     int result = tc_live_open(&config, &run->nodes.live, err);
     if (result == 0)
         result = tc_run_lab_ports_open(&run->nodes, err);
+    if (result == 0)
+        result = tc_run_upgrades_open(&run->nodes, err);
     return result == 0 ? start_nodes(run, err) : result;
 }
 
@@ -272,7 +276,7 @@ static int run_live(struct tc_run *run, struct tc_error *err)
     const int ended = tc_live_run(run->nodes.live, err);
     alarm(0); /* cancels exit_hung */
     tc_run_intercept_close(&run->nodes);
-    return ended;
+    return ended == 0 ? tc_live_upgrades_confirm(run->nodes.live, err) : ended;
 }
 
 static uint64_t get_now_ns(const struct tc_run *run)

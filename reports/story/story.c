@@ -4,6 +4,7 @@
  *   on links and processes are named. Beyond that, similar faults share a line, and those on the finding's sequence
  *   number are merged last.
  * - event: a replica exits, halts or panics by itself, or an earlier finding did not decide the verdict.
+ * - programs: which replicas run which program, if one was upgraded before the finding.
  * - step: the last two messages of the replica that went wrong, among the evidence.
  * - wrong, stall: the finding of safety or of liveness that decided the verdict.
  * - outcome: the first findings of up to three other oracles, whether a halt ended, or that nothing else was
@@ -111,6 +112,48 @@ static void add_events(json_t *story, const json_t *result, const json_t *lanes,
     free(events.items);
 }
 
+/* The start that follows an exit has the name of the second program as its text, if the replica runs that. */
+static void add_programs(json_t *story, const json_t *lanes, uint64_t until_ns)
+{
+    struct tc_nodeset exited = {0}, first = {0}, second = {0};
+    const char *name = NULL;
+    const json_t *event;
+    uint64_t time_ns = 0;
+    char text[800];
+    size_t i;
+    json_array_foreach(json_object_get(lanes, "events"), i, event)
+    {
+        const uint32_t node = (uint32_t)tc_json_integer(event, "node");
+        const char *what = tc_json_string(event, "what"), *program = tc_json_string(event, "text");
+        if (strcmp(what, "node_exit") == 0)
+            tc_nodeset_add(&exited, node);
+        if (strcmp(what, "node_up") != 0 || !tc_nodeset_has(&exited, node) || tc_json_ns(event, "t") > until_ns)
+            continue;
+        tc_nodeset_remove(&exited, node);
+        tc_nodeset_remove(&second, node);
+        time_ns = tc_json_ns(event, "t");
+        if (!*program)
+            continue;
+        tc_nodeset_add(&second, node);
+        name = name && strcmp(name, program) != 0 ? "the second program" : program;
+    }
+    if (!name || tc_json_has(lanes, "omitted"))
+        return;
+    for (uint32_t node = 0; node < json_array_size(json_object_get(lanes, "replicas")); node++)
+        if (!tc_nodeset_has(&second, node))
+            tc_nodeset_add(&first, node);
+    struct tc_text t = tc_text_begin(text, sizeof text);
+    if (tc_nodeset_empty(&second) || tc_nodeset_empty(&first)) {
+        tc_text_add(&t, "all replicas now run %s", tc_nodeset_empty(&second) ? "the first program again" : name);
+    } else {
+        tc_text_add(&t, "%s now runs on ", name);
+        tc_text_whos(&t, &second);
+        tc_text_add(&t, ", and the first on ");
+        tc_text_whos(&t, &first);
+    }
+    add_line(story, "programs", time_ns, text);
+}
+
 static void add_faults(json_t *story, const char *dir, const json_t *result, uint64_t until_ns, uint64_t sequence)
 {
     struct tc_fault_line lines[TC_FAULT_LINES_MAX];
@@ -212,6 +255,7 @@ json_t *tc_story_make(const char *dir, const json_t *result, const json_t *lanes
     add_steps(story, first);
     add_faults(story, dir, result, until_ns, tc_json_ns(first, "sequence"));
     add_events(story, result, lanes, until_ns);
+    add_programs(story, lanes, until_ns);
     if (json_is_object(first)) {
         add_line(story, strcmp(tc_json_string(first, "property"), "liveness") == 0 ? "stall" : "wrong", until_ns,
                  tc_json_string(first, "text"));

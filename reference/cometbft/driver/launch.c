@@ -90,6 +90,14 @@ int tc_cometbft_program(const char *version, char out[static TC_PROGRAM_MAX], st
                         version);
 }
 
+static bool find_version(const char *name, char *path)
+{
+    char cache[PATH_SIZE];
+    find_cache(cache);
+    snprintf(path, PATH_SIZE, "%.900s/%.100s/cometbft", cache, name);
+    return name[0] == 'v' && name[1] >= '0' && name[1] <= '9' && !strchr(name, '/');
+}
+
 bool tc_cometbft_program_near(const char *version, char out[static TC_PROGRAM_MAX])
 {
     char cache[PATH_SIZE], path[PATH_SIZE];
@@ -302,14 +310,15 @@ static int write_home(const struct tc_launched *net, uint32_t i, const char *pee
               : write_text(net, i, "config/config.toml", 0644, text, tc_cometbft_config(&place, text, FILE_SIZE), err);
 }
 
-static int spawn_node(const struct tc_launched *net, struct tc_supervisor *supervisor, uint32_t i, struct tc_error *err)
+static int spawn_node(const struct tc_launched *net, struct tc_supervisor *supervisor, uint32_t i, const char *program,
+                      struct tc_error *err)
 {
     char home[PATH_SIZE + 64], errors[PATH_SIZE + 64];
     snprintf(home, sizeof home, "%s/node%u", net->data_dir, (unsigned)i);
     snprintf(errors, sizeof errors, "%s/node%u.stderr", net->logs_dir, (unsigned)i);
-    const char *const argv[] = {net->program, START_PROGRAM_ARG, "--home", home, NULL};
+    const char *const argv[] = {program ? program : net->program, START_PROGRAM_ARG, "--home", home, NULL};
     const struct tc_process_spec spec = {
-        .node = (uint16_t)i, .argv = argv, .listen_fd = -1, .stderr_path = errors, .data_dir = ""};
+        .node = (uint16_t)i, .argv = argv, .listen_fd = -1, .stderr_path = program ? NULL : errors, .data_dir = ""};
     return tc_supervisor_spawn(supervisor, &spec, err);
 }
 
@@ -324,7 +333,7 @@ static int testnet_start(struct tc_launched *net, struct tc_supervisor *supervis
             rc = write_home(net, i, peers, text, err);
     }
     for (uint32_t i = 0; rc == 0 && i < net->count; i++)
-        rc = spawn_node(net, supervisor, i, err);
+        rc = spawn_node(net, supervisor, i, NULL, err);
     free(peers);
     free(text);
     return rc;
@@ -332,11 +341,13 @@ static int testnet_start(struct tc_launched *net, struct tc_supervisor *supervis
 
 const struct tc_launcher_class tc_testnet_launcher = {
     .find_program = tc_cometbft_program,
+    .find_version = find_version,
     .prepare = testnet_prepare,
     .address = testnet_address,
     .rpc = testnet_rpc,
     .node_key = testnet_node_key,
     .keys = testnet_keys,
     .start = testnet_start,
+    .restart = spawn_node,
     .free = testnet_free,
 };
