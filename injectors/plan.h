@@ -159,6 +159,7 @@ struct tc_call {
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
     uint64_t start_time_ns;                   /* that a replica needs to start; 0: not known */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
+    const struct tc_nodeset *damaged;         /* the latest fault of their files has taken effect; may be NULL */
     const struct tc_message *message;         /* MESSAGE, HEAR */
     const struct tc_observation *observation; /* DECIDE, VIEW, TRANSFER */
     bool first;                               /* DECIDE: no replica has executed this or a later sequence before */

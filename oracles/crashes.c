@@ -5,8 +5,9 @@
  * turncoat are no crashes, and neither is an exit after the end of the run.
  *
  * A full disk and a planned upgrade stop any replica. Once a node has logged one of them, the failures of that process
- * are excused until the node decides again; if it never does, the run shows nothing. The same holds for a replica that
- * was wiped and refuses to start, with an error but without a panic.
+ * are excused until the node decides again; if it never does, the run shows nothing.
+ *
+ * A replica whose data was damaged, wiped or restored may refuse to start with an error (refusal.c).
  *
  * A replica may end in any way once it has got a disk error that the attack injected: to stop is the safe response.
  * No excuse covers a sanitizer's finding.
@@ -24,9 +25,9 @@
 #include "oracles/facts/oracles.h"
 #include "proxy/base/notes.h"
 #include "proxy/base/random.h"
+#include "refusal.h"
 
 #define NO_EXCUSE TC_EXCUSE_KINDS
-#define SIGNALLED 128 /* a shell exits with this plus the signal that ended its command */
 
 /* What a replica reported when its present incarnation halted. At most one of the texts is set. */
 struct halt {
@@ -49,7 +50,7 @@ struct tc_oracle {
     bool ended;
     uint64_t decided; /* the highest sequence number */
     struct stop stops[TC_REPLICAS_MAX];
-    struct tc_nodeset wiped, empty; /* so far; those that have not decided since */
+    struct tc_refusal refusals[TC_REPLICAS_MAX];
     uint16_t unread_node;
     uint32_t unread;           /* replicas without a readable log */
     struct tc_nodeset stopped; /* exited, halted or panicked after an injected disk error */
@@ -142,15 +143,6 @@ static enum tc_excuse_kind find_logged_excuse(const char *text)
     return NO_EXCUSE;
 }
 
-static bool refuses_empty_disk(const struct tc_oracle *o, const struct tc_observation *observation)
-{
-    const bool has_panicked =
-        (observation->text && *observation->text) || (observation->exit.place && *observation->exit.place);
-    return observation->kind == TC_OBS_NODE_EXIT && tc_nodeset_has(&o->empty, observation->node) &&
-           observation->exit.status >= 0 && observation->exit.status < SIGNALLED && !observation->exit.is_endless &&
-           !has_panicked;
-}
-
 static void begin_stop(struct tc_oracle *o, const struct tc_observation *observation, enum tc_excuse_kind kind)
 {
     struct stop *stop = &o->stops[observation->node];
@@ -171,7 +163,7 @@ static void record_decision(struct tc_oracle *o, const struct tc_observation *ob
         stop->is_active = false;
         tc_excuses_end(o->env->excuses, observation->node, stop->kind, observation->time_ns);
     }
-    tc_nodeset_remove(&o->empty, observation->node);
+    tc_refusal_record_decision(&o->refusals[observation->node], observation);
 }
 
 /* Whether this exit, halt or panic is no bug, by its own text or by an earlier one of the same incarnation. */
@@ -180,8 +172,11 @@ static bool is_excused(struct tc_oracle *o, const struct tc_observation *observa
     const struct stop *stop = &o->stops[observation->node];
     begin_stop(o, observation,
                observation->exit.is_disk_full ? TC_EXCUSE_DISK_FULL : find_logged_excuse(observation->text));
-    if (refuses_empty_disk(o, observation))
-        begin_stop(o, observation, TC_EXCUSE_EMPTY_DISK);
+    const char *words;
+    const enum tc_excuse_kind refusal = tc_refusal_find_excuse(&o->refusals[observation->node], observation, &words);
+    if (refusal == TC_EXCUSE_REFUSED && stop->life != o->lives[observation->node])
+        tc_excuses_quote_refusal(o->env->excuses, observation->node, words);
+    begin_stop(o, observation, refusal);
     return stop->is_active && stop->life == o->lives[observation->node] && !is_sanitizer(observation->text) &&
            tc_excuses_rely(o->env->excuses, observation->node, stop->kind);
 }
@@ -214,10 +209,8 @@ static void record_process_start(struct tc_oracle *o, const struct tc_observatio
     if (observation->incarnation + 1 <= *life)
         return;
     *life = observation->incarnation + 1;
-    if (tc_nodeset_has(&o->env->faults->wiped, observation->node) && !tc_nodeset_has(&o->wiped, observation->node)) {
-        tc_nodeset_add(&o->wiped, observation->node);
-        tc_nodeset_add(&o->empty, observation->node);
-    }
+    tc_refusal_record_start(&o->refusals[observation->node], observation,
+                            tc_nodeset_has(&o->env->faults->wiped, observation->node));
     o->halts[observation->node].place[0] = 0;
     o->halts[observation->node].message[0] = 0;
     o->up++;

@@ -42,6 +42,8 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     tc_finding_begin(&f, &tc_oracle_equivocation, observation->time_ns);
     tc_finding_set_cause(&f, "two-values");
     tc_nodeset_add(&f.suspects, vote->signer);
+    f.binds_wiped = tc_votes_is_remembered(votes, slot, vote->column, value, vote->signer) &&
+                    tc_votes_is_remembered(votes, slot, vote->column, vote->value, vote->signer);
     f.has_view = slot->has_view;
     f.view = slot->view;
     f.has_sequence = slot->has_sequence;
@@ -65,6 +67,8 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
         t = tc_text_begin(f.because, sizeof f.because);
         tc_text_add(&t, "the protocol does not sign these messages, so there is no proof for others");
     }
+    if (f.binds_wiped && tc_nodeset_has(&o->env->faults->wiped, vote->signer))
+        snprintf(f.because, sizeof f.because, "it sent both after its restart, so the loss of its data is no excuse");
     tc_finding_vote(&f, o->env, vote->slot, vote->column, value, vote->signer);
     tc_finding_vote(&f, o->env, vote->slot, vote->column, vote->value, vote->signer);
     if (f.evidence_count == 2 && f.evidence[0].signature_valid && f.evidence[1].signature_valid)
@@ -77,7 +81,7 @@ static void check_conflict(struct tc_oracle *o, const struct tc_observation *obs
     struct tc_votes *votes = o->env->votes;
     if (tc_votes_convicted(votes, vote->slot, vote->signer))
         return;
-    if (o->proven[vote->signer] >= PROVEN_MAX) {
+    if (o->proven[vote->signer] >= PROVEN_MAX && !tc_nodeset_has(&o->env->faults->wiped, vote->signer)) {
         tc_votes_convict(votes, vote->slot, vote->signer);
         o->unchecked++;
         o->conflicts[vote->signer]++;

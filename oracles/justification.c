@@ -176,7 +176,10 @@ static bool may_rest_on_unread(const struct tc_oracle *o, const struct tc_breach
 static void take_breach(void *self, const struct tc_breach *breach)
 {
     struct tc_oracle *o = self;
-    if (!tc_oracle_judges(o->env, breach->replica) || !o->env->links_complete) {
+    const struct tc_statement *s = breach->statement;
+    const bool is_past_loss =
+        s && s->has_sequence && tc_votes_is_past_loss(o->env->votes, breach->replica, s->sequence);
+    if ((!tc_oracle_judges(o->env, breach->replica) && !is_past_loss) || !o->env->links_complete) {
         o->excused++;
         return;
     }
@@ -193,7 +196,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
     const uint64_t time_ns = breach->time_ns ? breach->time_ns : o->now->time_ns;
     tc_finding_begin(&f, &tc_oracle_justification, time_ns);
     tc_nodeset_add(&f.suspects, breach->replica);
-    const struct tc_statement *s = breach->statement;
+    f.binds_wiped = is_past_loss;
     if (s) {
         f.has_view = s->has_view;
         f.view = s->view;

@@ -128,7 +128,7 @@ static void conclude_finding(const struct tc_oracle *o, const struct tc_finding 
 {
     if (proven)
         tc_proofs_add(o->env->proofs, signer, f);
-    if (spoken && tc_oracle_judges(o->env, signer))
+    if (spoken && (f->binds_wiped || tc_oracle_judges(o->env, signer)))
         o->env->report(o->env->judge, f);
 }
 
@@ -230,6 +230,7 @@ static void report_prevote(struct tc_oracle *o, uint16_t signer, const struct tc
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_lock, now_ns);
     tc_finding_set_cause(&f, "prevote");
+    f.binds_wiped = tc_votes_is_past_loss(o->env->votes, signer, at->sequence);
     tc_nodeset_add(&f.suspects, signer);
     f.has_view = f.has_sequence = true;
     f.view = at->view;
@@ -266,7 +267,7 @@ static bool may_be_unlocked(const struct tc_oracle *o, const struct lock *lock, 
 static void judge_prevote(struct tc_oracle *o, uint16_t signer, const struct tc_point *at, uint64_t now_ns)
 {
     const struct lock *lock = find_lock_before(&o->replicas[signer], at->view, at->sequence, true);
-    if (!tc_oracle_judges(o->env, signer))
+    if (!tc_oracle_judges(o->env, signer) && !tc_votes_is_past_loss(o->env->votes, signer, at->sequence))
         return;
     o->judged++;
     if (!lock || memcmp(lock->at.digest, at->digest, TC_VALUE_SIZE) == 0)

@@ -121,6 +121,9 @@ bool tc_process_child_store(struct tc_process_child *child, const struct tc_proc
     const int one = 1;
     if (child->listen_fd >= 0)
         setsockopt(child->listen_fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+    child->disk.shared_root_fd = child->files.root_fd;
+    if (!child->known)
+        tc_disk_begin(&child->disk);
     child->known = true;
     return true;
 }
@@ -145,7 +148,7 @@ static void enter_namespaces(const struct tc_process_child *child, const struct 
     if (files->user_fd >= 0 && setns(files->user_fd, CLONE_NEWUSER))
         give_up("enter the laboratory with", child->commands[0][0], errno);
     if (child->mount_count > 0 &&
-        tc_mounts_enter(files, child->mounts, child->mount_count, child->wiped, &child->identity, &err) < 0) {
+        tc_mounts_enter(files, child->mounts, child->mount_count, child->disk.is_wiped, &child->identity, &err) < 0) {
         dprintf(STDERR_FILENO, "turncoat: %s\n", err.text);
         _exit(127);
     }

@@ -11,7 +11,8 @@ struct tc_process_child {
     pid_t pid; /* 0: not running */
     uint32_t incarnation;
     bool known, start_again, wipe;
-    bool wiped; /* at least once */
+    bool is_paused;
+    struct tc_disk_state disk;
     bool is_client, has_terminal;
     bool is_draining; /* it counts as running until its whole process group has ended */
     int listen_fd, net_fd;

@@ -6,7 +6,9 @@
 #include "wire.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -107,13 +109,16 @@ static int receive_event(struct tc_supervisor *supervisor, struct tc_process_eve
     }
     if (report.up && report.node < TC_NODES_MAX)
         supervisor->pids[report.node] = report.pid;
+    if (report.disk.verb == TC_RESTORE && !report.is_wiped)
+        tc_nodeset_remove(&supervisor->wiped, report.node);
     *event = (struct tc_process_event){.node = report.node,
                                        .incarnation = report.incarnation,
                                        .up = report.up,
                                        .status = report.status,
                                        .pid = report.pid,
                                        .stdout_fd = descriptors[0],
-                                       .stderr_fd = descriptors[1]};
+                                       .stderr_fd = descriptors[1],
+                                       .disk = report.disk};
     return 1;
 }
 
@@ -215,6 +220,33 @@ static bool append_spec(struct tc_process_command *command, const struct tc_proc
            append_mounts(command, spec);
 }
 
+int tc_supervisor_set_disk(struct tc_supervisor *supervisor, uint16_t node, const struct tc_disk *disk,
+                           struct tc_error *err)
+{
+    struct tc_process_command *command = malloc(sizeof *command + sizeof *disk);
+    _Static_assert(sizeof *command + sizeof *disk <= TC_PROCESS_PACKET_MAX, "a disk fits in a packet");
+    if (!command)
+        return tc_error_set(err, TC_EMEMORY, "no memory to name the files of node %u", (unsigned)node);
+    *command = (struct tc_process_command){.op = TC_PROCESS_DISK, .node = node, .string_bytes = sizeof *disk};
+    memcpy(command->strings, disk, sizeof *disk);
+    const int status = send_command(supervisor, command, NULL, 0, err);
+    free(command);
+    return status;
+}
+
+static int set_home(struct tc_supervisor *supervisor, uint16_t node, const char *home, struct tc_error *err)
+{
+    char path[PATH_MAX];
+    struct tc_disk disk = {.folder_count = 1};
+    errno = ENAMETOOLONG;
+    if (!realpath(home, path) || snprintf(disk.copies, TC_DISK_PATH_MAX, "%s.copies", path) >= TC_DISK_PATH_MAX)
+        return tc_error_set(err, TC_EIO, "%s: %s", home, strerror(errno));
+    snprintf(disk.folders[0].path, TC_DISK_PATH_MAX, "%s", path);
+    snprintf(disk.folders[0].at, TC_DISK_PATH_MAX, "%s", path);
+    snprintf(disk.directory, TC_DISK_PATH_MAX, "%s", path);
+    return tc_supervisor_set_disk(supervisor, node, &disk, err);
+}
+
 int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_process_spec *spec, struct tc_error *err)
 {
     const struct tc_process_files files = spec->files ? *spec->files : TC_PROCESS_FILES_NONE;
@@ -236,10 +268,10 @@ int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_proces
         descriptors[count++] = offered[i];
         command->attached |= (uint16_t)(1u << i);
     }
-    int status;
-    if (append_spec(command, spec))
+    int status = spec->home && spec->node < TC_REPLICAS_MAX ? set_home(supervisor, spec->node, spec->home, err) : 0;
+    if (status == 0 && append_spec(command, spec))
         status = send_command(supervisor, command, descriptors, count, err);
-    else
+    else if (status == 0)
         status = tc_error_set(
             err, TC_EIO,
             "node %u: expected a command of at most %u arguments and %u bytes, found a longer or an empty one",
@@ -269,6 +301,14 @@ int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_v
     if (verb == TC_WIPE)
         tc_nodeset_add(&supervisor->wiped, node);
     const struct tc_process_command command = {.op = TC_PROCESS_ACT, .node = node, .verb = verb};
+    return send_command(supervisor, &command, NULL, 0, err);
+}
+
+int tc_supervisor_damage(struct tc_supervisor *supervisor, uint16_t node, const struct tc_disk_damage *damage,
+                         struct tc_error *err)
+{
+    const struct tc_process_command command = {
+        .op = TC_PROCESS_ACT, .node = node, .verb = TC_DAMAGE, .damage = *damage};
     return send_command(supervisor, &command, NULL, 0, err);
 }
 

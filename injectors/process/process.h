@@ -5,6 +5,7 @@
 #ifndef TC_PROCESS_H
 #define TC_PROCESS_H
 
+#include "disk.h"
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 
@@ -64,6 +65,7 @@ struct tc_process_spec {
     int listen_fd;                       /* bound socket, inherited as fd 3, kept for restarts; -1: none */
     const char *stderr_path;             /* output is appended; "": /dev/null; NULL: a pipe, as standard output */
     const char *data_dir;                /* emptied by a wipe; "": none */
+    const char *home; /* without `files`: the directory with all its files, in place of tc_supervisor_set_disk */
     const char *directory;
     const char *stop;                      /* line for the shell that asks it to end; in place of SIGTERM */
     const char *const *environment;        /* NAME=value, added to turncoat's; NULL-terminated */
@@ -75,12 +77,13 @@ struct tc_process_spec {
 
 struct tc_process_event {
     uint16_t node;
-    uint32_t incarnation; /* 1, 2, … */
-    bool up;              /* true: started; false: exited */
-    int status;           /* exit code, or minus the signal */
-    int pid;              /* if up */
-    int stdout_fd;        /* if up: read end of its standard output, non-blocking, owned by the caller; else -1 */
-    int stderr_fd;        /* the same of its standard error, if the spec has no stderr_path; else -1 */
+    uint32_t incarnation;       /* 1, 2, … */
+    bool up;                    /* true: started; false: exited */
+    int status;                 /* exit code, or minus the signal */
+    int pid;                    /* if up */
+    int stdout_fd;              /* if up: read end of its standard output, non-blocking, owned by the caller; else -1 */
+    int stderr_fd;              /* the same of its standard error, if the spec has no stderr_path; else -1 */
+    struct tc_disk_effect disk; /* if its verb is not 0, the event is only the outcome of that action */
 };
 
 struct tc_supervisor;
@@ -120,10 +123,19 @@ int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_proces
 int tc_supervisor_scratch(struct tc_supervisor *supervisor, const char *path, struct tc_error *err);
 
 /* TC_PAUSE, TC_RESUME (SIGSTOP, SIGCONT), TC_STOP (SIGTERM), TC_KILL (SIGKILL), TC_RESTART (kill if running, start
- * again), TC_WIPE (kill, empty its data directory; TC_RESTART starts it again). TC_ENOT_FOUND if the node was never
- * spawned. */
+ * again), TC_WIPE (kill, empty its data_dir; TC_RESTART starts it again). TC_BACK_UP, TC_RESTORE, and TC_WIPE without a
+ * data_dir are those of tc_disk_act, and an event tells their outcome. TC_ENOT_FOUND if the node was never spawned. */
 /* TC_UPGRADE is TC_STOP, but the exit is reported only once each process of the group has ended by itself. */
 int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_verb verb, struct tc_error *err);
+
+/* Names the node's files, before it is spawned. They are copied; later calls for the node are ignored. TC_EMEMORY,
+ * TC_EIO. */
+int tc_supervisor_set_disk(struct tc_supervisor *supervisor, uint16_t node, const struct tc_disk *disk,
+                           struct tc_error *err);
+
+/* Kills the node and damages one of its files. An event tells the outcome. TC_EIO. */
+int tc_supervisor_damage(struct tc_supervisor *supervisor, uint16_t node, const struct tc_disk_damage *damage,
+                         struct tc_error *err);
 
 /* Sends SIGTERM to a process. TC_ENOT_FOUND if it does not run. Only used by tests of processes that handle SIGTERM,
  * since tc_supervisor_stop ends all processes. */
@@ -132,7 +144,7 @@ int tc_supervisor_terminate(struct tc_supervisor *supervisor, uint16_t node);
 /* The pid, and so the process group, that tc_supervisor_next last reported of this node. 0: none yet. */
 int tc_supervisor_pid(const struct tc_supervisor *supervisor, uint16_t node);
 
-/* True if TC_WIPE was ever ordered for this node. */
+/* True if TC_WIPE was ordered for this node, and no earlier backup was restored since. */
 bool tc_supervisor_is_wiped(const struct tc_supervisor *supervisor, uint16_t node);
 
 /* Readable (poll, epoll) when tc_supervisor_next has an event. */

@@ -24,6 +24,7 @@
 
 #define CONTROL_FD   3
 #define GROUP_END_MS 10000 /* for a killed process to free its memory */
+#define STOP_MS      10    /* for the system calls of a stopped process to end */
 #define PROCESS_MAX  32768 /* maximum number of processes read from /proc */
 
 struct supervisor {
@@ -152,6 +153,9 @@ static _Noreturn void kill_all_and_exit(struct supervisor *supervisor)
         tc_process_kill_descendants(getpid());
         const pid_t dead = waitpid(-1, NULL, 0);
         if (dead < 0 && errno == ECHILD) {
+            for (size_t i = 0; i < TC_NODES_MAX; i++)
+                if (supervisor->nodes[i].disk.disk)
+                    tc_process_remove_directory(supervisor->nodes[i].disk.disk->copies);
             tc_process_remove_directory(supervisor->scratch ? supervisor->scratch : "");
             _exit(0);
         }
@@ -177,6 +181,7 @@ static void start_child(struct supervisor *supervisor, uint16_t id)
     int output[2] = {-1, -1}, errors[2] = {-1, -1};
     const bool has_errors = tc_process_child_has_errors(node);
     node->start_again = false;
+    node->is_paused = false;
     node->incarnation++;
     pid_t pid = -1;
     if (observer)
@@ -220,12 +225,25 @@ static void stop_listening(struct tc_process_child *node)
     (void)bind(node->listen_fd, (const struct sockaddr *)&node->address, node->address_length);
 }
 
-static void wipe_data(struct tc_process_child *node)
+static void act_on_disk(struct supervisor *supervisor, uint16_t id, enum tc_verb verb,
+                        const struct tc_disk_damage *damage)
 {
+    struct tc_disk_state *state = &supervisor->nodes[id].disk;
+    struct tc_process_report report = {.node = id, .disk = tc_disk_act(state, verb, damage)};
+    report.is_wiped = state->is_wiped;
+    send_report(supervisor, &report, NULL, 0);
+}
+
+static void wipe_data(struct supervisor *supervisor, uint16_t id)
+{
+    struct tc_process_child *node = &supervisor->nodes[id];
     node->wipe = false;
-    node->wiped = true;
-    if (node->data_dir[0] == '\0' || strcmp(node->data_dir, "/") == 0)
+    node->disk.is_wiped = node->disk.is_wiped_since_backup = true;
+    if (node->data_dir[0] == '\0' || strcmp(node->data_dir, "/") == 0) {
+        if (!node->is_client)
+            act_on_disk(supervisor, id, TC_WIPE, NULL);
         return;
+    }
     nftw(node->data_dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     mkdir(node->data_dir, 0700);
 }
@@ -253,7 +271,7 @@ static void handle_exit(struct supervisor *supervisor, uint16_t id, int wait_sta
     send_report(supervisor, &(struct tc_process_report){.node = id, .incarnation = node->incarnation, .status = status},
                 NULL, 0);
     if (node->wipe)
-        wipe_data(node);
+        wipe_data(supervisor, id);
     if (node->start_again)
         start_child(supervisor, id);
 }
@@ -285,6 +303,7 @@ static void terminate_child(struct tc_process_child *node)
     if (node->pid > 0 && !node->stop[0]) {
         kill(-node->pid, SIGTERM);
         kill(-node->pid, SIGCONT); /* a paused process must resume to handle SIGTERM */
+        node->is_paused = false;
     }
 }
 
@@ -299,6 +318,7 @@ static void execute_verb(struct supervisor *supervisor, uint16_t id, enum tc_ver
         return;
     case TC_PAUSE:
     case TC_RESUME:
+        node->is_paused = verb == TC_PAUSE;
         if (node->pid > 0)
             kill(-node->pid, verb == TC_PAUSE ? SIGSTOP : SIGCONT);
         return;
@@ -315,9 +335,48 @@ static void execute_verb(struct supervisor *supervisor, uint16_t id, enum tc_ver
     if (node->pid > 0)
         kill_process_tree(node->pid);
     else if (node->wipe)
-        wipe_data(node);
+        wipe_data(supervisor, id);
     if (node->pid == 0 && node->start_again)
         start_child(supervisor, id);
+}
+
+/* For a process that was killed. Later commands wait in the socket meanwhile, so faults of a disk keep their order. */
+static void await_exit(struct supervisor *supervisor, uint16_t id)
+{
+    const pid_t pid = supervisor->nodes[id].pid;
+    int status;
+    if (pid > 0 && waitpid(pid, &status, 0) == pid)
+        handle_exit(supervisor, id, status);
+    reap_children(supervisor); /* handle_exit may have taken their signals */
+}
+
+/* Live the node is stopped meanwhile, so that the copy is what a crash would leave. Under a scheduler no node runs
+ * while the supervisor does. */
+static void back_up_data(struct supervisor *supervisor, uint16_t id)
+{
+    const struct tc_process_child *node = &supervisor->nodes[id];
+    if (node->wipe)
+        await_exit(supervisor, id);
+    const bool is_stopped = node->pid > 0 && !observer && !node->is_paused && kill(-node->pid, SIGSTOP) == 0;
+    if (is_stopped)
+        poll(NULL, 0, STOP_MS);
+    act_on_disk(supervisor, id, TC_BACK_UP, NULL);
+    if (is_stopped)
+        kill(-node->pid, SIGCONT);
+}
+
+static void execute_action(struct supervisor *supervisor, const struct tc_process_command *command)
+{
+    const enum tc_verb verb = command->verb;
+    if (verb == TC_BACK_UP) {
+        back_up_data(supervisor, command->node);
+    } else if (verb == TC_DAMAGE || verb == TC_RESTORE) {
+        execute_verb(supervisor, command->node, TC_KILL);
+        await_exit(supervisor, command->node);
+        act_on_disk(supervisor, command->node, verb, verb == TC_DAMAGE ? &command->damage : NULL);
+    } else {
+        execute_verb(supervisor, command->node, verb);
+    }
 }
 
 static void execute_command(struct supervisor *supervisor, const struct tc_process_command *command,
@@ -331,7 +390,15 @@ static void execute_command(struct supervisor *supervisor, const struct tc_proce
         break;
     case TC_PROCESS_ACT:
         if (node->known)
-            execute_verb(supervisor, command->node, command->verb);
+            execute_action(supervisor, command);
+        break;
+    case TC_PROCESS_DISK:
+        if (node->disk.disk)
+            break;
+        node->disk.disk = malloc(sizeof(struct tc_disk));
+        if (!node->disk.disk || command->string_bytes != sizeof(struct tc_disk))
+            kill_all_and_exit(supervisor);
+        memcpy(node->disk.disk, command->strings, sizeof(struct tc_disk));
         break;
     case TC_PROCESS_TERMINATE:
         terminate_child(node);

@@ -8,7 +8,7 @@
 #define TC_PROCESS_ARGS_MAX        2048         /* of all commands of a node */
 #define TC_PROCESS_ENVIRONMENT_MAX 1024
 
-enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_PROCESS_SCRATCH };
+enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_PROCESS_SCRATCH, TC_PROCESS_DISK };
 
 /* Descriptors that may be attached to a SPAWN, in this order: the listening socket, the network namespace, and the
  * three of a tc_process_files. */
@@ -16,7 +16,7 @@ enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_
 
 /* A command. SPAWN: `strings` holds stderr_path, data_dir, directory, stop, the arguments of each command and of the
  * health check, the environment, and for each mount its kind (one digit) with `at`, then `by` and `from`; each
- * NUL-terminated. SCRATCH: the path. */
+ * NUL-terminated. SCRATCH: the path. DISK: a struct tc_disk. */
 struct tc_process_command {
     enum tc_process_op op;
     enum tc_verb verb;
@@ -27,6 +27,7 @@ struct tc_process_command {
     uint16_t health_count;                  /* arguments */
     uint64_t health_interval_ns;
     struct tc_process_identity identity;
+    struct tc_disk_damage damage;
     bool has_terminal;
     uint16_t attached; /* bit i: descriptor i is attached */
     uint32_t string_bytes;
@@ -40,6 +41,8 @@ struct tc_process_report {
     uint32_t incarnation;
     int status;
     int pid;
+    struct tc_disk_effect disk;
+    bool is_wiped; /* with `disk`: as in struct tc_disk_state */
 };
 
 /* Runs the supervisor in its own process; never returns. */

@@ -226,10 +226,20 @@ static int context_damage(lua_State *L)
 {
     const enum tc_how how = read_how(L, 3, TC_DAMAGE, "\"truncate\" or \"flip\"");
     const char *files = luaL_optstring(L, 4, NULL);
+    if (files && lua_rawlen(L, 4) > UINT8_MAX)
+        return tc_lua_expected(L, 4, "a pattern of at most 255 bytes");
     struct tc_op *op = add_operation(L, TC_DAMAGE);
     op->how = how;
     op->name = files ? tc_plan_text(L, files) : NULL;
     return 0;
+}
+
+static int context_is_damaged(lua_State *L)
+{
+    const struct tc_nodeset *damaged = tc_script_running(L)->call->damaged;
+    const uint16_t node = tc_lua_node(L, 2);
+    lua_pushboolean(L, damaged && tc_nodeset_has(damaged, node));
+    return 1;
 }
 
 static int context_back_up(lua_State *L)
@@ -297,6 +307,7 @@ void tc_api_cluster_methods(lua_State *L)
                                        {"twin", context_twin},
                                        {"power_off", context_power_off},
                                        {"damage", context_damage},
+                                       {"is_damaged", context_is_damaged},
                                        {"back_up", context_back_up},
                                        {"restore", context_restore},
                                        {"join", context_join},

@@ -68,7 +68,7 @@ static int read_declared(lua_State *L)
 
 int tc_script_find_processes(struct tc_script *script, struct tc_error *err)
 {
-    script->info.processes = find_calls(&script->source);
+    script->info.processes = script->info.calls = find_calls(&script->source);
     const int result = tc_sandbox_protect(&script->box, read_declared, &script->info.processes, err);
     script->info.needs_machines = script->info.processes & TC_VERBS_OF_MACHINES;
     return result;

@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#define QUOTE_MAX 200
+
 const struct tc_excuse_class tc_excuse_classes[TC_EXCUSE_KINDS] = {
 #define TC_EXCUSE(name, ...) {__VA_ARGS__},
 #include "excuses.def"
@@ -20,7 +22,8 @@ struct entry {
 
 struct tc_excuses {
     size_t count;
-    struct entry entries[]; /* TC_EXCUSE_KINDS for each replica */
+    char (*refusals)[QUOTE_MAX]; /* for each replica; they follow the entries */
+    struct entry entries[];      /* TC_EXCUSE_KINDS for each replica */
 };
 
 static size_t find_index(const struct tc_excuses *ledger, uint32_t node, enum tc_excuse_kind kind)
@@ -33,9 +36,11 @@ static size_t find_index(const struct tc_excuses *ledger, uint32_t node, enum tc
 struct tc_excuses *tc_excuses_new(uint32_t n)
 {
     const size_t count = (size_t)n * TC_EXCUSE_KINDS;
-    struct tc_excuses *ledger = calloc(1, sizeof *ledger + count * sizeof ledger->entries[0]);
-    if (ledger)
-        ledger->count = count;
+    struct tc_excuses *ledger = calloc(1, sizeof *ledger + count * sizeof ledger->entries[0] + (size_t)n * QUOTE_MAX);
+    if (!ledger)
+        return NULL;
+    ledger->count = count;
+    ledger->refusals = (void *)&ledger->entries[count];
     return ledger;
 }
 
@@ -78,6 +83,13 @@ bool tc_excuses_rely(struct tc_excuses *ledger, uint32_t node, enum tc_excuse_ki
     return entry->is_in_force;
 }
 
+void tc_excuses_quote_refusal(struct tc_excuses *ledger, uint32_t node, const char *words)
+{
+    assert(node < ledger->count / TC_EXCUSE_KINDS);
+    struct tc_text t = tc_text_begin(ledger->refusals[node], QUOTE_MAX);
+    tc_text_add(&t, "%s", words);
+}
+
 bool tc_excuses_next(const struct tc_excuses *ledger, size_t *cursor, struct tc_excuse *out)
 {
     while (*cursor < ledger->count && ledger->entries[*cursor].periods == 0)
@@ -91,6 +103,8 @@ bool tc_excuses_next(const struct tc_excuses *ledger, size_t *cursor, struct tc_
                               .periods = entry->periods,
                               .since_ns = entry->since_ns,
                               .end_ns = entry->end_ns};
+    if (out->kind == TC_EXCUSE_REFUSED)
+        out->quote = ledger->refusals[out->node];
     return true;
 }
 
@@ -119,6 +133,8 @@ void tc_excuse_describe(const struct tc_excuse *excuse, struct tc_text *t)
     const char *before = ": it is excused from ";
     tc_text_who(t, excuse->node);
     tc_text_add(t, " %s", class->cause);
+    if (excuse->quote)
+        tc_text_add(t, ", with \"%s\"", excuse->quote);
     for (uint32_t i = 0; i < TC_DUTY_COUNT; i++)
         if (class->duties >> i & 1) {
             tc_text_add(t, "%s%s", before, tc_duty_name(i));

@@ -34,6 +34,7 @@ struct tc_excuse {
     uint32_t periods;  /* at least 1 */
     uint64_t since_ns; /* the start of the first */
     uint64_t end_ns;   /* the end of the last; TC_NEVER_NS: it has not ended */
+    const char *quote; /* what the replica said; borrowed from the ledger; NULL: nothing */
 };
 
 struct tc_excuses;
@@ -53,6 +54,9 @@ bool tc_excuses_has(const struct tc_excuses *ledger, uint32_t node, enum tc_excu
 
 /* Records that the period in force has spared the replica a finding. False, and nothing changes, if there is none. */
 bool tc_excuses_rely(struct tc_excuses *ledger, uint32_t node, enum tc_excuse_kind kind);
+
+/* Keeps the beginning of the error with which the replica last refused to start, for TC_EXCUSE_REFUSED. */
+void tc_excuses_quote_refusal(struct tc_excuses *ledger, uint32_t node, const char *words);
 
 /* Gives the next excuse that was relied on, by replica and kind. `*cursor` starts at 0. False after the last one. */
 bool tc_excuses_next(const struct tc_excuses *ledger, size_t *cursor, struct tc_excuse *out);

@@ -75,6 +75,7 @@ struct tc_finding {
     struct tc_nodeset suspects; /* detector: the replicas it blames; property: those that breached it */
     bool has_view, has_sequence;
     bool is_unprovoked; /* a described protocol's rule that was broken before any fault: the run goes on past it */
+    bool binds_wiped;   /* it does not rest on anything that a replica may have lost with its disk */
     bool is_binding;    /* it counts even if its oracle is optional and not required */
     /* TC_VIOLATED or TC_EXPECTED where the oracle knows whether the faults exceed the protocol's bound; else 0, and
      * the judge weighs the faulty replicas */

@@ -261,6 +261,7 @@ static void keep_reference(struct tc_votes *votes, struct tc_slot *slot, uint8_t
         struct vote_reference *at = &planes[plane];
         if (at->frame != 0 && at->value != value)
             continue;
+        at->is_lost &= at->frame != 0;
         at->frame = reference & FRAME_MASK;
         at->value = value;
         at->delivered = delivered;

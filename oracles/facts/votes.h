@@ -134,6 +134,17 @@ int tc_votes_check(struct tc_votes *votes, const struct tc_statement *s);
 void tc_votes_convict(struct tc_votes *votes, struct tc_slot *slot, uint16_t signer);
 bool tc_votes_convicted(const struct tc_votes *votes, const struct tc_slot *slot, uint16_t signer);
 
+/* For TC_OBS_NODE_UP and TC_OBS_LINK_UP: marks the votes that a replica may have lost with its disk. */
+void tc_votes_observe_start(struct tc_votes *votes, const struct tc_observation *observation);
+
+/* Whether the signer itself has sent this vote, and has certainly not lost its disk since. */
+bool tc_votes_is_remembered(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t value,
+                            uint16_t signer);
+
+/* Whether this replica has only lost its disk, and with it no promise about this sequence number. That is known only
+ * in protocols whose views, and so locks, begin anew with each sequence number. */
+bool tc_votes_is_past_loss(const struct tc_votes *votes, uint16_t node, uint64_t sequence);
+
 /* The attack begins: from here on `before` no longer changes. */
 void tc_votes_attacked(struct tc_votes *votes);
 

@@ -39,7 +39,8 @@ struct vote_reference {
     uint64_t value : 8;
     /* the copy was delivered to a replica, not only sent and then replaced */
     uint64_t delivered : 1;
-    uint64_t offered; /* set of the receivers to which it was offered, in clusters of at most OFFERED_MAX */
+    uint64_t is_lost : 1; /* its signer has lost its disk since */
+    uint64_t offered;     /* set of the receivers to which it was offered, in clusters of at most OFFERED_MAX */
 };
 
 #define FRAME_MASK ((UINT64_C(1) << 48) - 1) /* frames count the bytes of a run, which stay below 2^48 */
@@ -76,6 +77,8 @@ struct tc_votes {
     struct tc_nodeset placed; /* nodes that have named their height */
     bool attacked;            /* the attack has begun: a node that connects now ran before */
     uint64_t now_ns, verified;
+    uint64_t kept_from[TC_REPLICAS_MAX]; /* 1 + the highest sequence number of its lost votes; 0: it lost no disk */
+    struct tc_nodeset unlinked;          /* replicas that have had no connection since they lost their disks */
     struct checked checked[CHECKED_MAX];
     uint32_t checked_next;
 };

@@ -159,7 +159,7 @@ bool tc_judge_set_aside(struct tc_judge *judge, struct subscriber *subscriber, c
         return true;
     }
     const bool is_caught =
-        finding->property == TC_DETECTOR && tc_nodeset_subset(&finding->suspects, &judge->faults.signed_for);
+        finding->property == TC_DETECTOR && tc_judge_are_traitors(judge, &finding->suspects, finding->binds_wiped);
     if (is_caught || !find_waiver(judge, finding, name))
         return false;
     struct tc_claim *aside = find_claim(judge->asides, &judge->aside_count, ASIDES_MAX, name);

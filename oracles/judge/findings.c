@@ -4,8 +4,8 @@
  * Safety is judged while the Byzantine set has at most f members, and liveness while the faulty or unreachable set
  * has (proxy/engine/faults.c). With groups, f and both sets count for each group. A replica joins the Byzantine set
  * with its first lie. What it had executed is then compared only if a correct replica executed it, too. A replica
- * that was only wiped may forget its promises, but it must not crash, must catch up, and must execute what the
- * others did. A detector that names a correct replica has found a violation.
+ * that was only wiped may forget its earlier promises, but it must keep new ones, must not crash, must catch up, and
+ * must execute what the others did. A detector that names a correct replica has found a violation.
  *
  * A wrong clock, a slow processor or a bad disk never makes a replica Byzantine. The replica must not equivocate,
  * disagree or forget its promises, however many replicas have such a fault.
@@ -33,6 +33,14 @@ uint32_t tc_judge_replicas_in(const struct tc_judge *judge, const struct tc_node
     for (uint32_t i = 0; i < judge->n; i++)
         count += tc_nodeset_has(set, i) && tc_group_counts(judge->config.env.cluster, i);
     return count;
+}
+
+bool tc_judge_are_traitors(const struct tc_judge *judge, const struct tc_nodeset *nodes, bool binds_wiped)
+{
+    struct tc_nodeset traitors = judge->faults.signed_for;
+    for (size_t i = 0; binds_wiped && i < TC_NODES_MAX / 64; i++)
+        traitors.words[i] &= ~judge->faults.wiped.words[i];
+    return tc_nodeset_subset(nodes, &traitors);
 }
 
 /* A breach is a violation if the faulty replicas are within the bound, else it is what theory expects. */
@@ -64,7 +72,7 @@ enum tc_status tc_judge_weigh(const struct tc_judge *judge, const struct tc_find
     case TC_LIVENESS:
         return weigh_by_faults(own, &f->faults.liveness, f->undecided);
     case TC_DETECTOR:
-        return tc_nodeset_subset(&f->suspects, &judge->faults.signed_for) ? TC_CAUGHT : TC_VIOLATED;
+        return tc_judge_are_traitors(judge, &f->suspects, f->binds_wiped) ? TC_CAUGHT : TC_VIOLATED;
     case TC_MEASURE:
         break;
     }
@@ -83,10 +91,8 @@ static void count_finding(const struct tc_judge *judge, const struct tc_finding 
 static bool is_among_traitors(const struct tc_judge *judge, const struct tc_oracle_class *oracle,
                               const struct tc_finding *f)
 {
-    struct tc_nodeset traitors = judge->faults.signed_for;
-    for (size_t i = 0; oracle->binds_wiped && i < TC_NODES_MAX / 64; i++)
-        traitors.words[i] &= ~judge->faults.wiped.words[i];
-    return tc_nodeset_count(&f->suspects) > 0 && tc_nodeset_subset(&f->suspects, &traitors);
+    return !tc_nodeset_empty(&f->suspects) &&
+           tc_judge_are_traitors(judge, &f->suspects, oracle->binds_wiped || f->binds_wiped);
 }
 
 static struct subscriber *find_subscriber(struct tc_judge *judge, const char *name)
@@ -178,6 +184,9 @@ static void store_finding(struct tc_judge *judge, struct subscriber *subscriber,
 {
     const struct tc_judge *own = tc_judge_of_group(judge, finding->group);
     bool names_new = finding->property == TC_DETECTOR && !tc_nodeset_subset(&finding->suspects, &subscriber->named);
+    /* A wiped replica may have been named only for what it is excused from. */
+    names_new |= finding->property == TC_DETECTOR && finding->binds_wiped &&
+                 tc_nodeset_subset(&finding->suspects, &judge->faults.wiped);
     tc_nodeset_union(&subscriber->named, &finding->suspects);
     subscriber->judgement.finding_total++;
     struct tc_finding *place = find_finding_place(judge, subscriber, names_new);

@@ -98,6 +98,8 @@ enum tc_status tc_judge_weigh(const struct tc_judge *judge, const struct tc_find
 
 /* The number of replicas in the set; Byzantine clients do not count for f. */
 uint32_t tc_judge_replicas_in(const struct tc_judge *judge, const struct tc_nodeset *set);
+/* Whether all these are in the Byzantine set; with `binds_wiped`, for more than the loss of their disks. */
+bool tc_judge_are_traitors(const struct tc_judge *judge, const struct tc_nodeset *nodes, bool binds_wiped);
 
 /* The finding with this status that decides the verdict, or NULL. */
 const struct tc_finding *tc_judge_find_first(const struct tc_judge *judge, enum tc_status status);

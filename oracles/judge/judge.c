@@ -246,6 +246,10 @@ static void note_observation(struct tc_judge *judge, const struct tc_observation
         if (observation->phase.phase == TC_RUN_DURING)
             tc_votes_attacked(judge->env.votes);
         break;
+    case TC_OBS_NODE_UP:
+    case TC_OBS_LINK_UP:
+        tc_votes_observe_start(judge->env.votes, observation);
+        break;
     case TC_OBS_CHECK:
         tc_judge_record_check(judge, observation);
         break;

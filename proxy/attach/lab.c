@@ -275,11 +275,21 @@ int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *addre
 
 /* ---- processes ---- */
 
+/* A copy of the first files is taken only for attacks that may need it. Without a script that is not known. */
+static bool may_change_disks(const struct tc_session *session)
+{
+    const uint64_t verbs = TC_VERBS_THAT_ERASE | TC_VERB_BIT(TC_BACK_UP) | TC_VERB_BIT(TC_JOIN);
+    const struct tc_script_info *info = session->script ? tc_script_info(session->script) : NULL;
+    return info ? (info->processes | info->calls) & verbs : session->handler != NULL;
+}
+
 int tc_run_lab_start_node(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
     struct tc_run_lab *lab = nodes->lab;
     int user_fd = -1, net_fd = -1;
     int status = lab->lab ? tc_lab_namespaces(lab->lab, find_member(lab, node), &user_fd, &net_fd, err) : 0;
+    if (status == 0 && node < lab->n && may_change_disks(nodes->session))
+        status = tc_commands_set_disk(lab->commands, nodes->supervisor, node, err);
     return status < 0 ? status : tc_commands_start(lab->commands, nodes->supervisor, node, user_fd, net_fd, err);
 }
 

@@ -122,15 +122,6 @@ int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
     return result < 0 ? result : tc_run_settings(nodes, err);
 }
 
-/* True if turncoat starts the replicas by their commands, and knows the directory with the state of none. */
-static bool lacks_data(const struct tc_run_nodes *nodes)
-{
-    for (uint16_t node = 0; tc_run_has_commands(nodes) && node < nodes->session->cluster.n; node++)
-        if (tc_commands_can_wipe(tc_run_lab_commands(nodes->lab), node))
-            return false;
-    return tc_run_has_commands(nodes);
-}
-
 /* Why this cannot be done to the replicas; NULL: it can. */
 static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb verb)
 {
@@ -141,8 +132,6 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
         return tc_run_twin_obstacle(nodes);
     if (verb == TC_UPGRADE || verb == TC_DOWNGRADE)
         return tc_run_upgrade_obstacle(nodes);
-    if (verb == TC_WIPE && lacks_data(nodes))
-        return "the cluster file does not name the directory to empty: add data = …";
     if (!processes || verb < TC_PAUSE || verb == TC_HANDSHAKE)
         return NULL;
     if (verb == TC_WIPE || verb >= TC_POWER_OFF || (verb == TC_RESTART && !tc_adopted_can_start(processes->adopted)))
@@ -158,9 +147,6 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
     if (info && info->processes & 1u << TC_TWIN && tc_run_twin_obstacle(nodes))
         return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot start a replica a second time: %s", info->name,
                             tc_run_twin_obstacle(nodes));
-    if (info && info->processes & 1u << TC_WIPE && lacks_data(nodes))
-        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot wipe a replica: %s", info->name,
-                            find_obstacle(nodes, TC_WIPE));
     for (enum tc_verb verb = TC_POWER_OFF; info && verb < TC_VERB_COUNT; verb++)
         if (info->processes & TC_VERB_BIT(verb) && find_obstacle(nodes, verb))
             return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot use c:%s: %s", info->name, tc_verb_name(verb),

@@ -368,6 +368,7 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             enum tc_disk_change change;
             uint64_t offset, bytes;
         } disk;
+        enum tc_verb erased_by; /* NODE_UP: what has changed its files since its last start; 0: nothing */
         struct {
             int64_t memory_bytes, open_files, disk_bytes; /* -1: not known */
         } usage;

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include "commands.h"
 
-#include "copy.h"
+#include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"
 #include "program.h"
 #include "proxy/base/nodeset.h"
@@ -268,11 +268,6 @@ int tc_commands_choose(struct tc_commands *c, uint16_t node, enum tc_start_kind 
     return tc_view_switch(c,
                           tc_nodeset_has(&c->afresh, node) ? &c->twins[TC_REPLICAS_MAX + node]->view : c->views[node],
                           node, start, err);
-}
-
-bool tc_commands_can_wipe(const struct tc_commands *c, uint16_t node)
-{
-    return c->views[node]->wiped[0] != '\0';
 }
 
 /* ---- setup ---- */

@@ -45,8 +45,10 @@ int tc_commands_end_step(struct tc_commands *commands, uint16_t step, struct tc_
 void tc_commands_inner_path(const struct tc_commands *commands, uint16_t node, const char *named,
                             char out[static TC_PATH_MAX]);
 
-/* True if the replica has `data` or a volume of its own. */
-bool tc_commands_can_wipe(const struct tc_commands *commands, uint16_t node);
+/* Tells the supervisor where the replica's files are, for faults of its disk. Call it before the replica's first start.
+ * TC_EUSAGE: it has too many mounts; TC_EIO, TC_EMEMORY. */
+int tc_commands_set_disk(const struct tc_commands *commands, struct tc_supervisor *supervisor, uint16_t node,
+                         struct tc_error *err);
 
 /* Copies what the replica has written so far, and the temporary directories, for a second process that shares no file
  * with the others. Once for each replica. is_wiped: its `data` was wiped. TC_ELIMIT: more than 1 GiB; TC_EIO with the

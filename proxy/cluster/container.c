@@ -1,7 +1,7 @@
 /* What a process has of a container: a root directory of its own, mounts, a user and a hostname. */
 #define _GNU_SOURCE
 #include "adopt.h"
-#include "copy.h"
+#include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"
 #include "injectors/process/paths.h"
 #include "proxy/driver/launch_files.h"

@@ -319,7 +319,8 @@ static int spawn_node(const struct tc_launch *launch, struct tc_supervisor *supe
                                    .argv = a->items,
                                    .listen_fd = id < TC_REPLICAS_MAX ? launch->listen_fds[id] : -1,
                                    .stderr_path = a->second ? NULL : stderr_path,
-                                   .data_dir = data_dir};
+                                   .data_dir = data_dir,
+                                   .home = data_dir};
     return tc_supervisor_spawn(supervisor, &spec, err);
 }
 

@@ -1,4 +1,4 @@
-/* How the processes of commands.h see the machine's files. Private to commands.c, view.c and container.c. Paths are
+/* How the processes of commands.h see the machine's files. Private to this folder. Paths are
  * absolute, and the root directory is "". Errors are TC_EUSAGE with file and line, TC_EIO and TC_EMEMORY. */
 #ifndef TC_CLUSTER_VIEW_H
 #define TC_CLUSTER_VIEW_H

@@ -190,6 +190,7 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .start_time_ns = e->config.start_time_ns,
                                  .pace_ns = e->pace_ns ? e->pace_ns : e->longest_ns,
                                  .traitors = &e->traitors,
+                                 .damaged = &e->damaged,
                                  .message = m,
                                  .observation = observation,
                                  .first =

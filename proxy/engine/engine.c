@@ -115,7 +115,7 @@ static void end_run(struct tc_engine *e)
 static bool is_fact_event(enum tc_event_kind kind)
 {
     return kind == TC_EV_NODE_UP || kind == TC_EV_NODE_EXIT || kind == TC_EV_OBSERVED || kind == TC_EV_VERIFIED ||
-           kind == TC_EV_PHASE || kind == TC_EV_EFFECT;
+           kind == TC_EV_PHASE || kind == TC_EV_EFFECT || kind == TC_EV_DISK;
 }
 
 /* True if the event means that a connection is closed: due messages must not be written to it first. */
@@ -174,6 +174,9 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
     case TC_EV_NETWORK:
         e->asynchronous = !event->ok;
         e->faults_dirty = true;
+        break;
+    case TC_EV_DISK:
+        tc_engine_disk_changed(e, event);
         break;
     case TC_EV_EFFECT:
         tc_engine_machine_effect(e, event->node, event->part);

@@ -44,9 +44,10 @@ enum tc_event_kind {
     TC_EV_STOP,          /* the run ends: pending decisions are resolved, faults are not healed */
     TC_EV_NETWORK, /* ok: from now on the network delivers within its bounds; else it is asynchronous, and nothing has a
                       deadline */
-    TC_EV_EFFECT,  /* node, part: since TC_ACT_MACHINE, a fault of this part has changed what the node did or saw. Once
-                      for each such action, and before the events that follow from it */
-    TC_EV_GAP      /* conn, of a capture: bytes are missing before the next ones; text: the reason */
+    TC_EV_DISK, /* observation, ok: the outcome of each TC_DAMAGE and TC_RESTORE, in their order, and of some TC_WIPE */
+    TC_EV_EFFECT, /* node, part: since TC_ACT_MACHINE, a fault of this part has changed what the node did or saw. Once
+                     for each such action, and before the events that follow from it */
+    TC_EV_GAP     /* conn, of a capture: bytes are missing before the next ones; text: the reason */
 };
 
 /* Where on the wire the packets of a captured connection were seen. The engine only observes such a connection and

@@ -113,6 +113,7 @@ enum tc_wait {
     TC_WAIT_DELIVERY = 0,
     TC_WAIT_EXIT,
     TC_WAIT_UP,
+    TC_WAIT_FILES, /* TC_EV_DISK */
     TC_WAIT_CUT,
     TC_WAIT_HANDSHAKE,
     TC_WAIT_CLOCK, /* TC_EV_EFFECT of each part of a machine */
@@ -270,6 +271,8 @@ struct tc_engine {
     struct tc_nodeset restarting;       /* a restart was ordered, and the new process is not reported yet */
     struct tc_nodeset byzantine;        /* beside the ledger: twinned, or an unsigned message was replaced */
     struct tc_nodeset wiped;            /* also in the Byzantine set */
+    struct tc_nodeset damaged;          /* the latest fault of their files has taken effect */
+    uint8_t erased_by[TC_NODES_MAX];    /* for each node's next TC_OBS_NODE_UP */
     struct tc_nodeset signers;          /* the ledger's, when `faults` was computed */
     struct tc_nodeset twinned;          /* replicas that have a second process now */
     struct tc_nodeset *twin_nodes;      /* twin.c: by replica, the nodes connected to that; NULL until the first twin */
@@ -574,6 +577,8 @@ bool tc_engine_machine_faults(struct tc_engine *e);
 /* The events of the same names. */
 void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation, const char *program);
 void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event);
+void tc_engine_disk_changed(struct tc_engine *e, const struct tc_event *event);
+void tc_engine_erase_disk(struct tc_engine *e, uint16_t node, enum tc_verb by); /* it may have lost its votes */
 void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observation);
 void tc_engine_verified(struct tc_engine *e, uint64_t token, bool ok);
 

@@ -45,7 +45,11 @@ void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation,
         tc_nodeset_add(&e->upgraded, node);
     else
         tc_nodeset_remove(&e->upgraded, node);
-    tc_engine_observe(e, TC_OBS_NODE_UP, node, TC_NODE_NONE)->text = copy_observation_text(e, program);
+    struct tc_observation *o = tc_engine_observe(e, TC_OBS_NODE_UP, node, TC_NODE_NONE);
+    o->text = copy_observation_text(e, program);
+    o->erased_by = e->erased_by[node];
+    if (!tc_nodeset_has(&e->killed, node))
+        e->erased_by[node] = 0;
     tc_engine_resolve_node_ops(e, TC_WAIT_UP, node, true);
 }
 
@@ -131,6 +135,37 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
     } else if (o->kind == TC_OBS_VIEW && o->view.active && tc_engine_wants(e, TC_CALL_VIEW)) {
         tc_engine_call(e, TC_CALL_VIEW, NULL, o, 0);
     }
+}
+
+void tc_engine_erase_disk(struct tc_engine *e, uint16_t node, enum tc_verb by)
+{
+    tc_nodeset_add(&e->wiped, node);
+    tc_nodeset_add(&e->damaged, node);
+    e->erased_by[node] = (uint8_t)by;
+    e->faults_dirty = true;
+}
+
+/* A wipe was accounted for when it was ordered. */
+void tc_engine_disk_changed(struct tc_engine *e, const struct tc_event *event)
+{
+    const struct tc_observation *change = event->observation;
+    if (event->ok)
+        tc_engine_observed(e, change);
+    else
+        tc_nodeset_remove(&e->damaged, change->node);
+    if (change->disk.verb == TC_WIPE)
+        return;
+    if (event->ok)
+        tc_engine_erase_disk(e, change->node, change->disk.verb);
+    uint32_t oldest = 0; /* its index plus one */
+    for (uint32_t i = 0; i < e->pending_size; i++) {
+        const struct tc_pending *p = &e->pending[i];
+        if (p->outstanding > 0 && p->wait == TC_WAIT_FILES && p->decision.node == change->node &&
+            (!oldest || p->decision.id < e->pending[oldest - 1].decision.id))
+            oldest = i + 1;
+    }
+    if (oldest)
+        tc_engine_resolve_pending(e, oldest, event->ok);
 }
 
 void tc_engine_verified(struct tc_engine *e, uint64_t token, bool ok)

@@ -256,16 +256,20 @@ static void defer_or_resolve(struct tc_engine *e, const struct tc_decision *d, e
 static void stop_process(struct tc_engine *e, const struct tc_op *op, struct tc_decision *d)
 {
     bool runs = !tc_nodeset_has(&e->exited, op->node);
-    if (TC_VERB_BIT(op->verb) & TC_VERBS_THAT_ERASE)
-        tc_nodeset_add(&e->wiped, op->node);
+    if (op->verb == TC_WIPE)
+        tc_engine_erase_disk(e, op->node, TC_WIPE);
     if (!is_start(op->verb))
         tc_nodeset_add(&e->killed, op->node);
     else
         tc_nodeset_remove(&e->killed, op->node);
     if (op->verb == TC_UPGRADE || op->verb == TC_DOWNGRADE)
         tc_engine_node_stopping(e, op->node);
-    if (runs) {
+    if (runs)
         tc_nodeset_add(&e->exit_asked, op->node);
+    if (op->verb == TC_DAMAGE || op->verb == TC_RESTORE) {
+        tc_nodeset_remove(&e->damaged, op->node);
+        defer_or_resolve(e, d, TC_WAIT_FILES);
+    } else if (runs) {
         defer_or_resolve(e, d, TC_WAIT_EXIT);
     } else if (is_start(op->verb)) {
         defer_or_resolve(e, d, TC_WAIT_UP);

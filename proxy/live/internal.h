@@ -252,6 +252,7 @@ struct tc_live {
 
     struct tc_nodeset failed_beside;         /* replicas for which `panics` names another command of their `start` */
     char panics[TC_REPLICAS_MAX][256];       /* of the present processes, in their own words; "": none */
+    uint64_t damage_count;                   /* of TC_DAMAGE so far */
     struct tc_trace traces[TC_REPLICAS_MAX]; /* of the present processes */
     struct tc_live_source *sources;
     struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch;
@@ -500,6 +501,13 @@ int tc_live_nodes_open(struct tc_live *live, struct tc_error *err);
 /* TC_ACT_NODE: forwards the action to the supervisor, or to the process that was found; if there is none, or it cannot
  * be done, it only adds a note. */
 void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, const struct tc_op *op);
+
+/* ---- disk.c ---- */
+
+/* Orders TC_DAMAGE from the supervisor, with choices that follow from the run's seed. TC_EIO. */
+int tc_live_damage(struct tc_live *live, const struct tc_op *op, struct tc_error *err);
+/* Handles the supervisor's event about a disk. */
+void tc_live_disk_event(struct tc_live *live, const struct tc_process_event *event);
 
 /* ---- twin.c ---- */
 

@@ -136,7 +136,7 @@ struct tc_live_config {
      * that of the first client. Borrowed. NULL: links are not TLS. */
     struct tc_tls_identity *const *tls;
     const struct tc_link_conditions *links; /* delays what is written to the nodes; borrowed; NULL: no delay */
-    uint64_t links_seed;                    /* decides jitter and losses */
+    uint64_t links_seed;                    /* decides jitter, losses and damage to files */
     struct tc_signature_cost *signatures;   /* borrowed; needs `links`; NULL: signatures cost nothing */
     uint64_t capture_max_bytes; /* 0: 1 GiB; beyond it an observation is reported, and nothing more is written */
     /* TC_ACT_VERIFY: the action's bytes are a whole frame; a worker thread decodes it and verifies every statement.

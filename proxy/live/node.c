@@ -45,7 +45,9 @@ static void read_supervisor(void *self, uint32_t events)
         if (got == 0)
             return;
         if (got == 1) {
-            if (!tc_live_twin_event(live, &event))
+            if (event.disk.verb)
+                tc_live_disk_event(live, &event);
+            else if (!tc_live_twin_event(live, &event))
                 handle_process_event(live, &event);
             continue;
         }
@@ -89,7 +91,9 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
     int result;
     if (tc_live_upgrade_act(live, node, verb))
         return;
-    if (live->config.supervisor)
+    if (live->config.supervisor && verb == TC_DAMAGE)
+        result = tc_live_damage(live, op, &err);
+    else if (live->config.supervisor)
         result = tc_supervisor_act(live->config.supervisor, node, verb, &err);
     else if (live->config.adopted)
         result = tc_adopted_act(live->config.adopted, node, verb, &err);

@@ -2,6 +2,7 @@
  * the engine after the current step, because the actions are valid only until the next step. */
 #include "injectors/signature_cost.h"
 #include "internal.h"
+#include "proxy/base/nodeset.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -47,6 +48,10 @@ static void pass_observation(struct tc_live *live, const struct tc_observation *
         explained = *o;
         tc_trace_explain(&live->traces[o->node], is_exit && o->exit.status < 0, &explained.exit.place,
                          &explained.exit.message);
+        /* The refusal of a damaged disk may have any words. */
+        if (is_exit && !o->exit.asked && o->exit.status > 0 && !*explained.exit.message &&
+            tc_nodeset_has(&tc_engine_faults(live->config.engine)->wiped, o->node))
+            explained.exit.message = tc_trace_last_line(&live->traces[o->node]);
         o = &explained;
     }
     live->config.sink.observe(live->config.sink.self, o);

@@ -301,6 +301,8 @@ void tc_trace_read(struct tc_trace *t, struct tc_slice line)
     char text[LINE_BYTES];
     copy_line(text, line);
     const char *word = text + strspn(text, " ");
+    if (*word)
+        copy_text(t->last, word);
     t->age += t->age < UINT8_MAX;
     t->error_age += t->error_age > 0 && t->error_age < UINT8_MAX;
     if (t->state == GO_MESSAGE) {
@@ -328,4 +330,9 @@ void tc_trace_explain(const struct tc_trace *t, bool is_signal, const char **pla
     *message = counts ? t->message : "";
     if (!**place && !**message && !is_signal && t->error_age > 0 && t->error_age <= RECENT_LINES)
         *message = t->error;
+}
+
+const char *tc_trace_last_line(const struct tc_trace *t)
+{
+    return t->last;
 }

@@ -21,6 +21,7 @@ struct tc_trace {
     char function[48];               /* Go: of the next frame */
     char error[TC_TRACE_TEXT_MAX];   /* the latest line that names an error */
     char message[TC_TRACE_TEXT_MAX]; /* of the trace */
+    char last[TC_TRACE_TEXT_MAX];    /* the latest line that is not empty */
     char place[TC_TRACE_TEXT_MAX + 16];
 };
 
@@ -32,5 +33,8 @@ void tc_trace_read(struct tc_trace *t, struct tc_slice line);
  * words. Each is "" if it is not known, and valid until the next line. An exception may have been caught, so it counts
  * only if it was among the last lines, and the process did not end by a signal. */
 void tc_trace_explain(const struct tc_trace *t, bool is_signal, const char **place, const char **message);
+
+/* The latest line that is not empty; "": there is none. Valid until the next line. */
+const char *tc_trace_last_line(const struct tc_trace *t);
 
 #endif

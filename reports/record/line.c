@@ -226,6 +226,11 @@ void tc_record_hashed_members(struct tc_buf *t, const struct tc_observation *o)
     tc_buf_add(t, "}\n");
 }
 
+static bool is_explained_exit(const struct tc_observation *o)
+{
+    return o->kind == TC_OBS_NODE_EXIT && !o->exit.asked && o->exit.message && *o->exit.message;
+}
+
 /* The member "kind" of the observation's line; NULL: it has none. */
 static const char *find_kind(const struct tc_observation *o)
 {
@@ -241,7 +246,11 @@ static const char *find_kind(const struct tc_observation *o)
     case TC_OBS_PANICKED:
         if (o->exit.is_endless)
             return TC_RECORD_ENDLESS;
-        return o->exit.is_disk_full ? TC_RECORD_DISK_FULL : NULL;
+        if (o->exit.is_disk_full)
+            return TC_RECORD_DISK_FULL;
+        return is_explained_exit(o) ? "explained" : NULL;
+    case TC_OBS_NODE_UP:
+        return o->erased_by ? tc_verb_name(o->erased_by) : NULL;
     case TC_OBS_FAULTS:
         return tc_nodeset_empty(&o->faults.wiped) ? NULL : "wiped";
     default:
@@ -262,6 +271,10 @@ void tc_record_unhashed_members(struct tc_buf *t, const struct tc_observation *o
         add_string_member(t, "name", o->note.name);
         tc_buf_add(t, ",\"table\":");
         tc_buf_add(t, o->note.table);
+    }
+    if (is_explained_exit(o)) {
+        add_string_member(t, "message", o->exit.message);
+        add_string_member(t, "place", o->exit.place ? o->exit.place : "");
     }
     if (o->kind == TC_OBS_FAULTS)
         add_nodes_member(t, "wiped", &o->faults.wiped);

@@ -250,13 +250,23 @@ static bool parse_history(const json_t *line, struct tc_history_entry *h)
     return true;
 }
 
-static void parse_exit(const json_t *line, struct tc_observation *o)
+static void parse_exit(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
 {
     const char *kind = copy_string(line, "kind");
     o->exit.status = (int)json_integer_value(json_object_get(line, "status"));
     o->exit.asked = json_is_true(json_object_get(line, "asked"));
     o->exit.is_endless = kind && strcmp(kind, TC_RECORD_ENDLESS) == 0;
     o->exit.is_disk_full = kind && strcmp(kind, TC_RECORD_DISK_FULL) == 0;
+    o->exit.message = keep_string(line, "message", arena);
+    o->exit.place = keep_string(line, "place", arena);
+}
+
+static void parse_start(const json_t *line, struct tc_observation *o)
+{
+    const char *kind = copy_string(line, "kind");
+    for (enum tc_verb verb = TC_WIPE; kind && verb < TC_VERB_COUNT; verb++)
+        if (strcmp(kind, tc_verb_name(verb)) == 0)
+            o->erased_by = verb;
 }
 
 /* False if the note's table is no object or list, or does not fit into the arena. */
@@ -297,7 +307,10 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
     case TC_OBS_NODE_EXIT:
     case TC_OBS_PANICKED:
     case TC_OBS_HALTED:
-        parse_exit(line, o);
+        parse_exit(line, arena, o);
+        return true;
+    case TC_OBS_NODE_UP:
+        parse_start(line, o);
         return true;
     case TC_OBS_PHASE:
         return parse_phase(line, o);

@@ -1,6 +1,6 @@
 /* The copy of an overlay's changes: what it keeps, and its limit. tests/steps/twins mounts such copies. */
 #define _GNU_SOURCE
-#include "proxy/cluster/copy.h"
+#include "injectors/process/copy.h"
 #include "proxy/driver/launch_files.h"
 
 #include <setjmp.h>

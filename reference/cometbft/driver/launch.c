@@ -318,7 +318,7 @@ static int spawn_node(const struct tc_launched *net, struct tc_supervisor *super
     snprintf(errors, sizeof errors, "%s/node%u.stderr", net->logs_dir, (unsigned)i);
     const char *const argv[] = {program ? program : net->program, START_PROGRAM_ARG, "--home", home, NULL};
     const struct tc_process_spec spec = {
-        .node = (uint16_t)i, .argv = argv, .listen_fd = -1, .stderr_path = program ? NULL : errors, .data_dir = ""};
+        .node = (uint16_t)i, .argv = argv, .listen_fd = -1, .stderr_path = program ? NULL : errors, .home = home};
     return tc_supervisor_spawn(supervisor, &spec, err);
 }
 

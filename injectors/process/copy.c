@@ -1,8 +1,8 @@
 #define _GNU_SOURCE
 #include "copy.h"
 
-#include "injectors/process/paths.h"
-#include "injectors/process/process.h"
+#include "paths.h"
+#include "process.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -143,4 +143,26 @@ int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, stru
     }
     fts_close(walk);
     return status;
+}
+
+int tc_copy_up(const char *lower, const char *changes, const char *path, uint64_t *room_bytes, struct tc_error *err)
+{
+    char from[PATH_MAX], to[PATH_MAX];
+    struct stat st;
+    for (int len = 0; path[len];) {
+        len += 1 + (int)strcspn(path + len + 1, "/");
+        (void)snprintf(from, sizeof from, "%s%.*s", lower, len, path);
+        (void)snprintf(to, sizeof to, "%s%.*s", changes, len, path);
+        const bool exists = lstat(to, &st) == 0;
+        if (exists && S_ISDIR(st.st_mode))
+            continue;
+        if (exists || lstat(from, &st))
+            return 0;
+        if (!S_ISDIR(st.st_mode))
+            return tc_copy_changes(from, to, room_bytes, err);
+        if (mkdir(to, S_IRWXU))
+            return tc_error_set(err, TC_EIO, "cannot copy %s: %s", from, strerror(errno));
+        copy_attributes(from, to, &st);
+    }
+    return 0;
 }
