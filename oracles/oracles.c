@@ -21,6 +21,7 @@ const struct tc_oracle_class *const tc_oracle_classes[] = {
     &tc_oracle_bounded_recovery,
     &tc_oracle_replica_progress,
     &tc_oracle_client_progress,
+    &tc_oracle_inclusion,
     &tc_oracle_starvation,
     &tc_oracle_slowdown,
     &tc_oracle_livelock,

@@ -344,7 +344,9 @@ static bool is_for_reference(const char *name)
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (strcmp(name, keys[i]) == 0)
             return true;
-    return has_prefix(name, "load.") && strcmp(name, "load.start") != 0;
+    const bool is_of_chain = strcmp(name, "load.transactions") == 0 || strcmp(name, "load.queries") == 0 ||
+                             has_prefix(name, "load.burst") || has_prefix(name, "load.bytes_");
+    return has_prefix(name, "load.") && strcmp(name, "load.start") != 0 && !is_of_chain;
 }
 
 int tc_overrides_finish(struct tc_scenario *s, struct tc_error *err)

@@ -207,6 +207,7 @@ static int read_scenario(lua_State *L)
         read_cluster(r, s);
     if (tc_read_table(r, 1, "", "load", "a table like { mode = \"closed\", clients = 4 }")) {
         tc_load_read(r, lua_gettop(L), "load", &s->load);
+        tc_chain_load_read(r, lua_gettop(L), &s->chain_load);
         s->cluster.cluster.client_count = s->load.clients;
     }
     read_attack(r, s, job->lua_dir);

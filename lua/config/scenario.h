@@ -201,6 +201,24 @@ struct tc_load {
     uint64_t think_ns;    /* closed loop: pause between operations of one client */
 };
 
+/* The built-in load of a chain, which turncoat sends to the nodes' RPC. */
+struct tc_chain_load {
+    bool is_given;                            /* the file has one of its keys */
+    double transactions_per_s, queries_per_s; /* over all nodes; 0: none */
+    uint32_t bytes_min, bytes_max;            /* of a transaction */
+    uint32_t burst;                           /* transactions that one node gets at once in each period; 0: none */
+    uint64_t burst_period_ns;
+};
+
+#define TC_CHAIN_LOAD_DEFAULTS                                                                                         \
+    ((struct tc_chain_load){.bytes_min = 32, .bytes_max = 4096, .burst_period_ns = UINT64_C(5000000000)})
+
+/* True if it sends requests without being told to by a script. */
+static inline bool tc_chain_load_is_steady(const struct tc_chain_load *load)
+{
+    return load->transactions_per_s > 0 || load->queries_per_s > 0 || load->burst > 0;
+}
+
 #define TC_LINKS_TEXT 320
 
 /* The conditions of a cluster's links. Live, turncoat itself delays the bytes; the simulation's network has them too.
@@ -255,6 +273,7 @@ struct tc_cluster_spec {
     char note[256];                   /* what turncoat chose for a cluster without a cluster file; "" = nothing */
     char upgrade[TC_PATH_MAX];        /* only with `start`: the second program, or its version; "" = none */
     struct tc_planned_stop planned_stop;
+    struct tc_chain_load chain_load;
     struct tc_links_spec links;
     struct tc_signature_model signatures;
     struct tc_adapter_spec adapter;
@@ -324,6 +343,7 @@ struct tc_scenario {
     uint32_t other_count;
     struct tc_cluster_spec cluster;
     struct tc_load load;
+    struct tc_chain_load chain_load;    /* if it is given, it replaces the cluster's */
     char attack[TC_PATH_MAX];           /* name or path; "" none */
     char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value */
     uint32_t arg_count;

@@ -515,6 +515,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
         struct tc_load unused;
         tc_read_service_line(r);
         tc_load_read(r, lua_gettop(r->L), "load", load ? load : &unused);
+        tc_chain_load_read(r, lua_gettop(r->L), &spec->chain_load);
         tc_start_read(r, lua_gettop(r->L), "load", &spec->clients);
         tc_tls_spec_read(r, lua_gettop(r->L), "load", &spec->client_tls);
         tc_client_home_read(r, lua_gettop(r->L), spec);

@@ -71,6 +71,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
 /* Reads `reads`, `consistency` and the entries that go with them; the size of the cluster must be known. */
 void tc_reads_read(struct tc_reader *r, int table, struct tc_cluster_spec *spec);
 void tc_load_read(struct tc_reader *r, int table, const char *path, struct tc_load *load);
+void tc_chain_load_read(struct tc_reader *r, int table, struct tc_chain_load *load);
 /* The protocol with this name; a protocol file is read first, with its schemas in that folder ("": beside the file that
  * is read). `out` is its name. */
 void tc_read_protocol(struct tc_reader *r, const char *path, const char *name, const char *schemas,

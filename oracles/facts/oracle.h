@@ -178,6 +178,7 @@ struct tc_oracle_class {
     /* Unless the run requires the oracle, its findings are only a note, and it opens no claim and lengthens no phase.
      */
     bool is_optional;
+    bool waits_unasked;    /* though optional, it may lengthen a phase for a finding that would be binding */
     bool needs_simulation; /* other worlds neither run nor list it */
     size_t size;           /* of the class's struct tc_oracle; the judge allocates it, zeroed but for env */
     /* Initialises the struct; NULL if zeroes are enough. False: out of memory; `release` is called nevertheless. */

@@ -24,6 +24,7 @@ extern const struct tc_oracle_class tc_oracle_state_digest;
 extern const struct tc_oracle_class tc_oracle_bounded_recovery;
 extern const struct tc_oracle_class tc_oracle_replica_progress;
 extern const struct tc_oracle_class tc_oracle_client_progress;
+extern const struct tc_oracle_class tc_oracle_inclusion;
 extern const struct tc_oracle_class tc_oracle_livelock;
 extern const struct tc_oracle_class tc_oracle_participation;
 extern const struct tc_oracle_class tc_oracle_message_cost;

@@ -18,7 +18,8 @@ struct tc_pace {
     uint64_t round;
     uint32_t misses; /* waits that the judge was asked to follow up */
     bool attacked;
-    bool is_done; /* the load has ended, and no work is left */
+    bool is_done;        /* the load has ended, and no work is left */
+    bool needs_mempools; /* a transaction is overdue; the oracle inclusion keeps this current */
 };
 
 /* Whether the message names the sender's own height and round. A relayed message does not. */

@@ -212,8 +212,9 @@ bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, 
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         const struct subscriber *subscriber = &judge->subscribers[i];
         const struct tc_oracle_class *oracle = subscriber->judgement.oracle;
-        if (oracle->needs_time && !is_advisory(judge, oracle) && !tc_judge_is_blameless(judge, subscriber) &&
-            !tc_judge_replaced(judge, subscriber) && !is_listed(judge->config.waive, oracle->name) &&
+        if (oracle->needs_time && (!is_advisory(judge, oracle) || oracle->waits_unasked) &&
+            !tc_judge_is_blameless(judge, subscriber) && !tc_judge_replaced(judge, subscriber) &&
+            !is_listed(judge->config.waive, oracle->name) &&
             (subscriber->oracle ? oracle->needs_time(subscriber->oracle, phase, now_ns, now_ns - added_ns)
                                 : tc_judge_groups_need_time(judge, subscriber, phase, now_ns, now_ns - added_ns)))
             return true;

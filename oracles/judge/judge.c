@@ -337,6 +337,11 @@ void tc_judge_ignore_speed(struct tc_judge *judge, const char *why)
     judge->speed_ignored = why;
 }
 
+bool tc_judge_needs_mempools(const struct tc_judge *judge)
+{
+    return judge->env.pace->needs_mempools;
+}
+
 uint64_t tc_judge_bound_ns(const struct tc_judge *judge)
 {
     return tc_pace_single_bound_ns(judge->env.pace, &judge->env);

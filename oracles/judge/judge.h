@@ -140,6 +140,9 @@ bool tc_judge_is_confirming(const struct tc_judge *judge, uint64_t now_ns);
 /* The bound of liveness that is in force, in nanoseconds. */
 uint64_t tc_judge_bound_ns(const struct tc_judge *judge);
 
+/* True while a transaction is overdue, so that the nodes should be asked for their mempools. */
+bool tc_judge_needs_mempools(const struct tc_judge *judge);
+
 /* Finishes all oracles; call once. The results are valid until free. */
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns);
 

@@ -7,6 +7,7 @@
 #include "proxy/base/names.h"
 #include "proxy/cluster/commands.h"
 #include "proxy/net/loop.h"
+#include "rpc.h"
 #include "settings.h"
 #include "twins.h"
 #include "upgrade.h"
@@ -128,6 +129,8 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
     const struct tc_run_processes *processes = nodes->processes;
     if (TC_VERB_BIT(verb) & TC_VERBS_OF_MACHINES)
         return nodes->world->has_machines ? NULL : "it needs --world virtual";
+    if (verb == TC_BURST)
+        return tc_run_load_obstacle(nodes);
     if (verb == TC_TWIN)
         return tc_run_twin_obstacle(nodes);
     if (verb == TC_UPGRADE || verb == TC_DOWNGRADE)

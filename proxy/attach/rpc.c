@@ -154,3 +154,24 @@ int tc_run_rpc_socket(void *nodes, uint16_t node, const struct tc_endpoint *addr
         return tc_redirect_socket(family, NULL);
     return places[node] == PLACE_INSIDE ? open_inside(tc_run_process(nodes, node), family) : open_socket(family);
 }
+
+struct tc_chain_load tc_run_get_load(const struct tc_run_nodes *nodes)
+{
+    const struct tc_scenario *s = nodes->scenario;
+    if (s->chain_load.is_given)
+        return s->chain_load;
+    return s->cluster.chain_load.is_given ? s->cluster.chain_load : TC_CHAIN_LOAD_DEFAULTS;
+}
+
+const char *tc_run_load_obstacle(const struct tc_run_nodes *nodes)
+{
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    if (!nodes->driver->load)
+        return "turncoat makes transactions and queries only for CometBFT";
+    if (!spec->start && !tc_run_has_commands(nodes))
+        return "the nodes run already, and transactions would stay in their chain";
+    for (uint32_t i = 0; i < spec->cluster.n; i++)
+        if (spec->start || spec->nodes[i].rpc[0])
+            return NULL;
+    return "no node has an rpc address";
+}

@@ -17,4 +17,10 @@ const char *tc_run_rpc_address(const struct tc_run_nodes *nodes, uint16_t node);
 /* Callback of struct tc_follow_config: `nodes` is a struct tc_run_nodes. */
 int tc_run_rpc_socket(void *nodes, uint16_t node, const struct tc_endpoint *address);
 
+/* The built-in load of the scenario, else of the cluster, else the defaults. */
+struct tc_chain_load tc_run_get_load(const struct tc_run_nodes *nodes);
+
+/* Why the built-in load cannot send requests to this cluster (static); NULL: it can. */
+const char *tc_run_load_obstacle(const struct tc_run_nodes *nodes);
+
 #endif

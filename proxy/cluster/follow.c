@@ -13,22 +13,19 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ANSWER_TIMEOUT_MS  3000L
-#define CONNECT_TIMEOUT_MS 1000L
-#define URL_MAX            512
-#define SILENT_NS          UINT64_C(1000000000)
-#define SLOW_NS            UINT64_C(5000000) /* if parsing an answer takes longer than this, */
-#define REST_FACTOR        10                /* the next question waits for this multiple of the time */
-#define BACKOFF_MAX        6                 /* doublings of the period after rounds that ended with a wrong answer */
-#define GRPC_HEAD          5                 /* bytes in front of a message: a flag, and its length */
-#define LAST_ROUNDS        2                 /* the second one asks for what was not available in the first */
+#define ANSWER_TIMEOUT_MS 3000L
+#define URL_MAX           (TC_TARGET_URL_MAX + TC_RPC_PATH_MAX)
+#define SILENT_NS         UINT64_C(1000000000)
+#define SLOW_NS           UINT64_C(5000000) /* if parsing an answer takes longer than this, */
+#define REST_FACTOR       10                /* the next question waits for this multiple of the time */
+#define BACKOFF_MAX       6                 /* doublings of the period after rounds that ended with a wrong answer */
+#define GRPC_HEAD         5                 /* bytes in front of a message: a flag, and its length */
+#define LAST_ROUNDS       2                 /* the second one asks for what was not available in the first */
 
 struct node {
     struct tc_follow *follow;
-    uint16_t number;
-    char base[URL_MAX - TC_RPC_PATH_MAX];
+    struct tc_target target;
     struct tc_rpc *rpc;
-    CURLSH *connections; /* its own; NULL: those of all nodes */
     CURL *easy;
     bool is_asking, is_identified, has_trouble, is_too_long;
     uint64_t next_ns;  /* time of the next round, or of the next question after a slow answer */
@@ -83,7 +80,7 @@ static void end_round(struct node *node)
 static void report_trouble(struct node *node, const char *text)
 {
     if (!node->has_trouble)
-        node->follow->sink.trouble(node->follow->sink.self, node->number, text);
+        node->follow->sink.trouble(node->follow->sink.self, node->target.number, text);
     node->has_trouble = true;
 }
 
@@ -132,7 +129,7 @@ static void send_question(struct node *node)
         end_round(node);
         return;
     }
-    snprintf(url, sizeof url, "%s%s", node->base, path);
+    snprintf(url, sizeof url, "%s%s", node->target.base, path);
     node->body.len = 0;
     node->is_too_long = false;
     node->reason[0] = 0;
@@ -153,10 +150,10 @@ static void end_failed_round(struct node *node)
     end_round(node);
     if (!node->is_silent && tc_loop_clock_ns() - node->right_ns >= SILENT_NS) {
         node->is_silent = true;
-        sink->silent(sink->self, node->number, false);
+        sink->silent(sink->self, node->target.number, false);
     }
     if (node->is_silent && node->follow->is_ending && node->last_rounds == 0)
-        sink->silent(sink->self, node->number, true);
+        sink->silent(sink->self, node->target.number, true);
 }
 
 /* Whether a retry cannot succeed before the cluster file or the node's configuration is changed. */
@@ -180,7 +177,7 @@ static void handle_failure(struct node *node, CURLcode code)
     snprintf(node->unanswered, sizeof node->unanswered, "%s", reason);
     if (is_permanent(code) && !node->follow->config.class->request) { /* a node that is killed breaks a handshake */
         const bool is_untrusted = strstr(reason, "certificate problem") != NULL; /* as opposed to a wrong host name */
-        snprintf(text, sizeof text, "%s: %s%s", node->base, reason,
+        snprintf(text, sizeof text, "%s: %s%s", node->target.base, reason,
                  is_untrusted ? "; set rpc_ca = \"FILE\" in the cluster file to the certificates that verify it" : "");
         report_trouble(node, text);
     }
@@ -204,10 +201,10 @@ static int parse_answer(struct node *node, struct tc_slice body)
         return 0;
     }
     if (node->is_too_long)
-        snprintf(text, sizeof text, "%s: expected an answer of at most %zu KiB, found a longer one", node->base,
+        snprintf(text, sizeof text, "%s: expected an answer of at most %zu KiB, found a longer one", node->target.base,
                  most >> 10);
     else
-        snprintf(text, sizeof text, "%s: %.400s", node->base, err.text);
+        snprintf(text, sizeof text, "%s: %.400s", node->target.base, err.text);
     report_trouble(node, text);
     node->wrong++;
     end_failed_round(node);
@@ -266,7 +263,7 @@ static void handle_end(struct node *node, CURLcode code)
     const struct tc_rpc_identity *identity = f->config.class->identity(node->rpc);
     if (!node->is_identified && identity->network[0]) {
         node->is_identified = true;
-        f->sink.identified(f->sink.self, node->number, identity);
+        f->sink.identified(f->sink.self, node->target.number, identity);
     }
     const uint64_t now_ns = tc_loop_clock_ns();
     if (now_ns - began_ns > SLOW_NS)
@@ -288,17 +285,9 @@ static void arm_timer(struct tc_follow *f)
 static void run_transfers(void *self)
 {
     struct tc_follow *f = self;
-    CURLMsg *message;
-    int left;
-    while ((message = curl_multi_info_read(f->multi, &left))) {
-        struct node *node = NULL;
-        const CURLcode code = message->data.result; /* removing the handle frees the message */
-        CURL *easy = message->easy_handle;
-        curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&node);
-        curl_multi_remove_handle(f->multi, easy);
-        if (node)
-            handle_end(node, code);
-    }
+    CURLcode code;
+    for (struct node *node; (node = tc_transfers_take_ended(f->transfers, &code)) != NULL;)
+        handle_end(node, code);
     for (uint32_t i = 0; f->config.class->request && i < f->count; i++)
         if (f->nodes[i].is_asking && !parse_messages(&f->nodes[i])) {
             curl_multi_remove_handle(f->multi, f->nodes[i].easy);
@@ -313,41 +302,12 @@ static void run_transfers(void *self)
 
 /* ---- opening ---- */
 
-/* Accepts "host:port", a URL, or tcp://host:port as in CometBFT's configuration. */
-static int set_base(struct node *node, const char *address, struct tc_error *err)
-{
-    const bool is_tcp = strncmp(address, "tcp://", 6) == 0;
-    const char *rest = is_tcp ? address + 6 : address;
-    const bool is_url = strncmp(rest, "http://", 7) == 0 || strncmp(rest, "https://", 8) == 0;
-    size_t len = strlen(rest);
-    while (len > 0 && rest[len - 1] == '/')
-        len--;
-    if (len == 0 || len > sizeof node->base - 16)
-        return tc_error_set(err, TC_EUSAGE, "rpc of replica %u: expected host:port or a URL, found \"%.100s\"",
-                            node->number, address);
-    snprintf(node->base, sizeof node->base, "%s%.*s", is_url ? "" : "http://", (int)len, rest);
-    return 0;
-}
-
-/* libcurl's callback: makes the socket for a connection. */
-static curl_socket_t open_socket(void *self, curlsocktype purpose, struct curl_sockaddr *to)
-{
-    const struct node *node = self;
-    const struct tc_follow_config *config = &node->follow->config;
-    struct tc_endpoint endpoint = {.length = to->addrlen};
-    if (to->addrlen > sizeof endpoint.address)
-        return CURL_SOCKET_BAD;
-    memcpy(&endpoint.address, &to->addr, to->addrlen);
-    const int fd = config->socket(config->address_self, node->number, &endpoint);
-    return fd < 0 ? CURL_SOCKET_BAD : fd;
-}
-
 /* For a call that lasts. */
 static bool set_grpc(struct tc_follow *f, struct node *node)
 {
     struct tc_slice pem = {NULL, 0};
-    char address[sizeof node->base];
-    const bool is_tls = f->config.identity && f->config.identity(f->config.address_self, node->number, &pem);
+    char address[sizeof node->target.base];
+    const bool is_tls = f->config.identity && f->config.identity(f->config.address_self, node->target.number, &pem);
     struct curl_blob blob = {(void *)(uintptr_t)pem.data, pem.len, CURL_BLOB_COPY};
     if (!f->grpc_headers)
         f->grpc_headers = curl_slist_append(curl_slist_append(NULL, "content-type: application/grpc"), "te: trailers");
@@ -360,8 +320,8 @@ static bool set_grpc(struct tc_follow *f, struct node *node)
     set &= curl_easy_setopt(node->easy, CURLOPT_HEADERDATA, node) == CURLE_OK;
     if (!is_tls)
         return set;
-    snprintf(address, sizeof address, "%s", strstr(node->base, "://") + 3);
-    snprintf(node->base, sizeof node->base, "https://%s", address);
+    snprintf(address, sizeof address, "%s", strstr(node->target.base, "://") + 3);
+    snprintf(node->target.base, sizeof node->target.base, "https://%s", address);
     set &= curl_easy_setopt(node->easy, CURLOPT_SSLCERT_BLOB, &blob) == CURLE_OK;
     set &= curl_easy_setopt(node->easy, CURLOPT_SSLKEY_BLOB, &blob) == CURLE_OK;
     set &= curl_easy_setopt(node->easy, CURLOPT_SSL_VERIFYPEER, 0L) == CURLE_OK;
@@ -374,37 +334,18 @@ static int open_node(struct tc_follow *f, uint16_t number, const char *address, 
 {
     struct node *node = &f->nodes[f->count];
     node->follow = f;
-    node->number = number;
     node->right_ns = tc_loop_clock_ns();
-    const int rc = set_base(node, address, err);
+    f->count++;
+    const int rc = tc_target_open(&node->target, &f->config, number, address, err);
     if (rc < 0)
         return rc;
     node->rpc = f->config.class->create(f->config.env, number, f->config.from_start);
-    node->easy = curl_easy_init();
-    f->count++;
-    if (!node->rpc || !node->easy)
+    if (!node->rpc)
         return tc_error_set(err, TC_EMEMORY, "no memory to ask nodes");
-    bool set = curl_easy_setopt(node->easy, CURLOPT_PRIVATE, node) == CURLE_OK;
-    set &= curl_easy_setopt(node->easy, CURLOPT_WRITEFUNCTION, append_body) == CURLE_OK;
-    set &= curl_easy_setopt(node->easy, CURLOPT_WRITEDATA, node) == CURLE_OK;
-    set &= curl_easy_setopt(node->easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK;
-    set &= curl_easy_setopt(node->easy, CURLOPT_ERRORBUFFER, node->reason) == CURLE_OK;
-    if (f->config.socket) {
-        set &= curl_easy_setopt(node->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK;
-        set &= curl_easy_setopt(node->easy, CURLOPT_OPENSOCKETDATA, node) == CURLE_OK;
-        /* In a laboratory several nodes may have one address: libcurl would take a connection to another node. */
-        node->connections = curl_share_init();
-        set &= curl_share_setopt(node->connections, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT) == CURLSHE_OK;
-        set &= curl_easy_setopt(node->easy, CURLOPT_SHARE, node->connections) == CURLE_OK;
-    }
-    if (f->config.ca && *f->config.ca)
-        set &= curl_easy_setopt(node->easy, CURLOPT_CAINFO, f->config.ca) == CURLE_OK;
-    set &= curl_easy_setopt(node->easy, CURLOPT_PROXY, "") == CURLE_OK; /* ignore http_proxy and the like */
-    set &= curl_easy_setopt(node->easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK;
-    set &= curl_easy_setopt(node->easy, CURLOPT_TIMEOUT_MS, ANSWER_TIMEOUT_MS) == CURLE_OK;
-    set &= curl_easy_setopt(node->easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS) == CURLE_OK;
-    if (f->config.class->request)
-        set &= set_grpc(f, node);
+    node->easy = tc_target_make_handle(&node->target, append_body, node, ANSWER_TIMEOUT_MS);
+    bool set = node->easy && curl_easy_setopt(node->easy, CURLOPT_ERRORBUFFER, node->reason) == CURLE_OK;
+    if (set && f->config.class->request)
+        set = set_grpc(f, node);
     return set ? 0 : tc_error_set(err, TC_EIO, "libcurl lacks an option that is needed to ask nodes");
 }
 
@@ -465,7 +406,7 @@ bool tc_follow_busy(const struct tc_follow *f)
 static const struct node *find_node(const struct tc_follow *f, uint16_t number)
 {
     for (uint32_t i = 0; i < f->count; i++)
-        if (f->nodes[i].number == number)
+        if (f->nodes[i].target.number == number)
             return &f->nodes[i];
     return NULL;
 }
@@ -491,7 +432,7 @@ void tc_follow_free(struct tc_follow *f)
         if (node->is_asking)
             curl_multi_remove_handle(f->multi, node->easy);
         curl_easy_cleanup(node->easy);
-        curl_share_cleanup(node->connections);
+        tc_target_close(&node->target);
         f->config.class->destroy(node->rpc);
         tc_bytes_free(&node->body);
         tc_bytes_free(&node->request);

@@ -3,11 +3,14 @@
 #define _GNU_SOURCE
 #include "transfers.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#define MILLISECOND_NS UINT64_C(1000000)
+#define MILLISECOND_NS     UINT64_C(1000000)
+#define CONNECT_TIMEOUT_MS 1000L
 
 /* A socket of libcurl. Freed after libcurl has released it. */
 struct watched {
@@ -147,6 +150,20 @@ int tc_transfers_open(struct tc_loop *loop, void (*turn)(void *self), void *self
     return set ? 0 : tc_error_set(err, TC_EIO, "libcurl lacks an option that is needed to ask nodes");
 }
 
+void *tc_transfers_take_ended(struct tc_transfers *t, CURLcode *code)
+{
+    int left;
+    char *self = NULL;
+    const CURLMsg *message = curl_multi_info_read(t->multi, &left);
+    if (!message)
+        return NULL;
+    if (code)
+        *code = message->data.result;
+    curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &self);
+    curl_multi_remove_handle(t->multi, message->easy_handle); /* this frees the message */
+    return self;
+}
+
 void tc_transfers_free(struct tc_transfers *t)
 {
     if (!t)
@@ -165,4 +182,78 @@ void tc_transfers_free(struct tc_transfers *t)
     if (t->timer_fd >= 0)
         close(t->timer_fd);
     free(t);
+}
+
+/* ---- targets ---- */
+
+/* Accepts "host:port", a URL, or tcp://host:port as in CometBFT's configuration. */
+static int set_base(struct tc_target *target, const char *address, struct tc_error *err)
+{
+    const bool is_tcp = strncmp(address, "tcp://", 6) == 0;
+    const char *rest = is_tcp ? address + 6 : address;
+    const bool is_url = strncmp(rest, "http://", 7) == 0 || strncmp(rest, "https://", 8) == 0;
+    size_t len = strlen(rest);
+    while (len > 0 && rest[len - 1] == '/')
+        len--;
+    if (len == 0 || len > sizeof target->base - 16)
+        return tc_error_set(err, TC_EUSAGE, "rpc of replica %u: expected host:port or a URL, found \"%.100s\"",
+                            target->number, address);
+    snprintf(target->base, sizeof target->base, "%s%.*s", is_url ? "" : "http://", (int)len, rest);
+    return 0;
+}
+
+/* libcurl's callback: makes the socket for a connection. */
+static curl_socket_t open_socket(void *self, curlsocktype purpose, struct curl_sockaddr *to)
+{
+    const struct tc_target *target = self;
+    const struct tc_follow_config *config = target->config;
+    struct tc_endpoint endpoint = {.length = to->addrlen};
+    if (to->addrlen > sizeof endpoint.address)
+        return CURL_SOCKET_BAD;
+    memcpy(&endpoint.address, &to->addr, to->addrlen);
+    const int fd = config->socket(config->address_self, target->number, &endpoint);
+    return fd < 0 ? CURL_SOCKET_BAD : fd;
+}
+
+int tc_target_open(struct tc_target *target, const struct tc_follow_config *config, uint16_t number,
+                   const char *address, struct tc_error *err)
+{
+    /* In a laboratory several nodes may have one address: libcurl would take a connection to another node. */
+    *target = (struct tc_target){
+        .config = config, .number = number, .connections = config->socket ? curl_share_init() : NULL};
+    if (config->socket && curl_share_setopt(target->connections, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT) != CURLSHE_OK)
+        return tc_error_set(err, TC_EIO, "libcurl lacks an option that is needed to ask nodes");
+    return set_base(target, address, err);
+}
+
+CURL *tc_target_make_handle(struct tc_target *target, curl_write_callback append, void *self, long timeout_ms)
+{
+    const struct tc_follow_config *config = target->config;
+    CURL *easy = curl_easy_init();
+    if (!easy)
+        return NULL;
+    bool set = curl_easy_setopt(easy, CURLOPT_PRIVATE, self) == CURLE_OK;
+    set &= curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, append) == CURLE_OK;
+    set &= curl_easy_setopt(easy, CURLOPT_WRITEDATA, self) == CURLE_OK;
+    set &= curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK;
+    if (config->socket) {
+        set &= curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK;
+        set &= curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, target) == CURLE_OK;
+        set &= curl_easy_setopt(easy, CURLOPT_SHARE, target->connections) == CURLE_OK;
+    }
+    if (config->ca && *config->ca)
+        set &= curl_easy_setopt(easy, CURLOPT_CAINFO, config->ca) == CURLE_OK;
+    set &= curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK; /* ignore http_proxy and the like */
+    set &= curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK;
+    set &= curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, timeout_ms) == CURLE_OK;
+    set &= curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS) == CURLE_OK;
+    if (!set)
+        curl_easy_cleanup(easy);
+    return set ? easy : NULL;
+}
+
+void tc_target_close(struct tc_target *target)
+{
+    curl_share_cleanup(target->connections);
+    target->connections = NULL;
 }

@@ -53,6 +53,7 @@ struct tc_run_checks {
     struct tc_run_direct *direct; /* connections past turncoat, as the kernel shows them; NULL: not watched */
     struct tc_links bypassed;     /* pairs of replicas with a connection past turncoat that was reported */
     struct tc_follow *follow;     /* queries the nodes; NULL: none has an RPC address */
+    struct tc_sender *sender;     /* the built-in load; NULL: there is none */
     struct tc_nodeset lacking;    /* nodes that stopped answering, or gave incomplete answers */
 };
 

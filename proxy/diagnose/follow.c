@@ -9,10 +9,11 @@
 #include "proxy/attach/rpc.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
-#include "proxy/cluster/follow.h"
+#include "proxy/cluster/load.h"
 #include "reports/replica_names.h"
 #include "signers.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -220,10 +221,47 @@ static void handle_identity(void *self, uint16_t node, const struct tc_rpc_ident
     tc_run_check_identity(self, node, identity->network, identity->has_key ? identity->public_key : NULL);
 }
 
+static int open_sender(struct tc_run_checks *checks, const struct tc_follow_config *nodes, struct tc_loop *loop,
+                       struct tc_error *err)
+{
+    const struct tc_sender_config config = {
+        .class = checks->nodes->driver->load,
+        .nodes = *nodes,
+        .load = tc_run_get_load(checks->nodes),
+        .seed = checks->session->config.seed,
+        .loop = loop,
+        .tell = report_fact,
+        .self = checks,
+    };
+    checks->sender = tc_sender_new(&config);
+    return checks->sender ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the built-in load");
+}
+
+static int send_burst(void *self, const struct tc_op *op, struct tc_error *err)
+{
+    const struct tc_run_checks *checks = self;
+    const enum tc_errand_kind kind = op->how == TC_HOW_QUERIES ? TC_ERRAND_QUERY : TC_ERRAND_TRANSACTION;
+    assert(checks->sender); /* else the engine refuses the verb */
+    return tc_sender_add_burst(checks->sender, op->node, kind, op->request_count, op->request_bytes, err);
+}
+
+void tc_run_load_observe(struct tc_run_checks *checks, const struct tc_observation *observation)
+{
+    if (!checks->sender)
+        return;
+    struct tc_error err;
+    int rc = observation->kind == TC_OBS_PHASE ? tc_sender_start(checks->sender, &err) : 0;
+    if (rc == 0 && checks->session->judge && tc_judge_needs_mempools(checks->session->judge))
+        rc = tc_sender_list_mempools(checks->sender, &err);
+    if (rc != 0)
+        checks->abort(checks->abort_self, &err);
+}
+
 static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
 {
     struct tc_run_checks *checks = self;
-    char ca[TC_PATH_MAX] = "";
+    static char ca[TC_PATH_MAX]; /* one run at a time */
+    ca[0] = '\0';
     if (checks->scenario->cluster.rpc_ca[0])
         tc_run_resolve_path(checks->scenario->cluster.path, checks->scenario->cluster.rpc_ca, ca);
     const struct tc_follow_config config = {
@@ -249,6 +287,8 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
         return tc_error_set(err, TC_EMEMORY, "no memory for the connections of %u nodes", checks->session->cluster.n);
     if (is_called(checks->nodes) && tc_run_query_open(checks->nodes, err) != 0)
         return err->code;
+    if (checks->nodes->driver->load && open_sender(checks, &config, loop, err) != 0)
+        return err->code;
     const int rc = tc_follow_open(&config, loop, &sink, &checks->follow, err);
     return rc < 0 && checks->scenario->cluster.path[0] ? tc_error_wrap(err, "%s", checks->scenario->cluster.path) : rc;
 }
@@ -256,6 +296,8 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
 static void start_last_round(void *self)
 {
     const struct tc_run_checks *checks = self;
+    if (checks->sender)
+        tc_sender_stop(checks->sender);
     tc_follow_last_round(checks->follow);
 }
 
@@ -268,6 +310,8 @@ static bool is_busy(const void *self)
 static void close_feed(void *self)
 {
     struct tc_run_checks *checks = self;
+    tc_sender_free(checks->sender);
+    checks->sender = NULL;
     tc_follow_free(checks->follow);
     checks->follow = NULL;
     tc_run_query_close(checks->nodes);
@@ -283,5 +327,5 @@ struct tc_live_feed tc_run_feed(struct tc_run_checks *checks)
 {
     if (!tc_run_can_query(checks))
         return (struct tc_live_feed){0};
-    return (struct tc_live_feed){checks, open_feed, start_last_round, is_busy, close_feed};
+    return (struct tc_live_feed){checks, open_feed, start_last_round, is_busy, close_feed, send_burst};
 }

@@ -19,4 +19,7 @@ const char *tc_run_left_out(const struct tc_run_checks *checks, char text[static
 /* For struct tc_live_config; {0} if no node can be queried. */
 struct tc_live_feed tc_run_feed(struct tc_run_checks *checks);
 
+/* Starts the built-in load with the first phase, and asks for the mempools while the judge needs them. */
+void tc_run_load_observe(struct tc_run_checks *checks, const struct tc_observation *observation);
+
 #endif

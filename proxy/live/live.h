@@ -31,6 +31,7 @@ struct tc_live_feed {
     bool (*busy)(
         const void *self);     /* true while a query is pending; the end of the run waits for it, within a time limit */
     void (*close)(void *self); /* also after open failed */
+    int (*burst)(void *self, const struct tc_op *op, struct tc_error *err); /* TC_BURST, within a step */
 };
 
 /* Replicas that are started with the run and are not turncoat's: it begins when all are ready. */

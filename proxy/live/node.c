@@ -93,6 +93,8 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
         return;
     if (live->config.supervisor && verb == TC_DAMAGE)
         result = tc_live_damage(live, op, &err);
+    else if (verb == TC_BURST && live->config.feed.burst)
+        result = live->config.feed.burst(live->config.feed.self, op, &err);
     else if (live->config.supervisor)
         result = tc_supervisor_act(live->config.supervisor, node, verb, &err);
     else if (live->config.adopted)

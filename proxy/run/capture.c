@@ -32,6 +32,7 @@ static bool is_line(enum tc_observation_kind kind)
 static bool is_fact(const struct tc_observation *o)
 {
     switch (o->kind) {
+    case TC_OBS_TRANSACTION:
     case TC_OBS_MEMBER:
     case TC_OBS_HISTORY:
     case TC_OBS_FACT:

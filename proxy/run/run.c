@@ -4,6 +4,7 @@
 #include "lua/config/overrides.h"
 #include "proxy/attach/adapter.h"
 #include "proxy/attach/keys.h"
+#include "proxy/attach/rpc.h"
 #include "proxy/attach/settings.h"
 #include "proxy/attach/tls.h"
 #include "proxy/cluster/names.h"
@@ -20,7 +21,7 @@
 
 #define BUCKET_NS UINT64_C(100000000)
 
-/* Rejects an `rpc` that turncoat cannot query, rather than ignoring it. */
+/* Rejects an `rpc` that turncoat cannot query, and a load that it cannot send, rather than ignoring them. */
 static int check_rpc(const struct tc_run *run, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
@@ -29,6 +30,10 @@ static int check_rpc(const struct tc_run *run, struct tc_error *err)
             return tc_error_set(err, TC_EUSAGE, "%s:%u: rpc of replica %u: turncoat cannot query nodes of %s",
                                 tc_run_cluster_path(&run->nodes), spec->nodes[i].rpc_line, i,
                                 run->session.protocol->name);
+    if (run->request->world->can_attack && tc_run_get_load(&run->nodes).is_given && tc_run_load_obstacle(&run->nodes))
+        return tc_error_set(err, TC_EUSAGE, "%s: the built-in load cannot be used: %s",
+                            run->scenario->chain_load.is_given ? run->scenario->path : tc_run_cluster_path(&run->nodes),
+                            tc_run_load_obstacle(&run->nodes));
     return 0;
 }
 

@@ -1,6 +1,7 @@
 /* The sink of a run. An observation passes the checks of the set-up, then the session, which judges it, and then the
  * records and the terminal. */
 #include "internal.h"
+#include "proxy/diagnose/follow.h"
 #include "proxy/monitor/monitor.h"
 #include "proxy/session/feed.h"
 
@@ -50,6 +51,7 @@ static void handle_observation(void *self, const struct tc_observation *original
     tc_run_past_observe(&run->checks, observation);
     tc_run_dials_observe(&run->checks, observation);
     tc_run_idling_observe(&run->checks, observation);
+    tc_run_load_observe(&run->checks, observation);
     tc_session_observe(&run->session, observation);
 }
 

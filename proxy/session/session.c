@@ -212,8 +212,10 @@ static const char *join_required(struct tc_session *s, const struct tc_script_in
     _Static_assert(sizeof s->require >= TC_CLAIM_NAMES_MAX + sizeof info->require, "all names have room");
     struct tc_text t = tc_text_begin(s->require, sizeof s->require);
     tc_text_add(&t, "%s", s->config.scenario->require);
+    /* Without a mempool, the claim `clients` stands for inclusion. */
     for (uint32_t i = 0; i < info->require_count; i++)
-        tc_text_add(&t, ",%s", info->require[i]);
+        if (s->protocol->transactions || strcmp(info->require[i], "inclusion") != 0)
+            tc_text_add(&t, ",%s", info->require[i]);
     return s->require;
 }
 

@@ -68,6 +68,29 @@ static size_t collect_aunts(const struct tc_slice *leaves, size_t count, size_t 
     return below + 1;
 }
 
+/* The root of a tree of `total` leaves, from the first `aunts` siblings of the proof. */
+static bool climb_proof(const Cometbft__Proof *proof, size_t index, size_t total, size_t aunts, uint8_t root[static 32])
+{
+    if (total == 1) {
+        memcpy(root, proof->leaf_hash.data, 32);
+        return aunts == 0;
+    }
+    const size_t split = get_split(total);
+    const bool is_left = index < split;
+    if (aunts == 0 ||
+        !climb_proof(proof, is_left ? index : index - split, is_left ? split : total - split, aunts - 1, root))
+        return false;
+    const struct tc_slice own = {root, 32}, aunt = tc_cometbft_slice(proof->aunts[aunts - 1]);
+    hash_node(1, is_left ? own : aunt, is_left ? aunt : own, root);
+    return true;
+}
+
+bool tc_cometbft_proof_root(const Cometbft__Proof *proof, uint8_t root[static 32])
+{
+    return proof->index >= 0 && proof->index < proof->total && proof->leaf_hash.len == 32 &&
+           climb_proof(proof, (size_t)proof->index, (size_t)proof->total, proof->n_aunts, root);
+}
+
 /* ---- headers ---- */
 
 /* A leaf is a message with one field; zero and empty values give an empty leaf. */

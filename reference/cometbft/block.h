@@ -14,6 +14,9 @@
 /* The root over `count` leaves; without leaves, the hash of the empty string. Recursive, one call per level. */
 void tc_cometbft_merkle_root(const struct tc_slice *leaves, size_t count, uint8_t root[static 32]);
 
+/* The root to which a proof leads from its leaf's hash. Recursive, too. False: the proof is malformed. */
+bool tc_cometbft_proof_root(const Cometbft__Proof *proof, uint8_t root[static 32]);
+
 /* The hash of a header, which identifies its block. TC_ELIMIT: the arena is full; TC_EMALFORMED: a field is missing. */
 int tc_cometbft_header_hash(const Cometbft__Header *header, struct tc_arena *arena, uint8_t hash[static 32]);
 

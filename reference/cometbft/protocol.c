@@ -24,6 +24,7 @@
 #include "peers.h"
 #include "protocol_parts.h"
 #include "reference/protocol/base.h"
+#include "transactions.h"
 
 #include <string.h>
 
@@ -253,6 +254,7 @@ const struct tc_protocol tc_cometbft = {
     .cost = count_messages,
     .recovery_bound_ns = get_recovery_bound_ns,
     .editor = &tc_cometbft_editor,
+    .transactions = &tc_cometbft_transactions,
     .rules = "tendermint { unlocks = true, enter = any { previous 'precommit', quorum 'anything' } }",
     .justifier = &tc_cometbft_justifier,
 };

@@ -26,9 +26,10 @@ struct tc_driver {
     tc_parse_line_fn *parse_line; /* NULL: the nodes' output is not parsed */
     /* The next observation of the line that was parsed last. False: there is none. NULL: a line has one at most. */
     bool (*next_of_line)(const struct tc_protocol *protocol, struct tc_observation *out);
-    const struct tc_launcher_class *launcher;   /* NULL: the nodes are `turncoat replica` */
-    const struct tc_homes_class *homes;         /* NULL: the nodes have no home directories */
-    const struct tc_rpc_class *rpc;             /* NULL: nodes have no RPC */
+    const struct tc_launcher_class *launcher; /* NULL: the nodes are `turncoat replica` */
+    const struct tc_homes_class *homes;       /* NULL: the nodes have no home directories */
+    const struct tc_rpc_class *rpc;           /* NULL: nodes have no RPC */
+    const struct tc_load_class *load; /* sends requests to that RPC (transactions.h); NULL: there is no built-in load */
     const struct tc_identity_class *identities; /* NULL: links are not encrypted */
     const struct tc_settings_class *settings;   /* NULL: the nodes' configuration is not read */
     bool prints_complaints;                     /* its lines report rejected signatures */

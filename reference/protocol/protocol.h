@@ -359,6 +359,7 @@ struct tc_protocol {
     /* JSON objects, or NULL: the words of its families by their names; its settings with their defaults. */
     const char *words, *settings;
     const struct tc_editor *editor; /* changes signers and signatures (editor.h); NULL: scripts cannot */
+    const struct tc_transactions_class *transactions; /* transactions.h; NULL: it has no mempool */
 
     enum tc_lock_rule lock;
 

@@ -4,6 +4,7 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
 #include "reference/protocol/protocol.h"
+#include "reference/protocol/transactions.h"
 
 #include <assert.h>
 #include <string.h>
@@ -155,6 +156,13 @@ static void add_history(struct tc_buf *t, const struct tc_history_entry *h)
         add_bool_member(t, "found", h->found);
 }
 
+static void add_transaction(struct tc_buf *t, const struct tc_observation *o)
+{
+    add_string_member(t, "stage", tc_transaction_stage_name(o->transaction.stage));
+    add_value_member(t, "hash", &o->transaction.hash);
+    add_number_member(t, "bytes", o->transaction.bytes);
+}
+
 static void add_details(struct tc_buf *t, const struct tc_observation *o)
 {
     switch (o->kind) {
@@ -184,6 +192,9 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         break;
     case TC_OBS_ACCUSED:
         add_accused(t, o);
+        break;
+    case TC_OBS_TRANSACTION:
+        add_transaction(t, o);
         break;
     case TC_OBS_MEMBER:
         add_member(t, o);

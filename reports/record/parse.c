@@ -9,6 +9,7 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
 #include "reference/protocol/protocol.h"
+#include "reference/protocol/transactions.h"
 
 /* The recorder writes numbers above 63 bits as hexadecimal texts; other programs may write any number as one. */
 static bool read_uint(const json_t *value, uint64_t *out)
@@ -269,6 +270,17 @@ static void parse_start(const json_t *line, struct tc_observation *o)
             o->erased_by = verb;
 }
 
+static bool parse_transaction(const json_t *line, struct tc_observation *o)
+{
+    const char *stage = copy_string(line, "stage");
+    parse_value(line, "hash", &o->transaction.hash);
+    o->transaction.bytes = (uint32_t)tc_record_number(line, "bytes");
+    for (o->transaction.stage = 0; stage && o->transaction.stage < TC_TRANSACTION_STAGE_COUNT; o->transaction.stage++)
+        if (strcmp(stage, tc_transaction_stage_name(o->transaction.stage)) == 0)
+            return true;
+    return false;
+}
+
 /* False if the note's table is no object or list, or does not fit into the arena. */
 static bool parse_note(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
 {
@@ -317,6 +329,8 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
     case TC_OBS_FAULTS:
         parse_faults(line, &o->faults);
         return true;
+    case TC_OBS_TRANSACTION:
+        return parse_transaction(line, o);
     case TC_OBS_MEMBER:
         parse_member(line, arena, o);
         return true;

@@ -30,6 +30,7 @@ const struct tc_driver tc_cometbft_driver = {
     .launcher = &tc_testnet_launcher,
     .homes = &homes,
     .rpc = &tc_cometbft_rpc,
+    .load = &tc_cometbft_load,
     .identities = &tc_cometbft_identities,
     .settings = &tc_cometbft_settings,
     .polls_per_timeout = 60, /* its reactor has a ticker of 100 µs */
