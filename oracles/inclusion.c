@@ -155,7 +155,7 @@ static void report_stuck(struct tc_oracle *o, const struct row *row, uint64_t no
     tc_text_duration(&t, tc_since_ns(now_ns, row->since_ns));
     tc_text_add(&t, "%s", is_ignored ? ", like every other accepted transaction" : ", although blocks had room");
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "it is still in the mempools of at least ");
+    tc_text_add(&t, "it is still in the mempools of ");
     tc_text_whos(&t, &row->witnesses);
     tc_text_add(&t, ", and no attack was active (bound ");
     tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
@@ -464,6 +464,8 @@ static void inclusion_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
                     "the chain refused all transactions of the built-in load, which are unsigned (\"%s\"): let a "
                     "client of yours send valid ones, with load = { start = \"…\" }",
                     o->refusal);
+    } else if (o->has_stuck || o->has_repeat) {
+        tc_text_add(&t, "a transaction was %s", o->has_stuck ? "stuck" : "decided twice");
     } else if (rest.first) {
         describe_open(o, rest.first, now_ns, &t);
         add_count(&t, rest.open, "undecided in all");

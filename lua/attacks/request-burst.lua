@@ -27,7 +27,7 @@ local function send_bursts(c, a)
   end
   if a.restart then
     send_burst(c, a, victim)
-    c:await(pause * c:random("restart") ^ 2)
+    c:await(pause * c:random("restart") / 2)
     c:restart(victim)
     c:burst(peer_of(c, victim), a.count)
     c:await(pause)
@@ -57,7 +57,7 @@ return attack "request-burst" {
     .. "a built-in load, the clients' requests are held back and released at once.",
   source    = "celestia-app issue 2454 (stuck transactions); tendermint issues 4188 (repeated ones) and 1642 (stalls)",
   tags      = { "operations", "liveness" },
-  kinds     = { "request" },
+  kinds     = { "request?", "other?" },
   args      = {
     victim  = { -1, "the replica that gets the bursts (-1: the seed decides)", min = -1 },
     count   = { 30, "the transactions in a burst, which vary in size", min = 1, max = 100000 },

@@ -2,6 +2,7 @@
  * and evidence found inside a part. */
 #include "reference/cometbft/block.h"
 #include "reference/cometbft/protocol.h"
+#include "reference/cometbft/transactions.h"
 
 #include <setjmp.h>
 #include <sodium.h>
@@ -372,6 +373,45 @@ static void test_evidence_is_found_in_a_complete_part(void **state)
     assert_int_equal(m.statement_count, 1);
 }
 
+static void collect_part(struct tc_blocks *blocks, Cometbft__Part *part)
+{
+    Cometbft__BlockPart message = COMETBFT__BLOCK_PART__INIT;
+    message.part = part;
+    const struct tc_statement s = {.sequence = 3, .fields = {&cometbft__block_part__descriptor, &message}};
+    tc_cometbft_transactions.collect(blocks, &s);
+}
+
+/* The parts come backwards and twice, each after a corrupted copy. */
+static void test_transactions_are_read_from_parts(void **state)
+{
+    const size_t len = (size_t)4 * TC_BLOCK_PART_SIZE;
+    Cometbft__Block *block = block_3(*state);
+    Cometbft__PartSetHeader id = COMETBFT__PART_SET_HEADER__INIT;
+    Cometbft__Part *parts;
+    struct tc_slice bytes;
+    struct tc_value hash = {.state = TC_VALUE_BYTES};
+    const struct tc_transaction *list;
+    size_t total, count;
+    block->data->n_txs = 1;
+    block->data->txs = &(ProtobufCBinaryData){len, tc_arena_alloc(*state, len)};
+    assert_int_equal(tc_cometbft_block_change(block, 1, false, *state), 0);
+    assert_int_equal(tc_cometbft_header_hash(block->header, *state, hash.bytes), 0);
+    assert_int_equal(tc_fields_pack(&block->base, *state, &bytes), 0);
+    assert_int_equal(tc_cometbft_block_parts(bytes, *state, &parts, &total, &id), 0);
+    struct tc_blocks *blocks = tc_cometbft_transactions.create();
+    for (size_t i = total; i-- > 0;) {
+        assert_false(tc_cometbft_transactions.read_block(blocks, 3, &hash, &list, &count));
+        for (int copy = 0; copy < 4; copy++) {
+            parts[i].bytes.data[0] ^= 1;
+            collect_part(blocks, &parts[i]);
+        }
+    }
+    assert_true(tc_cometbft_transactions.read_block(blocks, 3, &hash, &list, &count));
+    assert_int_equal(count, 2);
+    assert_int_equal(list[0].bytes, len);
+    tc_cometbft_transactions.destroy(blocks);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -379,6 +419,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_header_hash, setup, teardown),
         cmocka_unit_test_setup_teardown(test_parts_of_a_real_block, setup, teardown),
         cmocka_unit_test_setup_teardown(test_proofs_lead_to_the_root, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_transactions_are_read_from_parts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_too_many_parts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_changed_block_has_a_valid_hash, setup, teardown),
         cmocka_unit_test_setup_teardown(test_evidence_is_found_in_a_complete_part, setup, teardown),

@@ -10,6 +10,11 @@ usage: app.py HOME [NAME=VALUE ...]; it listens on 127.0.0.1:26658. Without sett
   restore=bad  its hash differs from the third height after a restored snapshot
 
   censor=1     it accepts transactions, and never proposes them
+  fits=BYTES   it accepts larger transactions, and never proposes them; with evict=1 it refuses them in a recheck, which is correct
+  batch=N      it proposes at most N transactions, which is correct
+  repeat=1     it proposes a transaction of the last block again
+  refuse=1     it refuses all transactions
+  query=S      a query blocks it for S seconds
 
   leak=BYTES   it keeps that much memory for each height
 """
@@ -19,6 +24,7 @@ import os
 import selectors
 import socket
 import sys
+import time
 from typing import Any, Callable
 
 Fields = dict[int, list[Any]]
@@ -67,6 +73,7 @@ class Application:
             with open(self.path) as file:
                 self.state = json.load(file)
         self.pending: dict[str, Any] = {}
+        self.repeated: list[bytes] = []
         self.diverges_at = int(settings.get("diverge", sys.maxsize))
         self.leaked: list[bytes] = []
 
@@ -83,9 +90,21 @@ class Application:
     def describe(self, request: Fields) -> bytes:
         return put(4, self.state["height"]) + put(5, bytes.fromhex(self.state["hash"]))
 
+    def fits(self, transaction: bytes) -> bool:
+        return len(transaction) <= int(self.settings.get("fits", sys.maxsize))
+
+    def check(self, request: Fields) -> bytes:
+        is_evicted = "evict" in self.settings and 2 in request and not self.fits(request[1][0])
+        return put(1, 1) if is_evicted or "refuse" in self.settings else b""
+
+    def query(self, request: Fields) -> bytes:
+        time.sleep(float(self.settings.get("query", 0)))
+        return b""
+
     def propose(self, request: Fields) -> bytes:
         out = b""
-        for transaction in [] if "censor" in self.settings else request.get(2, []):
+        chosen = list(filter(self.fits, request.get(2, [])))[:int(self.settings.get("batch", sys.maxsize))]
+        for transaction in [] if "censor" in self.settings else self.repeated + chosen:
             if len(out) + len(put(1, transaction)) > request[1][0]:
                 break
             out += put(1, transaction)
@@ -93,6 +112,7 @@ class Application:
 
     def finalize(self, request: Fields) -> bytes:
         height, transactions = request[5][0], request.get(1, [])
+        self.repeated = transactions[:1] if "repeat" in self.settings else []
         if self.settings.get("upgrade") == str(height):
             raise RuntimeError(f'UPGRADE "v2" NEEDED at height: {height}')
         if self.settings.get("fail") == str(height):
@@ -131,6 +151,8 @@ class Application:
         """`kind` is the number of the request's field. That of its response is one higher."""
         handlers: dict[int, Callable[[Fields], bytes]] = {
             3: self.describe,
+            6: self.query,
+            8: self.check,
             11: self.commit,
             12: self.list_snapshots,
             13: self.accept,
