@@ -237,6 +237,7 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
                                      .observations = seen.observations,
                                      .exit_code = exit_code,
                                      .virtual_record = run->virtual_record};
+    end->follows_transactions = run->session.protocol->transactions && !run->session.config.ignores_transactions;
     end->confirms_halts = !run->session.config.is_bound_exact &&
                           (run->virtual_record || (summary->first && summary->first->miss.bound_ns > 0));
     memcpy(end->added_ns, run->added_ns, sizeof end->added_ns);

@@ -116,6 +116,7 @@ int tc_run_protocol(struct tc_run *run, struct tc_error *err)
                                              .metrics_bucket_ns = BUCKET_NS,
                                              .has_claims = request->has_claims && request->world->can_attack,
                                              .is_bound_exact = header && header->is_bound_exact,
+                                             .ignores_transactions = header && header->ignores_transactions,
                                              .unjudged = !request->judge,
                                              .hooks = &hooks,
                                              .observed = tc_run_record_observation,

@@ -39,9 +39,10 @@ struct tc_decisions_header {
     char rule[TC_NAME_MAX];
     uint32_t kinds, calls;
     bool always, goes_on;
-    bool has_claims;        /* tc_session_config.has_claims */
-    bool has_fitted_phases; /* as in struct tc_scenario; older recordings never have them */
-    bool is_bound_exact;    /* it was read from an older recording: that run ended as soon as a bound was missed */
+    bool has_claims;           /* tc_session_config.has_claims */
+    bool has_fitted_phases;    /* as in struct tc_scenario; older recordings never have them */
+    bool is_bound_exact;       /* it was read from an older recording: that run ended as soon as a bound was missed */
+    bool ignores_transactions; /* likewise: that run lacked the oracle inclusion, which may query the nodes */
 };
 
 /* The last line: the results. */
@@ -54,6 +55,7 @@ struct tc_decisions_end {
     /* Bounds had an error, and a miss was followed up. It is set only where a replay must know that: in virtual time,
      * and if the first violation is such a miss. Other recordings stay as older versions wrote them. */
     bool confirms_halts;
+    bool follows_transactions;               /* the protocol has transactions, and the oracle inclusion followed them */
     const struct tc_virtual *virtual_record; /* NULL: none */
 };
 

@@ -106,6 +106,8 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);
     const bool is_virtual = tc_world_of(r->out->header.world)->has_machines;
+    end->follows_transactions = json_is_true(json_object_get(line, "follows_transactions"));
+    r->out->header.ignores_transactions = !end->follows_transactions;
     end->confirms_halts = json_is_true(json_object_get(line, "confirms_halts"));
     r->out->header.is_bound_exact = !end->confirms_halts && (is_virtual || is_of_liveness(end->oracle));
     if (!is_virtual)

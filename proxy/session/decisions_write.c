@@ -125,6 +125,8 @@ void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *en
     add_text(out, "verdict", end->verdict);
     add_text(out, "oracle", end->oracle);
     add_text(out, "rule", end->rule);
+    if (end->follows_transactions)
+        add_bool(out, "follows_transactions", true);
     if (end->confirms_halts)
         add_bool(out, "confirms_halts", true);
     if (end->added_ns[TC_RUN_DURING])

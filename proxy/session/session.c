@@ -267,6 +267,9 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
                                      .expect = tc_session_expected(scenario),
                                      .expect_evidence = scenario->expect_evidence == TC_EXPECT_YES};
     set_claims(s, &config);
+    static const char *const newer[] = {"inclusion", NULL};
+    if (s->config.ignores_transactions && s->protocol->transactions)
+        config.disabled = newer;
     if (s->protocol->has_unknown_messages && scenario->cluster.checkpoints_given)
         config.checkpoint_interval = s->cluster.checkpoint_interval;
     if (s->config.hooks && s->config.hooks->judge)

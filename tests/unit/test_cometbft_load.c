@@ -36,7 +36,8 @@ static void responses_become_stages(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char stages[8] = "";
         const struct tc_slice body = {(const uint8_t *)cases[i].body, strlen(cases[i].body)};
-        const bool is_valid = tc_cometbft_load.read(&(struct tc_errand){.kind = cases[i].kind}, body, record_stage, stages);
+        const bool is_valid =
+            tc_cometbft_load.read(&(struct tc_errand){.kind = cases[i].kind}, body, record_stage, stages);
         assert_string_equal(stages, cases[i].stages);
         assert_int_equal(is_valid, stages[0] != '\0');
     }

@@ -38,9 +38,13 @@ static struct tc_blocks *create_blocks(void)
     return (void *)decided;
 }
 
-static void ignore_part(struct tc_blocks *blocks, const struct tc_statement *s) {}
+static void ignore_part(struct tc_blocks *blocks, const struct tc_statement *s)
+{
+}
 
-static void keep_blocks(struct tc_blocks *blocks) {}
+static void keep_blocks(struct tc_blocks *blocks)
+{
+}
 
 static void gossip(const char *letters)
 {
@@ -60,7 +64,9 @@ static void decide(const char *letters, int times)
 
 static void answer(uint16_t node, enum tc_transaction_stage stage, char letter)
 {
-    bench_observe(&bench, (struct tc_observation){.kind = TC_OBS_TRANSACTION, .node = node, .text = "",
+    bench_observe(&bench, (struct tc_observation){.kind = TC_OBS_TRANSACTION,
+                                                  .node = node,
+                                                  .text = "",
                                                   .transaction = {.hash = toy_value(letter), .stage = (uint8_t)stage}});
 }
 
@@ -77,12 +83,14 @@ static void list_mempools(const char *letters, uint16_t holders, enum tc_transac
 /* The transaction z is decided, and `waiting` are gossiped after that. */
 static void open_chain(const char *require, const char *waiting)
 {
-    static const struct tc_transactions_class class = {read_gossip, create_blocks, ignore_part, read_block, keep_blocks};
+    static const struct tc_transactions_class class = {read_gossip, create_blocks, ignore_part, read_block,
+                                                       keep_blocks};
     static struct tc_protocol protocol;
     protocol = toy_protocol;
     protocol.transactions = &class;
     height = 0;
-    bench_open_config(&bench, 4, 1, NAME, (struct tc_judge_config){.protocol = &protocol, .has_executions = true, .require = require});
+    bench_open_config(&bench, 4, 1, NAME,
+                      (struct tc_judge_config){.protocol = &protocol, .has_executions = true, .require = require});
     gossip("z");
     decide("z", 1);
     gossip(waiting);
