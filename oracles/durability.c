@@ -11,6 +11,7 @@
  * No false alarm: a replica with a wiped disk is in the Byzantine set. A state transfer may skip sequence numbers.
  * The output of a described protocol does not say whether a decision is new, replayed or fetched, so a repeated one is
  * no loss there.
+ * Neither is it after a loss of power has taken unsynced data: a replica may log a decision before it syncs it.
  * An incarnation that has printed nothing yet has lost nothing. A vote counts as sent after the restart only on a
  * connection that came up since, and only if it was never seen before, is for a sequence number not executed yet, and
  * is for a proposal that the replica had not received before: the first copy of such a vote may have been lost before
@@ -39,6 +40,8 @@ struct replica {
     uint64_t asked, asked_before;       /* highest view asked for in this incarnation, and in all earlier ones */
     uint64_t asked_at, asked_before_at; /* 1 + the sequence number for which it asked; 0: none was named */
     uint64_t end_ns;                    /* run time at which end_before was executed */
+    uint64_t repeatable;                /* it may execute the sequence numbers below this one again */
+    bool has_lost_data;                 /* by a loss of power, since its last start */
     uint32_t incarnation;
     bool told, told_before, printed; /* it printed an execution in this incarnation; in an earlier one; in any */
     bool breached;                   /* reported in this incarnation */
@@ -123,7 +126,7 @@ static void record_logged(struct tc_oracle *o, const struct tc_observation *obse
         return;
     o->lines++;
     const bool anew = observation->executed.origin == TC_EXEC_EXECUTED && r->told_before && sequence <= r->end_before &&
-                      !o->env->protocol->may_repeat_decisions;
+                      sequence >= r->repeatable && !o->env->protocol->may_repeat_decisions;
     if (anew && !r->breached && tc_oracle_judges(o->env, observation->node))
         report_forgotten(o, observation);
     extend_log(r, sequence, observation->time_ns);
@@ -158,6 +161,9 @@ static void begin_life(struct tc_oracle *o, const struct tc_observation *observa
         return;
     if (r->end > r->end_before)
         r->end_before = r->end;
+    if (r->has_lost_data)
+        r->repeatable = r->end_before + 1;
+    r->has_lost_data = false;
     if (is_later_request(o, r->asked, r->asked_at, r->asked_before, r->asked_before_at)) {
         r->asked_before = r->asked;
         r->asked_before_at = r->asked_at;
@@ -357,6 +363,8 @@ static void durability_observe(struct tc_oracle *o, const struct tc_observation 
         record_logged(o, observation);
     else if (observation->kind == TC_OBS_STABLE)
         o->replicas[observation->node].stable = observation->stable.sequence;
+    else if (observation->kind == TC_OBS_DISK)
+        o->replicas[observation->node].has_lost_data |= observation->disk.verb == TC_POWER_OFF;
     else if (observation->kind == TC_OBS_NODE_UP)
         begin_life(o, observation);
     else if (observation->kind == TC_OBS_LINK_UP && observation->peer < o->n)
@@ -401,7 +409,7 @@ const struct tc_oracle_class tc_oracle_durability = {
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_STABLE) |
                     TC_OBS_BIT(TC_OBS_REQUESTED) | TC_OBS_BIT(TC_OBS_REPLIED) | TC_OBS_BIT(TC_OBS_NODE_UP) |
-                    TC_OBS_BIT(TC_OBS_LINK_UP),
+                    TC_OBS_BIT(TC_OBS_LINK_UP) | TC_OBS_BIT(TC_OBS_DISK),
     .kinds = TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE),
     .size = sizeof(struct tc_oracle),
     .init = durability_init,

@@ -2,8 +2,7 @@
 #ifndef TC_MACHINE_H
 #define TC_MACHINE_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "types.h"
 
 #define TC_MACHINE_OFFSET_MAX_NS (INT64_C(20) * 365 * 86400 * 1000000000) /* in either direction */
 #define TC_MACHINE_DRIFT_MIN_PPM (-990000)                                /* a hundredth of the true speed */
@@ -32,6 +31,14 @@ struct tc_machines {
     /* How often a fault of this part has changed what a process of the node did or saw, since the run began: turns with
      * a wrong clock, slow turns, calls that were slow or failed. */
     uint64_t (*count_effects)(uint16_t node, enum tc_machine_part part);
+    /* From now on, a file that a running node creates is durable only after a sync of its directory. */
+    void (*begin_attack)(void);
+    /* Kills the node's processes, and discards what they have not made durable. False: that was not tracked. */
+    bool (*power_off)(uint16_t node, enum tc_how how);
+    /* The next TC_OBS_DISK of those losses, with a text that is valid until the next call. False: there is none. */
+    bool (*take_loss)(struct tc_observation *out);
+    /* The node is being killed so that its files can be changed from outside. They all count as durable. */
+    void (*reset_disk)(uint16_t node);
 };
 
 #endif

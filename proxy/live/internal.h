@@ -523,6 +523,8 @@ void tc_live_twins_free(struct tc_live *live); /* keeps the rest of their output
 void tc_live_machine_act(struct tc_live *live, const struct tc_action *action);
 /* Fills in the next TC_EV_EFFECT that is due, which the caller must send. False: there is none. */
 bool tc_live_next_effect(struct tc_live *live, struct tc_event *event);
+/* TC_ACT_NODE: does the machine's part of the action, and returns the verb for the node's process. */
+enum tc_verb tc_live_machine_prepare(struct tc_live *live, const struct tc_action *action);
 
 /* ---- verify.c ---- */
 

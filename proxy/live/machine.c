@@ -42,3 +42,20 @@ bool tc_live_next_effect(struct tc_live *live, struct tc_event *event)
     }
     return false;
 }
+
+enum tc_verb tc_live_machine_prepare(struct tc_live *live, const struct tc_action *action)
+{
+    const struct tc_machines *machines = live->config.machines;
+    struct tc_error err = {0};
+    if (machines && TC_VERB_BIT(action->verb) & (TC_VERBS_THAT_ERASE | TC_VERB_BIT(TC_JOIN)))
+        machines->reset_disk(action->node);
+    if (action->verb != TC_POWER_OFF)
+        return action->verb;
+    if (!machines || !machines->power_off(action->node, action->op->how))
+        tc_live_fail(live,
+                     tc_error_set(&err, TC_EUSAGE,
+                                  "c:power_off needs the replicas' files to be tracked from their start: add "
+                                  "\"power_off\" to the attack's `processes`"),
+                     &err);
+    return TC_KILL;
+}

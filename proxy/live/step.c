@@ -94,7 +94,7 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
         if (action->verb == TC_TWIN)
             tc_live_twin_act(live, action->node, action->nodes);
         else
-            tc_live_node_act(live, action->node, action->verb, action->op);
+            tc_live_node_act(live, action->node, tc_live_machine_prepare(live, action), action->op);
         break;
     case TC_ACT_MACHINE:
         tc_live_machine_act(live, action);
@@ -217,7 +217,12 @@ void tc_live_step(struct tc_live *live, struct tc_event *event)
     struct tc_event effect;
     while (live->machine_count > 0 && tc_live_next_effect(live, &effect))
         step_engine(live, &effect);
+    const struct tc_machines *machines = live->config.machines;
+    if (machines && event->kind == TC_EV_PHASE && event->phase == TC_RUN_DURING)
+        machines->begin_attack();
     step_engine(live, event);
+    for (struct tc_observation loss; machines && machines->take_loss(&loss);)
+        step_engine(live, &(struct tc_event){.kind = TC_EV_OBSERVED, .observation = &loss});
     if (live->event_first || live->note_count > 0)
         send_all_events(live);
     live->stepping = false;

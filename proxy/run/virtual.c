@@ -2,6 +2,7 @@
 #include "confirm.h"
 #include "internal.h"
 
+#include "lua/api/script.h"
 #include "lua/config/protocol_file.h"
 #include "proxy/sockets/listeners.h"
 #include "proxy/warp/warp.h"
@@ -44,6 +45,22 @@ static int prepare(struct tc_run *run, struct tc_error *err)
     run->nodes.machines = &tc_warp_machines;
     run->virtual_record = tc_warp_record();
     return tc_run_live_world.prepare(run, err);
+}
+
+static bool may_cut_power(const struct tc_run *run)
+{
+    const struct tc_tape *tape = run->request->replay;
+    for (uint32_t i = 0; tape && i < tape->item_count; i++)
+        if (tape->items[i].kind == TC_TAPE_OP && tape->items[i].op->verb == TC_POWER_OFF)
+            return true;
+    return run->session.script && tc_script_info(run->session.script)->processes & TC_VERB_BIT(TC_POWER_OFF);
+}
+
+static int open_world(struct tc_run *run, struct tc_error *err)
+{
+    if (may_cut_power(run))
+        tc_warp_track_disks();
+    return tc_run_live_world.open(run, err);
 }
 
 static uint64_t get_computing_ns(const struct tc_run *run)
@@ -106,9 +123,14 @@ static int stop_nodes(struct tc_run *run, int ended)
     return tc_run_live_world.stop(run, ended);
 }
 
+static void describe_untracked(const struct tc_virtual *record, struct tc_buf *out)
+{
+    tc_buf_add(out, tc_warp_describe_untracked());
+}
+
 static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 {
-    static char model[400], caveat[CAVEAT_MAX], doubts[CAVEAT_MAX], hint[CAVEAT_MAX];
+    static char model[400], caveat[CAVEAT_MAX], doubts[CAVEAT_MAX], hint[CAVEAT_MAX], untracked[CAVEAT_MAX];
     const struct tc_virtual *record = tc_warp_record();
     char date[TC_VIRTUAL_DATE_SIZE];
     tc_run_live_world.add_notes(run, info);
@@ -126,6 +148,9 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
         tc_run_note(info, TC_NOTE_NOT_FAITHFUL, format_record(NOT_FAITHFUL, tc_virtual_describe_doubts, doubts));
     if (tc_virtual_find_spinning(record))
         tc_run_note(info, TC_NOTE_SPINNING, format_record("", tc_virtual_describe_spinning, hint));
+    if (*tc_warp_describe_untracked())
+        tc_run_note(info, TC_NOTE_UNTRACKED,
+                    format_record("a loss of power did not affect ", describe_untracked, untracked));
     if (record->event_count > 0)
         info->caveat = format_record("this run may not repeat: ", tc_virtual_describe_events, caveat);
 }
@@ -136,6 +161,7 @@ static int run_host(void *request, struct tc_error *err)
                                                            tc_warp_take_environment};
     struct tc_run_world world = tc_run_live_world;
     world.prepare = prepare;
+    world.open = open_world;
     world.computing_ns = get_computing_ns;
     world.real_ns = get_real_ns;
     world.poll = poll_nodes;

@@ -2,6 +2,7 @@
  * trust.c. tests/unit/test_warp_calls.c has a test for each row. A change to a handler of a row that is
  * SHORT must be made in x86_64_shortcut.c, too. */
 #define _GNU_SOURCE
+#include "disk.h"
 #include "injectors/process/terminal.h"
 #include "shortcut.h"
 
@@ -184,6 +185,7 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
         tc_warp_seed_pids(); /* whatever threads the host has started */
     if (t->args[1] == COMMAND_START_NODE) {
         t->child_node = node;
+        tc_warp_start_disk(node->id);
         tc_warp_delay_start(node);
     }
     if (t->args[1] == COMMAND_SET_MACHINE)
@@ -192,7 +194,13 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
         tc_warp_doubt_refusal(tc_warp.threads[i]->process);
     if (t->args[1] == COMMAND_END_RECORD)
         tc_warp.is_recording = false;
-    return tc_warp_answer(t, 0);
+    if (t->args[1] == COMMAND_RESET_DISK)
+        tc_warp_reset_disk(node->id);
+    tc_warp_answer(t, 0);
+    if (t->args[1] != COMMAND_POWER_OFF)
+        return GO_ON;
+    tc_warp_power_off(node->id, tc_warp.shared->how);
+    return tc_warp_make_ready(t); /* the killed processes end before the host goes on */
 }
 
 #define SHORT     .has_shortcut = true
@@ -344,14 +352,23 @@ static int add_rule(scmp_filter_ctx filter, const struct tc_warp_call *call)
                                                1 + (may_glance(call) || call->only.mask), conditions);
 }
 
-int tc_warp_install_filter(struct tc_error *err)
+void *tc_warp_make_filter(void)
 {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
-    int result = filter ? seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_ALLOW) : -ENOMEM;
-    if (result == 0) { /* a tree in place of a list, and no slower speculation; an old library lacks them */
-        (void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2);
-        (void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_SSB, 1);
+    if (!filter || seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_ALLOW)) {
+        seccomp_release(filter);
+        return NULL;
     }
+    /* A tree in place of a list, and no slower speculation. An old library lacks them. */
+    (void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2);
+    (void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_SSB, 1);
+    return filter;
+}
+
+int tc_warp_install_filter(struct tc_error *err)
+{
+    scmp_filter_ctx filter = tc_warp_make_filter();
+    int result = filter ? 0 : -ENOMEM;
     for (size_t i = 0; result == 0 && i < COUNT(calls); i++)
         result = add_rule(filter, &calls[i]);
     /* Otherwise select and ppoll would subtract real time from their timeouts. */

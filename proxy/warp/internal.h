@@ -25,6 +25,17 @@
 #define NODE_TOOLS TC_NODES_MAX       /* programs that the host runs for itself */
 #define NODE_HOST  (TC_NODES_MAX + 1) /* the host and its forks */
 
+#define LOSSES_MAX 32 /* that are listed for one loss of power */
+
+/* A change that a loss of power has undone, as in TC_OBS_DISK. */
+struct tc_warp_loss {
+    uint16_t node;
+    enum tc_verb verb;
+    enum tc_disk_change change;
+    uint64_t offset, bytes;
+    char path[256]; /* of a longer one, the end */
+};
+
 /* Memory of the caller, the scheduler and the host. */
 struct tc_warp_shared {
     struct tc_virtual record;
@@ -32,6 +43,11 @@ struct tc_warp_shared {
     volatile bool is_suspended; /* the caller is */
     struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
+    bool tracks_disks, has_attack_begun;
+    enum tc_how how; /* argument of COMMAND_POWER_OFF */
+    struct tc_warp_loss losses[TC_REPLICAS_MAX * LOSSES_MAX];
+    uint32_t loss_count;
+    char untracked[1024]; /* of tc_warp_describe_untracked */
     char scratch[PATH_MAX];
     uint64_t turns, port_changes; /* so far: of all threads; calls that may have opened a port */
     bool omits_files;             /* from the record */
@@ -43,7 +59,13 @@ struct tc_warp_shared {
 
 /* The host calls prctl(COMMAND_OPTION, command, node). */
 #define COMMAND_OPTION 0x74637770
-enum tc_warp_command { COMMAND_START_NODE, COMMAND_SET_MACHINE, COMMAND_END_RECORD };
+enum tc_warp_command {
+    COMMAND_START_NODE,
+    COMMAND_SET_MACHINE,
+    COMMAND_END_RECORD,
+    COMMAND_POWER_OFF,
+    COMMAND_RESET_DISK
+};
 
 /* What our vDSO reads. One page serves all processes, since one thread runs at a time. A reading is the clock plus
  * `reads` times `step_ns`; from `reads_max` on the vDSO makes the system call. */
@@ -157,6 +179,8 @@ struct tc_warp_thread {
     /* the call in which it is stopped */
     const struct tc_warp_call *call;
     uint64_t args[6], registers[32];
+    const struct tc_warp_file_call *file_call; /* NULL: it is no call of disk_calls.c, or has been examined */
+    uint64_t file_args[6];
     bool is_answered;
     long result;       /* if is_answered; while it waits: the result of a timeout */
     bool is_repeated;  /* the handler has seen this call before: `deadline` and `done` are its own */
@@ -406,6 +430,8 @@ tc_warp_handler tc_warp_on_epoll, tc_warp_on_poll, tc_warp_on_select;
 /* ---- transfer.c: reading and writing ---- */
 
 tc_warp_handler tc_warp_on_read, tc_warp_on_write, tc_warp_on_splice, tc_warp_on_disk_write, tc_warp_on_sync;
+/* The size of the buffers of the thread's call; 0 if the kernel would refuse them. */
+uint64_t tc_warp_count_bytes(const struct tc_warp_thread *t);
 /* The node has written these bytes to the network. */
 void tc_warp_note_sent(const struct tc_warp_node *node, const void *bytes, size_t size);
 /* Waits for the events on the copy, which it takes, as long as the socket's timeout allows. */
@@ -497,6 +523,8 @@ tc_warp_handler tc_warp_on_open;
 
 /* ---- calls.c: the table ---- */
 
+/* An empty filter of libseccomp, which the caller releases; NULL: no memory. */
+void *tc_warp_make_filter(void);
 /* Traps the calls of the table in the calling process and its descendants. TC_EPERMISSION. */
 int tc_warp_install_filter(struct tc_error *err);
 /* The row of a system call's number; NULL: it has none. */

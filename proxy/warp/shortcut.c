@@ -6,6 +6,8 @@
 #define _GNU_SOURCE
 #include "shortcut.h"
 
+#include "disk.h"
+
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/shm.h>
@@ -137,7 +139,7 @@ void tc_warp_open_shortcuts(struct tc_warp_thread *t, uint64_t calls_max)
     state->calls_max = is_busy(t) || tc_warp_has_held_expirations(node) ? 0 : calls_max;
     state->may_wake = !tc_warp_is_host(t) && list_waiters(t->process); /* a wake ends the host's turn */
     state->may_send = tc_warp_is_host(t) || node->work != WORK_OWED;
-    state->may_sync = !node->machine.sync_fails && !node->machine.sync_ns;
+    state->may_sync = !node->machine.sync_fails && !node->machine.sync_ns && !tc_warp_disks[node->id];
     state->may_write = !node->machine.is_full && state->may_sync; /* a file may have O_DSYNC */
     state->is_active = false;
 }

@@ -1,7 +1,7 @@
 /* Reading and writing. A call that would block waits in the scheduler. The scheduler itself writes to TCP connections,
  * and whatever does not fit at once. */
 #define _GNU_SOURCE
-#include "internal.h"
+#include "disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -76,6 +76,12 @@ static struct buffers *read_message(const struct tc_warp_thread *t, size_t index
 static struct buffers *read_buffers(const struct tc_warp_thread *t)
 {
     return read_message(t, 0);
+}
+
+uint64_t tc_warp_count_bytes(const struct tc_warp_thread *t)
+{
+    const struct buffers *b = t->call ? read_buffers(t) : NULL;
+    return b ? b->size : 0;
 }
 
 enum tc_warp_next tc_warp_wait_on(struct tc_warp_thread *t, int copy, short events, long timeout_result)
@@ -445,7 +451,11 @@ enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
         return GO_ON;
     const int ends[2] = {tc_warp_borrow(t->process, (int)t->args[t->call->fd == 0]),
                          tc_warp_borrow(t->process, (int)t->args[t->call->fd])};
+    const struct tc_warp_file_call *file_call = t->file_call;
+    tc_warp_begin_file_call(t);
     const long result = splice_once(t, ends);
+    tc_warp_end_file_call();
+    t->file_call = result == -EAGAIN ? file_call : NULL;
     const bool is_full = !is_ready(ends[1], POLLOUT);
     const int late = ends[is_full];
     if (result > 0)

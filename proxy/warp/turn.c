@@ -1,6 +1,6 @@
 /* One turn: a thread runs until it would wait. */
 #define _GNU_SOURCE
-#include "internal.h"
+#include "disk.h"
 
 #include <errno.h>
 #include <string.h>
@@ -86,7 +86,9 @@ static bool resume(struct turn *turn, int *status)
 {
     struct tc_warp_thread *t = turn->thread;
     tc_warp_open_shortcuts(t, tc_warp_is_host(t) ? UINT32_MAX : turn->calls < CALLS_MAX ? CALLS_MAX - turn->calls : 0);
+    tc_warp_begin_file_call(t);
     const bool has_stopped = run_to_stop(turn, status);
+    tc_warp_end_file_call();
     const uint32_t calls = tc_warp_close_shortcuts();
     turn->calls += calls;
     if (calls > 0) { /* its next call is no repetition of the last one that was trapped */
@@ -110,18 +112,23 @@ static void run_handler(struct turn *turn)
     turn->calls++;
 }
 
-/* Several times as fast as reading the registers. */
-static void read_call(struct tc_warp_thread *t)
+/* Several times as fast as reading the registers. False: the call was trapped only for the journal of the disk. */
+static bool read_call(struct tc_warp_thread *t)
 {
     struct __ptrace_syscall_info info;
     t->call = NULL;
     if (ptrace(PTRACE_GET_SYSCALL_INFO, t->tid, sizeof info, &info) <= 0)
-        return;
+        return true;
     memcpy(t->args, info.seccomp.args, sizeof t->args);
     const long number = (long)info.seccomp.nr;
     t->call = tc_warp_is_trapped(t, number) ? tc_warp_find_call(number) : NULL;
+    t->file_call = tc_warp_find_file_call(number);
+    memcpy(t->file_args, t->args, sizeof t->args);
+    if (t->file_call && !t->call)
+        return false;
     tc_warp_check_call(t, number);
     tc_warp_add_shortcut(t, number, info.instruction_pointer);
+    return true;
 }
 
 static void handle_call(struct turn *turn)
@@ -130,7 +137,11 @@ static void handle_call(struct turn *turn)
     const struct tc_warp_call *before = t->call;
     uint64_t args[COUNT(t->args)];
     memcpy(args, t->args, sizeof args);
-    read_call(t);
+    if (!read_call(t)) {
+        t->call = before;
+        memcpy(t->args, args, sizeof args);
+        return;
+    }
     t->is_repeated = turn->will_repeat && t->call == before && memcmp(args, t->args, sizeof args) == 0;
     turn->will_repeat = false;
     turn->ticks = 0;
@@ -236,6 +247,7 @@ static bool handle_stop(struct turn *turn, int *status)
         break;
     case PTRACE_EVENT_EXEC:
         tc_warp_thread_executed(t);
+        tc_warp_attach_disk(t);
         tc_warp_prepare_image(t);
         if (t->state != DEAD)
             tc_warp_make_ready(t);

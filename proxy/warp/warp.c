@@ -22,7 +22,7 @@
  *    TCP_USER_TIMEOUT counts virtual time. Each connection that it ends costs about 0.2 real seconds, or as long as
  *    it was stuck in real time. Keep-alive probes are answered as in a live run, because a cut resets connections
  *    and loses no packets.
- *  - An attack on the disk slows or fails fsync, and writes with O_SYNC or O_DSYNC.
+ *  - An attack on the disk slows or fails fsync, and writes with O_SYNC or O_DSYNC. For a loss of power see disk.h.
  *  - A pause ends epoll_wait, sigtimedwait and waits with a socket's timeout with EINTR, as on Linux. Other waits
  *    continue.
  *  - A JVM gets -Xbatch before its other options. Otherwise its compiler would get no turn, and it would interpret a
@@ -31,9 +31,9 @@
  *  - Variables that describe the shell and its terminal are removed, for example PWD, SHLVL, TERM and SSH_TTY. */
 #define _GNU_SOURCE
 #define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method */
+#include "disk.h"
 #include "injectors/process/process.h"
 #include "injectors/process/rights.h"
-#include "internal.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -106,6 +106,10 @@ void tc_warp_take_environment(void)
 
 void tc_warp_start_node(uint16_t node)
 {
+    static bool has_filter;
+    if (tc_warp.shared->tracks_disks && !has_filter)
+        tc_warp_trap_file_calls();
+    has_filter = tc_warp.shared->tracks_disks;
     tc_warp_take_environment();
     command(COMMAND_START_NODE, node);
 }
@@ -133,7 +137,52 @@ static uint64_t count_effects(uint16_t node, enum tc_machine_part part)
     return tc_warp.shared->effects[node][part];
 }
 
-const struct tc_machines tc_warp_machines = {set_machine, count_effects};
+void tc_warp_track_disks(void)
+{
+    tc_warp.shared->tracks_disks = true;
+}
+
+const char *tc_warp_describe_untracked(void)
+{
+    return tc_warp.shared->untracked;
+}
+
+static void begin_attack(void)
+{
+    tc_warp.shared->has_attack_begun = true;
+}
+
+static bool power_off(uint16_t node, enum tc_how how)
+{
+    tc_warp.shared->how = how;
+    command(COMMAND_POWER_OFF, node);
+    return tc_warp.shared->tracks_disks;
+}
+
+static bool take_loss(struct tc_observation *o)
+{
+    static struct tc_warp_loss loss;
+    struct tc_warp_shared *shared = tc_warp.shared;
+    if (shared->loss_count == 0)
+        return false;
+    loss = shared->losses[0];
+    memmove(shared->losses, shared->losses + 1, --shared->loss_count * sizeof loss);
+    *o = (struct tc_observation){.kind = TC_OBS_DISK,
+                                 .node = loss.node,
+                                 .peer = TC_NODE_NONE,
+                                 .text = loss.path,
+                                 .disk = {loss.verb, loss.change, loss.offset, loss.bytes}};
+    return true;
+}
+
+static void reset_disk(uint16_t node)
+{
+    if (tc_warp.shared->tracks_disks)
+        command(COMMAND_RESET_DISK, node);
+}
+
+const struct tc_machines tc_warp_machines = {set_machine, count_effects, begin_attack,
+                                             power_off,   take_loss,     reset_disk};
 
 static int draw_bytes(unsigned char *bytes, int size)
 {

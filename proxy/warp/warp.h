@@ -61,6 +61,12 @@ uint64_t tc_warp_read_ports_version(void);
 /* The record is complete: nothing is added from now on. */
 void tc_warp_end_record(void);
 
+/* The nodes that are started from now on can lose unsynced data. That costs real time, and changes nothing else. */
+void tc_warp_track_disks(void);
+
+/* A list of what the replicas have written that no loss of power takes; "": nothing. Not escaped. */
+const char *tc_warp_describe_untracked(void);
+
 extern const struct tc_machines tc_warp_machines;
 
 /* ---- for tests ---- */

@@ -93,6 +93,7 @@ void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding)
     else if (tc_page_is(finding, "oracle", "crashes") ||
              (strlen(because) <= BECAUSE_BYTES && !tc_page_is(finding, "oracle", "agreement")))
         add_sentence(&summary->happened, "%s", because);
+    add_sentence(&summary->happened, "%s", tc_json_string(finding, "disk"));
     tc_buf_add(&summary->means, find_advice(finding)->means);
     tc_buf_add(&summary->check, find_advice(finding)->check);
 }

@@ -5,6 +5,7 @@
 #include "proxy/base/notes.h"
 #include "reference/protocol/protocol.h"
 #include "reference/protocol/transactions.h"
+#include "reports/story/disk.h"
 
 #include <assert.h>
 #include <string.h>
@@ -76,6 +77,14 @@ static void add_executed(struct tc_buf *t, const struct tc_observation *o)
         tc_buf_add(t, "}");
     }
     tc_buf_add(t, "]");
+}
+
+static void add_disk(struct tc_buf *t, const struct tc_observation *o)
+{
+    add_string_member(t, "fault", tc_verb_name(o->disk.verb));
+    add_string_member(t, "change", tc_disk_change_name(o->disk.change));
+    add_number_member(t, "offset", o->disk.offset);
+    add_number_member(t, "bytes", o->disk.bytes);
 }
 
 static void add_client(struct tc_buf *t, const struct tc_observation *o)
@@ -174,6 +183,9 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         add_bool_member(t, "active", o->view.active);
         add_number_member(t, "timeout_ns", o->view.timeout_ns);
         break;
+    case TC_OBS_DISK:
+        add_disk(t, o);
+        break;
     case TC_OBS_STABLE:
         add_number_member(t, "seq", o->stable.sequence);
         add_value_member(t, "state", &o->stable.state);
@@ -233,7 +245,8 @@ void tc_record_hashed_members(struct tc_buf *t, const struct tc_observation *o)
     if (o->incarnation)
         add_number_member(t, "incarnation", o->incarnation);
     add_details(t, o);
-    add_string_member(t, "text", o->text);
+    if (o->kind != TC_OBS_DISK)
+        add_string_member(t, "text", o->text);
     tc_buf_add(t, "}\n");
 }
 
@@ -272,12 +285,14 @@ static const char *find_kind(const struct tc_observation *o)
 void tc_record_unhashed_members(struct tc_buf *t, const struct tc_observation *o)
 {
     static const char end[] = "}\n";
-    const char *kind = find_kind(o);
+    const char *kind = o->kind == TC_OBS_DISK ? "file" : find_kind(o);
     if (!kind || t->failed)
         return;
     assert(t->len > strlen(end));
     t->len -= strlen(end);
     tc_buf_format(t, TC_RECORD_UNHASHED "\"%s\"", kind);
+    if (o->kind == TC_OBS_DISK) /* the path may lead through a temporary directory */
+        add_string_member(t, "text", o->text);
     if (o->kind == TC_OBS_NOTE && o->note.table) {
         add_string_member(t, "name", o->note.name);
         tc_buf_add(t, ",\"table\":");

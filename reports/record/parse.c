@@ -10,6 +10,7 @@
 #include "proxy/base/notes.h"
 #include "reference/protocol/protocol.h"
 #include "reference/protocol/transactions.h"
+#include "reports/story/disk.h"
 
 /* The recorder writes numbers above 63 bits as hexadecimal texts; other programs may write any number as one. */
 static bool read_uint(const json_t *value, uint64_t *out)
@@ -208,6 +209,18 @@ static void parse_accused(const json_t *line, struct tc_arena *arena, struct tc_
     o->accused.message = message;
 }
 
+static bool parse_disk(const json_t *line, struct tc_observation *o)
+{
+    o->disk.offset = tc_record_number(line, "offset");
+    o->disk.bytes = tc_record_number(line, "bytes");
+    while (o->disk.verb < TC_VERB_COUNT && strcmp(tc_verb_name(o->disk.verb), tc_json_string(line, "fault")) != 0)
+        o->disk.verb++;
+    while (o->disk.change < TC_DISK_CHANGE_COUNT &&
+           strcmp(tc_disk_change_name(o->disk.change), tc_json_string(line, "change")) != 0)
+        o->disk.change++;
+    return o->disk.verb < TC_VERB_COUNT && o->disk.change < TC_DISK_CHANGE_COUNT;
+}
+
 static bool parse_phase(const json_t *line, struct tc_observation *o)
 {
     const char *phase = copy_string(line, "phase");
@@ -308,6 +321,8 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
         o->view.active = json_is_true(json_object_get(line, "active"));
         o->view.timeout_ns = tc_record_number(line, "timeout_ns");
         return true;
+    case TC_OBS_DISK:
+        return parse_disk(line, o);
     case TC_OBS_STABLE:
         o->stable.sequence = tc_record_number(line, "seq");
         parse_value(line, "state", &o->stable.state);

@@ -5,6 +5,7 @@
 #include "line.h"
 #include "proxy/base/random.h"
 #include "reports/json.h"
+#include "reports/story/disk.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -229,6 +230,8 @@ void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
         return;
     }
     r->observation_count++;
+    if (o->kind == TC_OBS_DISK)
+        tc_disk_add(&r->disk, o, r->finding_count > 0);
     r->overflow_count += o->kind == TC_OBS_OVERFLOW;
     r->spliced_count += o->kind == TC_OBS_SPLICED;
     r->complaint_count += o->kind == TC_OBS_COMPLAINT;
@@ -473,6 +476,7 @@ void tc_recorder_free(struct tc_recorder *r)
     tc_lanes_free(r->lanes);
     tc_standing_free(r->standing);
     json_decref(r->halt);
+    json_decref(r->disk);
     tc_members_seen_free(r->members);
     for (size_t i = 0; i < TC_VERB_COUNT; i++)
         free(r->delays[i]);

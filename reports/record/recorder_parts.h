@@ -34,6 +34,7 @@ struct tc_recorder {
     json_t *halt;                       /* as of a finding of liveness; NULL: there is none yet */
     uint64_t halt_order, halt_check_ns; /* tc_finding.order of that; when to look for one again */
     bool is_halt_violation;
+    json_t *disk;                                     /* of tc_disk_add; NULL: no file was changed */
     uint64_t finding_count;                           /* as of the last tc_recorder_mark */
     struct tc_recorder_delays *delays[TC_VERB_COUNT]; /* NULL until one was measured */
     uint64_t decision_count, observation_count, overflow_count, spliced_count, complaint_count;
@@ -58,7 +59,7 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
  * noted for a halt that theory expects. */
 void tc_recorder_note_halt(struct tc_recorder *r, bool is_violation);
 
-/* Adds the members `halt` and `story` to r->result. `lanes` is the content of timeline.json. */
+/* Adds the members `halt`, `disk` and `story` to r->result. `lanes` is the content of timeline.json. */
 void tc_recorder_add_story(struct tc_recorder *r, const json_t *lanes);
 
 /* Writes metrics.tsv and the tables of the plots. The first error is kept in r. */

@@ -1,5 +1,6 @@
 /* The recorder's part in the story of a run: when a halt is described, and what goes into result.json. */
 #include "recorder_parts.h"
+#include "reports/story/disk.h"
 #include "reports/story/story.h"
 #include "window_parts.h"
 
@@ -59,6 +60,10 @@ void tc_recorder_add_story(struct tc_recorder *r, const json_t *lanes)
     if (r->halt) {
         tc_json_set(r->halt, "resumed_ns", tc_json_time(tc_standing_resumed_ns(r->standing)));
         json_object_set(r->result, "halt", r->halt);
+    }
+    if (r->disk) {
+        json_object_set(r->result, "disk", r->disk);
+        tc_disk_explain(r->result);
     }
     json_t *story = tc_story_make(r->dir, r->result, lanes);
     if (story)

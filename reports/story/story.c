@@ -2,7 +2,7 @@
  *
  * - fault: a fault that took effect before the finding, with the attack's reason. Up to 12 faults on messages and 12
  *   on links and processes are named. Beyond that, similar faults share a line, and those on the finding's sequence
- *   number are merged last.
+ *   number are merged last. Up to 8 lines name the files that the last fault of a disk has changed.
  * - event: a replica exits, halts or panics by itself, or an earlier finding did not decide the verdict.
  * - programs: which replicas run which program, if one was upgraded before the finding.
  * - step: the last two messages of the replica that went wrong, among the evidence.
@@ -12,6 +12,7 @@
  * - missed: a threshold with its measured value. */
 #include "story.h"
 
+#include "disk.h"
 #include "events.h"
 #include "faults.h"
 #include "oracles/facts/text.h"
@@ -27,6 +28,7 @@
 #define AT_ONCE_NS   UINT64_C(50000000) /* within which events count as simultaneous */
 #define STEPS_MAX    2u                 /* earlier steps of the replica that went wrong */
 #define OUTCOMES_MAX 3u
+#define FILES_MAX    8u /* changes to files */
 
 /* Inserts a line by its time, after those of the same time. Without a time it goes last. */
 static void add_line(json_t *story, const char *role, uint64_t time_ns, const char *text)
@@ -162,6 +164,18 @@ static void add_faults(json_t *story, const char *dir, const json_t *result, uin
         add_line(story, "fault", lines[i].time_ns, lines[i].text);
 }
 
+static void add_files(json_t *story, const json_t *result)
+{
+    json_t *entries = tc_disk_select(result);
+    for (size_t i = 0; i < json_array_size(entries) && i < FILES_MAX; i++) {
+        struct tc_buf text = {0};
+        tc_disk_describe(json_array_get(entries, i), &text);
+        add_line(story, "fault", tc_json_ns(json_array_get(entries, i), "time_ns"), tc_buf_get(&text));
+        tc_buf_free(&text);
+    }
+    json_decref(entries);
+}
+
 /* What the replica that went wrong had sent before, from the evidence: the last messages before the finding. */
 static void add_steps(json_t *story, const json_t *first)
 {
@@ -256,6 +270,7 @@ json_t *tc_story_make(const char *dir, const json_t *result, const json_t *lanes
     add_faults(story, dir, result, until_ns, tc_json_ns(first, "sequence"));
     add_events(story, result, lanes, until_ns);
     add_programs(story, lanes, until_ns);
+    add_files(story, result);
     if (json_is_object(first)) {
         add_line(story, strcmp(tc_json_string(first, "property"), "liveness") == 0 ? "stall" : "wrong", until_ns,
                  tc_json_string(first, "text"));

@@ -1,0 +1,44 @@
+local amnesia, cuts = schedule.use "amnesia", schedule.use "power_cuts"
+
+local hooks = {
+  forge = function(m)
+    assert(m.kind == "propose")
+    return m:perturb()
+  end,
+  sign = function(m, traitor) return m:sign(traitor) end,
+  stop = function(c, victim) cuts.power_off(c, { victim }) end,
+  may_fall_behind = true,
+}
+
+return attack "power-loss" {
+  summary  = "A replica loses power just after its vote, and with it all data that it has not synced. After its restart, the traitor "
+    .. "sends it a different proposal for the same view. Needs --world virtual.",
+  source   = "Pillai et al., All file systems are not created equal, OSDI'14",
+  tags     = { "safety", "durability", "operations", "disk", "machine" },
+  kinds    = { "propose", "vote?", "view_change?", "sync?", "request?", "reply?" },
+  args     = {
+    after = { "vote", "when the replica loses power: after its \"vote\", its \"timeout\", or its \"reply\" to a client" },
+    lose  = { "", "which unsynced data is lost: \"all\", \"suffix\" or \"torn\". By default all at first, and then the seed decides" },
+    down  = { 0.02, "how long the replica stays down, in seconds", min = 0 },
+    wait  = { 0.08, "seconds from the restart to the second proposal", min = 0 },
+    times = { 3, "how many times the replica loses power", min = 1 },
+  },
+  traitors = function(c, a) return a.after == "reply" and {} or { c:leader(c.view) } end,
+  expect   = { safety = true, liveness = true },
+  verdict  = "violated  equivocation  replica 2 voted twice after it had lost 67 unsynced bytes",
+
+  processes = function() return { "power_off", "restart" } end,
+  on_start = function(c, a)
+    assert(a.after == "vote" or a.after == "timeout" or a.after == "reply", 'after: expected "vote", "timeout" or "reply"')
+    if a.after == "reply" then return cuts.start(c, { peer_of(c, c:leader(c.view)) }) end
+    amnesia.start(c, a, hooks)
+  end,
+  on_message = function(c, m, a)
+    if a.after == "reply" then return cuts.on_message(c, m) end
+    if m.kind ~= "reply" then return amnesia.on_message(c, m, a) end
+  end,
+  on_decide = function(c, e, a)
+    if a.after == "reply" then cuts.on_decide(c, e) end
+  end,
+  on_end = amnesia.on_end,
+}

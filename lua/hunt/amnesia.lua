@@ -1,0 +1,136 @@
+-- The handlers of the attacks amnesia, power-loss and lost-fsync. A replica is stopped just after it has promised something. After its
+-- restart, the traitor tempts it to break the promise. The attack has the arguments down and wait, and may have times and after.
+local amnesia = {}
+
+local RESTED = 5 -- sequence numbers between a restart and the next kill
+local REPEATS = { 0.1, 0.5 } -- seconds after which the second proposal is sent again
+
+-- Without votes, a replica's promise is its proposal. Only the traitor receives that one, and keeps it to itself: the replica has
+-- nothing but its disk to keep it from making another. After the restart the traitor sends it a second proposal of its own.
+local function kill_proposer(c, m, a)
+  local s = c.state
+  if m.from == s.traitor and m.to == s.victim and s.value then
+    for _, part in ipairs(m.statements) do
+      if part:has("value") and part.value == s.value then return drop("the traitor does not remind it") end
+    end
+  end
+  if m.kind ~= "propose" or not is_own(m) or not m:has("sequence") then return end
+  if s.is_restarted and m.from == s.traitor and m.to == s.victim then
+    local second = s.hooks.forge(m)
+    s.is_restarted = not second
+    return second and replace(s.hooks.sign(second, s.traitor), "a second proposal") or nil
+  end
+  if m.from ~= s.victim then return end
+  if s.is_down then return m.to ~= s.traitor and m.sequence >= s.sequence and drop("only the traitor gets it") or nil end
+  if s.value and m.sequence >= s.sequence then
+    premise_shown(c, "replica %d was restarted after its proposal for sequence %d, and proposed again", s.victim, s.sequence)
+    s.value, s.sequence, s.is_restarted = nil, m.sequence + RESTED, true
+  end
+  if s.value or s.left == 0 or m.occurrence > 0 or m.sequence < (s.sequence or 0) then return end
+  s.value, s.sequence, s.is_down, s.left = m.value, m.sequence, true, s.left - 1
+  premise_open(c, "replica %d was killed, and made no further proposal before the attack ended", s.victim)
+  s.hooks.stop(c, s.victim)
+  c:after(a.down, function(c)
+    s.is_down = false
+    c:restart(s.victim)
+  end)
+  return m.to ~= s.traitor and drop("only the traitor gets it") or nil
+end
+
+---@class amnesia.hooks They are in the attack's own file, from which turncoat reads what the attack needs.
+---@field forge fun(m: table): table?, string? a second proposal, or why there is none
+---@field sign fun(m: table, traitor: integer): table
+---@field stop fun(c: table, victim: integer)
+---@field may_fall_behind? boolean the victim may have to catch up before it can vote for the second proposal
+---@field prepare? fun(c: table, victim: integer) called before the first proposal arrives; nothing is then signed without a vote
+
+---@param c table the context
+---@param a table the arguments
+---@param hooks amnesia.hooks
+function amnesia.start(c, a, hooks)
+  local s = c.state
+  s.left, s.after, s.hooks = a.times or 1, a.after or "vote", hooks
+  -- Not the one that collects the traitor's votes.
+  s.traitor = c.traitors[1]
+  s.victim = peer_of(c, s.traitor, 2)
+  s.has_votes = has_votes(c)
+  if not s.has_votes then return premise_open(c, "replica %d made no proposal with a sequence number", s.victim) end
+  premise_open(c, "replica %d sent no %s in a view that replica %d led", s.victim, s.after, s.traitor)
+end
+
+---@param c table the context
+---@param m table a message
+---@param a table the arguments
+---@return table? action
+function amnesia.on_message(c, m, a)
+  local s = c.state
+  if not s.has_votes then return kill_proposer(c, m, a) end
+  if s.deaf and m.to == s.victim then
+    local is_reminder = s.hooks.may_fall_behind and m.kind == "propose" and m.from == s.traitor and m.slot == s.slot
+    return is_reminder and drop("the traitor does not remind it") or hold("deaf", "until the traitor's second proposal has arrived")
+  end
+  if m.kind == "sync" or m.kind == "request" then return end
+  -- Once it has given up that view by itself, it has no reason to vote in it.
+  if s.deaf and s.after == "vote" and m.from == s.victim and m.kind == "view_change" then
+    s.is_late = s.is_late or (m:has("view") and m.view > s.first.view)
+  end
+  if m.kind == "propose" then
+    -- With a vote of a later view on its disk it could not vote in this one, whatever else it forgot.
+    if s.after == "timeout" and s.view and m.view > s.view and m.to == s.victim and (s.is_restarting or not s.killed) then
+      return drop("it is to be killed before it votes again")
+    end
+    if m.signer ~= s.traitor or (m.phase ~= "" and m.phase ~= "prepare") then return end
+    if s.view == nil and not s.is_restarting and s.left > 0 and m.occurrence == 0 then
+      local second, why = s.hooks.forge(m)
+      if not second then return premise_open(c, "no second proposal: %s", why) end
+      s.view, s.slot, s.value, s.killed, s.told = m.view, m.slot, m.value, false, 0
+      s.second, s.left = s.hooks.prepare and second or s.hooks.sign(second, s.traitor), s.left - 1
+      s.first = m:copy()
+      if s.hooks.prepare then s.hooks.prepare(c, s.victim) end
+      c:after(math.max(3, 1.5 * c.view_timeout, 2 * c.start_time), function(c) s.view = nil end)
+    end
+    -- No other replica receives it, and the view decides nothing more.
+    if m.view ~= s.view then return end
+    if s.hooks.may_fall_behind and m:has("sequence") and m.sequence < s.first.sequence then return end
+    if m.to == s.victim and m.slot == s.slot and s.after == "vote" and not s.killed then return end
+    return drop("only the victim gets the proposal")
+  end
+  if s.view == nil or s.killed or m.from ~= s.victim then return end
+  local voted = s.after == "vote" and m.kind == "vote" and m.view == s.view and m.value == s.value
+  local left = s.after == "timeout" and m.kind == "view_change" and m.view > s.view
+  if not voted and not left then return end
+  -- Its timeout messages must be on their way to all others first.
+  s.told = s.told + 1
+  if left and s.told < c.n - 1 then return end
+  s.killed = true
+  premise_open(c, "replica %d was killed, and did not reconnect to the traitor before the attack ended", s.victim)
+  local victim, second = s.victim, voted and s.second or s.first
+  if s.hooks.prepare then second = s.hooks.sign(second, s.traitor) end
+  local function send_second(c)
+    if not c:is_connected(s.traitor, victim) then return c:after(0.01, send_second) end
+    c:send(second, { from = s.traitor, to = victim })
+    s.deaf, s.is_restarting = false, false
+    c:after(0.02, function(c) c:release("deaf") end)
+    for _, seconds in ipairs(s.hooks.may_fall_behind and REPEATS or {}) do
+      c:after(seconds, function() c:send(second, { from = s.traitor, to = victim }) end)
+    end
+    if s.is_late then return premise_open(c, "replica %d left the view before it had reconnected to "
+      .. "the traitor", victim) end
+    premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, s.after)
+  end
+  s.is_restarting, s.is_late = true, false
+  s.hooks.stop(c, victim)
+  c:after(a.down, function(c)
+    c:restart(victim)
+    -- The traitor's message must arrive first, not those of replicas that are further.
+    s.deaf = true
+    c:after(a.wait, send_second)
+  end)
+end
+
+---@param c table the context
+function amnesia.on_end(c)
+  c:release("deaf")
+end
+
+return amnesia

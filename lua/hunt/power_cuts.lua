@@ -1,0 +1,62 @@
+-- The handlers of the attacks blackout and power-loss that cut the power just after a reply. If no reply passes turncoat, a decision
+-- stands for it. The attack has the arguments lose, down and times.
+local cuts = {}
+
+local RESTED = 2 -- sequence numbers that a victim decides before its power is cut
+
+---Cuts the power now. Unless the argument `lose` says otherwise, the first cut loses all unsynced data.
+---@param c table the context
+---@param victims integer[]
+function cuts.power_off(c, victims)
+  local s = c.state
+  s.cuts = (s.cuts or 0) + 1
+  for _, id in ipairs(victims) do
+    c:power_off(id, c.args.lose == "" and s.cuts == 1 and "all" or c.args.lose)
+  end
+end
+
+-- A client accepts a result from f + 1 replicas.
+local function count_witness(c, key, replica, what)
+  local s = c.state
+  if not s.is_rested[replica] or s.cuts == c.args.times then return end
+  local witnesses = s.witnesses[key] or { count = 0 }
+  s.witnesses[key] = witnesses
+  witnesses.count, witnesses[replica] = witnesses.count + (witnesses[replica] and 0 or 1), true
+  if witnesses.count < math.min(c.f + 1, #s.victims) then return end
+  s.is_rested, s.witnesses, s.base = {}, {}, s.highest
+  cuts.power_off(c, s.victims)
+  premise_shown(c, "%s lost power just after a %s", #s.victims == 1 and "replica " .. replica or "all replicas", what)
+  s.is_down = true
+  c:after(c.args.down, function()
+    s.is_down = false
+    for _, id in ipairs(s.victims) do c:restart(id) end
+  end)
+end
+
+---@param c table the context
+---@param victims integer[] one replica, or all
+function cuts.start(c, victims)
+  local s = c.state
+  s.victims, s.is_rested, s.witnesses, s.highest = victims, {}, {}, 0
+  premise_open(c, "no victim replied or decided often enough to lose its power")
+end
+
+---@param c table the context
+---@param m table a message
+function cuts.on_message(c, m)
+  if m.kind ~= "reply" then return end
+  c.state.has_replies = true
+  count_witness(c, "client " .. m.to, m.from, "reply")
+end
+
+---@param c table the context
+---@param e table the event
+function cuts.on_decide(c, e)
+  local s = c.state
+  s.highest, s.base = math.max(s.highest, e.sequence), s.base or e.sequence - 1
+  if s.is_down or (#s.victims == 1 and e.node ~= s.victims[1]) then return end
+  s.is_rested[e.node] = e.sequence >= s.base + RESTED
+  if not s.has_replies then count_witness(c, e.sequence, e.node, "decision") end
+end
+
+return cuts

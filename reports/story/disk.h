@@ -1,0 +1,26 @@
+/* What turncoat has done to the replicas' files (TC_OBS_DISK), as the member "disk" of result.json and in sentences. */
+#ifndef TC_STORY_DISK_H
+#define TC_STORY_DISK_H
+
+#include "reports/json.h"
+
+#define TC_DISK_ENTRIES_MAX 1024u
+
+/* The word of a change in files. Static. */
+const char *tc_disk_change_name(enum tc_disk_change change);
+
+/* Appends the observation to *list, which is made if it is NULL, and which the caller owns. A full list loses its
+ * oldest entry, or after a violation the new one. */
+void tc_disk_add(json_t **list, const struct tc_observation *o, bool has_violation);
+
+/* Of the result's entries, those that the last fault before the first finding caused on each of its suspects, or on
+ * each replica if the suspects have none. The caller owns the list. */
+json_t *tc_disk_select(const json_t *result);
+
+/* Adds "replica 2 lost 67 unsynced bytes of /data/votes at offset 134". Not escaped. */
+void tc_disk_describe(const json_t *entry, struct tc_buf *out);
+
+/* Gives the result's first finding the members "disk" and "lost_entry", if such entries precede it. */
+void tc_disk_explain(json_t *result);
+
+#endif
