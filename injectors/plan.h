@@ -56,6 +56,7 @@ struct tc_op {
      * until HEAL or the end of the attack. Replicas that are in no block form one more block; clients that are in no
      * block reach every node. SEVER does the same to the link from – to, in both directions (a connection has two).
      * Cuts accumulate; HEAL removes all of them.
+     * OUTAGE: one block, with the replicas that lose their links to all replicas for `amount_ns`.
      * TWIN: one block, with the nodes that are connected to the second process of `node` from now on. */
     struct tc_nodeset blocks[8];
     uint32_t block_count;

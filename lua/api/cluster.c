@@ -3,8 +3,10 @@
 #include "injectors/network.h"
 #include "internal.h"
 #include "proxy/base/names.h"
+#include "proxy/base/outage.h"
 #include "reference/protocol/transport.h"
 
+#include <math.h>
 #include <string.h>
 
 /* c:peers(replica): the replicas with which it has had a connection; all others where none is known. */
@@ -292,12 +294,38 @@ static int context_burst(lua_State *L)
     return 0;
 }
 
+/* c:outage(replicas, seconds [, "exact"]) */
+static int context_outage(lua_State *L)
+{
+    const char *const *cannot = tc_script_running(L)->call->cannot;
+    const lua_Number seconds = luaL_checknumber(L, 3);
+    const enum tc_how how = read_how(L, 4, TC_OUTAGE, "\"exact\"");
+    struct tc_nodeset nodes;
+    tc_lua_nodeset(L, 2, &nodes);
+    for (uint32_t node = TC_CLIENT_FIRST; node < TC_NODES_MAX; node++)
+        if (tc_nodeset_has(&nodes, node))
+            return tc_lua_expected(L, 2, "replicas, and no client");
+    if (tc_nodeset_empty(&nodes))
+        return tc_lua_expected(L, 2, "at least one replica");
+    if (!(seconds >= 0.001 && seconds <= TC_OUTAGE_MAX_S))
+        return tc_lua_expected(L, 3, "seconds from 0.001 to 172,800");
+    if (cannot && cannot[TC_OUTAGE])
+        return luaL_error(L, "outage: %s", cannot[TC_OUTAGE]);
+    struct tc_op *op = tc_plan_op(L, TC_OUTAGE);
+    op->blocks[0] = nodes;
+    op->block_count = 1;
+    op->amount_ns = llround(seconds * 1e9);
+    op->how = how;
+    return 0;
+}
+
 void tc_api_cluster_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"peers", context_peers},
                                        {"partition", context_partition},
                                        {"sever", context_sever},
                                        {"heal", context_heal},
+                                       {"outage", context_outage},
                                        {"pause", context_pause},
                                        {"resume", context_resume},
                                        {"stop", context_stop},

@@ -1,5 +1,5 @@
-/* The entry `needs` of an attack: parts that a protocol must have. Each is "KIND in KIND", "PHASE votes", "parent" or
- * "family NAME", or several of these with " or " between them. */
+/* The entry `needs` of an attack: parts that a protocol must have. Each is "KIND in KIND", "PHASE votes", "parent",
+ * "time" or "family NAME", or several of these with " or " between them. */
 #include "internal.h"
 
 #include "plain.h"
@@ -26,6 +26,10 @@ static enum presence find_part(const struct tc_protocol *protocol, const char *p
     if (words == 1 && strcmp(first, "parent") == 0) {
         snprintf(text, size, "proposals with a `parent`");
         return protocol && protocol->parent ? PRESENT : LACKED;
+    }
+    if (words == 1 && strcmp(first, "time") == 0) {
+        snprintf(text, size, "decisions that carry a time (`time` in the result of `decided`)");
+        return protocol && protocol->may_time_decisions ? PRESENT : LACKED;
     }
     if (words == 2 && strcmp(first, "family") == 0) {
         snprintf(text, size, "the family %s in `judged`", second);

@@ -6,7 +6,8 @@
 #include <string.h>
 
 #define VERBS                                                                                                          \
-    (TC_VERB_BIT(TC_PAUSE) | TC_VERBS(TC_KILL, TC_WIPE) | TC_VERBS(TC_STOP, TC_FILL_DISK) | TC_VERBS_OF_PROGRAMS)
+    (TC_VERB_BIT(TC_PAUSE) | TC_VERBS(TC_KILL, TC_WIPE) | TC_VERBS(TC_STOP, TC_FILL_DISK) |                            \
+     TC_VERBS(TC_TWIN, TC_OUTAGE))
 
 static uint64_t find_calls(const struct tc_source *source)
 {

@@ -7,6 +7,7 @@
 #include "proxy/wire/schema/json.h"
 #include "proxy/wire/schema/msgpack_codec.h"
 
+#include <math.h>
 #include <string.h>
 
 #define STEPS_A_BYTE  64
@@ -128,6 +129,17 @@ static bool take_value(lua_State *L, int index, struct tc_arena *arena, struct t
     return true;
 }
 
+/* The `time` of a decision in nanoseconds; 0: it is no number. The time 0 itself becomes 1 ns. */
+static int64_t take_time_ns(lua_State *L, int table)
+{
+    static const lua_Number most_s = 9e9; /* later times would not fit */
+    int is_number;
+    lua_getfield(L, table, "time");
+    const lua_Number seconds = lua_tonumberx(L, -1, &is_number);
+    lua_pop(L, 1);
+    return is_number && !isnan(seconds) ? (int64_t)fmax(1, fmin(seconds, most_s) * 1e9) : 0;
+}
+
 /* { sequence = …, view = …, value = … } of a decision. */
 static void take_decision(lua_State *L, int table, struct tc_arena *arena, struct tc_answer *out)
 {
@@ -140,6 +152,7 @@ static void take_decision(lua_State *L, int table, struct tc_arena *arena, struc
         tc_value_read_bytes(take_bytes(L, -1, arena), &out->state);
     else if (!lua_isnil(L, -1))
         luaL_error(L, "state: expected a digest or a text, found %s", tc_lua_found(L, -1));
+    out->time_ns = take_time_ns(L, table);
     out->is_transferred =
         lua_getfield(L, table, "origin") == LUA_TSTRING && strcmp(lua_tostring(L, -1), "transferred") == 0;
     out->has_value = lua_getfield(L, table, "value") != LUA_TNIL;

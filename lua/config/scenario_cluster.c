@@ -407,6 +407,7 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
     read_u32(r, table, "pipeline_max", 1, 4096, &cluster->pipeline_max);
     spec->view_timeout_given = tc_read_seconds(r, table, "", "view_timeout", 0.001, 3600, &cluster->view_timeout_ns);
     tc_read_seconds(r, table, "", "view_timeout_max", 0.001, 86400, &cluster->view_timeout_max_ns);
+    tc_read_seconds(r, table, "", "time_tolerance", 0.001, 86400, &cluster->time_tolerance_ns);
     tc_read_seconds(r, table, "", "recovery_bound", 0, 86400, &spec->recovery_bound_ns);
     tc_read_seconds(r, table, "", "ready_timeout", 0.001, 86400, &spec->ready_timeout_ns);
     tc_read_seconds(r, table, "", "start_time", 0, 3600, &spec->start_time_ns);

@@ -21,6 +21,8 @@ extern const struct tc_oracle_class tc_oracle_linearizability;
 extern const struct tc_oracle_class tc_oracle_consistency;
 extern const struct tc_oracle_class tc_oracle_durability;
 extern const struct tc_oracle_class tc_oracle_state_digest;
+extern const struct tc_oracle_class tc_oracle_block_time;
+extern const struct tc_oracle_class tc_oracle_reconnection;
 extern const struct tc_oracle_class tc_oracle_bounded_recovery;
 extern const struct tc_oracle_class tc_oracle_replica_progress;
 extern const struct tc_oracle_class tc_oracle_client_progress;

@@ -39,6 +39,8 @@ struct tc_machines {
     bool (*take_loss)(struct tc_observation *out);
     /* The node is being killed so that its files can be changed from outside. They all count as durable. */
     void (*reset_disk)(uint16_t node);
+    /* The state of outages (outage.h), which the driver may change in place. */
+    struct tc_outage *(*get_outage)(void);
 };
 
 #endif

@@ -11,15 +11,15 @@ static const char *const verbs[TC_VERB_COUNT] = {
     "forward",   "drop",   "delay",      "duplicate", "reorder",   "replace",   "hold",      "send",   "release",
     "partition", "sever",  "heal",       "pause",     "resume",    "kill",      "restart",   "wipe",   "handshake",
     "stop",      "skew",   "step_clock", "slow_down", "slow_sync", "fail_sync", "fill_disk", "repair", "twin",
-    "power_off", "damage", "back_up",    "restore",   "join",      "upgrade",   "downgrade", "burst",
+    "power_off", "damage", "back_up",    "restore",   "join",      "upgrade",   "downgrade", "burst",  "outage",
 };
-static const char *const hows[TC_HOW_COUNT] = {"",     "all",    "suffix",   "torn",   "truncate",
-                                               "flip", "blocks", "snapshot", "queries"};
+static const char *const hows[TC_HOW_COUNT] = {"",     "all",    "suffix",   "torn",    "truncate",
+                                               "flip", "blocks", "snapshot", "queries", "exact"};
 static const char *const observations[TC_OBS_COUNT] = {
-    "message",   "executed", "view",      "stable",  "requested",   "replied",  "complaint", "node_up",
-    "node_exit", "link_up",  "link_down", "spliced", "overflow",    "phase",    "faults",    "note",
-    "halted",    "broken",   "accused",   "member",  "unread",      "panicked", "bypass",    "check",
-    "history",   "fact",     "disk",      "usage",   "transaction",
+    "message",   "executed", "view",      "stable",  "requested",   "replied",      "complaint", "node_up",
+    "node_exit", "link_up",  "link_down", "spliced", "overflow",    "phase",        "faults",    "note",
+    "halted",    "broken",   "accused",   "member",  "unread",      "panicked",     "bypass",    "check",
+    "history",   "fact",     "disk",      "usage",   "transaction", "outage_event", "clock",
 };
 static const char *const outcomes[TC_OUTCOME_COUNT] = {"shown", "open", "broken"};
 static const char *const run_phases[TC_RUN_PHASE_COUNT] = {"before", "during", "after", "ended"};
@@ -63,10 +63,16 @@ int tc_how_parse(enum tc_verb verb, const char *word)
     static const enum tc_verb owners[TC_HOW_COUNT] = {
         [TC_HOW_ALL] = TC_POWER_OFF,   [TC_HOW_SUFFIX] = TC_POWER_OFF, [TC_HOW_TORN] = TC_POWER_OFF,
         [TC_HOW_TRUNCATE] = TC_DAMAGE, [TC_HOW_FLIP] = TC_DAMAGE,      [TC_HOW_BLOCKS] = TC_JOIN,
-        [TC_HOW_SNAPSHOT] = TC_JOIN,   [TC_HOW_QUERIES] = TC_BURST,
+        [TC_HOW_SNAPSHOT] = TC_JOIN,   [TC_HOW_QUERIES] = TC_BURST,    [TC_HOW_EXACT] = TC_OUTAGE,
     };
     const int how = parse_name(hows, TC_HOW_COUNT, word);
     return how <= TC_HOW_ANY || owners[how] == verb ? how : -1;
+}
+
+const char *tc_outage_event_name(enum tc_outage_event event)
+{
+    static const char *const names[TC_OUTAGE_EVENT_COUNT] = {"began", "ended", "back", "lost", "unused", "decided"};
+    return find_name(names, TC_OUTAGE_EVENT_COUNT, (size_t)event);
 }
 
 const char *tc_observation_name(enum tc_observation_kind kind)

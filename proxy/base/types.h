@@ -166,15 +166,17 @@ enum tc_verb {
     TC_UPGRADE,   /* restarts a replica with its second program */
     TC_DOWNGRADE, /* restarts a replica with its first program */
     TC_BURST,     /* the built-in load sends many requests to a replica at once */
+    TC_OUTAGE,    /* cuts replicas off for a long time */
     TC_VERB_COUNT
 };
 
 /* Sets of verbs. */
 #define TC_VERB_BIT(verb)     (UINT64_C(1) << (verb))
 #define TC_VERBS(first, last) (2 * TC_VERB_BIT(last) - TC_VERB_BIT(first))
-#define TC_VERBS_OF_MACHINES  (TC_VERBS(TC_SKEW, TC_REPAIR) | TC_VERB_BIT(TC_POWER_OFF))  /* need virtual time */
-#define TC_VERBS_OF_PROGRAMS  TC_VERBS(TC_TWIN, TC_BURST)                                 /* need real processes */
-#define TC_VERBS_THAT_START   (TC_VERB_BIT(TC_RESTART) | TC_VERBS(TC_JOIN, TC_DOWNGRADE)) /* a new process follows */
+/* These need virtual time. */
+#define TC_VERBS_OF_MACHINES (TC_VERBS(TC_SKEW, TC_REPAIR) | TC_VERB_BIT(TC_POWER_OFF) | TC_VERB_BIT(TC_OUTAGE))
+#define TC_VERBS_OF_PROGRAMS TC_VERBS(TC_TWIN, TC_BURST)                                 /* need real processes */
+#define TC_VERBS_THAT_START  (TC_VERB_BIT(TC_RESTART) | TC_VERBS(TC_JOIN, TC_DOWNGRADE)) /* a new process follows */
 /* After these the replica may have lost its votes through no fault of its own. */
 #define TC_VERBS_THAT_ERASE (TC_VERB_BIT(TC_WIPE) | TC_VERB_BIT(TC_DAMAGE) | TC_VERB_BIT(TC_RESTORE))
 
@@ -193,6 +195,8 @@ enum tc_how {
     TC_HOW_SNAPSHOT,
     /* TC_BURST */
     TC_HOW_QUERIES,
+    /* TC_OUTAGE */
+    TC_HOW_EXACT,
     TC_HOW_COUNT
 };
 
@@ -297,7 +301,19 @@ enum tc_observation_kind {
     TC_OBS_DISK,  /* turncoat discarded or damaged data of a node; `text` is the file's path as the node sees it */
     TC_OBS_USAGE, /* a sample of the resources that a node's processes use */
     TC_OBS_TRANSACTION, /* a transaction of a chain has reached a stage at a node */
+    TC_OBS_OUTAGE,      /* an event of an outage, or of the link from `node` to `peer` after it */
+    TC_OBS_CLOCK,       /* a replica reports the time of a decision, or the attack has changed its clock; its id is 0 */
     TC_OBS_COUNT
+};
+
+enum tc_outage_event {
+    TC_OUTAGE_BEGAN = 0,
+    TC_OUTAGE_ENDED,
+    TC_OUTAGE_LINK_BACK,
+    TC_OUTAGE_LINK_LOST,   /* it did not come back in time */
+    TC_OUTAGE_LINK_UNUSED, /* the same, but other links can take its place */
+    TC_OUTAGE_DECIDED,     /* the cluster had no quorum, and decides again */
+    TC_OUTAGE_EVENT_COUNT
 };
 
 /* What has happened to a file. */
@@ -431,6 +447,18 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             const char *name;  /* of the table that a script hands over; NULL: none */
             const char *table; /* that table, as valid JSON on one line; NULL: none */
         } note;                /* also of an overflow */
+        struct {
+            enum tc_outage_event event;
+            uint64_t began_ns, end_ns; /* of the outage */
+            bool is_directed;          /* the link has a connection for each direction */
+            /* The dials from `node` to `peer` since the outage began: their number, the last, and the longest pause. */
+            uint64_t dials, dialled_ns, pause_ns;
+        } outage;
+        struct {
+            uint64_t sequence;
+            int64_t carried_ns, true_ns; /* since 1970: the decision's time, and turncoat's; 0: a change of the clock */
+            bool is_wrong;               /* the clock, from now on */
+        } clock;
         struct tc_faults faults;
         struct tc_history_entry history;
     };

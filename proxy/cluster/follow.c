@@ -48,7 +48,7 @@ struct tc_follow {
     struct curl_slist *grpc_headers;
     struct node *nodes;
     uint32_t count;
-    bool is_ending;
+    bool is_ending, is_paused;
 };
 
 /* ---- questions and answers ---- */
@@ -278,7 +278,7 @@ static void arm_timer(struct tc_follow *f)
     for (uint32_t i = 0; i < f->count; i++)
         if (!f->nodes[i].is_asking && f->nodes[i].next_ns < at_ns)
             at_ns = f->nodes[i].next_ns;
-    tc_transfers_wake_at(f->transfers, at_ns);
+    tc_transfers_wake_at(f->transfers, f->is_paused && !f->is_ending ? TC_NEVER_NS : at_ns);
 }
 
 /* Handles finished transfers, then starts the rounds that are due. Must not be called from inside libcurl. */
@@ -379,6 +379,12 @@ int tc_follow_open(const struct tc_follow_config *config, struct tc_loop *loop, 
     arm_timer(f);
     *out = f;
     return 0;
+}
+
+void tc_follow_pause(struct tc_follow *f, bool is_paused)
+{
+    f->is_paused = is_paused;
+    arm_timer(f);
 }
 
 void tc_follow_last_round(struct tc_follow *f)

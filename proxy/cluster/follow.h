@@ -48,6 +48,9 @@ int tc_follow_open(const struct tc_follow_config *config, struct tc_loop *loop, 
 
 /* Asks every node for the last time. */
 void tc_follow_last_round(struct tc_follow *follow);
+
+/* While it is paused, no timer begins a round, except for the last rounds. */
+void tc_follow_pause(struct tc_follow *f, bool is_paused);
 /* Whether an answer is still awaited. */
 bool tc_follow_busy(const struct tc_follow *follow);
 

@@ -25,10 +25,11 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
                             "attack '%s' needs %s; 'turncoat list attacks --protocol %s' lists the attacks that work",
                             info->name, lacks, checks->session->protocol->name);
     if (info->needs_machines && !checks->nodes->world->has_machines)
-        return tc_error_set(err, TC_EUSAGE,
-                            "attack '%s' changes the clock, processor or disk of a replica, which the world '%s' "
-                            "cannot do: run it with --world %s",
-                            info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
+        return tc_error_set(
+            err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --world %s", info->name,
+            info->processes & TC_VERB_BIT(TC_OUTAGE) ? "skips through a long outage"
+                                                     : "changes the clock, processor or disk of a replica",
+            checks->nodes->world->name, TC_WORLD(virtual)->name);
     if (info->processes & TC_VERBS_OF_PROGRAMS && !checks->nodes->world->has_processes)
         return tc_error_set(
             err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --cluster FILE and --world %s",

@@ -301,6 +301,12 @@ static void start_last_round(void *self)
     tc_follow_last_round(checks->follow);
 }
 
+static void pause_feed(void *self, bool is_paused)
+{
+    const struct tc_run_checks *checks = self;
+    tc_follow_pause(checks->follow, is_paused);
+}
+
 static bool is_busy(const void *self)
 {
     const struct tc_run_checks *checks = self;
@@ -327,5 +333,5 @@ struct tc_live_feed tc_run_feed(struct tc_run_checks *checks)
 {
     if (!tc_run_can_query(checks))
         return (struct tc_live_feed){0};
-    return (struct tc_live_feed){checks, open_feed, start_last_round, is_busy, close_feed, send_burst};
+    return (struct tc_live_feed){checks, open_feed, start_last_round, is_busy, close_feed, send_burst, pause_feed};
 }

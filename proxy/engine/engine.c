@@ -1,5 +1,6 @@
 /* The step function: one switch; each kind of event is handled in a file of its own. */
 #include "internal.h"
+#include "outage.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -90,6 +91,7 @@ void tc_engine_free(struct tc_engine *e)
     free(e->sealing);
     free(e->unframed);
     free(e->machines);
+    free(e->outage);
     free(e->twin_nodes);
     free(e->plan);
     free(e->acts.items);
@@ -200,6 +202,8 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
         handle_event(e, event);
     if (!e->ended && gone)
         tc_engine_deliver_due(e);
+    if (!e->ended && e->outage)
+        tc_engine_outage_turn(e);
     if (!e->ended && e->now_ns >= e->sweep_ns)
         tc_engine_quiet_sweep(e);
     if (!e->ended && e->now_ns >= e->whole.due_ns)
@@ -213,7 +217,9 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
 
 uint64_t tc_engine_deadline_ns(const struct tc_engine *e)
 {
-    const uint64_t due_ns = tc_schedule_deadline_ns(e->schedule);
+    const uint64_t scheduled_ns = tc_schedule_deadline_ns(e->schedule);
+    const uint64_t outage_ns = e->outage ? tc_engine_outage_deadline_ns(e) : TC_NEVER_NS;
+    const uint64_t due_ns = outage_ns < scheduled_ns ? outage_ns : scheduled_ns;
     const uint64_t faults_ns = e->sweep_ns < e->settle_ns ? e->sweep_ns : e->settle_ns;
     const uint64_t pairs_ns = e->whole.due_ns < e->own.due_ns ? e->whole.due_ns : e->own.due_ns;
     const uint64_t own_ns = pairs_ns < faults_ns ? pairs_ns : faults_ns;

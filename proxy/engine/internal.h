@@ -278,6 +278,7 @@ struct tc_engine {
     struct tc_nodeset *twin_nodes;      /* twin.c: by replica, the nodes connected to that; NULL until the first twin */
     const char *const *cannot;          /* tc_engine_set_limits; NULL: not called */
     struct tc_engine_machine *machines; /* machine.c: one for each replica; NULL until the attack changes one */
+    struct tc_engine_outage *outage;    /* outage.c; NULL until the first outage */
     uint64_t settle_ns;                 /* when the next repaired machine stops counting as faulty; TC_NEVER_NS: none */
     struct tc_nodeset restart_due;      /* got a disk error, and no restart was ordered since its disk works again */
     struct tc_faulty_handshake handshake_faults[TC_HANDSHAKE_FAULTS_MAX];
@@ -292,7 +293,7 @@ struct tc_engine {
     struct tc_nodeset missing, missing_before; /* lost messages since the last sweep, and in the period before it */
     struct tc_faults faults, reported;         /* reported: as last observed */
     bool faults_dirty;
-    bool asynchronous; /* the network currently keeps no bounds (TC_EV_NETWORK) */
+    bool asynchronous; /* the network currently keeps no bounds (TC_EV_NETWORK), or timers do not (outage.c) */
 
     uint64_t next_observation, next_token;
     struct tc_engine_stats stats;

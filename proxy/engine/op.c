@@ -1,6 +1,7 @@
 /* Executes the actions of a script other than verdicts: sends, cuts, and operations on processes. */
 #include "internal.h"
 #include "note.h"
+#include "outage.h"
 #include "twin.h"
 
 #include <stdlib.h>
@@ -120,6 +121,8 @@ static void cut_links(struct tc_engine *e, const struct tc_op *op)
         d.to = TC_NODE_NONE;
         uint32_t blocks = op->block_count < 8 ? op->block_count : 8;
         d.count = blocks ? tc_links_partition(&e->cut, op->blocks, blocks, n) : 0;
+    } else if (op->verb == TC_OUTAGE) {
+        d.count = tc_engine_outage_begin(e, op);
     } else {
         d.count = tc_links_add(&e->cut, op->from, op->to);
     }
@@ -130,8 +133,9 @@ static void cut_links(struct tc_engine *e, const struct tc_op *op)
     e->cut_ns = e->cut_any ? e->cut_ns : e->now_ns;
     e->cut_any = true;
     e->faults_dirty = true;
-    /* Without an open connection the cut takes effect when the first new one is refused. */
-    d.effective = cut_pairs(e) > 0;
+    /* Without an open connection the cut takes effect when the first new one is refused. The dials that an outage
+     * makes fail do not reach the engine. */
+    d.effective = cut_pairs(e) > 0 || op->verb == TC_OUTAGE;
     if (d.effective || !tc_engine_add_pending(e, &d, TC_WAIT_CUT, 1))
         tc_engine_resolve(e, &d);
 }
@@ -151,7 +155,7 @@ void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to)
 {
     e->faults_dirty |= tc_links_add(&e->linked, from, to);
     tc_links_remove(&e->unsynced, from, to);
-    if (!tc_links_remove(&e->away, from, to))
+    if ((e->outage && !tc_engine_outage_connect(e, from, to)) || !tc_links_remove(&e->away, from, to))
         return;
     e->away_any = !tc_links_empty(&e->away);
     e->faults_dirty = true;
@@ -169,7 +173,7 @@ static void reopen_links(struct tc_engine *e)
     e->unsynced.ends = (struct tc_nodeset){0};
 }
 
-static bool heal_links(struct tc_engine *e)
+bool tc_engine_heal_links(struct tc_engine *e)
 {
     bool healed = e->cut_any;
     if (healed && e->config.awaits_links)
@@ -338,13 +342,14 @@ void tc_engine_run_ops(struct tc_engine *e)
             break;
         case TC_PARTITION:
         case TC_SEVER:
+        case TC_OUTAGE:
             cut_links(e, op);
             break;
         case TC_HEAL:
             d = start_decision(e, op);
             d.from = TC_NODE_NONE;
             d.to = TC_NODE_NONE;
-            d.effective = heal_links(e);
+            d.effective = tc_engine_heal_links(e);
             tc_engine_resolve(e, &d);
             break;
         case TC_PAUSE:
@@ -382,7 +387,7 @@ void tc_engine_run_ops(struct tc_engine *e)
  */
 void tc_engine_heal_all(struct tc_engine *e)
 {
-    heal_links(e);
+    tc_engine_heal_links(e);
     if (e->config.awaits_links)
         reopen_links(e);
     tc_engine_whole_turn(e, true);

@@ -3,6 +3,7 @@
  * dialled again by now. */
 #include "internal.h"
 #include "note.h"
+#include "outage.h"
 
 #include <assert.h>
 
@@ -39,12 +40,17 @@ void tc_engine_quiet_fault(struct tc_engine *e, const struct tc_message *m, bool
     tc_nodeset_add(&e->missing, m->to);
 }
 
+uint64_t tc_engine_redial_ns(const struct tc_engine *e, uint64_t cut_ns)
+{
+    return (e->protocol->gossips ? REDIAL_GOSSIP_NS : REDIAL_NS) + REDIAL_FACTOR * cut_ns;
+}
+
 void tc_engine_quiet_await(struct tc_engine *e)
 {
     if (!e->config.quiet_ns || !e->away_any)
         return;
     const uint64_t cut_ns = e->now_ns - (e->cut_any ? e->cut_ns : e->attack_ns);
-    const uint64_t due_ns = e->now_ns + (e->protocol->gossips ? REDIAL_GOSSIP_NS : REDIAL_NS) + REDIAL_FACTOR * cut_ns;
+    const uint64_t due_ns = e->now_ns + tc_engine_redial_ns(e, cut_ns);
     if (due_ns > e->redial_ns)
         e->redial_ns = due_ns;
     schedule_sweep(e);

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define FACTS_MAX 1024 /* executions remembered for each node */
 
@@ -79,8 +80,23 @@ static enum tc_execution_origin classify_after_gap(struct tc_live_dedup *dedup, 
     return sequence > top + 1 ? TC_EXEC_TRANSFERRED : o->executed.origin;
 }
 
+/* The time of a decision is observed by itself, because it may come only with the second report. */
+static void observe_time(struct tc_live *live, const struct tc_observation *execution)
+{
+    struct tc_observation o = {.kind = TC_OBS_CLOCK, .node = execution->node, .peer = TC_NODE_NONE, .text = ""};
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    o.time_ns = execution->time_ns;
+    o.clock.sequence = execution->executed.sequence;
+    o.clock.carried_ns = execution->executed.time_ns;
+    o.clock.true_ns = now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+    live->config.sink.observe(live->config.sink.self, &o);
+}
+
 bool tc_live_dedup_accept(struct tc_live *live, struct tc_observation *o, enum tc_live_channel source)
 {
+    if (o->kind == TC_OBS_EXECUTED && o->executed.time_ns != 0)
+        observe_time(live, o);
     if (!live->dedup || o->kind != TC_OBS_EXECUTED || o->node >= TC_REPLICAS_MAX)
         return true;
     const uint64_t sequence = o->executed.sequence;

@@ -199,9 +199,11 @@ struct tc_live {
     struct tc_live_config config;
     struct tc_loop *loop;
     uint64_t epoch_ns;
-    uint64_t tick_ns;  /* time of the next chores that run four times a second; engine time, as all below */
-    uint64_t chore_ns; /* time of the next chore or change of phase */
-    int status;        /* result of the run; 0: no error so far */
+    uint64_t tick_ns;        /* time of the next chores that run four times a second; engine time, as all below */
+    uint64_t chore_ns;       /* time of the next chore or change of phase */
+    uint64_t outage_version; /* outage.c: of the engine's outage, as the scheduler knows it */
+    bool is_resting;         /* outage.c: the nodes are not queried */
+    int status;              /* result of the run; 0: no error so far */
     struct tc_error error;
     bool stepping, finished, interrupted, draining, held_up_reported;
 

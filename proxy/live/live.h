@@ -32,6 +32,7 @@ struct tc_live_feed {
         const void *self);     /* true while a query is pending; the end of the run waits for it, within a time limit */
     void (*close)(void *self); /* also after open failed */
     int (*burst)(void *self, const struct tc_op *op, struct tc_error *err); /* TC_BURST, within a step */
+    void (*pause)(void *self, bool is_paused); /* no query begins while it is paused; may be NULL */
 };
 
 /* Replicas that are started with the run and are not turncoat's: it begins when all are ready. */
@@ -105,6 +106,7 @@ struct tc_live_config {
     struct tc_adopted *adopted;          /* then: their processes, as far as they are known; NULL: none is */
     const struct tc_machines *machines;  /* of the nodes; NULL: they cannot be changed */
     bool is_clock_exact;                 /* timers are never late, so no deadline is polled for */
+    bool counts_no_sleeps;               /* no timer of the replicas works by counting shorter sleeps */
     const char *log_paths[TC_NODES_MAX]; /* logs of external nodes, files or FIFOs with JSON lines; NULL: none */
     const char
         *log_where[TC_NODES_MAX]; /* "file:line: " where the log is configured, for error messages; NULL: unknown */

@@ -4,6 +4,14 @@
 
 #include <assert.h>
 
+static void observe_clock(struct tc_live *live, uint16_t node, bool is_wrong)
+{
+    struct tc_observation o = {.kind = TC_OBS_CLOCK, .node = node, .peer = TC_NODE_NONE, .text = ""};
+    o.time_ns = tc_live_time_ns(live);
+    o.clock.is_wrong = is_wrong;
+    live->config.sink.observe(live->config.sink.self, &o);
+}
+
 void tc_live_machine_act(struct tc_live *live, const struct tc_action *action)
 {
     const struct tc_machines *machines = live->config.machines;
@@ -16,6 +24,8 @@ void tc_live_machine_act(struct tc_live *live, const struct tc_action *action)
         return;
     }
     struct tc_live_machine *m = &live->machines[node];
+    if ((m->faulty_parts ^ action->token) & 1u << TC_MACHINE_CLOCK)
+        observe_clock(live, node, action->token & 1u << TC_MACHINE_CLOCK);
     m->faulty_parts = (uint32_t)action->token;
     for (int part = 0; part < TC_MACHINE_PARTS; part++)
         if (m->faulty_parts & ~m->awaited_parts & 1u << part)

@@ -2,6 +2,7 @@
  * the engine after the current step, because the actions are valid only until the next step. */
 #include "injectors/signature_cost.h"
 #include "internal.h"
+#include "outage.h"
 #include "proxy/base/nodeset.h"
 
 #include <assert.h>
@@ -13,6 +14,7 @@ void tc_live_schedule(struct tc_live *live)
 {
     if (live->draining)
         return;
+    tc_live_outage_follow(live);
     const uint64_t engine_ns = tc_engine_deadline_ns(live->config.engine);
     const uint64_t transit_ns = tc_live_transit_deadline_ns(live);
     const uint64_t own_ns = live->survey_ns < live->chore_ns ? live->survey_ns : live->chore_ns;
@@ -39,7 +41,7 @@ void tc_live_queue_event(struct tc_live_conn *conn, uint32_t what)
     live->event_last = conn;
 }
 
-/* A failure gets its place from the node's output. */
+/* A failure gets its place from the node's output, and a link after an outage gets its dials. */
 static void pass_observation(struct tc_live *live, const struct tc_observation *o)
 {
     struct tc_observation explained;
@@ -52,6 +54,10 @@ static void pass_observation(struct tc_live *live, const struct tc_observation *
         if (is_exit && !o->exit.asked && o->exit.status > 0 && !*explained.exit.message &&
             tc_nodeset_has(&tc_engine_faults(live->config.engine)->wiped, o->node))
             explained.exit.message = tc_trace_last_line(&live->traces[o->node]);
+        o = &explained;
+    } else if (o->kind == TC_OBS_OUTAGE) {
+        explained = *o;
+        tc_live_outage_add_dials(live, &explained);
         o = &explained;
     }
     live->config.sink.observe(live->config.sink.self, o);

@@ -35,6 +35,8 @@ static bool is_fact(const struct tc_observation *o)
     case TC_OBS_TRANSACTION:
     case TC_OBS_MEMBER:
     case TC_OBS_HISTORY:
+    case TC_OBS_OUTAGE:
+    case TC_OBS_CLOCK:
     case TC_OBS_FACT:
     case TC_OBS_ACCUSED:
     case TC_OBS_NODE_UP:

@@ -109,6 +109,8 @@ static void add_reads(struct tc_buf *t, const struct tc_cluster *c)
     static const char *const reads[] = TC_READS_NAMES, *const levels[] = TC_CONSISTENCY_NAMES;
     if (c->reads != TC_READS_ORDERED || c->consistency != TC_LINEARIZABLE)
         tc_buf_format(t, "  reads = \"%s\", consistency = \"%s\",\n", reads[c->reads], levels[c->consistency]);
+    if (c->time_tolerance_ns)
+        tc_buf_format(t, "  time_tolerance = %.9f,\n", (double)c->time_tolerance_ns / 1e9);
     if (c->history_unit_ns)
         tc_buf_format(t, "  history_unit = %.9f,\n", (double)c->history_unit_ns / 1e9);
 }

@@ -8,6 +8,7 @@
 #include "internal.h"
 #include "lua/api/script.h"
 #include "oracles/facts/text.h"
+#include "proxy/engine/outage.h"
 #include "proxy/session/feed.h"
 
 #define NOTED_NS         UINT64_C(1000000000)
@@ -70,9 +71,21 @@ static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now
     return tc_session_needs_time(&run->session, phase, now_ns, added_ns) || is_confirming(run, phase, now_ns);
 }
 
+/* The attack lasts as long as its outage, and the phase after it as long as the engine waits for the cluster. Both
+ * times follow from the outage's length, so they count towards no limit, and a replay finds them again. */
+static bool is_in_outage(const struct tc_run *run, enum tc_run_phase phase)
+{
+    const enum tc_outage_stage stage = tc_engine_outage(run->session.engine)->stage;
+    if (stage == TC_OUTAGE_OVER || (run->session.judge && tc_judge_must_stop(run->session.judge)))
+        return false;
+    return phase == TC_RUN_AFTER || stage == TC_OUTAGE_CUTS;
+}
+
 static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
 {
     struct tc_run *run = self;
+    if (is_in_outage(run, phase))
+        return true;
     const bool is_asked = is_prolonged(run, phase, now_ns), is_longer = is_asked || needs_more(run, phase, now_ns);
     run->added_ns[phase] += is_longer ? TC_WORLD_STEP_NS : 0;
     if (is_asked)

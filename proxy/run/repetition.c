@@ -26,13 +26,15 @@ static FILE *open_observations(const char *dir)
     return fopen(path, "re");
 }
 
-/* Reads the next line, without the members that the recordings of older versions lack. "" at the end of the file.
- * `line` and `size` are as for getline. */
+/* Reads the next line, without the lines and members that the recordings of older versions lack. "" at the end of the
+ * file. `line` and `size` are as for getline. */
 static const char *read_hashed_line(FILE *file, char **line, size_t *size)
 {
     static const char end[] = "}\n";
-    if (getline(line, size, file) <= 0)
-        return "";
+    do {
+        if (getline(line, size, file) <= 0)
+            return "";
+    } while (strstr(*line, "\"e\":\"clock\""));
     char *unhashed = strstr(*line, TC_RECORD_UNHASHED);
     if (unhashed)
         memcpy(unhashed, end, sizeof end);

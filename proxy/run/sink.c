@@ -28,7 +28,7 @@ static const struct tc_observation *explain_full_disk(const struct tc_run *run, 
 /* The attack resets the silences: only those after its last action count. */
 static void update_silence(struct tc_run *run, const struct tc_observation *observation)
 {
-    if (observation->kind == TC_OBS_FAULTS)
+    if (observation->kind == TC_OBS_FAULTS || observation->kind == TC_OBS_OUTAGE)
         for (uint32_t node = 0; node < run->session.cluster.n; node++)
             tc_run_silence_reset(&run->checks.silence, (uint16_t)node, observation->time_ns);
     else if (observation->kind == TC_OBS_MESSAGE && observation->message.sent)

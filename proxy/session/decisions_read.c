@@ -243,7 +243,7 @@ static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_v
     read_variant(r, line, op);
     if (verb == TC_SEND || (verb == TC_RELEASE && json_object_get(line, "bytes")))
         op->frame = tc_decisions_bytes(r, line);
-    if (verb == TC_PARTITION || verb == TC_TWIN)
+    if (verb == TC_PARTITION || verb == TC_TWIN || verb == TC_OUTAGE)
         read_blocks(r, line, op);
 }
 

@@ -208,7 +208,7 @@ static void add_op(struct tc_buf *out, const struct tc_op *op)
         add_number(out, "request_count", op->request_count);
         add_number(out, "request_bytes", op->request_bytes);
     }
-    if (op->verb != TC_PARTITION && op->verb != TC_TWIN)
+    if (op->verb != TC_PARTITION && op->verb != TC_TWIN && op->verb != TC_OUTAGE)
         return;
     tc_buf_add(out, ",\"blocks\":[");
     for (uint32_t i = 0; i < op->block_count && i < sizeof op->blocks / sizeof *op->blocks; i++) {

@@ -3,6 +3,7 @@
 #ifndef TC_WARP_INTERNAL_H
 #define TC_WARP_INTERNAL_H
 
+#include "proxy/base/outage.h"
 #include "proxy/base/random.h"
 #include "warp.h"
 
@@ -54,6 +55,7 @@ struct tc_warp_shared {
     bool has_returned;            /* the host has returned `status`, or the scheduler has failed with it */
     int status;
     struct tc_error error;
+    struct tc_outage outage;
     char result[];
 };
 

@@ -13,6 +13,7 @@
  *  - ports and process ids, in the run's namespaces */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "outage.h"
 
 #include <assert.h>
 #include <unistd.h>
@@ -174,7 +175,7 @@ static bool can_run(struct tc_warp_thread *t)
     const int64_t active_ns = t->process->node->active_ns;
     if (t->is_polling && active_ns > t->parked_ns && t->due_ns > t->floor_ns)
         t->due_ns = t->floor_ns;
-    return t->due_ns <= tc_warp.now_ns || t->is_ready || t->is_signalled;
+    return tc_warp_outage_due_ns(t) <= tc_warp.now_ns || t->is_ready || t->is_signalled;
 }
 
 /* The host first; of nodes, the one that has waited longest. */
@@ -201,7 +202,7 @@ static struct choice choose(int64_t timers_ns)
             c.is_computing |= !is_poll(t) && node->id < TC_NODES_MAX && !node->machine.turn_ns;
             at_ns = node->turn_at_ns;
         } else {
-            at_ns = can_run(t) ? tc_warp.now_ns : t->due_ns;
+            at_ns = can_run(t) ? tc_warp.now_ns : tc_warp_outage_due_ns(t);
         }
         if (at_ns > tc_warp.now_ns)
             c.next_ns = at_ns < c.next_ns ? at_ns : c.next_ns;

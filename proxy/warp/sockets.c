@@ -2,6 +2,7 @@
  * minutes of virtual time. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "outage.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -363,6 +364,10 @@ enum tc_warp_next tc_warp_on_connect(struct tc_warp_thread *t)
         note_port(copy);
         close(copy);
         return GO_ON;
+    }
+    if (tc_warp_outage_dial(t->process->node, &address)) {
+        close(copy);
+        return tc_warp_answer(t, -EHOSTUNREACH);
     }
     const int flags = fcntl(copy, F_GETFL);
     fcntl(copy, F_SETFL, flags | O_NONBLOCK);

@@ -181,8 +181,13 @@ static void reset_disk(uint16_t node)
         command(COMMAND_RESET_DISK, node);
 }
 
-const struct tc_machines tc_warp_machines = {set_machine, count_effects, begin_attack,
-                                             power_off,   take_loss,     reset_disk};
+static struct tc_outage *get_outage(void)
+{
+    return &tc_warp.shared->outage;
+}
+
+const struct tc_machines tc_warp_machines = {set_machine, count_effects, begin_attack, power_off,
+                                             take_loss,   reset_disk,    get_outage};
 
 static int draw_bytes(unsigned char *bytes, int size)
 {

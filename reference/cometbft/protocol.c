@@ -226,6 +226,7 @@ const struct tc_protocol tc_cometbft = {
     .decides_always = true,
     .gossips = true,
     .blocks_accuse = true,
+    .may_time_decisions = true,
     .votes_weigh = true,
     .logs_members = true,
     .views_restart = true,

@@ -43,7 +43,8 @@ struct tc_cluster {
         write_quorum;         /* equal answers to an unordered and to an ordered request; 0: as `reads` needs */
     bool withholds_decisions; /* replicas do not help one that the primary leaves out, except by state transfer */
     enum tc_consistency consistency;
-    uint64_t history_unit_ns; /* the unit of the times in a described protocol's history; 0: not known */
+    uint64_t history_unit_ns;   /* the unit of the times in a described protocol's history; 0: not known */
+    uint64_t time_tolerance_ns; /* by which the time of a decision may differ from the true time; 0: the default */
     /* Voting power of each replica at the start of the run, for protocols with weighted votes
      * (tc_protocol.votes_weigh); all 0: not known. Later changes are in powers.h. */
     uint64_t powers[TC_REPLICAS_MAX];

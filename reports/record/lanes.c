@@ -150,6 +150,8 @@ void tc_lanes_observe(struct tc_lanes *lanes, const struct tc_observation *o)
 {
     if (o->kind == TC_OBS_MESSAGE)
         observe_message(lanes, o);
+    else if (o->kind == TC_OBS_OUTAGE && o->outage.event == TC_OUTAGE_ENDED)
+        add_event(lanes, json_pack("{so ss}", "t", tc_json_time(o->time_ns), "what", tc_verb_name(TC_HEAL)));
     else if (o->node >= TC_REPLICAS_MAX)
         return;
     else if (o->kind == TC_OBS_EXECUTED)

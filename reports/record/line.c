@@ -172,6 +172,31 @@ static void add_transaction(struct tc_buf *t, const struct tc_observation *o)
     add_number_member(t, "bytes", o->transaction.bytes);
 }
 
+static void add_outage(struct tc_buf *t, const struct tc_observation *o)
+{
+    add_string_member(t, "event", tc_outage_event_name(o->outage.event));
+    add_number_member(t, "began_ns", o->outage.began_ns);
+    add_number_member(t, "end_ns", o->outage.end_ns);
+    if (o->peer == TC_NODE_NONE)
+        return;
+    add_number_member(t, "peer", o->peer);
+    add_bool_member(t, "directed", o->outage.is_directed);
+    add_number_member(t, "dials", o->outage.dials);
+    add_number_member(t, "dialled_ns", o->outage.dialled_ns);
+    add_number_member(t, "pause_ns", o->outage.pause_ns);
+}
+
+static void add_clock(struct tc_buf *t, const struct tc_observation *o)
+{
+    if (o->clock.carried_ns == 0) {
+        add_bool_member(t, "wrong", o->clock.is_wrong);
+        return;
+    }
+    add_number_member(t, "seq", o->clock.sequence);
+    add_number_member(t, "time_ns", (uint64_t)o->clock.carried_ns);
+    add_number_member(t, "true_ns", (uint64_t)o->clock.true_ns);
+}
+
 static void add_details(struct tc_buf *t, const struct tc_observation *o)
 {
     switch (o->kind) {
@@ -207,6 +232,12 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         break;
     case TC_OBS_TRANSACTION:
         add_transaction(t, o);
+        break;
+    case TC_OBS_OUTAGE:
+        add_outage(t, o);
+        break;
+    case TC_OBS_CLOCK:
+        add_clock(t, o);
         break;
     case TC_OBS_MEMBER:
         add_member(t, o);

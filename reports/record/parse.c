@@ -311,6 +311,30 @@ static bool parse_note(const json_t *line, struct tc_arena *arena, struct tc_obs
     return true;
 }
 
+static bool parse_outage(const json_t *line, struct tc_observation *o)
+{
+    const char *event = copy_string(line, "event");
+    while (event && o->outage.event < TC_OUTAGE_EVENT_COUNT &&
+           strcmp(event, tc_outage_event_name(o->outage.event)) != 0)
+        o->outage.event++;
+    o->outage.began_ns = tc_record_number(line, "began_ns");
+    o->outage.end_ns = tc_record_number(line, "end_ns");
+    o->outage.is_directed = json_is_true(json_object_get(line, "directed"));
+    o->outage.dials = tc_record_number(line, "dials");
+    o->outage.dialled_ns = tc_record_number(line, "dialled_ns");
+    o->outage.pause_ns = tc_record_number(line, "pause_ns");
+    return event && o->outage.event < TC_OUTAGE_EVENT_COUNT;
+}
+
+static bool parse_clock(const json_t *line, struct tc_observation *o)
+{
+    o->clock.sequence = tc_record_number(line, "seq");
+    o->clock.carried_ns = (int64_t)tc_record_number(line, "time_ns");
+    o->clock.true_ns = (int64_t)tc_record_number(line, "true_ns");
+    o->clock.is_wrong = json_is_true(json_object_get(line, "wrong"));
+    return o->node != TC_NODE_NONE;
+}
+
 static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
 {
     switch (o->kind) {
@@ -346,6 +370,10 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
         return true;
     case TC_OBS_TRANSACTION:
         return parse_transaction(line, o);
+    case TC_OBS_OUTAGE:
+        return parse_outage(line, o);
+    case TC_OBS_CLOCK:
+        return parse_clock(line, o);
     case TC_OBS_MEMBER:
         parse_member(line, arena, o);
         return true;

@@ -229,6 +229,12 @@ void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
             hash_message(r, o);
         return;
     }
+    if (o->kind == TC_OBS_CLOCK) { /* it is neither counted nor hashed, because older recordings lack it */
+        begin_line(r);
+        tc_record_observation(&r->line, o);
+        write_line(r, &r->observations);
+        return;
+    }
     r->observation_count++;
     if (o->kind == TC_OBS_DISK)
         tc_disk_add(&r->disk, o, r->finding_count > 0);

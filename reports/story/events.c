@@ -181,6 +181,23 @@ static void add_partition(struct tc_run_events *events, const json_t *source, ui
             tc_nodeset_add(&event->nodes, node);
 }
 
+/* Each replica of an outage is a group of its own. */
+static void add_outage(struct tc_run_events *events, const json_t *source, uint64_t time_ns)
+{
+    struct tc_nodeset nodes = {0};
+    char text[300];
+    struct tc_text t = tc_text_begin(text, sizeof text);
+    for (uint32_t node = 0; node < events->replica_count; node++)
+        if (tc_json_has_node(json_array_get(json_object_get(source, "blocks"), 0), node))
+            tc_nodeset_add(&nodes, node);
+    tc_text_add(&t, "all links of ");
+    tc_text_ranges(&t, &nodes);
+    struct tc_run_event *event = add_cut(events, time_ns, text);
+    event->nodes = nodes;
+    for (uint32_t node = 0; node < events->replica_count; node++)
+        event->groups[node] = (uint8_t)(tc_nodeset_has(&nodes, node) ? node + 2 : 1);
+}
+
 /* The node in this member; TC_NODE_NONE: there is none. */
 static uint16_t read_node(const json_t *source, const char *name)
 {
@@ -275,6 +292,8 @@ static void add_source(struct tc_run_events *events, const json_t *source, bool 
     const unsigned attack = BIT(CUT) | BIT(PAUSE) | BIT(MACHINE) | (is_unobserved ? BIT(DOWN) : 0);
     if (strcmp(what, "partition") == 0) {
         add_partition(events, source, time_ns);
+    } else if (strcmp(what, "outage") == 0) {
+        add_outage(events, source, time_ns);
     } else if (strcmp(what, "sever") == 0) {
         add_cut_link(events, read_node(source, "from"), read_node(source, "to"), time_ns);
     } else if (strcmp(what, "handshake") == 0) {

@@ -62,6 +62,7 @@ static void fill_execution(const struct tc_described *p, const struct tc_answer 
     out->executed.sequence = answer->sequence;
     out->executed.origin = answer->is_transferred ? TC_EXEC_TRANSFERRED : TC_EXEC_EXECUTED;
     out->executed.state = answer->state;
+    out->executed.time_ns = answer->time_ns;
     if (!answer->has_value)
         return;
     set_decided_value(p, answer, &out->executed.value);

@@ -288,6 +288,7 @@ static void add_members(struct tc_protocol *base, const struct tc_description *d
     base->has_epochs = d->has_epochs;
     base->logs_members = d->logs_members;
     base->logs_history = d->history > 0;
+    base->may_time_decisions = d->decided >= 0 && d->mentions_time;
 }
 
 /* Sets what depends on single rows. */

@@ -243,6 +243,7 @@ struct tc_answer {
     struct tc_slice packed;  /* tc_scope.packs: its first or second result, if that is a table, as MessagePack */
     bool has_view, has_sequence, is_prefix;
     bool is_transferred, has_value;      /* of a decision; only one that came from a peer may lack its value */
+    int64_t time_ns;                     /* of a decision, since 1970; 0: none */
     uint64_t view, sequence;             /* of a decision */
     struct tc_value state;               /* of a decision: the digest of the state after it */
     struct tc_answer *next;              /* another decision; NULL: no more */
@@ -326,6 +327,7 @@ struct tc_description {
         const char *key, *public_key, *certificate, *certificate_key, *ca;
     } home;
     bool decided_by_reply;
+    bool mentions_time;   /* the file has the word `time`, or extends a file that may have it */
     bool is_model;        /* its nodes print the lines of reference replicas */
     bool logs_once;       /* each execution has one line */
     bool declares_always; /* decides = "always": replicas decide also without requests */

@@ -162,6 +162,7 @@ static void read_header(struct tc_rpc *rpc, const json_t *meta)
     rpc->has_headers = true;
     rpc->height = height;
     const bool is_valid = add_todo(rpc, header, height, &block);
+    o.executed.time_ns = is_valid ? tc_rpc_time_ns(tc_rpc_text(header, "time")) : 0;
     report(rpc, &o);
     if (is_valid)
         compare_state(rpc, height, &state);

@@ -25,6 +25,9 @@ void tc_rpc_copy(const json_t *object, const char *key, char *text, size_t size)
 uint64_t tc_rpc_number(const json_t *object, const char *key);
 /* Decodes at most 32 bytes of hexadecimal digits; shorter values are padded with zeros. ABSENT if empty or invalid. */
 struct tc_value tc_rpc_hash(const char *text);
+
+/* A time of RFC 3339 in nanoseconds since 1970, limited to 1 … INT64_MAX; 0: the text is no time. */
+int64_t tc_rpc_time_ns(const char *text);
 /* The same for Base64. */
 struct tc_value tc_rpc_base64_hash(const char *text);
 /* Reads the key of a validator: { address, pub_key: { type, value } }, or a Cosmos SDK's { pubkey: { @type, key } }. Of

@@ -129,6 +129,17 @@ static bool read_time(const char *text, Cometbft__Timestamp *out)
     return c[0] == 'Z' && c[1] == 0;
 }
 
+int64_t tc_rpc_time_ns(const char *text)
+{
+    const int64_t second_ns = 1000000000;
+    Cometbft__Timestamp time = COMETBFT__TIMESTAMP__INIT;
+    if (!read_time(text, &time))
+        return 0;
+    if (time.seconds >= INT64_MAX / second_ns)
+        return INT64_MAX;
+    return time.seconds > 0 ? time.seconds * second_ns + time.nanos : 1;
+}
+
 static Cometbft__BlockID *read_block_id(const json_t *object, struct tc_arena *arena)
 {
     const json_t *parts = json_object_get(object, "parts");
