@@ -41,6 +41,8 @@ return attack "wrong-time" {
     for _, offset in ipairs { -a.behind, a.ahead } do
       for _, id in ipairs(victims) do c:skew(id, offset) end
       premise_open(c, "fewer than %d decisions were made while the clocks were %s", a.decisions, offset < 0 and "behind" or "ahead")
+      c:prolong(1)
+      c:await(1) -- Decisions that are under way have their times already.
       for _ = 1, a.decisions do
         c:prolong(c.recovery_bound)
         highest = c:await { event = "decide", where = is_new }.sequence

@@ -7,6 +7,8 @@
 #include "proxy/base/nodeset.h"
 #include "signers.h"
 
+#include <string.h>
+
 /* Whether the attack signs messages, and the protocol has signatures. */
 static bool needs_keys(const struct tc_run_checks *checks)
 {
@@ -15,11 +17,20 @@ static bool needs_keys(const struct tc_run_checks *checks)
            !protocol->signs_without_keys;
 }
 
+static bool needs_time(const struct tc_script_info *info)
+{
+    for (uint32_t i = 0; i < info->need_count; i++)
+        if (strcmp(info->needs[i], "time") == 0)
+            return true;
+    return false;
+}
+
 int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err)
 {
     const struct tc_script_info *info = tc_script_info(checks->session->script);
-    const char *lacks =
-        checks->session->protocol->has_partial_rows ? tc_protocol_lacks(checks->session->protocol, info) : NULL;
+    const char *lacks = checks->session->protocol->has_partial_rows || needs_time(info)
+                            ? tc_protocol_lacks(checks->session->protocol, info)
+                            : NULL;
     if (lacks)
         return tc_error_set(err, TC_EUSAGE,
                             "attack '%s' needs %s; 'turncoat list attacks --protocol %s' lists the attacks that work",
