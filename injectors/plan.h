@@ -180,6 +180,7 @@ struct tc_handler {
     /* true: also called after the attack, when the network is healed. It may then only decide on messages of its
      * traitors and send in their name. Its traitors stay faulty, the links of other nodes do not. */
     bool goes_on;
+    struct tc_nodeset late; /* the replicas that are not started with the others */
     /* 0, or negative: the run ends with an error (TC_ESCRIPT, TC_ELIMIT); err has script, line and message. */
     int (*call)(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
 };

@@ -89,6 +89,9 @@ static void record_step(struct tc_oracle *o, uint32_t node, enum duty duty, uint
     t->steps = t->trigger_ns = 0;
     t->has_stepped = true;
     t->is_reported = false;
+    if (is_level && t->is_joining && duty == DECIDING)
+        r->join.level_ns = r->gained_ns = now_ns;
+    t->is_joining &= !is_level;
     if (is_level && !is_disturbed(o, node))
         t->is_disturbed = t->has_lost = false;
     if (duty == DECIDING)
@@ -164,6 +167,8 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     const struct tc_message *m = observation->message.message;
     const struct tc_statement *s = m->statement_count > 0 ? m->statements : NULL;
     const uint32_t node = s && s->signer != TC_NODE_NONE ? s->signer : m->from;
+    if (s && s->kind == TC_KIND_SYNC)
+        tc_progress_record_sync(o, observation);
     if (!observation->message.sent || m->touched || !tc_oracle_binds(o->env, node) || m->to >= TC_CLIENT_FIRST)
         return;
     struct replica *r = &o->replicas[node];
@@ -232,6 +237,8 @@ static void replica_progress_observe(struct tc_oracle *o, const struct tc_observ
     } else if (observation->kind == TC_OBS_FAULTS) {
         record_faults(o, observation->time_ns);
         o->faults = observation->faults;
+        o->faults.liveness = tc_nodeset_without(&o->faults.liveness, &o->faults.joining);
+        tc_progress_record_hindrance(o);
         record_faults(o, observation->time_ns);
     } else if (observation->kind == TC_OBS_PHASE) {
         o->end_ns = observation->phase.phase == TC_RUN_ENDED ? observation->time_ns : 0;
@@ -240,6 +247,8 @@ static void replica_progress_observe(struct tc_oracle *o, const struct tc_observ
         r->asked_view = tc_later_ns(r->asked_view, observation->view.view);
     } else if (is_replica) {
         record_process(&o->replicas[observation->node], observation);
+        if (observation->kind == TC_OBS_NODE_UP && observation->joins_by)
+            tc_progress_begin_join(o, observation->node, observation->joins_by, observation->time_ns);
     }
 }
 

@@ -1,5 +1,6 @@
 /* The state of the oracle replica-progress, for replica_progress.c (the tracks), replica_progress_phases.c (the votes
- * of each phase) and replica_progress_standing.c (what they amount to). */
+ * of each phase), replica_progress_joining.c (replicas that start late or empty) and replica_progress_standing.c (what
+ * they amount to). */
 #ifndef TC_REPLICA_PROGRESS_H
 #define TC_REPLICA_PROGRESS_H
 
@@ -20,6 +21,7 @@ struct track {
     uint64_t miss;            /* the id of its wait once that is reported, or 0 */
     bool has_stepped, is_reported;
     bool is_disturbed, has_lost; /* since it was last level with the others */
+    bool is_joining;             /* it has not been level since the replica began to join */
 };
 
 /* A replica's votes of one phase. */
@@ -30,7 +32,16 @@ struct phase_track {
     bool is_owed;    /* it has cast no usable vote since its last fault */
 };
 
+/* The last time that a replica started late or empty. */
+struct join {
+    enum tc_how how;             /* TC_HOW_ANY: it never did */
+    uint64_t since_ns, level_ns; /* its start, and its first decision that was level; 0: none yet */
+    bool has_asked, is_offered;  /* it has asked for snapshots; a correct peer has named one */
+    bool is_hindered;            /* meanwhile it lost messages, or a peer was faulty */
+};
+
 struct replica {
+    struct join join;
     struct track tracks[DUTY_COUNT];
     struct phase_track phases[TC_PHASE_COUNT];
     uint64_t disturbed_ns;     /* last time at which it was faulty or lost messages */
@@ -61,7 +72,7 @@ struct tc_oracle {
     struct replica replicas[TC_REPLICAS_MAX];
     struct front fronts[DUTY_COUNT];
     uint64_t places[TC_PHASE_COUNT]; /* of the foremost vote of each phase */
-    struct tc_faults faults;         /* in force until the present observation */
+    struct tc_faults faults;         /* in force until the present observation; joining is no fault here */
     uint64_t view;                   /* of the foremost vote */
     uint64_t busy_ns;                /* last time at which the attack was active, or more than f were faulty */
     uint64_t proposals;              /* in a row, of `proposer` */
@@ -123,6 +134,22 @@ void tc_progress_owe_phases(struct replica *r);
 
 /* The first of r->phases in which the replica has owed a vote for many places; NULL: there is none. */
 const struct phase_track *tc_progress_find_debt(const struct replica *r);
+
+/* A process of the replica has started late or empty. */
+void tc_progress_begin_join(struct tc_oracle *o, uint32_t node, enum tc_how how, uint64_t now_ns);
+
+/* Reads a message of the kind sync for requests and offers of snapshots. */
+void tc_progress_record_sync(struct tc_oracle *o, const struct tc_observation *observation);
+
+/* Call it after o->faults has changed. */
+void tc_progress_record_hindrance(struct tc_oracle *o);
+
+/* What is added to the replica's bound while it joins; else 0. */
+uint64_t tc_progress_get_join_ns(const struct tc_oracle *o, const struct replica *r);
+
+/* Append a sentence on a track that is still joining, and a clause on each replica that has joined. */
+void tc_progress_describe_join(const struct tc_oracle *o, uint32_t node, enum duty duty, struct tc_text *t);
+void tc_progress_describe_joined(const struct tc_oracle *o, struct tc_text *t);
 
 /* Reports the track if it is stuck. */
 void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns);

@@ -37,7 +37,9 @@ static bool has_power(const struct tc_oracle *o, uint32_t node)
 
 static uint64_t get_bound_ns(const struct tc_oracle *o, const struct replica *r)
 {
-    const uint64_t restart_ns = r->down_ns && r->tracks[DECIDING].has_lost ? r->start_ns + DOWN_FACTOR * r->down_ns : 0;
+    const uint64_t restart_ns =
+        (r->down_ns && r->tracks[DECIDING].has_lost ? r->start_ns + DOWN_FACTOR * r->down_ns : 0) +
+        tc_progress_get_join_ns(o, r);
     const uint64_t bound_ns = tc_pace_single_bound_ns(o->env->pace, o->env);
     return bound_ns < TC_NEVER_NS - restart_ns ? bound_ns + restart_ns : bound_ns;
 }
@@ -62,7 +64,7 @@ static bool may_be_hidden(const struct tc_oracle *o, const struct replica *r, en
     const struct track *votes = &r->tracks[VOTING];
     if (duty == DECIDING)
         return !o->env->all_executions && (!votes->has_stepped || votes->steps < STEPS_MIN);
-    if (!votes->has_stepped)
+    if (!votes->has_stepped && !votes->is_joining)
         return true;
     /* Where it was cut off, its request for a later view may never have been on the wire. */
     return o->has_view_changes ? o->env->protocol->hides_views && !o->env->protocol->views_restart && r->was_isolated
@@ -125,10 +127,32 @@ static enum tc_excuse_kind get_loss_excuse(const struct tc_oracle *o)
     return is_stated ? TC_EXCUSE_LOST_FOR_GOOD : TC_EXCUSE_LOST;
 }
 
+static bool lacks_snapshot(const struct replica *r)
+{
+    return r->tracks[DECIDING].is_joining && r->join.has_asked && !r->join.is_offered;
+}
+
+/* Corrects the standing of a track that is still joining. Only a level step shows that the replica has joined, and it
+ * is not stuck if its peers have nothing to give it. */
+static enum standing weigh_join(const struct tc_oracle *o, uint32_t node, enum duty duty, enum standing standing,
+                                uint64_t now_ns)
+{
+    const struct replica *r = &o->replicas[node];
+    const bool is_behind = r->tracks[DECIDING].is_joining && o->fronts[DECIDING].step_ns > 0;
+    if (standing == FOLLOWS || standing == LAGS)
+        return is_moving(o, duty, now_ns) ? UNSETTLED : NO_WORK;
+    if (standing == STUCK && (lacks_snapshot(r) || (r->tracks[DECIDING].is_joining && is_loss_final(o))))
+        return UNEXPLAINED;
+    if (standing == STUCK && duty == VOTING && is_behind && r->tracks[DECIDING].steps >= STEPS_MIN)
+        return UNEXPLAINED; /* the track of decisions reports it */
+    return standing;
+}
+
 static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
 {
     const struct track *t = &o->replicas[node].tracks[duty];
-    const bool is_seen = duty == DECIDING ? t->has_stepped : are_votes_seen(o, node);
+    const bool is_awaited = t->is_joining && o->fronts[duty].step_ns > 0;
+    const bool is_seen = duty == DECIDING ? t->has_stepped || is_awaited : are_votes_seen(o, node);
     const bool may_return =
         o->faults.active || o->faults.away || o->faults.is_settling || tc_nodeset_has(&o->faults.down, node);
     if (!is_seen || !tc_oracle_binds(o->env, node))
@@ -140,11 +164,13 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
         standing = TRAILS;
     if (duty == VOTING && (standing == FOLLOWS || standing == LAGS) && tc_progress_find_debt(&o->replicas[node]))
         standing = waits_in_later_view(o, &o->replicas[node]) ? LATER_VIEW : OWES_PHASE;
+    if (t->is_joining)
+        standing = weigh_join(o, node, duty, standing, now_ns);
     if (standing == FOLLOWS)
         return FOLLOWS;
     if (is_gone(o, &o->replicas[node], now_ns))
         return UNEXPLAINED;
-    if (t->has_lost && is_loss_final(o) && standing != LATER_VIEW)
+    if (t->has_lost && !t->is_joining && is_loss_final(o) && standing != LATER_VIEW)
         return standing == LAGS ? FOLLOWS : LOST;
     if (!may_return && (is_faulty(o, node) || is_busy(o)))
         return standing == LAGS ? FOLLOWS : FAULTY;
@@ -259,6 +285,10 @@ static void describe_track(const struct tc_oracle *o, uint32_t node, enum duty d
 {
     const struct track *track = &o->replicas[node].tracks[duty];
     const char *verb = duty == DECIDING ? "decided" : "voted";
+    if (track->is_joining) {
+        tc_progress_describe_join(o, node, duty, t);
+        return;
+    }
     tc_text_who(t, node);
     if (track->has_stepped) {
         tc_text_add(t, " has not %s since ", verb);
@@ -276,7 +306,10 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     struct track *track = &r->tracks[duty];
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns);
-    tc_finding_set_cause(&f, duty == DECIDING ? "not-deciding" : "not-voting");
+    if (track->is_joining)
+        tc_finding_set_cause(&f, r->tracks[DECIDING].is_joining ? "not-joining" : "joined-not-voting");
+    else
+        tc_finding_set_cause(&f, duty == DECIDING ? "not-deciding" : "not-voting");
     tc_nodeset_add(&f.suspects, node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     describe_track(o, node, duty, &t);
@@ -286,10 +319,10 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     tc_text_add(&t, " (bound ");
     tc_text_duration(&t, get_bound_ns(o, r));
     tc_text_add(&t, ")%s", track->trigger_ns ? ", since a checkpoint beyond its place" : "");
-    if (track->has_lost)
+    if (track->has_lost && !track->is_joining)
         tc_text_add(&t, "; it had lost messages, which its protocol sends again (loss = \"final\" says otherwise)");
     t = tc_finding_fact(&f, track->own_ns, (uint16_t)node);
-    tc_text_add(&t, "its last %s", duty == DECIDING ? "decision" : "vote");
+    tc_text_add(&t, "its last %s", !track->has_stepped ? "start" : duty == DECIDING ? "decision" : "vote");
     r->tracks[DECIDING].is_reported |= r->tracks[DECIDING].steps >= STEPS_MIN;
     r->tracks[VOTING].is_reported |= r->tracks[VOTING].steps >= STEPS_MIN;
     track->miss = tc_pace_follow(o->env->pace, o->env, get_clock_ns(o, r, track), get_bound_ns(o, r), &f);
@@ -385,13 +418,18 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
     describe_track(o, node, duty, t);
     if (o->replicas[node].has_left)
         tc_text_add(t, "; it has exited, and was not started again");
+    else if (lacks_snapshot(&o->replicas[node]))
+        tc_text_add(t, "; no peer offered a snapshot: let the application make them (snapshot-interval in app.toml)");
+    else if (standing == UNEXPLAINED && track->is_joining && is_loss_final(o))
+        tc_text_add(
+            t, "; if a replica must fetch what it has missed, say so in the protocol file: loss = \"retransmitted\"");
     else if (standing == UNSETTLED && o->has_checkpoints && track->is_disturbed && !track->trigger_ns)
         tc_text_add(t, ", and the run ended before the checkpoint that lets it catch up%s", o->env->wait_advice);
     else if (standing == UNSETTLED)
         tc_text_add(t, ", and the run ended before its bound%s", o->env->wait_advice);
     else if (duty == DECIDING)
         tc_text_add(t, "; but its decisions may only be unreported");
-    else if (!o->replicas[node].tracks[VOTING].has_stepped)
+    else if (!track->has_stepped && !track->is_joining)
         tc_text_add(t, "; if it is not meant to, give it the power 0 in the cluster file: powers = { … }");
     else
         tc_text_add(t, "; it may be waiting in a later view: in the protocol file, %s", get_view_advice(o));
@@ -403,6 +441,7 @@ static void describe_shown(const struct tc_oracle *o, bool has_excuses, struct t
                votes = o->fronts[VOTING].step_ns > 0 && o->env->links_complete;
     tc_text_add(t, "no correct replica fell behind in %s%s%s%s", decides ? "deciding" : "",
                 decides && votes ? " or " : "", votes ? "voting" : "", has_excuses ? " without an excuse" : "");
+    tc_progress_describe_joined(o, t);
 }
 
 /* Judges one replica at the end of the run. True if it needs an excuse. */

@@ -161,7 +161,7 @@ static int prepare_tree(const struct tc_process_mount *one, bool is_user, const 
     char view[PATH_MAX];
     if (one->kind == TC_MOUNT_BIND || one->kind == TC_MOUNT_READ_ONLY)
         return clone_bound(one, owner, err);
-    if (one->kind == TC_MOUNT_FILE || one->kind == TC_MOUNT_WIPED)
+    if (one->kind == TC_MOUNT_FILE || one->kind == TC_MOUNT_WIPED || one->kind == TC_MOUNT_CONTENT)
         return clone_tree(one->by, err);
     const int status = one->kind != TC_MOUNT_SHARED ? tc_overlay_mount(one, is_user, err) : 0;
     snprintf(view, sizeof view, "%s/" TC_OVERLAY_VIEW, one->by);
@@ -178,6 +178,30 @@ static int attach_tree(int tree, int root, const char *path, struct tc_error *er
         return report_errno(err, "mount a copy at", path);
     close(point);
     return 0;
+}
+
+/* A copy is better than a mount, which a start script could not replace with 'sed -i'. The machine's files must be
+ * read-only by now, since `path` may be a link. False: the file cannot be written. */
+static bool copy_content(int tree, const char *path)
+{
+    char source[32], bytes[4096];
+    ssize_t got = -1;
+    snprintf(source, sizeof source, "/proc/self/fd/%d", tree);
+    const int from = open(source, O_RDONLY | O_CLOEXEC);
+    const int to = from < 0 ? -1 : open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+    while (to >= 0 && (got = read(from, bytes, sizeof bytes)) > 0 && write(to, bytes, (size_t)got) == got)
+        ;
+    return got == 0 && fsync(to) == 0;
+}
+
+/* If this fails, the program says what it misses. */
+static void write_default(const struct tc_process_mount *one, const struct tc_process_identity *owner)
+{
+    const int fd = open(one->at, O_WRONLY | O_CREAT | O_EXCL | O_SYNC | O_CLOEXEC, 0600);
+    if (fd >= 0 && write(fd, one->by, strlen(one->by)) < 0)
+        unlink(one->at);
+    if (fd >= 0 && owner->has_user)
+        (void)!fchown(fd, owner->user, owner->group);
 }
 
 /* The new root covers the old one, because a process in a mere chroot cannot enter a user namespace. */
@@ -220,7 +244,8 @@ int tc_mounts_enter(const struct tc_process_files *files, const struct tc_proces
     for (size_t i = 0; i < count; i++) {
         const struct tc_process_mount *one = &mounts[i];
         trees[i] = -1;
-        if ((one->kind == TC_MOUNT_WIPED && !is_wiped) || (one->kind == TC_MOUNT_FILE && access(one->at, F_OK)))
+        if (one->kind == TC_MOUNT_DEFAULT || (one->kind == TC_MOUNT_WIPED && !is_wiped) ||
+            (one->kind == TC_MOUNT_FILE && access(one->at, F_OK)))
             continue;
         trees[i] = prepare_tree(one, is_user, owner, err);
         if (trees[i] < 0)
@@ -236,7 +261,11 @@ int tc_mounts_enter(const struct tc_process_files *files, const struct tc_proces
     if (status == 0)
         status = attach_tree(proc, root, "/proc", err);
     for (size_t i = has_root; status == 0 && i < count; i++) {
-        if (trees[i] >= 0)
+        if (mounts[i].kind == TC_MOUNT_CONTENT && copy_content(trees[i], mounts[i].at))
+            continue;
+        if (mounts[i].kind == TC_MOUNT_DEFAULT && is_wiped)
+            write_default(&mounts[i], owner);
+        else if (trees[i] >= 0)
             status = attach_tree(trees[i], root, mounts[i].at, err);
         else if (mounts[i].kind == TC_MOUNT_WIPED && make_owned(root, mounts[i].at, owner) < 0)
             status = report_errno(err, "make", mounts[i].at);

@@ -27,6 +27,7 @@ struct tc_supervisor {
     bool dead;
     struct tc_nodeset known, wiped;
     int pids[TC_NODES_MAX];
+    struct tc_nodeset deferred;
     struct waiting *first, **end; /* events received while a command waited for space in the socket */
 };
 
@@ -258,6 +259,8 @@ int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_proces
     if (!command)
         return tc_error_set(err, TC_EMEMORY, "no memory to start a process");
     command->op = TC_PROCESS_SPAWN;
+    command->verb = tc_nodeset_has(&supervisor->deferred, spec->node) ? TC_KILL : TC_RESTART;
+    tc_nodeset_remove(&supervisor->deferred, spec->node);
     command->node = spec->node;
     command->identity = spec->identity;
     command->health_interval_ns = spec->health_interval_ns;
@@ -280,6 +283,11 @@ int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_proces
         tc_nodeset_add(&supervisor->known, spec->node);
     free(command);
     return status;
+}
+
+void tc_supervisor_defer(struct tc_supervisor *supervisor, uint16_t node)
+{
+    tc_nodeset_add(&supervisor->deferred, node);
 }
 
 int tc_supervisor_scratch(struct tc_supervisor *supervisor, const char *path, struct tc_error *err)

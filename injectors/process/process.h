@@ -16,6 +16,8 @@ enum tc_process_mount_kind {
     TC_MOUNT_SHARED,   /* as the last, but one copy for all processes, which tc_mounts_open has mounted */
     TC_MOUNT_FILE,     /* the file or directory `by` in place of `at`, if there is one */
     TC_MOUNT_WIPED,    /* the directory `by` in place of `at`, from the first wipe on; a missing `at` is made */
+    TC_MOUNT_CONTENT,  /* the file `by` is copied to `at` at each start, or mounted there if `at` is read-only */
+    TC_MOUNT_DEFAULT,  /* from the first wipe on, a missing file `at` is made with the text `by` */
     TC_MOUNT_BIND,     /* the file or directory `by` at `at`; either is made if it is missing, `by` as a directory */
     TC_MOUNT_READ_ONLY /* the same, and the process cannot write there */
 };
@@ -117,6 +119,9 @@ uint64_t tc_supervisor_stop(struct tc_supervisor *supervisor);
 /* Registers and starts a process; an `up` event follows. The spec's strings are copied. TC_EIO if the request cannot be
  * sent; a program that cannot be executed causes an `up` event and then an exit with status 127. */
 int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_process_spec *spec, struct tc_error *err);
+
+/* Lets the next tc_supervisor_spawn of this node only register it. TC_RESTART or another spawn then starts it. */
+void tc_supervisor_defer(struct tc_supervisor *supervisor, uint16_t node);
 
 /* Sets a temporary directory of the run. The supervisor removes it with its contents once every process has exited,
  * even if turncoat was killed. One per supervisor. TC_EUSAGE: the path is too long; TC_EIO. */

@@ -386,7 +386,7 @@ static void execute_command(struct supervisor *supervisor, const struct tc_proce
     switch (command->op) {
     case TC_PROCESS_SPAWN:
         if (tc_process_child_store(node, command, descriptors, count))
-            execute_verb(supervisor, command->node, TC_RESTART);
+            execute_verb(supervisor, command->node, command->verb);
         break;
     case TC_PROCESS_ACT:
         if (node->known)

@@ -278,6 +278,7 @@ static const struct tc_handler *begin_replay(struct tc_replay *r, const bool *le
                                      .calls = r->tape->calls,
                                      .always = r->tape->always,
                                      .goes_on = r->tape->goes_on,
+                                     .late = r->tape->late,
                                      .call = replay_call};
     return &r->handler;
 }

@@ -79,6 +79,7 @@ struct tc_tape {
     bool full;                               /* a bound was reached: the tape is incomplete and cannot be replayed */
     /* The handler's settings. A replay needs the same, because each call has effects in the engine. */
     bool always, goes_on;
+    struct tc_nodeset late;
     uint32_t kinds, calls;
     char rule[TC_NAME_MAX]; /* the attack's name */
     uint32_t _moment_size, _item_size;

@@ -147,8 +147,9 @@ static const char *find_obstacle(const struct tc_call *call, enum tc_verb verb)
         return call->cannot[verb];
     if (TC_VERB_BIT(verb) & TC_VERBS_OF_MACHINES)
         return "it needs --world virtual";
-    return TC_VERB_BIT(verb) & TC_VERBS_OF_PROGRAMS ? "it needs real processes: run with --world virtual or live"
-                                                    : NULL;
+    return TC_VERB_BIT(verb) & TC_VERBS_OF_PROGRAMS || verb == TC_LIMIT_SNAPSHOT
+               ? "it needs real processes: run with --world virtual or live"
+               : NULL;
 }
 
 /* c:can(action) */
@@ -159,7 +160,7 @@ static int context_can(lua_State *L)
     enum tc_verb verb = TC_PARTITION;
     while (verb < TC_VERB_COUNT && (verb == TC_HANDSHAKE || strcmp(name, tc_verb_name(verb)) != 0))
         verb++;
-    if (verb == TC_VERB_COUNT)
+    if (verb == TC_LIMIT_SNAPSHOT && strcmp(name, tc_how_name(TC_HOW_SNAPSHOT)) != 0)
         return tc_lua_expected(L, 2, "an action on links, processes or machines, such as \"kill\" or \"twin\"");
     const char *why = find_obstacle(call, verb);
     if (!why) {
@@ -260,6 +261,9 @@ static int context_restore(lua_State *L)
 static int context_join(lua_State *L)
 {
     const enum tc_how how = read_how(L, 3, TC_JOIN, "\"blocks\" or \"snapshot\"");
+    const char *why = how == TC_HOW_SNAPSHOT ? find_obstacle(tc_script_running(L)->call, TC_LIMIT_SNAPSHOT) : NULL;
+    if (why)
+        return luaL_error(L, "join by a snapshot: %s", why);
     add_operation(L, TC_JOIN)->how = how;
     return 0;
 }

@@ -3,6 +3,7 @@
 #include "internal.h"
 
 #include "proxy/base/names.h"
+#include "proxy/base/nodeset.h"
 #include <string.h>
 
 #define VERBS                                                                                                          \
@@ -28,7 +29,7 @@ static uint64_t parse_verb(lua_State *L)
     for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++)
         if (strcmp(name, tc_verb_name(verb)) == 0)
             return TC_VERB_BIT(verb) & VERBS;
-    return 0;
+    return strcmp(name, tc_how_name(TC_HOW_SNAPSHOT)) == 0 ? TC_VERB_BIT(TC_JOIN) | TC_VERB_BIT(TC_LIMIT_SNAPSHOT) : 0;
 }
 
 static int refuse_verb(lua_State *L)
@@ -41,7 +42,7 @@ static int refuse_verb(lua_State *L)
             luaL_addstring(&names, tc_verb_name(verb));
         }
     luaL_pushresult(&names);
-    return luaL_error(L, "processes: expected names out of %s", lua_tostring(L, -1));
+    return luaL_error(L, "processes: expected names out of %s, snapshot", lua_tostring(L, -1));
 }
 
 /* processes = function(a) return { "pause" } end */
@@ -67,10 +68,37 @@ static int read_declared(lua_State *L)
     return 0;
 }
 
+/* late = { 3 }, or late = function(a, n) return { n - 1 } end */
+static int read_late(lua_State *L)
+{
+    struct tc_script *script = lua_touserdata(L, 1);
+    const int n = script->env.cluster ? (int)script->env.cluster->n : TC_REPLICAS_MAX;
+    lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
+    if (lua_getfield(L, -1, "late") == LUA_TFUNCTION) {
+        lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
+        lua_pushinteger(L, n);
+        lua_call(L, 2, 1);
+    }
+    if (lua_isnil(L, -1))
+        return 0;
+    if (!lua_istable(L, -1))
+        return luaL_error(L, "late: expected a list of replicas, found %s", tc_lua_found(L, -1));
+    for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
+        const lua_Integer node = lua_isinteger(L, -1) ? lua_tointeger(L, -1) : -1;
+        if (node < 0 || node >= n)
+            return luaL_error(L, "late: expected replicas from 0 to %d, found %s", n - 1, tc_lua_found(L, -1));
+        tc_nodeset_add(&script->handler.late, (uint32_t)node);
+        script->info.processes |= TC_VERB_BIT(TC_JOIN);
+    }
+    if (tc_nodeset_count(&script->handler.late) == (uint32_t)n)
+        return luaL_error(L, "late: expected a cluster to join, but all %d replicas are late", n);
+    return 0;
+}
+
 int tc_script_find_processes(struct tc_script *script, struct tc_error *err)
 {
     script->info.processes = script->info.calls = find_calls(&script->source);
     const int result = tc_sandbox_protect(&script->box, read_declared, &script->info.processes, err);
     script->info.needs_machines = script->info.processes & TC_VERBS_OF_MACHINES;
-    return result;
+    return result ? result : tc_sandbox_protect(&script->box, read_late, script, err);
 }

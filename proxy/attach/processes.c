@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "processes.h"
 
+#include "join.h"
 #include "lab.h"
 #include "proxy/base/names.h"
 #include "proxy/cluster/commands.h"
@@ -145,7 +146,7 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb 
 
 int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    static const char *cannot[TC_VERB_COUNT]; /* one run at a time */
+    static const char *cannot[TC_LIMIT_COUNT]; /* one run at a time */
     const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
     if (info && info->processes & 1u << TC_TWIN && tc_run_twin_obstacle(nodes))
         return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot start a replica a second time: %s", info->name,
@@ -154,13 +155,17 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
         if (info->processes & TC_VERB_BIT(verb) && find_obstacle(nodes, verb))
             return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot use c:%s: %s", info->name, tc_verb_name(verb),
                                 find_obstacle(nodes, verb));
+    cannot[TC_LIMIT_SNAPSHOT] = tc_run_snapshot_obstacle(nodes);
+    if (info && info->processes & TC_VERB_BIT(TC_LIMIT_SNAPSHOT) && cannot[TC_LIMIT_SNAPSHOT])
+        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot let a replica join by a snapshot: %s", info->name,
+                            cannot[TC_LIMIT_SNAPSHOT]);
     if (nodes->processes)
         tc_run_start_again(nodes, nodes->processes->adopted);
     const int result = nodes->processes ? check_attack(nodes, nodes->processes, err) : 0;
     for (enum tc_verb verb = 0; verb < TC_VERB_COUNT; verb++)
         cannot[verb] = find_obstacle(nodes, verb);
     tc_engine_set_limits(nodes->session->engine, cannot);
-    return result;
+    return result < 0 ? result : tc_run_joins_open(nodes, err);
 }
 
 const struct tc_run_process *tc_run_process(const struct tc_run_nodes *nodes, uint16_t node)

@@ -265,8 +265,12 @@ int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     int status = 0;
+    for (uint16_t node = 0; node < spec->cluster.n; node++) /* nothing waits for a late one, which is only registered */
+        if (tc_engine_is_late(nodes->session->engine, node))
+            tc_nodeset_add(&ready_replicas, node);
     for (uint16_t node = 0; status == 0 && node < spec->cluster.n; node++) {
-        if (watches[node].is_started || !tc_start_is_due(&spec->nodes[node].start, &ready_replicas))
+        if (watches[node].is_started ||
+            !(tc_nodeset_has(&ready_replicas, node) || tc_start_is_due(&spec->nodes[node].start, &ready_replicas)))
             continue;
         watches[node].is_started = true;
         status = tc_run_lab_start_node(nodes, node, err);

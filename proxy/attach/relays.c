@@ -12,6 +12,7 @@
  * such nodes may bind the same port, which then leads to no other node. To allow that, a port that the cluster file
  * does not name gets its relays only once all replicas are ready, or after a connection to it was refused. A node
  * that binds the port later, when exactly one other node has it, finds it taken. */
+#include "join.h"
 #include "reports/replica_names.h"
 #include "sockets.h"
 #include "twins.h"
@@ -197,7 +198,7 @@ static bool is_ours(uint16_t member, const struct tc_listener *listener)
             if (relay->port && relay->is_udp == listener->is_udp && tc_endpoint_equal(&relay->bound, &address))
                 return true;
     }
-    return false;
+    return tc_run_is_gateway(member, &address);
 }
 
 /* ---- which relays there should be ---- */
@@ -401,6 +402,8 @@ static int connect_route(void *self, const struct tc_live_route *route, struct t
         return is_open(target, &route->address, false)
                    ? tc_lab_connect(lab, target, get_member(route->from), &route->address, err)
                    : tc_run_lab_connect(net.nodes, route->from, to, err);
+    if (tc_run_is_gateway(to, &route->address))
+        return tc_run_connect_gateway(net.nodes, to, err);
     if (route->from == TC_NODE_NONE)
         return tc_connect_start_on(tc_lab_socket(lab, to, &route->address), &route->address, NULL, err);
     if (route->from < net.n && to < net.n && !is_declared(to, tc_endpoint_port(&route->address)))

@@ -54,6 +54,15 @@ static inline void tc_nodeset_union(struct tc_nodeset *into, const struct tc_nod
         into->words[i] |= other->words[i];
 }
 
+/* The members of `a` that are not in `b`. */
+static inline struct tc_nodeset tc_nodeset_without(const struct tc_nodeset *a, const struct tc_nodeset *b)
+{
+    struct tc_nodeset rest;
+    for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
+        rest.words[i] = a->words[i] & ~b->words[i];
+    return rest;
+}
+
 static inline bool tc_nodeset_equal(const struct tc_nodeset *a, const struct tc_nodeset *b)
 {
     uint64_t differ = 0;

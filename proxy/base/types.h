@@ -180,6 +180,10 @@ enum tc_verb {
 /* After these the replica may have lost its votes through no fault of its own. */
 #define TC_VERBS_THAT_ERASE (TC_VERB_BIT(TC_WIPE) | TC_VERB_BIT(TC_DAMAGE) | TC_VERB_BIT(TC_RESTORE))
 
+/* What a cluster may be unable to do: each verb, and to join by a snapshot. */
+#define TC_LIMIT_SNAPSHOT TC_VERB_COUNT
+#define TC_LIMIT_COUNT    (TC_VERB_COUNT + 1)
+
 /* The variant of a verb. */
 enum tc_how {
     TC_HOW_ANY = 0, /* the seed decides, or the verb has its default */
@@ -256,6 +260,7 @@ struct tc_faults {
                      to them; all replicas before the global stabilisation time of a simulated network */
     struct tc_nodeset wiped;   /* those of both sets that have only lost their disk: they run their own program */
     struct tc_nodeset down;    /* not running, or paused */
+    struct tc_nodeset joining; /* those that are faulty or unreachable only because they have not finished joining */
     struct tc_nodeset missing; /* replicas that lately lost messages sent to them; empty unless the run has claims */
     struct tc_nodeset disk_failed; /* replicas that got an injected disk error, until they start with a working disk */
     uint64_t healed_ns; /* when the last network or process fault ended; TC_NEVER_NS: one lasts; 0: there was none */
@@ -384,7 +389,10 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             enum tc_disk_change change;
             uint64_t offset, bytes;
         } disk;
-        enum tc_verb erased_by; /* NODE_UP: what has changed its files since its last start; 0: nothing */
+        struct {                    /* of NODE_UP */
+            enum tc_verb erased_by; /* what has changed its files since its last start; 0: nothing */
+            enum tc_how joins_by;   /* TC_HOW_ANY: it is an ordinary start or restart */
+        };
         struct {
             int64_t memory_bytes, open_files, disk_bytes; /* -1: not known */
         } usage;

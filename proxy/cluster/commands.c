@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "commands.h"
 
+#include "driver.h"
 #include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"
 #include "program.h"
@@ -137,7 +138,7 @@ struct mount_list {
     char paths[TC_PROCESS_MOUNTS_MAX][TC_PATH_MAX];
     size_t count;
 };
-_Static_assert(TC_VIEW_SHARED_MAX + TC_VIEW_COPIES_MAX + TC_VIEW_BINDS_MAX + 4 <= TC_PROCESS_MOUNTS_MAX,
+_Static_assert(TC_VIEW_SHARED_MAX + TC_VIEW_COPIES_MAX + TC_VIEW_BINDS_MAX + 6 <= TC_PROCESS_MOUNTS_MAX,
                "the supervisor takes all mounts");
 
 /* Adds a mount before those from `first` on that it would hide. */
@@ -192,6 +193,36 @@ static void list_name_file(const struct tc_commands *c, const struct tc_view *vi
         (struct tc_process_mount){view->start->container.root ? TC_MOUNT_BIND : TC_MOUNT_FILE, path, by, NULL};
 }
 
+static void list_home_file(const struct tc_commands *c, uint16_t node, enum tc_process_mount_kind kind,
+                           const char *name, const char *by, struct mount_list *list)
+{
+    char named[2 * TC_PATH_MAX], *at = list->paths[list->count];
+    snprintf(named, sizeof named, "%s/%s", c->spec->nodes[node].home, name);
+    tc_commands_inner_path(c, node, named, at);
+    list->items[list->count++] = (struct tc_process_mount){kind, at, by, NULL};
+}
+
+/* The files that an operator puts into the home of a replica that joins. */
+static void list_home_files(const struct tc_commands *c, uint16_t node, const struct tc_view *view,
+                            struct mount_list *list)
+{
+    const struct tc_protocol *protocol = tc_protocol_find(c->spec->protocol);
+    const struct tc_driver *driver = protocol ? tc_driver_of(protocol) : NULL;
+    if (node >= TC_REPLICAS_MAX || !c->spec->nodes[node].home[0] || !driver || !driver->homes)
+        return;
+    if (view->wiped[0])
+        list_home_file(c, node, TC_MOUNT_DEFAULT, driver->homes->fresh_file, driver->homes->fresh_text, list);
+    if (c->settings[node][0])
+        list_home_file(c, node, TC_MOUNT_CONTENT, driver->settings->file, c->settings[node], list);
+}
+
+const char *tc_commands_replace_settings(struct tc_commands *c, uint16_t node)
+{
+    assert(node < TC_REPLICAS_MAX);
+    snprintf(c->settings[node], TC_PATH_MAX, "%s/settings.%u", c->scratch, node);
+    return c->settings[node];
+}
+
 static int open_shared(const struct tc_view_copy *copies, size_t count, int user_fd, struct tc_process_files *files,
                        struct tc_error *err)
 {
@@ -227,6 +258,7 @@ static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor
     if (status < 0)
         return status;
     list_mounts(c, node, twin, &mounts);
+    list_home_files(c, node, view, &mounts);
     if (net_fd >= 0) {
         list_name_file(c, view, "/etc/hosts", &mounts);
         list_name_file(c, view, "/etc/resolv.conf", &mounts);

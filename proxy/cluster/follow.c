@@ -3,6 +3,7 @@
 #include "follow.h"
 #include "transfers.h"
 
+#include "proxy/base/nodeset.h"
 #include "reference/protocol/transport.h"
 
 #include <curl/curl.h>
@@ -339,7 +340,8 @@ static int open_node(struct tc_follow *f, uint16_t number, const char *address, 
     const int rc = tc_target_open(&node->target, &f->config, number, address, err);
     if (rc < 0)
         return rc;
-    node->rpc = f->config.class->create(f->config.env, number, f->config.from_start);
+    node->rpc =
+        f->config.class->create(f->config.env, number, f->config.from_start || tc_nodeset_has(&f->config.late, number));
     if (!node->rpc)
         return tc_error_set(err, TC_EMEMORY, "no memory to ask nodes");
     node->easy = tc_target_make_handle(&node->target, append_body, node, ANSWER_TIMEOUT_MS);

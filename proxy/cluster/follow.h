@@ -23,10 +23,11 @@ struct tc_follow_config {
     /* Of gRPC calls: the certificate chain and key, as PEM, with which to dial the replica over TLS. Its own
      * certificate is not verified. False, or NULL: no TLS. */
     bool (*identity)(void *self, uint16_t node, struct tc_slice *pem);
-    void *address_self; /* of all three */
-    bool from_start;    /* as tc_rpc_class.create */
-    uint64_t period_ns; /* between two rounds of one node */
-    const char *ca;     /* file of certificates (PEM) that verify https answers; NULL or "": the system's */
+    void *address_self;     /* of all three */
+    bool from_start;        /* as tc_rpc_class.create */
+    struct tc_nodeset late; /* these are followed from their start in any case */
+    uint64_t period_ns;     /* between two rounds of one node */
+    const char *ca;         /* file of certificates (PEM) that verify https answers; NULL or "": the system's */
 };
 
 struct tc_follow_sink {

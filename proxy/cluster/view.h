@@ -42,7 +42,8 @@ struct tc_view {
 struct tc_commands {
     const struct tc_cluster_spec *spec;
     char scratch[TC_PATH_MAX];
-    struct tc_view *views[TC_NODES_MAX]; /* NULL: there is no such process */
+    char settings[TC_REPLICAS_MAX][TC_PATH_MAX]; /* the file that replaces those in a home; "": none */
+    struct tc_view *views[TC_NODES_MAX];         /* NULL: there is no such process */
     /* Shared by all processes. If a mount has a source elsewhere, the last is the root, which only binds show. */
     struct tc_view_copy temporary[TC_VIEW_SHARED_MAX];
     size_t temporary_count;

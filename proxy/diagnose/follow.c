@@ -190,6 +190,8 @@ static void handle_silence(void *self, uint16_t node, bool ended)
 {
     struct tc_run_checks *checks = self;
     char text[TC_UNREAD_SIZE];
+    if (tc_engine_is_late(checks->session->engine, node))
+        return;
     if (is_called(checks->nodes) && tc_nodeset_has(&checks->reading.faults.liveness, node))
         return; /* it is down, and the next call begins where the last one ended */
     const char *why = tc_follow_unanswered(checks->follow, node);
@@ -272,6 +274,7 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
         .address_self = checks->nodes,
         .from_start =
             checks->scenario->cluster.start || (is_called(checks->nodes) && tc_run_has_commands(checks->nodes)),
+        .late = checks->session->handler ? checks->session->handler->late : (struct tc_nodeset){{0}},
         .identity = tc_run_query_identity,
         .socket = tc_run_lab_is_made(checks->nodes->lab) ? tc_run_lab_socket
                   : checks->nodes->processes             ? tc_run_rpc_socket

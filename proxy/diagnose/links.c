@@ -212,6 +212,8 @@ static bool is_wanted(const struct tc_run_checks *checks, uint16_t a, uint16_t b
 {
     const struct tc_cluster_node *one = &checks->scenario->cluster.nodes[a],
                                  *other = &checks->scenario->cluster.nodes[b];
+    if (tc_engine_is_late(checks->session->engine, a) || tc_engine_is_late(checks->session->engine, b))
+        return false;
     return !tc_run_is_unknown(checks->nodes) || !one->peers_known || !other->peers_known ||
            tc_nodeset_has(&one->peers, b) || tc_nodeset_has(&other->peers, a);
 }

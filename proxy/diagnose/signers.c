@@ -54,7 +54,8 @@ void tc_run_signer_reported(struct tc_run_checks *checks, uint16_t node, const s
 uint16_t tc_run_signer_awaited(const struct tc_run_checks *checks)
 {
     for (uint16_t node = 0; checks->nodes->peer_keys && node < checks->session->cluster.n; node++)
-        if (checks->scenario->cluster.nodes[node].home[0] && !tc_keyring_public(checks->session->keys, node))
+        if (checks->scenario->cluster.nodes[node].home[0] && !tc_keyring_public(checks->session->keys, node) &&
+            !tc_engine_is_late(checks->session->engine, node))
             return node;
     return TC_NODE_NONE;
 }

@@ -7,6 +7,13 @@
 #include "lua/config/scenario.h"
 #include "reference/protocol/settings.h"
 
+/* What a node must be told before it can verify a snapshot. */
+struct tc_trust {
+    uint64_t sequence; /* of a decision */
+    struct tc_value value;
+    const char *server; /* host:port or URL of another node's RPC */
+};
+
 struct tc_homes_class {
     /* Fills in what the cluster file leaves out: the cluster's id, and address and rpc of each node. Each node has an
      * address or a home. TC_EUSAGE with file and reason: a file is missing or wrong; TC_EMEMORY. */
@@ -25,6 +32,12 @@ struct tc_homes_class {
     /* The settings that a running node got. False, with `settings` unchanged: the process is none, or may not be read.
      */
     bool (*process_settings)(pid_t pid, struct tc_settings *settings);
+    /* Copies the node's file of settings to `path`. With `trust`, the copy lets the node begin with a snapshot.
+     * TC_EUSAGE with file and reason; TC_EIO, TC_EMEMORY. */
+    int (*write_settings)(const struct tc_cluster_spec *spec, uint32_t node, const struct tc_trust *trust,
+                          const char *path, struct tc_error *err);
+    /* The file below its home without which a node does not start after a wipe, and its text for a new node. */
+    const char *fresh_file, *fresh_text;
 };
 
 #endif

@@ -196,9 +196,14 @@ struct tc_engine;
 struct tc_engine *tc_engine_new(const struct tc_engine_config *config);
 void tc_engine_free(struct tc_engine *e);
 
-/* Says what a world with processes cannot do to them: cannot[verb] is the reason, or NULL. The TC_VERB_COUNT entries
+/* Says what a world with processes cannot do to them: cannot[verb] is the reason, or NULL. The TC_LIMIT_COUNT entries
  * are borrowed as long as the engine. Without this call there are no twins. */
 void tc_engine_set_limits(struct tc_engine *e, const char *const *cannot);
+
+/* Names the replicas that the world does not start with the others. Call it before the first step. */
+void tc_engine_set_late(struct tc_engine *e, const struct tc_nodeset *late);
+/* True if the replica is one of those, and its start has not been ordered yet. False for NULL. */
+bool tc_engine_is_late(const struct tc_engine *e, uint16_t node);
 
 /* Handles one event. Returns 0, or TC_EMEMORY (the run must end). After a script error it issues TC_ACT_FINISH, sets
  * tc_engine_error() and from then on forwards everything unchanged. */

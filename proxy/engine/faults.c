@@ -131,8 +131,7 @@ static void compute_faults(struct tc_engine *e)
         e->signers = e->config.ledger->signed_for;
     f->signed_for = e->byzantine;
     tc_nodeset_union(&f->signed_for, &e->signers);
-    for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
-        f->wiped.words[i] = e->wiped.words[i] & ~f->signed_for.words[i];
+    f->wiped = tc_nodeset_without(&e->wiped, &f->signed_for);
     tc_nodeset_union(&f->signed_for, &e->wiped);
     f->down = e->exited;
     tc_nodeset_union(&f->down, &e->paused);
@@ -156,6 +155,7 @@ static void compute_faults(struct tc_engine *e)
     }
     for (uint32_t node = 0; e->asynchronous && node < n; node++)
         tc_nodeset_add(&f->liveness, node);
+    tc_engine_add_joining(e);
     if (e->cut_any || e->lossy_any || e->away_any || e->asynchronous || has_faulty_machine || is_starting ||
         tc_nodeset_count(&f->down) > 0) {
         f->healed_ns = TC_NEVER_NS;
@@ -180,6 +180,7 @@ void tc_engine_faults_recompute(struct tc_engine *e)
     if (tc_nodeset_equal(&f->signed_for, &reported->signed_for) &&
         tc_nodeset_equal(&f->liveness, &reported->liveness) && tc_nodeset_equal(&f->down, &reported->down) &&
         tc_nodeset_equal(&f->missing, &reported->missing) && tc_nodeset_equal(&f->wiped, &reported->wiped) &&
+        tc_nodeset_equal(&f->joining, &reported->joining) &&
         tc_nodeset_equal(&f->disk_failed, &reported->disk_failed) && f->healed_ns == reported->healed_ns &&
         f->active == reported->active && f->away == reported->away && f->is_settling == reported->is_settling)
         return;

@@ -5,6 +5,7 @@
 #include "engine.h"
 #include "injectors/network.h"
 #include "injectors/schedule.h"
+#include "join.h"
 #include "own.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
@@ -266,6 +267,7 @@ struct tc_engine {
     enum tc_run_phase phase;
     uint32_t incarnation[TC_NODES_MAX];
     struct tc_nodeset paused, exited, killed; /* killed: by turncoat, and not running since */
+    struct tc_joins joins;
     struct tc_nodeset exit_asked;
     struct tc_nodeset ending, upgraded; /* asked to exit for another program; last started with the second one */
     struct tc_nodeset restarting;       /* a restart was ordered, and the new process is not reported yet */

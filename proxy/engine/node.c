@@ -50,6 +50,7 @@ void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation,
     o->erased_by = e->erased_by[node];
     if (!tc_nodeset_has(&e->killed, node))
         e->erased_by[node] = 0;
+    o->joins_by = tc_engine_begin_join(e, node);
     tc_engine_resolve_node_ops(e, TC_WAIT_UP, node, true);
 }
 
@@ -119,6 +120,7 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
         o->exit.asked = e->ended || tc_nodeset_has(&e->exit_asked, o->node);
     if (o->kind == TC_OBS_EXECUTED) {
         copy_operations(e, o);
+        tc_engine_advance_join(e, o->node, o->executed.sequence);
     } else if (o->kind == TC_OBS_REQUESTED || o->kind == TC_OBS_REPLIED) {
         o->client.operation = tc_arena_copy(&e->arena, o->client.operation);
         o->client.result = tc_arena_copy(&e->arena, o->client.result);

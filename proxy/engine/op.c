@@ -198,6 +198,10 @@ static struct tc_action *act_on_node(struct tc_engine *e, uint16_t node, enum tc
     struct tc_action *action = tc_engine_add_action(e, TC_ACT_NODE);
     action->node = node;
     action->verb = verb;
+    if (is_start(verb) && tc_engine_is_late(e, node)) {
+        action->verb = verb == TC_RESTART ? TC_JOIN : verb;
+        tc_engine_order_join(e, node, TC_HOW_ANY);
+    }
     e->faults_dirty = true;
     if (is_start(verb))
         tc_nodeset_add(&e->restarting, node);
@@ -299,6 +303,12 @@ static void run_node_op(struct tc_engine *e, const struct tc_op *op)
         tc_engine_resolve(e, &d);
         return;
     }
+    if (op->verb == TC_JOIN && !tc_engine_is_late(e, op->node)) {
+        act_on_node(e, op->node, TC_WIPE);
+        tc_engine_erase_disk(e, op->node, TC_JOIN);
+    }
+    if (op->verb == TC_JOIN)
+        tc_engine_order_join(e, op->node, op->how);
     act_on_node(e, op->node, op->verb)->op = kept;
     if (op->verb == TC_BACK_UP || op->verb == TC_BURST) {
         d.effective = op->verb == TC_BURST && !tc_nodeset_has(&e->exited, op->node);

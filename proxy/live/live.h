@@ -101,7 +101,10 @@ struct tc_live_config {
     /* The node that opened this connection to a listener without `from`; TC_NODE_NONE: unknown. NULL: only the hello
      * tells. */
     uint16_t (*dialler)(void *self, int fd);
-    void *node_self;                     /* of all three */
+    /* Prepares the files of a replica that is about to join. TC_ENOT_FOUND with the reason: it cannot fetch a snapshot,
+     * and joins without one. Other errors end the run. NULL: nothing is needed. */
+    int (*prepare_join)(void *self, uint16_t node, enum tc_how how, struct tc_error *err);
+    void *node_self;                     /* of all four */
     struct tc_supervisor *supervisor;    /* NULL: turncoat did not start the nodes */
     struct tc_adopted *adopted;          /* then: their processes, as far as they are known; NULL: none is */
     const struct tc_machines *machines;  /* of the nodes; NULL: they cannot be changed */

@@ -84,6 +84,20 @@ int tc_live_nodes_open(struct tc_live *live, struct tc_error *err)
     return 0;
 }
 
+/* The engine has ordered a wipe before, unless the replica is late. */
+static void join_node(struct tc_live *live, uint16_t node, enum tc_how how)
+{
+    const struct tc_live_config *config = &live->config;
+    struct tc_error err = {0};
+    const int status = config->prepare_join ? config->prepare_join(config->node_self, node, how, &err) : 0;
+    if (status == TC_ENOT_FOUND)
+        tc_live_note(live, TC_NOTE_NO_EFFECT, node, "replica %u joins without a snapshot: %.150s", node, err.text);
+    if (status == 0 || status == TC_ENOT_FOUND)
+        tc_live_start_as(live, node, TC_START_JOIN);
+    else
+        tc_live_fail(live, tc_error_wrap(&err, "replica %u cannot join", node), &err);
+}
+
 void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, const struct tc_op *op)
 {
     struct tc_error err = {0};
@@ -91,6 +105,10 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
     int result;
     if (tc_live_upgrade_act(live, node, verb))
         return;
+    if (verb == TC_JOIN) {
+        join_node(live, node, op ? op->how : TC_HOW_ANY);
+        return;
+    }
     if (live->config.supervisor && verb == TC_DAMAGE)
         result = tc_live_damage(live, op, &err);
     else if (verb == TC_BURST && live->config.feed.burst)

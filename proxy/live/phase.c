@@ -120,7 +120,8 @@ static void handle_start_timeout(struct tc_live *live)
     const double wait_s = (double)get_start_timeout_ns(live) / 1e9;
     for (size_t i = 0; i < live->config.listener_count; i++) {
         const uint16_t node = live->config.listeners[i].to;
-        if ((live->config.starting.ready && tc_nodeset_has(&live->reached, node)) || is_listening(live, node, &why))
+        if (tc_engine_is_late(live->config.engine, node) ||
+            (live->config.starting.ready && tc_nodeset_has(&live->reached, node)) || is_listening(live, node, &why))
             continue;
         const char *address = live->config.node_address(live->config.node_self, node);
         tc_error_set(&err, TC_EUNREACHABLE,

@@ -187,6 +187,7 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
     h->calls = run->session.handler ? run->session.handler->calls : 0;
     h->always = run->session.handler && run->session.handler->always;
     h->goes_on = run->session.handler && run->session.handler->goes_on;
+    h->late = run->session.handler ? run->session.handler->late : (struct tc_nodeset){0};
 }
 
 static int write_header(struct tc_run *run, struct tc_error *err)

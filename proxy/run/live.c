@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/attach/intercept.h"
+#include "proxy/attach/join.h"
 #include "proxy/attach/keys.h"
 #include "proxy/attach/lab.h"
 #include "proxy/attach/processes.h"
@@ -152,8 +153,8 @@ static uint32_t count_voters(const struct tc_run *run)
     for (uint16_t node = 0; node < run->session.cluster.n; node++)
         total += run->session.cluster.powers[node];
     for (uint16_t node = 0; node < run->session.cluster.n; node++) /* full nodes never vote */
-        count +=
-            tc_keyring_public(run->session.keys, node) != NULL && (total == 0 || run->session.cluster.powers[node] > 0);
+        count += tc_keyring_public(run->session.keys, node) != NULL && !tc_engine_is_late(run->session.engine, node) &&
+                 (total == 0 || run->session.cluster.powers[node] > 0);
     return count;
 }
 
@@ -201,6 +202,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
                    : tc_run_intercept_is_here(&run->nodes) ? tc_run_intercept_connect
                                                            : NULL,
         .dialler = tc_run_intercept_is_here(&run->nodes) ? tc_run_intercept_dialler : NULL,
+        .prepare_join = tc_run_prepare_join,
         .node_self = &run->nodes,
         .supervisor = run->nodes.supervisor,
         .adopted = tc_run_adopted(&run->nodes),

@@ -1,6 +1,7 @@
 /* The sink of a run. An observation passes the checks of the set-up, then the session, which judges it, and then the
  * records and the terminal. */
 #include "internal.h"
+#include "proxy/attach/join.h"
 #include "proxy/diagnose/follow.h"
 #include "proxy/monitor/monitor.h"
 #include "proxy/session/feed.h"
@@ -46,8 +47,10 @@ static void handle_observation(void *self, const struct tc_observation *original
     if (run->checks.mistake)
         return;
     tc_run_show_links(run, observation);
-    if (run->request->world->has_processes)
+    if (run->request->world->has_processes) {
         update_silence(run, observation);
+        tc_run_joins_observe(observation);
+    }
     tc_run_past_observe(&run->checks, observation);
     tc_run_dials_observe(&run->checks, observation);
     tc_run_idling_observe(&run->checks, observation);

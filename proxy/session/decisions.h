@@ -39,6 +39,7 @@ struct tc_decisions_header {
     char rule[TC_NAME_MAX];
     uint32_t kinds, calls;
     bool always, goes_on;
+    struct tc_nodeset late;
     bool has_claims;           /* tc_session_config.has_claims */
     bool has_fitted_phases;    /* as in struct tc_scenario; older recordings never have them */
     bool is_bound_exact;       /* it was read from an older recording: that run ended as soon as a bound was missed */

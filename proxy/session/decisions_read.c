@@ -74,6 +74,8 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->calls = tc_decisions_small(r, line, "calls", UINT32_MAX);
     h->always = json_is_true(json_object_get(line, "always"));
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
+    if (json_object_get(line, "late"))
+        h->late = tc_decisions_set(r, json_object_get(line, "late"));
     h->has_fitted_phases = json_is_true(json_object_get(line, "fitted_phases"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
     if (!tc_world_of(h->world)->can_repeat)
@@ -398,6 +400,7 @@ static int fill_tape(struct tc_decisions_reader *r)
     tape->calls = h->calls;
     tape->always = h->always;
     tape->goes_on = h->goes_on;
+    tape->late = h->late;
     int status = 0;
     for (size_t i = 0; status == 0 && i < r->count; i++) {
         struct tc_decisions_entry *e = &r->entries[i];

@@ -98,6 +98,8 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     add_number(out, "calls", h->calls);
     add_bool(out, "always", h->always);
     add_bool(out, "goes_on", h->goes_on);
+    if (!tc_nodeset_empty(&h->late))
+        add_nodes(out, "late", &h->late);
     if (h->has_claims)
         add_bool(out, "claims", true);
     if (h->has_fitted_phases)

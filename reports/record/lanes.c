@@ -133,6 +133,10 @@ static void observe_process(struct tc_lanes *lanes, const struct tc_observation 
         tc_json_set(event, "status", json_integer(o->exit.status));
         tc_json_set(event, "asked", json_boolean(o->exit.asked));
     }
+    if (o->kind == TC_OBS_NODE_UP && o->joins_by)
+        tc_json_set(event, "what", json_string(o->incarnation == 1 ? "late_start" : "empty_start"));
+    if (o->kind == TC_OBS_NODE_UP && o->incarnation == 1)
+        add_event(lanes, json_pack("{so ss si}", "t", tc_json_time(0), "what", "late", "node", (int)o->node));
     strncat(text, o->text ? o->text : "", TEXT_MAX);
     if (*text)
         tc_json_set(event, "text", tc_json_text(text));
@@ -159,7 +163,7 @@ void tc_lanes_observe(struct tc_lanes *lanes, const struct tc_observation *o)
     else if (o->kind == TC_OBS_VIEW)
         observe_view(lanes, o);
     else if (o->kind == TC_OBS_NODE_EXIT || o->kind == TC_OBS_HALTED || o->kind == TC_OBS_PANICKED ||
-             (o->kind == TC_OBS_NODE_UP && o->incarnation != 1))
+             (o->kind == TC_OBS_NODE_UP && (o->incarnation != 1 || o->joins_by)))
         observe_process(lanes, o);
 }
 

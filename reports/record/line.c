@@ -106,6 +106,8 @@ static void add_faults_members(struct tc_buf *t, const struct tc_faults *f)
     add_nodes_member(t, "down", &f->down);
     if (!tc_nodeset_empty(&f->missing))
         add_nodes_member(t, "missing", &f->missing);
+    if (!tc_nodeset_empty(&f->joining))
+        add_nodes_member(t, "joining", &f->joining);
     if (!tc_nodeset_empty(&f->disk_failed))
         add_nodes_member(t, "disk_failed", &f->disk_failed);
     if (f->healed_ns != TC_NEVER_NS)
@@ -218,6 +220,10 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
     case TC_OBS_REQUESTED:
     case TC_OBS_REPLIED:
         add_client(t, o);
+        break;
+    case TC_OBS_NODE_UP:
+        if (o->joins_by)
+            add_string_member(t, "join", tc_how_name(o->joins_by));
         break;
     case TC_OBS_NODE_EXIT:
         tc_buf_format(t, ",\"status\":%d", o->exit.status);

@@ -168,12 +168,20 @@ static void parse_faults(const json_t *line, struct tc_faults *f)
     parse_nodes(line, "wiped", &f->wiped);
     parse_nodes(line, "down", &f->down);
     parse_nodes(line, "missing", &f->missing);
+    parse_nodes(line, "joining", &f->joining);
     parse_nodes(line, "disk_failed", &f->disk_failed);
     f->healed_ns = json_object_get(line, "healed_ns") ? tc_record_number(line, "healed_ns") : TC_NEVER_NS;
     f->effective = tc_record_number(line, "bitten");
     f->active = json_is_true(json_object_get(line, "active"));
     f->away = json_is_true(json_object_get(line, "away"));
     f->is_settling = json_is_true(json_object_get(line, "settling"));
+}
+
+static enum tc_how parse_join(const json_t *line)
+{
+    const char *word = json_string_value(json_object_get(line, "join"));
+    const int how = word ? tc_how_parse(TC_JOIN, word) : -1;
+    return how < 0 ? TC_HOW_ANY : (enum tc_how)how;
 }
 
 static void parse_member(const json_t *line, struct tc_arena *arena, struct tc_observation *o)
@@ -361,6 +369,7 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
         parse_exit(line, arena, o);
         return true;
     case TC_OBS_NODE_UP:
+        o->joins_by = parse_join(line);
         parse_start(line, o);
         return true;
     case TC_OBS_PHASE:

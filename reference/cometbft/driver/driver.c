@@ -23,6 +23,9 @@ static const struct tc_homes_class homes = {
     .recognise = tc_cometbft_recognise,
     .settings = tc_cometbft_homes_settings,
     .process_settings = tc_cometbft_process_settings,
+    .write_settings = tc_cometbft_write_settings,
+    .fresh_file = TC_COMETBFT_STATE_FILE,
+    .fresh_text = TC_COMETBFT_FRESH_STATE,
 };
 
 const struct tc_driver tc_cometbft_driver = {

@@ -4,6 +4,7 @@
 #define TC_HOMES_H
 
 #include "invocation.h"
+#include "proxy/driver/homes.h"
 #include "reference/cometbft/node/settings.h"
 #include "reference/protocol/identity.h"
 
@@ -32,6 +33,10 @@ int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation
 /* As tc_homes_class.settings. */
 int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
                                struct tc_error *err);
+
+/* As tc_homes_class.write_settings. */
+int tc_cometbft_write_settings(const struct tc_cluster_spec *spec, uint32_t node, const struct tc_trust *trust,
+                               const char *path, struct tc_error *err);
 
 /* True if a node of this machine runs with this home: it locks its databases. */
 bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node);

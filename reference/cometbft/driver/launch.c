@@ -279,14 +279,14 @@ static int write_peers(const struct tc_launched *net, uint32_t i, tc_dialled_fn 
 
 static int write_keys(const struct tc_launched *net, uint32_t i, char *text, struct tc_error *err)
 {
-    static const char fresh[] = "{\"height\": \"0\", \"round\": 0, \"step\": 0}\n";
+    static const char fresh[] = TC_COMETBFT_FRESH_STATE;
     const struct tc_cometbft_node *node = &net->nodes[i];
     int rc = write_text(net, i, "config/priv_validator_key.json", 0600, text,
                         tc_cometbft_validator_key(node, text, FILE_SIZE), err);
     if (rc == 0)
         rc = write_text(net, i, "config/node_key.json", 0600, text, tc_cometbft_node_key(node, text, FILE_SIZE), err);
     explicit_bzero(text, FILE_SIZE);
-    return rc ? rc : write_text(net, i, "data/priv_validator_state.json", 0600, fresh, (int)sizeof fresh - 1, err);
+    return rc ? rc : write_text(net, i, TC_COMETBFT_STATE_FILE, 0600, fresh, (int)sizeof fresh - 1, err);
 }
 
 static int write_home(const struct tc_launched *net, uint32_t i, const char *peers, char *text, struct tc_error *err)

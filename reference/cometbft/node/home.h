@@ -5,6 +5,10 @@
 #include "reference/protocol/crypto.h"
 #include "reference/protocol/identity.h"
 
+/* The file with what a validator has signed last, and its text before the first vote. */
+#define TC_COMETBFT_STATE_FILE  "data/priv_validator_state.json"
+#define TC_COMETBFT_FRESH_STATE "{\"height\": \"0\", \"round\": 0, \"step\": 0}\n"
+
 /* A validator with its two keys, each in libsodium's format: seed, then public key. */
 struct tc_cometbft_node {
     uint8_t validator_key[64]; /* signs votes */

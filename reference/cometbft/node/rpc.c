@@ -149,7 +149,7 @@ static bool ask_headers(struct tc_rpc *rpc, char path[static TC_RPC_PATH_MAX])
     rpc->headers_asked = true;
     rpc->more_headers = false;
     rpc->asked = TC_RPC_ASK_HEADERS;
-    const uint64_t first = rpc->height > 0 ? rpc->height : 1;
+    const uint64_t known = rpc->height > 0 ? rpc->height : 1, first = known > rpc->base ? known : rpc->base;
     snprintf(path, TC_RPC_PATH_MAX, "/blockchain?minHeight=%" PRIu64 "&maxHeight=%" PRIu64, first,
              first + TC_RPC_HEADERS_MAX - 1);
     return true;

@@ -21,6 +21,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define MALFORMED_TRIES 10 /* a malformed answer counts as this many tries */
@@ -178,6 +179,17 @@ static int read_headers(struct tc_rpc *rpc, const json_t *result)
         read_header(rpc, json_array_get(metas, i - 1));
     rpc->more_headers = rpc->height > before && rpc->height < tc_rpc_number(result, "last_height");
     return 0;
+}
+
+/* A node that began with a snapshot lacks earlier headers: "min height 41 can't be greater than max height 20". */
+static void read_base(struct tc_rpc *rpc, const json_t *error)
+{
+    static const char words[] = "min height ";
+    const char *text = tc_rpc_text(error, "data");
+    if (rpc->asked != TC_RPC_ASK_HEADERS || strncmp(text, words, strlen(words)) != 0)
+        return;
+    const uint64_t base = strtoull(text + strlen(words), NULL, 10);
+    rpc->base = base != rpc->base && base <= INT64_MAX ? base : 0; /* a refused base is given up */
 }
 
 /* ---- /validators ---- */
@@ -393,6 +405,7 @@ int tc_rpc_answer(struct tc_rpc *rpc, struct tc_slice body, tc_rpc_tell_fn *tell
     int rc = 0;
     rpc->report = tell;
     rpc->report_self = self;
+    read_base(rpc, json_object_get(answer, "error"));
     if (json_is_object(json_object_get(answer, "error"))) /* CometBFT answers so if it does not have the height yet */
         retry_later(rpc, 1);
     else

@@ -41,6 +41,7 @@ struct tc_rpc {
     bool from_start, has_status, has_headers;
     uint64_t height;      /* the last reported one */
     struct tc_value last; /* block at `height` */
+    uint64_t base;        /* the lowest height that the node has, if it has refused lower ones; else 0 */
     struct tc_rpc_identity identity;
     struct tc_rpc_peer peers[TC_RPC_PEERS_MAX];
     uint32_t peers_tries;             /* consecutive /net_info requests that failed */

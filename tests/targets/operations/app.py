@@ -28,7 +28,7 @@ import time
 from typing import Any, Callable
 
 Fields = dict[int, list[Any]]
-EXCEPTION, ACCEPT = 1, 1
+EXCEPTION, ACCEPT, REJECT_SNAPSHOT = 1, 1, 5
 
 
 def encode_varint(number: int) -> bytes:
@@ -74,6 +74,7 @@ class Application:
                 self.state = json.load(file)
         self.pending: dict[str, Any] = {}
         self.repeated: list[bytes] = []
+        self.offered = b""
         self.diverges_at = int(settings.get("diverge", sys.maxsize))
         self.leaked: list[bytes] = []
 
@@ -137,7 +138,14 @@ class Application:
         height = request[1][0]
         return put(1, json.dumps({"height": height, "hash": self.state["snapshots"][str(height)]}).encode())
 
+    def take_offer(self, request: Fields) -> bytes:
+        """Derives the only right chunk from the hash that the node has verified."""
+        self.offered = json.dumps({"height": parse(request[1][0])[1][0], "hash": request[2][0].hex()}).encode()
+        return put(1, ACCEPT)
+
     def apply_chunk(self, request: Fields) -> bytes:
+        if request[2][0] != self.offered:
+            return put(1, REJECT_SNAPSHOT)
         self.state.update(json.loads(request[2][0]))
         if self.settings.get("restore") == "bad":
             self.diverges_at = self.state["height"] + 3
@@ -155,7 +163,7 @@ class Application:
             8: self.check,
             11: self.commit,
             12: self.list_snapshots,
-            13: self.accept,
+            13: self.take_offer,
             14: self.load_chunk,
             15: self.apply_chunk,
             16: self.propose,

@@ -1,0 +1,126 @@
+local BOAST = 1000 -- decisions that a boasting traitor adds to what it has
+
+-- The messages with which a CometBFT node offers data, and those that hold the data, with the field to falsify.
+local OFFERS = { ["status-response"] = true, ["snapshots-response"] = true }
+local DATA = { ["block-response"] = "block.header.validators_hash", ["chunk-response"] = "chunk" }
+
+local function is_offer(c, m) return c.protocol ~= "cometbft" or OFFERS[m.type] end
+local function is_data(c, m) return c.protocol ~= "cometbft" or DATA[m.type] end
+
+local function find_longest_field(m)
+  local longest = { size = 0 }
+  for _, field in ipairs(m:paths()) do
+    if field.type == "bytes" and field.size > longest.size and not field.path:find("^envelope") then longest = field end
+  end
+  return longest.path
+end
+
+-- Each returns the action on a message of the traitor to the joining replica, or nothing.
+local TRAITORS = {
+  withhold = function(c, m) return is_data(c, m) and drop("the traitor withholds it") end,
+  delay = function(c, m, a) return is_data(c, m) and delay(a.alone / 2, "the traitor answers slowly") end,
+  falsify = function(c, m)
+    local path = is_data(c, m) and (c.protocol == "cometbft" and DATA[m.type] or find_longest_field(m))
+    local lie = path and m:alter(path, { add = 1 })
+    return lie and replace(lie, "false " .. path)
+  end,
+  boast = function(c, m)
+    if not is_offer(c, m) then return end
+    local height = c.protocol == "cometbft" and m.fields.height or m:has("sequence") and m.sequence
+    for _, field in ipairs(height and m:paths() or {}) do
+      local lie = field.value == height and m:alter(field.path, { add = BOAST })
+      if lie then return replace(lie, "it claims decisions that do not exist") end
+    end
+  end,
+}
+
+local function get_joiner(a, n)
+  if a.replica >= n then error(("replica: expected at most %d, found %d"):format(n - 1, a.replica), 0) end
+  return a.replica < 0 and n - 1 or a.replica
+end
+
+-- Waits for a condition, and keeps the attack up meanwhile.
+local function wait(c, seconds, is_done)
+  c:prolong(seconds + 0.1)
+  return c:await(is_done or function() end, seconds)
+end
+
+local function update_premise(c, a)
+  local s = c.state
+  if a.snapshot and c.protocol == "cometbft" and not s.is_offered then
+    premise_open(c, "no peer offered replica %d a snapshot. Let the application make one every few blocks: on a Cosmos SDK chain, "
+      .. "set snapshot-interval = 5 in app.toml. Or raise --arg away", s.joiner)
+  elseif s.traitor and not s.has_lied then
+    premise_open(c, "traitor %d sent replica %d no message of the kind sync with which to %s. Choose one of its peers with --arg peer, "
+      .. "or raise --arg away", s.traitor, s.joiner, a.traitor)
+  else
+    s.is_shown = true
+    premise_shown(c, "replica %d started %s%s", s.joiner, a.empty and "empty" or "late", s.traitor and ", and a traitor served it" or "")
+  end
+end
+
+return attack "late-join" {
+  summary  = "A replica starts late or empty, and must catch up and then vote. A traitor can be its first peer.",
+  source   = "CometBFT test/e2e (start_at, state_sync); CometBFT advisory ASA-2025-001 (a peer's false height stalls block sync)",
+  tags     = { "operations", "liveness", "state-transfer" },
+  kinds    = { "sync?" },
+  args     = {
+    replica  = { -1, "the replica or full node that joins, or -1 for the last one", min = -1 },
+    empty    = { false, "start it with the others, and replace it by an empty one" },
+    snapshot = { false, "let it begin with a snapshot" },
+    away     = { 3.0, "seconds from the beginning of the attack until it joins", min = 0, max = 3000 },
+    traitor  = { "none", "what its first peer does with the data that it fetches: none, withhold, delay, falsify, or boast (offer "
+      .. "more than there is)" },
+    peer     = { -1, "the traitor, or -1 for the replica after the one that joins", min = -1 },
+    alone    = { 2.0, "seconds for which the traitor stays its only peer after the first bad answer", min = 0, max = 3000 },
+  },
+  late      = function(a, n) return a.empty and {} or { get_joiner(a, n) } end,
+  processes = function(a)
+    if a.traitor ~= "none" and not TRAITORS[a.traitor] then
+      error(("traitor: expected none, withhold, delay, falsify or boast, found '%s'"):format(a.traitor), 0)
+    end
+    return { a.snapshot and "snapshot" or "join" }
+  end,
+  traitors = function(c, a)
+    return a.traitor == "none" and {} or { c:traitor(a.peer < 0 and (get_joiner(a, c.n) + 1) % c.n or a.peer) }
+  end,
+  expect   = { safety = true, liveness = true },
+  verdict  = "holds  replica-progress  replica 3 joined in 1.2 s and voted",
+
+  run = function(c, a)
+    local s, joiner, traitor = c.state, get_joiner(a, c.n), c.traitors[1]
+    local others = {}
+    for _, id in ipairs(c.replicas) do
+      if id ~= joiner and id ~= traitor then others[#others + 1] = id end
+    end
+    if traitor == joiner then error("peer: expected another replica than the one that joins", 0) end
+    if a.empty and not c:is_quorum(others) then
+      premise_open(c, "an emptied replica counts as faulty, and the correct ones would be no quorum. Leave out --arg empty")
+      return c:finish()
+    end
+    premise_open(c, "the attack ended before replica %d joined. Raise --during", joiner)
+    wait(c, a.away)
+    s.joiner, s.traitor = joiner, traitor
+    for _, id in ipairs(traitor and others or {}) do c:sever(joiner, id) end
+    c:join(joiner, a.snapshot and "snapshot" or "blocks")
+    update_premise(c, a)
+    wait(c, c.start_time + 2 * c.recovery_bound, function() return s.is_shown end)
+    if traitor then
+      wait(c, a.alone)
+      c:heal()
+    end
+    wait(c, traitor and a.alone or 1)
+    c:finish() -- the bound for joining runs from here
+  end,
+
+  on_message = function(c, m, a)
+    local s = c.state
+    if m.to ~= s.joiner then return end
+    local action = m.from == s.traitor and TRAITORS[a.traitor](c, m, a) or nil
+    local is_snapshot = m.type == "snapshots-response"
+    s.is_offered = s.is_offered or is_snapshot
+    s.has_lied = s.has_lied or action ~= nil
+    if action or is_snapshot then update_premise(c, a) end
+    return action
+  end,
+}

@@ -1,0 +1,95 @@
+/* Replicas that start late or empty. Such a replica begins with new tracks, and owes a step that is level with the
+ * others on each of them. A full node owes only decisions.
+ *
+ * Its bound is that of a restart, and the time to find peers and to give up on a bad one. The times are those of
+ * CometBFT, which has the longest known ones. A replica that asks for snapshots owes nothing until a peer offers one.
+ */
+#include "replica_progress.h"
+
+#include <string.h>
+
+#define SEARCH_NS UINT64_C(30000000000)  /* for peers where replicas gossip, and for snapshots */
+#define CHUNK_NS  UINT64_C(120000000000) /* for which a replica may await a snapshot from a faulty peer */
+
+void tc_progress_begin_join(struct tc_oracle *o, uint32_t node, enum tc_how how, uint64_t now_ns)
+{
+    struct replica *r = &o->replicas[node];
+    for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
+        tc_pace_end_miss(o->env, &r->tracks[duty].miss, false, now_ns);
+        r->tracks[duty] = (struct track){.own_ns = now_ns, .is_joining = true, .is_disturbed = true, .has_lost = true};
+    }
+    r->proposed = r->voted = r->proposed_view = r->asked_view = r->least_lag = 0;
+    r->down_ns = 1 + tc_since_ns(now_ns, r->exit_ns); /* a late replica has been down since the run began */
+    r->up_ns = 0;
+    for (uint32_t other = 0; other < count_replicas(o); other++)
+        r->start_ns = tc_later_ns(r->start_ns, o->replicas[other].start_ns);
+    r->join = (struct join){.how = how, .since_ns = now_ns};
+}
+
+void tc_progress_record_sync(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const struct tc_message *m = observation->message.message;
+    if (m->from >= count_replicas(o) || m->to >= count_replicas(o) || !m->type || m->touched)
+        return;
+    struct replica *from = &o->replicas[m->from], *to = &o->replicas[m->to];
+    if (from->tracks[DECIDING].is_joining && strcmp(m->type, "snapshots-request") == 0) {
+        from->join.how = TC_HOW_SNAPSHOT;
+        from->join.has_asked = true;
+    }
+    if (to->join.has_asked && !to->join.is_offered && strcmp(m->type, "snapshots-response") == 0 &&
+        tc_oracle_binds(o->env, m->from)) {
+        to->join.is_offered = true;
+        to->disturbed_ns = observation->time_ns;
+    }
+}
+
+void tc_progress_record_hindrance(struct tc_oracle *o)
+{
+    for (uint32_t node = 0; node < count_replicas(o); node++) {
+        if (!o->replicas[node].tracks[DECIDING].is_joining)
+            continue;
+        struct tc_nodeset others = o->faults.liveness;
+        tc_nodeset_remove(&others, node);
+        o->replicas[node].join.is_hindered |= !tc_nodeset_empty(&others) || tc_nodeset_has(&o->faults.missing, node);
+    }
+}
+
+uint64_t tc_progress_get_join_ns(const struct tc_oracle *o, const struct replica *r)
+{
+    if (!r->tracks[DECIDING].is_joining)
+        return 0;
+    if (r->join.how == TC_HOW_SNAPSHOT)
+        return SEARCH_NS + (r->join.is_hindered ? CHUNK_NS : 0);
+    return o->env->protocol->gossips ? SEARCH_NS : 0;
+}
+
+void tc_progress_describe_join(const struct tc_oracle *o, uint32_t node, enum duty duty, struct tc_text *t)
+{
+    const struct replica *r = &o->replicas[node];
+    const struct track *track = &r->tracks[duty];
+    tc_text_who(t, node);
+    if (duty == VOTING && !r->tracks[DECIDING].is_joining) {
+        tc_text_add(t, " has joined and follows the decisions, but has cast no current vote");
+    } else {
+        tc_text_add(t, " has not finished joining%s: it ", r->join.how == TC_HOW_SNAPSHOT ? " by a snapshot" : "");
+        tc_text_add(t, track->has_stepped ? "is at " : duty == VOTING ? "has not voted" : "has reported no decision");
+        if (track->has_stepped)
+            tc_text_sequence(t, o->env->protocol, track->place);
+    }
+    tc_text_add(t, ", while the others reached ");
+    tc_text_sequence(t, o->env->protocol, o->fronts[duty].place);
+}
+
+void tc_progress_describe_joined(const struct tc_oracle *o, struct tc_text *t)
+{
+    for (uint32_t node = 0; node < count_replicas(o); node++) {
+        const struct replica *r = &o->replicas[node];
+        if (!r->join.level_ns)
+            continue;
+        tc_text_add(t, "; ");
+        tc_text_who(t, node);
+        tc_text_add(t, " joined in ");
+        tc_text_duration(t, tc_since_ns(r->join.level_ns, r->join.since_ns));
+        tc_text_add(t, "%s", r->tracks[VOTING].is_joining ? "" : " and voted");
+    }
+}
