@@ -26,6 +26,7 @@ static void check_observation(void *self, const struct tc_observation *o)
         if (o->member.index >= o->member.count)
             abort();
         break;
+    case TC_OBS_TRANSACTION:
     case TC_OBS_BYPASS:
     case TC_OBS_STABLE:
         break;
@@ -64,6 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             if (++questions > 3 * QUESTIONS_MAX)
                 abort();
         }
+    for (enum tc_errand_kind kind = 0; kind <= TC_ERRAND_MEMPOOL; kind++)
+        tc_cometbft_load.read(&(struct tc_errand){.kind = kind}, answer, check_observation, &last);
     tc_cometbft_rpc.destroy(rpc);
     tc_keyring_free(env.keys);
     return 0;
