@@ -116,6 +116,12 @@ static bool is_gone(const struct tc_oracle *o, const struct replica *r, uint64_t
            tc_since_ns(now_ns, tc_later_ns(r->exit_ns, o->busy_ns)) > get_bound_ns(o, r);
 }
 
+/* A replica that reports an error but keeps running has not refused to start: it hangs. */
+static bool has_refused(const struct tc_oracle *o, uint32_t node)
+{
+    return tc_nodeset_has(&o->faults.down, node) && tc_excuses_has(o->env->excuses, node, TC_EXCUSE_REFUSED);
+}
+
 static bool is_loss_final(const struct tc_oracle *o)
 {
     return o->env->protocol->loss == TC_LOSS_FINAL || o->env->protocol_env.cluster->loses_for_good;
@@ -155,7 +161,7 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
     const bool is_seen = duty == DECIDING ? t->has_stepped || is_awaited : are_votes_seen(o, node);
     const bool may_return =
         o->faults.active || o->faults.away || o->faults.is_settling || tc_nodeset_has(&o->faults.down, node);
-    if (!is_seen || !tc_oracle_binds(o->env, node))
+    if (!is_seen || !tc_oracle_binds(o->env, node) || has_refused(o, node))
         return FOLLOWS;
     if (t->is_reported)
         return STUCK;
@@ -219,7 +225,7 @@ void tc_progress_review(const struct tc_oracle *o, uint32_t node, uint64_t now_n
 {
     if (!tc_group_counts(o->env->protocol_env.cluster, node))
         return;
-    const bool is_bound = tc_oracle_binds(o->env, node);
+    const bool is_bound = tc_oracle_binds(o->env, node) && !has_refused(o, node);
     const uint32_t overdue = find_overdue(o, node, now_ns);
     for (enum tc_excuse_kind kind = TC_EXCUSE_FAULTY; kind <= TC_EXCUSE_LATER_VIEW; kind++) {
         if (!is_bound || !has_excuse(o, node, kind, now_ns)) {

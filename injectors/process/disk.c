@@ -217,8 +217,8 @@ static void shorten_to_common(char *common, const char *name)
 static void count_file(struct task *task, const struct entry *entry)
 {
     const struct tc_disk_damage *damage = task->damage;
-    if (entry->found->fts_info != FTS_F || (damage && entry->found->fts_statp->st_size == 0) || is_log(task, entry) ||
-        !(damage && damage->pattern[0] ? has_name(entry, damage->pattern) : is_data(entry)))
+    if (entry->found->fts_info != FTS_F || (task->copy == FIRST && entry->found->fts_statp->st_size == 0) ||
+        is_log(task, entry) || !(damage && damage->pattern[0] ? has_name(entry, damage->pattern) : is_data(entry)))
         return;
     if (task->file_count++ == 0)
         memcpy(task->common, entry->name, sizeof task->common);
@@ -265,10 +265,14 @@ static bool have_same_bytes(int one, int other)
 static int count_if_written(struct task *task, const struct entry *entry)
 {
     char path[2 * PATH_MAX];
-    if (entry->found->fts_info != FTS_F)
+    struct stat st;
+    if (entry->found->fts_info != FTS_F || entry->found->fts_statp->st_mode == S_IFREG) /* a mount point of overlay.c */
         return 0;
     snprintf(path, sizeof path, "%s/%s", task->saved, entry->local);
-    const int then = tc_path_open(AT_FDCWD, path, O_RDONLY | O_NONBLOCK);
+    /* A file may come among an overlay's changes without having changed. */
+    if (task->copy == FIRST && !task->state->disk->is_all_data && task->folder->lower[0] && access(path, F_OK))
+        snprintf(path, sizeof path, "%s/%s", task->folder->lower, entry->local);
+    const int then = lstat(path, &st) == 0 && S_ISREG(st.st_mode) ? tc_path_open(AT_FDCWD, path, O_RDONLY) : -1;
     const int now = tc_path_open(AT_FDCWD, entry->local, O_RDONLY);
     if (then < 0 || now < 0 || !have_same_bytes(now, then))
         count_file(task, entry);
@@ -299,7 +303,8 @@ static int count_if_visible(struct task *task, const struct entry *entry)
 static int search_folder(struct task *task)
 {
     const int status = visit_entries(task, ".", count_if_written);
-    if (status < 0 || task->copy == BACKUP || !task->folder->lower[0] || is_covering("."))
+    if (status < 0 || task->copy == BACKUP || !task->state->disk->is_all_data || !task->folder->lower[0] ||
+        is_covering("."))
         return status;
     return visit_entries(task, task->folder->lower, count_if_visible);
 }

@@ -14,7 +14,7 @@
 struct tc_disk_folder {
     char at[TC_DISK_PATH_MAX];    /* where the node sees it */
     char path[TC_DISK_PATH_MAX];  /* where it is; it may be missing */
-    char lower[TC_DISK_PATH_MAX]; /* `path` has an overlay's changes to this directory of data; "": it has not */
+    char lower[TC_DISK_PATH_MAX]; /* `path` has an overlay's changes to this directory; "": it has not */
     bool is_shared;               /* `path` is in the namespace of the shared copies (mounts.h) */
     bool is_hidden_by_wipe;       /* a mount of kind TC_MOUNT_WIPED covers it */
 };

@@ -231,6 +231,8 @@ static void act_on_disk(struct supervisor *supervisor, uint16_t id, enum tc_verb
     struct tc_disk_state *state = &supervisor->nodes[id].disk;
     struct tc_process_report report = {.node = id, .disk = tc_disk_act(state, verb, damage)};
     report.is_wiped = state->is_wiped;
+    if (report.disk.is_effective) /* turncoat must read the error with which the node may refuse to start */
+        supervisor->nodes[id].stderr_path = "-";
     send_report(supervisor, &report, NULL, 0);
 }
 
@@ -344,9 +346,11 @@ static void execute_verb(struct supervisor *supervisor, uint16_t id, enum tc_ver
 static void await_exit(struct supervisor *supervisor, uint16_t id)
 {
     const pid_t pid = supervisor->nodes[id].pid;
-    int status;
-    if (pid > 0 && waitpid(pid, &status, 0) == pid)
-        handle_exit(supervisor, id, status);
+    int status = SIGKILL; /* the leader of a draining group may have been reaped */
+    if (pid <= 0)
+        return;
+    (void)waitpid(pid, &status, 0);
+    handle_exit(supervisor, id, status);
     reap_children(supervisor); /* handle_exit may have taken their signals */
 }
 

@@ -7,7 +7,7 @@ local DONE = {
 
 local function state_premise(c)
   local s = c.state
-  if not c:is_damaged(s.victim) then return premise_open(c, "replica %d had no data to %s; the notes say why", s.victim, s.how) end
+  if not c:is_damaged(s.victim) then return premise_open(c, "replica %d had no data to %s (--verbose says why)", s.victim, s.how) end
   premise_shown(c, DONE[s.how], s.victim)
 end
 
@@ -40,7 +40,7 @@ return attack "damaged-disk" {
     down   = { 0.2, "how long the replica stays down, in seconds", min = 0.01 },
   },
   expect   = { safety = true, liveness = true },
-  verdict  = "holds  crashes  replica 3 refused to start: ledger: unexpected EOF",
+  verdict  = "holds  crashes  5 processes started, 1 ended as asked",
 
   on_start = function(c, a)
     local s = c.state

@@ -27,6 +27,17 @@ static void add_bound(struct tc_disk *disk, const struct tc_view_bind *bind, con
         add_folder(disk, at, bind->by, at + strlen(bind->at))->is_shared = bind->source[0] != '\0';
 }
 
+/* Adds the directory `at`, which the copy covers. */
+static void add_changed(struct tc_disk *disk, const struct tc_view_copy *copy, const char *at)
+{
+    const char *below = at + strlen(copy->at);
+    char changes[TC_DISK_PATH_MAX];
+    snprintf(changes, sizeof changes, "%s/changes", copy->by);
+    struct tc_disk_folder *folder = add_folder(disk, at, changes, below);
+    snprintf(folder->lower, sizeof folder->lower, "%s%s/.", copy->from ? copy->from : copy->at, below);
+}
+
+/* Its directory is made among the changes, so that old files are found even if the replica writes nothing. */
 static int add_data(const struct tc_view *view, struct tc_disk *disk, struct tc_error *err)
 {
     const struct tc_view_bind *bind = tc_view_find_bind(view, view->data);
@@ -42,7 +53,7 @@ static int add_data(const struct tc_view *view, struct tc_disk *disk, struct tc_
     copy = copy ? copy : &view->root;
     const char *lower = copy->from ? copy->from : copy->at, *below = view->data + strlen(copy->at);
     snprintf(changes, sizeof changes, "%s/changes", copy->by);
-    snprintf(add_folder(disk, view->data, changes, below)->lower, TC_DISK_PATH_MAX, "%s%s", lower, below);
+    add_changed(disk, copy, view->data);
     return tc_copy_up(lower, changes, below, &(uint64_t){TC_DISK_COPY_BYTES}, err);
 }
 
@@ -66,9 +77,9 @@ static void add_own_folders(const struct tc_commands *c, uint16_t node, struct t
     if (c->spec->nodes[node].home[0])
         tc_commands_inner_path(c, node, c->spec->nodes[node].home, home);
     if (view->root.by[0])
-        add_folder(disk, "", view->root.by, "/changes");
+        add_changed(disk, &view->root, "");
     for (size_t i = 0; i < view->changed_count; i++)
-        add_folder(disk, view->changed[i].at, view->changed[i].by, "/changes");
+        add_changed(disk, &view->changed[i], view->changed[i].at);
     for (size_t i = 0; i < view->bind_count; i++) {
         const struct tc_view_bind *bind = &view->binds[i];
         if (!tc_mounts_is_kernels(bind->at) && !is_shared_with_replica(c, node, bind))

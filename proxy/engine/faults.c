@@ -1,10 +1,10 @@
 /* Computes the Byzantine set and the faulty or unreachable set (struct tc_faults in proxy/base/types.h), and when the
  * last fault ended.
  *
- * The Byzantine set has the identities that turncoat signed for, that had a twin, or whose disk it wiped. The faulty
- * or unreachable set adds the replicas that are down or have a faulty machine, and as few replicas as explain the
- * links that are still cut. Duplicates and added messages are no fault of their link, unless they help to fill its 4
- * MiB: turncoat then stops reading the sender, which counts as a delay.
+ * The Byzantine set has the identities that turncoat signed for, that had a twin, or whose data it wiped or damaged.
+ * The faulty or unreachable set adds the replicas that are down or have a faulty machine, and as few replicas as
+ * explain the links that are still cut. Duplicates and added messages are no fault of their link, unless they help to
+ * fill its 4 MiB: turncoat then stops reading the sender, which counts as a delay.
  *
  * With `loss = "final"`, nothing is due from a link on which a message was dropped, but the nodes must still repair
  * a connection that was cut. Otherwise a link works again after one to two view timers without a fault, also during

@@ -301,7 +301,7 @@ void tc_trace_read(struct tc_trace *t, struct tc_slice line)
     char text[LINE_BYTES];
     copy_line(text, line);
     const char *word = text + strspn(text, " ");
-    if (*word)
+    if (*word && word == text && text[strlen(text) - 1] != ':')
         copy_text(t->last, word);
     t->age += t->age < UINT8_MAX;
     t->error_age += t->error_age > 0 && t->error_age < UINT8_MAX;
@@ -317,7 +317,7 @@ void tc_trace_read(struct tc_trace *t, struct tc_slice line)
         read_python(t, text);
     } else if (word > text && begins(word, "at ")) {
         read_frame(t, word + strlen("at "));
-    } else if (has_any(text, errors)) {
+    } else if (has_any(text, errors) && !begins(word, "--")) { /* not the help of an option */
         copy_text(t->error, word);
         t->error_age = 1;
     }

@@ -21,7 +21,7 @@ struct tc_trace {
     char function[48];               /* Go: of the next frame */
     char error[TC_TRACE_TEXT_MAX];   /* the latest line that names an error */
     char message[TC_TRACE_TEXT_MAX]; /* of the trace */
-    char last[TC_TRACE_TEXT_MAX];    /* the latest line that is not empty */
+    char last[TC_TRACE_TEXT_MAX];    /* for tc_trace_last_line */
     char place[TC_TRACE_TEXT_MAX + 16];
 };
 
@@ -34,7 +34,8 @@ void tc_trace_read(struct tc_trace *t, struct tc_slice line);
  * only if it was among the last lines, and the process did not end by a signal. */
 void tc_trace_explain(const struct tc_trace *t, bool is_signal, const char **place, const char **message);
 
-/* The latest line that is not empty; "": there is none. Valid until the next line. */
+/* The latest line that is neither indented nor a heading, as those of a program's usage are; "": there is none. Valid
+ * until the next line. */
 const char *tc_trace_last_line(const struct tc_trace *t);
 
 #endif

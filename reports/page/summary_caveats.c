@@ -114,7 +114,11 @@ static void add_replica_notes(struct tc_buf *out, const json_t *result)
     const json_t *validators = json_object_get(result, "validators"), *suspects = json_object_get(result, "suspects");
     const json_t *item;
     size_t i;
-    json_array_foreach(json_object_get(result, "excuses"), i, item) add_entry(out, "", tc_json_string(item, "text"));
+    json_array_foreach(json_object_get(result, "excuses"), i, item)
+    {
+        if (!*tc_json_string(item, "error") || !tc_page_is(result, "verdict", "holds")) /* a pass has told of it */
+            add_entry(out, "", tc_json_string(item, "text"));
+    }
     if (tc_json_integer(validators, "changes_total") > 0 || !tc_json_true(validators, "equal") ||
         json_array_size(json_object_get(validators, "absent")) > 0)
         add_entry(out, "voting power: ", tc_json_string(validators, "text"));

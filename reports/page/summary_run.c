@@ -274,6 +274,18 @@ static void add_pass_headline(struct tc_buf *out, const json_t *result)
     tc_buf_add(out, waived > 0 ? ", apart from what was waived" : "");
 }
 
+static void add_refusals(struct tc_buf *out, const json_t *result)
+{
+    const json_t *excuse;
+    size_t i;
+    json_array_foreach(json_object_get(result, "excuses"), i, excuse)
+    {
+        if (*tc_json_string(excuse, "error"))
+            add_sentence(out, "replica %u refused to start, as it may: \"%s\"",
+                         (unsigned)tc_json_integer(excuse, "replica"), tc_json_string(excuse, "error"));
+    }
+}
+
 static void describe_pass(struct tc_summary *summary, const json_t *result)
 {
     const json_t *agreement = tc_page_find(result, "oracles", "agreement"), *oracle;
@@ -283,6 +295,7 @@ static void describe_pass(struct tc_summary *summary, const json_t *result)
     add_pass_headline(&summary->headline, result);
     if (is_shown(result, "premise"))
         add_sentence(out, "%s", tc_json_string(tc_page_find(result, "claims", "premise"), "text"));
+    add_refusals(out, result);
     tc_buf_count(&count, (uint64_t)tc_json_integer(agreement, "compared"));
     if (tc_page_is(agreement, "status", "holds"))
         add_sentence(out, "the correct replicas agreed on the values of %s %s", tc_buf_get(&count),

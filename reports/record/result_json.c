@@ -475,6 +475,8 @@ static json_t *make_excuse(const struct tc_excuse *excuse)
     tc_json_set(o, "times", json_integer(excuse->periods));
     tc_json_set(o, "since_ns", tc_json_time(excuse->since_ns));
     tc_json_set(o, "end_ns", excuse->end_ns == TC_NEVER_NS ? json_null() : tc_json_time(excuse->end_ns));
+    if (excuse->quote)
+        tc_json_set(o, "error", tc_json_text(excuse->quote));
     tc_json_set(o, "until", tc_json_text(class->until));
     tc_json_set(o, "text", tc_json_text(text));
     return o;

@@ -259,7 +259,7 @@ static void a_wiped_replica_may_forget_and_nothing_else(void **state)
     }
 }
 
-static void a_wiped_replica_that_refuses_to_start_shows_nothing(void **state)
+static void a_wiped_replica_that_exits_without_an_error_shows_nothing(void **state)
 {
     enum { REFUSES, HAS_DECIDED, SIGNALLED };
     for (int how = REFUSES; how <= SIGNALLED; how++) {
@@ -276,6 +276,82 @@ static void a_wiped_replica_that_refuses_to_start_shows_nothing(void **state)
         chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
         assert_false(chain_needs_time(&c, TC_RUN_AFTER, 0));
         expect(&c, how == REFUSES ? 3 : 1, TC_EXCUSE_EMPTY_DISK, how == REFUSES ? "open" : NULL);
+    }
+}
+
+static void start_erased(struct chain *c, enum tc_verb by)
+{
+    bench_observe(&c->b, (struct tc_observation){
+                             .kind = TC_OBS_NODE_UP, .node = 3, .incarnation = 2, .text = "", .erased_by = by});
+}
+
+static void only_lost_votes_may_be_contradicted(void **state)
+{
+    enum { LOST, READ_LATE, LOST_AGAIN, KEPT };
+    for (int how = LOST; how <= KEPT; how++) {
+        struct chain c;
+        chain_init(&c);
+        wipe(&c);
+        struct toy vote = {.type = TOY_COMMIT, .sequence = c.height + 1, .value = 'a', .signer = 3};
+        if (how != LOST)
+            start_erased(&c, TC_DAMAGE);
+        bench_broadcast(&c.b, vote);
+        if (how == LOST || how == LOST_AGAIN)
+            start_erased(&c, TC_DAMAGE);
+        if (how == READ_LATE)
+            bench_observe(&c.b, (struct tc_observation){.kind = TC_OBS_LINK_UP, .node = 0, .peer = 3, .text = ""});
+        vote.value = 'b';
+        bench_broadcast(&c.b, vote);
+        chain_steps(&c, LONG_STEPS, ALL, ALL);
+        assert_int_equal(chain_finish(&c), how == KEPT);
+        if (how == KEPT)
+            assert_string_equal(c.summary.first->oracle, "equivocation");
+        bench_close(&c.b);
+    }
+}
+
+static void only_an_error_at_the_start_is_a_refusal(void **state)
+{
+    enum { HANGS = 1000 };
+    static const struct {
+        enum tc_verb by;
+        uint32_t decisions;
+        const char *panic, *message;
+        int status, exit_code;
+    } cases[] = {
+        {TC_DAMAGE, 0, "", "bad checksum", 1, 0},
+        {TC_DAMAGE, 0, "panic: bad checksum", "", 2, 0},
+        {TC_RESTORE, 0, "", "the state is too old", 1, 0},
+        {TC_WIPE, 0, "", "no state file", 1, 0},
+        {TC_JOIN, 0, "", "no state file", 1, 3},
+        {TC_WIPE, 0, "panic: no state file", "", 2, 1},
+        {TC_DAMAGE, 1, "panic: bad checksum", "", 2, 1},
+        {TC_DAMAGE, 0, "panic: runtime error: index out of range", "", 2, 1},
+        {TC_DAMAGE, 0, "", "java.lang.NullPointerException", 1, 1},
+        {TC_DAMAGE, 0, "", "bad checksum", -11, 1},
+        {TC_DAMAGE, 0, "", "bad checksum", 0, 1},
+        {TC_DAMAGE, 0, "", "", 1, 1},
+        {TC_DAMAGE, 0, "bad checksum", "", HANGS, 1},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct chain c;
+        const bool hangs = cases[i].status == HANGS;
+        struct tc_observation end = {
+            .kind = hangs ? TC_OBS_HALTED : TC_OBS_NODE_EXIT, .node = 3, .text = cases[i].panic};
+        end.exit.status = cases[i].status;
+        end.exit.message = cases[i].message;
+        chain_init(&c);
+        wipe(&c);
+        start_erased(&c, cases[i].by);
+        chain_steps(&c, cases[i].decisions, ALL, ALL);
+        bench_observe(&c.b, end);
+        if (!hangs) {
+            tc_nodeset_add(&c.b.faults.down, 3);
+            c.b.faults.healed_ns = TC_NEVER_NS;
+            chain_faults(&c);
+        }
+        chain_steps(&c, 2 * LONG_STEPS, OTHERS, OTHERS);
+        expect(&c, cases[i].exit_code, TC_EXCUSE_REFUSED, cases[i].exit_code == 0 || hangs ? "lasting" : NULL);
     }
 }
 
@@ -310,7 +386,9 @@ int main(void)
         cmocka_unit_test(stale_votes_do_not_show_that_a_replica_is_back),
         cmocka_unit_test(lost_messages_excuse_for_good_only_where_the_description_says_so),
         cmocka_unit_test(a_wiped_replica_may_forget_and_nothing_else),
-        cmocka_unit_test(a_wiped_replica_that_refuses_to_start_shows_nothing),
+        cmocka_unit_test(a_wiped_replica_that_exits_without_an_error_shows_nothing),
+        cmocka_unit_test(only_lost_votes_may_be_contradicted),
+        cmocka_unit_test(only_an_error_at_the_start_is_a_refusal),
         cmocka_unit_test(a_planned_stop_is_over_when_the_replica_decides_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

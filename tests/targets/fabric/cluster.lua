@@ -1,4 +1,5 @@
 -- Four stock orderers of Hyperledger Fabric, of two organisations, as the script `network` sets them up.
+-- There is no `data`: a wipe must leave the channel's first block in it, without which an orderer belongs to no channel.
 local function domain(id) return "org" .. id // 2 + 1 .. ".test" end
 
 return cluster {
@@ -6,7 +7,6 @@ return cluster {
   address      = function(id) return "orderer" .. id .. "." .. domain(id) .. ":7050" end,
   organisation = function(id) return "Org" .. id // 2 + 1 end,
   home         = function(id) return "crypto/ordererOrganizations/" .. domain(id) .. "/orderers/orderer" .. id .. "." .. domain(id) end,
-  data         = function(id) return "data/" .. id end,
   start        = function(id) return "FABRIC_CFG_PATH=config/" .. id .. " exec ./orderer" end,
   join         = function(id) -- an empty orderer must be given the channel's first block
     return ("install -D genesis.block data/%d/ledger/pendingops/join/test.join && FABRIC_CFG_PATH=config/%d exec ./orderer"):format(id, id)
