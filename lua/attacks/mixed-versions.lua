@@ -56,6 +56,6 @@ return attack "mixed-versions" {
     c:intercept(keep_silent)
     await_new_leader(c)
     premise_shown(c, "with both programs running, replica %d voted twice, and another leader took over from it", traitor)
-    c:finish()
+    c:prolong(0)
   end,
 }

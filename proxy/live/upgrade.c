@@ -104,7 +104,8 @@ void tc_live_start_as(struct tc_live *live, uint16_t node, enum tc_start_kind ki
 static void stop_or_start(struct tc_live *live, uint16_t node, struct replica *r)
 {
     assert(r->process != ORDERED);
-    if (r->process == DOWN) {
+    /* A process that was forked just now would miss the signal, and has nothing to save. */
+    if (r->process == DOWN || (r->up_ns == tc_live_time_ns(live) && !r->is_planned)) {
         tc_live_start_as(live, node, r->program);
         return;
     }

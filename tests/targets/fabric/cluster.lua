@@ -11,6 +11,7 @@ return cluster {
   join         = function(id) -- an empty orderer must be given the channel's first block
     return ("install -D genesis.block data/%d/ledger/pendingops/join/test.join && FABRIC_CFG_PATH=config/%d exec ./orderer"):format(id, id)
   end,
+  upgrade      = "./orderer", -- the same version, unless --program names another to begin with
   environment  = { FABRIC_LOGGING_SPEC = "info:grpc=error:blkstorage=debug" },
   links        = { latency = 0.001 }, -- without any, view data overtakes the view changes that it follows, and is discarded
   load         = { start = "./submit", home = "crypto/ordererOrganizations/org1.test/users/Admin@org1.test" },

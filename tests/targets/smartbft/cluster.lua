@@ -17,5 +17,6 @@ return cluster {
   key     = function(id) return "keys/replica-" .. id + 1 .. ".key" end,
   tls     = encrypted and function(id) return certificate("replica-" .. id + 1) end or nil,
   start   = function(id) return "./smartbft replica --id " .. id + 1 .. " --data data/" .. id + 1 .. options end,
+  upgrade = "./smartbft", -- with --program smartbft-v0.3.0 the replicas begin with an older version
   load    = { start = "./smartbft client --rate 10" .. options, tls = certificate "client" },
 }
