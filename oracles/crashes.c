@@ -4,7 +4,7 @@
  * component panicked, unless turncoat was stopping it: a request may then find a database closed. Kills and stops by
  * turncoat are no crashes, and neither is an exit after the end of the run.
  *
- * A full disk and a planned upgrade stop any replica. Once a node has logged one of them, the failures of that process
+ * A full disk and a planned stop end any replica. Once a node has shown one of them, the failures of that process
  * are excused until the node decides again; if it never does, the run shows nothing.
  *
  * A replica whose data was damaged, wiped or restored may refuse to start with an error (refusal.c).

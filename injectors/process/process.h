@@ -129,8 +129,8 @@ int tc_supervisor_scratch(struct tc_supervisor *supervisor, const char *path, st
 
 /* TC_PAUSE, TC_RESUME (SIGSTOP, SIGCONT), TC_STOP (SIGTERM), TC_KILL (SIGKILL), TC_RESTART (kill if running, start
  * again), TC_WIPE (kill, empty its data_dir; TC_RESTART starts it again). TC_BACK_UP, TC_RESTORE, and TC_WIPE without a
- * data_dir are those of tc_disk_act, and an event tells their outcome. TC_ENOT_FOUND if the node was never spawned. */
-/* TC_UPGRADE is TC_STOP, but the exit is reported only once each process of the group has ended by itself. */
+ * data_dir are those of tc_disk_act, and an event tells their outcome. TC_ENOT_FOUND if the node was never spawned.
+ * TC_UPGRADE is TC_STOP, but the exit is reported only once each process of the group has ended by itself. */
 int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_verb verb, struct tc_error *err);
 
 /* Names the node's files, before it is spawned. They are copied; later calls for the node are ignored. TC_EMEMORY,

@@ -1,5 +1,4 @@
-local LIES = 3 -- slots in which the traitor votes twice
-
+-- Only one vote is doubled: CometBFT's kvstore halts on a block with two pieces of evidence against a validator.
 local function vote_twice(c, m)
   local s = c.state
   if m.kind == "propose" and s[m.slot] == nil then
@@ -8,7 +7,8 @@ local function vote_twice(c, m)
     s[m.slot] = second or false
   end
   if m.kind ~= "vote" or not is_own(m) or not c:is_traitor(m.from) or not s[m.slot] then return end
-  if s.slot ~= m.slot then s.slot, s.lies = m.slot, s.lies + 1 end
+  s.lie = s.lie or { slot = m.slot, phase = m.phase }
+  if m.slot ~= s.lie.slot or m.phase ~= s.lie.phase then return end
   return replace(m, m:vote_for(s[m.slot]):sign(m.signer), "two votes")
 end
 
@@ -28,7 +28,7 @@ local function await_new_leader(c)
 end
 
 return attack "mixed-versions" {
-  summary  = "Half of the replicas are upgraded. The leader then votes twice, and falls silent until the others replace it. Needs "
+  summary  = "Half of the replicas are upgraded. The leader falls silent until it is replaced, and then votes twice. Needs "
     .. "`upgrade` in the cluster file.",
   source   = "Reports of operators of CometBFT, Cosmos and Fabric networks",
   tags     = { "operations", "safety", "liveness", "equivocation" },
@@ -47,15 +47,15 @@ return attack "mixed-versions" {
     local traitor = c:traitor(c:leader(c.view))
     local is_traitor, why = c:betray(traitor)
     if not is_traitor then return premise_open(c, "replica %d cannot be a traitor: %s", traitor, why) end
-    c:prolong(2 * c.recovery_bound + (LIES + c.n) * c.pace)
-    premise_open(c, "replica %d did not vote for %d proposals", traitor, LIES)
-    c.state.lies = 0
-    c:intercept(vote_twice)
-    c:await(function() return c.state.lies >= LIES end)
+    c:prolong(2 * c.recovery_bound + 2 * c.n * c.pace)
     premise_open(c, "no other leader took over while replica %d was silent", traitor)
     c:intercept(keep_silent)
     await_new_leader(c)
-    premise_shown(c, "with both programs running, replica %d voted twice, and another leader took over from it", traitor)
-    c:prolong(0)
+    -- The lie comes last, because a chain may remove a validator for it.
+    premise_open(c, "replica %d did not vote after its silence", traitor)
+    c:intercept(vote_twice)
+    c:await(function() return c.state.lie end)
+    premise_shown(c, "with both programs running, replica %d was replaced as leader, and then voted twice", traitor)
+    c:prolong(3 * c.pace)
   end,
 }

@@ -162,7 +162,8 @@ void tc_lanes_observe(struct tc_lanes *lanes, const struct tc_observation *o)
         observe_execution(lanes, o);
     else if (o->kind == TC_OBS_VIEW)
         observe_view(lanes, o);
-    else if (o->kind == TC_OBS_NODE_EXIT || o->kind == TC_OBS_HALTED || o->kind == TC_OBS_PANICKED ||
+    else if (o->kind == TC_OBS_NODE_EXIT || o->kind == TC_OBS_HALTED ||
+             (o->kind == TC_OBS_PANICKED && !o->exit.asked) ||
              (o->kind == TC_OBS_NODE_UP && (o->incarnation != 1 || o->joins_by)))
         observe_process(lanes, o);
 }

@@ -57,6 +57,7 @@ static const struct process_word process_words[] = {
 struct source {
     const json_t *json;
     size_t index;
+    bool is_late; /* it follows the orders of its time */
 };
 
 bool tc_json_has_node(const json_t *nodes, uint32_t node)
@@ -330,10 +331,21 @@ static int compare_sources(const void *a, const void *b)
 {
     const struct source *x = a, *y = b;
     const uint64_t x_ns = tc_json_ns(x->json, "t"), y_ns = tc_json_ns(y->json, "t");
-    const bool x_exits = tc_json_has(x->json, "status"), y_exits = tc_json_has(y->json, "status");
     if (x_ns != y_ns)
         return x_ns < y_ns ? -1 : 1;
-    return x_exits != y_exits ? x_exits - y_exits : x->index < y->index ? -1 : x->index > y->index;
+    return x->is_late != y->is_late ? x->is_late - y->is_late : x->index < y->index ? -1 : x->index > y->index;
+}
+
+/* True for an exit, and for a start at the time of the node's last exit. `exits_ns` keeps those times, plus one. */
+static bool is_late(const json_t *source, uint64_t exits_ns[static TC_NODES_MAX])
+{
+    const uint16_t node = read_node(source, "node");
+    if (node == TC_NODE_NONE)
+        return false;
+    if (!tc_json_has(source, "status"))
+        return strcmp(tc_json_string(source, "what"), "node_up") == 0 && exits_ns[node] == tc_json_ns(source, "t") + 1;
+    exits_ns[node] = tc_json_ns(source, "t") + 1;
+    return true;
 }
 
 static void list_source(json_t *list, const char *what, uint64_t time_ns)
@@ -355,9 +367,10 @@ static int add_sources(struct tc_run_events *events, const json_t *result, const
     for (size_t i = 0; i < json_array_size(recorded) && i < TC_EVENTS_MAX; i++)
         json_array_append(list, json_array_get(recorded, i));
     const size_t count = json_array_size(list);
+    uint64_t exits_ns[TC_NODES_MAX] = {0};
     struct source *sources = malloc((count + 1) * sizeof *sources);
     for (size_t i = 0; sources && i < count; i++)
-        sources[i] = (struct source){json_array_get(list, i), i};
+        sources[i] = (struct source){json_array_get(list, i), i, is_late(json_array_get(list, i), exits_ns)};
     if (sources)
         qsort(sources, count, sizeof *sources, compare_sources);
     for (size_t i = 0; sources && i < count && tc_json_ns(sources[i].json, "t") != TC_NEVER_NS; i++)

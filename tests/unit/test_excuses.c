@@ -1,5 +1,6 @@
 /* Each excuse has a scope and an end, and one that the run's end finds open leaves its claim open. */
 #include "claims_bench.h"
+#include "proxy/base/notes.h"
 
 #define OTHERS 0x7U /* all but replica 3 */
 
@@ -371,6 +372,22 @@ static void a_planned_stop_is_over_when_the_replica_decides_again(void **state)
     }
 }
 
+static void only_the_note_of_a_planned_stop_excuses_an_exit(void **state)
+{
+    for (int is_planned = 0; is_planned < 2; is_planned++) {
+        struct chain c;
+        struct tc_observation note = {.kind = TC_OBS_NOTE, .node = 3, .text = ""};
+        note.note.kind = is_planned ? TC_NOTE_PLANNED_STOP : TC_NOTE_NODE;
+        chain_init(&c);
+        chain_begin(&c);
+        bench_observe(&c.b, note);
+        report(&c, TC_OBS_NODE_EXIT, "");
+        report(&c, TC_OBS_NODE_UP, "");
+        chain_steps(&c, 5, ALL, ALL);
+        expect(&c, is_planned ? 0 : 1, TC_EXCUSE_PLANNED_STOP, is_planned ? "ended" : NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -390,6 +407,7 @@ int main(void)
         cmocka_unit_test(only_lost_votes_may_be_contradicted),
         cmocka_unit_test(only_an_error_at_the_start_is_a_refusal),
         cmocka_unit_test(a_planned_stop_is_over_when_the_replica_decides_again),
+        cmocka_unit_test(only_the_note_of_a_planned_stop_excuses_an_exit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
