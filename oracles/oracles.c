@@ -33,6 +33,7 @@ const struct tc_oracle_class *const tc_oracle_classes[] = {
     &tc_oracle_chain_quality,
     &tc_oracle_crashes,
     &tc_oracle_memory,
+    &tc_oracle_growth,
     &tc_oracle_bad_signatures,
     &tc_oracle_checks,
     NULL,

@@ -149,8 +149,10 @@ void tc_json_threshold_value(const json_t *threshold, struct tc_buf *out)
     /* The number of samples is a count whatever was measured. */
     bool time = (strstr(metric, "_latency") || strstr(metric, "_time") || strstr(metric, "_pause")) &&
                 strncmp(condition, "count", 5) != 0;
-    if (tc_json_has(threshold, "value"))
-        tc_buf_value(out, tc_json_number(threshold, "value"), time ? "ns" : "");
+    if (strchr(condition, 'B') && tc_json_number(threshold, "value") >= 1e6)
+        tc_buf_value(out, tc_json_number(threshold, "value") / 1e6, "MB");
+    else if (tc_json_has(threshold, "value"))
+        tc_buf_value(out, tc_json_number(threshold, "value"), time ? "ns" : strchr(condition, 'B') ? "bytes" : "");
     else
         tc_buf_add(out, "no samples");
 }

@@ -1,4 +1,5 @@
 /* The context `c`: the cluster, the view, the traitors, and deterministic random choices by key. */
+#include "frame.h"
 #include "groups.h"
 #include "internal.h"
 
@@ -504,6 +505,7 @@ void tc_api_context_open(lua_State *L)
                                        {"traitor", context_traitor},
                                        {"organisation", context_organisation},
                                        {NULL, NULL}};
+    const int env = lua_gettop(L);
     lua_pushcfunction(L, phase_word);
     lua_setfield(L, -2, "phase_word"); /* into the environment */
     lua_newuserdatauv(L, 0, 0);
@@ -522,6 +524,7 @@ void tc_api_context_open(lua_State *L)
     tc_api_await_methods(L);
     tc_api_release_methods(L);
     tc_api_member_methods(L);
+    tc_api_flood_method(L, env);
     lua_pushcclosure(L, context_index, 1);
     lua_setfield(L, -2, "__index");
     lua_pushcfunction(L, context_newindex);

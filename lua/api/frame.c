@@ -12,6 +12,7 @@
 
 #define MODULES    "tc.modules"    /* registry: path → what the file returned; false while it runs */
 #define USES_HEARD "tc.uses_heard" /* registry: true if a shared file uses c:heard */
+#define NO_FLOOD   "tc.no_flood"   /* registry: true in a control run */
 
 struct frame {
     const char *name;
@@ -113,6 +114,35 @@ static int use_module(lua_State *L)
         return 1;
     const char *first = frame->beside ? lua_pushfstring(L, "%s%s or ", folder, frame->beside) : "";
     return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, library, frame->shared);
+}
+
+/* c:flood(m [, options]). Its file is loaded at the first call. */
+static int context_flood(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    tc_lua_message_check(L, 2);
+    lua_settop(L, 3);
+    luaL_argexpected(L, lua_isnil(L, 3) || lua_istable(L, 3), 3, "table");
+    if (!push_module(L, lua_pushfstring(L, "%s/flood.lua", script->box.lua_dir)))
+        return lua_error(L);
+    lua_insert(L, 1);
+    lua_settop(L, 4);
+    lua_getfield(L, LUA_REGISTRYINDEX, NO_FLOOD);
+    lua_call(L, 4, 0);
+    return 0;
+}
+
+void tc_api_flood_method(lua_State *L, int env)
+{
+    lua_pushvalue(L, env);
+    lua_pushcclosure(L, context_flood, 1);
+    lua_setfield(L, -2, "flood");
+}
+
+void tc_script_omit_flood(struct tc_script *script)
+{
+    lua_pushboolean(script->box.L, 1);
+    lua_setfield(script->box.L, LUA_REGISTRYINDEX, NO_FLOOD);
 }
 
 /* The second call of `NAME "name" { … }`. Further upvalues: the name, the line. */

@@ -13,6 +13,9 @@ struct lua_State;
 /* Adds their globals to the environment on top of the stack. */
 void tc_api_frames_open(struct lua_State *L);
 
+/* Adds c:flood, which is also written in Lua, to the table on top. `env` is the stack index of the environment. */
+void tc_api_flood_method(struct lua_State *L, int env);
+
 /* Whether the script's file uses the frame of this name, and that has returned a second value. */
 bool tc_frame_is(struct tc_script *script, const char *name);
 

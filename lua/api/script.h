@@ -48,6 +48,7 @@ struct tc_script_info {
     bool needs_second;               /* it asks for second proposals (m:perturb) */
     bool needs_slots;                /* it is of the library, and chooses messages by their view or slot */
     bool needs_vote_for;             /* it makes votes name other proposals (m:vote_for) */
+    bool floods;                     /* it calls c:flood */
     bool needs_build;                /* it makes messages of its own (c:build, c:certificate) */
     uint64_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
     uint64_t calls;                  /* the same for all calls in its text, whatever it declares */
@@ -86,6 +87,9 @@ bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_
 
 /* The time until which c:prolong keeps the attack up; 0: it was not called. */
 uint64_t tc_script_prolonged_ns(const struct tc_script *script);
+
+/* Makes c:flood send nothing, for a control run. Call it before the first handler. */
+void tc_script_omit_flood(struct tc_script *script);
 
 /* Ends the current call and all later ones with an error. Another thread calls it if a script blocks the run; it is the
  * only function here that another thread may call. */

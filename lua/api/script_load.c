@@ -367,9 +367,11 @@ int tc_script_check(struct tc_script *script, struct tc_error *err)
         else
             lua_pop(L, 1);
     }
-    script->info.needs_keys =
-        tc_source_uses(&script->source, "sign") || tc_source_calls(&script->source, "with_signers") ||
-        tc_source_calls(&script->source, "with_statements") || tc_source_calls(&script->source, "with_certificate");
+    script->info.floods = tc_source_calls_on(&script->source, "c", "flood");
+    script->info.needs_keys = script->info.floods || tc_source_uses(&script->source, "sign") ||
+                              tc_source_calls(&script->source, "with_signers") ||
+                              tc_source_calls(&script->source, "with_statements") ||
+                              tc_source_calls(&script->source, "with_certificate");
     script->info.tells_kinds = tc_source_uses(&script->source, "kind");
     script->info.needs_second = tc_source_calls(&script->source, "perturb");
     script->info.needs_vote_for = tc_source_calls(&script->source, "vote_for");

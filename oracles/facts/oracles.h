@@ -38,6 +38,7 @@ extern const struct tc_oracle_class tc_oracle_checks;
 extern const struct tc_oracle_class tc_oracle_starvation;
 extern const struct tc_oracle_class tc_oracle_slowdown;
 extern const struct tc_oracle_class tc_oracle_memory;
+extern const struct tc_oracle_class tc_oracle_growth;
 
 /* The number of sequence numbers with kept executions, to compare them with those of replicas that lag behind. */
 #define TC_SEQUENCES_COMPARED 131072

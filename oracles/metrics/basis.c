@@ -113,7 +113,8 @@ static bool is_time_modelled(const struct tc_metrics *m, const char *name, const
 enum tc_basis tc_metrics_basis(const struct tc_metrics *m, const char *name, const char *tags, const char *unit,
                                double value)
 {
-    if (!m->processor.read_ns)
+    const struct tc_metric_row *row = tc_metric_find(name);
+    if (!m->processor.read_ns || (row && row->source == TC_FROM_PROCESSES))
         return TC_MEASURED;
     const int phase = tc_metrics_find_phase(tags);
     const struct work work = sum_work(m, phase < 0 ? TC_RUN_PHASE_COUNT : phase);

@@ -115,6 +115,7 @@ struct tc_metrics {
     size_t view_count;
     uint64_t recovered_ns, pause_ns;
     struct processor processor;
+    const struct tc_usage *usage; /* NULL: the run has no processes */
 
     struct tc_growth growth, growth_phase[TC_RUN_PHASE_COUNT]; /* of a phase: only the counts */
     struct tc_nodeset liars;                                   /* the Byzantine set, as of the last TC_OBS_FAULTS */
@@ -161,6 +162,9 @@ bool tc_metrics_has_source(const struct tc_metrics *m, enum tc_metric_source sou
 /* Read the modelled processor, if there is one: after a decision was counted, and before m->phase ends (basis.c). */
 void tc_metrics_pace_decision(struct tc_metrics *m, struct pace *pace, uint64_t now_ns);
 void tc_metrics_pace_phase(struct tc_metrics *m, uint64_t now_ns);
+
+/* A metric of the source TC_FROM_PROCESSES, for a result of tc_metrics_find_phase; NaN without data (resources.c). */
+double tc_metrics_measure_resource(const struct tc_metrics *m, enum tc_metric_id id, int phase);
 
 /* Makes the list of scalars (report.c). */
 void tc_metrics_make_list(struct tc_metrics *m);

@@ -20,7 +20,7 @@ struct tc_metrics_bucket {
 
 /* What set a value. */
 enum tc_basis {
-    TC_MEASURED = 0,    /* the run has no modelled processor */
+    TC_MEASURED = 0,    /* the run has no modelled processor, or the value is a process's resource */
     TC_MODELLED,        /* it has one; the value is a count, or timers and links set it */
     TC_PROCESSOR_BOUND, /* the modelled processor set it: it says nothing about the program, and is not judged */
 };
@@ -45,6 +45,7 @@ struct tc_metrics_view_step {
 };
 
 struct tc_metrics;
+struct tc_usage;
 
 /* Measures in buckets of bucket_ns; protocol and env must outlive it. NULL if out of memory. */
 struct tc_metrics *tc_metrics_new(const struct tc_protocol *protocol, const struct tc_protocol_env *env,
@@ -55,6 +56,10 @@ void tc_metrics_free(struct tc_metrics *m);
  * part of the run's time so far in which a node waited for its processor. It is called at decisions, at phases and by
  * tc_metrics_finish, and never decreases. */
 void tc_metrics_set_processor(struct tc_metrics *m, uint64_t (*computing_ns)(void *self), void *self);
+
+/* Sets the samples of the replicas' resources, which are borrowed; gives them, or NULL if the run has none. */
+void tc_metrics_set_usage(struct tc_metrics *m, const struct tc_usage *usage);
+const struct tc_usage *tc_metrics_usage(const struct tc_metrics *m);
 
 /* The basis of a value with the fields of struct tc_metric. */
 enum tc_basis tc_metrics_basis(const struct tc_metrics *m, const char *name, const char *tags, const char *unit,

@@ -35,6 +35,7 @@ enum tc_metric_source {
     TC_FROM_REPLIES,
     TC_FROM_READS,
     TC_FROM_MESSAGES,
+    TC_FROM_PROCESSES,
     TC_FROM_COMPLAINTS
 };
 

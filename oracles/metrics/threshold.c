@@ -3,6 +3,7 @@
  *   decision_latency{phase:after}   p(99)<800ms
  *   throughput{phase:during}        rate>=100
  *   view_changes                    count<=3
+ *   memory_growth                   value<20MB
  *
  * A metric, tag or statistic that does not exist is an error and never a pass. A metric for which the run has no data
  * misses its threshold: a count of 0 is a measurement only if such events could be seen. */
@@ -19,8 +20,8 @@ struct condition {
     double share;       /* STAT_QUANTILE */
     char statistic[16]; /* STAT_NAMED: avg, min, max, med, count, rate, value */
     char op[4];
-    double bound; /* in ns if is_time */
-    bool is_time;
+    double bound; /* in ns if is_time, in bytes if is_size */
+    bool is_time, is_size;
 };
 
 /* The parts of `name{tags}`. */
@@ -125,15 +126,18 @@ static int parse_unit(const char *at, struct condition *out)
 {
     static const struct {
         const char *name;
-        double ns;
-    } units[] = {{"ns", 1}, {"us", 1e3}, {"µs", 1e3}, {"ms", 1e6}, {"s", 1e9}, {"m", 60e9}};
+        double factor;
+    } units[] = {{"ns", 1},   {"us", 1e3},      {"µs", 1e3},      {"ms", 1e6},     {"s", 1e9},
+                 {"m", 60e9}, {"B", 1},         {"kB", 1e3},      {"KB", 1e3},     {"MB", 1e6},
+                 {"GB", 1e9}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}};
     if (*at == '\0')
         return 0;
     for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
         if (strcmp(at, units[i].name) != 0)
             continue;
-        out->bound *= units[i].ns;
-        out->is_time = true;
+        out->bound *= units[i].factor;
+        out->is_size = strchr(at, 'B') != NULL;
+        out->is_time = !out->is_size;
         return 0;
     }
     return TC_EUSAGE;
@@ -167,7 +171,7 @@ static int parse_condition(const char *text, struct condition *out, struct tc_er
     memcpy(unit, at, used);
     unit[used] = '\0';
     if (parse_unit(unit, out) != 0)
-        return bad_condition(text, "a unit: ns, us, ms, s, m, or none", err);
+        return bad_condition(text, "a unit: ns, us, ms, s, m, B, kB, MB, GB, KiB, MiB, GiB, or none", err);
     return 0;
 }
 
@@ -413,7 +417,7 @@ static bool is_own_measure(const struct tc_protocol *protocol, const char *name)
 static int measure_own(const struct tc_metrics *m, const struct selector *s, const struct condition *c, double *value,
                        struct tc_error *err)
 {
-    if (s->tags[0] || c->is_time || c->kind != STAT_NAMED || strcmp(c->statistic, "value") != 0)
+    if (s->tags[0] || c->is_time || c->is_size || c->kind != STAT_NAMED || strcmp(c->statistic, "value") != 0)
         return tc_error_set(err, TC_EUSAGE, "threshold on %s: expected no tag and no unit, as in value<3", s->name);
     *value = find_listed(m, s, "value");
     return 0;
@@ -438,9 +442,11 @@ static int measure_scalar(const struct tc_metrics *m, const struct selector *s, 
                             c->is_time ? "threshold on %s: it is no time and takes no unit"
                                        : "threshold on %s: a time needs a unit, e.g. value<2s",
                             s->name);
-    *value = !has_data(m, row->source, &part)  ? (double)NAN
-             : row->tags == TC_TAGS_PHASE_KIND ? measure_messages(m, s->id, &part)
-                                               : find_listed(m, s, c->statistic);
+    const int phase = part.first == part.last ? part.first : TC_RUN_PHASE_COUNT;
+    *value = !has_data(m, row->source, &part)   ? (double)NAN
+             : row->source == TC_FROM_PROCESSES ? tc_metrics_measure_resource(m, s->id, phase)
+             : row->tags == TC_TAGS_PHASE_KIND  ? measure_messages(m, s->id, &part)
+                                                : find_listed(m, s, c->statistic);
     return 0;
 }
 
@@ -448,6 +454,10 @@ static int measure(const struct tc_metrics *m, struct selector *s, const struct 
                    struct tc_error *err)
 {
     const struct tc_metric_row *row = tc_metric_find(s->name);
+    const bool has_bytes = row && strcmp(row->unit, "bytes") == 0;
+    if (row && (has_bytes ? c->is_time : c->is_size))
+        return tc_error_set(err, TC_EUSAGE, "threshold on %s: %s", s->name,
+                            has_bytes ? "it is no time; expected a size, e.g. value<20MB" : "it is no size in bytes");
     if (row && row->statistics) {
         s->id = (enum tc_metric_id)(row - tc_metric_rows);
         return row->statistics == TC_STATISTICS_TIMES ? measure_histogram(m, s, c, value, err)

@@ -1,5 +1,5 @@
-/* Measurements that only the simulation can make. Unlike observations they are not recorded and are no part of a run's
- * hash, so they may depend on the build. */
+/* Measurements that need not repeat; most are the simulation's. Unlike observations they are not recorded and are no
+ * part of a run's hash, so they may depend on the build. */
 #ifndef TC_METER_H
 #define TC_METER_H
 
@@ -17,6 +17,7 @@ static inline uint64_t tc_meter_flood_frames(uint32_t window)
 enum tc_meter_kind {
     TC_METER_MEMORY, /* `node` has handled TC_METER_FRAMES further frames */
     TC_METER_PLACE,  /* where the code of `node` failed; its exit is observed next */
+    TC_METER_USAGE,  /* at the start of a run with processes: where their samples will be */
     TC_METER_PACE    /* at the end of a run that had harmless faults only */
 };
 
@@ -32,7 +33,8 @@ struct tc_meter {
             struct tc_slice frame; /* the last frame */
             const char *type;      /* the protocol's name for it; NULL: not known */
         } memory;
-        const char *place; /* functions and lines, the innermost first */
+        const struct tc_flood_samples *samples; /* valid as long as the judge */
+        const char *place;                      /* functions and lines, the innermost first */
         struct {
             uint64_t operations;                  /* completed by the clients until time_ns */
             uint64_t calm_operations, calm_ns;    /* of the same seed without any fault */

@@ -301,10 +301,9 @@ enum tc_observation_kind {
     TC_OBS_CHECK,    /* a script reports on one of its own claims; `text` is its reason */
     TC_OBS_HISTORY,  /* a line about an operation of an outside client, with the client's own times; `text` is the line
                       */
-    TC_OBS_FACT,  /* a node reports something for the oracles of a family; `text` is a JSON object, or why none was read
-                   */
-    TC_OBS_DISK,  /* turncoat discarded or damaged data of a node; `text` is the file's path as the node sees it */
-    TC_OBS_USAGE, /* a sample of the resources that a node's processes use */
+    TC_OBS_FACT, /* a node reports something for the oracles of a family; `text` is a JSON object, or why none was read
+                  */
+    TC_OBS_DISK, /* turncoat discarded or damaged data of a node; `text` is the file's path as the node sees it */
     TC_OBS_TRANSACTION, /* a transaction of a chain has reached a stage at a node */
     TC_OBS_OUTAGE,      /* an event of an outage, or of the link from `node` to `peer` after it */
     TC_OBS_CLOCK,       /* a replica reports the time of a decision, or the attack has changed its clock; its id is 0 */
@@ -393,9 +392,6 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             enum tc_verb erased_by; /* what has changed its files since its last start; 0: nothing */
             enum tc_how joins_by;   /* TC_HOW_ANY: it is an ordinary start or restart */
         };
-        struct {
-            int64_t memory_bytes, open_files, disk_bytes; /* -1: not known */
-        } usage;
         struct {
             struct tc_value hash;
             uint64_t sequence; /* of the block that holds it; 0: none */

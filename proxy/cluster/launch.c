@@ -157,6 +157,11 @@ const char *tc_launch_note(const struct tc_launch *launch)
     return launch->note;
 }
 
+const char *tc_launch_data_dir(const struct tc_launch *launch)
+{
+    return launch->data_dir;
+}
+
 bool tc_launch_is_full(const struct tc_launch *launch, char text[static TC_LAUNCH_FULL_MAX])
 {
     const bool is_full = tc_free_bytes(launch->data_dir) < FULL_BYTES;

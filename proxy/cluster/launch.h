@@ -22,6 +22,9 @@ const char *tc_launch_note(const struct tc_launch *launch);
  * exits or stops deciding, because a full disk is then the cause and not the replica. Call it before tc_launch_free. */
 bool tc_launch_is_full(const struct tc_launch *launch, char text[static TC_LAUNCH_FULL_MAX]);
 
+/* The directory in which each replica has its state, as nodeID. Borrowed. */
+const char *tc_launch_data_dir(const struct tc_launch *launch);
+
 /* The address on which replica `node` listens, host:port. */
 const char *tc_launch_address(const struct tc_launch *launch, uint16_t node);
 

@@ -47,6 +47,11 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
             info->name,
             info->processes & TC_VERB_BIT(TC_TWIN) ? "starts a replica a second time" : "operates real programs",
             checks->nodes->world->name, TC_WORLD(virtual)->name);
+    if (info->floods && !checks->nodes->world->has_processes)
+        return tc_error_set(err, TC_EUSAGE,
+                            "attack '%s' measures the processes of replicas, which the world '%s' does not have: run "
+                            "it with --world %s",
+                            info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
     if (!needs_keys(checks))
         return 0;
     /* A replica that turncoat starts may still make its key; tc_run_traitor_keys checks that. */

@@ -56,6 +56,7 @@ static int run_live(const struct tc_run_request *request, struct tc_run_outcome 
                     const char *virtual_dir, struct tc_error *err)
 {
     static char note[600], repeat[TC_SHELL_LINE_MAX];
+    static struct tc_flood_levels no_control; /* growth is not examined again */
     struct tc_run_request live = *request;
     snprintf(note, sizeof note, "this live run checks a halt or a crash of the run in %.512s", virtual_dir);
     tc_run_repeat(request, repeat, sizeof repeat);
@@ -65,6 +66,7 @@ static int run_live(const struct tc_run_request *request, struct tc_run_outcome 
     live.terminal = false;
     live.outcome = outcome;
     live.monitor = NULL;
+    live.control = &no_control;
     live.junit_earlier++;
     live.repeat = repeat;
     live.notes[1] = note;

@@ -29,6 +29,14 @@ struct tc_run_display {
     char last_note[512];                         /* last note of the attack, printed at the end */
 };
 
+/* What the replicas use: usage.c. */
+struct tc_run_usage {
+    struct tc_usage *series; /* NULL: the run takes no samples */
+    struct tc_sampler *sampler;
+    struct tc_flood_samples samples;
+    uint64_t due_ns; /* of the next sample */
+};
+
 struct tc_run {
     const struct tc_run_request *request;
     const struct tc_scenario *scenario;
@@ -37,6 +45,7 @@ struct tc_run {
     struct tc_run_nodes nodes;
     struct tc_run_checks checks;
     struct tc_run_display display;
+    struct tc_run_usage usage;
     struct tc_recorder *recorder;
     struct tc_suspects *suspects; /* both NULL in a run without files */
     struct tc_labels *labels;
@@ -54,6 +63,11 @@ static inline bool tc_run_is_quiet(const struct tc_run *run)
     return run->request->quiet || run->request->silent;
 }
 
+static inline bool tc_run_has_flood(const struct tc_run *run)
+{
+    return run->usage.series && run->usage.series->flood_begin_ns != TC_NEVER_NS;
+}
+
 /* ---- run.c ---- */
 
 /* Sets all fields but `world` for a run that has not begun. `request` is borrowed until the run is closed. */
@@ -62,6 +76,9 @@ void tc_run_init(struct tc_run *run, const struct tc_run_request *request);
 /* tc_run in this process, with these functions, and without the page of all runs. */
 int tc_run_here(const struct tc_run_request *request, const struct tc_run_world *world, struct tc_run_result *result,
                 struct tc_error *err);
+
+/* tc_run_here in the request's world, which may contain it in another process. */
+int tc_run_once(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err);
 
 /* Finds protocol and driver, opens the session, resolves the paths of logs and reads the nodes' configuration files.
  * TC_EUSAGE, TC_EMEMORY. */

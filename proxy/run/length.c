@@ -50,16 +50,19 @@ static bool is_confirming(const struct tc_run *run, enum tc_run_phase phase, uin
            run->session.judge && tc_judge_is_confirming(run->session.judge, now_ns);
 }
 
-/* An older recording was lengthened by other rules, so in virtual time it repeats only with its own lengths. */
-static bool has_recorded_length(const struct tc_run_request *request)
+/* An older recording was lengthened by other rules, so in virtual time it repeats only with its own lengths. So does
+ * a flood, whose length depends on samples. */
+static bool has_recorded_length(const struct tc_run *run)
 {
-    return request->replay || (request->variables && request->header && request->header->is_bound_exact);
+    const struct tc_run_request *request = run->request;
+    return request->replay ||
+           (request->variables && request->header && (request->header->is_bound_exact || tc_run_has_flood(run)));
 }
 
 static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
 {
     const struct tc_run_request *request = run->request;
-    if (has_recorded_length(request))
+    if (has_recorded_length(run))
         return request->added_ns && run->added_ns[phase] < request->added_ns[phase];
     if (!request->has_claims || (phase == TC_RUN_DURING && run->scenario->is_during_given))
         return false;

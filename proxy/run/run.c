@@ -13,6 +13,7 @@
 #include "proxy/monitor/monitor.h"
 #include "reports/failure.h"
 #include "reports/replica_names.h"
+#include "usage.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -207,6 +208,8 @@ static int open_run(struct tc_run *run, struct tc_error *err)
     if (result == 0)
         result = tc_session_begin(&run->session, err);
     if (result == 0)
+        result = tc_run_usage_open(run, err);
+    if (result == 0)
         result = tc_recorder_set_judge(run->recorder, run->session.judge, &run->session.env, err);
     if (result == 0)
         result = tc_monitor_begin(run->request->monitor, &run->session, run->dir, err);
@@ -220,6 +223,7 @@ static void close_run(struct tc_run *run)
     tc_monitor_end(run->request->monitor);
     run->world->close(run);
     tc_session_end(&run->session);
+    tc_run_usage_close(run);
     tc_run_peers_close(&run->nodes);
     tc_run_links_close(&run->checks);
     tc_run_tls_close(&run->nodes);
@@ -252,7 +256,9 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
         if (run.world->stop)
             ended = run.world->stop(&run, ended);
         snprintf(result->dir, sizeof result->dir, "%s", request->is_lean ? "" : run.dir);
-        if (request->judge)
+        if (ended == 0)
+            tc_run_usage_end(&run, result);
+        if (request->judge && result->control_ns == 0)
             tc_run_report(&run, ended, err, result);
         else
             result->exit_code = tc_error_exit(ended);
@@ -269,9 +275,14 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
     return outcome;
 }
 
-int tc_run(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+int tc_run_once(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
 {
     const struct tc_run_world *world = tc_run_world_of(request->world);
+    return world->contain ? world->contain(request, result, err) : tc_run_here(request, world, result, err);
+}
+
+int tc_run(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+{
     struct tc_run_request monitored = *request;
     int status = tc_monitor_open(request->metrics, request->on_finding, &monitored.monitor, err);
     if (status < 0)
@@ -279,7 +290,9 @@ int tc_run(const struct tc_run_request *request, struct tc_run_result *result, s
     if (tc_monitor_url(monitored.monitor) && !request->quiet)
         printf("metrics   %s\n", tc_monitor_url(monitored.monitor));
     tc_names_set_current(tc_cluster_names(&request->scenario->cluster));
-    status = world->contain ? world->contain(&monitored, result, err) : tc_run_here(&monitored, world, result, err);
+    status = tc_run_once(&monitored, result, err);
+    if (status == 0 && result->control_ns > 0)
+        status = tc_run_confirm_growth(&monitored, result, err);
     if (status == 0) /* an error is printed later, and needs the names */
         tc_names_set_current(NULL);
     tc_monitor_close(monitored.monitor);

@@ -4,6 +4,7 @@
 #define TC_RUN_H
 
 #include "lua/config/scenario.h"
+#include "oracles/facts/flood.h"
 #include "oracles/facts/oracle.h"
 #include "proxy/base/error.h"
 #include "proxy/base/worlds.h"
@@ -70,6 +71,9 @@ struct tc_run_request {
      * index, limits and decisions_max; tc_run fills in the rest. NULL: decisions.jsonl is only a log and cannot be
      * replayed. */
     const struct tc_decisions_header *header;
+    /* Set by tc_run for the further runs of usage.h: this one omits the flood; what that run measured, or NULL. */
+    bool is_control;
+    const struct tc_flood_levels *control;
 };
 
 struct tc_run_result {
@@ -79,6 +83,9 @@ struct tc_run_result {
     struct tc_decisions_end end; /* simulation with a header: the last line of decisions.jsonl */
     uint32_t replay_wanted;      /* of `replay`: decisions to repeat */
     uint32_t replay_matched;     /* of these, decisions with a moment that occurred in this run */
+    /* Only within tc_run: */
+    struct tc_flood_levels flood;
+    uint64_t control_ns; /* there is no verdict before a control run with an attack of this length; 0: none is needed */
 };
 
 /* Runs the request and prints progress and verdict to standard output. Returns 0 if there is a verdict of any kind: see

@@ -5,6 +5,7 @@
 #include "proxy/diagnose/follow.h"
 #include "proxy/monitor/monitor.h"
 #include "proxy/session/feed.h"
+#include "usage.h"
 
 #include <stdio.h>
 
@@ -55,6 +56,8 @@ static void handle_observation(void *self, const struct tc_observation *original
     tc_run_dials_observe(&run->checks, observation);
     tc_run_idling_observe(&run->checks, observation);
     tc_run_load_observe(&run->checks, observation);
+    if (observation->kind == TC_OBS_PHASE || observation->kind == TC_OBS_CHECK)
+        tc_run_usage_observe(run, observation);
     tc_session_observe(&run->session, observation);
 }
 
@@ -91,6 +94,8 @@ static void handle_decision(void *self, const struct tc_decision *decision)
     struct tc_run *run = self;
     if (decision->effective && decision->asked_ns > run->checks.silence.delay_ns)
         run->checks.silence.delay_ns = decision->asked_ns;
+    if (decision->verb == TC_SEND && decision->effective && tc_run_has_flood(run))
+        tc_nodeset_add(&run->usage.series->flooded, decision->to);
     tc_recorder_decide(run->recorder, decision);
     if (run->labels)
         tc_labels_decide(run->labels, decision);
@@ -102,6 +107,7 @@ static void handle_progress(void *self, uint64_t now_ns)
     tc_recorder_flush(run->recorder);
     if (run->world->poll)
         run->world->poll(run, now_ns);
+    tc_run_usage_poll(run, now_ns);
     tc_monitor_update(run->request->monitor, now_ns);
     tc_run_show_progress(run, now_ns);
 }

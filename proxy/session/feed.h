@@ -12,7 +12,7 @@
  * the protocol takes a reply for a decision, that execution follows its message in the same way. */
 void tc_session_observe(struct tc_session *session, const struct tc_observation *observation);
 
-/* Passes a measurement of the simulation to the judge. */
+/* Passes a measurement that is no observation to the judge. */
 void tc_session_meter(struct tc_session *session, const struct tc_meter *meter);
 
 /* tc_judge_needs_time, with the faults that have taken effect so far. False without a judge. */

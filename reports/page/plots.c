@@ -50,6 +50,12 @@ struct plot {
     const char *script;
 };
 
+#define USAGE_SCRIPT(table, label)                                                                                     \
+    "set yrange [0:*]\nset offsets 0, 0, graph 0.05, 0\nset ylabel '" label "'\n"                                      \
+    "if (blocks <= 4) set key maxcols 4 maxrows 1 width -3 font ',11'; else set key outside right top vertical\n"      \
+    "if (blocks > 12) unset key\n"                                                                                     \
+    "plot for [i=0:blocks-1] '" table "' index i using 1:2 with lines lt i+1 title columnheader(1)\n"
+
 static const struct plot plots[] = {
     {"latency", "latency.tsv", "Decision latency over time",
      "Percentiles of the time from proposal to decision, logarithmic scale. Each point stands for about 100 decisions "
@@ -92,6 +98,12 @@ static const struct plot plots[] = {
      "set yrange [0:1.02]\n"
      "plot for [i=0:blocks-1] 'latency_cdf.tsv' index i using ($1 > 0.001 ? $1 : 0.001):2 with steps lt i+1 title "
      "columnheader(1)\n"},
+    {"memory", "memory.tsv", "Memory of each replica", "Resident memory of all its processes, without mapped files.",
+     560, true, USAGE_SCRIPT("memory.tsv", "memory (MB)")},
+    {"files", "files.tsv", "Open files of each replica", "Files, sockets and pipes that its processes have open.", 560,
+     true, USAGE_SCRIPT("files.tsv", "open files")},
+    {"disk", "disk.tsv", "Disk space of each replica", "The files that it has written, including logs.", 560, true,
+     USAGE_SCRIPT("disk.tsv", "disk space (MB)")},
 };
 
 /* Two empty lines separate the blocks of a table. */

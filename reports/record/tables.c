@@ -1,4 +1,5 @@
 /* metrics.tsv and the tables of the plots. A series without data has no table. */
+#include "oracles/facts/usage.h"
 #include "proxy/base/names.h"
 #include "recorder_parts.h"
 #include "window_parts.h"
@@ -274,6 +275,28 @@ static void write_distributions(struct tc_recorder *r, const struct tc_metrics *
     write_table(r, "plots/quorum.tsv", &quorum);
 }
 
+/* One block for each replica with samples. A replica that is down leaves a gap. */
+static void write_usage(struct tc_recorder *r, const struct tc_usage *usage, enum tc_resource resource,
+                        const char *name)
+{
+    struct tc_buf t = {0};
+    const bool is_count = resource == TC_RESOURCE_FILES;
+    for (uint32_t node = 0; usage && node < usage->n; node++) {
+        if (usage->ranges[node][resource][TC_RUN_PHASE_COUNT].peak == 0)
+            continue;
+        tc_buf_format(&t, "%s\"replica %u\"\t%s\n", t.len ? "\n\n" : "", node, is_count ? "files" : "MB");
+        for (uint32_t row = 0; row < usage->row_count; row++) {
+            const struct tc_usage_sample *sample = &tc_usage_row(usage, row)[node];
+            tc_buf_format(&t, "%.3f\t", (double)usage->times_ns[row] / 1e9);
+            if (sample->pid && sample->of[resource] != TC_USAGE_UNKNOWN)
+                tc_buf_format(&t, "%.7g\n", (double)sample->of[resource] / (is_count ? 1 : 1e6));
+            else
+                tc_buf_add(&t, "NaN\n");
+        }
+    }
+    write_table(r, name, &t);
+}
+
 void tc_tables_write(struct tc_recorder *r, const struct tc_report_input *input)
 {
     if (!input->metrics)
@@ -283,4 +306,7 @@ void tc_tables_write(struct tc_recorder *r, const struct tc_report_input *input)
     write_latency(r, input->metrics);
     write_views(r, input->metrics, input->info->duration_ns);
     write_distributions(r, input->metrics);
+    write_usage(r, tc_metrics_usage(input->metrics), TC_RESOURCE_MEMORY, "plots/memory.tsv");
+    write_usage(r, tc_metrics_usage(input->metrics), TC_RESOURCE_FILES, "plots/files.tsv");
+    write_usage(r, tc_metrics_usage(input->metrics), TC_RESOURCE_DISK, "plots/disk.tsv");
 }

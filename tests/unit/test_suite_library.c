@@ -86,7 +86,7 @@ static bool is_of_family(const char *attack)
 
 static void check_attack(void *self, const struct tc_script_info *info)
 {
-    if (tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines ||
+    if (tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines || info->floods ||
         info->processes & TC_VERBS_OF_PROGRAMS || has_no_effect(info->name) || is_of_family(info->name))
         return;
     checked++;

@@ -13,11 +13,14 @@ import time
 from typing import Any
 
 N, QUORUM, PORT, EARLY_MAX, HISTORY_MAX = 4, 3, 7000, 2000, 200
-ROUND_S, PAUSE_S = 0.4, 0.1
+ROUND_S, LEAK_BYTES = 0.4, 100000
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("id", type=int, choices=range(N))
 parser.add_argument("--unchecked", choices=["signers", "round-changes", "value"], help="a check to leave out")
+parser.add_argument("--leak", choices=["memory", "disk", "files"], help="a resource that early messages or lost connections use up")
+parser.add_argument("--leak-max", type=int, default=1 << 30, help="how many early messages it keeps room for in memory")
+parser.add_argument("--pause", type=float, default=0.1, help="seconds between a decision and the next proposal")
 options = parser.parse_args()
 sodium = ctypes.CDLL("libsodium.so.23")
 
@@ -33,6 +36,7 @@ def read_keys(node: int) -> tuple[bytes, bytes]:
 
 
 KEYS = [read_keys(node) for node in range(N)]
+leaked: collections.deque[bytes] = collections.deque(maxlen=options.leak_max)
 
 
 def signed_text(m: Message) -> bytes:
@@ -52,6 +56,14 @@ def find_newest(changes: list[Message]) -> Message | None:
     return max(reports, key=lambda report: int(report["round"])) if reports else None
 
 
+def leak() -> None:
+    if options.leak == "memory":
+        leaked.append(b"x" * LEAK_BYTES)
+    elif options.leak == "disk":
+        with open("early", "ab") as file:
+            file.write(b"x" * LEAK_BYTES)
+
+
 class Replica:
     def __init__(self) -> None:
         self.me: int = options.id
@@ -66,7 +78,7 @@ class Replica:
         self.prepared: Message | None = None
         self.heard: dict[tuple[str, int, str], list[Message]] = collections.defaultdict(list)
         self.wanted: dict[int, int] = {}  # by replica: the highest round that it asked for
-        self.propose_at = time.monotonic() + PAUSE_S
+        self.propose_at = time.monotonic() + options.pause
         self.enter(0)
         self.inbox.extend(self.early)
         self.early.clear()
@@ -171,6 +183,8 @@ class Replica:
                 self.decide(m["commits"])
         elif not is_signed(m):
             return
+        elif m["height"] > self.height + EARLY_MAX and options.leak:
+            leak()
         elif m["height"] > self.height:
             self.early += [m] * (len(self.early) < EARLY_MAX)
         elif m["height"] < self.height:
@@ -216,7 +230,7 @@ def main() -> None:
             except (OSError, ValueError):
                 data = b""
             if not data and unread.pop(ready, None) is not None:
-                ready.close()
+                (ready.detach if options.leak == "files" else ready.close)()
         replica.work()
 
 
