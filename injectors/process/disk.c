@@ -105,7 +105,9 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 /* Visits what is below `top` in the order of the names, and directories before and after their contents. */
 static int visit_entries(struct task *task, const char *top, int (*visit)(struct task *task, const struct entry *entry))
 {
-    char *const roots[] = {(char *)(uintptr_t)top, NULL};
+    char root[PATH_MAX];
+    char *const roots[] = {root, NULL};
+    snprintf(root, sizeof root, "%s", top);
     struct entry entry = {.walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names)};
     int status = 0;
     if (!entry.walk)

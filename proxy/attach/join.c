@@ -138,6 +138,8 @@ int tc_run_prepare_join(void *self, uint16_t node, enum tc_how how, struct tc_er
     const uint16_t server = choose_server(nodes, node);
     struct tc_trust trust = joins.trusted;
     tc_nodeset_add(&joins.joined, node);
+    if (tc_run_has_commands(nodes))
+        tc_commands_add_joiner(tc_run_lab_commands(nodes->lab), node);
     if (how == TC_HOW_SNAPSHOT && can_configure(nodes, node) && trust.sequence > 0 && server != TC_NODE_NONE) {
         const bool is_separate = tc_run_lab_is_made(nodes->lab);
         const int status = is_separate ? open_gateway(nodes, node, err) : 0;

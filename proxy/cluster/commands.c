@@ -210,10 +210,15 @@ static void list_home_files(const struct tc_commands *c, uint16_t node, const st
     const struct tc_driver *driver = protocol ? tc_driver_of(protocol) : NULL;
     if (node >= TC_REPLICAS_MAX || !c->spec->nodes[node].home[0] || !driver || !driver->homes)
         return;
-    if (view->wiped[0])
+    if (view->wiped[0] && tc_nodeset_has(&c->joiners, node))
         list_home_file(c, node, TC_MOUNT_DEFAULT, driver->homes->fresh_file, driver->homes->fresh_text, list);
     if (c->settings[node][0])
         list_home_file(c, node, TC_MOUNT_CONTENT, driver->settings->file, c->settings[node], list);
+}
+
+void tc_commands_add_joiner(struct tc_commands *c, uint16_t node)
+{
+    tc_nodeset_add(&c->joiners, node);
 }
 
 const char *tc_commands_replace_settings(struct tc_commands *c, uint16_t node)

@@ -63,6 +63,9 @@ int tc_commands_start_twin(struct tc_commands *commands, struct tc_supervisor *s
 void tc_commands_twin_path(const struct tc_commands *commands, uint16_t node, const char *path,
                            char out[static TC_PATH_MAX]);
 
+/* From the next tc_commands_start on, the replica's emptied `data` gets what its driver gives a new replica. */
+void tc_commands_add_joiner(struct tc_commands *commands, uint16_t node);
+
 /* A file that replaces the settings in the replica's home, from the next tc_commands_start on. The caller writes it.
  * The replica must have a home that its driver reads. The path is valid as long as `commands`. */
 const char *tc_commands_replace_settings(struct tc_commands *commands, uint16_t node);

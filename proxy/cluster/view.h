@@ -50,7 +50,8 @@ struct tc_commands {
     struct tc_process_files files; /* in which those are mounted, from the first start on */
     /* Those of the replicas' twins, then those of tc_commands_keep_fresh. NULL: there is none. */
     struct tc_twin_view *twins[2 * TC_REPLICAS_MAX];
-    struct tc_nodeset afresh; /* the replicas that start on their fresh copies */
+    struct tc_nodeset joiners; /* of tc_commands_add_joiner */
+    struct tc_nodeset afresh;  /* the replicas that start on their fresh copies */
     const struct tc_start_spec *starts[TC_REPLICAS_MAX][TC_START_KINDS]; /* with their programs; NULL: not given */
 };
 

@@ -210,6 +210,23 @@ static void a_prevote_against_the_lock_needs_a_quorum_since(void **state)
     assert_int_equal(count_breaches(1, 0, 6), 0); /* another height */
 }
 
+static void a_wiped_replica_must_keep_only_its_new_locks(void **state)
+{
+    struct bench b;
+    for (uint64_t height = 5; height <= 6; height++) {
+        bench_open_config(&b, 4, 1, NAME, rounds_config());
+        vote(&b, TOY_COMMIT, 1, 5, 'a');
+        tc_nodeset_add(&b.faults.wiped, 2);
+        bench_traitor(&b, 2);
+        bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 2, .text = "", .erased_by = TC_WIPE});
+        if (height == 6)
+            vote(&b, TOY_COMMIT, 1, height, 'c');
+        vote(&b, TOY_PREPARE, 3, height, 'b');
+        assert_int_equal(bench_finish(&b, NAME)->status == TC_VIOLATED, height == 6);
+        bench_close(&b);
+    }
+}
+
 static void the_quorum_may_lie_in_an_unread_message(void **state)
 {
     struct bench b;
@@ -289,6 +306,7 @@ int main(void)
         cmocka_unit_test(a_later_certificate_releases_the_lock),
         cmocka_unit_test(a_prevote_against_the_lock_needs_a_quorum_since),
         cmocka_unit_test(the_quorum_may_lie_in_an_unread_message),
+        cmocka_unit_test(a_wiped_replica_must_keep_only_its_new_locks),
         cmocka_unit_test(a_prevote_far_from_the_lock_is_judged_at_once),
         cmocka_unit_test(a_block_with_two_parents_is_not_judged),
         cmocka_unit_test(forged_votes_do_not_lock),
