@@ -53,7 +53,7 @@ static void report_link(struct tc_oracle *o, const struct tc_observation *link)
     describe_dials(&t, link);
     if (link->outage.dials > 1) {
         t = tc_text_begin(f.because, sizeof f.because);
-        tc_text_add(&t, "until then its longest pause between two dials was ");
+        tc_text_add(&t, "its longest pause between two dials was ");
         tc_text_duration(&t, link->outage.pause_ns);
     }
     if (link->outage.dials > 0) {

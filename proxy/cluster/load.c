@@ -56,7 +56,7 @@ struct tc_sender {
     uint64_t errands;
     uint64_t asked, answered, slowest_ns; /* of transactions and queries */
     uint64_t listed_ns;                   /* when mempools were last asked for; 0: never */
-    bool has_started, has_stopped, has_failed;
+    bool has_started, has_stopped, has_failed, is_paused;
 };
 
 static bool queue_burst(struct node *node, struct burst burst, uint32_t queued_max)
@@ -155,7 +155,7 @@ static void run_transfers(void *self)
     for (struct call *call; (call = tc_transfers_take_ended(s->transfers, NULL)) != NULL;)
         if (!s->has_stopped)
             end_call(s, call);
-    for (size_t i = 0; s->has_started && !s->has_stopped && i < STREAM_COUNT; i++) {
+    for (size_t i = 0; s->has_started && !s->has_stopped && !s->is_paused && i < STREAM_COUNT; i++) {
         const uint64_t next_ns = run_stream(s, &s->streams[i], tc_loop_clock_ns());
         wake_ns = next_ns < wake_ns ? next_ns : wake_ns;
     }
@@ -241,6 +241,13 @@ int tc_sender_list_mempools(struct tc_sender *s, struct tc_error *err)
     for (uint32_t i = 0; rc == 0 && i < s->node_count; i++)
         queue_burst(&s->nodes[i], (struct burst){TC_ERRAND_MEMPOOL, 1, 0}, BURSTS_MAX);
     return rc;
+}
+
+void tc_sender_pause(struct tc_sender *s, bool is_paused)
+{
+    s->is_paused = is_paused;
+    if (s->transfers && !s->has_failed)
+        tc_transfers_wake_at(s->transfers, tc_loop_clock_ns());
 }
 
 void tc_sender_stop(struct tc_sender *s)

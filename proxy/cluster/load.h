@@ -37,6 +37,9 @@ int tc_sender_add_burst(struct tc_sender *sender, uint16_t node, enum tc_errand_
 /* Asks each node for its mempool, unless that was done within the last second. */
 int tc_sender_list_mempools(struct tc_sender *sender, struct tc_error *err);
 
+/* While it is paused, the steady load is left out. Bursts are still sent. */
+void tc_sender_pause(struct tc_sender *sender, bool is_paused);
+
 /* Sends nothing more, and reports the final numbers. */
 void tc_sender_stop(struct tc_sender *sender);
 

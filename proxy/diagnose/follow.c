@@ -307,6 +307,8 @@ static void start_last_round(void *self)
 static void pause_feed(void *self, bool is_paused)
 {
     const struct tc_run_checks *checks = self;
+    if (checks->sender)
+        tc_sender_pause(checks->sender, is_paused);
     tc_follow_pause(checks->follow, is_paused);
 }
 

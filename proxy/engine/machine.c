@@ -6,7 +6,7 @@
  * because deadlines and timestamps of that time may be stored; a process that got a disk error was replaced.
  *
  * A clock that was an hour ahead thus leaves its replica faulty for an hour, and a clock that was behind does not.
- * No oracle judges a timestamp in a message. After a failed disk call the replica may exit, halt or panic, and its
+ * Only block-time judges a decision's time. After a failed disk call the replica may exit, halt or panic, and its
  * log may lack lines. turncoat restarts it when the attack ends, and it must then catch up from what its disk holds. */
 #include "internal.h"
 

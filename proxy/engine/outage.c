@@ -53,7 +53,7 @@ static void enter_stage(struct tc_engine *e, enum tc_outage_stage stage, uint64_
     e->outage->view.stage = stage;
     e->outage->view.version++;
     e->outage->due_ns = due_ns;
-    e->asynchronous = stage == TC_OUTAGE_AWAITS_DECISION;
+    e->asynchronous &= stage != TC_OUTAGE_OVER;
     e->faults_dirty = true;
 }
 
@@ -186,7 +186,7 @@ static void await_links(struct tc_engine *e)
     if (e->away_any && e->now_ns < outage->due_ns)
         return;
     give_up_links(e);
-    if (tc_bound_of(&e->config.env, &outage->view.nodes, TC_SEQUENCE_LATEST) == TC_BOUND_WITHIN)
+    if (!e->asynchronous)
         enter_stage(e, TC_OUTAGE_OVER, TC_NEVER_NS);
     else
         enter_stage(e, TC_OUTAGE_AWAITS_DECISION, e->now_ns + (e->now_ns - outage->view.began_ns));
@@ -199,17 +199,19 @@ void tc_engine_outage_turn(struct tc_engine *e)
         tc_engine_heal_links(e);
         outage->view.end_ns = e->now_ns;
         outage->decided = e->leaders.decided;
+        e->asynchronous |= tc_bound_of(&e->config.env, &outage->view.nodes, TC_SEQUENCE_LATEST) != TC_BOUND_WITHIN;
         enter_stage(e, TC_OUTAGE_AWAITS_LINKS, TC_NEVER_NS);
         observe_event(e, TC_OUTAGE_ENDED, TC_NODE_NONE, TC_NODE_NONE);
     }
+    /* The first decision may only complete what was under way before the outage. */
+    if (e->asynchronous && e->leaders.decided > outage->decided + 1) {
+        e->asynchronous = false;
+        e->faults_dirty = true;
+        observe_event(e, TC_OUTAGE_DECIDED, TC_NODE_NONE, TC_NODE_NONE);
+    }
     if (outage->view.stage == TC_OUTAGE_AWAITS_LINKS)
         await_links(e);
-    /* The first decision may only complete what was under way before the outage. */
-    const bool has_decided = e->leaders.decided > outage->decided + 1;
-    if (outage->view.stage == TC_OUTAGE_AWAITS_DECISION && (has_decided || e->now_ns >= outage->due_ns)) {
-        if (has_decided)
-            observe_event(e, TC_OUTAGE_DECIDED, TC_NODE_NONE, TC_NODE_NONE);
+    if (outage->view.stage == TC_OUTAGE_AWAITS_DECISION && (!e->asynchronous || e->now_ns >= outage->due_ns))
         enter_stage(e, TC_OUTAGE_OVER, TC_NEVER_NS);
-    }
     assert(outage->view.stage != TC_OUTAGE_OVER || outage->due_ns == TC_NEVER_NS);
 }
