@@ -80,7 +80,7 @@ void tc_protocol_decided(struct tc_reader *r, struct tc_protocol_file *file, int
         return;
     const int type = lua_getfield(L, table, "decided"), decided = lua_gettop(L);
     const struct tc_source *source = tc_sandbox_of(L)->source;
-    d->mentions_time = !source || tc_source_line(source, "time", 0) > 0 || tc_source_uses(source, "extends");
+    d->mentions_time = !source || tc_source_has_key(source, "time");
     d->decided_by_reply = type == LUA_TSTRING && strcmp(lua_tostring(L, decided), "reply") == 0;
     if (type == LUA_TTABLE)
         tc_read_string(r, decided, "", "made", made, sizeof made);

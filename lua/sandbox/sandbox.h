@@ -46,6 +46,8 @@ void tc_source_free(struct tc_source *source);
 
 /* Whether the name occurs as a word (outside strings and comments). */
 bool tc_source_uses(const struct tc_source *source, const char *name);
+/* Whether `name =` or `["name"] =` occurs. */
+bool tc_source_has_key(const struct tc_source *source, const char *name);
 /* Whether a method of this name is called: ":name". */
 bool tc_source_calls(const struct tc_source *source, const char *name);
 

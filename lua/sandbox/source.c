@@ -318,6 +318,11 @@ static size_t find_key(const struct tc_source *source, size_t from, const char *
     return 0;
 }
 
+bool tc_source_has_key(const struct tc_source *source, const char *name)
+{
+    return find_key(source, 0, name, strlen(name), 1, 0) != 0;
+}
+
 uint32_t tc_source_line(const struct tc_source *source, const char *path, uint32_t line)
 {
     size_t from = 0;

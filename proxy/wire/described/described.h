@@ -327,7 +327,7 @@ struct tc_description {
         const char *key, *public_key, *certificate, *certificate_key, *ca;
     } home;
     bool decided_by_reply;
-    bool mentions_time;   /* the file has the key `time`, or extends a file that may have it */
+    bool mentions_time;   /* the file has the key `time` somewhere */
     bool is_model;        /* its nodes print the lines of reference replicas */
     bool logs_once;       /* each execution has one line */
     bool declares_always; /* decides = "always": replicas decide also without requests */

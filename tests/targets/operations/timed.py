@@ -16,6 +16,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "matrix"))
 import net  # noqa: E402
 import replica  # noqa: E402
 import space  # noqa: E402
+from bodies import Message  # noqa: E402
 
 CASE = space.DEFAULT | {"load": "none"}
 DIALS_MAX = 10
@@ -52,7 +53,7 @@ class Replica(replica.Replica):
     origin = time.time() - time.monotonic()
     has_own_clock = False
 
-    def shown(self, decision: replica.Message) -> str:
+    def shown(self, decision: Message) -> str:
         return f"{super().shown(decision)} {time.time() if self.has_own_clock else self.origin + time.monotonic()}"
 
 
