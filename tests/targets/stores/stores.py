@@ -3,7 +3,7 @@ except for syncing. None of them gets any help with syncing its directory."""
 import ctypes
 import os
 from ctypes import byref, c_char_p, c_size_t, c_uint, c_void_p
-from typing import Any, Optional, Protocol
+from typing import Any, Callable, Optional, Protocol
 
 
 class Store(Protocol):
@@ -147,8 +147,8 @@ class LevelDB:
 
 def open_store(kind: str, mode: str) -> Store:
     """Opens the store in the directory "data"."""
-    classes = {"journal": Journal, "renamed": Renamed, "sqlite": SQLite, "sqlite-rollback": SQLite, "lmdb": LMDB,
-               "lmdb-mapped": LMDB, "leveldb": LevelDB, "rocksdb": LevelDB}
+    classes: dict[str, Callable[[str, str], Store]] = {
+        "journal": Journal, "renamed": Renamed, "sqlite": SQLite, "sqlite-rollback": SQLite, "lmdb": LMDB,
+        "lmdb-mapped": LMDB, "leveldb": LevelDB, "rocksdb": LevelDB}
     os.makedirs("data", exist_ok=True)
-    store: Store = classes[kind](kind, mode)
-    return store
+    return classes[kind](kind, mode)

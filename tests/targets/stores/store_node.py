@@ -1,5 +1,5 @@
-"""node.py ID KIND MODE: a replica that keeps its votes in a store of stores.py. Replica 0 proposes random values, all four vote, and
-three votes decide. A value is stored before it is sent, so a replica contradicts itself only if its store loses a record."""
+"""store_node.py ID KIND MODE: a replica that keeps its votes in a store of stores.py. Replica 0 proposes random values, and three
+votes decide. A value is stored before it is sent, so a replica contradicts itself only if its store loses a record."""
 import json
 import os
 import select
