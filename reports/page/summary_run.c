@@ -2,6 +2,7 @@
 #include "run_parts.h"
 
 #include "reports/advice.h"
+#include "reports/story/disk.h"
 #include "reports/story/story.h"
 
 #include <ctype.h>
@@ -274,6 +275,18 @@ static void add_pass_headline(struct tc_buf *out, const json_t *result)
     tc_buf_add(out, waived > 0 ? ", apart from what was waived" : "");
 }
 
+/* Several changes of files would not fit into the summary. */
+static void add_only_disk_change(struct tc_buf *out, const json_t *result)
+{
+    const json_t *changes = json_object_get(result, "disk");
+    struct tc_buf text = {0};
+    if (json_array_size(changes) != 1)
+        return;
+    tc_disk_describe(json_array_get(changes, 0), &text);
+    add_sentence(out, "%s", tc_buf_get(&text));
+    tc_buf_free(&text);
+}
+
 static void add_refusals(struct tc_buf *out, const json_t *result)
 {
     const json_t *excuse;
@@ -295,6 +308,7 @@ static void describe_pass(struct tc_summary *summary, const json_t *result)
     add_pass_headline(&summary->headline, result);
     if (is_shown(result, "premise"))
         add_sentence(out, "%s", tc_json_string(tc_page_find(result, "claims", "premise"), "text"));
+    add_only_disk_change(out, result);
     add_refusals(out, result);
     tc_buf_count(&count, (uint64_t)tc_json_integer(agreement, "compared"));
     if (tc_page_is(agreement, "status", "holds"))
