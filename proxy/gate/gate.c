@@ -7,6 +7,7 @@
 #include "prune.h"
 
 #include "proxy/net/loop.h"
+#include "reports/out.h"
 #include "reports/page/html_links.h"
 #include "reports/record/recorder.h"
 #include "reports/screen.h"
@@ -93,6 +94,17 @@ static void excuse_unsigned(const struct gate *g, struct tc_gate_run *run)
     snprintf(c->need, sizeof c->need, "the replicas ignored its lies, and the protocol file has no `sign`");
 }
 
+static void excuse_unfit(const struct gate *g, const char *dir, struct tc_gate_run *run)
+{
+    struct tc_gate_case *c = &g->result->cases[run->at];
+    struct tc_buf why = {0};
+    if (g->request->suite->is_partial && tc_out_read(dir, TC_HTML_UNFIT_FILE, TC_ERROR_TEXT_MAX, &why, NULL) == 0) {
+        run->verdict = TC_GATE_UNTESTED;
+        snprintf(c->need, sizeof c->need, "%s", tc_buf_get(&why));
+    }
+    tc_buf_free(&why);
+}
+
 static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_error *err)
 {
     const struct tc_gate_job *job = end->job;
@@ -107,6 +119,7 @@ static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_erro
     if (run->is_other && run->dir) /* only its times count; it may lack any, which is said */
         run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
     excuse_unsigned(g, run);
+    excuse_unfit(g, job->dir, run);
     return repeat_run(g, job->run, err);
 }
 

@@ -223,6 +223,7 @@ int tc_run_attack_open(void *self, struct tc_session *session, struct tc_error *
     if (session->script) {
         format_digest(session->attack_path, run->attack.digest);
         result = tc_run_attack_needs(&run->checks, err);
+        run->attack.is_unfit = result < 0 && result != TC_EKEY;
     }
     return result == 0 ? write_header(run, err) : result;
 }

@@ -19,6 +19,7 @@ struct tc_run_attack {
     struct tc_tape tape;      /* simulation with a header: every decision of the attack */
     uint32_t tape_next;       /* first item of `tape` that is not yet written to decisions.jsonl */
     struct tc_decisions_end end;
+    bool is_unfit; /* it was refused, because the world, the protocol file or the cluster file lacks what it needs */
 };
 
 /* Progress on the terminal: show.c. */

@@ -263,6 +263,7 @@ static int open_live(struct tc_run *run, struct tc_error *err)
 {
     char how[48];
     int result = tc_run_processes_check(&run->nodes, err);
+    run->attack.is_unfit = result == TC_EUNSUPPORTED && !run->nodes.processes;
     if (result == 0)
         result = tc_run_direct_open(&run->checks, err);
     if (result < 0)

@@ -12,6 +12,8 @@
 #include "proxy/diagnose/links.h"
 #include "proxy/monitor/monitor.h"
 #include "reports/failure.h"
+#include "reports/out.h"
+#include "reports/page/html_links.h"
 #include "reports/replica_names.h"
 #include "usage.h"
 
@@ -236,6 +238,17 @@ static void close_run(struct tc_run *run)
     free(run->nodes.listeners);
 }
 
+/* A gate can list such a case as not tested, but the exit code does not tell it from a mistake in a file. */
+static void mark_unfit(const char *dir, const struct tc_error *why)
+{
+    struct tc_buf gate = {0}, text = {0};
+    tc_buf_add(&text, why->text);
+    if (dir && tc_html_read_gate(dir, &gate))
+        (void)tc_out_file(dir, TC_HTML_UNFIT_FILE, &text, NULL);
+    tc_buf_free(&gate);
+    tc_buf_free(&text);
+}
+
 int tc_run_here(const struct tc_run_request *request, const struct tc_run_world *world, struct tc_run_result *result,
                 struct tc_error *err)
 {
@@ -271,6 +284,8 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
     /* The run did not begin because of a mistake in a file: its directory contains nothing useful. */
     if (outcome < 0 && tc_error_exit(outcome) == 64)
         tc_recorder_discard(run.recorder);
+    if (run.attack.is_unfit)
+        mark_unfit(request->dir, err);
     close_run(&run);
     return outcome;
 }
