@@ -4,6 +4,7 @@
 
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include <stdio.h>
 #include <string.h>
 
 #define VERBS                                                                                                          \
@@ -22,10 +23,13 @@ static uint64_t find_calls(const struct tc_source *source)
     return found & VERBS;
 }
 
-/* The verb of the name on top of the stack; 0: none. */
-static uint64_t parse_verb(lua_State *L)
+/* The verb of the name on top of the stack; 0: none. *is_optional: the name ends in a question mark. */
+static uint64_t parse_verb(lua_State *L, bool *is_optional)
 {
-    const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "";
+    char name[TC_NAME_MAX];
+    const char *word = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "";
+    *is_optional = *word && word[strlen(word) - 1] == '?';
+    snprintf(name, sizeof name, "%.*s", (int)strlen(word) - *is_optional, word);
     for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++)
         if (strcmp(name, tc_verb_name(verb)) == 0)
             return TC_VERB_BIT(verb) & VERBS;
@@ -48,7 +52,7 @@ static int refuse_verb(lua_State *L)
 /* processes = function(a) return { "pause" } end */
 static int read_declared(lua_State *L)
 {
-    uint64_t *found = lua_touserdata(L, 1);
+    struct tc_script_info *info = lua_touserdata(L, 1);
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
     const int type = lua_getfield(L, -1, "processes");
     if (type == LUA_TNIL)
@@ -57,12 +61,14 @@ static int read_declared(lua_State *L)
         return luaL_error(L, "processes: expected a function that returns a list, found %s", luaL_typename(L, -1));
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
     lua_call(L, 1, 1);
-    *found = 0;
+    info->processes = 0;
     for (lua_Integer i = 1; lua_istable(L, -1) && lua_rawgeti(L, -1, i) != LUA_TNIL; i++) {
-        const uint64_t verb = parse_verb(L);
+        bool is_optional;
+        const uint64_t verb = parse_verb(L, &is_optional);
         if (!verb)
             return refuse_verb(L);
-        *found |= verb;
+        info->calls |= verb;
+        info->processes |= is_optional ? 0 : verb;
         lua_pop(L, 1);
     }
     return 0;
@@ -98,7 +104,7 @@ static int read_late(lua_State *L)
 int tc_script_find_processes(struct tc_script *script, struct tc_error *err)
 {
     script->info.processes = script->info.calls = find_calls(&script->source);
-    const int result = tc_sandbox_protect(&script->box, read_declared, &script->info.processes, err);
+    const int result = tc_sandbox_protect(&script->box, read_declared, &script->info, err);
     script->info.needs_machines = script->info.processes & TC_VERBS_OF_MACHINES;
     return result ? result : tc_sandbox_protect(&script->box, read_late, script, err);
 }

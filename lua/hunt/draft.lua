@@ -3,7 +3,7 @@
 local FAULTS_MAX = 8
 
 local kinds = {}
-for _, module in ipairs { "faults", "lies" } do
+for _, module in ipairs { "faults", "lies", "incidents" } do
   for name, kind in pairs(schedule.use(module)) do kinds[name] = kind end
 end
 
@@ -68,7 +68,7 @@ end
 function Draft:inherit(parent)
   local cast = self.cast
   for _, f in ipairs(parent) do
-    if self.able[f[1]] and #self.faults < FAULTS_MAX then table.insert(self.faults, f) end
+    if self.able[f[1]] and not f.late and #self.faults < FAULTS_MAX then table.insert(self.faults, f) end
     cast.traitor = f.by or cast.traitor
     cast.decision = math.type(f.at) == "integer" and f.at or type(f.at) == "table" and f.at.decisions or cast.decision
   end

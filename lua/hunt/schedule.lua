@@ -6,6 +6,7 @@
 local new_random = schedule.use "random"
 
 local FAULTS_MAX = 24
+local LASTS_MAX, OUTAGE_MAX = 3600, 86400 -- seconds
 local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last two are lengthened as needed
 local RECOVERED = 2 -- decisions that follow the last fault
 local KEYS = { "summary", "source", "tags", "verdict", "expect", "phases" } -- shared with attacks
@@ -16,7 +17,7 @@ local MESSAGE_KINDS = { request = true, propose = true, vote = true, certificate
 local TIME_KEYS = { "share", "count", "slots", "seed", "at", "wait", "lasts", "ends" }
 
 local function find_kind(name)
-  return schedule.use "faults"[name] or schedule.use "lies"[name]
+  return schedule.use "faults"[name] or schedule.use "lies"[name] or schedule.use "incidents"[name]
 end
 
 local function as_list(value)
@@ -79,7 +80,8 @@ end
 local function find_mistake(f, n)
   local kind = type(f) == "table" and type(f[1]) == "string" and find_kind(f[1])
   if not kind then return "expected { KIND, … } with one of the kinds " .. list_keys(schedule.use "draft".kinds) end
-  local mistake = find_filter_mistake(f, make_key_set({ "by" }, FILTERS, NODE_KEYS, TIME_KEYS, kind.keys or {}, kind.needs or {}), n)
+  local known = make_key_set({ "by", kind.words and "how" }, FILTERS, NODE_KEYS, TIME_KEYS, kind.keys or {}, kind.needs or {})
+  local mistake = find_filter_mistake(f, known, n)
   for key, wanted in pairs(kind.needs or {}) do
     local is_given = wanted == "nodes" and is_nodes(f[key], n, key ~= "node") or type(f[key]) == wanted
     mistake = mistake or not is_given and "expected " .. key .. " = " .. wanted
@@ -87,8 +89,12 @@ local function find_mistake(f, n)
   if mistake then return mistake end
   if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then return "expected the traitor as by = ID" end
   if not is_within(f.share, 0, 1) then return "share: expected 0 to 1" end
-  if not is_within(f.wait, 0, 3600) or not is_within(f.lasts, 0, 3600) or not is_within(f.seconds, f[1] == "skew" and -3600 or 0, 3600) then
-    return "wait, lasts, seconds: expected 0 to 3600 seconds"
+  if kind.words and f.how ~= nil and not make_key_set(kind.words)[f.how] then return "how: expected " .. table.concat(kind.words, ", ") end
+  if f.late and math.type(f.node) ~= "integer" then return "late: expected the number of one replica as node" end
+  local is_outage, is_clock = f[1] == "outage", f[1] == "skew" or f[1] == "wrong_time"
+  if not is_within(f.wait, 0, LASTS_MAX) or not is_within(f.lasts, 0, is_outage and OUTAGE_MAX or LASTS_MAX)
+    or not is_within(f.seconds, is_clock and -LASTS_MAX or 0, LASTS_MAX) then
+    return "wait, lasts, seconds: expected 0 to 3600 seconds" .. (is_outage and ", or an outage of at most a day" or "")
   end
   return find_event_mistake(f.at, n) or find_event_mistake(f.ends, n)
 end
@@ -255,18 +261,37 @@ local function report_faults(c, run, is_drawn)
   c:report("schedule", collect_data(c, run), is_drawn and "the faults of the schedule were drawn" or describe_faults(run))
 end
 
+---Adds what turncoat must know of the faults before it starts the cluster. A drawn run does without what the cluster does not allow.
+local function declare_faults(made, declared)
+  local faults, actions, oracles, late = table.move(declared, 1, #declared, 1, {}), {}, {}, {}
+  faults[#faults + 1] = declared.draw and schedule.use "operations".foresee(declared.draw)
+  for i, f in ipairs(faults) do
+    local kind = type(f) == "table" and type(f[1]) == "string" and find_kind(f[1]) or {}
+    for _, action in ipairs(kind.actions or {}) do table.insert(actions, declared.draw and action .. "?" or action) end
+    if kind.oracle and not has(oracles, kind.oracle .. "?") then table.insert(oracles, kind.oracle .. "?") end
+    if kind.is_incident and f.how == "snapshot" and not declared.draw then table.insert(actions, "snapshot") end
+    if kind.is_incident and f.late and (not declared.draw or i > #declared) then table.insert(late, f) end
+  end
+  made.require = oracles
+  function made.processes() return actions end
+  function made.late(_, n)
+    local nodes = {}
+    for i, f in ipairs(late) do nodes[i] = f.node or n - 1 end
+    return nodes
+  end
+end
+
 ---@param name string
 ---@param declared table as its file has it
 ---@param where string file and line of the declaration
 ---@return table attack
 return function(name, declared, where)
   local run
-  local actions, known = {}, { draw = true, decisions = true }
+  local known = { draw = true, decisions = true }
   local made = {
     kinds      = "all",
     phases     = {},
     expect     = { safety = true, liveness = true },
-    processes  = function() return actions end,
     on_start   = function(c) run = start_run(c, where, declared) end,
     on_message = function(c, m) return handle_message(c, run, m) end,
     on_end     = function(c) report_faults(c, run, declared.draw ~= nil) end,
@@ -289,7 +314,7 @@ return function(name, declared, where)
     local mistake = is_fault and find_mistake(f, 128)
     if mistake then error(("%s: fault %d: %s"):format(where, key, mistake), 0) end
     if type(key) == "string" and not known[key] then error(("%s: unknown key '%s' in a schedule"):format(where, key), 0) end
-    for _, action in ipairs(is_fault and find_kind(f[1]).actions or {}) do table.insert(actions, action) end
   end
+  declare_faults(made, declared)
   return attack(name)(made)
 end

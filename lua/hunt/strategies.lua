@@ -1,6 +1,6 @@
 -- The strategies of a hunt on processes: each draws the faults of one run.
 -- A strategy uses only the kinds of fault that the protocol and the cluster allow, and the hunt reports a strategy that can do
--- nothing. A new strategy must have the name of a strategy of the simulation.
+-- nothing. A new strategy needs a `struct tc_adversary_class` with its name.
 
 local new_random, Draft, sweep = schedule.use "random", schedule.use "draft", schedule.use "sweep"
 
@@ -12,7 +12,7 @@ local new_random, Draft, sweep = schedule.use "random", schedule.use "draft", sc
 ---@field vary? fun(d: Draft) changes the faults of an earlier run a little
 
 ---@type table<string, Strategy>
-local strategies = { swarm = schedule.use "swarm" }
+local strategies = { swarm = schedule.use "swarm", operations = schedule.use "operations" }
 
 strategies.random = {
   needs = { "drop" },
@@ -138,7 +138,8 @@ return function(c, draw, parent)
   local strategy, d = assert(strategies[draw.strategy], "unknown strategy"), Draft.new(c, new_random(draw.seed), able)
   d.surveyed = draw.sent or {}
   d.cast.sent = sweep.select_usual(d.surveyed)
-  local is_planned = strategy.plan and strategy.plan(d, draw.run)
+  local incident = strategies.operations.foresee(draw)
+  local is_planned = incident and strategies.operations.add(d, incident) or strategy.plan and strategy.plan(d, draw.run)
   if not is_planned and strategy.vary and d:inherit(parent) then
     for _ = 1, d.r:pick { 1, 1, 2 } do strategy.vary(d) end
   elseif not is_planned then

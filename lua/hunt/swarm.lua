@@ -8,7 +8,7 @@ local SETTLED = 6 -- decisions after which the oracles know that the cluster wor
 
 local benign, lying = {}, {}
 for name, kind in pairs(Draft.kinds) do
-  if name ~= "contact" and not kind.of_dag then table.insert(kind.lies and lying or benign, name) end
+  if name ~= "contact" and not kind.of_dag and not kind.is_incident then table.insert(kind.lies and lying or benign, name) end
 end
 
 ---The replicas get different parts of one decision or a few, or one of them falls behind.

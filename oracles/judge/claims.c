@@ -56,7 +56,7 @@ static bool is_listed(const char *list, const char *name)
 /* True if the oracle only writes notes in this run. */
 static bool is_advisory(const struct tc_judge *judge, const struct tc_oracle_class *oracle)
 {
-    return oracle->is_optional && !is_listed(judge->config.require, oracle->name);
+    return oracle->is_optional && !tc_oracle_is_required(&judge->env, oracle->name);
 }
 
 /* The claim to which an oracle's findings belong; NULL: none. */
@@ -442,12 +442,23 @@ static void add_evidence(struct tc_judge *judge)
     tc_text_add(&t, " caught");
 }
 
+/* True for "ORACLE?", which makes the oracle's findings count, but makes no claim. */
+static bool is_conditional(const struct tc_judge *judge, const char *name)
+{
+    char oracle[TC_NAME_MAX];
+    const size_t len = strcspn(name, "?");
+    snprintf(oracle, sizeof oracle, "%.*s", (int)len, name);
+    return name[len] && find_oracle(judge, oracle);
+}
+
 static void add_required(struct tc_judge *judge)
 {
     char name[TC_NAME_MAX];
     for (const char *list = judge->config.require; take_name(&list, name);) {
         const struct subscriber *subscriber = find_oracle(judge, name);
         const size_t count = judge->claim_count;
+        if (is_conditional(judge, name))
+            continue;
         if (subscriber)
             add_judgement(judge, name, subscriber, true);
         else if (!is_listed(judge->config.waive, name) &&

@@ -310,13 +310,16 @@ static bool print_family(const char *lua_dir, const char *name)
 
 static bool print_strategy(const char *name)
 {
-    const struct tc_adversary_class *strategy =
-        strcmp(name, tc_hunt_swarm.name) == 0 ? &tc_hunt_swarm : tc_adversary_find(name);
+    const bool needs_cluster = strcmp(name, tc_hunt_operations.name) == 0;
+    const struct tc_adversary_class *strategy = needs_cluster ? &tc_hunt_operations : tc_adversary_find(name);
+    if (strcmp(name, tc_hunt_swarm.name) == 0)
+        strategy = &tc_hunt_swarm;
     if (!strategy)
         return false;
     printf("strategy %s: %s\n", name, strategy->summary);
     print_entry("strategy", name, "details");
-    printf("source    %s\nrun       turncoat hunt hunt-pbft --strategy %s\n", strategy->source, name);
+    printf("source    %s\nrun       turncoat hunt %s --strategy %s\n", strategy->source,
+           needs_cluster ? "--cluster mine.lua" : "hunt-pbft", name);
     return true;
 }
 

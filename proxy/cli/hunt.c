@@ -109,6 +109,12 @@ static int read_strategies(const struct tc_arguments *a, struct tc_hunt_request 
                           : tc_error_set(err, TC_EUSAGE, "--strategy script: scenario %s has no attack",
                                          request->scenario->name);
     }
+    if (strcmp(name, tc_hunt_operations.name) == 0) {
+        request->strategies[request->strategy_count++] = &tc_hunt_operations;
+        return request->run->world->has_processes
+                   ? 0
+                   : tc_error_set(err, TC_EUSAGE, "--strategy %s expects real processes: add --cluster FILE", name);
+    }
     const struct tc_adversary_class *named = tc_adversary_find(name);
     if (named && named->is_for_models && request->run->world->has_processes)
         return tc_error_set(err, TC_EUSAGE, "--strategy %s expects the simulation; on processes, use %s", name,
@@ -125,8 +131,8 @@ static int read_strategies(const struct tc_arguments *a, struct tc_hunt_request 
     char known[512] = "";
     for (size_t i = 0, used = 0; tc_adversaries[i] && used < sizeof known; i++)
         used += (size_t)snprintf(known + used, sizeof known - used, "%s, ", tc_adversaries[i]->name);
-    return tc_error_set(err, TC_EUSAGE, "unknown strategy '%s'; expected %s%s, script or all", name, known,
-                        tc_hunt_swarm.name);
+    return tc_error_set(err, TC_EUSAGE, "unknown strategy '%s'; expected %s%s, %s, script or all", name, known,
+                        tc_hunt_operations.name, tc_hunt_swarm.name);
 }
 
 static int read_hunt_limits(const struct tc_arguments *a, struct tc_hunt_request *request, struct tc_error *err)

@@ -107,6 +107,7 @@ static void list_strategies(struct listing *list)
     for (size_t i = 0; tc_adversaries[i]; i++)
         add_entry(list, tc_adversaries[i]->name, tc_adversaries[i]->summary);
     add_entry(list, tc_hunt_swarm.name, tc_hunt_swarm.summary);
+    add_entry(list, tc_hunt_operations.name, tc_hunt_operations.summary);
 }
 
 /* The kinds of entries, in the order of the list. */

@@ -18,8 +18,8 @@ struct tc_hunt_search;
 
 extern const struct tc_hunt_search tc_hunt_by_trials, tc_hunt_by_schedules;
 
-/* The strategy that only a hunt by schedules has: it has a name and texts, but no functions. */
-extern const struct tc_adversary_class tc_hunt_swarm;
+/* The strategies that only a hunt by schedules has: they have a name and texts, but no functions. */
+extern const struct tc_adversary_class tc_hunt_swarm, tc_hunt_operations;
 
 struct tc_hunt_request {
     const struct tc_hunt_search *search;

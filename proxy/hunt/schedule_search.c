@@ -27,6 +27,12 @@ const struct tc_adversary_class tc_hunt_swarm = {
                "the runs that reach new states",
     .source = "Groce et al., Swarm testing, ISSTA'12; Meng et al., Greybox fuzzing of distributed systems, CCS'23"};
 
+const struct tc_adversary_class tc_hunt_operations = {
+    .name = "operations",
+    .summary = "one incident of operation in each run, such as a power loss, a damaged disk, a joining replica or an "
+               "upgrade, often beside a fault of the network or a lie",
+    .source = "operators' public reports on CometBFT, Cosmos SDK and Fabric networks"};
+
 /* A run that has ended, and waits for those before it. */
 struct ended {
     bool is_there;

@@ -53,7 +53,7 @@ static bool may_cut_power(const struct tc_run *run)
     for (uint32_t i = 0; tape && i < tape->item_count; i++)
         if (tape->items[i].kind == TC_TAPE_OP && tape->items[i].op->verb == TC_POWER_OFF)
             return true;
-    return run->session.script && tc_script_info(run->session.script)->processes & TC_VERB_BIT(TC_POWER_OFF);
+    return run->session.script && tc_script_info(run->session.script)->calls & TC_VERB_BIT(TC_POWER_OFF);
 }
 
 static int open_world(struct tc_run *run, struct tc_error *err)
