@@ -4,7 +4,7 @@ from __future__ import annotations
 from typing import Sequence
 
 from rig import Outcome
-from space import LYING, Case, is_fully_known
+from space import LYING, OPERATIONS, Case, is_fully_known
 
 PASS, VIOLATED, INCONCLUSIVE, REFUSED, UNREACHABLE, SKIPPED = 0, 1, 3, 64, 69, 77
 CONCLUSIVE_MIN = 0.95
@@ -15,6 +15,7 @@ TELLS_ALL = {"decisions", "votes", "requests"}
 
 # defect → the claim that it breaks, and what the description must tell for that: one of these.
 COVERS = {
+    **{defect: (claim, {"votes"}) for defect, (_, claim) in OPERATIONS.items()},
     "fork": ("safety", {"decisions"}),
     "short-quorum": ("safety", {"decisions"}),
     "double-vote": ("safety", {"votes"}),
@@ -49,7 +50,7 @@ def is_covered(case: Case, outcome: Outcome) -> bool:
 
 def find_breach(case: Case, outcome: Outcome) -> str | None:
     """Of the laws that hold for each run."""
-    if outcome.forked and case["defect"] not in ("fork", "short-quorum"):
+    if outcome.forked and case["defect"] not in ("fork", "short-quorum", "no-fsync", "no-directory-sync", "upgrade-forks"):
         return "the stand-in is wrong: it has forked"
     if case["defect"] == "none" and outcome.exit == VIOLATED:
         return "a correct cluster is VIOLATED"

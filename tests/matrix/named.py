@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from laws import find_breach
 from rig import Outcome
-from space import parse
+from space import OPERATIONS, parse
 
 
 class Named(NamedTuple):
@@ -103,6 +103,10 @@ WIRES = {
 for name, (wire, attack) in WIRES.items():
     NAMED[f"{name}-double-vote"] = Named("long", f"{wire},defect=double-vote", 1, "safety broken", says="equivocation")
     NAMED[f"{name}-caught"] = Named("long", f"{wire},attack={attack}", 0, "evidence shown", "2s")
+for defect, (attack, claim) in OPERATIONS.items():
+    switches, when = f"attack={attack}" + ",load=none" * (attack == "wrong-time"), "all" if attack == "flood" else "long"
+    NAMED[f"operated-{attack}"] = Named(when, switches, 0, f"{claim} shown", "")
+    NAMED[f"operated-{defect}"] = Named(when, f"{switches},defect={defect}", 1, f"{claim} broken", "")
 
 ACCEPTED, REFUSED, OPEN = ("accepted",), ("refused",), ("inconclusive", "skipped")
 NAMED_PROBES = {

@@ -14,7 +14,7 @@ import net
 import replica
 from bodies import ENCODINGS, VOTES
 from links import LINKS
-from space import TURNS, Case
+from space import OPERATING, TURNS, Case
 
 HERE = Path(__file__).resolve().parent
 HANG_S = 600
@@ -57,6 +57,11 @@ ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "lost-votes": [str(HERE / "lost-votes.lua")],
     "kill-node": ["perturb-node", "--arg", "how=kill"],
     "loss-then-pause": [str(HERE / "loss-then-pause.lua")],
+    "torn-write": ["power-loss", "--arg", "lose=torn"],
+    "flipped-bit": ["damaged-disk", "--arg", "how=flip"],
+    "wiped-disk": ["damaged-disk", "--arg", "how=wipe"],
+    "long-outage": ["long-outage", "--arg", "seconds=40"],
+    "flood": ["flood", "--arg", "rate=500", "--arg", "vary=sequence"],
 }
 
 
@@ -99,6 +104,8 @@ def describe(case: Case) -> str:
     ]
     if description != "messages":
         decided = {"endpoint": FROM_ENDPOINT, "several-lines": FROM_LINES, "adopted": FROM_ADOPTED}.get(case["output"], FROM_LOG)
+        if case["attack"] == "wrong-time":
+            decided = decided.replace("value =", "time = tonumber(digest:sub(1, 12), 16) / 1000, value =")
         entries.append("decided = " + (decided.replace("^decided", "^decidde") if description == "misspelt-log" else decided))
     if description != "decisions":
         kinds = ("propose", *VOTES) if description == "votes" else ROWS
@@ -124,7 +131,8 @@ def arrange(case: Case, script: str = "replica.py", more: Sequence[str] = ()) ->
     for i in range(n):
         start = command(script, [str(i)], case) + " >decisions" * (case["output"] == "file" and i == replica.ODD_ONE)
         rpc = f'rpc = "{net.host_of(i)}:{net.ENDPOINT_PORT}", ' * (case["output"] == "endpoint")
-        replicas += f'    {{ address = "{net.host_of(i)}:{net.PORT}", {rpc}start = [[exec {start}]] }},\n'
+        upgrade = f"upgrade = [[exec {start} version=2]], " * (script == "operated.py")
+        replicas += f'    {{ address = "{net.host_of(i)}:{net.PORT}", {rpc}{upgrade}start = [[exec {start}]] }},\n'
     entries = ['protocol = "protocol.lua"', f"view_timeout = {replica.VIEW_TIMEOUT_S}", f"view_timeout_max = {replica.VIEW_TIMEOUT_MAX_S}",
                f"replicas = {{\n{replicas}  }}", *more]
     if n > replica.VOTERS:
@@ -173,7 +181,8 @@ def name_attack(case: Case) -> list[str]:
 
 def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequence[str] = ()) -> Outcome:
     """Makes `directory`, and leaves in it cluster/, run/ and what turncoat has printed, `said`."""
-    files = {"protocol.lua": describe(case), "cluster.lua": arrange(case), **ENCODINGS[case["encoding"]].files}
+    script = "operated.py" if case["attack"] in OPERATING else "replica.py"
+    files = {"protocol.lua": describe(case), "cluster.lua": arrange(case, script), **ENCODINGS[case["encoding"]].files}
     write_files(case, directory / "cluster", files)
     began = time.monotonic()
     with open(directory / "said", "w") as said:

@@ -34,14 +34,31 @@ SWITCHES: dict[str, tuple[str, ...]] = {
     # How a decision is printed: one plain line; with colours and CRLF; over three lines; twice, and again until the next.
     "output": ("log", "colours", "several-lines", "repeated"),
 }
+# The defects of operated.py, each with the attack that brings it out and the claim that it breaks.
+OPERATIONS = {
+    "no-fsync": ("power-loss", "safety"),
+    "no-directory-sync": ("blackout", "safety"),
+    "refuses-torn-write": ("torn-write", "safety"),
+    "ignores-eio": ("lost-fsync", "safety"),
+    "hangs-on-damage": ("flipped-bit", "replicas"),
+    "left-behind": ("wiped-disk", "replicas"),
+    "joins-mute": ("late-join", "replicas"),
+    "upgrade-forks": ("mixed-versions", "safety"),
+    "refuses-old-data": ("rolling-upgrade", "safety"),
+    "gives-up-dialling": ("long-outage", "reconnection"),
+    "loses-bursts": ("request-burst", "clients"),
+    "hoards-messages": ("flood", "growth"),
+    "trusts-clock": ("wrong-time", "block-time"),
+}
+OPERATING = tuple(attack for attack, _ in OPERATIONS.values())
 # Values that only named cases have.
 RARE: dict[str, tuple[str, ...]] = {
     # It takes no history; it never decides; it only fetches decisions after a restart; it replaces a leader after twice the bound.
-    "defect": ("left-behind", "deaf", "only-follows", "late"),
+    "defect": ("left-behind", "deaf", "only-follows", "late", *OPERATIONS),
     # Messages have a MAC that no description makes; it begins in view 2; it only fetches decisions for a second after a restart; its
     # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error.
     "variant": ("sealed", "third-view", "slow-start", "just-late"),
-    "attack": ("loss-then-pause", "lost-votes", "kill-node"),
+    "attack": ("loss-then-pause", "lost-votes", "kill-node", *OPERATING),
     # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone; one line stands for
     # all decisions that were fetched.
     "output": ("endpoint", "file", "cr", "adopted"),
