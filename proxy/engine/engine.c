@@ -1,5 +1,6 @@
 /* The step function: one switch; each kind of event is handled in a file of its own. */
 #include "internal.h"
+#include "machine.h"
 #include "outage.h"
 
 #include <assert.h>

@@ -12,6 +12,7 @@
  * cut to connect again. After that the link excuses no replica. */
 #include "injectors/reach.h"
 #include "internal.h"
+#include "machine.h"
 
 /* True if the fault belongs to the signer, not to the link: the message was replaced, and turncoat signed for its
  * signer. Peers relay what a traitor signed, so this also holds on links between correct nodes. Messages that were only

@@ -564,17 +564,6 @@ void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to);
 void tc_engine_restart(struct tc_engine *e, uint16_t node);
 void tc_engine_node_stopping(struct tc_engine *e, uint16_t node);
 
-/* ---- machine.c: clocks, processors and disks ---- */
-
-void tc_engine_machine_op(struct tc_engine *e, const struct tc_op *op); /* TC_SKEW … TC_REPAIR */
-void tc_engine_machine_effect(struct tc_engine *e, uint16_t node, enum tc_machine_part part); /* TC_EV_EFFECT */
-/* Repairs all machines, and restarts the replicas that got a disk error. */
-void tc_engine_machines_end(struct tc_engine *e);
-bool tc_engine_has_disk_errors(const struct tc_engine *e, uint16_t node); /* its disk is full, or its syncs fail */
-/* Adds the replicas that count as faulty because of their machines to e->faults.liveness, and sets e->settle_ns and
- * e->faults.is_settling. False: there are none. */
-bool tc_engine_machine_faults(struct tc_engine *e);
-
 /* ---- node.c: processes and facts ---- */
 
 /* The events of the same names. */

@@ -8,7 +8,7 @@
  * A clock that was an hour ahead thus leaves its replica faulty for an hour, and a clock that was behind does not.
  * Only block-time judges a decision's time. After a failed disk call the replica may exit, halt or panic, and its
  * log may lack lines. turncoat restarts it when the attack ends, and it must then catch up from what its disk holds. */
-#include "internal.h"
+#include "machine.h"
 
 #include <assert.h>
 #include <stdlib.h>

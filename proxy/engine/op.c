@@ -1,5 +1,6 @@
 /* Executes the actions of a script other than verdicts: sends, cuts, and operations on processes. */
 #include "internal.h"
+#include "machine.h"
 #include "note.h"
 #include "outage.h"
 #include "twin.h"
