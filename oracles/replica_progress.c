@@ -89,9 +89,8 @@ static void record_step(struct tc_oracle *o, uint32_t node, enum duty duty, uint
     t->steps = t->trigger_ns = 0;
     t->has_stepped = true;
     t->is_reported = false;
-    if (is_level && t->is_joining && duty == DECIDING)
-        r->join.level_ns = r->gained_ns = now_ns;
-    t->is_joining &= !is_level;
+    if (t->is_joining && is_level && place > t->join_place)
+        tc_progress_end_join(o, r, duty, now_ns);
     if (is_level && !is_disturbed(o, node))
         t->is_disturbed = t->has_lost = false;
     if (duty == DECIDING)

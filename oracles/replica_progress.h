@@ -11,6 +11,8 @@
 #define LAG_NS      UINT64_C(250000000) /* a log or a query may be this much later than another */
 #define DOWN_FACTOR 3                   /* times a replica's time down: its peers' back-off before they dial again */
 
+#define SEARCH_NS UINT64_C(30000000000) /* that a joining replica gets to find snapshots, or peers by gossip */
+
 enum duty { DECIDING, VOTING, DUTY_COUNT }; /* 1 << duty is its enum tc_duty */
 
 struct track {
@@ -19,6 +21,7 @@ struct track {
     uint64_t steps, since_ns; /* of the others since then, and the time of the first */
     uint64_t trigger_ns;      /* first checkpoint beyond `place` since it was disturbed; 0: none */
     uint64_t miss;            /* the id of its wait once that is reported, or 0 */
+    uint64_t join_place;      /* of the others when it began to join; a step up to there may be its old process's */
     bool has_stepped, is_reported;
     bool is_disturbed, has_lost; /* since it was last level with the others */
     bool is_joining;             /* it has not been level since the replica began to join */
@@ -77,8 +80,9 @@ struct tc_oracle {
     uint64_t busy_ns;                /* last time at which the attack was active, or more than f were faulty */
     uint64_t proposals;              /* in a row, of `proposer` */
     uint32_t proposer;
-    uint64_t leader_votes; /* places at which a replica voted beside its own proposal */
-    uint64_t end_ns;       /* 0: the run goes on */
+    uint64_t leader_votes;  /* places at which a replica voted beside its own proposal */
+    uint64_t watched_place; /* the run waits for this decision, since a bad snapshot may show only after some */
+    uint64_t end_ns;        /* 0: the run goes on */
     bool has_checkpoints, has_view_changes;
 };
 
@@ -137,6 +141,9 @@ const struct phase_track *tc_progress_find_debt(const struct replica *r);
 
 /* A process of the replica has started late or empty. */
 void tc_progress_begin_join(struct tc_oracle *o, uint32_t node, enum tc_how how, uint64_t now_ns);
+
+/* The track has taken its first level step since then. */
+void tc_progress_end_join(struct tc_oracle *o, struct replica *r, enum duty duty, uint64_t now_ns);
 
 /* Reads a message of the kind sync for requests and offers of snapshots. */
 void tc_progress_record_sync(struct tc_oracle *o, const struct tc_observation *observation);

@@ -8,22 +8,37 @@
 
 #include <string.h>
 
-#define SEARCH_NS UINT64_C(30000000000)  /* for peers where replicas gossip, and for snapshots */
-#define CHUNK_NS  UINT64_C(120000000000) /* for which a replica may await a snapshot from a faulty peer */
+#define CHUNK_NS UINT64_C(120000000000) /* for which a replica may await a snapshot from a faulty peer */
 
 void tc_progress_begin_join(struct tc_oracle *o, uint32_t node, enum tc_how how, uint64_t now_ns)
 {
     struct replica *r = &o->replicas[node];
     for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
         tc_pace_end_miss(o->env, &r->tracks[duty].miss, false, now_ns);
-        r->tracks[duty] = (struct track){.own_ns = now_ns, .is_joining = true, .is_disturbed = true, .has_lost = true};
+        r->tracks[duty] = (struct track){.own_ns = now_ns,
+                                         .join_place = o->fronts[duty].place,
+                                         .is_joining = true,
+                                         .is_disturbed = true,
+                                         .has_lost = true};
     }
     r->proposed = r->voted = r->proposed_view = r->asked_view = r->least_lag = 0;
     r->down_ns = 1 + tc_since_ns(now_ns, r->exit_ns); /* a late replica has been down since the run began */
     r->up_ns = 0;
+    r->was_isolated = false;
+    r->is_heard = true; /* the new process asked for no view while the replica was down */
     for (uint32_t other = 0; other < count_replicas(o); other++)
         r->start_ns = tc_later_ns(r->start_ns, o->replicas[other].start_ns);
     r->join = (struct join){.how = how, .since_ns = now_ns};
+}
+
+void tc_progress_end_join(struct tc_oracle *o, struct replica *r, enum duty duty, uint64_t now_ns)
+{
+    r->tracks[duty].is_joining = false;
+    if (duty != DECIDING)
+        return;
+    r->join.level_ns = r->gained_ns = now_ns;
+    if (r->join.how == TC_HOW_SNAPSHOT)
+        o->watched_place = o->fronts[DECIDING].place + STEPS_MIN;
 }
 
 void tc_progress_record_sync(struct tc_oracle *o, const struct tc_observation *observation)
@@ -46,11 +61,15 @@ void tc_progress_record_sync(struct tc_oracle *o, const struct tc_observation *o
 void tc_progress_record_hindrance(struct tc_oracle *o)
 {
     for (uint32_t node = 0; node < count_replicas(o); node++) {
-        if (!o->replicas[node].tracks[DECIDING].is_joining)
+        struct replica *r = &o->replicas[node];
+        if (!r->tracks[DECIDING].is_joining)
             continue;
         struct tc_nodeset others = o->faults.liveness;
         tc_nodeset_remove(&others, node);
-        o->replicas[node].join.is_hindered |= !tc_nodeset_empty(&others) || tc_nodeset_has(&o->faults.missing, node);
+        const bool is_cut = tc_nodeset_has(&o->faults.missing, node);
+        if (is_cut && !r->join.is_hindered) /* it may have been cut off from its start */
+            r->is_heard = false;
+        r->join.is_hindered |= is_cut || !tc_nodeset_empty(&others);
     }
 }
 

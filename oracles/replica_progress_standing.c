@@ -145,9 +145,14 @@ static enum standing weigh_join(const struct tc_oracle *o, uint32_t node, enum d
 {
     const struct replica *r = &o->replicas[node];
     const bool is_behind = r->tracks[DECIDING].is_joining && o->fronts[DECIDING].step_ns > 0;
-    if (standing == FOLLOWS || standing == LAGS)
+    const uint64_t gained_ns = tc_later_ns(r->gained_ns, tc_later_ns(r->disturbed_ns, o->busy_ns));
+    if (standing == FOLLOWS || standing == LAGS ||
+        (standing == TRAILS && tc_since_ns(now_ns, gained_ns) <= get_bound_ns(o, r)))
         return is_moving(o, duty, now_ns) ? UNSETTLED : NO_WORK;
-    if (standing == STUCK && (lacks_snapshot(r) || (r->tracks[DECIDING].is_joining && is_loss_final(o))))
+    if (lacks_snapshot(r) && !is_disturbed(o, node) &&
+        tc_since_ns(now_ns, r->disturbed_ns) > tc_pace_single_bound_ns(o->env->pace, o->env) + SEARCH_NS)
+        return UNEXPLAINED;
+    if (standing == STUCK && r->tracks[DECIDING].is_joining && is_loss_final(o))
         return UNEXPLAINED;
     if (standing == STUCK && duty == VOTING && is_behind && r->tracks[DECIDING].steps >= STEPS_MIN)
         return UNEXPLAINED; /* the track of decisions reports it */
@@ -374,7 +379,8 @@ bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
         for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
             const enum standing standing = weigh_track(o, node, duty, now_ns);
             if (standing == UNSETTLED || (standing == LAGS && o->replicas[node].tracks[duty].own_ns < asked_ns) ||
-                may_end_excuse(o, node, standing, now_ns, asked_ns))
+                may_end_excuse(o, node, standing, now_ns, asked_ns) ||
+                (o->fronts[DECIDING].place < o->watched_place && is_moving(o, DECIDING, now_ns)))
                 return true;
         }
     return false;

@@ -8,6 +8,7 @@
 struct tc_oracle {
     const struct tc_oracle_env *env;
     uint64_t compared;
+    enum tc_how joined_by[TC_REPLICAS_MAX]; /* TC_HOW_ANY: the replica has not joined */
 };
 
 static void report_digests(struct tc_oracle *o, const struct tc_observation *observation,
@@ -31,6 +32,12 @@ static void report_digests(struct tc_oracle *o, const struct tc_observation *obs
     tc_text_who(&t, observation->node);
     tc_text_add(&t, " ");
     tc_text_value_unlike(&t, state, &earlier->executed->state);
+    const uint16_t joiner = o->joined_by[observation->node] ? observation->node : earlier->witness.node;
+    if (o->joined_by[joiner]) {
+        tc_text_add(&t, "; ");
+        tc_text_who(&t, joiner);
+        tc_text_add(&t, " had joined %s", o->joined_by[joiner] == TC_HOW_SNAPSHOT ? "by a snapshot" : "later");
+    }
     t = tc_finding_fact(&f, earlier->witness.time_ns, earlier->witness.node);
     tc_text_add(&t, "state ");
     tc_text_value_unlike(&t, &earlier->executed->state, state);
@@ -43,6 +50,8 @@ static void report_digests(struct tc_oracle *o, const struct tc_observation *obs
 static void state_digest_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     const struct tc_execution_report *report = tc_executions_current(o->env->executions);
+    if (observation->kind == TC_OBS_NODE_UP && observation->joins_by && observation->node < TC_REPLICAS_MAX)
+        o->joined_by[observation->node] = observation->joins_by;
     if (!report || report->executed.state.state != TC_VALUE_BYTES)
         return;
     const enum tc_aspect aspect = observation->kind == TC_OBS_STABLE ? TC_ASPECT_CHECKPOINT : TC_ASPECT_STATE;
@@ -72,7 +81,7 @@ const struct tc_oracle_class tc_oracle_state_digest = {
     .name = "state-digest",
     .summary = "correct replicas are in equal states at equal sequence numbers",
     .property = TC_SAFETY,
-    .observations = TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_STABLE),
+    .observations = TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_STABLE) | TC_OBS_BIT(TC_OBS_NODE_UP),
     .binds_wiped = true,
     .size = sizeof(struct tc_oracle),
     .observe = state_digest_observe,

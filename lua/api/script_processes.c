@@ -79,6 +79,8 @@ static int read_late(lua_State *L)
 {
     struct tc_script *script = lua_touserdata(L, 1);
     const int n = script->env.cluster ? (int)script->env.cluster->n : TC_REPLICAS_MAX;
+    const char *file = script->source.chunk;
+    const int line = (int)tc_source_line(&script->source, "late", script->box.declared_line);
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
     if (lua_getfield(L, -1, "late") == LUA_TFUNCTION) {
         lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
@@ -88,16 +90,17 @@ static int read_late(lua_State *L)
     if (lua_isnil(L, -1))
         return 0;
     if (!lua_istable(L, -1))
-        return luaL_error(L, "late: expected a list of replicas, found %s", tc_lua_found(L, -1));
+        return luaL_error(L, "%s:%d: late: expected a list of replicas, found %s", file, line, tc_lua_found(L, -1));
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
         const lua_Integer node = lua_isinteger(L, -1) ? lua_tointeger(L, -1) : -1;
         if (node < 0 || node >= n)
-            return luaL_error(L, "late: expected replicas from 0 to %d, found %s", n - 1, tc_lua_found(L, -1));
+            return luaL_error(L, "%s:%d: late: expected replicas from 0 to %d, found %s", file, line, n - 1,
+                              tc_lua_found(L, -1));
         tc_nodeset_add(&script->handler.late, (uint32_t)node);
         script->info.processes |= TC_VERB_BIT(TC_JOIN);
     }
     if (tc_nodeset_count(&script->handler.late) == (uint32_t)n)
-        return luaL_error(L, "late: expected a cluster to join, but all %d replicas are late", n);
+        return luaL_error(L, "%s:%d: late: expected a cluster to join, but all %d replicas are late", file, line, n);
     return 0;
 }
 

@@ -1,11 +1,17 @@
 local BOAST = 1000 -- decisions that a boasting traitor adds to what it has
 
 -- The messages with which a CometBFT node offers data, and those that hold the data, with the field to falsify.
+-- In other protocols, any message of the kind sync may do both.
 local OFFERS = { ["status-response"] = true, ["snapshots-response"] = true }
-local DATA = { ["block-response"] = "block.header.validators_hash", ["chunk-response"] = "chunk" }
+local DATA = { ["block-response"] = "block.header.validators_hash", ["chunk-response"] = "chunk", ["block-part"] = "part.bytes" }
 
-local function is_offer(c, m) return c.protocol ~= "cometbft" or OFFERS[m.type] end
-local function is_data(c, m) return c.protocol ~= "cometbft" or DATA[m.type] end
+local function is_offer(c, m) return not c.state.knows_types or OFFERS[m.type] end
+
+-- A CometBFT node that has left block sync catches up with the parts of decided blocks.
+local function is_data(c, m)
+  if not c.state.knows_types then return true end
+  return DATA[m.type] and (m.type ~= "block-part" or m.sequence <= (c:decided(m.from) or 0))
+end
 
 local function find_longest_field(m)
   local longest = { size = 0 }
@@ -20,13 +26,13 @@ local TRAITORS = {
   withhold = function(c, m) return is_data(c, m) and drop("the traitor withholds it") end,
   delay = function(c, m, a) return is_data(c, m) and delay(a.alone / 2, "the traitor answers slowly") end,
   falsify = function(c, m)
-    local path = is_data(c, m) and (c.protocol == "cometbft" and DATA[m.type] or find_longest_field(m))
+    local path = is_data(c, m) and (c.state.knows_types and DATA[m.type] or find_longest_field(m))
     local lie = path and m:alter(path, { add = 1 })
     return lie and replace(lie, "false " .. path)
   end,
   boast = function(c, m)
     if not is_offer(c, m) then return end
-    local height = c.protocol == "cometbft" and m.fields.height or m:has("sequence") and m.sequence
+    local height = c.state.knows_types and m.fields.height or m:has("sequence") and m.sequence
     for _, field in ipairs(height and m:paths() or {}) do
       local lie = field.value == height and m:alter(field.path, { add = BOAST })
       if lie then return replace(lie, "it claims decisions that do not exist") end
@@ -47,12 +53,12 @@ end
 
 local function update_premise(c, a)
   local s = c.state
-  if a.snapshot and c.protocol == "cometbft" and not s.is_offered then
+  if a.snapshot and c.state.knows_types and not s.is_offered then
     premise_open(c, "no peer offered replica %d a snapshot. Let the application make one every few blocks: on a Cosmos SDK chain, "
       .. "set snapshot-interval = 5 in app.toml. Or raise --arg away", s.joiner)
   elseif s.traitor and not s.has_lied then
-    premise_open(c, "traitor %d sent replica %d no message of the kind sync with which to %s. Choose one of its peers with --arg peer, "
-      .. "or raise --arg away", s.traitor, s.joiner, a.traitor)
+    premise_open(c, "traitor %d sent replica %d no message of the kind sync that fits --arg traitor=%s. Choose one of its peers "
+      .. "with --arg peer, or raise --arg away", s.traitor, s.joiner, a.traitor)
   else
     s.is_shown = true
     premise_shown(c, "replica %d started %s%s", s.joiner, a.empty and "empty" or "late", s.traitor and ", and a traitor served it" or "")
@@ -87,6 +93,12 @@ return attack "late-join" {
   expect   = { safety = true, liveness = true },
   verdict  = "holds  replica-progress  replica 3 joined in 1.2 s and voted",
 
+  on_start = function(c)
+    for _, row in ipairs(c.types) do
+      if row.name == "snapshots-response" then c.state.knows_types = true end
+    end
+  end,
+
   run = function(c, a)
     local s, joiner, traitor = c.state, get_joiner(a, c.n), c.traitors[1]
     local others = {}
@@ -100,6 +112,7 @@ return attack "late-join" {
     end
     premise_open(c, "the attack ended before replica %d joined. Raise --during", joiner)
     wait(c, a.away)
+    if a.snapshot then wait(c, c.recovery_bound, function() return s.decisions and s.decisions >= 2 end) end -- for a trusted hash
     s.joiner, s.traitor = joiner, traitor
     for _, id in ipairs(traitor and others or {}) do c:sever(joiner, id) end
     c:join(joiner, a.snapshot and "snapshot" or "blocks")
@@ -111,6 +124,10 @@ return attack "late-join" {
     end
     wait(c, traitor and a.alone or 1)
     c:finish() -- the bound for joining runs from here
+  end,
+
+  on_decide = function(c, e)
+    if e.first then c.state.decisions = (c.state.decisions or 0) + 1 end
   end,
 
   on_message = function(c, m, a)
