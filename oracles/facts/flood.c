@@ -5,7 +5,8 @@
 #define WINDOWS         16    /* a window is this part of the flood */
 #define BYTES_MIN_PER_S 80000 /* slower growth is taken for noise */
 #define FILES_MIN       1     /* in a quarter, likewise */
-#define BYTES_MAX       1e9   /* a gain that ends the flood early, so that the machine does not run out of memory */
+#define NEARLY          0.8
+#define BYTES_MAX       1e9 /* a gain that ends the flood early, so that the machine does not run out of memory */
 
 /* The lowest sample from `from_ns` to `to_ns`. It is unknown if one is missing or of another process than *pid, which
  * is set if it is 0. */
@@ -69,13 +70,18 @@ static const int64_t *find_calmest(const struct tc_flood_levels *levels, uint32_
     return calmest;
 }
 
+static int64_t sum_gains(const int64_t *levels)
+{
+    return levels[TC_FLOOD_QUARTERS] - levels[0];
+}
+
 /* A heap that the flood does not reach takes longer to grow to its working size, which a flooded replica shows. */
 static bool is_warming_up(const struct tc_usage *usage, const struct tc_flood_levels *levels, uint32_t node)
 {
     const int64_t *own = levels->of[node][TC_RESOURCE_MEMORY];
     for (uint32_t other = 0; !tc_nodeset_has(&usage->flooded, node) && other < usage->n; other++) {
         const int64_t *of = levels->of[other][TC_RESOURCE_MEMORY];
-        if (tc_nodeset_has(&usage->flooded, other) && own[TC_FLOOD_QUARTERS] - own[0] < of[TC_FLOOD_QUARTERS] - of[0])
+        if (tc_nodeset_has(&usage->flooded, other) && sum_gains(own) < sum_gains(of))
             return true;
     }
     return false;
@@ -86,6 +92,23 @@ static double find_excess(const int64_t *own, const int64_t *usual, double scale
 {
     const int64_t usual_gain = usual[quarter] - usual[quarter - 1];
     return (double)(own[quarter] - own[quarter - 1]) - (usual_gain > 0 ? (double)usual_gain * scale : 0);
+}
+
+/* An excess below `least` in a quarter is noise. */
+static enum tc_flood_trend compare_levels(const int64_t *own, const int64_t *usual, double scale, double least,
+                                          enum tc_resource resource, uint64_t length_ns)
+{
+    const double second = find_excess(own, usual, scale, 2);
+    const double third = find_excess(own, usual, scale, 3);
+    const double last = find_excess(own, usual, scale, 4);
+    const double sum = second + third + last;
+    /* A last gain below a third of the mean is growth that levels off. */
+    if (second < least || third < least || last < least || 3 * last < sum / 3)
+        return last >= least && third + last >= 3 * least ? TC_TREND_RISING : TC_TREND_LEVEL;
+    /* A garbage collector may let a heap double before it frees anything. */
+    const bool may_be_garbage = resource == TC_RESOURCE_MEMORY && sum / 3 * TC_FLOOD_QUARTERS < (double)own[0];
+    const bool is_long = length_ns >= TC_FLOOD_LONG_NS || sum >= BYTES_MAX;
+    return is_long && !may_be_garbage ? TC_TREND_UNBOUNDED : TC_TREND_STEADY;
 }
 
 enum tc_flood_trend tc_flood_trend(const struct tc_flood_samples *samples, const struct tc_flood_levels *levels,
@@ -101,20 +124,15 @@ enum tc_flood_trend tc_flood_trend(const struct tc_flood_samples *samples, const
     if (resource == TC_RESOURCE_MEMORY && is_warming_up(samples->usage, levels, node))
         return TC_TREND_LEVEL;
     const double scale = control ? (double)levels->length_ns / (double)control->length_ns : 1;
-    const double second = find_excess(own, usual, scale, 2);
-    const double third = find_excess(own, usual, scale, 3);
-    const double last = find_excess(own, usual, scale, 4);
-    const double sum = second + third + last;
-    const double least = resource == TC_RESOURCE_FILES
-                             ? FILES_MIN
-                             : (double)levels->length_ns / 1e9 / TC_FLOOD_QUARTERS * BYTES_MIN_PER_S;
-    /* A last gain below a third of the mean is growth that levels off. */
-    if (second < least || third < least || last < least || 3 * last < sum / 3)
-        return last >= least && third + last >= 3 * least ? TC_TREND_RISING : TC_TREND_LEVEL;
-    /* A garbage collector may let a heap double before it frees anything. */
-    const bool may_be_garbage = resource == TC_RESOURCE_MEMORY && sum / 3 * TC_FLOOD_QUARTERS < (double)own[0];
-    const bool is_long = levels->length_ns >= TC_FLOOD_LONG_NS || sum >= BYTES_MAX;
-    return is_long && !may_be_garbage ? TC_TREND_UNBOUNDED : TC_TREND_STEADY;
+    const double quarter_s = (double)levels->length_ns / 1e9 / TC_FLOOD_QUARTERS;
+    const double least = resource == TC_RESOURCE_FILES ? FILES_MIN : quarter_s * BYTES_MIN_PER_S;
+    const enum tc_flood_trend trend = compare_levels(own, usual, scale, least, resource, levels->length_ns);
+    /* The usual heap may still be warming up, which would hide a leak of the same speed. So fast growth stays in doubt
+     * unless the usual heap has gained nearly as much in all. */
+    if (trend >= TC_TREND_STEADY || resource != TC_RESOURCE_MEMORY ||
+        (double)sum_gains(usual) * scale >= NEARLY * (double)sum_gains(own))
+        return trend;
+    return compare_levels(own, usual, 0, 2 * least, resource, 0) >= TC_TREND_STEADY ? TC_TREND_STEADY : trend;
 }
 
 enum tc_flood_trend tc_flood_worst_trend(const struct tc_flood_samples *samples, uint64_t until_ns,

@@ -60,6 +60,8 @@ static void execute_run(struct work *w, struct tc_run_request *run)
     memset(&job->outcome, 0, sizeof job->outcome);
     job->error = (struct tc_error){0};
     run->outcome = &job->outcome;
+    run->extend = tc_jobs_extend;
+    run->job = job;
     run->silent = true;
     run->terminal = false;
     if (tc_run(run, &result, &job->error) < 0)

@@ -460,6 +460,11 @@ void tc_jobs_beat(void *job)
     atomic_store(&head->beat_ns, tc_loop_clock_ns());
 }
 
+void tc_jobs_extend(void *job, uint64_t added_ns)
+{
+    atomic_fetch_add(&((struct job_head *)job - 1)->beat_ns, added_ns);
+}
+
 uint32_t tc_jobs_busy(const struct tc_jobs *pool)
 {
     return pool->busy;

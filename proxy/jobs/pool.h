@@ -73,6 +73,9 @@ void tc_jobs_set_limit(struct tc_jobs *pool, uint64_t limit_ns);
 /* A heartbeat, for `work` to call with its job: the time limit counts from now. */
 void tc_jobs_beat(void *job);
 
+/* Adds to the time limit until the next heartbeat. It reads no clock, so it also works in virtual time. */
+void tc_jobs_extend(void *job, uint64_t added_ns);
+
 /* The number of jobs that were started and not yet reported as ended. */
 uint32_t tc_jobs_busy(const struct tc_jobs *pool);
 

@@ -71,6 +71,9 @@ struct tc_run_request {
      * index, limits and decisions_max; tc_run fills in the rest. NULL: decisions.jsonl is only a log and cannot be
      * replayed. */
     const struct tc_decisions_header *header;
+    /* Called with `job`, perhaps in a fork, when a flood makes the run take up to so much more real time; or NULL. */
+    void (*extend)(void *job, uint64_t added_ns);
+    void *job;
     /* Set by tc_run for the further runs of usage.h: this one omits the flood; what that run measured, or NULL. */
     bool is_control;
     const struct tc_flood_levels *control;

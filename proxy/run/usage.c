@@ -13,6 +13,8 @@
 
 /* The least time between two samples for each directory entry, so that sampling takes about 1 % of a live run. */
 #define ENTRY_NS UINT64_C(200000)
+/* The real time that a hunt allows for a flood. */
+#define FLOOD_REAL_NS UINT64_C(300000000000)
 
 /* ---- sampling ---- */
 
@@ -59,8 +61,11 @@ void tc_run_usage_observe(struct tc_run *run, const struct tc_observation *obser
     if (observation->kind == TC_OBS_PHASE)
         take_sample(run, observation->time_ns);
     tc_usage_observe(run->usage.series, observation);
-    if (!had_flood && tc_run_has_flood(run))
-        take_sample(run, observation->time_ns);
+    if (had_flood || !tc_run_has_flood(run))
+        return;
+    take_sample(run, observation->time_ns);
+    if (run->request->extend)
+        run->request->extend(run->request->job, FLOOD_REAL_NS);
 }
 
 void tc_run_usage_close(struct tc_run *run)

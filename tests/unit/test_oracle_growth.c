@@ -12,13 +12,14 @@
 #define SECOND UINT64_C(1000000000)
 #define MB     INT64_C(1000000)
 
-enum shape { FLAT, LEAK, COLLECTED_LEAK, SLOW_LEAK, HUGE_LEAK, SAWTOOTH, CACHE, STEP, RESTARTED };
+enum shape { FLAT, LEAK, COLLECTED_LEAK, SLOW_LEAK, STEP_AND_LEAK, HUGE_LEAK, SAWTOOTH, CACHE, STEP, RESTARTED };
 
 static int64_t compute_bytes(enum shape shape, int64_t s)
 {
     const int64_t added[] = {[LEAK] = s * MB,
                              [COLLECTED_LEAK] = s * MB + s % 2 * 9 * MB,
                              [SLOW_LEAK] = s * MB / 5,
+                             [STEP_AND_LEAK] = s * MB + (s > 1 ? 90 * MB : 0),
                              [HUGE_LEAK] = s * 100 * MB,
                              [SAWTOOTH] = s % 23 * 5 * MB,
                              [CACHE] = (s < 45 ? s : 45) * 5 * MB,
@@ -69,6 +70,7 @@ static void only_growth_that_the_flood_causes_and_that_goes_on_is_a_finding(void
         {1, SLOW_LEAK, FLAT, TC_NOT_JUDGED, 64},
         {1, HUGE_LEAK, FLAT, TC_VIOLATED, 16},
         {1, SAWTOOTH, FLAT, TC_HOLDS, 32},
+        {1, STEP_AND_LEAK, LEAK, TC_NOT_JUDGED, 64},
         {1, CACHE, FLAT, TC_HOLDS, 64},
         {1, STEP, FLAT, TC_HOLDS, 32},
         {1, RESTARTED, -1, TC_NOT_JUDGED, 16},
