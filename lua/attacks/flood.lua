@@ -15,6 +15,9 @@ return attack "flood" {
   verdict  = "holds  growth  3 replicas without steady growth",
 
   on_start = function(c, a)
+    if not ({ all = true, sequence = true, view = true, value = true, nothing = true })[a.vary] then
+      error("--arg vary: expected all, sequence, view, value or nothing, found " .. a.vary)
+    end
     local by = c.traitors[1]
     local to, second = peer_of(c, by), peer_of(c, by, 2)
     c.state.options = { to = to, rate = a.rate, vary = a.vary, reconnect = a.reconnect and second ~= to and second or nil }

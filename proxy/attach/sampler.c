@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <fts.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,9 +106,9 @@ static void list_processes(struct tc_sampler *sampler)
 static uint16_t find_owner(const struct tc_sampler *sampler, const struct process *process, const pid_t *firsts)
 {
     for (int depth = 0; process && depth < ANCESTORS_MAX; depth++) {
-        for (uint16_t node = 0; node < sampler->nodes->session->cluster.n; node++)
+        for (uint32_t node = 0; node < sampler->nodes->session->cluster.n; node++)
             if (firsts[node] && (process->pid == firsts[node] || process->group == firsts[node]))
-                return node;
+                return (uint16_t)node;
         process = find_process(sampler->known, process->parent);
     }
     return TC_NODE_NONE;
@@ -164,7 +165,9 @@ static bool is_log(const char *name)
 static void add_directory(void *self, const char *path)
 {
     struct disk *disk = self;
-    FTS *tree = fts_open((char *[]){(char *)(uintptr_t)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    char root[PATH_MAX];
+    snprintf(root, sizeof root, "%s", path);
+    FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
     disk->is_unknown |= !tree;
     for (const FTSENT *entry; tree && !disk->is_unknown && (entry = fts_read(tree));) {
         disk->is_unknown = ++disk->entries > ENTRIES_MAX || (entry->fts_info == FTS_DNR && entry->fts_errno != ENOENT);

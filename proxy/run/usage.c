@@ -61,6 +61,9 @@ void tc_run_usage_observe(struct tc_run *run, const struct tc_observation *obser
     if (observation->kind == TC_OBS_PHASE)
         take_sample(run, observation->time_ns);
     tc_usage_observe(run->usage.series, observation);
+    /* Without its faults, a recording does not announce the flood. */
+    if (!had_flood && run->request->is_control && run->request->replay && run->usage.series->phase == TC_RUN_DURING)
+        run->usage.series->flood_begin_ns = observation->time_ns;
     if (had_flood || !tc_run_has_flood(run))
         return;
     take_sample(run, observation->time_ns);
