@@ -81,7 +81,7 @@ static uint16_t choose_server(const struct tc_run_nodes *nodes, uint16_t joiner)
     const struct tc_nodeset *down = &tc_engine_faults(nodes->session->engine)->down;
     uint16_t best = TC_NODE_NONE;
     uint64_t best_height = 0;
-    for (uint32_t node = 0; node < nodes->session->cluster.n; node++) {
+    for (uint32_t node = 0; node < nodes->session->cluster.n && node < TC_REPLICAS_MAX; node++) {
         const uint64_t height = tc_nodeset_has(&joins.joined, node) ? 0 : joins.heights[node];
         if (node == joiner || tc_nodeset_has(down, node) || !nodes->scenario->cluster.nodes[node].rpc[0])
             continue;
