@@ -61,6 +61,8 @@ local function write_files(options, setup, model)
   local cluster, measured = writer.write_cluster(lists.join { setup.base(folder), { 'protocol = "protocol.lua"' } }, model, folder)
   local suite = options.suite:gsub('(world%s*= )"virtual",[^\n]*',
     setup.world ~= "virtual" and "%1" .. code.quote(setup.world) .. "," or "%0")
+  suite = host.use "operations"(suite, { virtual = setup.world == "virtual", disk = setup.stores_data, catch_up = setup.catches_up,
+    upgrade = model.project.cluster.has_upgrade, load = model.project.cluster.has_load })
   local texts = { cluster, writer.write_protocol("protocol.lua", described), suite, model.schema and model.schema.text }
   for i, text in ipairs(texts) do host.create(options.out, FILES[i], text) end
   writer.print_summary(lists.join { described, measured })

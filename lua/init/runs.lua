@@ -16,6 +16,8 @@ local count = 0
 ---@field pace number? seconds from one proposal to the next
 ---@field timer number? seconds until the replicas react to a silent leader; nil: they do not
 ---@field has_keys boolean? its own file names them
+---@field stores_data boolean? a replica wrote to its disk
+---@field catches_up boolean? a replica that had missed decisions reached the others
 ---@field is_isolated boolean? two runs at a time do not disturb each other
 
 ---Writes the files of a model into a new folder, and returns the cluster file.
@@ -47,6 +49,7 @@ local function write_command(setup, order, directory)
     { "run", "correct", "--cluster", order.cluster, "--world", setup.world, "--seed", tostring(count), "--run-dir", directory },
     { "--lua-dir", host.library, "--no-report", "--quiet", "--before", "0.1s", "--after", "0.1s", "--max-wait", "0s" },
     order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or experiment,
+    order.name == "restart" and { "--threshold", "disk_peak=value>=0" } or {}, -- so that the result has the value
     not order.is_judged and { "--waive", table.concat(WAIVED, ",") } or {},
   }
 end

@@ -58,6 +58,8 @@ function trials.disturb(setup, outline, calm)
   if not model.proposal then model = learn.outline(outline.project, { calm }) end
   local deaf, restart = made[3].report, made[2].report
   model.has_caught_up, model.start_time = deaf.has_caught_up and not deaf.has_skipped, restart.start_time
+  local written = ((made[2].result.thresholds or {})[1] or {}).value
+  setup.stores_data, setup.catches_up = type(written) == "number" and written > 0, deaf.has_caught_up
   note_errors(model, made)
   learn.complete(model)
   return model

@@ -72,6 +72,7 @@ static int read_cluster(lua_State *L)
     set_flag(L, "has_start_time", spec->start_time_ns > 0);
     set_flag(L, "has_commands", spec->commands);
     set_flag(L, "has_load", tc_start_is_given(&spec->clients));
+    set_flag(L, "has_upgrade", spec->nodes[0].others[TC_START_UPGRADE] != NULL);
     set_flag(L, "has_timer", spec->view_timeout_given);
     set_flag(L, "is_isolated", spec->network == TC_NETWORK_LAB && !spec->data_dir[0]);
     for (uint32_t i = 0; i < spec->cluster.n; i++) {
