@@ -460,6 +460,7 @@ static void inclusion_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     result->status = TC_NOT_JUDGED;
     if (o->accepted == 0) {
+        result->foreign = true;
         tc_text_add(&t,
                     "the chain refused all transactions of the built-in load, which are unsigned (\"%s\"): let a "
                     "client of yours send valid ones, with load = { start = \"…\" }",

@@ -51,7 +51,7 @@ struct tc_script_info {
     bool floods;                     /* it calls c:flood */
     bool needs_build;                /* it makes messages of its own (c:build, c:certificate) */
     uint64_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
-    uint64_t calls;                  /* the same for all calls in its text, whatever it declares */
+    uint64_t calls;                  /* the same for all that it may do: its calls, and all that it declares */
     uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
     bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
 };

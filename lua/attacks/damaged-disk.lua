@@ -61,6 +61,9 @@ return attack "damaged-disk" {
   end,
 
   on_end = function(c)
-    if c.state.has_struck then state_premise(c) end
+    local s = c.state
+    if not s.has_struck then return end
+    state_premise(c)
+    if not c:is_damaged(s.victim) then c:check("applicable", nil, ("replica %d had no data to %s"):format(s.victim, s.how)) end
   end,
 }

@@ -1,4 +1,8 @@
 local BOAST = 1000 -- decisions that a boasting traitor adds to what it has
+local NO_SNAPSHOT = "no peer offered replica %d a snapshot. Let the application make one every few blocks: on a Cosmos SDK chain, "
+  .. "set snapshot-interval = 5 in app.toml. Or raise --arg away"
+local NO_SYNC = "traitor %d sent replica %d no message of the kind sync that fits --arg traitor=%s. Choose one of its peers "
+  .. "with --arg peer, or raise --arg away"
 
 -- The messages with which a CometBFT node offers data, and those that hold the data, with the field to falsify.
 -- In other protocols, any message of the kind sync may do both.
@@ -54,11 +58,9 @@ end
 local function update_premise(c, a)
   local s = c.state
   if a.snapshot and c.state.knows_types and not s.is_offered then
-    premise_open(c, "no peer offered replica %d a snapshot. Let the application make one every few blocks: on a Cosmos SDK chain, "
-      .. "set snapshot-interval = 5 in app.toml. Or raise --arg away", s.joiner)
+    premise_open(c, NO_SNAPSHOT, s.joiner)
   elseif s.traitor and not s.has_lied then
-    premise_open(c, "traitor %d sent replica %d no message of the kind sync that fits --arg traitor=%s. Choose one of its peers "
-      .. "with --arg peer, or raise --arg away", s.traitor, s.joiner, a.traitor)
+    premise_open(c, NO_SYNC, s.traitor, s.joiner, a.traitor)
   else
     s.is_shown = true
     premise_shown(c, "replica %d started %s%s", s.joiner, a.empty and "empty" or "late", s.traitor and ", and a traitor served it" or "")
@@ -67,7 +69,7 @@ end
 
 return attack "late-join" {
   summary  = "A replica starts late or empty, and must catch up and then vote. A traitor can be its first peer.",
-  source   = "CometBFT test/e2e (start_at, state_sync); CometBFT advisory ASA-2025-001 (a peer's false height stalls block sync)",
+  source   = "CometBFT test/e2e (start_at, state_sync)",
   tags     = { "operations", "liveness", "state-transfer" },
   kinds    = { "sync?" },
   args     = {
@@ -124,6 +126,13 @@ return attack "late-join" {
     end
     wait(c, traitor and a.alone or 1)
     c:finish() -- the bound for joining runs from here
+  end,
+
+  on_end = function(c, a)
+    local s = c.state
+    if not s.joiner or s.is_shown then return end
+    local lacks_snapshot = a.snapshot and s.knows_types and not s.is_offered
+    c:check("applicable", nil, lacks_snapshot and NO_SNAPSHOT:format(s.joiner) or NO_SYNC:format(s.traitor, s.joiner, a.traitor))
   end,
 
   on_decide = function(c, e)

@@ -451,6 +451,16 @@ static bool is_conditional(const struct tc_judge *judge, const char *name)
     return name[len] && find_oracle(judge, oracle);
 }
 
+static void add_required_oracle(struct tc_judge *judge, const char *name, const struct subscriber *subscriber)
+{
+    const struct tc_judgement *judgement = &subscriber->judgement;
+    add_judgement(judge, name, subscriber, true);
+    for (struct tc_claim *claim = judge->claims; claim < judge->claims + judge->claim_count; claim++)
+        if (claim->outcome == TC_OPEN && strcmp(claim->name, name) == 0 && judgement->oracle->is_optional &&
+            judgement->result.foreign)
+            claim->cause = "not-applicable";
+}
+
 static void add_required(struct tc_judge *judge)
 {
     char name[TC_NAME_MAX];
@@ -460,7 +470,7 @@ static void add_required(struct tc_judge *judge)
         if (is_conditional(judge, name))
             continue;
         if (subscriber)
-            add_judgement(judge, name, subscriber, true);
+            add_required_oracle(judge, name, subscriber);
         else if (!is_listed(judge->config.waive, name) &&
                  find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, name) && judge->claim_count > count)
             add_text(judge, name, TC_OPEN, "it is required, but this run has no claim, oracle or check of this name");

@@ -7,6 +7,7 @@
 #include "prune.h"
 
 #include "proxy/net/loop.h"
+#include "reports/json.h"
 #include "reports/out.h"
 #include "reports/page/html_links.h"
 #include "reports/record/recorder.h"
@@ -94,13 +95,29 @@ static void excuse_unsigned(const struct gate *g, struct tc_gate_run *run)
     snprintf(c->need, sizeof c->need, "the replicas ignored its lies, and the protocol file has no `sign`");
 }
 
+/* Why the run found that its attack does not apply to the cluster; NULL: it did not. A claim that the user requires
+ * does not count. */
+static const char *find_inapplicable(const struct tc_gate_run *run, const char *required)
+{
+    for (size_t i = 0; run->verdict == TC_GATE_INCONCLUSIVE && i < json_array_size(run->claims); i++) {
+        const json_t *claim = json_array_get(run->claims, i);
+        const char *name = tc_json_string(claim, "name");
+        if (strcmp(tc_json_string(claim, "outcome"), "open") == 0 && !strstr(required, name) &&
+            (strcmp(name, "applicable") == 0 || strcmp(tc_json_string(claim, "cause"), "not-applicable") == 0))
+            return tc_json_string(claim, "text");
+    }
+    return NULL;
+}
+
 static void excuse_unfit(const struct gate *g, const char *dir, struct tc_gate_run *run)
 {
     struct tc_gate_case *c = &g->result->cases[run->at];
     struct tc_buf why = {0};
-    if (g->request->suite->is_partial && tc_out_read(dir, TC_HTML_UNFIT_FILE, TC_ERROR_TEXT_MAX, &why, NULL) == 0) {
+    const char *found = find_inapplicable(run, g->request->cases[run->at].entry->require);
+    if (g->request->suite->is_partial &&
+        (found || tc_out_read(dir, TC_HTML_UNFIT_FILE, TC_ERROR_TEXT_MAX, &why, NULL) == 0)) {
         run->verdict = TC_GATE_UNTESTED;
-        snprintf(c->need, sizeof c->need, "%s", tc_buf_get(&why));
+        snprintf(c->need, sizeof c->need, "%s", found ? found : tc_buf_get(&why));
     }
     tc_buf_free(&why);
 }

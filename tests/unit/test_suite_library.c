@@ -84,10 +84,18 @@ static bool is_of_family(const char *attack)
     return false;
 }
 
+static bool is_of_operations(const struct tc_script_info *info)
+{
+    for (uint32_t i = 0; i < info->tag_count; i++)
+        if (strcmp(info->tags[i], "operations") == 0)
+            return true;
+    return false;
+}
+
 static void check_attack(void *self, const struct tc_script_info *info)
 {
-    if (tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines || info->floods ||
-        info->processes & TC_VERBS_OF_PROGRAMS || has_no_effect(info->name) || is_of_family(info->name))
+    if (is_of_operations(info) || tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines ||
+        info->floods || info->processes & TC_VERBS_OF_PROGRAMS || has_no_effect(info->name) || is_of_family(info->name))
         return;
     checked++;
     for (uint32_t i = 0; i < run_count; i++)

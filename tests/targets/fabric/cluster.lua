@@ -8,9 +8,6 @@ return cluster {
   organisation = function(id) return "Org" .. id // 2 + 1 end,
   home         = function(id) return "crypto/ordererOrganizations/" .. domain(id) .. "/orderers/orderer" .. id .. "." .. domain(id) end,
   start        = function(id) return "FABRIC_CFG_PATH=config/" .. id .. " exec ./orderer" end,
-  join         = function(id) -- an empty orderer must be given the channel's first block
-    return ("install -D genesis.block data/%d/ledger/pendingops/join/test.join && FABRIC_CFG_PATH=config/%d exec ./orderer"):format(id, id)
-  end,
   upgrade      = "./orderer", -- the same version, unless --program names another to begin with
   environment  = { FABRIC_LOGGING_SPEC = "info:grpc=error:blkstorage=debug" },
   links        = { latency = 0.001 }, -- without any, view data overtakes the view changes that it follows, and is discarded
