@@ -14,6 +14,7 @@
 #include "reports/screen.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define SECOND_NS   UINT64_C(1000000000)
 #define PROGRESS_NS (SECOND_NS / 4)
