@@ -6,8 +6,14 @@ local TURNS = { "power_off", "damage", "join", "upgrade", "requests", "wrong_tim
                 "join", "damage", "upgrade", "power_off", "requests", "power_off", "exhaust" }
 local LATE_TURN = 3 -- in which the replica that joins has not started with the others
 -- Swarm draws only the incidents that any replica with a disk must bear. These runs are no part of its sweep.
-local SWARM_PERIOD, SWARM_TURNS = 32, { [10] = "power_off", [18] = "upgrade", [26] = "power_off" }
+local SWARM_PERIOD, SWARM_FIRST = 32, 10
+local SWARM_TURNS = { [SWARM_FIRST] = "power_off", [18] = "upgrade", [26] = "power_off" }
 local SUBSTITUTES = { "damage", "restore", "join", "upgrade" } -- which need nothing before the start
+
+---@class Incident
+---@field [1] string its kind
+---@field late boolean?
+---@field is_total boolean? all replicas lose all unsynced data, which shows a missing fsync soonest
 
 local NETWORK = { "drop", "delay", "hold", "reorder" }
 local ANY = { "drop", "delay", "hold", "cut", "kill", "down", "equivocate", "double_vote", "stale", "replay" }
@@ -21,14 +27,14 @@ for name in pairs(schedule.use "incidents") do table.insert(operations.needs, na
 
 ---The incident of a drawn run, as far as it is known before the cluster starts.
 ---@param draw { strategy: string?, run: integer? }
----@return { [1]: string, late: boolean? }? incident
+---@return Incident? incident
 function operations.foresee(draw)
   if draw.strategy == "operations" then
     local turn = draw.run % #TURNS + 1
-    return { TURNS[turn], late = turn == LATE_TURN }
+    return { TURNS[turn], late = turn == LATE_TURN, is_total = draw.run == 0 }
   end
   local name = draw.strategy == "swarm" and SWARM_TURNS[draw.run % SWARM_PERIOD]
-  return name and { name } or nil
+  return name and { name, is_total = draw.run == SWARM_FIRST } or nil
 end
 
 local function add_false_history(d, joiner)
@@ -42,12 +48,14 @@ end
 
 ---Adds the incident and the faults beside it.
 ---@param d Draft
----@param incident { [1]: string, late: boolean? }
+---@param incident Incident
 ---@return boolean is_added false if the cluster cannot have it
 function operations.add(d, incident)
   local f = d:add(incident[1])
   if not f then return false end
-  if incident.late then
+  if incident.is_total then
+    f.node, f.how = d.c.replicas, "all"
+  elseif incident.late then
     f.node, f.late = d.c.n - 1, true
     if d.r:chance(0.5) then add_false_history(d, f.node) end
   else
