@@ -25,19 +25,25 @@ static bool has_flood(const struct tc_oracle *o)
     return o->samples && o->samples->usage->flood_begin_ns != TC_NEVER_NS;
 }
 
-/* The flood is examined whenever its length has doubled, so that noise in the samples seldom changes its length. */
+/* The time up to which the flood is examined. Until it is long, that advances only when its length has doubled. So
+ * noise in the samples seldom changes its length, and the verdict is about the samples that ended it. */
+static uint64_t find_examined_ns(const struct tc_usage *usage, uint64_t now_ns)
+{
+    const uint64_t end_ns = now_ns < usage->flood_end_ns ? now_ns : usage->flood_end_ns;
+    for (uint64_t length_ns = TC_FLOOD_SHORT_NS; length_ns < TC_FLOOD_LONG_NS; length_ns *= 2)
+        if (end_ns >= usage->flood_begin_ns + length_ns && end_ns < usage->flood_begin_ns + 2 * length_ns)
+            return usage->flood_begin_ns + length_ns;
+    return end_ns;
+}
+
 static bool growth_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
 {
-    if (phase != TC_RUN_DURING || !has_flood(o))
+    if (phase != TC_RUN_DURING || !has_flood(o) || now_ns >= o->samples->usage->flood_begin_ns + TC_FLOOD_LONG_NS)
         return false;
-    const uint64_t begin_ns = o->samples->usage->flood_begin_ns;
-    uint64_t examined_ns = TC_FLOOD_SHORT_NS;
-    if (now_ns < begin_ns + TC_FLOOD_SHORT_NS || now_ns >= begin_ns + TC_FLOOD_LONG_NS)
-        return now_ns < begin_ns + TC_FLOOD_SHORT_NS;
-    while (begin_ns + 2 * examined_ns <= now_ns)
-        examined_ns *= 2;
+    if (now_ns < o->samples->usage->flood_begin_ns + TC_FLOOD_SHORT_NS)
+        return true;
     const enum tc_flood_trend trend =
-        tc_flood_worst_trend(o->samples, begin_ns + examined_ns, &o->env->faults->signed_for);
+        tc_flood_worst_trend(o->samples, find_examined_ns(o->samples->usage, now_ns), &o->env->faults->signed_for);
     return trend != TC_TREND_LEVEL && trend != TC_TREND_UNBOUNDED;
 }
 
@@ -120,7 +126,7 @@ static void growth_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle
         tc_oracle_not_judged(result, "no process was flooded");
         return;
     }
-    tc_flood_measure(o->samples->usage, now_ns, &levels);
+    tc_flood_measure(o->samples->usage, find_examined_ns(o->samples->usage, now_ns), &levels);
     if (levels.length_ns < TC_FLOOD_SHORT_NS) {
         tc_oracle_not_judged(result, "the flood lasted less than the 16 s that show a trend");
         return;

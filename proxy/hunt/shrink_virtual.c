@@ -73,6 +73,8 @@ int tc_hunt_shrink_recording(const struct tc_run_request *run, struct tc_outcome
     *out = (struct tc_hunt_shrunk){.left_out = calloc(count + (size_t)1, sizeof *out->left_out)};
     s.run.outcome = mmap(NULL, sizeof *s.run.outcome, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     s.run.is_lean = s.run.silent = true;
+    s.run.extend = job ? tc_jobs_extend : NULL;
+    s.run.job = job;
     s.run.junit_path = NULL;
     int status = out->left_out && s.run.outcome != MAP_FAILED
                      ? test_decisions(&s, out->left_out, count)

@@ -93,6 +93,10 @@ static void only_growth_that_the_flood_causes_and_that_goes_on_is_a_finding(void
                 break;
         }
         const uint64_t length_s = b.now_ns / SECOND;
+        for (int late = 0; length_s < 64 && late < 3; late++) { /* these samples must not reopen the verdict */
+            b.now_ns += SECOND;
+            add_second(usage, cases[i].node, HUGE_LEAK, b.now_ns / SECOND);
+        }
         const enum tc_status status = bench_verdict(&b, "growth");
         if (status != cases[i].status || length_s != cases[i].length_s)
             fail_msg("case %zu: %s after %u s", i, tc_status_name(status), (unsigned)length_s);
