@@ -122,6 +122,18 @@ static bool add_signed_vote(const struct tc_oracle *o, struct tc_finding *f, con
            f->evidence[f->evidence_count - 1].signature_valid;
 }
 
+/* Whether a replica that has only lost its disk has sent this vote since. */
+static bool is_vote_since_loss(const struct tc_oracle *o, const struct tc_point *at, enum tc_phase phase,
+                               uint16_t signer)
+{
+    const uint8_t column = find_phase_column(o, TC_KIND_VOTE, phase);
+    const struct tc_value value = find_value(at->digest);
+    const struct tc_slot *slot = point_slot(o, at);
+    const int index = slot && column != TC_NO_COLUMN ? tc_votes_value(slot, &value) : -1;
+    return index >= 0 && tc_nodeset_has(&o->env->faults->wiped, signer) &&
+           tc_votes_is_remembered(o->env->votes, slot, column, (uint8_t)index, signer);
+}
+
 /* Reports a correct replica for a message that it sent itself; records every proven breach for accountability. */
 static void conclude_finding(const struct tc_oracle *o, const struct tc_finding *f, uint16_t signer, bool spoken,
                              bool proven)
@@ -143,6 +155,8 @@ static void report_vote(struct tc_oracle *o, uint16_t signer, bool spoken, const
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_lock, now_ns);
     tc_finding_set_cause(&f, "vote");
+    f.binds_wiped = is_vote_since_loss(o, &lock->voted, locking_phase(o), signer) &&
+                    is_vote_since_loss(o, &block->at, judged_phase(o), signer);
     tc_nodeset_add(&f.suspects, signer);
     f.has_view = f.has_sequence = true;
     f.view = block->at.view;
@@ -352,7 +366,7 @@ static bool has_certificate(const struct tc_message *m, uint32_t index, uint64_t
     return false;
 }
 
-/* Returns false if the vote turned out to be forged. */
+/* Returns false if the vote turned out to be forged, or was lost with its signer's disk. */
 static bool report_view_change(struct tc_oracle *o, const struct tc_observation *observation, uint32_t index,
                                bool spoken, struct tc_slot *slot, uint8_t column, uint8_t value)
 {
@@ -361,6 +375,8 @@ static bool report_view_change(struct tc_oracle *o, const struct tc_observation 
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_lock, observation->time_ns);
     tc_finding_set_cause(&f, "view-change");
+    f.binds_wiped = tc_nodeset_has(&o->env->faults->wiped, s->signer) &&
+                    tc_votes_is_remembered(o->env->votes, slot, column, value, s->signer);
     tc_nodeset_add(&f.suspects, s->signer);
     f.has_view = f.has_sequence = true;
     f.view = s->view;
@@ -377,7 +393,7 @@ static bool report_view_change(struct tc_oracle *o, const struct tc_observation 
     t = tc_finding_message(&f, observation->time_ns, m->from, m->to, s->signer, m->frame, valid);
     tc_finding_describe(&t, o->env, s, index == 0 ? m->type : "view-change");
     conclude_finding(o, &f, s->signer, spoken, proven && valid);
-    return spoken || proven;
+    return (spoken || proven) && (f.binds_wiped || !tc_nodeset_has(&o->env->faults->wiped, s->signer));
 }
 
 static void judge_change(struct tc_oracle *o, const struct tc_observation *observation, uint32_t index)

@@ -222,6 +222,8 @@ static void count_file(struct task *task, const struct entry *entry)
     if (entry->found->fts_info != FTS_F || (task->copy == FIRST && entry->found->fts_statp->st_size == 0) ||
         is_log(task, entry) || !(damage && damage->pattern[0] ? has_name(entry, damage->pattern) : is_data(entry)))
         return;
+    if (damage && entry->found->fts_statp->st_nlink > 1) /* its other name may be outside the folders */
+        return;
     if (task->file_count++ == 0)
         memcpy(task->common, entry->name, sizeof task->common);
     else

@@ -60,6 +60,22 @@ static void losing_executions_is_a_breach(void **state)
     bench_close(&b);
 }
 
+static void a_decision_may_be_repeated_after_a_loss_of_power(void **state)
+{
+    static const enum tc_verb causes[] = {TC_POWER_OFF, TC_FAIL_SYNC};
+    for (size_t i = 0; i < 2; i++) {
+        struct bench b;
+        bench_open(&b, 4, 1, NAME);
+        execute(&b, 2, 1, 1, TC_EXEC_EXECUTED);
+        bench_observe(&b,
+                      (struct tc_observation){.kind = TC_OBS_DISK, .node = 2, .text = "wal", .disk.verb = causes[i]});
+        restart(&b, 2);
+        execute(&b, 2, 1, 2, TC_EXEC_EXECUTED);
+        assert_int_equal(bench_finish(&b, NAME)->finding_total, 0);
+        bench_close(&b);
+    }
+}
+
 static void a_log_may_begin_with_sequence_0(void **state)
 {
     struct bench b;
@@ -281,6 +297,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(losing_executions_is_a_breach),
+        cmocka_unit_test(a_decision_may_be_repeated_after_a_loss_of_power),
         cmocka_unit_test(a_log_may_begin_with_sequence_0),
         cmocka_unit_test(a_complete_recovery_holds),
         cmocka_unit_test(described_output_may_repeat_decisions),

@@ -355,6 +355,23 @@ static void traffic_that_bypasses_the_proxy_is_not_judged(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_NOT_JUDGED);
 }
 
+static void a_wiped_replica_is_judged_above_its_lost_votes(void **state)
+{
+    for (uint64_t lost = 6; lost <= 7; lost++) {
+        const struct toy earlier = {.type = TOY_PROPOSE, .view = 1, .sequence = lost, .value = 'a', .signer = 1};
+        struct bench b;
+        open_fake(&b);
+        fake_protocol.views_restart = true;
+        bench_message(&b, 1, 3, &earlier, 1);
+        tc_nodeset_add(&b.faults.wiped, 1);
+        bench_traitor(&b, 1);
+        bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 1, .text = "", .erased_by = TC_WIPE});
+        bench_message(&b, 1, 3, &prepare, 1);
+        assert_int_equal(bench_finish(&b, NAME)->status == TC_VIOLATED, lost < prepare.sequence);
+        bench_close(&b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -367,6 +384,7 @@ int main(void)
         cmocka_unit_test(the_broken_rule_precedes_its_consequence),
         cmocka_unit_test(the_judgement_copies_its_evidence),
         cmocka_unit_test(breaches_of_a_traitor_hold),
+        cmocka_unit_test(a_wiped_replica_is_judged_above_its_lost_votes),
         cmocka_unit_test(only_unchanged_messages_of_correct_nodes_are_trusted),
         cmocka_unit_test(few_judged_statements_are_not_a_verdict),
         cmocka_unit_test(traffic_that_bypasses_the_proxy_is_not_judged),

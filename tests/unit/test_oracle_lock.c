@@ -210,15 +210,20 @@ static void a_prevote_against_the_lock_needs_a_quorum_since(void **state)
     assert_int_equal(count_breaches(1, 0, 6), 0); /* another height */
 }
 
+static void wipe_voter(struct bench *b)
+{
+    tc_nodeset_add(&b->faults.wiped, 2);
+    bench_traitor(b, 2);
+    bench_observe(b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 2, .text = "", .erased_by = TC_WIPE});
+}
+
 static void a_wiped_replica_must_keep_only_its_new_locks(void **state)
 {
     struct bench b;
     for (uint64_t height = 5; height <= 6; height++) {
         bench_open_config(&b, 4, 1, NAME, rounds_config());
         vote(&b, TOY_COMMIT, 1, 5, 'a');
-        tc_nodeset_add(&b.faults.wiped, 2);
-        bench_traitor(&b, 2);
-        bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 2, .text = "", .erased_by = TC_WIPE});
+        wipe_voter(&b);
         if (height == 6)
             vote(&b, TOY_COMMIT, 1, height, 'c');
         vote(&b, TOY_PREPARE, 3, height, 'b');
@@ -297,6 +302,33 @@ static void a_view_change_contains_committed_values(void **state)
     assert_int_equal(judge_view_change(6, 8, 1, &total), TC_VIOLATED);
 }
 
+static void a_new_lock_binds_a_wiped_replica_in_chains_and_view_changes(void **state)
+{
+    struct bench b;
+    for (int has_new_lock = 0; has_new_lock < 2; has_new_lock++) {
+        open_chain(&b);
+        propose(&b, 1, 1, 'a', 0, 0);
+        vote(&b, TOY_COMMIT, 1, 1, 'a');
+        wipe_voter(&b);
+        propose(&b, 4, 1, 'c', 0, 0);
+        if (has_new_lock)
+            vote(&b, TOY_COMMIT, 4, 1, 'c');
+        propose(&b, 5, 1, 'b', 0, 0);
+        vote(&b, TOY_PREPARE, 5, 1, 'b');
+        assert_int_equal(bench_finish(&b, NAME)->status == TC_VIOLATED, has_new_lock);
+        bench_close(&b);
+
+        bench_open(&b, 4, 1, NAME);
+        vote(&b, TOY_COMMIT, 1, 7, 'a');
+        wipe_voter(&b);
+        if (has_new_lock)
+            vote(&b, TOY_COMMIT, 1, 8, 'a');
+        send_view_change(&b, 0, 0, 0);
+        assert_int_equal(bench_finish(&b, NAME)->status == TC_VIOLATED, has_new_lock);
+        bench_close(&b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +339,7 @@ int main(void)
         cmocka_unit_test(a_prevote_against_the_lock_needs_a_quorum_since),
         cmocka_unit_test(the_quorum_may_lie_in_an_unread_message),
         cmocka_unit_test(a_wiped_replica_must_keep_only_its_new_locks),
+        cmocka_unit_test(a_new_lock_binds_a_wiped_replica_in_chains_and_view_changes),
         cmocka_unit_test(a_prevote_far_from_the_lock_is_judged_at_once),
         cmocka_unit_test(a_block_with_two_parents_is_not_judged),
         cmocka_unit_test(forged_votes_do_not_lock),
