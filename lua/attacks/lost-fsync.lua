@@ -17,11 +17,13 @@ function hooks.prepare(c, victim)
     c.state.killed, c.state.view = true, nil
     hooks.stop(c, victim)
     c:after(c.args.down, function() c:restart(victim) end)
+    if c.state.gap then return premise_open(c, "%s", c.state.gap) end
     premise_shown(c, "replica %d got a proposal while its fsync failed, and did not vote for it", victim)
   end)
 end
 
 function hooks.stop(c, victim)
+  if not c:is_damaged(victim) then c.state.gap = ("replica %d synced nothing after the proposal, so no fsync failed"):format(victim) end
   c:power_off(victim, "all")
   c:repair(victim)
 end

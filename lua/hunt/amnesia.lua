@@ -40,7 +40,7 @@ end
 ---@class amnesia.hooks They are in the attack's own file, from which turncoat reads what the attack needs.
 ---@field forge fun(m: table): table?, string? a second proposal, or why there is none
 ---@field sign fun(m: table, traitor: integer): table
----@field stop fun(c: table, victim: integer)
+---@field stop fun(c: table, victim: integer) may set c.state.gap to the reason why the premise stays open
 ---@field may_fall_behind? boolean the victim may have to catch up before it can vote for the second proposal
 ---@field prepare? fun(c: table, victim: integer) called before the first proposal arrives; nothing is then signed without a vote
 
@@ -114,6 +114,7 @@ function amnesia.on_message(c, m, a)
     for _, seconds in ipairs(s.hooks.may_fall_behind and REPEATS or {}) do
       c:after(seconds, function() c:send(second, { from = s.traitor, to = victim }) end)
     end
+    if s.gap then return premise_open(c, "%s", s.gap) end
     if s.is_late then return premise_open(c, "replica %d left the view before it had reconnected to "
       .. "the traitor", victim) end
     premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, s.after)

@@ -130,6 +130,8 @@ void tc_engine_machine_op(struct tc_engine *e, const struct tc_op *op)
     }
     struct tc_machine state = e->machines[op->node].state;
     const enum tc_machine_part part = apply_op(op, &state);
+    if (op->verb == TC_FAIL_SYNC || op->verb == TC_FILL_DISK)
+        tc_nodeset_remove(&e->damaged, op->node);
     d.effective = replace_machine(e, op->node, &state);
     const bool is_fault = part < TC_MACHINE_PARTS && (find_faulty_parts(&state) & 1u << part);
     if (!is_fault || !tc_engine_add_pending(e, &d, waits[part], 1))
@@ -146,6 +148,7 @@ void tc_engine_machine_effect(struct tc_engine *e, uint16_t node, enum tc_machin
         return;
     m->had_disk_errors = tc_engine_has_disk_errors(e, node);
     tc_nodeset_add(&e->faults.disk_failed, node);
+    tc_nodeset_add(&e->damaged, node);
     tc_nodeset_add(&e->restart_due, node);
     e->faults_dirty = true;
     if (e->phase == TC_RUN_AFTER && !e->ended && !m->had_disk_errors) /* the error came just before the repair */

@@ -49,7 +49,7 @@ struct tc_warp_change {
     gid_t group;
     bool is_write;    /* DATA: it can be torn */
     bool is_dropped;  /* DATA: its sync has failed, and no later sync writes it */
-    bool is_early;    /* CREATE: made before the attack, or while the node was starting */
+    bool is_implied;  /* CREATE: a sync of the file, or of one below it, makes it durable */
     bool is_replaced; /* REMOVE: by the RENAME that follows it, in one atomic step */
     bool is_durable;  /* it is about to leave the journal */
 };

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <seccomp.h>
 #include <stdio.h>
@@ -273,16 +274,26 @@ static void begin_untracked(struct call *call)
 
 /* ---- entries ---- */
 
+/* LevelDB acknowledges writes to a new log before it syncs the directory, and no setting changes that. */
+static bool is_leveldb_log(const struct call *call, const struct tc_warp_file *folder)
+{
+    char sign[PATH_MAX];
+    struct stat status;
+    snprintf(sign, sizeof sign, "%s/CURRENT", folder->path);
+    return fnmatch("[0-9]*.log", basename(call->path), 0) == 0 && tc_warp_stat_path(call->disk, sign, &status);
+}
+
 static void begin_creation(struct call *call)
 {
     struct tc_warp_file *folder = find_folder(call, call->row->fd, call->row->path);
-    const bool is_starting = call->thread->process->node->active_ns <= call->disk->started_ns;
+    const bool is_early =
+        !tc_warp.shared->has_attack_begun || call->thread->process->node->active_ns <= call->disk->started_ns;
     struct stat status;
     if (folder && !tc_warp_stat_path(call->disk, call->path, &status))
         call->change = (struct tc_warp_change){.kind = CHANGE_CREATE,
                                                .folder = folder,
                                                .name = tc_warp_require(strdup(basename(call->path))),
-                                               .is_early = is_starting || !tc_warp.shared->has_attack_begun};
+                                               .is_implied = is_early || is_leveldb_log(call, folder)};
 }
 
 static void begin_opening(struct call *call)

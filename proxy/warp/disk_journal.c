@@ -150,10 +150,11 @@ void tc_warp_add_change(struct tc_warp_disk *disk, const struct tc_warp_change *
 static void sync_entry(struct tc_warp_disk *disk, struct tc_warp_change *c, const struct tc_warp_file *synced)
 {
     c->is_durable = c->folder->is_marked || (c->new_folder && c->new_folder->is_marked) ||
-                    (c->is_early && !c->file->is_removed && tc_warp_is_below(synced->path, c->file->path));
+                    (c->is_implied && !c->file->is_removed && tc_warp_is_below(synced->path, c->file->path));
     if (!c->is_durable)
         return;
     c->folder->is_marked = true;
+    c->file->is_pinned |= c->kind == CHANGE_REMOVE;
     if (c->new_folder && c->new_folder != c->folder) {
         c->new_folder->is_marked = true;
         tc_warp_pin_path(disk, c->new_folder->path); /* else the file would be lost under both names */
@@ -169,6 +170,8 @@ void tc_warp_sync_file(struct tc_warp_disk *disk, struct tc_warp_file *file, off
         struct tc_warp_change *c = &disk->changes[i];
         if (c->kind != CHANGE_DATA)
             sync_entry(disk, c, file);
+        else if (c->file->is_removed && c->file->is_pinned) /* it never comes back */
+            c->is_durable = true;
         else if (is_data_of(c, file) && !c->is_dropped)
             c->is_durable = c->old_size != c->new_size || shares_page(c, from, to);
     }

@@ -87,15 +87,35 @@ void tc_disk_describe(const json_t *entry, struct tc_buf *out)
         tc_buf_add(out, ", because an fsync had failed");
 }
 
+/* The index of the lost entry of a directory that has the most bytes; the size of the list: there is none. */
+static size_t find_lost_entry(const json_t *list, bool has_lost_data)
+{
+    size_t found = json_array_size(list);
+    int64_t most = -1;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
+        const struct change *change = find_change(entry);
+        const int64_t bytes = tc_json_integer(entry, "bytes");
+        /* A file that was never synced loses its data also where it keeps its name. */
+        if (!change->is_entry || bytes <= most ||
+            (has_lost_data && bytes == 0 && change == &changes[TC_DISK_UNCREATED]))
+            continue;
+        found = i;
+        most = bytes;
+    }
+    return found;
+}
+
 /* The sentence names the newest change, and a lost entry of a directory if there is one. */
 void tc_disk_explain(json_t *result)
 {
     json_t *first = json_object_get(result, "first"), *selected = tc_disk_select(result);
     const size_t count = json_array_size(selected);
     struct tc_buf text = {0};
-    size_t lost_entry = 0;
-    while (lost_entry < count && !find_change(json_array_get(selected, lost_entry))->is_entry)
-        lost_entry++;
+    bool has_lost_data = false;
+    for (size_t i = 0; i < count; i++)
+        has_lost_data |= !find_change(json_array_get(selected, i))->is_entry;
+    const size_t lost_entry = find_lost_entry(selected, has_lost_data);
     const size_t named = lost_entry > 0 && lost_entry < count ? 2 : 1;
     if (count > 0 && json_is_object(first)) {
         for (size_t i = 0; i < named; i++) {
@@ -104,6 +124,10 @@ void tc_disk_explain(json_t *result)
         }
         if (count > named)
             tc_buf_format(&text, " (result.json lists %zu more)", count - named);
+        if (!has_lost_data)
+            tc_buf_add(&text,
+                       "; only entries of directories are listed as lost, and a real file system may keep those");
+        tc_json_set(first, "lost_data", json_boolean(has_lost_data));
         tc_json_set(first, "disk", tc_json_text(tc_buf_get(&text)));
         tc_json_set(first, "lost_entry", json_boolean(lost_entry < count));
     }

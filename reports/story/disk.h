@@ -20,7 +20,7 @@ json_t *tc_disk_select(const json_t *result);
 /* Adds "replica 2 lost 67 unsynced bytes of /data/votes at offset 134". Not escaped. */
 void tc_disk_describe(const json_t *entry, struct tc_buf *out);
 
-/* Gives the result's first finding the members "disk" and "lost_entry", if such entries precede it. */
+/* Gives the result's first finding the members "disk", "lost_data" and "lost_entry", if such entries precede it. */
 void tc_disk_explain(json_t *result);
 
 #endif

@@ -37,6 +37,13 @@ static void append_often(void)
     (void)write_records(16385, 1);
 }
 
+static void remove_then_append(void)
+{
+    (void)write_records(1000, 1);
+    check(unlink("file") == 0 && fsync(open(".", O_RDONLY)) == 0);
+    append();
+}
+
 static void overwrite(void)
 {
     static const char zeros[RECORD];
@@ -140,6 +147,13 @@ static void exceed_changes(pid_t unused)
     check(strstr(tc_warp_describe_untracked(), "16,384"));
 }
 
+/* If the writes to the removed file still counted, nearly every suffix would begin among them. */
+static void forget_removed(pid_t unused)
+{
+    (void)lose_power("remove_then_append", TC_HOW_SUFFIX);
+    check_range(read_size(), 1, 9 * RECORD);
+}
+
 static void exceed_bytes(pid_t unused)
 {
     (void)lose_power("remove_large", TC_HOW_ALL);
@@ -153,14 +167,20 @@ static void stay_idle(void)
 
 int main(void)
 {
-    static const struct warp_case programs[] = {WARP_CASE(append),       WARP_CASE(append_often), WARP_CASE(overwrite),
-                                                WARP_CASE(remove_large), WARP_CASE(retry_sync),   {0}};
+    static const struct warp_case programs[] = {WARP_CASE(append),
+                                                WARP_CASE(append_often),
+                                                WARP_CASE(overwrite),
+                                                WARP_CASE(remove_large),
+                                                WARP_CASE(retry_sync),
+                                                WARP_CASE(remove_then_append),
+                                                {0}};
     static const struct warp_case cases[] = {
         {"a suffix", stay_idle, .host = lose_suffix},
         {"a torn append", stay_idle, .host = tear_append},
         {"a torn overwrite", stay_idle, .host = tear_overwrite},
         {"a failed sync", stay_idle, .host = lose_failed_page},
         {"too many changes", stay_idle, .host = exceed_changes},
+        {"a removed file", stay_idle, .host = forget_removed},
         {"too many bytes", stay_idle, .host = exceed_bytes},
         {0},
     };

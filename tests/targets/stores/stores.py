@@ -119,12 +119,17 @@ class LMDB:
 
 
 class LevelDB:
-    """Also RocksDB, whose functions differ only in their prefix."""
+    """Also RocksDB, whose functions differ only in their prefix. A kind that ends in "-rotating" pads its records, so that it often
+    begins a new log."""
+    BUFFER_BYTES = 64 << 10
 
     def __init__(self, kind: str, mode: str) -> None:
-        self.kind, self.library = kind, ctypes.CDLL(f"lib{kind}.so")
+        self.kind, self.is_rotating = kind.removesuffix("-rotating"), kind.endswith("-rotating")
+        self.library = ctypes.CDLL(f"lib{self.kind}.so")
         options, self.reading, self.writing = (self.call(f"{name}options_create") for name in ("", "read", "write"))
         self.call("options_set_create_if_missing", options, 1)
+        if self.is_rotating:
+            self.call("options_set_write_buffer_size", options, c_size_t(self.BUFFER_BYTES))
         self.call("writeoptions_set_sync", self.writing, mode == "synced")
         self.db = self.call("open", options, b"data")
 
@@ -139,9 +144,10 @@ class LevelDB:
     def get(self, number: int) -> Optional[bytes]:
         size = c_size_t()
         data = self.call("get", self.db, self.reading, b"%08d" % number, c_size_t(8), byref(size))
-        return ctypes.string_at(data, size.value) if data else None
+        return ctypes.string_at(data, size.value).rstrip() if data else None
 
     def put(self, number: int, record: bytes) -> None:
+        record = record.ljust(self.BUFFER_BYTES if self.is_rotating else 0)
         self.call("put", self.db, self.writing, b"%08d" % number, c_size_t(8), record, c_size_t(len(record)))
 
 
@@ -149,6 +155,6 @@ def open_store(kind: str, mode: str) -> Store:
     """Opens the store in the directory "data"."""
     classes: dict[str, Callable[[str, str], Store]] = {
         "journal": Journal, "renamed": Renamed, "sqlite": SQLite, "sqlite-rollback": SQLite, "lmdb": LMDB,
-        "lmdb-mapped": LMDB, "leveldb": LevelDB, "rocksdb": LevelDB}
+        "lmdb-mapped": LMDB, "leveldb": LevelDB, "rocksdb": LevelDB, "leveldb-rotating": LevelDB, "rocksdb-rotating": LevelDB}
     os.makedirs("data", exist_ok=True)
     return classes[kind](kind, mode)
