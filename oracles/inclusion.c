@@ -31,6 +31,7 @@ struct row {
     struct tc_nodeset holders;   /* correct nodes that may have it in their mempools */
     struct tc_nodeset witnesses; /* those that listed it after the bound */
     uint64_t number;             /* in the order of acceptance, from 1; 0: it was only seen in a block */
+    uint64_t place;              /* among all rows that the table has had, from 0 */
     uint64_t accepted_ns, gossiped_ns, since_ns; /* since_ns: the beginning of its wait */
     uint64_t sequence, decided_ns;               /* of its decision; sequence 0: none */
     uint64_t listing;                            /* the last one that had it, from 1 */
@@ -47,6 +48,7 @@ struct tc_oracle {
     const struct tc_transactions_class *class; /* NULL: the protocol has no transactions */
     struct tc_blocks *blocks;
     struct tc_table *rows;
+    uint64_t places, open_place;         /* rows so far; all rows before open_place are decided, or have no holder */
     uint64_t top, tops[TC_REPLICAS_MAX]; /* highest decided sequence number, of any node and of each */
     uint64_t count_max, bytes_max;       /* the most that a block has held */
     uint64_t accepted, decided, refused;
@@ -56,6 +58,7 @@ struct tc_oracle {
     uint64_t cutoff_ns;              /* the planned end of the run, after which new transactions are not awaited */
     enum tc_run_phase phase;
     char refusal[120]; /* the first reason */
+    bool is_disturbed; /* an attack is active, or links are not back yet */
     bool is_ignoring;  /* IGNORED_MIN transactions are overdue, and none was decided since they began to wait */
     bool has_stuck, has_ignored, has_repeat; /* what was reported */
 };
@@ -100,13 +103,26 @@ static void begin_wait(struct row *row, uint64_t now_ns)
     row->witnesses = (struct tc_nodeset){0};
 }
 
+/* The index of the oldest row that may wait. Most rows of a long run precede it, and need not be read for each block.
+ */
+static uint32_t find_open_index(struct tc_oracle *o)
+{
+    const uint64_t dropped = tc_table_forgotten(o->rows);
+    uint32_t index = o->open_place > dropped ? (uint32_t)(o->open_place - dropped) : 0;
+    const struct row *row;
+    while ((row = tc_table_row(o->rows, index)) != NULL && (row->sequence > 0 || tc_nodeset_empty(&row->holders)))
+        index++;
+    o->open_place = dropped + index;
+    return index;
+}
+
 static void review_waits(struct tc_oracle *o, uint64_t now_ns)
 {
     struct row *row;
     uint32_t ignored = 0;
     o->env->pace->needs_mempools = false;
-    for (uint32_t i = 0; (row = tc_table_row(o->rows, i)) != NULL; i++) {
-        if (o->env->faults->active || o->env->faults->away)
+    for (uint32_t i = find_open_index(o); (row = tc_table_row(o->rows, i)) != NULL; i++) {
+        if (o->is_disturbed)
             begin_wait(row, now_ns);
         if (!is_overdue(o, row, now_ns))
             continue;
@@ -114,6 +130,17 @@ static void review_waits(struct tc_oracle *o, uint64_t now_ns)
         ignored += row->since_ns >= o->decided_ns && row->passed >= OVERDUE_BLOCKS;
     }
     o->is_ignoring = ignored >= IGNORED_MIN;
+}
+
+/* An attack may halt the chain, so that no block begins the waits anew. */
+static void record_faults(struct tc_oracle *o, uint64_t now_ns)
+{
+    const bool is_disturbed = o->env->faults->active || o->env->faults->away;
+    if (is_disturbed == o->is_disturbed)
+        return;
+    o->is_disturbed = true;
+    review_waits(o, now_ns);
+    o->is_disturbed = is_disturbed;
 }
 
 /* ---- findings ---- */
@@ -190,15 +217,19 @@ static struct row *put_row(struct tc_oracle *o, const struct tc_transaction *tra
     bool is_fresh;
     struct row *row = tc_table_put(o->rows, tc_work_value_key(transaction->hash.bytes), &is_fresh);
     o->forgotten += was_waiting && tc_table_forgotten(o->rows) > dropped;
+    if (is_fresh)
+        row->place = o->places++;
     row->transaction = *transaction;
     return row;
 }
 
-static void add_holder(const struct tc_oracle *o, struct row *row, uint16_t node, uint64_t now_ns)
+static void add_holder(struct tc_oracle *o, struct row *row, uint16_t node, uint64_t now_ns)
 {
     if (!tc_oracle_binds(o->env, node) || tc_nodeset_has(&row->holders, node))
         return;
     tc_nodeset_add(&row->holders, node);
+    if (row->sequence == 0 && row->place < o->open_place)
+        o->open_place = row->place;
     begin_wait(row, now_ns);
 }
 
@@ -229,7 +260,7 @@ static void record_gossip(struct tc_oracle *o, const struct tc_observation *obse
         struct row *row = put_row(o, &transaction);
         if (observation->message.sent && !m->touched) {
             if (is_sent_again(o, row, m->from, now_ns))
-                *row = (struct row){.transaction = transaction};
+                *row = (struct row){.transaction = transaction, .place = row->place};
             record_acceptance(o, row, m->from, now_ns);
         }
         if (observation->message.delivered)
@@ -255,7 +286,7 @@ static void record_held(struct tc_oracle *o, struct row *row, uint16_t node, uin
 static void remove_holder(struct tc_oracle *o, uint16_t node, bool has_listed, uint64_t now_ns)
 {
     struct row *row;
-    for (uint32_t i = 0; (row = tc_table_row(o->rows, i)) != NULL; i++) {
+    for (uint32_t i = find_open_index(o); (row = tc_table_row(o->rows, i)) != NULL; i++) {
         const bool is_new = now_ns < tc_later_ns(row->accepted_ns, row->gossiped_ns) + IN_FLIGHT_NS;
         if (!tc_nodeset_has(&row->holders, node) || (has_listed && (row->listing == o->listings || is_new)))
             continue;
@@ -324,7 +355,7 @@ static void record_block(struct tc_oracle *o, uint64_t sequence, const struct tc
     o->count_max = count > o->count_max ? count : o->count_max;
     o->bytes_max = bytes > o->bytes_max ? bytes : o->bytes_max;
     const bool has_room = oldest == UINT64_MAX || (2 * count <= o->count_max && 2 * bytes <= o->bytes_max);
-    for (uint32_t i = 0; (row = tc_table_row(o->rows, i)) != NULL; i++) {
+    for (uint32_t i = find_open_index(o); (row = tc_table_row(o->rows, i)) != NULL; i++) {
         if (!is_waiting(row))
             continue;
         row->is_unsure |= !is_read;
@@ -359,6 +390,8 @@ static void inclusion_observe(struct tc_oracle *o, const struct tc_observation *
         record_answer(o, observation);
     } else if (observation->kind == TC_OBS_NODE_EXIT) {
         remove_holder(o, observation->node, false, observation->time_ns);
+    } else if (observation->kind == TC_OBS_FAULTS) {
+        record_faults(o, observation->time_ns);
     } else if (observation->kind == TC_OBS_PHASE) {
         o->phase = observation->phase.phase;
     } else if (tc_oracle_binds(o->env, observation->node)) {
@@ -500,7 +533,7 @@ const struct tc_oracle_class tc_oracle_inclusion = {
     .summary = "each accepted transaction is decided once, or leaves the mempools",
     .property = TC_LIVENESS,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_TRANSACTION) |
-                    TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_PHASE),
+                    TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_PHASE) | TC_OBS_BIT(TC_OBS_FAULTS),
     .kinds = TC_KIND_BIT(TC_KIND_REQUEST) | TC_KIND_BIT(TC_KIND_SYNC),
     .is_optional = true,
     .waits_unasked = true,

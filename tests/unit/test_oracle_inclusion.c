@@ -167,6 +167,30 @@ static void time_under_attack_does_not_count(void **state)
     assert_int_equal(bench_verdict(&bench, NAME), TC_HOLDS);
 }
 
+static void a_halt_under_attack_does_not_count(void **state)
+{
+    open_chain("", "abcde");
+    bench_observe(&bench, (struct tc_observation){.kind = TC_OBS_FAULTS, .text = "", .faults.active = true});
+    bench.now_ns += MANY * SECOND_NS;
+    bench_observe(&bench, (struct tc_observation){.kind = TC_OBS_FAULTS, .text = ""});
+    contents = "";
+    for (int i = 0; i < 10; i++)
+        bench_execute(&bench, 0, 0, ++height, 'B');
+    list_mempools("abcde", 4, TC_TRANSACTION_ALL_LISTED);
+    decide("abcde", 1);
+    assert_int_equal(bench_verdict(&bench, NAME), TC_HOLDS);
+}
+
+static void an_old_transaction_can_wait_again(void **state)
+{
+    open_chain(NAME, "a");
+    decide("a", 1);
+    gossip("z");
+    decide("", MANY);
+    list_mempools("z", 4, TC_TRANSACTION_ALL_LISTED);
+    assert_finding("stuck");
+}
+
 static void a_repeat_needs_evidence_that_it_was_sent_once(void **state)
 {
     open_chain(NAME, "");
@@ -196,6 +220,8 @@ int main(void)
         cmocka_unit_test(only_the_end_of_all_holders_excuses_a_loss),
         cmocka_unit_test(full_blocks_drain_a_backlog_in_any_order),
         cmocka_unit_test(time_under_attack_does_not_count),
+        cmocka_unit_test(a_halt_under_attack_does_not_count),
+        cmocka_unit_test(an_old_transaction_can_wait_again),
         cmocka_unit_test(a_repeat_needs_evidence_that_it_was_sent_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
