@@ -43,9 +43,9 @@ struct tc_judge_groups {
 bool tc_judge_is_of_log(const struct tc_oracle_class *oracle)
 {
     static const struct tc_oracle_class *const of_cluster[] = {
-        &tc_oracle_linearizability, &tc_oracle_client_progress, &tc_oracle_starvation,
-        &tc_oracle_slowdown,        &tc_oracle_crashes,         &tc_oracle_memory,
-        &tc_oracle_bad_signatures,  &tc_oracle_checks,          &tc_oracle_reconnection};
+        &tc_oracle_linearizability, &tc_oracle_client_progress, &tc_oracle_starvation,     &tc_oracle_slowdown,
+        &tc_oracle_crashes,         &tc_oracle_memory,          &tc_oracle_bad_signatures, &tc_oracle_checks,
+        &tc_oracle_reconnection,    &tc_oracle_growth};
     bool is_of_log = false;
     for (size_t i = 0; tc_oracle_classes[i]; i++)
         is_of_log |= tc_oracle_classes[i] == oracle;

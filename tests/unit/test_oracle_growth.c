@@ -120,9 +120,28 @@ static void a_long_run_keeps_its_peak_and_unknown_is_not_zero(void **state)
     free(usage);
 }
 
+static void a_cluster_with_groups_is_judged_as_a_whole(void **state)
+{
+    struct bench b;
+    struct tc_usage *usage = begin_flood();
+    const struct tc_flood_samples samples = {usage, NULL};
+    bench_open(&b, 4, 0, "growth");
+    tc_judge_free(b.judge);
+    b.cluster.group_count = 2;
+    for (int node = 0; node < 4; node++)
+        b.cluster.group_of[node] = (uint8_t)(1 + node / 2);
+    b.judge = tc_judge_new(&b.config);
+    tc_judge_meter(b.judge, &(struct tc_meter){.kind = TC_METER_USAGE, .samples = &samples});
+    for (b.now_ns = 0; b.now_ns < 20 * SECOND; b.now_ns += SECOND)
+        add_second(usage, 1, FLAT, b.now_ns / SECOND);
+    assert_int_equal(bench_verdict(&b, "growth"), TC_HOLDS);
+    free(usage);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_cluster_with_groups_is_judged_as_a_whole),
         cmocka_unit_test(only_growth_that_the_flood_causes_and_that_goes_on_is_a_finding),
         cmocka_unit_test(a_long_run_keeps_its_peak_and_unknown_is_not_zero),
     };
