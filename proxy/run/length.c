@@ -81,7 +81,9 @@ static bool is_in_outage(const struct tc_run *run, enum tc_run_phase phase)
     const enum tc_outage_stage stage = tc_engine_outage(run->session.engine)->stage;
     if (stage == TC_OUTAGE_OVER || (run->session.judge && tc_judge_must_stop(run->session.judge)))
         return false;
-    return phase == TC_RUN_AFTER || stage == TC_OUTAGE_CUTS;
+    /* The wait has no deadline during another fault, and nothing ends a fault that begins after the attack. */
+    return stage == TC_OUTAGE_CUTS ||
+           (phase == TC_RUN_AFTER && tc_engine_outage_deadline_ns(run->session.engine) != TC_NEVER_NS);
 }
 
 static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
