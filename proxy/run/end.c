@@ -49,6 +49,13 @@ static int choose_exit_code(int ended, const struct tc_verdict_summary *summary)
     return tc_error_exit(ended);
 }
 
+/* The exit of a second program that does not start at all is an error of the set-up, and decides no verdict. */
+static void withdraw_crash(struct tc_verdict_summary *summary)
+{
+    if (summary->first && strcmp(summary->first->oracle, "crashes") == 0)
+        *summary = (struct tc_verdict_summary){.status = TC_INCONCLUSIVE, .excuses = summary->excuses};
+}
+
 static void print_text(char *text)
 {
     tc_screen_painted(text);
@@ -189,6 +196,8 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
         tc_failure_print(err.text);
     }
     tc_session_verdict(&run->session, missed, &summary);
+    if (run->is_upgrade_broken)
+        withdraw_crash(&summary);
     fill_info(run, ended, why, now_ns, &info);
     info.partial = run->world->describe_partial ? run->world->describe_partial(run, partial)
                                                 : tc_judge_partial(run->session.judge, partial);

@@ -54,6 +54,7 @@ struct tc_run {
     uint64_t added_ns[TC_RUN_PHASE_COUNT];   /* by how much each phase was lengthened: length.c */
     uint64_t prolonged_ns;                   /* the part of the attack's that its script asked for */
     uint64_t max_wait_ns;                    /* the limit of the rest; 0 until it is needed */
+    bool is_upgrade_broken;                  /* the second program does not start on fresh files either */
     const struct tc_run_world *world;        /* the functions of request->world */
     const struct tc_virtual *virtual_record; /* NULL: the world has none */
     void *world_state;                       /* belongs to them */

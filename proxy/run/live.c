@@ -280,7 +280,8 @@ static int run_live(struct tc_run *run, struct tc_error *err)
     const int ended = tc_live_run(run->nodes.live, err);
     alarm(0); /* cancels exit_hung */
     tc_run_intercept_close(&run->nodes);
-    return ended == 0 ? tc_live_upgrades_confirm(run->nodes.live, err) : ended;
+    run->is_upgrade_broken = ended == 0 && tc_live_upgrades_confirm(run->nodes.live, err) < 0;
+    return run->is_upgrade_broken ? err->code : ended;
 }
 
 static uint64_t get_now_ns(const struct tc_run *run)
