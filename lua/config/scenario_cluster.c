@@ -407,6 +407,11 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
     read_u32(r, table, "pipeline_max", 1, 4096, &cluster->pipeline_max);
     spec->view_timeout_given = tc_read_seconds(r, table, "", "view_timeout", 0.001, 3600, &cluster->view_timeout_ns);
     tc_read_seconds(r, table, "", "view_timeout_max", 0.001, 86400, &cluster->view_timeout_max_ns);
+    const bool has_step = tc_read_seconds(r, table, "", "view_timeout_step", 0, 86400, &cluster->round_delta_ns);
+    const bool has_pause = tc_read_seconds(r, table, "", "decision_pause", 0, 86400, &cluster->decision_wait_ns);
+    /* 0 would mean that the key is not given. */
+    cluster->round_delta_ns += has_step && cluster->round_delta_ns == 0;
+    cluster->decision_wait_ns += has_pause && cluster->decision_wait_ns == 0;
     tc_read_seconds(r, table, "", "time_tolerance", 0.001, 86400, &cluster->time_tolerance_ns);
     tc_read_seconds(r, table, "", "recovery_bound", 0, 86400, &spec->recovery_bound_ns);
     tc_read_seconds(r, table, "", "ready_timeout", 0.001, 86400, &spec->ready_timeout_ns);

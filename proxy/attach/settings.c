@@ -139,8 +139,10 @@ int tc_run_settings(struct tc_run_nodes *nodes, struct tc_error *err)
         cluster->view_timeout_ns = all.round_ns;
     if (cluster->view_timeout_max_ns < cluster->view_timeout_ns)
         cluster->view_timeout_max_ns = cluster->view_timeout_ns;
-    cluster->round_delta_ns = all.round_delta_ns;
-    cluster->decision_wait_ns = all.decision_wait_ns;
+    if (spec->start || spec->cluster.round_delta_ns == 0)
+        cluster->round_delta_ns = all.round_delta_ns;
+    if (spec->start || spec->cluster.decision_wait_ns == 0)
+        cluster->decision_wait_ns = all.decision_wait_ns;
     if (!spec->idles_given)
         cluster->waits_for_work = all.waits_for_work;
     return 0;

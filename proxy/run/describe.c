@@ -134,6 +134,9 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
     tc_buf_format(t, "  view_timeout = %.9g, view_timeout_max = %.9g, authentication = \"%s\",\n",
                   (double)c->view_timeout_ns / 1e9, (double)c->view_timeout_max_ns / 1e9,
                   c->request_authentication == TC_AUTH_MAC ? "mac" : "signature");
+    if (run->nodes.driver->settings || c->round_delta_ns || c->decision_wait_ns)
+        tc_buf_format(t, "  view_timeout_step = %.9g, decision_pause = %.9g,\n", (double)c->round_delta_ns / 1e9,
+                      (double)c->decision_wait_ns / 1e9);
     if (tc_scenario_recovery_bound_ns(run->scenario))
         tc_buf_format(t, "  recovery_bound = %.9g,\n", (double)tc_scenario_recovery_bound_ns(run->scenario) / 1e9);
     if (c->waits_for_work)
