@@ -72,7 +72,7 @@ static uint64_t find_earliest_ns(const struct tc_oracle *o, uint64_t sequence)
     return o->mark_count <= MARKS_KEPT ? 0 : TC_NEVER_NS;
 }
 
-/* The traitors, and the replicas whose clocks were wrong after this moment. */
+/* The traitors, and the replicas that had a wrong clock after this moment. */
 static struct tc_nodeset find_wrong(const struct tc_oracle *o, uint64_t since_ns)
 {
     struct tc_nodeset wrong = o->env->faults->signed_for;

@@ -7,7 +7,7 @@
  * A full disk and a planned stop end any replica. Once a node has shown one of them, the failures of that process
  * are excused until the node decides again; if it never does, the run shows nothing.
  *
- * A replica whose data was damaged, wiped or restored may refuse to start with an error (refusal.c).
+ * A replica with damaged, wiped or restored data may refuse to start with an error (refusal.c).
  *
  * A replica may end in any way once it has got a disk error that the attack injected: to stop is the safe response.
  * No excuse covers a sanitizer's finding.

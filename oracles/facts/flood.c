@@ -87,7 +87,7 @@ static bool is_warming_up(const struct tc_usage *usage, const struct tc_flood_le
     return false;
 }
 
-/* What `own` gained in a quarter beyond `usual`, whose gain is scaled to a flood of the same length. */
+/* What `own` gained in a quarter beyond the gain of `usual`, scaled to a flood of the same length. */
 static double find_excess(const int64_t *own, const int64_t *usual, double scale, int quarter)
 {
     const int64_t usual_gain = usual[quarter] - usual[quarter - 1];

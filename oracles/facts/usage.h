@@ -36,7 +36,7 @@ struct tc_usage {
     enum tc_run_phase phase;
     uint64_t flood_begin_ns, flood_end_ns; /* TC_NEVER_NS: not yet */
     struct tc_nodeset flooded; /* the nodes to which the attack has sent messages since then; the owner adds them */
-    struct tc_nodeset measured[TC_RESOURCE_COUNT]; /* the replicas whose last sample had this value */
+    struct tc_nodeset measured[TC_RESOURCE_COUNT]; /* the replicas with this value in their last sample */
     /* by phase; TC_RUN_PHASE_COUNT stands for the whole run */
     struct tc_usage_range ranges[TC_REPLICAS_MAX][TC_RESOURCE_COUNT][TC_RUN_PHASE_COUNT + 1];
     uint64_t times_ns[TC_USAGE_ROWS_MAX];

@@ -20,7 +20,7 @@ struct tc_sender_config {
     void *self;
 };
 
-/* Copies the configuration, whose pointers are borrowed. NULL: out of memory. */
+/* Copies the configuration, and borrows its pointers. NULL: out of memory. */
 struct tc_sender *tc_sender_new(const struct tc_sender_config *config);
 void tc_sender_free(struct tc_sender *sender); /* safe on NULL */
 

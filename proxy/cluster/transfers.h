@@ -16,7 +16,7 @@ int tc_transfers_open(struct tc_loop *loop, void (*turn)(void *self), void *self
 /* `at_ns`: on the clock of tc_loop_clock_ns, or TC_NEVER_NS. To be called after handles were added, too. */
 void tc_transfers_wake_at(struct tc_transfers *t, uint64_t at_ns);
 
-/* Removes a handle whose transfer has ended, and returns its `self`; NULL: there is none. `code` may be NULL. */
+/* Removes the handle of a transfer that has ended, and returns its `self`; NULL: there is none. `code` may be NULL. */
 void *tc_transfers_take_ended(struct tc_transfers *t, CURLcode *code);
 
 /* All handles must have been removed. NULL is allowed. */

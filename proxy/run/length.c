@@ -51,7 +51,7 @@ static bool is_confirming(const struct tc_run *run, enum tc_run_phase phase, uin
 }
 
 /* An older recording was lengthened by other rules, so in virtual time it repeats only with its own lengths. So does
- * a flood, whose length depends on samples. */
+ * a flood, since its length depends on samples. */
 static bool has_recorded_length(const struct tc_run *run)
 {
     const struct tc_run_request *request = run->request;

@@ -14,7 +14,7 @@
 
 #define DISK_CHANGES_MAX     16384              /* of one node; beyond either limit the oldest become durable */
 #define DISK_HELD_BYTES_MAX  ((off_t)128 << 20) /* of overwritten, removed and mapped data */
-#define DISK_IMAGE_BYTES_MAX ((off_t)32 << 20)  /* of a file whose mapping is tracked */
+#define DISK_IMAGE_BYTES_MAX ((off_t)32 << 20)  /* of a mapped file that is tracked */
 #define DISK_PAGE_BYTES      4096
 #define DISK_END             INT64_MAX /* an offset past the end of every file */
 

@@ -161,7 +161,7 @@ static void begin_write(struct call *call)
     call->is_synchronous = mode & O_DSYNC || flags & (RWF_DSYNC | RWF_SYNC);
 }
 
-/* Also for an opening with O_TRUNC, whose row has no length. */
+/* Also for an opening with O_TRUNC, which has no length in its row. */
 static void begin_truncation(struct call *call)
 {
     struct stat status;

@@ -1,4 +1,4 @@
-/* The view and the files of each node whose disk is tracked (disk.h). */
+/* The view and the files of each node with a tracked disk (disk.h). */
 #define _GNU_SOURCE
 #include "disk.h"
 #include "injectors/process/mounts.h"

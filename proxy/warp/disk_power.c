@@ -100,7 +100,7 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
     return remove(path);
 }
 
-/* A directory takes its contents with it. A marked file is a temporary one whose renaming has been listed. */
+/* A directory takes its contents with it. A marked file is temporary, and its renaming has been listed. */
 static bool undo_creation(struct tc_warp_disk *disk, const struct tc_warp_change *c, const char *route)
 {
     removed_bytes = 0;

@@ -14,7 +14,7 @@
 static struct bench b;
 static uint64_t height;
 
-/* A second later, replica 1 decides a block whose time is so far ahead of the true time. */
+/* A second later, replica 1 decides a block with a time so far ahead of the true time. */
 static void decide(int64_t ahead_s)
 {
     bench_wait(&b, SECOND_NS);
