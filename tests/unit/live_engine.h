@@ -4,6 +4,7 @@
 #define TC_LIVE_ENGINE_H
 
 #include "proxy/engine/engine.h"
+#include "proxy/engine/outage.h"
 
 #include <assert.h>
 #include <semaphore.h>
@@ -298,6 +299,23 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
 uint64_t tc_engine_deadline_ns(const struct tc_engine *e)
 {
     return e->later_count ? e->later[e->later_first].due_ns : TC_NEVER_NS;
+}
+
+const struct tc_faults *tc_engine_faults(const struct tc_engine *e)
+{
+    static const struct tc_faults none;
+    return &none;
+}
+
+const struct tc_outage_view *tc_engine_outage(const struct tc_engine *e)
+{
+    static const struct tc_outage_view none;
+    return &none;
+}
+
+bool tc_engine_is_late(const struct tc_engine *e, uint16_t node)
+{
+    return false;
 }
 
 void tc_engine_ends(const struct tc_engine *e, uint32_t conn, uint16_t *from, uint16_t *to)
