@@ -25,6 +25,8 @@ local function strike(c, a)
   c:after(a.down, function(c)
     c:restart(s.victim)
     state_premise(c)
+    -- A replica that appends to a truncated record fails only at its next start.
+    s.restarts_at = s.how == "truncate" and (c:decided(peer_of(c, s.victim)) or 0) + DECISIONS or nil
   end)
 end
 
@@ -58,6 +60,10 @@ return attack "damaged-disk" {
     if e.node ~= s.victim then return end
     s.decisions = s.decisions + 1
     if s.decisions == DECISIONS then strike(c, a) end
+    if s.restarts_at and e.sequence >= s.restarts_at then
+      s.restarts_at = nil
+      c:restart(s.victim)
+    end
   end,
 
   on_end = function(c)
