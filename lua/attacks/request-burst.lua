@@ -40,6 +40,7 @@ end
 local function release_bursts(c, a, obstacle)
   local s, most, rounds = c.state, 0, 0
   premise_open(c, "no two requests of clients could be held back together, and c:burst is not possible: %s", obstacle)
+  c:note("a request that is decided twice is found only if the decisions list their requests (oracle exactly-once)")
   c:prolong(2 * ROUNDS * a.hold)
   while rounds < ROUNDS or most < 2 do
     s.held = 0

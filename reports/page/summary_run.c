@@ -94,7 +94,6 @@ void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding)
     else if (tc_page_is(finding, "oracle", "crashes") ||
              (strlen(because) <= BECAUSE_BYTES && !tc_page_is(finding, "oracle", "agreement")))
         add_sentence(&summary->happened, "%s", because);
-    add_sentence(&summary->happened, "%s", tc_json_string(finding, "disk"));
     tc_buf_add(&summary->means, find_advice(finding)->means);
     tc_buf_add(&summary->check, find_advice(finding)->check);
 }
@@ -111,6 +110,30 @@ static void add_traitors(struct tc_summary *summary, const json_t *result)
     add_sentence(&summary->happened, "the %s %s", json_array_size(traitors) == 1 ? "traitor was" : "traitors were",
                  tc_buf_get(&named));
     tc_buf_free(&named);
+}
+
+/* Like add_traitors, it applies the names at once. */
+static void add_named_sentence(struct tc_buf *out, const json_t *result, const char *clause)
+{
+    struct tc_buf named = {0};
+    tc_names_apply(tc_names_of(result), clause, &named);
+    add_sentence(out, "%s", tc_buf_get(&named));
+    tc_buf_free(&named);
+}
+
+/* What had happened to the replicas' disks and programs before the finding. */
+static void add_incidents(struct tc_summary *summary, const json_t *result)
+{
+    const json_t *line;
+    size_t i;
+    add_named_sentence(&summary->happened, result, tc_json_string(json_object_get(result, "first"), "disk"));
+    json_array_foreach(json_object_get(result, "story"), i, line)
+    {
+        if (!tc_page_is(line, "role", "programs"))
+            continue;
+        add_named_sentence(&summary->happened, result, tc_json_string(line, "text"));
+        add_sentence(&summary->check, "also check how each version reads the other's data and messages");
+    }
 }
 
 static void add_missed(struct tc_buf *out, const json_t *result)
@@ -171,6 +194,7 @@ static void describe_finding(struct tc_summary *summary, const json_t *result)
     tc_buf_add(&summary->headline, is_expected ? "as the scenario expects, " : "");
     tc_buf_add(&summary->headline, outcome >= TC_SUMMARY_ERROR ? "before the run was stopped, " : "");
     tc_summary_of_finding(summary, first);
+    add_incidents(summary, result);
     if (lack && tc_story_is_halt(result))
         add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
     if (!tc_json_true(first, "unprovoked"))
