@@ -2,6 +2,7 @@
 #include "oracles/facts/usage.h"
 #include "proxy/base/names.h"
 #include "recorder_parts.h"
+#include "reports/replica_names.h"
 #include "window_parts.h"
 
 #include <stdio.h>
@@ -284,7 +285,9 @@ static void write_usage(struct tc_recorder *r, const struct tc_usage *usage, enu
     for (uint32_t node = 0; usage && node < usage->n; node++) {
         if (usage->ranges[node][resource][TC_RUN_PHASE_COUNT].peak == 0)
             continue;
-        tc_buf_format(&t, "%s\"replica %u\"\t%s\n", t.len ? "\n\n" : "", node, is_count ? "files" : "MB");
+        char number[8];
+        tc_buf_format(&t, "%s\"%s%s\"\t%s\n", t.len ? "\n\n" : "", tc_names_current() ? "" : "replica ",
+                      tc_names_node(tc_names_current(), node, number), is_count ? "files" : "MB");
         for (uint32_t row = 0; row < usage->row_count; row++) {
             const struct tc_usage_sample *sample = &tc_usage_row(usage, row)[node];
             tc_buf_format(&t, "%.3f\t", (double)usage->times_ns[row] / 1e9);

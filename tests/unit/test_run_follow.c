@@ -61,6 +61,10 @@ void tc_follow_last_round(struct tc_follow *follow)
 {
 }
 
+void tc_follow_pause(struct tc_follow *follow, bool is_paused)
+{
+}
+
 bool tc_follow_busy(const struct tc_follow *follow)
 {
     return false;
