@@ -82,7 +82,7 @@ static int visit_folders(struct task *task, int (*visit)(struct task *task))
     task->room_bytes = TC_DISK_COPY_BYTES;
     for (uint32_t i = 0; status == 0 && i < disk->folder_count; i++) {
         task->folder = &disk->folders[i];
-        snprintf(task->saved, sizeof task->saved, "%s/%u/%u", disk->copies, task->copy, i);
+        snprintf(task->saved, sizeof task->saved, "%s/%u/%u", disk->copies, (unsigned)task->copy, i);
         if (task->folder->is_hidden_by_wipe && task->state->is_wiped)
             continue;
         if (enter_folder(task))
@@ -158,7 +158,7 @@ static int save_folder(struct task *task)
 static int save_copy(struct task *task)
 {
     char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/%u", task->state->disk->copies, task->copy);
+    snprintf(path, sizeof path, "%s/%u", task->state->disk->copies, (unsigned)task->copy);
     tc_process_remove_directory(path);
     const int status = visit_folders(task, save_folder);
     if (status < 0)
