@@ -250,6 +250,15 @@ static uint64_t get_repeating_ns(const struct tc_oracle *o)
     return 4 * tc_pace_timeout_ns(o->env->pace, o->env) + tc_pace_pause_ns(o->env->pace, o->env);
 }
 
+/* True if the client repeats a request that later ones have passed, but too few so far to judge it. */
+static bool is_suspected(const struct tc_oracle *o, const struct watch *w, const struct request *request,
+                         uint64_t now_ns)
+{
+    const uint64_t waited_ns = tc_since_ns(now_ns, w->since_ns);
+    return w->overtaken > 0 && w->overtaken < OTHERS_MIN && request && request->repeated_ns >= w->since_ns &&
+           waited_ns > LAG_NS && waited_ns <= get_limit_ns(o);
+}
+
 static bool client_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns,
                                        uint64_t asked_ns)
 {
@@ -260,6 +269,8 @@ static bool client_progress_needs_time(const struct tc_oracle *o, enum tc_run_ph
         const struct request *request = tc_table_find(o->requests, w->key);
         if (o->served == 0 && request && request->repeated_ns > w->since_ns && w->since_ns < asked_ns &&
             now_ns - w->since_ns < get_repeating_ns(o))
+            return true;
+        if (w->since_ns < asked_ns && is_suspected(o, w, request, now_ns))
             return true;
         /* Just past the bound, the next request that is served decides. */
         const bool is_near =

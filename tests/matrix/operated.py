@@ -18,7 +18,7 @@ REWRITE_EVERY = 16  # records
 TIME_BYTES, TIME_TOLERANCE_MS = 6, 5000
 HEARD_MAX, SLOTS_MAX = 64, 256  # different messages for one sequence number; sequence numbers ahead
 GIVES_UP_S = 30.0
-BURST_S = 0.01  # between two new requests
+PAUSE_S = 0.4  # of a client, after which its requests come as a burst
 
 
 def read_time_ms(digest: bytes) -> int:
@@ -126,8 +126,9 @@ class Operated(Replica):
     # ---- requests, memory and time ----
 
     def on_request(self, connection: Connection, request: Message) -> None:
-        if request.node >= FIRST_CLIENT and not any(request.digest in known for known in (self.pending, self.decided, self.lost)):
-            if self.seq > 8 and not self.lost and self.now < self.requested_at + BURST_S and self.has("loses-bursts"):
+        if request.node == FIRST_CLIENT + 1:
+            is_burst = self.seq > 8 and self.now > self.requested_at + PAUSE_S
+            if is_burst and not self.lost and self.has("loses-bursts"):
                 self.lost.add(request.digest)  # as if a cache of seen requests had it, and the queue did not
             self.requested_at = self.now
         if request.digest not in self.lost:
