@@ -112,6 +112,8 @@ def list_fitting(protocol: str) -> list[str]:
     if protocol in NEED_SCHEMAS and len(sys.argv) < 3:
         page = (MANUAL / "catalogue/attacks.md").read_text()
         old = re.findall(r"^## (\S+)$.*?\*\*Fits:\*\* (.*?)\.$", page, re.M | re.S)
+        if added := set(list_kind("attacks")) - {name for name, _ in old}:
+            sys.exit(f"It is not known whether {protocol} fits {', '.join(sorted(added))}: TC_GOLDEN_UPDATE=1 tests/run described/matrix")
         return [name for name, fits in old if (protocol in re.split(r"[\s,]+", fits)) != fits.startswith("all")]
     folder = f"{sys.argv[2]}/{protocol}" if protocol in NEED_SCHEMAS else "."
     return ask("list", "attacks", "--names", "--protocol", protocol, cwd=folder).split()
