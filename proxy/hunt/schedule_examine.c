@@ -275,7 +275,8 @@ static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_j
     replace_run(&e->best, &run);
     e->has_best = e->must_store = true;
     describe_group(g, &run);
-    g->cause = run.has_traitor ? TC_HUNT_TRAITOR : TC_HUNT_NETWORK;
+    if (examiner->hunt->request->strategies[0]) /* otherwise there is no schedule, and take_recording sets the cause */
+        g->cause = run.has_traitor ? TC_HUNT_TRAITOR : TC_HUNT_NETWORK;
     g->traitors = job->traitors;
     g->choices = choices;
     g->kept = kept;
@@ -301,7 +302,7 @@ static void take_files(const struct tc_examiner *examiner, struct tc_hunt_group 
 static void take_recording(const struct tc_examiner *examiner, struct tc_hunt_group *g,
                            const struct tc_schedule_job *job)
 {
-    if (examiner->hunt->request->strategies[0])
+    if (examiner->hunt->request->strategies[0] || job->error.code)
         return;
     g->cause = job->shrunk.cause;
     g->traitors = job->shrunk.signed_for;

@@ -57,7 +57,7 @@ static void add_effort(struct tc_doc *line, const struct tc_hunt_result *r)
 static bool has_regression_attack(const struct tc_hunt_result *r)
 {
     const struct tc_hunt_group *lead = tc_hunt_leading_group(r);
-    return lead && lead->attack_command[0];
+    return lead && lead->has_attack && lead->attack_command[0];
 }
 
 static void add_head(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir,
