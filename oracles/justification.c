@@ -177,9 +177,10 @@ static void take_breach(void *self, const struct tc_breach *breach)
 {
     struct tc_oracle *o = self;
     const struct tc_statement *s = breach->statement;
-    const bool is_past_loss =
-        s && s->has_sequence && tc_votes_is_past_loss(o->env->votes, breach->replica, s->sequence);
-    if ((!tc_oracle_judges(o->env, breach->replica) && !is_past_loss) || !o->env->links_complete) {
+    const bool binds_wiped =
+        (breach->binds_wiped && tc_oracle_binds(o->env, breach->replica)) ||
+        (s && s->has_sequence && tc_votes_is_past_loss(o->env->votes, breach->replica, s->sequence));
+    if ((!tc_oracle_judges(o->env, breach->replica) && !binds_wiped) || !o->env->links_complete) {
         o->excused++;
         return;
     }
@@ -196,7 +197,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
     const uint64_t time_ns = breach->time_ns ? breach->time_ns : o->now->time_ns;
     tc_finding_begin(&f, &tc_oracle_justification, time_ns);
     tc_nodeset_add(&f.suspects, breach->replica);
-    f.binds_wiped = is_past_loss;
+    f.binds_wiped = binds_wiped;
     if (s) {
         f.has_view = s->has_view;
         f.view = s->view;

@@ -219,6 +219,8 @@ static void delivered(struct tc_justifier *j, uint16_t replica, const struct tc_
 
 static void observed(struct tc_justifier *j, const struct tc_observation *observation)
 {
+    if (observation->kind == TC_OBS_NODE_UP && observation->erased_by && observation->node < j->n)
+        justify_add(&j->wiped, observation->node);
     if (observation->kind != TC_OBS_EXECUTED || observation->node >= j->n ||
         observation->executed.origin != TC_EXEC_EXECUTED || observation->executed.value.state != TC_VALUE_BYTES)
         return;

@@ -24,7 +24,8 @@ bool tc_hotstuff_justify_can_know(const struct tc_justifier *j, uint16_t replica
     *had = ballot ? ballot->offered[replica] : (struct justify_set){{0}};
     if (ballot && justify_has(&justify_data(ballot)->certified, replica))
         return true;
-    const enum tc_own_vote own = slot ? tc_ballots_own_vote(slot, votes, replica) : TC_OWN_VOTE_UNSEEN;
+    const enum tc_own_vote own =
+        slot ? tc_ballots_own_vote(slot, votes, replica, justify_has(&j->wiped, replica)) : TC_OWN_VOTE_UNSEEN;
     if (own == TC_OWN_VOTE_SEEN || (own == TC_OWN_VOTE_UNSEEN && can_vote(j, replica, votes)))
         justify_add(had, replica);
     return justify_count(had) >= j->quorum;

@@ -47,6 +47,7 @@ struct tc_justifier {
     uint64_t late;       /* of the unjudged: they may depend on messages before the observation */
     uint64_t first_view; /* view of the first observed message */
     bool started;
+    struct justify_set wiped; /* replicas that have been started on data that may lack their votes */
     struct tc_ballots *views;
     uint64_t first_sent[TC_REPLICAS_MAX]; /* view of each replica's first observed message; 0: none yet */
     /* Results of tc_hotstuff_justify_carried, as a broadcast is checked once per receiver. */

@@ -16,6 +16,13 @@ struct step {
     struct tc_ballot_key at;
 };
 
+/* Whether a replica must remember its own earlier messages to keep this rule. */
+static bool needs_memory(const char *rule)
+{
+    return strcmp(rule, "two-votes") == 0 || strcmp(rule, "vote-against-lock") == 0 ||
+           strcmp(rule, "vote-after-timeout") == 0;
+}
+
 static __attribute__((cold, format(printf, 3, 4))) void report(const struct step *s, const char *rule,
                                                                const char *format, ...)
 {
@@ -23,7 +30,8 @@ static __attribute__((cold, format(printf, 3, 4))) void report(const struct step
                           .rule = rule,
                           .section = "PODC'19 §4, §5",
                           .message = s->m,
-                          .statement = s->m ? &s->m->statements[0] : NULL};
+                          .statement = s->m ? &s->m->statements[0] : NULL,
+                          .binds_wiped = justify_has(&s->j->wiped, s->replica) && !needs_memory(rule)};
     const int used =
         s->verb ? snprintf(b.text, sizeof b.text, "replica %u %s block " DIGEST " of view %" PRIu64 ", height %" PRIu64,
                            s->replica, s->verb, DIGEST_OF(&s->at), s->at.view, s->at.tag)

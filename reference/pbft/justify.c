@@ -243,6 +243,7 @@ static void observed(struct tc_justifier *j, const struct tc_observation *observ
     case TC_OBS_NODE_UP:
         if (!r->seen && observation->incarnation == 1)
             r->fresh = true;
+        r->is_wiped |= observation->erased_by != 0;
         for (size_t i = 0; i < TC_NODES_MAX; i++)
             r->links[i].open = false;
         break;

@@ -6,7 +6,7 @@
 static struct justify_set find_commits(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
                                        const struct tc_ballot_key *key)
 {
-    const enum tc_own_vote own = tc_ballots_own_vote(slot, key, replica);
+    const enum tc_own_vote own = tc_ballots_own_vote(slot, key, replica, j->replicas[replica].is_wiped);
     struct justify_set set = tc_justify_offered(j, slot, key, replica, j->quorum);
     if (own == TC_OWN_VOTE_SEEN || (own == TC_OWN_VOTE_UNSEEN && tc_justify_is_prepared(j, replica, slot, key)))
         justify_add(&set, replica);

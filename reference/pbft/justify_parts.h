@@ -55,6 +55,7 @@ struct justify_link {
 
 struct justify_replica {
     bool seen, fresh;     /* fresh: observed since its first start */
+    bool is_wiped;        /* it has been started on data that may lack its votes */
     uint64_t floor;       /* up to here it may know messages that were not observed */
     uint64_t view_floor;  /* likewise for views */
     bool placed;          /* not fresh, and first_view is known */

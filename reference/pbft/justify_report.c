@@ -20,6 +20,19 @@ static size_t collect_support(const struct tc_justifier *j, uint16_t replica, ui
     return count;
 }
 
+/* Whether a replica must remember its own earlier messages to keep this rule. */
+static bool needs_memory(const char *rule)
+{
+    static const char *const rules[] = {"conflicting-pre-prepares",      "conflicting-prepares",
+                                        "conflicting-commits",           "vote-after-view-change",
+                                        "vote-against-new-view",         "view-change-omits-prepared",
+                                        "view-change-older-certificate", "view-change-wrong-digest"};
+    for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
+        if (strcmp(rules[i], rule) == 0)
+            return true;
+    return false;
+}
+
 void tc_justify_breach(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, const char *rule,
                        const char *section, uint64_t view, uint64_t sequence, const char *format, ...)
 {
@@ -31,7 +44,8 @@ void tc_justify_breach(struct tc_justifier *j, uint16_t replica, const struct tc
                                .statement = m ? &m->statements[0] : NULL,
                                .view = view,
                                .sequence = sequence,
-                               .support = support};
+                               .support = support,
+                               .binds_wiped = j->replicas[replica].is_wiped && !needs_memory(rule)};
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(breach.text, sizeof breach.text, format, arguments);

@@ -57,7 +57,8 @@ static struct justify_set find_prepares(struct tc_justifier *j, uint16_t replica
                                         const struct tc_ballot_key *key)
 {
     const struct tc_ballot_key prepare = with_step(key, JUSTIFY_PREPARE);
-    const bool has_own = tc_ballots_own_vote(slot, &prepare, replica) != TC_OWN_VOTE_OTHER;
+    const bool has_own =
+        tc_ballots_own_vote(slot, &prepare, replica, j->replicas[replica].is_wiped) != TC_OWN_VOTE_OTHER;
     for (uint32_t enough = 0;; enough = UINT32_MAX) {
         struct justify_set set = tc_justify_offered(j, slot, &prepare, replica, enough);
         if (has_own)

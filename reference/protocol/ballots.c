@@ -221,12 +221,12 @@ const struct tc_ballot *tc_ballots_sent_other(const struct tc_ballot_slot *slot,
 }
 
 enum tc_own_vote tc_ballots_own_vote(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
-                                     uint16_t replica)
+                                     uint16_t replica, bool is_wiped)
 {
     const struct tc_ballot *b = tc_ballots_find(slot, key);
     if (b && (justify_has(&b->sent, replica) || justify_has(&b->offered[replica], replica)))
         return TC_OWN_VOTE_SEEN;
-    return tc_ballots_sent_other(slot, key, replica) ? TC_OWN_VOTE_OTHER : TC_OWN_VOTE_UNSEEN;
+    return !is_wiped && tc_ballots_sent_other(slot, key, replica) ? TC_OWN_VOTE_OTHER : TC_OWN_VOTE_UNSEEN;
 }
 
 /* ---- words for findings ---- */

@@ -148,8 +148,9 @@ enum tc_own_vote {
     TC_OWN_VOTE_UNSEEN
 };
 
+/* `is_wiped`: the replica has lost its data, so a vote for another value does not rule this one out. */
 enum tc_own_vote tc_ballots_own_vote(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
-                                     uint16_t replica);
+                                     uint16_t replica, bool is_wiped);
 
 /* ---- words for findings ---- */
 

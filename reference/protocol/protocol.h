@@ -122,7 +122,8 @@ struct tc_breach {
      * ordered another value). Copies owned by the justifier, valid until its next call. */
     const struct tc_slice *support;
     size_t support_count;
-    bool is_evident; /* what the replica was seen to send proves it, so no message that was not read can excuse it */
+    bool is_evident;  /* what the replica was seen to send proves it, so no message that was not read can excuse it */
+    bool binds_wiped; /* the replica has lost its data, but needs no memory of its own votes to keep this rule */
 };
 
 typedef void tc_breach_fn(void *self, const struct tc_breach *breach);

@@ -175,7 +175,8 @@ static void send_breach(struct tc_justifier *j, const struct place *at, const st
                                .message = at->message,
                                .statement = at->statement,
                                .view = at->view,
-                               .sequence = is_change_step(at->step) ? 0 : at->sequence};
+                               .sequence = is_change_step(at->step) ? 0 : at->sequence,
+                               .binds_wiped = cause && j->replicas[at->replica].is_wiped};
     snprintf(breach.text, sizeof breach.text, "replica %u %s, but %s", (unsigned)at->replica, name_act(j, at).text,
              why);
     j->sink(j->self, &breach);

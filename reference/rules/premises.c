@@ -150,6 +150,13 @@ bool tc_rules_said_otherwise(const struct tc_ballot_slot *slot, const struct pla
     return false;
 }
 
+/* A replica that has lost its data may have forgotten what it said. */
+static bool is_bound_otherwise(const struct tc_justifier *j, const struct place *at, uint32_t step)
+{
+    return !j->replicas[at->replica].is_wiped &&
+           tc_rules_said_otherwise(tc_ballots_slot(j->votes, at->number), at, step);
+}
+
 static void note_shortfall(struct tc_justifier *j, const struct place *at, const struct shortfall *now)
 {
     const struct shortfall *before = &j->shortfall;
@@ -184,7 +191,7 @@ static enum tc_truth may_have_proposed(const struct tc_justifier *j, const struc
 {
     const uint16_t leader = tc_rules_leader(j, at->view, at->sequence);
     if (leader == at->replica)
-        return at->is_entry || !tc_rules_said_otherwise(slot, at, TC_STEP_PROPOSAL) ? TC_YES : TC_NO;
+        return at->is_entry || !is_bound_otherwise(j, at, TC_STEP_PROPOSAL) ? TC_YES : TC_NO;
     if (leader != TC_NODE_NONE) {
         const struct replica *r = &j->replicas[at->replica];
         return r->is_started || justify_has(&r->heard, leader) ? TC_NO : TC_MAYBE;
@@ -253,7 +260,7 @@ static enum tc_truth may_have_voted(struct tc_justifier *j, const struct place *
         return TC_YES;
     const enum tc_phase phase = TC_STEP_PHASE(step);
     assert(phase < TC_PHASE_COUNT);
-    if ((at->supposed >> phase & 1u) || tc_rules_said_otherwise(tc_ballots_slot(j->votes, at->number), at, step))
+    if ((at->supposed >> phase & 1u) || is_bound_otherwise(j, at, step))
         return TC_NO;
     if (at->value.state == TC_VALUE_NIL)
         return TC_YES;
@@ -267,7 +274,9 @@ static enum tc_truth may_have_voted(struct tc_justifier *j, const struct place *
     const struct tc_premise *premise = j->rules->votes[phase].premise;
     const enum tc_truth met = premise ? tc_rules_meets(j, &vote, premise) : TC_YES;
     struct block_lock lock;
-    return met == TC_NO || step != first_step(j) ? met : truth_min(met, tc_rules_is_unlocked(j, &vote, &lock));
+    if (met == TC_NO || step != first_step(j) || j->replicas[at->replica].is_wiped)
+        return met;
+    return truth_min(met, tc_rules_is_unlocked(j, &vote, &lock));
 }
 
 /* The leader's proposal counts as its first vote. */
@@ -442,6 +451,8 @@ static enum tc_truth meets_word(struct tc_justifier *j, const struct place *at, 
         return tc_rules_had_chain(j, at, first_step(j), (uint32_t)premise->number);
     default:
         assert(premise->word == TC_WORD_PREDICATE);
+        if (j->replicas[at->replica].is_wiped) /* the function may ask about what the replica has forgotten */
+            return TC_MAYBE;
         return at->statement || at->is_decision ? tc_rules_ask(j, at, premise->number) : TC_YES;
     }
 }

@@ -397,6 +397,8 @@ void tc_rules_observed(struct tc_justifier *j, const struct tc_observation *obse
         return;
     if (observation->kind == TC_OBS_NODE_UP && observation->incarnation <= 1)
         j->replicas[observation->node].is_started = true;
+    if (observation->kind == TC_OBS_NODE_UP && observation->erased_by && !j->protocol->views_restart)
+        j->replicas[observation->node].is_wiped = true;
     if (observation->kind != TC_OBS_EXECUTED || observation->executed.origin != TC_EXEC_EXECUTED)
         return;
     struct place at = {.replica = observation->node,

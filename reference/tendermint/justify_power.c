@@ -89,7 +89,7 @@ static bool has_own_vote(const struct tc_justifier *j, const struct tc_ballot_sl
     if (!value)
         return true;
     const struct tc_ballot_key key = {.view = round, .step = step, .value = *value};
-    const enum tc_own_vote own = tc_ballots_own_vote(h, &key, replica);
+    const enum tc_own_vote own = tc_ballots_own_vote(h, &key, replica, false);
     if (own != TC_OWN_VOTE_UNSEEN || value->state != TC_VALUE_BYTES)
         return own != TC_OWN_VOTE_OTHER;
     return step == JUSTIFY_PREVOTE

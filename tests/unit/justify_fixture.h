@@ -19,6 +19,7 @@ struct fixture {
     char rule[64], text[512];
     uint64_t view, sequence; /* of the last breach's slot */
     size_t support_count;
+    bool binds_wiped;
 };
 
 static inline void on_breach(void *self, const struct tc_breach *breach)
@@ -26,6 +27,7 @@ static inline void on_breach(void *self, const struct tc_breach *breach)
     struct fixture *f = self;
     f->breaches++;
     f->replica = breach->replica;
+    f->binds_wiped = breach->binds_wiped;
     f->view = breach->view;
     f->sequence = breach->sequence;
     f->support_count = breach->support_count;

@@ -4,6 +4,7 @@
  *   0-1 {…}    it is sent, and lost
  *   0!1 {…}    an attack makes it
  *   1= 7 a     replica 1 decides the value a at sequence number 7
+ *   1 wiped    replica 1 starts again without its data
  *
  * Messages are written with ' for ". */
 #ifndef TC_RULES_FIXTURE_H
@@ -42,6 +43,7 @@ struct outcome {
     uint64_t breaches, judged, unjudged, late, unexplained;
     char rule[32], cause[32], text[512], section[320], undescribed[64]; /* of the first breach */
     uint16_t replica;
+    bool binds_wiped;
 };
 
 struct trial {
@@ -89,6 +91,7 @@ static inline void note_breach(void *self, const struct tc_breach *breach)
     struct outcome *outcome = self;
     if (outcome->breaches++ > 0)
         return;
+    outcome->binds_wiped = breach->binds_wiped;
     outcome->replica = breach->replica;
     snprintf(outcome->rule, sizeof outcome->rule, "%s", breach->rule);
     snprintf(outcome->cause, sizeof outcome->cause, "%s", breach->cause ? breach->cause : "");
@@ -122,6 +125,11 @@ static inline void trial_message(struct trial *t, uint16_t from, char how, uint1
 static inline void trial_line(struct trial *t, char *line, size_t len)
 {
     const uint16_t from = (uint16_t)(line[0] - '0');
+    if (strcmp(line + 1, " wiped\n") == 0) {
+        const struct tc_observation up = {.kind = TC_OBS_NODE_UP, .node = from, .incarnation = 2, .erased_by = TC_WIPE};
+        t->protocol->justifier->observed(t->justifier, &up);
+        return;
+    }
     if (line[1] == '=') {
         struct tc_observation decision = {.kind = TC_OBS_EXECUTED, .node = from};
         char *value;

@@ -144,10 +144,11 @@ static void test_own_votes(void **state)
     justify_add(&add(store, 1, 1, 0, 0)->sent, 2);
     justify_add(&add(store, 1, 2, 0, 8)->sent, 3);                  /* another step */
     justify_add(&add(store, 1, 1, TC_BALLOTS_BUCKETS, 8)->sent, 3); /* another view */
-    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 0), TC_OWN_VOTE_SEEN);
-    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 1), TC_OWN_VOTE_SEEN);
-    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 2), TC_OWN_VOTE_OTHER);
-    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 3), TC_OWN_VOTE_UNSEEN);
+    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 0, false), TC_OWN_VOTE_SEEN);
+    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 1, false), TC_OWN_VOTE_SEEN);
+    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 2, false), TC_OWN_VOTE_OTHER);
+    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 2, true), TC_OWN_VOTE_UNSEEN);
+    assert_int_equal(tc_ballots_own_vote(slot, &b->key, 3, false), TC_OWN_VOTE_UNSEEN);
     tc_ballots_free(store);
 }
 

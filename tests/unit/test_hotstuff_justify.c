@@ -8,6 +8,7 @@ struct observer {
     const struct tc_protocol *protocol;
     struct tc_justifier *j;
     uint32_t breaches;
+    bool binds_wiped;
     char rule[64], text[512];
 };
 
@@ -15,6 +16,7 @@ static void on_breach(void *self, const struct tc_breach *breach)
 {
     struct observer *c = self;
     c->breaches++;
+    c->binds_wiped = breach->binds_wiped;
     snprintf(c->rule, sizeof c->rule, "%s", breach->rule);
     snprintf(c->text, sizeof c->text, "%s", breach->text);
     assert_int_equal(breach->replica, 0);
@@ -245,11 +247,30 @@ static void test_execution_of_ancestors(void **state)
     close_court(&c, 1, "execution-without-commit");
 }
 
+static void test_a_wiped_replica_may_only_forget(void **state)
+{
+    struct observer c;
+    struct block block, other;
+    open_justifier(&c, &tc_hotstuff);
+    run_basic_view(&c, &block, 3);
+    c.protocol->justifier->observed(c.j, &(struct tc_observation){.kind = TC_OBS_NODE_UP, .erased_by = TC_WIPE});
+    deliver(&c, make_proposal(&c.make, c.protocol, 2, &genesis, false, &other));
+    send_votes(&c, HOTSTUFF__TYPE__PREPARE_VOTE, &other);
+    assert_string_equal(c.rule, "vote-against-lock");
+    assert_false(c.binds_wiped);
+    send_votes(&c, HOTSTUFF__TYPE__PRE_COMMIT_VOTE, &other);
+    assert_true(c.binds_wiped);
+    close_court(&c, 2, "vote-without-certificate");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_basic_breaches),         cmocka_unit_test(test_chained_breaches),
-        cmocka_unit_test(test_chained_own_vote),       cmocka_unit_test(test_basic_own_votes),
+        cmocka_unit_test(test_a_wiped_replica_may_only_forget),
+        cmocka_unit_test(test_basic_breaches),
+        cmocka_unit_test(test_chained_breaches),
+        cmocka_unit_test(test_chained_own_vote),
+        cmocka_unit_test(test_basic_own_votes),
         cmocka_unit_test(test_execution_of_ancestors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

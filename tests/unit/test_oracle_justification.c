@@ -20,6 +20,7 @@ static struct {
     unsigned sent, delivered, trusted, observed;
     uint64_t told_ns;
     uint64_t judged, unjudged, late; /* for fake_counts; 0: 12003, 4 and none */
+    bool binds_wiped;                /* for the breach of a prepare */
     uint8_t support[512];
     struct tc_slice slice;
 } calls;
@@ -57,7 +58,8 @@ static void fake_sent(struct tc_justifier *j, uint16_t replica, const struct tc_
                                .message = m,
                                .statement = &m->statements[0],
                                .support = &calls.slice,
-                               .support_count = 1};
+                               .support_count = 1,
+                               .binds_wiped = calls.binds_wiped};
     calls.sink(calls.self, &breach);
 }
 
@@ -372,9 +374,26 @@ static void a_wiped_replica_is_judged_above_its_lost_votes(void **state)
     }
 }
 
+static void a_rule_that_binds_a_wiped_replica_binds_no_traitor(void **state)
+{
+    for (int variant = 0; variant < 4; variant++) {
+        const bool is_wiped = variant & 1, binds = variant & 2;
+        struct bench b;
+        open_fake(&b);
+        calls.binds_wiped = binds;
+        if (is_wiped)
+            tc_nodeset_add(&b.faults.wiped, 1);
+        bench_traitor(&b, 1);
+        bench_message(&b, 1, 3, &prepare, 1);
+        assert_int_equal(bench_finish(&b, NAME)->status == TC_VIOLATED, is_wiped && binds);
+        bench_close(&b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_rule_that_binds_a_wiped_replica_binds_no_traitor),
         cmocka_unit_test(a_breach_has_message_rule_and_support),
         cmocka_unit_test(a_breach_lists_the_votes_that_the_replica_received),
         cmocka_unit_test(a_breach_about_a_slot_lists_the_votes_of_that_slot),

@@ -520,10 +520,30 @@ static void test_relayed_messages_are_not_judged(void **state)
     EXPECT_NONE();
 }
 
+static void test_a_wiped_replica_may_only_forget(void **state)
+{
+    struct fixture *f = *state;
+    deliver_to(f, 2, propose(f, 0, 1, 9), true);
+    send_to(f, 3, prepare(f, 2, 0, 1, 9));
+    tc_pbft.justifier->observed(f->j,
+                                &(struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 2, .erased_by = TC_WIPE});
+    deliver_to(f, 2, propose(f, 0, 1, 8), false);
+    deliver_to(f, 2, prepare(f, 1, 0, 1, 8), true);
+    send_to(f, 3, commit(f, 2, 0, 1, 8)); /* its second prepare has not been seen yet */
+    EXPECT_NONE();
+    send_to(f, 1, prepare(f, 2, 0, 1, 8));
+    EXPECT("conflicting-prepares", 2);
+    assert_false(f->binds_wiped);
+    send_to(f, 1, prepare(f, 2, 0, 2, 7));
+    assert_string_equal(f->rule, "prepare-without-pre-prepare");
+    assert_true(f->binds_wiped);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
+        T(test_a_wiped_replica_may_only_forget),
         T(test_a_correct_run_has_no_breach),
         T(test_prepare_without_pre_prepare),
         T(test_prepare_for_another_digest),

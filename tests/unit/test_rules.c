@@ -381,9 +381,35 @@ static void a_vote_before_its_proposal_counts(void **state)
 #undef REST
 }
 
+static void a_wiped_replica_still_needs_its_preconditions(void **state)
+{
+    /* clang-format off */
+    static const struct {
+        const char *rules, *events, *broken;
+        bool binds;
+    } cases[] = {
+        {PBFT, "1 wiped\n0>* " PROPOSE(0, 1, a) "1>* " COMMIT(0, 1, a), "commit", true},
+        {PBFT, PREPARED "3 wiped\n3= 1 a\n", "decide", true},
+        {PBFT, "0>* " PROPOSE(0, 1, a) "0!3 " PROPOSE(0, 1, b) "3>* " PREPARE(0, 1, b) "3 wiped\n"
+               "1>* " PREPARE(0, 1, a) "3>* " COMMIT(0, 1, a), "", false},
+        {REPORTS, COMMITTED "2>* " REPORT(1, 0, 1, a) "1 wiped\n1>* " CHANGE(1), "reports", false},
+        {"rules = pbft { prepare = function() return false end }", "1 wiped\n0>* " PROPOSE(0, 1, a) "1>* " PREPARE(0, 1, a), "", false},
+    };
+    /* clang-format on */
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct trial t;
+        trial_begin(&t, cases[i].rules, true, false);
+        trial_play(&t, cases[i].events);
+        trial_end(&t);
+        assert_string_equal(t.outcome.rule, cases[i].broken);
+        assert_int_equal(t.outcome.binds_wiped, cases[i].binds);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_wiped_replica_still_needs_its_preconditions),
         cmocka_unit_test(rules_that_demanded_nothing_are_not_applied),
         cmocka_unit_test(each_rule_fires_where_it_must_and_nowhere_else),
         cmocka_unit_test(a_quorum_of_one_may_decide_before_it_sends),
