@@ -71,7 +71,8 @@ struct tc_hunt_group *tc_findings_count(struct tc_hunt *hunt, uint64_t index, co
         g->has_rule = finding->has_rule;
         g->seed = tc_hunt_seed(hunt->request->seed, index);
     }
-    if (is_earliest && g->cause == TC_HUNT_UNKNOWN) { /* once a run is shrunk, it describes the group */
+    /* Once a run is confirmed or shrunk, it describes the group. */
+    if (is_earliest && g->cause == TC_HUNT_UNKNOWN && g->confirmed == 0) {
         snprintf(g->text, sizeof g->text, "%s", finding->text);
         snprintf(g->because, sizeof g->because, "%s", finding->because);
         g->is_unprovoked = is_unprovoked;
