@@ -363,7 +363,8 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     if (unjudged > late)
         describe_unjudged(&t, unjudged - late, why ? why : "the messages that they depend on were no longer stored");
     if (o->excused)
-        tc_text_add(&t, ", %" PRIu64 " breaches by traitors", o->excused);
+        tc_text_add(&t, ", %" PRIu64 " breaches by %s", o->excused,
+                    tc_nodeset_empty(&o->env->faults->wiped) ? "traitors" : "faulty replicas");
     describe_rules(o, &t);
 }
 

@@ -2,7 +2,7 @@
 #include "justify_parts.h"
 
 /* Signers of the commits of this ballot that the replica has. Its own counts if it was seen, or if the replica can have
- * been prepared and committed no other digest in that view. */
+ * been prepared and committed no other digest in that view, or may have forgotten that. */
 static struct justify_set find_commits(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
                                        const struct tc_ballot_key *key)
 {

@@ -52,7 +52,7 @@ static bool is_proposed(struct tc_justifier *j, uint16_t replica, const struct t
 }
 
 /* The backups with a matching prepare that the replica has, given that it has the pre-prepare: those that it was
- * offered, and itself unless it prepared another digest. */
+ * offered, and itself unless it prepared another digest and has kept its data. */
 static struct justify_set find_prepares(struct tc_justifier *j, uint16_t replica, const struct tc_ballot_slot *slot,
                                         const struct tc_ballot_key *key)
 {
@@ -185,7 +185,7 @@ static const struct tc_ballot_slot *note_statement(struct tc_justifier *j, uint1
                       class_verbs[key->step], tc_justify_short(key->value.bytes, ours), (unsigned long long)key->view,
                       (unsigned long long)sequence, class_verbs[key->step],
                       tc_justify_short(other->key.value.bytes, theirs));
-    return NULL;
+    return j->replicas[replica].is_wiped && tc_justify_is_judgeable(j, replica, slot, key->view) ? slot : NULL;
 }
 
 void tc_justify_sent_vote(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)

@@ -8,7 +8,7 @@
  * - A replica's own vote or proposal need not cross the wire. It counts if it was seen, or if the replica could
  *   rightly have cast it: it had the precondition, had no other lock, and was not seen to vote for another value.
  * - Duties such as locks follow only from what the replica was seen to send. They outlast a restart. A wiped replica
- *   counts as a traitor.
+ *   is excused from them, and neither a lock nor an earlier vote rules out its unseen vote.
  * - A signed vote counts for its signer, whichever replica forwards it. An unsigned vote counts for the sender on
  *   its link.
  * - What cannot be verified counts in the replica's favour. A certificate that shows no signers is a quorum. So is
@@ -161,6 +161,12 @@ static struct phrase name_act(const struct tc_justifier *j, const struct place *
     return out;
 }
 
+/* Until it votes again, a wiped replica may take its decisions from a backup, which crosses no link. */
+static bool binds_wiped(const struct replica *r, const struct place *at)
+{
+    return r->is_wiped && (!at->is_decision || at->number > r->rejoined_number);
+}
+
 /* `cause` is as in struct tc_breach. */
 static void send_breach(struct tc_justifier *j, const struct place *at, const struct tc_rule *rule, const char *cause,
                         const char *why)
@@ -176,7 +182,7 @@ static void send_breach(struct tc_justifier *j, const struct place *at, const st
                                .statement = at->statement,
                                .view = at->view,
                                .sequence = is_change_step(at->step) ? 0 : at->sequence,
-                               .binds_wiped = cause && j->replicas[at->replica].is_wiped};
+                               .binds_wiped = cause && binds_wiped(&j->replicas[at->replica], at)};
     snprintf(breach.text, sizeof breach.text, "replica %u %s, but %s", (unsigned)at->replica, name_act(j, at).text,
              why);
     j->sink(j->self, &breach);

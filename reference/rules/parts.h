@@ -108,6 +108,7 @@ struct block_lock {
 struct replica {
     bool is_started;                   /* the start of its process was observed */
     bool is_wiped;                     /* it may have lost its votes; never set with rounds, which begin anew */
+    uint64_t rejoined_number;          /* top_number at its first vote after the wipe; UINT64_MAX: none yet */
     struct justify_set heard;          /* peers whose link to it has carried a message */
     uint64_t early_number, early_view; /* up to these it may have had messages before the observation began */
     uint64_t hidden_at, unread_at;     /* events: the last message without a row; the last that was not understood */

@@ -253,7 +253,8 @@ static enum tc_truth had_proposal(struct tc_justifier *j, const struct place *at
 /* ---- votes ---- */
 
 /* Whether the replica may have cast this vote unseen: it had the premise, was not locked on another value, and was not
- * seen to vote otherwise. It may give up a view, or vote for nothing, at any time. */
+ * seen to vote otherwise. A wiped replica needs only the premise. Any replica may give up a view, or vote for nothing,
+ * at any time. */
 static enum tc_truth may_have_voted(struct tc_justifier *j, const struct place *at, uint32_t step)
 {
     if (TC_STEP_KIND(step) != TC_KIND_VOTE || !find_value(at, step))

@@ -176,6 +176,8 @@ static void judge_vote(struct tc_justifier *j, const struct place *at)
 {
     struct replica *r = &j->replicas[at->replica];
     const enum tc_phase phase = TC_STEP_PHASE(at->step);
+    if (r->rejoined_number == UINT64_MAX)
+        r->rejoined_number = j->top_number;
     if (j->rules->only != 0 && tc_rules_ask(j, at, j->rules->only) != TC_YES)
         return;
     judge_entry(j, at);
@@ -397,8 +399,10 @@ void tc_rules_observed(struct tc_justifier *j, const struct tc_observation *obse
         return;
     if (observation->kind == TC_OBS_NODE_UP && observation->incarnation <= 1)
         j->replicas[observation->node].is_started = true;
-    if (observation->kind == TC_OBS_NODE_UP && observation->erased_by && !j->protocol->views_restart)
+    if (observation->kind == TC_OBS_NODE_UP && observation->erased_by && !j->protocol->views_restart) {
         j->replicas[observation->node].is_wiped = true;
+        j->replicas[observation->node].rejoined_number = UINT64_MAX;
+    }
     if (observation->kind != TC_OBS_EXECUTED || observation->executed.origin != TC_EXEC_EXECUTED)
         return;
     struct place at = {.replica = observation->node,

@@ -534,7 +534,7 @@ static void test_a_wiped_replica_may_only_forget(void **state)
     send_to(f, 1, prepare(f, 2, 0, 1, 8));
     EXPECT("conflicting-prepares", 2);
     assert_false(f->binds_wiped);
-    send_to(f, 1, prepare(f, 2, 0, 2, 7));
+    send_to(f, 1, prepare(f, 2, 0, 1, 7));
     assert_string_equal(f->rule, "prepare-without-pre-prepare");
     assert_true(f->binds_wiped);
 }

@@ -389,7 +389,8 @@ static void a_wiped_replica_still_needs_its_preconditions(void **state)
         bool binds;
     } cases[] = {
         {PBFT, "1 wiped\n0>* " PROPOSE(0, 1, a) "1>* " COMMIT(0, 1, a), "commit", true},
-        {PBFT, PREPARED "3 wiped\n3= 1 a\n", "decide", true},
+        {PBFT, PREPARED "3 wiped\n3= 1 a\n", "decide", false},
+        {PBFT, PREPARED "3 wiped\n3>* " PREPARE(0, 1, a) "0>* " PROPOSE(0, 2, b) "3= 2 b\n", "decide", true},
         {PBFT, "0>* " PROPOSE(0, 1, a) "0!3 " PROPOSE(0, 1, b) "3>* " PREPARE(0, 1, b) "3 wiped\n"
                "1>* " PREPARE(0, 1, a) "3>* " COMMIT(0, 1, a), "", false},
         {REPORTS, COMMITTED "2>* " REPORT(1, 0, 1, a) "1 wiped\n1>* " CHANGE(1), "reports", false},
