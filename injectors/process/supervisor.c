@@ -219,7 +219,12 @@ static void start_child(struct supervisor *supervisor, uint16_t id)
  * it was bound by number; otherwise it is bound again. The next incarnation calls listen(). */
 static void stop_listening(struct tc_process_child *node)
 {
-    if (node->listen_fd < 0)
+    int is_listening = 0;
+    socklen_t length = sizeof is_listening;
+    /* The node may have ended before its listen(). Linux would then keep the shutdown, and every connection that the
+     * next incarnation accepts would inherit it. */
+    if (node->listen_fd < 0 || getsockopt(node->listen_fd, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &length) < 0 ||
+        !is_listening)
         return;
     shutdown(node->listen_fd, SHUT_RD);
     (void)bind(node->listen_fd, (const struct sockaddr *)&node->address, node->address_length);

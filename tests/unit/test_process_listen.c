@@ -106,6 +106,33 @@ static void test_backlog_is_reset(void **state)
     close(fd);
 }
 
+static void test_a_kill_before_listening_leaves_later_connections_open(void **state)
+{
+    struct tc_endpoint endpoint;
+    assert_int_equal(tc_endpoint_parse("127.0.0.1:0", &endpoint, NULL), 0);
+    const int fd = tc_listen_bind(&endpoint, NULL);
+    struct tc_supervisor *supervisor = supervisor_new();
+    struct tc_error err = {0};
+    const char *const argv[] = {"/bin/sleep", "1000", NULL}; /* never listens */
+    spawn(supervisor, 0, argv, fd, "", "");
+    close(next_event(supervisor).stdout_fd);
+    assert_int_equal(tc_supervisor_act(supervisor, 0, TC_KILL, &err), 0);
+    assert_false(next_event(supervisor).up);
+
+    assert_true(tc_listen_again(fd)); /* as the next incarnation does */
+    assert_int_equal(fcntl(fd, F_SETFL, 0), 0);
+    const int client = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(connect(client, (const struct sockaddr *)&endpoint.address, endpoint.length), 0);
+    const int accepted = tc_listen_accept(fd, NULL);
+    char byte;
+    assert_int_equal(read(accepted, &byte, 1), -1);
+    assert_int_equal(errno, EAGAIN);
+    close(accepted);
+    close(client);
+    tc_supervisor_stop(supervisor);
+    close(fd);
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[1], "--listener") == 0)
@@ -114,6 +141,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_connections_are_refused_while_a_node_is_down),
         cmocka_unit_test(test_a_port_chosen_by_the_kernel_is_kept),
         cmocka_unit_test(test_backlog_is_reset),
+        cmocka_unit_test(test_a_kill_before_listening_leaves_later_connections_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
