@@ -1,6 +1,6 @@
 /* The part of STROBE-128/1600 that Merlin uses. */
 #include "transcript.h"
-#include "proxy/wire/keys/hash.h"
+#include "proxy/wire/keys/keccak.h"
 
 #include <string.h>
 

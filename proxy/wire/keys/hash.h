@@ -10,7 +10,4 @@
 /* Writes the digest of `bytes` and returns its length. 0: there is no function of this name, or no memory. */
 size_t tc_hash(const char *name, struct tc_slice bytes, uint8_t digest[static TC_HASH_MAX]);
 
-/* Applies Keccak-f[1600] to the 25 lanes of a state. */
-void tc_keccak_permute(uint64_t a[25]);
-
 #endif
