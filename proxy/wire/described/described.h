@@ -280,6 +280,7 @@ struct tc_description {
     const struct tc_schema *head_schema;
     const void *head_type;
     struct tc_frame_shape frame;
+    const struct tc_compression *compression; /* of each payload; NULL: none */
     enum { TC_PLAIN_PAYLOAD = 0, TC_PLAIN_BYTES, TC_PLAIN_TABLE, TC_PLAIN_ADAPTER } plain; /* what `decode` returns */
     int decode, encode;                                                                    /* functions; 0: none */
     /* Messages that stand behind a varint with their length each: a first one, then the main one. NULL: no. */
