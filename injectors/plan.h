@@ -132,6 +132,8 @@ struct tc_held_message {
 
 #define TC_HELD_ID_SIZE 8
 #define TC_HOLD_ANSWER  "answer" /* a message that is sent on the link of one with this name takes its place */
+/* Relayed copies that a script keeps back. They are delivered when the attack ends, so they are late and not lost. */
+#define TC_HOLD_RELAYED "relayed copies"
 
 /* Messages that a script has sent to a replica, and that were not written to it. */
 struct tc_unsent {

@@ -26,6 +26,8 @@ enum field {
     F_GROUPS,
     F_PROTOCOL,
     F_GOSSIPS,
+    F_TRACKS_PEERS,
+    F_ROUNDS,
     F_PHASE,
     F_TYPES,
     F_RULES,
@@ -53,6 +55,8 @@ static const struct {
               {"groups", F_GROUPS},
               {"protocol", F_PROTOCOL},
               {"gossips", F_GOSSIPS},
+              {"tracks_peers", F_TRACKS_PEERS},
+              {"rounds", F_ROUNDS},
               {"phase", F_PHASE},
               {"types", F_TYPES},
               {"rules", F_RULES},
@@ -428,6 +432,12 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
         break;
     case F_GOSSIPS:
         lua_pushboolean(L, script->protocol->gossips);
+        break;
+    case F_TRACKS_PEERS:
+        lua_pushboolean(L, script->protocol->tracks_peers);
+        break;
+    case F_ROUNDS:
+        lua_pushboolean(L, script->protocol->views_restart);
         break;
     case F_RULES:
         tc_lua_push_rules(L);

@@ -12,9 +12,9 @@ local function vote_twice(c, m)
   return replace(m, m:vote_for(s[m.slot]):sign(m.signer), "two votes")
 end
 
--- With gossip, a replica that cannot report its state is sent nothing more, and would never vote again.
+-- Where peers track each other, a replica that cannot report its state is sent nothing more, and would never vote again.
 local function keep_silent(c, m)
-  if c:is_traitor(m.from) and not (c.gossips and m.kind == "other") then return drop("the traitor is silent") end
+  if c:is_traitor(m.from) and not (c.tracks_peers and m.kind == "other") then return drop("the traitor is silent") end
 end
 
 -- Where views restart at each sequence number, any view above the first follows a change of leader.

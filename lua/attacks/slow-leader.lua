@@ -47,7 +47,7 @@ return attack "slow-leader" {
 
   on_message = function(c, m, a)
     if not m:has("view") then return end
-    if c.gossips then -- each height has rounds and a leader of its own: the one that proposes
+    if c.gossips and c.rounds then -- each height has rounds and a leader of its own: the one that proposes
       if m.kind ~= "propose" then return end
       if m.view > 0 then c.state.changes = c.state.changes + 1 end
     elseif m.from ~= c:leader(m.view) then

@@ -180,7 +180,7 @@ local function has_certificates(c)
   for _, outer in ipairs { "propose", "new_view", "view_change", "sync", "certificate" } do
     if c:carries(outer, "certificate") or c:carries(outer, "view_change") or c:carries(outer, "vote") then return true end
   end
-  if traitor.rows(c, { certificate = true })[1] and not c.gossips then return true end
+  if traitor.rows(c, { certificate = true })[1] and not c.tracks_peers then return true end -- there, they only report state
   return nil, "no certificate is described that could be changed"
 end
 

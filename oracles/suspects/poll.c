@@ -262,7 +262,7 @@ static void measure_delays(struct tc_poll *p, const struct ballot *b, const stru
         const double excused_ms =
             tc_nodeset_has(&slot->offered, i) ? to_ms(slot->offered_ns[i], b->opened_ns) - offer_ms : 0;
         const double own_ms = late_ms - tc_larger(0, tc_smaller(excused_ms, late_ms));
-        const bool is_gossip = p->protocol->gossips && own_ms > 0 && own_ms <= GOSSIP_MS;
+        const bool is_gossip = p->protocol->tracks_peers && own_ms > 0 && own_ms <= GOSSIP_MS;
         add_sample(p->tallies[i].delays_ms, &p->tallies[i].delay_count, is_gossip ? 0 : own_ms);
     }
 }

@@ -225,6 +225,7 @@ const struct tc_protocol tc_cometbft = {
     .transport = &tc_cometbft_peers,
     .decides_always = true,
     .gossips = true,
+    .tracks_peers = true,
     .blocks_accuse = true,
     .may_time_decisions = true,
     .votes_weigh = true,

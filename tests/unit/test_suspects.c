@@ -76,7 +76,7 @@ static void correct_replicas_are_not_named(void **state)
 static double measure_delay(bool gossips, uint64_t late_ms)
 {
     static const struct tc_cluster cluster = {.n = 4, .f = 1};
-    const struct tc_protocol protocol = {.gossips = gossips};
+    const struct tc_protocol protocol = {.gossips = gossips, .tracks_peers = gossips};
     const struct tc_protocol_env env = {.cluster = &cluster};
     struct tc_poll *poll = tc_poll_new(&protocol, &env);
     struct tc_features features[4];

@@ -332,6 +332,7 @@ struct tc_description {
     bool is_model;        /* its nodes print the lines of reference replicas */
     bool logs_once;       /* each execution has one line */
     bool declares_always; /* decides = "always": replicas decide also without requests */
+    bool gossips;         /* replicas relay each other's messages */
     bool is_sparse;       /* sequence numbers have gaps */
     enum tc_loss loss;
     bool is_loss_assumed;
