@@ -1,5 +1,5 @@
 /* The entry `needs` of an attack: parts that a protocol must have. Each is "KIND in KIND", "PHASE votes", "parent",
- * "time" or "family NAME", or several of these with " or " between them. */
+ * "time", "rounds", "two phases" or "family NAME [KEY]", or several of these with " or " between them. */
 #include "internal.h"
 
 #include "plain.h"
@@ -18,6 +18,15 @@ static bool has_votes(const struct tc_protocol *protocol, const char *phase)
     return false;
 }
 
+static int count_phases(const struct tc_protocol *protocol)
+{
+    uint32_t phases = 0;
+    for (size_t i = 0; i < protocol->row_count; i++)
+        if (protocol->rows[i].kind == TC_KIND_VOTE)
+            phases |= UINT32_C(1) << protocol->rows[i].phase;
+    return __builtin_popcount(phases);
+}
+
 /* Looks for one part, and describes it. `protocol` may be NULL. */
 static enum presence find_part(const struct tc_protocol *protocol, const char *part, char *text, size_t size)
 {
@@ -31,9 +40,21 @@ static enum presence find_part(const struct tc_protocol *protocol, const char *p
         snprintf(text, size, "decisions that carry a time (`time` in the result of `decided`)");
         return protocol && protocol->may_time_decisions ? PRESENT : LACKED;
     }
+    if (strcmp(part, "rounds") == 0) {
+        snprintf(text, size, "views that restart for each sequence number (`rounds`)");
+        return protocol && protocol->views_restart ? PRESENT : LACKED;
+    }
+    if (strcmp(part, "two phases") == 0) {
+        snprintf(text, size, "exactly two voting phases");
+        return protocol && count_phases(protocol) == 2 ? PRESENT : LACKED;
+    }
     if (words == 2 && strcmp(first, "family") == 0) {
         snprintf(text, size, "the family %s in `judged`", second);
-        return protocol && tc_json_has_key(protocol->words, second) ? PRESENT : LACKED;
+        return protocol && tc_json_has_key(protocol->words, second, NULL) ? PRESENT : LACKED;
+    }
+    if (words == 3 && strcmp(first, "family") == 0) {
+        snprintf(text, size, "the family %s in `judged`, with `%s`", second, third);
+        return protocol && tc_json_has_key(protocol->words, second, third) ? PRESENT : LACKED;
     }
     if (words == 2 && strcmp(second, "votes") == 0) {
         snprintf(text, size, "votes of the phase %s", first);

@@ -177,10 +177,11 @@ bool tc_lua_push_json(lua_State *L, const char *text)
     return is_object;
 }
 
-bool tc_json_has_key(const char *text, const char *key)
+bool tc_json_has_key(const char *text, const char *key, const char *inner)
 {
     json_t *object = text ? json_loads(text, 0, NULL) : NULL;
-    const bool has_key = json_object_get(object, key) != NULL;
+    const json_t *member = json_object_get(object, key);
+    const bool has_key = (inner ? json_object_get(member, inner) : member) != NULL;
     json_decref(object);
     return has_key;
 }

@@ -15,8 +15,9 @@ const char *tc_lua_to_json(lua_State *L, int index, size_t size);
  * for other text, or NULL. */
 bool tc_lua_push_json(lua_State *L, const char *text);
 
-/* Whether the text, which may be NULL, is a JSON object with this key. */
-bool tc_json_has_key(const char *text, const char *key);
+/* Whether the text, which may be NULL, is a JSON object with this key. Unless `inner` is NULL, its value must have that
+ * key. */
+bool tc_json_has_key(const char *text, const char *key, const char *inner);
 
 /* Makes the table on top hold the protocol's settings, with the values that the cluster gives (NULL: none). Raises if
  * that names a setting which the protocol does not have. */

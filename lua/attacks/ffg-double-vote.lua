@@ -1,9 +1,11 @@
+local ffg = schedule.use "ffg"
+
 return attack "ffg-double-vote" {
   summary   = "A validator signs two different votes for one target epoch. Each vote goes to half of the other "
     .. "validators.",
   source    = "Buterin and Griffith, Casper the Friendly Finality Gadget, arXiv 1710.09437, condition I",
   tags      = { "safety", "equivocation", "accountability" },
-  protocols = { "casper" },
+  needs     = { "family ffg fields" },
   kinds     = { "vote" },
   traitors  = function(c) return { c:traitor(0) } end,
   expect    = { safety = true, liveness = true, evidence = true },
@@ -15,8 +17,10 @@ return attack "ffg-double-vote" {
   end,
 
   on_message = function(c, m)
-    if not c:is_traitor(m.from) or not c.state.side[m.to] or m.fields.target_block == m.fields.source_block then return end
-    premise_shown(c, "replica %d was sent a second vote of replica %d for epoch %d", m.to, m.from, m.fields.target)
-    return replace(m:with { target_block = m.fields.source_block }:sign(m.from), "a vote for an older block")
+    if not c:is_traitor(m.from) or not is_own(m) or not c.state.side[m.to] then return end
+    local vote = ffg.read(c, m)
+    if vote.target_block == vote.source_block then return end
+    premise_shown(c, "replica %d was sent a second vote of replica %d for epoch %d", m.to, m.from, vote.target)
+    return replace(ffg.change(c, m, { target_block = vote.source_block }):sign(m.from), "a vote for an older block")
   end,
 }

@@ -1,3 +1,5 @@
+local ffg = schedule.use "ffg"
+
 -- The traitors' programs are paused. They repeat the votes of correct validators instead, to the side on which these were cast.
 local function repeat_vote(c, m, side)
   for _, id in ipairs(c.traitors) do
@@ -16,7 +18,7 @@ return attack "ffg-split" {
     .. "side has finalized its own chain.",
   source    = "Buterin and Griffith, Casper the Friendly Finality Gadget, arXiv 1710.09437, theorem 1",
   tags      = { "safety", "accountability", "partition" },
-  protocols = { "casper" },
+  needs     = { "family ffg fields" },
   kinds     = "all",
   args      = {
     traitors = { 2, "the number of traitors, starting with replica 0", min = 1 },
@@ -41,12 +43,13 @@ return attack "ffg-split" {
   on_message = function(c, m, a)
     local s, side = c.state, c.state.side_of[m.from]
     if not side then return end
-    if m.type == "vote" and not s.served then s.served = { m.fields.target, m.fields.target } end -- the traitors may have voted in it
-    if m.type == "proposal" and is_own(m) then s.own[m.value] = s.own[m.value] or side end
-    if m.type == "vote" and s.is_final[1] and s.is_final[2] then
-      if m.fields.target > math.max(s.served[1], s.served[2]) then c:finish() end -- the traitors' programs may vote in this epoch
-    elseif m.type == "vote" and is_served(c, a, side, m.fields.target) then
-      s.served[side] = m.fields.target
+    local vote = m.kind == "vote" and is_own(m) and ffg.read(c, m)
+    if vote and not s.served then s.served = { vote.target, vote.target } end -- the traitors may have voted in it
+    if m.kind == "propose" and is_own(m) then s.own[m.value] = s.own[m.value] or side end
+    if vote and s.is_final[1] and s.is_final[2] then
+      if vote.target > math.max(s.served[1], s.served[2]) then c:finish() end -- the traitors' programs may vote in this epoch
+    elseif vote and is_served(c, a, side, vote.target) then
+      s.served[side] = vote.target
       repeat_vote(c, m, side)
       if side == 2 then premise_shown(c, "the traitors voted on both sides") end
     end

@@ -1,39 +1,34 @@
--- In round 0 of one height the prepares reach one correct replica alone, which locks. Round 1 does not hear of that, and its prepares,
--- for a new value, reach one other correct replica alone. Then f replicas are down until the attack ends, and nothing more is
--- lost. With n = 3f + 1 every quorum now needs both of the locked replicas.
+local locks = schedule.use "locks"
 
-local function lose(c, m)
-  local s = c.state
-  if m.sequence ~= s.height or not is_own(m) then return end
-  if m.kind == "view_change" then
-    return m.view == 1 and m.from == s.locks[0] and drop("round 1 is not to hear of the first lock") or nil
-  end
-  if m.kind == "vote" and m.phase == "prepare" and s.locks[m.view] and m.to ~= s.locks[m.view] then
-    return drop("only one replica is to have a quorum")
-  end
+-- Once the held messages are delivered, the oracles keep the attack up until the cluster decides or their bound is over.
+local function follow(c)
+  local s = c.state.split
+  if s.down then premise_shown(c, "%s", s.outcome) elseif s.outcome ~= c.state.outcome then premise_open(c, "%s", s.outcome) end
+  if s.due ~= c.state.due then c:prolong(s.due and math.min(s.due - c.now, 3600) or c.view_timeout) end
+  c.state.outcome, c.state.due = s.outcome, s.due
 end
 
 return attack "split-locks" {
-  summary   = "turncoat drops prepares so that two correct replicas prepare different values in two rounds. Then f "
+  summary   = "turncoat holds votes back so that correct replicas prepare different values in two rounds. Then f "
     .. "other replicas crash.",
   source    = "Saltini and Hyland-Wood, Correctness Analysis of IBFT, arXiv 1901.07160",
   tags      = { "liveness", "selective" },
-  protocols = { "ibft", "qbft" },
   kinds     = { "propose", "vote", "view_change" },
+  needs     = { "rounds", "two phases" },
   expect    = { safety = true, liveness = true },
   verdict   = "holds  bounded-recovery  a later proposal repeats the value of round 1, and all prepare it",
+  processes = function() return { "kill" } end,
 
-  run = function(c)
-    local s = c.state
-    premise_open(c, "the attack could not make two replicas vote to commit different values in rounds 0 and 1")
-    s.height = c:await { kind = "propose" }.sequence + 2
-    s.locks = { [0] = c:leader(0, s.height), c:leader(1, s.height) }
-    c:intercept(lose)
-    local first = c:await { kind = "vote", phase = "commit", from = s.locks[0], sequence = s.height, view = 0 }
-    local second = c:await { kind = "vote", phase = "commit", from = s.locks[1], sequence = s.height, view = 1 }
-    if first.value == second.value then return end
-    for round = 2, c.f + 1 do c:kill(c:leader(round, s.height)) end
-    premise_shown(c, "at height %d replica %d prepared %s in round 0, and replica %d prepared %s in round 1", s.height,
-      first.from, first.value:sub(1, 8), second.from, second.value:sub(1, 8))
+  on_start = function(c)
+    c.state.split = locks.begin(c)
+    follow(c)
   end,
+
+  on_message = function(c, m)
+    local action = locks.handle_message(c, c.state.split, m)
+    follow(c)
+    return action
+  end,
+
+  on_end = function(c) locks.finish(c, c.state.split) end,
 }

@@ -568,6 +568,7 @@ return {
   words = {
     votes = { "function(m, state): the votes in a message, each with key, source, target, and perhaps source_block, target_block, data",
               type = "function" },
+    fields = { "for attacks: a vote's fields source, target, source_block and target_block, by name; {} if called so", type = "table" },
     holder = { "function(key, state): the replica that holds a key; the key is the replica's number if not given", type = "function" },
     keys = { "the number of keys, from 0, their list, or function(state) that returns either; one for each replica if not given",
              type = "number, table or function" },

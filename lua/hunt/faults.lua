@@ -11,6 +11,7 @@
 --   weight                      How often the kind is drawn.
 --   lies                        The fault needs a traitor, `by`.
 --   of_dag                      Only runs in which a DAG's traitor forks draw it.
+--   is_planned                  It has runs of its own, and is not drawn among other faults.
 --   lasting                     It is drawn without `lasts`.
 --   clients                     It affects the clients' messages.
 --   actions                     What it does to processes.
@@ -205,6 +206,24 @@ faults.down = {
   lasting = true,
   draw    = function(_, r, cast) return { node = r:chance(0.6) and "leader" or cast.target(r) } end,
   begin   = on_nodes "kill",
+}
+
+faults.split_locks = {
+  actions    = { "kill" },
+  lasting    = true,
+  is_planned = true,
+  can        = function(c) return schedule.use "locks".can(c) end,
+  draw       = function() return {} end,
+  begin      = function(c, f)
+    f._split = schedule.use "locks".begin(c)
+    f._due = f._split.due
+  end,
+  message    = function(c, f, m)
+    local action = schedule.use "locks".handle_message(c, f._split, m)
+    f._due = f._split.due
+    return action
+  end,
+  finish     = function(c, f) schedule.use "locks".finish(c, f._split) end,
 }
 
 faults.pause = {

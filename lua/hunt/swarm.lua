@@ -4,11 +4,13 @@
 local Draft, sweep = schedule.use "draft", schedule.use "sweep"
 
 local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" } -- alone in the first runs, which then need no shrinking
+local SPLIT_RUN, SPLIT_PERIOD = 8, 64 -- the runs that split locks, which belong neither to the sweep nor to an incident
 local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
 
 local benign, lying = {}, {}
 for name, kind in pairs(Draft.kinds) do
-  if name ~= "contact" and not kind.of_dag and not kind.is_incident then table.insert(kind.lies and lying or benign, name) end
+  local is_apart = name == "contact" or kind.of_dag or kind.is_incident or kind.is_planned
+  if not is_apart then table.insert(kind.lies and lying or benign, name) end
 end
 
 ---The replicas get different parts of one decision or a few, or one of them falls behind.
@@ -137,6 +139,7 @@ return {
   uses  = { "contact", table.unpack(lying) },
   plan  = function(d, run)
     local later = run - #FIRST_KINDS
+    if run % SPLIT_PERIOD == SPLIT_RUN and d:add("split_locks", { at = run // SPLIT_PERIOD % d.c.n }) then return true end
     if later >= 0 then return sweep.draw(d, later) end
     d.cast.traitor = d.cast.leader
     return d:add(FIRST_KINDS[run + 1]) ~= nil

@@ -417,7 +417,7 @@ return model "casper" {
   loss = "retransmitted",
   second = function(m) m.block.payload = m.block.payload .. "'" end,
   judged = {
-    ffg = { votes = list_votes, epoch_length = function() return settings.epoch_length end, sees_all_votes = true },
+    ffg = { votes = list_votes, fields = {}, epoch_length = function() return settings.epoch_length end, sees_all_votes = true },
     longest_chain = { is_heaviest = true, confirmations = function() return not settings.finality and settings.confirmations or nil end },
   },
 
