@@ -9,7 +9,7 @@ read_globals = {    -- of protocol files (reference/manual/protocol.md)
   "adapter", "ed25519", "ecdsa", "rsa", "hmac", "endpoint", "call", "log", "from_hex", "base64", "from_base64", "sha256", "crc32",
   "from_der", "bitmap", "settings",
   "proposal", "quorum", "some", "previous", "later", "carried", "chain", "any", "all", "preset", "pbft", "ibft", "hotstuff", "tendermint",
-  "consecutive", "diem",
+  "consecutive", "locked", "diem",
 }
 files["lua/protocol_prelude.lua"] = { ignore = { "121" } } -- it defines some of them
 files["tests/zoo/without-row.lua"] = { ignore = { "113", "211" } } -- a part of a file: the rest defines and uses its names

@@ -108,8 +108,8 @@ static bool is_word(lua_State *L)
 /* The value on top. NULL after an error. */
 static const struct tc_premise *read_premise(struct job *job, int depth, const struct tc_premise *next)
 {
-    static const char *const words[] = {"proposal", "quorum",      "some",  "carried", "previous",
-                                        "later",    "consecutive", "chain", "any",     "all"};
+    static const char *const words[] = {"proposal", "quorum",      "some",  "carried", "previous", "later",
+                                        "locked",   "consecutive", "chain", "any",     "all"};
     struct tc_reader *r = job->r;
     const int table = lua_gettop(r->L);
     luaL_checkstack(r->L, 8, NULL);

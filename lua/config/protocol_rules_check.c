@@ -73,6 +73,8 @@ static void check_premise(struct check *c, const struct tc_premise *premise)
         refuse(c, c->rule->name, "carried: expected a phase or \"view_change\"");
     if (premise->word == TC_WORD_CONSECUTIVE && !is_of_votes)
         refuse(c, c->rule->name, "consecutive: expected a phase");
+    if (premise->word == TC_WORD_LOCKED && !is_of_votes)
+        refuse(c, c->rule->name, "locked: expected a phase");
     const uint32_t certified = premise->word == TC_WORD_CHAIN ? TC_STEP(TC_KIND_VOTE, rules->first) : premise->of;
     const bool needs_certificate = premise->word == TC_WORD_CHAIN || premise->word == TC_WORD_CONSECUTIVE ||
                                    (is_of_votes && premise->word == TC_WORD_CARRIED && !rules->justify);

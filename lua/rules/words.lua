@@ -16,7 +16,7 @@ local FACTS = { proposal_votes = true, rounds = true, blocks = true, epochs = tr
 
 local words = { proposal = { word = "proposal" } }
 
-for _, word in ipairs { "quorum", "some", "carried", "previous", "later", "consecutive" } do
+for _, word in ipairs { "quorum", "some", "carried", "previous", "later", "locked", "consecutive" } do
   words[word] = function(of)
     if type(of) ~= "string" then error(("%s: expected the name of a phase, found %s"):format(word, type(of)), 2) end
     return { word = word, of = of }

@@ -203,17 +203,12 @@ void tc_rules_report(struct tc_justifier *j, const struct place *at, const char 
 
 /* The cause of a breach is the word of the precondition that was not met. */
 static const char *const word_causes[TC_WORD_COUNT] = {
-    [TC_WORD_PROPOSAL] = "proposal",
-    [TC_WORD_QUORUM] = "quorum",
-    [TC_WORD_SOME] = "some",
-    [TC_WORD_CARRIED] = "carried",
-    [TC_WORD_PREVIOUS] = "previous",
-    [TC_WORD_LATER] = "later",
-    [TC_WORD_CONSECUTIVE] = "consecutive",
-    [TC_WORD_CHAIN] = "chain",
-    [TC_WORD_ANY] = "any",
-    [TC_WORD_ALL] = "all",
-    [TC_WORD_PREDICATE] = "predicate",
+    [TC_WORD_PROPOSAL] = "proposal", [TC_WORD_QUORUM] = "quorum",
+    [TC_WORD_SOME] = "some",         [TC_WORD_CARRIED] = "carried",
+    [TC_WORD_PREVIOUS] = "previous", [TC_WORD_LATER] = "later",
+    [TC_WORD_LOCKED] = "quorum",     [TC_WORD_CONSECUTIVE] = "consecutive",
+    [TC_WORD_CHAIN] = "chain",       [TC_WORD_ANY] = "any",
+    [TC_WORD_ALL] = "all",           [TC_WORD_PREDICATE] = "predicate",
 };
 
 static void explain_proposal(const struct tc_justifier *j, const struct place *at, char *why, size_t size)

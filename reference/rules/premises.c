@@ -379,6 +379,27 @@ static enum tc_truth had_later(struct tc_justifier *j, const struct place *at, u
     return voices.is_vague || own.is_vague ? TC_MAYBE : TC_NO;
 }
 
+/* Whether a quorum voted for the value in one view up to this one, each in the first phase or in the given one. */
+static enum tc_truth may_have_locked(struct tc_justifier *j, const struct place *at, struct shortfall *shortfall)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
+    enum tc_truth best = count_quorum(j, at, first_step(j), &shortfall->signers);
+    for (const struct tc_ballot *b = slot ? slot->newest : NULL; b && best != TC_YES; b = b->older) {
+        if (b->key.view > at->view || !tc_ballots_is_same_value(&b->key.value, &at->value))
+            continue;
+        struct place then = *at;
+        struct justify_set first;
+        then.view = b->key.view;
+        best = truth_max(best, count_quorum(j, &then, first_step(j), &first));
+        struct voices voices = collect(j, at, &(struct search){shortfall->step, then.view, then.view, &at->value});
+        justify_drop(&voices.signers, at->replica);
+        join_sets(&voices.signers, &first);
+        best = truth_max(best, tc_rules_is_quorum(j, slot, first_step(j), &voices));
+    }
+    shortfall->step = first_step(j);
+    return best;
+}
+
 /* The leader collects the view changes itself; so does a backup, as far as is known, until a new view has shown some.
  */
 static enum tc_truth had_carried_changes(struct tc_justifier *j, const struct place *at, struct shortfall *shortfall)
@@ -446,6 +467,8 @@ static enum tc_truth meets_word(struct tc_justifier *j, const struct place *at, 
         return had_previous(j, at, shortfall);
     case TC_WORD_LATER:
         return had_later(j, at, premise->of);
+    case TC_WORD_LOCKED:
+        return may_have_locked(j, at, shortfall);
     case TC_WORD_CONSECUTIVE:
         return tc_rules_is_consecutive(j, at, premise->of);
     case TC_WORD_CHAIN:

@@ -28,6 +28,7 @@ enum tc_premise_word {
     TC_WORD_CARRIED,
     TC_WORD_PREVIOUS,
     TC_WORD_LATER,
+    TC_WORD_LOCKED,
     TC_WORD_CONSECUTIVE,
     TC_WORD_CHAIN,
     TC_WORD_ANY,

@@ -8,6 +8,7 @@
 #define TENDERMINT "rules = tendermint { phases = { 'prepare', 'commit' } }"
 #define PROVED     "rules = tendermint { phases = { 'prepare', 'commit' }, justify = 'pol' }"
 #define UNLOCKS    "rules = tendermint { phases = { 'prepare', 'commit' }, unlocks = true }"
+#define ISTANBUL   "rules = ibft { commit = locked 'commit', enter = false, reports = false, adopts = false }"
 #define HOTSTUFF   "rules = hotstuff {}"
 
 #define NIL(type, v, s)     "{'t':'" type "','v':" #v ",'s':" #s ",'x':''}\n"
@@ -65,6 +66,13 @@ static const struct history histories[] = {
      TWO_BLOCKS(1, c, d) "0>* " IN("prepare", 1, 1, c) "}\n0>* " TIMEOUT(0, 1, 3, "") "\n", NULL},
     {"a certificate of the epoch before commits nothing", DIEM,
      TWO_BLOCKS(0, a, b) "3>* " IN("p", 0, 3, c) QC(0, 2, b) "}\n" TWO_BLOCKS(1, d, f) "0= 1 a\n0= 2 d\n", "decide"},
+    {"a commit in place of a prepare", ISTANBUL, "0>* " PROPOSE(0, 1, a) "0>3 " PREPARE(0, 1, a) "1!3 " COMMIT(0, 1, a) "3>* " COMMIT(0, 1, a), NULL},
+    {"a prepare and a commit of one replica", ISTANBUL,
+     "0>* " PROPOSE(0, 1, a) "1>3 " PREPARE(0, 1, a) "1!3 " COMMIT(0, 1, a) "3>* " COMMIT(0, 1, a), "commit"},
+    {"a commit on an earlier lock", ISTANBUL, PREPARED "1>* " PROPOSE(1, 1, a) "3>* " COMMIT(1, 1, a), NULL},
+    {"a commit on a lock of another value", ISTANBUL, PREPARED "1>* " PROPOSE(1, 1, b) "3>* " COMMIT(1, 1, b), "commit"},
+    {"prepares of two rounds make no lock", ISTANBUL,
+     "0>* " PROPOSE(0, 1, a) "1>* " PREPARE(0, 1, a) "1>* " PROPOSE(1, 1, a) "2>* " PREPARE(1, 1, a) "3>* " COMMIT(1, 1, a), "commit"},
     {"a whole slot", PBFT, COMMITTED "3>* " PREPARE(0, 1, a) "3>* " COMMIT(0, 1, a) "3= 1 a\n", NULL},
     {"a prepare without the proposal", PBFT, "0>1 " PROPOSE(0, 1, a) "2>* " PREPARE(0, 1, a), "prepare"},
     {"a prepare for another value", PBFT, "0>* " PROPOSE(0, 1, a) "2>* " PREPARE(0, 1, b), "prepare"},
