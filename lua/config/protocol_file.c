@@ -149,6 +149,7 @@ static int read_protocol(lua_State *L)
     read_rules(r, file, 1);
     tc_protocol_decided(r, file, 1);
     read_home(r, file, 1);
+    tc_protocol_defaults(r, file, 1);
     file->vote_for = tc_protocol_entry(r, file, 1, "vote_for");
     tc_protocol_null(r, file, 1, &file->null);
     tc_protocol_phase_names(r, file, 1);

@@ -11,6 +11,8 @@
 
 #include <limits.h>
 
+#define TC_DEFAULTS_COUNT 7
+
 #define TC_FUNCTIONS_MAX 256
 
 /* A protocol file in memory, with the state of its functions. `description` is first, so that a clone can be freed by
@@ -39,6 +41,9 @@ struct tc_protocol_file {
     struct tc_families *families; /* NULL: it names none */
     struct tc_arena judging;      /* of a call of their handlers */
     char settings[TC_SETTINGS_SIZE];
+
+    double defaults_s[TC_DEFAULTS_COUNT]; /* in the order of protocol_defaults.c; 0: not given */
+
     struct tc_described *protocol; /* made from the description; NULL: a clone's is its owner's */
     struct tc_decoded change;      /* what a function of the file writes to */
     struct tc_decoded made;        /* the same, in messages that it decoded itself */
@@ -48,6 +53,11 @@ struct tc_protocol_file {
     struct tc_arena *arena;
     struct tc_protocol_file *next; /* of the files that were read */
 };
+
+/* ---- protocol_defaults.c ---- */
+
+/* Reads the key `defaults`. */
+void tc_protocol_defaults(struct tc_reader *r, struct tc_protocol_file *file, int table);
 
 /* ---- protocol_file.c ---- */
 

@@ -516,6 +516,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     tc_read_string(r, table, "", "schemas", schemas, sizeof schemas);
     if (tc_read_string(r, table, "", "protocol", protocol, sizeof protocol))
         tc_read_protocol(r, "protocol", protocol, schemas, spec->protocol);
+    tc_cluster_add_defaults(r, table, spec->protocol);
     read_byte_size(r, table, spec);
     if (tc_read_table(r, table, "", "load", "a table like { mode = \"closed\", clients = 4 }")) {
         struct tc_load unused;

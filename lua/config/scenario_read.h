@@ -108,6 +108,11 @@ bool tc_model_is_declared(const struct tc_source *source);
 int tc_model_scenario(const char *lua_dir, const char *path, struct tc_scenario *out, bool *has_cluster,
                       struct tc_error *err);
 
+/* ---- protocol_defaults.c ---- */
+
+/* Adds the `defaults` of the protocol's file, if it has one, to the cluster's table where that lacks them. */
+void tc_cluster_add_defaults(struct tc_reader *r, int cluster, const char *protocol);
+
 /* ---- scenario_described.c ---- */
 
 /* Fills in the keys and certificates that the replica lacks from its `home`, where the protocol's file says how. */
