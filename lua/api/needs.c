@@ -1,5 +1,6 @@
 /* The entry `needs` of an attack: parts that a protocol must have. Each is "KIND in KIND", "PHASE votes", "parent",
- * "time", "rounds", "two phases" or "family NAME [KEY]", or several of these with " or " between them. */
+ * "time", "rounds", "two phases", "rules PRESET" or "family NAME [KEY]", or several of these with " or " between them.
+ */
 #include "internal.h"
 
 #include "plain.h"
@@ -47,6 +48,12 @@ static enum presence find_part(const struct tc_protocol *protocol, const char *p
     if (strcmp(part, "two phases") == 0) {
         snprintf(text, size, "exactly two voting phases");
         return protocol && count_phases(protocol) == 2 ? PRESENT : LACKED;
+    }
+    if (words == 2 && strcmp(first, "rules") == 0) {
+        char entry[64]; /* as lua/rules/words.lua writes it */
+        snprintf(entry, sizeof entry, "[\"preset\"] = \"%s\"", second);
+        snprintf(text, size, "`rules` of the preset %s", second);
+        return protocol && protocol->rules && strstr(protocol->rules, entry) ? PRESENT : LACKED;
     }
     if (words == 2 && strcmp(first, "family") == 0) {
         snprintf(text, size, "the family %s in `judged`", second);

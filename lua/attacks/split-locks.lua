@@ -14,13 +14,15 @@ return attack "split-locks" {
   source    = "Saltini and Hyland-Wood, Correctness Analysis of IBFT, arXiv 1901.07160",
   tags      = { "liveness", "selective" },
   kinds     = { "propose", "vote", "view_change" },
-  needs     = { "rounds", "two phases" },
+  needs     = { "rules ibft or commit votes", "rounds", "two phases" },
   expect    = { safety = true, liveness = true },
   verdict   = "holds  bounded-recovery  a later proposal repeats the value of round 1, and all prepare it",
   processes = function() return { "kill" } end,
 
   on_start = function(c)
     c.state.split = locks.begin(c)
+    local can, why = locks.can(c)
+    if not can then c.state.split = { outcome = "the locks cannot be split: " .. why } end
     follow(c)
   end,
 

@@ -35,9 +35,11 @@ end
 ---@return boolean? can
 ---@return string? why not
 function locks.can(c)
-  local has_changes = false
-  for _, row in ipairs(c.types) do has_changes = has_changes or row.kind == "view_change" end
-  if not (c.rounds and has_changes and #list_phases(c) == 2) then return nil, "it needs rounds, view changes and two voting phases" end
+  local has = {}
+  for _, row in ipairs(c.types) do has[row.kind == "vote" and row.phase or row.kind] = true end
+  local is_like_ibft = (has.commit or c.rules and c.rules.preset == "ibft") and c.rounds and has.view_change and #list_phases(c) == 2
+  if not is_like_ibft then return nil, "it needs rounds, view changes and two voting phases, as in IBFT" end
+  if #c.groups > 1 then return nil, "the replicas form several groups" end
   if c.f == 0 then return nil, "the cluster tolerates no crash" end
   return c:can "kill"
 end
