@@ -11,13 +11,20 @@ struct slot {
     struct tc_scheduled item;
     uint32_t heap_at;
     uint32_t previous, next; /* neighbours in the lane's list; `next` also links the free slots */
+    uint32_t stream;
     bool fifo;
 };
 
+/* A stream that has FIFO items. */
+struct stream {
+    uint32_t id, fifo_count;
+    uint64_t last_due_ns; /* of the newest one */
+};
+
 struct lane {
-    uint64_t last_due_ns; /* due time of the newest FIFO item in the lane */
+    struct stream *streams;
+    uint32_t stream_count, stream_capacity;
     uint32_t first, last;
-    uint32_t fifo_count;
     size_t bytes;
 };
 
@@ -50,6 +57,8 @@ void tc_schedule_free(struct tc_schedule *s)
         return;
     for (size_t i = 0; i < s->count; i++)
         free(s->slots[s->heap[i]].item._owned);
+    for (uint32_t i = 0; i < s->lane_count; i++)
+        free(s->lanes[i].streams);
     free(s->slots);
     free(s->heap);
     free(s->lanes);
@@ -144,6 +153,49 @@ static int grow_lanes(struct tc_schedule *s, uint32_t lane)
     return 0;
 }
 
+static struct stream *find_stream(const struct lane *lane, uint32_t id)
+{
+    for (uint32_t i = 0; i < lane->stream_count; i++)
+        if (lane->streams[i].id == id)
+            return &lane->streams[i];
+    return NULL;
+}
+
+static int grow_streams(struct lane *lane)
+{
+    if (lane->stream_count < lane->stream_capacity)
+        return 0;
+    const uint32_t capacity = lane->stream_capacity * 2 + 2;
+    struct stream *streams = realloc(lane->streams, capacity * sizeof *streams);
+    if (!streams)
+        return TC_EMEMORY;
+    lane->streams = streams;
+    lane->stream_capacity = capacity;
+    return 0;
+}
+
+/* Counts a new FIFO item, and returns when it is due. The lane has room for another stream. */
+static uint64_t enter_stream(struct lane *lane, uint32_t id, uint64_t due_ns)
+{
+    struct stream *stream = find_stream(lane, id);
+    if (!stream) {
+        stream = &lane->streams[lane->stream_count++];
+        *stream = (struct stream){.id = id};
+    }
+    stream->fifo_count++;
+    if (due_ns > stream->last_due_ns)
+        stream->last_due_ns = due_ns;
+    return stream->last_due_ns;
+}
+
+static void leave_stream(struct lane *lane, uint32_t id)
+{
+    struct stream *stream = find_stream(lane, id);
+    assert(stream);
+    if (--stream->fifo_count == 0)
+        *stream = lane->streams[--lane->stream_count];
+}
+
 static uint32_t allocate_item_slot(struct tc_schedule *s)
 {
     uint32_t slot = s->free_slot;
@@ -168,19 +220,26 @@ static void remove_item(struct tc_schedule *s, uint32_t index)
     else
         s->slots[slot->next].previous = slot->previous;
     lane->bytes -= slot->item.bytes.len;
-    lane->fifo_count -= slot->fifo;
+    if (slot->fifo)
+        leave_stream(lane, slot->stream);
     s->bytes -= slot->item.bytes.len;
     slot->next = s->free_slot;
     s->free_slot = index;
 }
 
-int tc_schedule_put(struct tc_schedule *s, uint32_t lane_index, uint64_t now_ns, uint64_t due_ns, bool reorder,
+int tc_schedule_put(struct tc_schedule *s, uint32_t lane, uint64_t now_ns, uint64_t due_ns, bool reorder,
                     struct tc_slice bytes, uint64_t token, uint64_t flags)
+{
+    return tc_schedule_put_stream(s, lane, 0, now_ns, due_ns, reorder, bytes, token, flags);
+}
+
+int tc_schedule_put_stream(struct tc_schedule *s, uint32_t lane_index, uint32_t stream, uint64_t now_ns,
+                           uint64_t due_ns, bool reorder, struct tc_slice bytes, uint64_t token, uint64_t flags)
 {
     assert(lane_index < s->lanes_max);
     if (s->count >= s->items_max || bytes.len > s->bytes_max - s->bytes)
         return TC_ELIMIT;
-    if ((s->count == s->capacity && grow_slots(s)) || grow_lanes(s, lane_index))
+    if ((s->count == s->capacity && grow_slots(s)) || grow_lanes(s, lane_index) || grow_streams(&s->lanes[lane_index]))
         return TC_EMEMORY;
     void *owned = NULL;
     if (bytes.len > 0) {
@@ -190,8 +249,8 @@ int tc_schedule_put(struct tc_schedule *s, uint32_t lane_index, uint64_t now_ns,
         memcpy(owned, bytes.data, bytes.len);
     }
     struct lane *lane = &s->lanes[lane_index];
-    if (!reorder && lane->fifo_count > 0 && due_ns < lane->last_due_ns)
-        due_ns = lane->last_due_ns;
+    if (!reorder)
+        due_ns = enter_stream(lane, stream, due_ns);
     uint32_t index = allocate_item_slot(s);
     s->slots[index] = (struct slot){.item = {.due_ns = due_ns,
                                              .entered_ns = now_ns,
@@ -203,16 +262,13 @@ int tc_schedule_put(struct tc_schedule *s, uint32_t lane_index, uint64_t now_ns,
                                              ._owned = owned},
                                     .previous = lane->last,
                                     .next = NONE,
+                                    .stream = stream,
                                     .fifo = !reorder};
     if (lane->last == NONE)
         lane->first = index;
     else
         s->slots[lane->last].next = index;
     lane->last = index;
-    if (!reorder) {
-        lane->last_due_ns = due_ns;
-        lane->fifo_count++;
-    }
     lane->bytes += bytes.len;
     s->bytes += bytes.len;
     place_slot(s, s->count++, index);
@@ -244,7 +300,12 @@ void tc_schedule_release(struct tc_schedule *s, struct tc_scheduled *item)
 
 bool tc_schedule_lane_busy(const struct tc_schedule *s, uint32_t lane)
 {
-    return lane < s->lane_count && s->lanes[lane].fifo_count > 0;
+    return lane < s->lane_count && s->lanes[lane].stream_count > 0;
+}
+
+bool tc_schedule_stream_busy(const struct tc_schedule *s, uint32_t lane, uint32_t stream)
+{
+    return lane < s->lane_count && find_stream(&s->lanes[lane], stream);
 }
 
 size_t tc_schedule_lane_bytes(const struct tc_schedule *s, uint32_t lane)

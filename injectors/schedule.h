@@ -31,6 +31,13 @@ void tc_schedule_free(struct tc_schedule *s);
 int tc_schedule_put(struct tc_schedule *s, uint32_t lane, uint64_t now_ns, uint64_t due_ns, bool reorder,
                     struct tc_slice bytes, uint64_t token, uint64_t flags);
 
+/* The same on one stream of the lane: the item waits only for earlier ones of that stream. The above uses stream 0. */
+int tc_schedule_put_stream(struct tc_schedule *s, uint32_t lane, uint32_t stream, uint64_t now_ns, uint64_t due_ns,
+                           bool reorder, struct tc_slice bytes, uint64_t token, uint64_t flags);
+
+/* True if later messages of the stream must wait for an item. */
+bool tc_schedule_stream_busy(const struct tc_schedule *s, uint32_t lane, uint32_t stream);
+
 /* Due time of the first item; TC_NEVER_NS if empty. */
 uint64_t tc_schedule_deadline_ns(const struct tc_schedule *s);
 
@@ -39,7 +46,7 @@ uint64_t tc_schedule_deadline_ns(const struct tc_schedule *s);
 bool tc_schedule_pop(struct tc_schedule *s, uint64_t now_ns, struct tc_scheduled *out);
 void tc_schedule_release(struct tc_schedule *s, struct tc_scheduled *item);
 
-/* True if later messages must wait for an item of the lane (FIFO); the bytes scheduled on the lane. */
+/* True if any stream of the lane is busy; the bytes scheduled on the lane. */
 bool tc_schedule_lane_busy(const struct tc_schedule *s, uint32_t lane);
 size_t tc_schedule_lane_bytes(const struct tc_schedule *s, uint32_t lane);
 

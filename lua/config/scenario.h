@@ -164,6 +164,7 @@ struct tc_cluster_node {
     uint16_t link_ports[TC_REPLICAS_MAX]; /* by dialler: port of the proxy's listener for it; 0 = not given */
     char key[TC_PATH_MAX];                /* file with its secret key, for foreign keys perhaps FILE#FIELD; "" = none */
     char public_key[TC_PATH_MAX];         /* hex, for foreign keys perhaps a file; "" = not given */
+    char identity[TC_PATH_MAX];           /* as `key`, with the key of its links; "" = `key` is that, too */
     char log[TC_PATH_MAX];                /* file or FIFO with its lines, or a pattern with *; "" = none */
     char rpc[TC_PATH_MAX];
     bool rpc_given;                                         /* in the cluster file, perhaps as "": none */

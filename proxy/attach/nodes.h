@@ -24,9 +24,10 @@ struct tc_run_nodes {
     struct tc_error key_missing;
     char key_warning[256]; /* about the first secret key that is not private; "": none */
     /* Encrypted links: the key with which turncoat authenticates as each replica; secret. */
-    uint8_t (*peer_keys)[64];
-    struct tc_run_tls *tls;       /* certificates of links with TLS; NULL: there are none */
-    uint8_t transport_secret[32]; /* ephemeral keys of encrypted connections derive from it; secret */
+    struct tc_identity *peer_keys;
+    struct tc_run_identities *identities; /* the same where a description names the layers; NULL: it does not */
+    struct tc_run_tls *tls;               /* certificates of links with TLS; NULL: there are none */
+    uint8_t transport_secret[32];         /* ephemeral keys of encrypted connections derive from it; secret */
     struct tc_supervisor *supervisor;
     const struct tc_machines *machines; /* NULL unless the world has_machines */
     uint64_t processor_ns;              /* processor time of its processes, once it has stopped; 0: not known */

@@ -34,7 +34,7 @@ static int read_link_key(struct tc_run_nodes *nodes, uint16_t node, const char *
     snprintf(path, sizeof path, "%s/%s", home, class->link_file);
     const int len = read_key(path, text, err);
     tc_run_key_check_mode(nodes, node, path);
-    if (len >= 0 && class->parse((struct tc_slice){text, (size_t)len}, nodes->peer_keys[node]) < 0)
+    if (len >= 0 && class->parse((struct tc_slice){text, (size_t)len}, nodes->peer_keys[node].secret) < 0)
         return tc_error_set(err, TC_EUSAGE, "%s: expected %s", path, class->expected);
     return len < 0 ? len : 0;
 }
@@ -88,7 +88,8 @@ static int check_unique(const struct tc_run_nodes *nodes, uint16_t node, struct 
             continue;
         const uint8_t *mine = tc_keyring_public(nodes->session->keys, node),
                       *its = tc_keyring_public(nodes->session->keys, other);
-        const bool link = memcmp(nodes->peer_keys[node], nodes->peer_keys[other], sizeof nodes->peer_keys[node]) == 0;
+        const bool link =
+            memcmp(nodes->peer_keys[node].secret, nodes->peer_keys[other].secret, TC_IDENTITY_KEY_SIZE) == 0;
         if (link || (mine && its && memcmp(mine, its, TC_PUBLIC_KEY_SIZE) == 0))
             return tc_error_set(
                 err, TC_EUSAGE,
@@ -155,9 +156,10 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
         return tc_error_set(err, TC_EMEMORY, "no memory for the peers' keys");
     for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
         const uint8_t *known = nodes->launch ? tc_launch_node_key(nodes->launch, node) : NULL;
+        struct tc_identity *identity = &nodes->peer_keys[node];
         int rc = 0;
         if (known) {
-            memcpy(nodes->peer_keys[node], known, sizeof nodes->peer_keys[node]);
+            memcpy(identity->secret, known, sizeof identity->secret);
         } else if (spec->nodes[node].home[0]) {
             char home[TC_PATH_MAX];
             tc_run_resolve_path(spec->path, spec->nodes[node].home, home);
@@ -165,10 +167,14 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
             if (rc == 0)
                 rc = check_unique(nodes, node, err);
         } else {
-            derive_identity(nodes, node, nodes->peer_keys[node]);
+            derive_identity(nodes, node, identity->secret);
         }
         if (rc < 0)
             return rc;
+        identity->kind = TC_IDENTITY_ED25519;
+        identity->public_len = TC_PUBLIC_KEY_SIZE;
+        identity->is_stand_in = !spec->nodes[node].home[0];
+        memcpy(identity->public_key, identity->secret + TC_SECRET_SEED_SIZE, TC_PUBLIC_KEY_SIZE);
     }
     return find_public_keys(nodes, err);
 }
@@ -181,23 +187,19 @@ int tc_run_peers_configure(void *self, struct tc_transport_config *config, struc
     if (!config->protocol->transport->needs_identities)
         return 0;
     memcpy(config->secret, nodes->transport_secret, sizeof config->secret);
+    config->identities = nodes->peer_keys;
+    config->identity_count = nodes->session->cluster.n;
     for (unsigned side = 0; side < 2; side++) {
-        const uint16_t as = config->nodes[!side];
-        if (as >= nodes->session->cluster.n)
+        if (config->nodes[side] >= nodes->session->cluster.n)
             return tc_error_set(err, TC_EKEY, "it is unknown which replica is at the other end of this connection");
-        memcpy(config->identity[side], nodes->peer_keys[as], sizeof config->identity[side]);
-        const uint16_t there = config->nodes[side];
-        config->packet_bytes_max[side] = tc_run_packet_bytes(there);
-        config->is_known[side] = there < nodes->session->cluster.n && nodes->scenario->cluster.nodes[there].home[0];
-        if (config->is_known[side])
-            memcpy(config->known[side], nodes->peer_keys[there] + 32, sizeof config->known[side]);
+        config->packet_bytes_max[side] = tc_run_packet_bytes(config->nodes[side]);
     }
     return 0;
 }
 
 void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE])
 {
-    nodes->driver->identities->id(nodes->peer_keys[node] + 32, id);
+    nodes->driver->identities->id(nodes->peer_keys[node].public_key, id);
 }
 
 void tc_run_peers_close(struct tc_run_nodes *nodes)

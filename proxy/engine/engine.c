@@ -90,6 +90,7 @@ void tc_engine_free(struct tc_engine *e)
     for (uint32_t i = 0; i < TC_NODES_MAX; i++)
         free(e->link_conn[i]);
     free(e->sealing);
+    tc_bytes_free(&e->shared);
     free(e->unframed);
     free(e->machines);
     free(e->outage);

@@ -1,5 +1,6 @@
 /* Messages on hold: a script withholds them under a name and releases them by it. Later messages overtake them. */
 #include "internal.h"
+#include "stream.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -131,7 +132,7 @@ static bool forward_held(struct tc_engine *e, const struct tc_held *held)
         tc_engine_resolve_pending(e, held->pending, true);
         return false;
     }
-    if (tc_schedule_lane_busy(e->schedule, held->conn + 1)) {
+    if (tc_engine_must_wait(e, held->conn, frame)) {
         const uint64_t flags = held->is_chunk ? TC_ITEM_RAW : (uint64_t)held->occurrence << 32;
         bool put = tc_engine_forward_bytes(e, held->conn, frame, flags, held->pending);
         if (!put)

@@ -225,6 +225,8 @@ struct tc_engine {
     size_t sealing_count, sealing_size;
     uint32_t *link_conn[TC_NODES_MAX]; /* [from][to]: 1 + conn of a lane that serves the link; 0 none; NULL: no row */
 
+    struct tc_bytes shared; /* tc_transport_config.shared */
+    uint64_t noted[64];     /* hashes of the first notes of transports; 0: free */
     struct tc_whole whole;
 
     uint64_t *unframed; /* lane.c: bytes outside of frames, [from][to] of the replicas; NULL until the first */

@@ -2,6 +2,7 @@
 #include "internal.h"
 #include "proxy/base/notes.h"
 #include "proxy/base/random.h"
+#include "stream.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -351,7 +352,8 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
 /* Schedules the bytes behind what already waits on the lane. */
 static bool queue_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes, uint64_t flags, uint32_t pending)
 {
-    int rc = tc_schedule_put(e->schedule, conn + 1, e->now_ns, e->now_ns, false, bytes, pending, flags);
+    int rc = tc_schedule_put_stream(e->schedule, conn + 1, tc_engine_stream(e, conn, bytes), e->now_ns, e->now_ns,
+                                    false, bytes, pending, flags);
     if (rc == 0)
         return true;
     e->out_of_memory |= rc == TC_EMEMORY;
@@ -364,7 +366,7 @@ static bool queue_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice byte
 bool tc_engine_forward_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes, uint64_t flags,
                              uint32_t pending)
 {
-    if (tc_schedule_lane_busy(e->schedule, conn + 1))
+    if (tc_engine_must_wait(e, conn, bytes))
         return queue_bytes(e, conn, bytes, flags, pending);
     tc_engine_write(e, TC_CONN_PEER(conn), bytes);
     return true;
@@ -382,7 +384,7 @@ void tc_engine_forward_message(struct tc_engine *e, uint32_t conn, struct tc_mes
         tc_engine_observe_message(e, m, true, false);
         return;
     }
-    const bool waits = tc_schedule_lane_busy(e->schedule, conn + 1);
+    const bool waits = tc_engine_must_wait(e, conn, m->frame);
     tc_engine_observe_message(e, m, true, !waits);
     if (waits)
         queue_bytes(e, conn, m->frame, (uint64_t)m->occurrence << 32, 0);

@@ -46,13 +46,34 @@ static void unregister_link(struct tc_engine *e, uint32_t conn, const struct tc_
     }
 }
 
+static bool can_carry(struct tc_engine *e, uint32_t conn)
+{
+    const struct tc_pair *pair = tc_engine_pair(e, conn);
+    const struct tc_transport_class *class = e->config.transport.class;
+    return !pair->transport || !class->can_send || class->can_send(pair->transport, ~conn & 1);
+}
+
+/* Two nodes may have several connections, with the stream of their messages on only one. */
+static uint32_t choose_conn(struct tc_engine *e, uint32_t first, uint16_t from, uint16_t to)
+{
+    if (can_carry(e, first))
+        return first;
+    for (uint32_t conn = 0; conn < 2 * e->pair_count; conn++) {
+        const struct tc_lane *lane = tc_engine_lane(e, conn);
+        if (lane && lane->from == from && lane->to == to && !lane->closed && tc_engine_pair(e, conn)->up &&
+            can_carry(e, conn))
+            return conn;
+    }
+    return first;
+}
+
 uint32_t tc_engine_link_conn(struct tc_engine *e, uint16_t from, uint16_t to)
 {
     uint32_t *slot = find_link_slot(e, from, to);
     if (!slot || *slot == 0)
         return NO_CONN;
     const struct tc_lane *lane = tc_engine_lane(e, *slot - 1);
-    return lane && !lane->closed ? *slot - 1 : NO_CONN;
+    return lane && !lane->closed ? choose_conn(e, *slot - 1, from, to) : NO_CONN;
 }
 
 void tc_engine_ends(const struct tc_engine *e, uint32_t conn, uint16_t *from, uint16_t *to)
@@ -108,6 +129,8 @@ static void mark_reachable(struct tc_engine *e, uint16_t node, bool is_reachable
 static void mark_link_up(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
     if (pair->up || pair->is_own || !pair->dialled || pair->from == TC_NODE_NONE)
+        return;
+    if (pair->transport && !e->config.transport.class->open(pair->transport))
         return;
     pair->up = true;
     const uint32_t back = tc_engine_link_conn(e, pair->to, pair->from);
@@ -294,7 +317,8 @@ static void clear_lane(struct tc_engine *e, uint32_t conn, struct tc_lane *lane)
  * requires. */
 static void report_unfinished_handshake(struct tc_engine *e, struct tc_pair *pair)
 {
-    if (!pair->open || !pair->transport || !pair->dialled || pair->up || pair->broken || pair->is_own)
+    if (!pair->open || !pair->transport || !pair->dialled || pair->up || pair->broken || pair->is_own ||
+        pair->io.is_unread)
         return;
     pair->broken = true;
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_BROKEN, pair->to, pair->from);
@@ -360,6 +384,9 @@ void tc_engine_closed(struct tc_engine *e, uint32_t conn, bool reset)
     if (!lane)
         return;
     if (reset) {
+        const struct tc_pair *pair = tc_engine_pair(e, conn);
+        if (pair->transport && !pair->up && e->protocol->link) /* a layer may know why its handshake has failed */
+            (void)tc_engine_transport_end(e, conn);
         tc_engine_pair_down(e, conn, conn & 1, !(conn & 1));
         return;
     }

@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "note.h"
 #include "proxy/base/names.h"
+#include "proxy/base/random.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,9 +29,28 @@ static void count_long_message(struct tc_engine *e, struct tc_pair *pair, uint32
     tc_engine_retire(e, copy);
 }
 
+/* Passes the transport's note on, unless the run has had it or has had too many. */
+static void pass_note(struct tc_engine *e, struct tc_pair *pair)
+{
+    const char *text = pair->io.note;
+    const uint64_t hash = tc_random_mix_text(1, text) | 1;
+    pair->io.note = NULL;
+    for (size_t i = 0; i < sizeof e->noted / sizeof *e->noted && e->noted[i] != hash; i++) {
+        if (e->noted[i] != 0)
+            continue;
+        char *copy = tc_engine_copy(text, strlen(text) + 1);
+        e->noted[i] = hash;
+        tc_engine_note(e, TC_NOTE_CONNECTION, pair->from, pair->to)->text = copy ? copy : "";
+        tc_engine_retire(e, copy);
+        return;
+    }
+}
+
 /* Writes the encrypted bytes of both sides. They are valid until the next step. */
 static void write_sealed(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
+    if (pair->io.note)
+        pass_note(e, pair);
     for (uint32_t side = 0; side < 2; side++) {
         struct tc_bytes *wire = &pair->io.wire[side];
         if (pair->io.long_passed[side] > 0)
@@ -93,7 +113,10 @@ static int start_handshakes(struct tc_engine *e, uint32_t conn, struct tc_pair *
 {
     const struct tc_engine_transport *kind = &e->config.transport;
     struct tc_transport_config config = {.nodes = {pair->from, pair->to},
-                                         .number = (uint64_t)pair->generation << 32 | conn >> 1};
+                                         .number = (uint64_t)pair->generation << 32 | conn >> 1,
+                                         .link = e->protocol->link,
+                                         .traitors = &e->traitors,
+                                         .shared = &e->shared};
     const int status = kind->configure ? kind->configure(kind->self, &config, err) : 0;
     if (status)
         return status;
@@ -103,6 +126,27 @@ static int start_handshakes(struct tc_engine *e, uint32_t conn, struct tc_pair *
     if (!pair->transport)
         return tc_error_set(err, TC_EMEMORY, "no memory for an encrypted connection");
     return kind->class->start(pair->transport, &pair->io, err);
+}
+
+/* Handles what a handshake has found out: which node has dialled, or that the connection cannot be read. False: the
+ * pair was closed. */
+static bool apply_handshake(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
+{
+    if (pair->io.has_dialler) {
+        pair->io.has_dialler = false;
+        if (!tc_engine_name_pair(e, conn, pair->io.dialler))
+            return false;
+    }
+    if (!pair->io.is_unread || pair->lanes[0].raw)
+        return true;
+    char *text = tc_engine_copy(pair->io.unread_reason, strlen(pair->io.unread_reason) + 1);
+    struct tc_observation *o = tc_engine_observe(e, TC_OBS_SPLICED, pair->from, pair->to);
+    o->text = text ? text : "the link cannot be read";
+    o->exit.status = TC_EUNSUPPORTED;
+    tc_engine_retire(e, text);
+    pair->lanes[0].raw = pair->lanes[1].raw = true;
+    e->stats.spliced++;
+    return true;
 }
 
 bool tc_engine_transport_start(struct tc_engine *e, uint32_t conn)
@@ -115,6 +159,8 @@ bool tc_engine_transport_start(struct tc_engine *e, uint32_t conn)
         break_pair(e, conn, pair, &err);
         return false;
     }
+    if (!apply_handshake(e, conn, pair))
+        return false;
     write_sealed(e, conn, pair);
     if (e->config.transport.class->open(pair->transport)) /* there is no handshake */
         tc_engine_link_up(e, conn);
@@ -171,6 +217,8 @@ static struct tc_slice take_frames(struct tc_engine *e, uint32_t conn, struct tc
         break_pair(e, conn, pair, err);
         return (struct tc_slice){NULL, 0};
     }
+    if (!apply_handshake(e, conn, pair))
+        return (struct tc_slice){NULL, 0};
     write_sealed(e, conn, pair);
     if (pair->io.needs_flush)
         tc_engine_transport_dirty(e, conn, pair);
@@ -197,7 +245,7 @@ struct tc_slice tc_engine_transport_receive(struct tc_engine *e, uint32_t conn, 
     struct tc_error err = {0};
     const int status = class->receive(pair->transport, conn & 1, bytes, prepare_io(e, pair), &err);
     const struct tc_slice frames = take_frames(e, conn, pair, status, &err);
-    if (status == 0 && !was_open && class->open(pair->transport)) {
+    if (status == 0 && !was_open && pair->transport && class->open(pair->transport)) {
         tc_engine_transport_dirty(e, conn, pair); /* send the frames that waited for the handshake */
         tc_engine_link_up(e, conn);
     }
@@ -208,6 +256,8 @@ void tc_engine_transport_drop(struct tc_engine *e, uint32_t conn, struct tc_slic
 {
     struct tc_pair *pair = tc_engine_pair(e, conn);
     if (!pair || !pair->transport || !e->config.transport.class->drop)
+        return;
+    if (e->protocol->link && !e->protocol->stream) /* only layers with streams act on a drop */
         return;
     tc_engine_end_split(e, conn); /* a call whose first message was forwarded is not one that was dropped */
     e->config.transport.class->drop(pair->transport, conn & 1, frame);
@@ -266,7 +316,7 @@ static size_t measure_frame(const struct tc_engine *e, struct tc_slice bytes)
 size_t tc_engine_measure_carried(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
 {
     const struct tc_pair *pair = tc_engine_pair(e, conn);
-    if (!pair || !pair->transport)
+    if (!pair || !pair->transport || pair->io.carries_bytes)
         return bytes.len;
     size_t carried = 0;
     while (carried < bytes.len) {
@@ -298,7 +348,7 @@ void tc_engine_transport_send(struct tc_engine *e, uint32_t conn, struct tc_pair
 {
     const struct tc_lane *lane = &pair->lanes[~conn & 1];
     while (bytes.len > 0) {
-        const struct tc_slice frame = {bytes.data, measure_frame(e, bytes)};
+        const struct tc_slice frame = {bytes.data, pair->io.carries_bytes ? bytes.len : measure_frame(e, bytes)};
         if (frame.len == 0) {
             note_refusal(e, lane, TC_EMALFORMED);
             break;

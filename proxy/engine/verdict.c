@@ -1,5 +1,6 @@
 /* Executes the script's verdict on a message. */
 #include "internal.h"
+#include "stream.h"
 
 #include <string.h>
 
@@ -42,8 +43,8 @@ static bool has_no_room(struct tc_engine *e, uint32_t conn, const struct tc_mess
 static bool schedule_bytes(struct tc_engine *e, uint32_t conn, const struct tc_message *m, struct tc_slice bytes,
                            uint64_t due_ns, bool reorder, uint64_t flags, uint32_t pending)
 {
-    int rc = tc_schedule_put(e->schedule, conn + 1, e->now_ns, due_ns, reorder, bytes, pending,
-                             (uint64_t)m->occurrence << 32 | flags);
+    int rc = tc_schedule_put_stream(e->schedule, conn + 1, tc_engine_stream(e, conn, m->frame), e->now_ns, due_ns,
+                                    reorder, bytes, pending, (uint64_t)m->occurrence << 32 | flags);
     if (rc == 0)
         return true;
     e->out_of_memory |= rc == TC_EMEMORY;
@@ -96,7 +97,7 @@ static void duplicate_message(struct tc_engine *e, uint32_t conn, struct tc_mess
         copies = 0;
     d->count = copies;
     d->asked_ns = v->delay_ns;
-    bool waits = tc_schedule_lane_busy(e->schedule, conn + 1);
+    bool waits = tc_engine_must_wait(e, conn, m->frame);
     tc_engine_forward_message(e, conn, m);
     if (v->delay_ns == 0 && !waits) {
         for (uint32_t i = 0; i < copies; i++)
@@ -231,7 +232,7 @@ static void replace_message(struct tc_engine *e, uint32_t conn, struct tc_messag
         return;
     }
     tc_engine_observe_message(e, m, true, false);
-    if (v->delay_ns == 0 && !tc_schedule_lane_busy(e->schedule, conn + 1)) {
+    if (v->delay_ns == 0 && !tc_engine_must_wait(e, conn, m->frame)) {
         replace_now(e, conn, m, v, d);
         return;
     }

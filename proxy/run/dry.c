@@ -83,7 +83,7 @@ int tc_run_dry(const struct tc_run_request *request, struct tc_error *err)
             printf("%6s → %-3s %-25s %s\n", from, to, listener->address, tc_run_node_address(&run.nodes, listener->to));
     }
     for (uint16_t node = 0; result == 0 && run.nodes.peer_keys && node < run.session.cluster.n; node++) {
-        char id[41];
+        char id[TC_IDENTITY_ID_SIZE];
         tc_run_peers_id(&run.nodes, node, id);
         printf("%s   peers know replica %u by the id %s\n", node == 0 ? "encrypted" : "         ", node, id);
     }

@@ -20,9 +20,9 @@
  * after it, and the channel ff is NodeInfo. The connection from turncoat to the receiver comes from the link's
  * address, which identifies the sender. */
 #include "protocol.h"
-#include "mconnection.h"
-#include "peers.h"
 #include "protocol_parts.h"
+#include "proxy/wire/link/link.h"
+#include "proxy/wire/link/mconnection.h"
 #include "reference/protocol/base.h"
 #include "transactions.h"
 
@@ -222,7 +222,8 @@ const struct tc_protocol tc_cometbft = {
     .rows = tc_cometbft_rows,
     .row_count = sizeof tc_cometbft_rows / sizeof *tc_cometbft_rows,
     .loss = TC_LOSS_RETRANSMITTED,
-    .transport = &tc_cometbft_peers,
+    .transport = &tc_link_transport,
+    .link = &tc_cometbft_link,
     .decides_always = true,
     .gossips = true,
     .tracks_peers = true,

@@ -14,11 +14,11 @@
  * accused validator become embedded statements; the value of their parent is the block's hash. The commits of a
  * block-response follow them (protocol_commit.c). */
 #include "block.h"
-#include "mconnection.h"
 #include "protocol.h"
 #include "protocol_parts.h"
 #include "proxy/base/cursor.h"
 #include "proxy/base/random.h"
+#include "proxy/wire/link/mconnection.h"
 #include "reference/protocol/auditor.h"
 
 #include <stdio.h>

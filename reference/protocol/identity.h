@@ -10,8 +10,8 @@ struct tc_identity_class {
     const char *expected;                 /* description of a link_file, for messages */
     /* The 64-byte key (seed, then public key) in the text of a link_file. TC_EKEY: it holds none. */
     int (*parse)(struct tc_slice text, uint8_t key[static 64]);
-    void (*make)(const uint8_t seed[static 32], uint8_t key[static 64]);                  /* derives a key for links */
-    void (*id)(const uint8_t public_key[static 32], char id[static TC_IDENTITY_ID_SIZE]); /* as peers know it */
+    void (*make)(const uint8_t seed[static 32], uint8_t key[static 64]); /* derives a key for links */
+    void (*id)(const uint8_t public_key[static 32], char id[static 41]); /* as peers know it */
     /* Adds the key in the text of a signing_file; of an unknown scheme only its address. TC_EUSAGE with what was
      * expected, never with the text; TC_EUNSUPPORTED, TC_EMEMORY. No other thread may use the keyring meanwhile. */
     int (*add_secret)(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err);

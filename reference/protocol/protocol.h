@@ -200,6 +200,7 @@ struct tc_protocol {
     bool is_loss_assumed; /* `loss` is TC_LOSS_FINAL only because the description does not state it */
     const struct tc_transport_class *transport; /* for encrypted links; NULL: plain TCP */
     const struct tc_http_options *http;         /* for that transport; NULL: its defaults */
+    const struct tc_link *link;                 /* its layers (proxy/wire/link/link.h); NULL: it names none */
     enum tc_decision_source decided_by;
     struct tc_protocol_files files;
     uint32_t key_schemes; /* bit set of enum tc_signature_scheme with which replicas sign; 0: not stated */
@@ -274,6 +275,12 @@ struct tc_protocol {
     /* The bytes at the start of a frame that stand for something else on the wire, such as the head of an HTTP call.
      * NULL: none. */
     size_t (*head)(const struct tc_protocol *self, struct tc_slice frame);
+
+    /* The stream of a frame. A delayed frame holds up only those of its own stream. NULL: a connection is one. */
+    uint32_t (*stream)(struct tc_slice frame);
+
+    /* The name under which the link carries a frame, borrowed from it: a topic, the path of a call. NULL: none. */
+    struct tc_slice (*path)(const struct tc_protocol *self, struct tc_slice frame);
 
     /* The node that a first frame names: 0, or TC_EMALFORMED if it is not a hello. */
     int (*hello)(const struct tc_protocol *self, const struct tc_message *m, uint16_t *node);

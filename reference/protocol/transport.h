@@ -25,7 +25,7 @@ void tc_bytes_shrink(struct tc_bytes *bytes, size_t size); /* frees unused memor
 void tc_bytes_free(struct tc_bytes *bytes);
 struct tc_slice tc_bytes_slice(const struct tc_bytes *bytes);
 
-#define TC_IDENTITY_ID_SIZE 41 /* bytes of a peer's id, with the NUL */
+#define TC_IDENTITY_ID_SIZE 132 /* bytes of a peer's id, with the NUL */
 
 /* Output of a transport: each call appends, the caller empties. */
 struct tc_transport_io {
@@ -45,6 +45,12 @@ struct tc_transport_io {
     bool long_noted[2];      /* for the caller: it has reported one */
 
     char found_id[TC_IDENTITY_ID_SIZE]; /* after TC_EKEY of `receive`: the id that the peer proved; else "" */
+    const char *note;                   /* for the run, valid until the next call; reset by the caller */
+    bool has_dialler; /* the handshake has shown that `dialler` is the node at side 0; reset by the caller */
+    uint16_t dialler;
+    bool carries_bytes;        /* `frames` and `send` carry a stream of bytes, which need not consist of whole frames */
+    bool is_unread;            /* the transport cannot read this connection, and passes its bytes from now on */
+    const char *unread_reason; /* once that is set; valid until the next call */
 };
 
 /* A deliberate fault in the handshake with one side (after evil_secret_connection_test.go of CometBFT). */
@@ -61,15 +67,28 @@ enum tc_handshake_fault {
 /* A libsodium secret key: seed, then public key. */
 #define TC_IDENTITY_KEY_SIZE 64
 
+enum tc_identity_kind { TC_IDENTITY_NONE = 0, TC_IDENTITY_ED25519, TC_IDENTITY_SECP256K1 };
+
+/* The key with which a node authenticates its links. */
+struct tc_identity {
+    enum tc_identity_kind kind;
+    uint8_t secret[TC_IDENTITY_KEY_SIZE]; /* of secp256k1: the first 32 bytes */
+    uint8_t public_key[33];               /* of secp256k1: compressed */
+    size_t public_len;
+    bool is_stand_in; /* turncoat shows it for the node, which itself may prove any key */
+};
+
 struct tc_transport_config {
     uint16_t nodes[2];  /* the node at each side */
     uint64_t number;    /* unique for every pair and generation of a run */
     uint8_t secret[32]; /* unpredictable; ephemeral keys are derived from it, `number` and the side */
-    /* The identity shown to each side: with impersonation that of the node at the other side, else the proxy's own. */
-    uint8_t identity[2][TC_IDENTITY_KEY_SIZE];
-    /* The public key expected of the node at each side, where it is known. */
-    bool is_known[2];
-    uint8_t known[2][32];
+    /* The next six are for a stack of layers. What they point to must outlive it, except for the reason. */
+    const struct tc_link *link;           /* proxy/wire/link/link.h */
+    const struct tc_identity *identities; /* by replica; of no kind: it is missing */
+    uint32_t identity_count;
+    const char *unread_reason;         /* why the connection is to be forwarded unread; NULL: it is read */
+    const struct tc_nodeset *traitors; /* NULL: none */
+    struct tc_bytes *shared;           /* memory that all connections of a run share; may be NULL */
     /* Largest packet payload that the node at each side accepts; 0: the protocol's default. */
     uint32_t packet_bytes_max[2];
     enum tc_handshake_fault fault;
@@ -100,6 +119,8 @@ struct tc_transport_class {
      * dropped; TC_EUNSUPPORTED: the connection cannot carry this frame now, as an answer without a call that waits for
      * one; TC_ELIMIT: the queue behind a long message is full; TC_EMEMORY. */
     int (*send)(struct tc_transport *t, unsigned side, struct tc_slice frame);
+    /* Whether a message that a script makes can be sent to `side`. NULL: it can. */
+    bool (*can_send)(const struct tc_transport *t, unsigned side);
     /* Encrypts the queued frames into io->wire. TC_EMEMORY. */
     int (*flush)(struct tc_transport *t, struct tc_transport_io *io);
     /* No frame received on `side` is delayed any more: drops the long messages that were not forwarded. The next flush
@@ -114,8 +135,6 @@ struct tc_transport_class {
     int (*end)(struct tc_transport *t, unsigned side, struct tc_transport_io *io, struct tc_error *err);
     /* True once both handshakes are finished and frames can be sent; without a handshake from the start. */
     bool (*open)(const struct tc_transport *t);
-    /* The public key (32 bytes) that the node at `side` proved; NULL before that. */
-    const uint8_t *(*peer)(const struct tc_transport *t, unsigned side);
     /* The frame's part in a call. NULL: the transport has no calls, and needs a node at both ends. */
     enum tc_frame_role (*role)(struct tc_slice frame);
     /* Wipes the keys. Safe on NULL. */

@@ -2,9 +2,10 @@
  * bare loop that opens and seals the same 1028-byte frames with libsodium. Same thread, interleaved; no sockets.
  *
  *   sealed [ROUNDS]       nanoseconds per frame of both, and their ratio: full frames (blocks), small ones (votes) */
-#include "reference/cometbft/mconnection.h"
-#include "reference/cometbft/peers.h"
-#include "reference/cometbft/secret.h"
+#include "proxy/wire/link/identity.h"
+#include "proxy/wire/link/link.h"
+#include "proxy/wire/link/mconnection.h"
+#include "proxy/wire/link/secret.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -59,7 +60,7 @@ static void shake_hands(struct link *l)
     }
     while (sent[0].len + sent[1].len + l->io.wire[0].len + l->io.wire[1].len > 0) {
         for (unsigned side = 0; side < 2; side++) {
-            must(tc_cometbft_peers.receive(l->middle, side, tc_bytes_slice(&sent[side]), &l->io, &err));
+            must(tc_link_transport.receive(l->middle, side, tc_bytes_slice(&sent[side]), &l->io, &err));
             sent[side].len = 0;
             must(tc_secret_receive(&l->nodes[side], tc_bytes_slice(&l->io.wire[side]), &sent[side], &plain, &err));
             l->io.wire[side].len = 0;
@@ -72,14 +73,19 @@ static void shake_hands(struct link *l)
 
 static void open_link(struct link *l)
 {
-    struct tc_transport_config config = {.nodes = {0, 1}, .secret = {1}};
+    static struct tc_identity identities[2];
+    const struct tc_transport_config config = {
+        .nodes = {0, 1}, .secret = {1}, .link = &tc_cometbft_link, .identities = identities, .identity_count = 2};
     struct tc_error err = {0};
-    make_key(2, config.identity[0]);
-    make_key(1, config.identity[1]);
-    l->middle = tc_cometbft_peers.create(&config);
-    must(l->middle ? tc_cometbft_peers.start(l->middle, &l->io, &err) : TC_EMEMORY);
+    for (uint8_t node = 0; node < 2; node++) {
+        uint8_t key[TC_IDENTITY_KEY_SIZE];
+        make_key((uint8_t)(node + 1), key);
+        must(tc_identity_make(TC_IDENTITY_ED25519, key, &identities[node]));
+    }
+    l->middle = tc_link_transport.create(&config);
+    must(l->middle ? tc_link_transport.start(l->middle, &l->io, &err) : TC_EMEMORY);
     shake_hands(l);
-    must(tc_cometbft_peers.open(l->middle) ? 0 : TC_EREFUSED);
+    must(tc_link_transport.open(l->middle) ? 0 : TC_EREFUSED);
 }
 
 static void put_frame(struct tc_bytes *packets, uint8_t channel, size_t len)
@@ -112,16 +118,16 @@ static uint64_t measure_transport(struct link *l, struct tc_slice wire)
     const uint64_t begin = cpu_ns();
     while (wire.len > 0) {
         const size_t take = wire.len < READ_BYTES ? wire.len : READ_BYTES;
-        must(tc_cometbft_peers.receive(l->middle, 0, (struct tc_slice){wire.data, take}, &l->io, &err));
+        must(tc_link_transport.receive(l->middle, 0, (struct tc_slice){wire.data, take}, &l->io, &err));
         wire = (struct tc_slice){wire.data + take, wire.len - take};
         struct tc_slice frames = tc_bytes_slice(&l->io.frames[0]);
         while (frames.len > 0) {
             const int64_t len = tc_mconnection_frame(frames);
-            must(len > 0 ? tc_cometbft_peers.send(l->middle, 1, (struct tc_slice){frames.data, (size_t)len})
+            must(len > 0 ? tc_link_transport.send(l->middle, 1, (struct tc_slice){frames.data, (size_t)len})
                          : TC_EMALFORMED);
             frames = (struct tc_slice){frames.data + len, frames.len - (size_t)len};
         }
-        must(tc_cometbft_peers.flush(l->middle, &l->io));
+        must(tc_link_transport.flush(l->middle, &l->io));
         tc_bytes_free(&l->io.frames[0]); /* the engine owns, and frees, both */
         tc_bytes_free(&l->io.wire[1]);
     }
@@ -163,7 +169,7 @@ static void bench(const char *what, uint8_t channel, size_t message_len, size_t 
         ours[i] = (double)measure_transport(&l, tc_bytes_slice(&wire)) / (double)frames;
         theirs[i] = (double)measure_bare(frames) / (double)frames;
         ratio[i] = ours[i] / theirs[i];
-        tc_cometbft_peers.destroy(l.middle);
+        tc_link_transport.destroy(l.middle);
         for (unsigned side = 0; side < 2; side++) {
             tc_bytes_free(&l.io.wire[side]);
             tc_bytes_free(&l.io.frames[side]);

@@ -1,6 +1,6 @@
 /* Arbitrary bytes as frames of CometBFT: decode, walk all statements, encode, decode again. After one round trip the
  * bytes are stable; every query that a script can make of a message is harmless. */
-#include "reference/cometbft/mconnection.h"
+#include "proxy/wire/link/mconnection.h"
 #include "reference/cometbft/node/lines.h"
 #include "reference/cometbft/protocol.h"
 #include "reference/protocol/fields.h"

@@ -3,9 +3,10 @@
 #define TC_COMETBFT_FIXTURE_H
 
 #include "proxy/base/random.h"
-#include "reference/cometbft/mconnection.h"
-#include "reference/cometbft/peers.h"
-#include "reference/cometbft/secret.h"
+#include "proxy/wire/link/identity.h"
+#include "proxy/wire/link/link.h"
+#include "proxy/wire/link/mconnection.h"
+#include "proxy/wire/link/secret.h"
 
 #include <setjmp.h>
 #include <sodium.h>
@@ -84,7 +85,7 @@ static inline void node_send(struct node *node, struct tc_bytes *frame)
 /* Passes bytes between the two nodes and the transport, and forwards every frame, until none are left. */
 static inline void exchange_bytes(struct tc_transport *t, struct node nodes[2], struct tc_transport_io *io)
 {
-    const struct tc_transport_class *class = &tc_cometbft_peers;
+    const struct tc_transport_class *class = &tc_link_transport;
     for (int i = 0; i < 20; i++) {
         for (unsigned side = 0; side < 2; side++) {
             struct tc_error err = {0};
@@ -120,6 +121,18 @@ static inline struct tc_bytes node_info(const struct node *node)
     assert_int_equal(tc_bytes_append(&frame, text(id)), 0);
     frame.data[3] = (uint8_t)(frame.len - 4);
     return frame;
+}
+
+/* Gives the configuration CometBFT's link and the identities of both nodes, which last until the next call. */
+static inline struct tc_identity *set_identities(struct tc_transport_config *config, const struct node nodes[static 2])
+{
+    static struct tc_identity identities[2];
+    for (unsigned node = 0; node < 2; node++)
+        assert_int_equal(tc_identity_make(TC_IDENTITY_ED25519, nodes[node].identity, &identities[node]), 0);
+    config->link = &tc_cometbft_link;
+    config->identities = identities;
+    config->identity_count = 2;
+    return identities;
 }
 
 #endif

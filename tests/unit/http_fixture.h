@@ -65,7 +65,6 @@ static inline void open_link(struct link *l, const struct tc_transport_class *cl
     assert_non_null(l->t);
     assert_int_equal(class->start(l->t, &l->io, &l->err), 0);
     assert_true(class->open(l->t));
-    assert_null(class->peer(l->t, 0));
 }
 
 static inline void close_link(struct link *l)

@@ -5,11 +5,11 @@
 static int run_handshakes(struct tc_transport *t, struct node nodes[static 2], struct tc_transport_io *io,
                           struct tc_error *err)
 {
-    int status = tc_cometbft_peers.start(t, io, err);
+    int status = tc_link_transport.start(t, io, err);
     for (unsigned step = 0; step < 8 && status == 0; step++) {
         for (unsigned side = 0; side < 2 && status == 0; side++) {
             node_receive(&nodes[side], &io->wire[side]);
-            status = tc_cometbft_peers.receive(t, side, tc_bytes_slice(&nodes[side].wire), io, err);
+            status = tc_link_transport.receive(t, side, tc_bytes_slice(&nodes[side].wire), io, err);
             nodes[side].wire.len = 0;
         }
     }
@@ -23,18 +23,16 @@ static int connect_known(bool known_is_right, unsigned known_side, bool *open, s
     struct tc_transport_config config = {.nodes = {0, 1}, .secret = {3}};
     for (unsigned side = 0; side < 2; side++)
         node_open(&nodes[side], (uint8_t)(side + 1));
-    for (unsigned side = 0; side < 2; side++)
-        memcpy(config.identity[side], nodes[!side].identity, sizeof config.identity[side]);
-    config.is_known[known_side] = true;
-    memcpy(config.known[known_side], nodes[known_is_right ? known_side : !known_side].identity + 32, 32);
-    struct tc_transport *t = tc_cometbft_peers.create(&config);
+    struct tc_identity *identities = set_identities(&config, nodes);
+    identities[known_side] = identities[known_is_right ? known_side : !known_side];
+    struct tc_transport *t = tc_link_transport.create(&config);
     assert_non_null(t);
     const int status = run_handshakes(t, nodes, &io, err);
-    *open = status == 0 && tc_cometbft_peers.open(t);
+    *open = status == 0 && tc_link_transport.open(t);
     char proved[TC_IDENTITY_ID_SIZE];
     tc_secret_node_id(nodes[known_side].identity + 32, proved);
     assert_string_equal(io.found_id, known_is_right ? "" : proved);
-    tc_cometbft_peers.destroy(t);
+    tc_link_transport.destroy(t);
     for (unsigned side = 0; side < 2; side++) {
         node_close(&nodes[side]);
         tc_bytes_free(&io.wire[side]);

@@ -42,8 +42,7 @@ static int configure(void *self, struct tc_transport_config *config, struct tc_e
     const struct world *w = self;
     memset(config->secret, 5, sizeof config->secret);
     config->packet_bytes_max[1] = 10240;
-    for (unsigned side = 0; side < 2; side++)
-        memcpy(config->identity[side], w->nodes[config->nodes[!side]].identity, sizeof config->identity[side]);
+    set_identities(config, w->nodes);
     return 0;
 }
 
@@ -171,7 +170,7 @@ static struct world *open_world(enum tc_verb verb)
     w->handler = (struct tc_handler){.self = w, .name = "test", .kinds = ~0u, .calls = ~0u, .call = answer};
     const struct tc_engine_config config = {.protocol = &tc_cometbft,
                                             .env = w->env,
-                                            .transport = {&tc_cometbft_peers, w, configure},
+                                            .transport = {&tc_link_transport, w, configure},
                                             .handler = &w->handler,
                                             .ledger = &w->ledger,
                                             .seed = 1,

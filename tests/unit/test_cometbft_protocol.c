@@ -1,6 +1,6 @@
 /* CometBFT's messages: published vectors of the signed bytes, decoding, attribution, signing, and malformed input. */
 #include "proxy/base/random.h"
-#include "reference/cometbft/mconnection.h"
+#include "proxy/wire/link/mconnection.h"
 #include "reference/cometbft/protocol.h"
 #include "reference/cometbft/protocol_parts.h"
 

@@ -1,7 +1,7 @@
 /* SecretConnection: published vectors, two communicating ends, single bytes, and peers that violate the protocol. */
 #include "proxy/base/random.h"
-#include "reference/cometbft/secret.h"
-#include "reference/cometbft/transcript.h"
+#include "proxy/wire/link/secret.h"
+#include "proxy/wire/link/transcript.h"
 
 #include <setjmp.h>
 #include <sodium.h>

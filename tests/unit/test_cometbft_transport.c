@@ -147,24 +147,22 @@ static void check_pair(bool impersonate)
     struct tc_error err = {0};
     struct tc_transport_config config = {.nodes = {0, 1}, .number = 9};
     memset(config.secret, 5, sizeof config.secret);
-    for (unsigned side = 0; side < 2; side++) {
-        uint8_t seed[32], public_key[32];
+    for (unsigned side = 0; side < 2; side++)
         node_open(&nodes[side], (uint8_t)(side + 1));
-        memset(seed, 200 + (int)side, sizeof seed);
-        crypto_sign_seed_keypair(public_key, config.identity[side], seed);
+    struct tc_identity *identities = set_identities(&config, nodes);
+    for (unsigned side = 0; side < 2 && !impersonate; side++) {
+        const uint8_t seed[32] = {200, (uint8_t)side};
+        assert_int_equal(tc_identity_make(TC_IDENTITY_ED25519, seed, &identities[side]), 0);
+        identities[side].is_stand_in = true;
     }
-    if (impersonate)
-        for (unsigned side = 0; side < 2; side++)
-            memcpy(config.identity[side], nodes[!side].identity, sizeof config.identity[side]);
-    struct tc_transport *t = tc_cometbft_peers.create(&config);
-    assert_int_equal(tc_cometbft_peers.start(t, &io, &err), 0);
+    struct tc_transport *t = tc_link_transport.create(&config);
+    assert_int_equal(tc_link_transport.start(t, &io, &err), 0);
     for (unsigned side = 0; side < 2; side++)
         node_receive(&nodes[side], &io.wire[side]);
     exchange_bytes(t, nodes, &io);
-    assert_true(tc_cometbft_peers.open(t));
+    assert_true(tc_link_transport.open(t));
     for (unsigned side = 0; side < 2; side++) {
-        assert_memory_equal(tc_cometbft_peers.peer(t, side), nodes[side].identity + 32, 32);
-        assert_memory_equal(nodes[side].secret.peer, config.identity[side] + 32, 32);
+        assert_memory_equal(nodes[side].secret.peer, identities[!side].public_key, 32);
         struct tc_bytes info = node_info(&nodes[side]), vote = make_frame(0x22, 3000);
         node_send(&nodes[side], &info);
         node_send(&nodes[side], &vote);
@@ -176,7 +174,7 @@ static void check_pair(bool impersonate)
         struct tc_bytes info = node_info(&nodes[!side]), vote = make_frame(0x22, 3000);
         char id[41];
         /* NodeInfo must contain the identity that the handshake proved */
-        tc_secret_node_id(config.identity[side] + 32, id);
+        tc_secret_node_id(identities[!side].public_key, id);
         memcpy(info.data + info.len - 40, id, 40);
         assert_int_equal(nodes[side].frames.len, info.len + vote.len);
         assert_memory_equal(nodes[side].frames.data, info.data, info.len);
@@ -187,7 +185,7 @@ static void check_pair(bool impersonate)
         tc_bytes_free(&io.wire[side]);
         tc_bytes_free(&io.frames[side]);
     }
-    tc_cometbft_peers.destroy(t);
+    tc_link_transport.destroy(t);
 }
 
 static void test_pair_impersonates(void **state)

@@ -4,7 +4,7 @@
 
 #include "oracles/facts/unread.h"
 #include "oracles/judge/judge.h"
-#include "reference/cometbft/mconnection.h"
+#include "proxy/wire/link/mconnection.h"
 
 #define HEIGHTS 3
 #define FOREIGN 0x50 /* a channel */

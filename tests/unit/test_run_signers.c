@@ -68,7 +68,7 @@ static uint16_t report(uint16_t node, uint8_t whose)
 
 static int setup(void **state)
 {
-    static uint8_t peer_keys[4][64];
+    static struct tc_identity peer_keys[4];
     run = (struct checked_run){.session = {.cluster = {.id = "chain", .n = 4},
                                            .protocol = &tc_cometbft,
                                            .keys = tc_keyring_new(TC_SCHEME_ED25519),

@@ -217,11 +217,6 @@ static bool is_open(const struct tc_transport *t)
     return true;
 }
 
-static const uint8_t *get_peer(const struct tc_transport *t, unsigned side)
-{
-    return NULL;
-}
-
 static void destroy(struct tc_transport *t)
 {
     for (unsigned side = 0; t && side < 2; side++) {
@@ -248,5 +243,4 @@ const struct tc_transport_class tc_adapter_transport = {.name = "adapter",
                                                         .flush = flush,
                                                         .drop_waiting = drop_waiting,
                                                         .open = is_open,
-                                                        .peer = get_peer,
                                                         .destroy = destroy};

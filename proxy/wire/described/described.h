@@ -29,7 +29,7 @@ enum tc_path_root {
     TC_PATH_MESSAGE = 0, /* the row's message */
     TC_PATH_HEAD,        /* "frame": the fields in front of the payload */
     TC_PATH_PREFIX,      /* "prefix": the message in front of the main one */
-    TC_PATH_CALL,        /* "path": that of an HTTP call */
+    TC_PATH_CALL,        /* "path": that of an HTTP call, or the name that a link gives a message */
     TC_PATH_LAYER        /* a message further out: `layer` */
 };
 
@@ -152,7 +152,8 @@ enum tc_frame_kind {
     TC_FRAME_CONNECTION, /* one message a connection */
     TC_FRAME_FUNCTION,   /* as long as the function `size` says */
     TC_FRAME_VALUES,     /* values of JSON or MessagePack, one after the other */
-    TC_FRAME_CALL        /* of an HTTP transport: proxy/wire/http/call.h */
+    TC_FRAME_CALL,       /* of an HTTP transport: proxy/wire/http/call.h */
+    TC_FRAME_PIECE       /* of a link with names: proxy/wire/link/piece.h */
 };
 
 struct tc_frame_shape {
@@ -325,7 +326,7 @@ struct tc_description {
     struct tc_signature_form request_form;
     /* Patterns of files below a replica's `home`, for entries that the cluster file leaves out; NULL: none. */
     struct tc_home_files {
-        const char *key, *public_key, *certificate, *certificate_key, *ca;
+        const char *key, *public_key, *certificate, *certificate_key, *ca, *identity;
     } home;
     bool decided_by_reply;
     bool mentions_time;   /* the file has the key `time` somewhere */
@@ -340,6 +341,10 @@ struct tc_description {
     const char *words, *settings;
     const struct tc_transport_class *transport;
     struct tc_http_options http;
+    const struct tc_link *link; /* NULL: it names no layers */
+    /* With TC_FRAME_PIECE: the patterns of the names whose messages are decoded. Type NULL: that of the first layer. */
+    struct tc_typed_message named[TC_TYPED_MESSAGES_MAX];
+    uint32_t named_count;
     struct tc_functions functions;
     const struct tc_auditor *auditor; /* says what the audits found in the words of the file */
     /* The same description for another thread, with functions of its own; the new protocol owns it. NULL: impossible.

@@ -114,7 +114,7 @@ static int read_body(struct tc_described *p, struct tc_arena *arena, struct tc_p
 {
     const struct tc_description *d = p->description;
     const uint32_t count = parts->layer_count;
-    struct tc_layer *body = &parts->layers[count];
+    struct tc_parts_layer *body = &parts->layers[count];
     const struct tc_fields outer = count > 0 ? parts->layers[count - 1].fields : parts->head;
     if (d->type.kind == TC_TERM_FUNCTION && outer.base && ask_type(p, outer, arena, parts) != 0)
         return TC_EMALFORMED;
@@ -144,7 +144,7 @@ static int read_layers(const struct tc_description *d, const void *type, struct 
                        struct tc_parts *parts)
 {
     for (uint32_t i = parts->layer_count; i < d->layer_count; i++) {
-        struct tc_layer *layer = &parts->layers[i];
+        struct tc_parts_layer *layer = &parts->layers[i];
         layer->bytes = bytes;
         const int rc = d->codec->decode(d->schema, type, bytes, arena, &layer->fields, NULL);
         if (rc != 0)
@@ -268,7 +268,7 @@ int tc_parts_write(struct tc_described *p, const struct tc_parts *parts, struct 
     if (parts->layer_count == 0)
         return tc_parts_close(p, parts, bytes, arena, frame);
     for (uint32_t i = parts->layer_count; i-- > 0;) {
-        const struct tc_layer *layer = &parts->layers[i];
+        const struct tc_parts_layer *layer = &parts->layers[i];
         int rc = d->codec->encode(d->schema, layer->fields, layer->bytes, arena, &bytes);
         if (rc != 0)
             return rc;

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-struct tc_layer {
+struct tc_parts_layer {
     struct tc_fields fields;
     struct tc_slice bytes; /* from which it was decoded */
 };
@@ -30,8 +30,8 @@ struct tc_parts {
     struct tc_slice plain;          /* what the codec reads */
     struct tc_slice head_bytes, prefix_bytes;
     struct tc_field_value type;
-    struct tc_statement first;                 /* most messages make one statement */
-    struct tc_layer layers[TC_LAYERS_MAX + 1]; /* and the one that the row names */
+    struct tc_statement first;                       /* most messages make one statement */
+    struct tc_parts_layer layers[TC_LAYERS_MAX + 1]; /* and the one that the row names */
 };
 
 static inline bool tc_slices_equal(struct tc_slice a, struct tc_slice b)
@@ -206,7 +206,7 @@ struct tc_path tc_path_at(const struct tc_path *path, uint32_t element);
 /* Decodes the message of JSON or MessagePack that a field holds. TC_ENOT_FOUND: the field is absent or empty;
  * TC_EMALFORMED, TC_ELIMIT. */
 int tc_wrapped_get(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields outer,
-                   struct tc_arena *arena, struct tc_layer *inner);
+                   struct tc_arena *arena, struct tc_parts_layer *inner);
 /* Stores the new bytes of that message; an object was changed where it stands. Errors as tc_fields_set. */
 int tc_wrapped_set(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields outer,
                    struct tc_slice bytes, struct tc_arena *arena);

@@ -63,7 +63,7 @@ static int get_object(const struct tc_signing *signing, const struct tc_parts *p
                       uint32_t element, struct tc_arena *arena, struct tc_slice *signature)
 {
     const struct tc_path path = tc_path_at(&signing->into, element);
-    struct tc_layer object;
+    struct tc_parts_layer object;
     const int rc = tc_wrapped_get(&path, parts, message, arena, &object);
     const struct tc_signing numbers = describe_numbers(object.fields);
     return rc != 0 ? rc : tc_signature_get(&numbers, parts, object.fields, 0, arena, signature);
@@ -72,7 +72,7 @@ static int get_object(const struct tc_signing *signing, const struct tc_parts *p
 static int set_object(const struct tc_signing *signing, const struct tc_parts *parts, struct tc_fields message,
                       struct tc_slice signature, struct tc_arena *arena)
 {
-    struct tc_layer object;
+    struct tc_parts_layer object;
     int rc = tc_wrapped_get(&signing->into, parts, message, arena, &object);
     const struct tc_signing numbers = describe_numbers(object.fields);
     if (rc == 0)

@@ -33,11 +33,11 @@ static int read_content(const struct tc_path *path, const struct tc_parts *parts
 }
 
 int tc_wrapped_get(const struct tc_path *path, const struct tc_parts *parts, struct tc_fields outer,
-                   struct tc_arena *arena, struct tc_layer *inner)
+                   struct tc_arena *arena, struct tc_parts_layer *inner)
 {
     struct content content;
     const int rc = read_content(path, parts, outer, arena, &content);
-    *inner = (struct tc_layer){content.field.message, content.bytes};
+    *inner = (struct tc_parts_layer){content.field.message, content.bytes};
     if (rc != 0 || content.form == FORM_OBJECT)
         return rc;
     const bool is_json = content.bytes.data[0] < 0x80; /* in MessagePack, such a byte is a whole number */

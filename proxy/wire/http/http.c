@@ -156,11 +156,6 @@ static bool http_is_open(const struct tc_transport *t)
     return true;
 }
 
-static const uint8_t *http_get_key(const struct tc_transport *t, unsigned side)
-{
-    return NULL;
-}
-
 static enum tc_frame_role http_get_role(struct tc_slice frame)
 {
     struct tc_http_call call;
@@ -179,7 +174,7 @@ static void http_destroy(struct tc_transport *t)
 #define MEMBERS                                                                                                        \
     .start = http_start, .receive = http_receive, .send = http_send, .flush = http_flush,                              \
     .drop_waiting = http_drop_waiting, .drop = http_drop, .awaits_dropped = http_awaits_dropped, .end = http_end,      \
-    .open = http_is_open, .peer = http_get_key, .role = http_get_role, .destroy = http_destroy
+    .open = http_is_open, .role = http_get_role, .destroy = http_destroy
 
 const struct tc_transport_class tc_http1_transport = {.name = "http", .create = create_http1, MEMBERS};
 const struct tc_transport_class tc_http2_transport = {.name = "http2", .create = create_http2, MEMBERS};

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include "home.h"
 
-#include "reference/cometbft/secret.h"
+#include "proxy/wire/link/secret.h"
 #include "rpc_parts.h"
 
 #include <inttypes.h>

@@ -1,0 +1,21 @@
+/* The streams of a lane. The frames of one stream keep their order, and a delay holds up no other stream. */
+#ifndef TC_ENGINE_STREAM_H
+#define TC_ENGINE_STREAM_H
+
+#include "internal.h"
+
+/* The stream of a frame that arrived on `conn`. Bytes that are not read are all of stream 0. */
+static inline uint32_t tc_engine_stream(struct tc_engine *e, uint32_t conn, struct tc_slice frame)
+{
+    const struct tc_lane *lane = e->protocol->stream ? tc_engine_lane(e, conn) : NULL;
+    return lane && !lane->raw ? e->protocol->stream(frame) : 0;
+}
+
+/* Whether the frame has to queue behind a delayed one. */
+static inline bool tc_engine_must_wait(struct tc_engine *e, uint32_t conn, struct tc_slice frame)
+{
+    return tc_schedule_lane_busy(e->schedule, conn + 1) &&
+           tc_schedule_stream_busy(e->schedule, conn + 1, tc_engine_stream(e, conn, frame));
+}
+
+#endif
