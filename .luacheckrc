@@ -7,6 +7,7 @@ read_globals = {    -- of protocol files (reference/manual/protocol.md)
   "request", "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "reply", "sync", "other",
   "tcp", "http", "grpc", "websocket", "length", "varint", "delimited", "connection", "custom", "proto", "json", "msgpack", "layout",
   "adapter", "ed25519", "ecdsa", "rsa", "hmac", "endpoint", "call", "log", "from_hex", "base64", "from_base64", "sha256", "crc32",
+  "rlp", "from_rlp", "rlp_number", "compress", "decompress", "json_rpc", "ethereum_blocks",
   "from_der", "bitmap", "settings",
   "proposal", "quorum", "some", "previous", "later", "carried", "chain", "any", "all", "preset", "pbft", "ibft", "hotstuff", "tendermint",
   "consecutive", "locked", "diem",

@@ -154,3 +154,106 @@ function log(pattern, read, options)
     return read(table.unpack(found))
   end }
 end
+
+local RLP_STRING, RLP_LIST, RLP_SHORT_MAX = 0x80, 0xc0, 55
+
+local function write_digits(number) return ((">I8"):pack(number):gsub("^\0+", "")) end
+
+local function wrap_rlp(kind, content)
+  if #content <= RLP_SHORT_MAX then return string.char(kind + #content) .. content end
+  local size = write_digits(#content)
+  return string.char(kind + RLP_SHORT_MAX + #size) .. size .. content
+end
+
+---Encodes in RLP. An integer counts as unsigned, { raw = bytes } is encoded already, and a message is encoded by the schema.
+---@param value string|integer|boolean|table|userdata
+---@return string
+function rlp(value)
+  if type(value) == "boolean" then value = value and 1 or 0 end
+  if math.type(value) == "integer" then value = write_digits(value) end
+  if type(value) == "string" then return #value == 1 and value:byte() < RLP_STRING and value or wrap_rlp(RLP_STRING, value) end
+  if type(value) == "userdata" then return encode(value) end
+  if type(value) ~= "table" then error("rlp: expected a string, a whole number, a boolean or a list, found " .. type(value), 2) end
+  if value.raw then return value.raw end
+  local items = {}
+  for i = 1, #value do items[i] = rlp(value[i]) end
+  return wrap_rlp(RLP_LIST, table.concat(items))
+end
+
+---The number in a string of RLP, or in a field of the type Uint.
+---@param bytes string at most 8
+---@return integer
+function rlp_number(bytes)
+  if type(bytes) ~= "string" or #bytes > 8 then error("rlp_number: expected a string of at most 8 bytes", 2) end
+  return #bytes > 0 and (">I" .. #bytes):unpack(bytes) or 0
+end
+
+local function write_json(value)
+  if type(value) == "string" then
+    return '"' .. value:gsub('[%c"\\]', function(character) return ("\\u%04x"):format(character:byte()) end) .. '"'
+  end
+  if type(value) ~= "table" then return tostring(value) end
+  local parts = {}
+  for key, member in pairs(value) do parts[#parts + 1] = (#value > 0 and "" or write_json(key) .. ":") .. write_json(member) end
+  return (#parts == #value and "[%s]" or "{%s}"):format(table.concat(parts, ","))
+end
+
+local function check_options(name, options, types)
+  if type(options) ~= "table" then error(name .. ": expected a table of options", 3) end
+  for key, value in pairs(options) do
+    if not types[key] then error(("%s: unknown option '%s'"):format(name, key), 3) end
+    if type(value) ~= types[key] then error(("%s: %s: expected a %s, found a %s"):format(name, key, types[key], type(value)), 3) end
+  end
+end
+
+local NO_SUCH_METHOD = -32601
+
+---@class JsonRpcOptions
+---@field method string
+---@field params? fun(sequence: integer?, c: userdata): table for the first decision that is not known; nil stands for the latest one
+---@field result fun(result: any, c: userdata): table? the decisions in a result that is not null
+---@field first? integer the first sequence number; 1 by default
+---@field absent? string a pattern for the message of an error that means that there is no such decision yet
+
+---Asks the replicas for their decisions by JSON-RPC 2.0.
+---@param options JsonRpcOptions
+---@return table
+function json_rpc(options)
+  check_options("json_rpc", options, { method = "string", params = "function", result = "function", first = "number", absent = "string" })
+  if not options.method or not options.result then error("json_rpc: expected the options `method` and `result`", 2) end
+  local function request(c)
+    local params = options.params and options.params(c.next and math.max(c.next, options.first or 1), c)
+    return write_json { jsonrpc = "2.0", id = 1, method = options.method, params = params or {} }
+  end
+  local function answer(body, c)
+    local is_json, response = pcall(from_json, body)
+    if not is_json or not (response.id or response.error) then
+      error(("expected a response of JSON-RPC, found '%s'"):format(body:match("^[ -~]*"):sub(1, 80)), 0)
+    end
+    local failure = response.error
+    if not failure then return response.result and options.result(response.result, c) end
+    local message = tostring(failure.message or failure)
+    if options.absent and failure.code ~= NO_SUCH_METHOD and message:find(options.absent) then return nil end
+    error(("%s failed with the error %s: %s"):format(options.method, failure.code, message:match("^[ -~]*"):sub(1, 160)), 0)
+  end
+  return { made = "json_rpc", request = request, answer = answer }
+end
+
+---Asks Ethereum-style nodes for each of their blocks.
+---@param options { method: string?, first: integer? }
+---@return table
+function ethereum_blocks(options)
+  check_options("ethereum_blocks", options, { method = "string", first = "number" })
+  local function read_hash(text) return text and from_hex((text:gsub("^0x", ""))) end
+  local decided = json_rpc {
+    method = options.method or "eth_getBlockByNumber", first = options.first, absent = "block does not exist",
+    params = function(sequence) return { sequence and ("0x%x"):format(sequence) or "latest", false } end,
+    result = function(block)
+      local sequence = block.hash and block.number and tonumber(block.number)
+      if not sequence then error("expected a block with its number and hash as the result", 0) end
+      return { sequence = sequence, value = read_hash(block.hash), state = read_hash(block.stateRoot), time = block.timestamp }
+    end,
+  }
+  decided.has_time = true
+  return decided
+end

@@ -1,4 +1,5 @@
-/* Reads how decisions are learnt: from lines of output, an HTTP endpoint, a gRPC call, or replies to clients. */
+/* Reads how decisions are learnt: from lines of output, an HTTP endpoint, JSON-RPC, a gRPC call, or replies to clients.
+ */
 #include "protocol_read.h"
 #include "proxy/wire/schema/proto.h"
 
@@ -70,6 +71,18 @@ static void read_call(struct tc_reader *r, struct tc_protocol_file *file, int de
         tc_read_fail(r, "decided", "decided: expected the functions `request` and `answer` in call { … }");
 }
 
+/* json_rpc { … } of the prelude has made both functions. */
+static void read_json_rpc(struct tc_reader *r, struct tc_protocol_file *file, int decided)
+{
+    struct tc_description *d = &file->description;
+    d->endpoint = "";
+    d->mentions_time |= lua_getfield(r->L, decided, "has_time") != LUA_TNIL;
+    lua_getfield(r->L, decided, "request");
+    d->request = tc_protocol_function(r, file, "decided");
+    lua_getfield(r->L, decided, "answer");
+    d->decided = tc_protocol_function(r, file, "decided");
+}
+
 void tc_protocol_decided(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
     struct tc_description *d = &file->description;
@@ -90,8 +103,12 @@ void tc_protocol_decided(struct tc_reader *r, struct tc_protocol_file *file, int
         read_endpoint(r, file, decided);
     else if (strcmp(made, "call") == 0)
         read_call(r, file, decided);
+    else if (strcmp(made, "json_rpc") == 0)
+        read_json_rpc(r, file, decided);
     else if (type != LUA_TNIL && !d->decided_by_reply)
-        tc_read_mistake(r, "decided",
-                        "log(\"pattern\", function), endpoint(\"/path\", function), call { … } or \"reply\"", decided);
+        tc_read_mistake(
+            r, "decided",
+            "log(\"pattern\", function), endpoint(\"/path\", function), json_rpc { … }, call { … } or \"reply\"",
+            decided);
     lua_settop(L, decided - 1);
 }

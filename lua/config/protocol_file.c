@@ -1,4 +1,5 @@
 /* Loads protocol files. */
+#include "protocol_encodings.h"
 #include "protocol_read.h"
 #include "protocol_rules.h"
 #include "protocol_schema.h"
@@ -138,6 +139,7 @@ static int read_protocol(lua_State *L)
     tc_read_api_keys(r, 1, "", "a protocol", TC_API_PROTOCOL);
     tc_read_string(r, 1, "", "summary", file->summary, sizeof file->summary);
     tc_settings_read(r, 1, file->settings);
+    tc_protocol_compression(r, file, 1);
     tc_protocol_encoding(r, file, 1);
     tc_protocol_frame(r, file, 1);
     tc_protocol_layers(r, file, 1);

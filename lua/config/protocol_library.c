@@ -1,8 +1,10 @@
 /* The functions that protocol files have beside those of scripts. Others are in lua/protocol_prelude.lua. */
 #include "lua/api/rules.h"
+#include "protocol_encodings.h"
 #include "protocol_read.h"
 #include "proxy/wire/described/parts.h"
 #include "proxy/wire/keys/hash.h"
+#include "proxy/wire/schema/compression.h"
 #include "proxy/wire/schema/json.h"
 
 /* propose { … }, vote("prepare", { … }), log("pattern", f): a new table that names its maker in `made`, with the
@@ -55,14 +57,7 @@ static int push_hash(lua_State *L)
 static int push_crc(lua_State *L)
 {
     const struct tc_slice bytes = tc_protocol_check_bytes(L, 1);
-    const uint32_t polynomial = (uint32_t)luaL_optinteger(L, 2, 0xedb88320);
-    uint32_t sum = UINT32_MAX;
-    for (size_t i = 0; i < bytes.len; i++) {
-        sum ^= bytes.data[i];
-        for (int bit = 0; bit < 8; bit++)
-            sum = sum >> 1 ^ (sum & 1 ? polynomial : 0);
-    }
-    lua_pushinteger(L, ~sum);
+    lua_pushinteger(L, tc_crc32(bytes, (uint32_t)luaL_optinteger(L, 2, 0xedb88320)));
     return 1;
 }
 
@@ -162,6 +157,7 @@ void tc_protocol_open_api(lua_State *L)
         lua_setfield(L, -2, texts[i].name);
     }
     tc_lua_register(L, functions);
+    tc_protocol_open_encodings(L);
     tc_protocol_context_open(L);
     tc_rules_open(L);
     tc_script_of(L)->is_protocol_file = true;

@@ -35,7 +35,7 @@ struct node {
     unsigned wrong; /* successive rounds that ended with a wrong answer */
     unsigned last_rounds;
     struct tc_bytes body;
-    struct tc_bytes request;          /* of a gRPC call */
+    struct tc_bytes request;          /* of a gRPC call or a POST */
     char status[160];                 /* with which it ended, if that is an error */
     char reason[CURL_ERROR_SIZE];     /* libcurl's error text for the current question */
     char unanswered[CURL_ERROR_SIZE]; /* why the last question failed; "": it was answered */
@@ -46,7 +46,7 @@ struct tc_follow {
     struct tc_follow_sink sink;
     struct tc_transfers *transfers;
     CURLM *multi; /* of `transfers` */
-    struct curl_slist *grpc_headers;
+    struct curl_slist *headers;
     struct node *nodes;
     uint32_t count;
     bool is_ending, is_paused;
@@ -54,11 +54,16 @@ struct tc_follow {
 
 /* ---- questions and answers ---- */
 
+static bool is_grpc(const struct tc_follow *f)
+{
+    return f->config.class->request && !f->config.class->posts_json;
+}
+
 static size_t append_body(char *bytes, size_t one, size_t len, void *self)
 {
     struct node *node = self;
     const size_t most = node->follow->config.class->answer_max(node->rpc);
-    if (node->body.len + len > most + (node->follow->config.class->request ? CURL_MAX_READ_SIZE : 0)) {
+    if (node->body.len + len > most + (is_grpc(node->follow) ? CURL_MAX_READ_SIZE : 0)) {
         node->is_too_long = true;
         node->body.len = 0;
         return 0; /* libcurl ends the transfer */
@@ -85,7 +90,7 @@ static void report_trouble(struct node *node, const char *text)
     node->has_trouble = true;
 }
 
-/* Makes the body of a gRPC call. False: there is none, and the reason was reported. */
+/* Makes the body of a gRPC call or a POST. False: there is none, and the reason was reported. */
 static bool set_request(struct node *node)
 {
     struct tc_error err = {0};
@@ -101,7 +106,7 @@ static bool set_request(struct node *node)
         return false;
     const uint8_t head[GRPC_HEAD] = {0, (uint8_t)(message.len >> 24), (uint8_t)(message.len >> 16),
                                      (uint8_t)(message.len >> 8), (uint8_t)message.len};
-    return tc_bytes_append(&node->request, (struct tc_slice){head, sizeof head}) == 0 &&
+    return tc_bytes_append(&node->request, (struct tc_slice){head, is_grpc(node->follow) ? sizeof head : 0}) == 0 &&
            tc_bytes_append(&node->request, message) == 0 &&
            curl_easy_setopt(node->easy, CURLOPT_POSTFIELDSIZE, (long)node->request.len) == CURLE_OK &&
            curl_easy_setopt(node->easy, CURLOPT_POSTFIELDS, node->request.data) == CURLE_OK;
@@ -176,7 +181,7 @@ static void handle_failure(struct node *node, CURLcode code)
         number)
         reason = strerror((int)number); /* libcurl's text does not contain it */
     snprintf(node->unanswered, sizeof node->unanswered, "%s", reason);
-    if (is_permanent(code) && !node->follow->config.class->request) { /* a node that is killed breaks a handshake */
+    if (is_permanent(code) && !is_grpc(node->follow)) { /* a node that is killed breaks a handshake */
         const bool is_untrusted = strstr(reason, "certificate problem") != NULL; /* as opposed to a wrong host name */
         snprintf(text, sizeof text, "%s: %s%s", node->target.base, reason,
                  is_untrusted ? "; set rpc_ca = \"FILE\" in the cluster file to the certificates that verify it" : "");
@@ -206,6 +211,10 @@ static int parse_answer(struct node *node, struct tc_slice body)
                  most >> 10);
     else
         snprintf(text, sizeof text, "%s: %.400s", node->target.base, err.text);
+    if (f->config.class->posts_json) {
+        snprintf(node->unanswered, sizeof node->unanswered, "%.*s", CURL_ERROR_SIZE - 1, err.text);
+        f->config.class->unanswered(node->rpc);
+    }
     report_trouble(node, text);
     node->wrong++;
     end_failed_round(node);
@@ -251,7 +260,7 @@ static void handle_end(struct node *node, CURLcode code)
     const struct tc_follow *f = node->follow;
     const uint64_t began_ns = tc_loop_clock_ns();
     node->is_asking = false;
-    if (f->config.class->request) {
+    if (is_grpc(f)) {
         end_call(node, code);
         return;
     }
@@ -289,7 +298,7 @@ static void run_transfers(void *self)
     CURLcode code;
     for (struct node *node; (node = tc_transfers_take_ended(f->transfers, &code)) != NULL;)
         handle_end(node, code);
-    for (uint32_t i = 0; f->config.class->request && i < f->count; i++)
+    for (uint32_t i = 0; is_grpc(f) && i < f->count; i++)
         if (f->nodes[i].is_asking && !parse_messages(&f->nodes[i])) {
             curl_multi_remove_handle(f->multi, f->nodes[i].easy);
             f->nodes[i].is_asking = false;
@@ -310,9 +319,9 @@ static bool set_grpc(struct tc_follow *f, struct node *node)
     char address[sizeof node->target.base];
     const bool is_tls = f->config.identity && f->config.identity(f->config.address_self, node->target.number, &pem);
     struct curl_blob blob = {(void *)(uintptr_t)pem.data, pem.len, CURL_BLOB_COPY};
-    if (!f->grpc_headers)
-        f->grpc_headers = curl_slist_append(curl_slist_append(NULL, "content-type: application/grpc"), "te: trailers");
-    bool set = curl_easy_setopt(node->easy, CURLOPT_HTTPHEADER, f->grpc_headers) == CURLE_OK;
+    if (!f->headers)
+        f->headers = curl_slist_append(curl_slist_append(NULL, "content-type: application/grpc"), "te: trailers");
+    bool set = curl_easy_setopt(node->easy, CURLOPT_HTTPHEADER, f->headers) == CURLE_OK;
     set &= curl_easy_setopt(node->easy, CURLOPT_HTTP_VERSION,
                             (long)(is_tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE)) == CURLE_OK;
     set &= curl_easy_setopt(node->easy, CURLOPT_TIMEOUT_MS, 0L) == CURLE_OK;
@@ -331,6 +340,13 @@ static bool set_grpc(struct tc_follow *f, struct node *node)
     return set;
 }
 
+static bool set_json(struct tc_follow *f, struct node *node)
+{
+    if (!f->headers)
+        f->headers = curl_slist_append(NULL, "content-type: application/json");
+    return curl_easy_setopt(node->easy, CURLOPT_HTTPHEADER, f->headers) == CURLE_OK;
+}
+
 static int open_node(struct tc_follow *f, uint16_t number, const char *address, struct tc_error *err)
 {
     struct node *node = &f->nodes[f->count];
@@ -347,7 +363,7 @@ static int open_node(struct tc_follow *f, uint16_t number, const char *address, 
     node->easy = tc_target_make_handle(&node->target, append_body, node, ANSWER_TIMEOUT_MS);
     bool set = node->easy && curl_easy_setopt(node->easy, CURLOPT_ERRORBUFFER, node->reason) == CURLE_OK;
     if (set && f->config.class->request)
-        set = set_grpc(f, node);
+        set = is_grpc(f) ? set_grpc(f, node) : set_json(f, node);
     return set ? 0 : tc_error_set(err, TC_EIO, "libcurl lacks an option that is needed to ask nodes");
 }
 
@@ -446,7 +462,7 @@ void tc_follow_free(struct tc_follow *f)
         tc_bytes_free(&node->request);
     }
     tc_transfers_free(f->transfers);
-    curl_slist_free_all(f->grpc_headers);
+    curl_slist_free_all(f->headers);
     free(f->nodes);
     free(f);
 }

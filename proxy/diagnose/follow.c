@@ -21,16 +21,22 @@
 #define PERIOD_NS        UINT64_C(100000000) /* period of queries if they are the only source of decisions */
 #define PERIOD_BESIDE_NS UINT64_C(400000000) /* period if the output of every node is read as well */
 
-/* Decisions come as the answers of one gRPC call, at the replica's own address unless `rpc` names another. */
+/* Each request names the first decision that is not known yet. */
 static bool is_called(const struct tc_run_nodes *nodes)
 {
     return nodes->driver->rpc && nodes->driver->rpc->request;
 }
 
+/* Decisions come as the answers of one gRPC call, at the replica's own address unless `rpc` names another. */
+static bool is_grpc(const struct tc_run_nodes *nodes)
+{
+    return is_called(nodes) && !nodes->driver->rpc->posts_json;
+}
+
 static const char *find_address(void *self, uint16_t node)
 {
     const struct tc_run_nodes *nodes = self;
-    if (is_called(nodes) && !nodes->scenario->cluster.nodes[node].rpc[0])
+    if (is_grpc(nodes) && !nodes->scenario->cluster.nodes[node].rpc[0])
         return tc_run_node_address(self, node);
     if (tc_run_lab_is_made(nodes->lab))
         return tc_run_lab_rpc(nodes->lab, node);
@@ -288,7 +294,7 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
         tc_run_network(checks)->bypass = tc_run_bypass_new(checks->session->cluster.n);
     if (can_bypass && !tc_run_network(checks)->bypass)
         return tc_error_set(err, TC_EMEMORY, "no memory for the connections of %u nodes", checks->session->cluster.n);
-    if (is_called(checks->nodes) && tc_run_query_open(checks->nodes, err) != 0)
+    if (is_grpc(checks->nodes) && tc_run_query_open(checks->nodes, err) != 0)
         return err->code;
     if (checks->nodes->driver->load && open_sender(checks, &config, loop, err) != 0)
         return err->code;

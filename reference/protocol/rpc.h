@@ -58,6 +58,7 @@ struct tc_rpc_class {
      * each message of the response as it comes. `time_s`: seconds since 1970. TC_ENOT_FOUND: none can be made yet;
      * TC_ESCRIPT, TC_EMEMORY with the reason. */
     int (*request)(struct tc_rpc *rpc, uint64_t time_s, struct tc_slice *message, struct tc_error *err);
+    bool posts_json; /* The message of `request` is the body of a POST instead, which has one response. */
     /* The longest valid response to the last request, in bytes. A longer one is passed to `answer` as empty. */
     size_t (*answer_max)(const struct tc_rpc *rpc);
     /* Parses the response's body. 0: its observations were passed to `tell` (none if the node has no data yet);

@@ -53,7 +53,7 @@ static void check_message(const struct tc_schema *schema, const void *type, stru
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char *const encodings[] = {"borsh", "bincode", "bincode-varint", "bcs",
-                                            "scale", "packed",  "packed-big"};
+                                            "scale", "packed",  "packed-big",     "rlp"};
     static const char *const names[] = {"Message", "Certificate", "A", "B"};
     struct tc_schema *schema;
     struct tc_error err = {0};
@@ -64,7 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct tc_slice bytes = {nul + 1, size - types.len - 2};
     if (types.len == 0)
         types = (struct tc_slice){(const uint8_t *)known, sizeof known - 1};
-    const int rc = tc_layout_load(tc_layout_encoding(encodings[data[0] % 7]), "types.rs", types, &schema, &err);
+    const int rc = tc_layout_load(tc_layout_encoding(encodings[data[0] % 8]), "types.rs", types, &schema, &err);
     require((rc == 0) == (schema != NULL) && (rc == 0) == (err.text[0] == '\0'));
     for (size_t i = 0; rc == 0 && i < sizeof names / sizeof *names; i++) {
         const void *type = tc_layout_codec.find(schema, names[i]);

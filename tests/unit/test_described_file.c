@@ -32,7 +32,8 @@ static const struct {
      "2: schema: expected proto { \"file.proto\", … }, found no file"},
     {"return protocol \"wrong\" {\n  schema = proto { \"absent.proto\" } }", "2: schema: absent.proto: not found"},
     {"return protocol \"wrong\" {\n  schema = layout(\"cbor\", \"struct A { b: u8 }\") }",
-     "2: schema: unknown encoding 'cbor' (there is: borsh, bincode, bincode-varint, bcs, scale, packed, packed-big)"},
+     "2: schema: unknown encoding 'cbor' (there is: borsh, bincode, bincode-varint, bcs, scale, packed, packed-big, "
+     "rlp)"},
     {"return protocol \"wrong\" {\n  schema = layout(\"borsh\", \"struct A { b: u8\") }",
      "2: schema: types, line 1: expected ,, found the end"},
     {"return protocol \"wrong\" {\n  schema = layout(\"borsh\", \"absent.rs\") }",

@@ -441,9 +441,57 @@ static void test_errors(void **state)
     tc_layout_codec.free(NULL);
 }
 
+/* ---- RLP ---- */
+
+static const char rlp_types[] =
+    "struct Header { n: u16, score: Uint, fee: Option<u64>, rest: Rest } type Lists = Vec<Vec<u32>>;"
+    "struct One { a: u8 } struct Inner { extra: Prefixed<2, One>, body: Encoded<One> }"
+    "struct Gaps { a: OrEmpty<One>, b: OrEmptyList<One>, c: [u8; 1] } struct Signed { a: i32 }"
+    "enum Tx { Legacy(One), Dynamic(One) = 2, Other(Raw) } type Round = Fixed<u32>;";
+
+static void test_rlp(void **state)
+{
+    check("rlp", rlp_types, "Header", "c482010005", "{\"n\":256,\"score\":\"05\",\"fee\":null,\"rest\":\"\"}");
+    check("rlp", rlp_types, "Header", "c5010580c007", "{\"n\":1,\"score\":\"05\",\"fee\":0,\"rest\":\"c007\"}");
+    check("rlp", rlp_types, "Round", "8400000005", "{\"value\":5}");
+    check("rlp", rlp_types, "Lists", "c3c20102", "{\"value\":[{\"value\":[1,2]}]}");
+    check("rlp", rlp_types, "Inner", "c884aabbc10182c102",
+          "{\"extra\":{\"prefix\":\"aabb\",\"value\":{\"a\":1}},\"body\":{\"a\":2}}");
+    check("rlp", rlp_types, "Gaps", "c380c000", "{\"a\":null,\"b\":null,\"c\":\"00\"}");
+    check("rlp", rlp_types, "Gaps", "c6c101c1028180", "{\"a\":{\"a\":1},\"b\":{\"a\":2},\"c\":\"80\"}");
+    check("rlp", rlp_types, "Tx", "c101", "{\"Legacy\":{\"a\":1},\"Dynamic\":null,\"Other\":null}");
+    check("rlp", rlp_types, "Tx", "8302c101", "{\"Legacy\":null,\"Dynamic\":{\"a\":1},\"Other\":null}");
+    check("rlp", rlp_types, "Tx", "8303c101", "{\"Legacy\":null,\"Dynamic\":null,\"Other\":\"8303c101\"}");
+    assert_explains("rlp", rlp_types, "Header", "c101", "Header.score: expected one more item");
+    assert_explains("rlp", rlp_types, "Header", "c20100", "without leading zeros at byte 2");
+    assert_explains("rlp", rlp_types, "One", "c20102", "One: expected no more items");
+    assert_explains("rlp", rlp_types, "One", "c3820100", "One.a: expected a number in its range");
+    assert_explains("rlp", rlp_types, "One", "01", "expected a list");
+    assert_explains("rlp", rlp_types, "Signed", "c101", "only unsigned");
+    refuse("rlp", rlp_types, "One", "c10101", TC_EMALFORMED);
+    refuse("rlp", rlp_types, "Header", "c401058081", TC_EMALFORMED);
+}
+
+static void test_rlp_is_changed(void **state)
+{
+    struct tc_schema *schema = load("rlp", rlp_types);
+    const struct tc_field_value padded = {.type = TC_FIELD_BYTES, .bytes = read_hex("0080")};
+    struct tc_fields fields;
+    char digits[64];
+    assert_int_equal(decode(schema, "Header", "c5010580c007", &fields), 0);
+    assert_int_equal(tc_fields_set(fields, "score", 0, &padded, &arena), 0);
+    assert_int_equal(encode(schema, fields, digits), 0);
+    assert_string_equal(digits, "c601818080c007");
+    assert_int_equal(tc_fields_clear(fields, "fee"), 0); /* The rest would take its place. */
+    assert_int_equal(encode(schema, fields, digits), TC_EUSAGE);
+    tc_layout_codec.free(schema);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_rlp),
+        cmocka_unit_test(test_rlp_is_changed),
         cmocka_unit_test(test_messages_of_libraries),
         cmocka_unit_test(test_names_lead_to_values),
         cmocka_unit_test(test_what_is_skipped),

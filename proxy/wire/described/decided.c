@@ -6,6 +6,7 @@
 
 #define ANSWER_MAX  ((size_t)1 << 20)
 #define TOLD_KEPT   1024 /* decisions of an endpoint that are remembered */
+#define POSTS_MAX   4096 /* requests of JSON-RPC in one round */
 #define HOLE_ROUNDS 10   /* answers in which a missing sequence number is awaited */
 
 /* A decided value that shows only its first bytes is that of the proposal that begins with them. It is unknown if two
@@ -145,11 +146,13 @@ struct tc_rpc {
     struct tc_described *protocol;
     const struct tc_protocol_env *env;
     struct tc_arena arena;
-    struct tc_bytes request; /* of a gRPC call */
+    struct tc_bytes request; /* of a gRPC call or JSON-RPC */
     struct tc_rpc_identity identity;
     uint64_t next;            /* 1 + the highest sequence number that was reported; 0: none */
     uint64_t told[TOLD_KEPT]; /* 1 + a sequence number that was reported, at its remainder */
     uint32_t waited;          /* answers in a row that lacked `next` between other decisions */
+    uint32_t posts;           /* requests of JSON-RPC in this round */
+    uint64_t posted_next;     /* `next` at the latest of them */
     uint16_t node;
     bool has_asked, from_start, has_answered;
 };
@@ -175,9 +178,19 @@ static bool ask(struct tc_rpc *rpc, char path[static TC_RPC_PATH_MAX])
     return rpc->has_asked;
 }
 
+/* A round of JSON-RPC lasts as long as each response has a new decision. */
+static bool ask_until_latest(struct tc_rpc *rpc, char path[static TC_RPC_PATH_MAX])
+{
+    const bool goes_on = rpc->posts == 0 || (rpc->next > rpc->posted_next && rpc->posts < POSTS_MAX);
+    rpc->posts = goes_on ? rpc->posts + 1 : 0;
+    rpc->posted_next = rpc->next;
+    path[0] = '\0';
+    return goes_on;
+}
+
 static size_t get_answer_max(const struct tc_rpc *rpc)
 {
-    return rpc->protocol->description->endpoint_type ? TC_LARGE_FRAME_MAX : ANSWER_MAX;
+    return rpc->protocol->description->request ? TC_LARGE_FRAME_MAX : ANSWER_MAX;
 }
 
 static int compare_decisions(const void *a, const void *b)
@@ -276,13 +289,14 @@ static int answer(struct tc_rpc *rpc, struct tc_slice body, tc_rpc_tell_fn *tell
             return tc_error_set(err, TC_EMALFORMED, "the answer lists too many decisions: %zu", count);
         tell_decisions(rpc, all, count, tell, self);
     }
-    rpc->has_answered |= !d->endpoint_type || first.kind == TC_ANSWER_DECISION;
+    rpc->has_answered |= !d->request || first.kind == TC_ANSWER_DECISION;
     return 0;
 }
 
 static void forget(struct tc_rpc *rpc)
 {
     rpc->has_asked = false;
+    rpc->posts = 0;
 }
 
 static const struct tc_rpc_identity *get_identity(const struct tc_rpc *rpc)
@@ -316,6 +330,16 @@ const struct tc_rpc_class tc_described_call = {.create = create,
                                                .identity = get_identity,
                                                .destroy = destroy};
 
+static const struct tc_rpc_class json_rpc = {.create = create,
+                                             .ask = ask_until_latest,
+                                             .request = make_request,
+                                             .posts_json = true,
+                                             .answer_max = get_answer_max,
+                                             .answer = answer,
+                                             .unanswered = forget,
+                                             .identity = get_identity,
+                                             .destroy = destroy};
+
 static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
                       struct tc_observation *out, struct tc_error *err)
 {
@@ -325,12 +349,13 @@ static int parse_line(const struct tc_protocol *protocol, struct tc_slice line, 
 
 const struct tc_driver *tc_described_driver(const struct tc_description *description)
 {
-    static const struct tc_driver drivers[][3] = {
-        {{0}, {.rpc = &tc_described_endpoint}, {.rpc = &tc_described_call}},
+    static const struct tc_driver drivers[][4] = {
+        {{0}, {.rpc = &tc_described_endpoint}, {.rpc = &tc_described_call}, {.rpc = &json_rpc}},
         {{.parse_line = parse_line, .next_of_line = take_next},
          {.parse_line = parse_line, .next_of_line = take_next, .rpc = &tc_described_endpoint},
-         {.parse_line = parse_line, .next_of_line = take_next, .rpc = &tc_described_call}}};
-    const int asked = description->endpoint_type ? 2 : description->endpoint ? 1 : 0;
+         {.parse_line = parse_line, .next_of_line = take_next, .rpc = &tc_described_call},
+         {.parse_line = parse_line, .next_of_line = take_next, .rpc = &json_rpc}}};
+    const int asked = description->endpoint_type ? 2 : description->request ? 3 : description->endpoint ? 1 : 0;
     const bool reads_lines = (description->decided >= 0 && !asked) || description->members > 0 ||
                              description->history > 0 || description->facts > 0;
     return &drivers[reads_lines][asked];

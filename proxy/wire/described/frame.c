@@ -290,7 +290,9 @@ int tc_parts_close(struct tc_described *p, const struct tc_parts *parts, struct 
     const struct tc_frame_shape *shape = &d->frame;
     struct tc_slice head = {parts->frame.data, 0};
     const size_t back = measure_margins(d, parts->frame, &head.len);
-    int rc = 0;
+    int rc = tc_parts_compress(d, parts, arena, &payload);
+    if (rc != 0)
+        return rc;
     if (shape->open > 0 || shape->close > 0)
         return ask_close(p, parts, payload, arena, frame);
     if (d->head_codec)

@@ -182,8 +182,10 @@ int tc_parts_read(struct tc_described *p, struct tc_slice frame, bool is_forged,
     int rc = d->frame.kind == TC_FRAME_RAW ? TC_EMALFORMED : tc_parts_open(p, frame, arena, parts);
     if (rc != 0 || parts->call.status == TC_CALL_TUNNEL || tc_call_is_long(&parts->call))
         return rc != 0 ? rc : TC_EMALFORMED;
+    if (d->compression && (d->message_by.kind != TC_TERM_PATH || find_typed_message(d, parts)))
+        rc = tc_parts_decompress(d, arena, parts);
     parts->plain = parts->payload;
-    if (d->plain != TC_PLAIN_PAYLOAD && (parts->payload.len > 0 || parts->call.part != TC_CALL_ANSWER))
+    if (rc == 0 && d->plain != TC_PLAIN_PAYLOAD && (parts->payload.len > 0 || parts->call.part != TC_CALL_ANSWER))
         rc = tc_parts_translate(p, arena, parts);
     struct tc_slice bytes = parts->plain;
     if (rc == 0 && d->prefix_type)
@@ -326,9 +328,9 @@ struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, 
     struct tc_undecoded out = {.payload = parts.payload};
     if (parts.call.status == TC_CALL_TUNNEL)
         return (struct tc_undecoded){.cause = TC_UNDECODED_TUNNEL};
-    out.cause = tc_call_is_long(&parts.call) ? TC_UNDECODED_LONG
-                : is_packed(parts.payload)   ? TC_UNDECODED_PACKED
-                                             : TC_UNDECODED_OTHER;
+    out.cause = tc_call_is_long(&parts.call)                  ? TC_UNDECODED_LONG
+                : !d->compression && is_packed(parts.payload) ? TC_UNDECODED_PACKED
+                                                              : TC_UNDECODED_OTHER;
     if (tc_described_chooser(d)->path.root == TC_PATH_CALL && !protocol->has_typed_rows) {
         out.row = tc_parts_row(protocol, &parts, (struct tc_fields){0});
         out.is_left_out = !tc_kind_is_vital(d->rows[out.row].kind);

@@ -19,7 +19,8 @@ struct tc_parts {
     struct tc_fields head;
     struct tc_http_call call; /* only of an HTTP transport */
     struct tc_fields prefix;
-    uint32_t row; /* by the value of the type field; 0: none */
+    struct tc_slice compressed; /* the payload as it came, if `payload` was decompressed; else empty */
+    uint32_t row;               /* by the value of the type field; 0: none */
     uint32_t layer_count;
     void **slot; /* where the message of the first statement stands inside the last layer; NULL: it is that layer */
     const char *failure; /* tc_described_failure */
@@ -40,6 +41,12 @@ static inline bool tc_slices_equal(struct tc_slice a, struct tc_slice b)
 }
 
 /* ---- frame.c: bytes ↔ payload ---- */
+
+/* translate.c: the key `compressed`. The first replaces parts->payload by its plain bytes. The second does the reverse
+ * to `payload`, which gets the bytes that came if it is unchanged. TC_EMALFORMED, TC_ELIMIT. */
+int tc_parts_decompress(const struct tc_description *d, struct tc_arena *arena, struct tc_parts *parts);
+int tc_parts_compress(const struct tc_description *d, const struct tc_parts *parts, struct tc_arena *arena,
+                      struct tc_slice *payload);
 
 /* tc_protocol.frame */
 int64_t tc_described_frame(const struct tc_protocol *self, struct tc_slice in);

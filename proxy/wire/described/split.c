@@ -47,7 +47,7 @@ bool tc_described_split(const struct tc_protocol *self, struct tc_slice frame, s
     const struct tc_description *d = p->description;
     struct tc_parts parts = {0};
     struct tc_parts_layer *batch = &parts.layers[0];
-    if (tc_parts_open(p, frame, arena, &parts) != 0 ||
+    if (tc_parts_open(p, frame, arena, &parts) != 0 || tc_parts_decompress(d, arena, &parts) != 0 ||
         d->codec->decode(d->schema, d->layers[0].type, parts.payload, arena, &batch->fields, NULL) != 0)
         return false;
     const ProtobufCFieldDescriptor *field = tc_fields_find(batch->fields, find_items(d));

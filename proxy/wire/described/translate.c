@@ -1,5 +1,6 @@
 /* Payloads that no codec reads: the file's functions `decode` and `encode`, or the user's adapter, translate them. */
 #include "parts.h"
+#include "proxy/wire/schema/compression.h"
 
 static int ask_decode(struct tc_described *p, struct tc_arena *arena, struct tc_parts *parts)
 {
@@ -44,4 +45,41 @@ int tc_parts_translate_back(struct tc_described *p, const struct tc_parts *parts
     if (rc != 0 || answer.kind == TC_ANSWER_BYTES)
         return rc;
     return tc_described_fail(p, parts->is_forged, parts->payload, "encode", "expected bytes as its result");
+}
+
+/* ---- compression ---- */
+
+/* Replaces `bytes` by their other form, in the arena. */
+static int convert_payload(const struct tc_compression *format, bool compresses, struct tc_arena *arena,
+                           struct tc_slice *bytes)
+{
+    struct tc_bytes out = {0};
+    int rc = compresses ? tc_compress(format, *bytes, &out) : tc_decompress(format, *bytes, TC_LARGE_FRAME_MAX, &out);
+    const struct tc_slice copy = tc_arena_copy(arena, tc_bytes_slice(&out));
+    if (rc == TC_EMEMORY || copy.len < out.len)
+        rc = TC_ELIMIT;
+    if (rc == 0)
+        *bytes = copy;
+    tc_bytes_free(&out);
+    return rc;
+}
+
+int tc_parts_decompress(const struct tc_description *d, struct tc_arena *arena, struct tc_parts *parts)
+{
+    if (!d->compression || parts->payload.len == 0)
+        return 0;
+    parts->compressed = parts->payload;
+    return convert_payload(d->compression, false, arena, &parts->payload);
+}
+
+int tc_parts_compress(const struct tc_description *d, const struct tc_parts *parts, struct tc_arena *arena,
+                      struct tc_slice *payload)
+{
+    if (!d->compression)
+        return 0;
+    if (!tc_slices_equal(*payload, parts->payload))
+        return convert_payload(d->compression, true, arena, payload);
+    if (parts->compressed.len > 0)
+        *payload = parts->compressed;
+    return 0;
 }

@@ -5,6 +5,7 @@
  *   one, then the public key, then the first certificate. The dates of a certificate are ignored.
  * - Encrypted PEM, encrypted DER and PKCS#12 need `key_password`. The empty password is always tried. If there are
  *   several keys, the first is used. RC2 and DES, as in older Java keystores, need OpenSSL's legacy provider.
+ * - An Ethereum keystore (keystore.h) needs `key_password`, unless its password is empty.
  * - A raw key may stand alone or inside PEM. A secret key has 32 bytes, 48 for P-384, or 64 if Ed25519's public key
  *   follows. A public key is Ed25519's 32 bytes, or a compressed or uncompressed point.
  * - Each of these may be written as hexadecimal digits, base64 or a JSON list of bytes.
@@ -25,6 +26,7 @@
 #define _GNU_SOURCE
 #include "bundle.h"
 #include "fields.h"
+#include "keystore.h"
 
 #include "proxy/base/clean.h"
 
@@ -363,6 +365,19 @@ static int read_text(struct reader *r, struct tc_slice text, struct tc_error *er
 
 /* ---- the whole ---- */
 
+/* TC_ENOT_FOUND: the text is no keystore. */
+static int read_keystore(struct reader *r, struct tc_slice text, struct tc_error *err)
+{
+    if (text.len == 0 || !memmem(text.data, text.len, "\"cipher\"", 8))
+        return TC_ENOT_FOUND;
+    const int rc = tc_keystore_read(text, r->password, r->out->bare, err);
+    if (rc == 0) {
+        r->out->bare_len = TC_KEYSTORE_SECRET_SIZE;
+        r->out->bare_kind = TC_BARE_SECRET;
+    }
+    return rc;
+}
+
 static int check_result(const struct reader *r, bool needs_secret, struct tc_error *err)
 {
     const struct tc_bundle *b = r->out;
@@ -405,7 +420,9 @@ int tc_bundle_read(struct tc_slice bytes, const char *password, bool needs_secre
         return tc_error_set(err, TC_EUSAGE, "expected at most %zu bytes, found %zu", BYTES_MAX, bytes.len);
     ERR_set_mark(); /* the next TLS call would take OpenSSL's failures for its own */
     const bool is_clean = tc_clean("", &text, NULL) == 0;
-    int rc = is_clean && is_text(text) ? read_text(&r, text, err) : read_binary(&r, bytes, err);
+    int rc = is_clean ? read_keystore(&r, text, err) : TC_ENOT_FOUND;
+    if (rc == TC_ENOT_FOUND)
+        rc = is_clean && is_text(text) ? read_text(&r, text, err) : read_binary(&r, bytes, err);
     ERR_pop_to_mark();
     if (rc < 0 && !is_clean)
         rc = tc_clean("its text", &text, err);

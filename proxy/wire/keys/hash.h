@@ -1,5 +1,6 @@
 /* Hash functions by name: those of OpenSSL ("sha1", "sha384", "sha512-256", "sha3-256", "blake2b512" …), and
- * "keccak-256" and "blake2b-256", which OpenSSL 3.0 lacks. Any number of threads may use them at a time. */
+ * "keccak-256" and "blake2b-8" to "blake2b-512", which OpenSSL 3.0 lacks. Any number of threads may use them at a time.
+ */
 #ifndef TC_HASH_H
 #define TC_HASH_H
 

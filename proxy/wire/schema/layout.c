@@ -75,9 +75,10 @@ static const struct tc_layout_encoding encodings[] = {
      .counts_places = true},
     {.name = "packed", PACKED},
     {.name = "packed-big", PACKED, .big_endian = true},
+    {.name = "rlp", PACKED, .is_rlp = true},
 };
 
-const char tc_layout_encodings[] = "borsh, bincode, bincode-varint, bcs, scale, packed, packed-big";
+const char tc_layout_encodings[] = "borsh, bincode, bincode-varint, bcs, scale, packed, packed-big, rlp";
 
 const struct tc_layout_encoding *tc_layout_encoding(const char *name)
 {

@@ -1,5 +1,5 @@
 /* A codec for encodings that write the fields of a struct one after the other and nothing else: Borsh, bincode, BCS,
- * SCALE, packed structs. The types are read from Rust source, as it stands in the program under test:
+ * SCALE, packed structs; and for RLP. The types are read from Rust source, as it stands in the program under test:
  *
  *     pub struct Vote { pub view: ViewNumber, pub block: [u8; 32], pub signature: Option<Vec<u8>> }
  *     struct ViewNumber(u64);
@@ -48,6 +48,7 @@ struct tc_layout_encoding {
     bool big_endian;               /* numbers of a fixed size */
     bool varint;                   /* all integers of more than one byte are TC_LAYOUT_VARINT, signed ones zigzag */
     bool is_by_value;              /* the tag of a variant is its declared number ("= 5"), not its position */
+    bool is_rlp;                   /* values are items of RLP, with the types that layout_rlp.c lists */
     bool counts_places; /* without such a number, the tag is the place among the variants that are not skipped */
 };
 

@@ -3,18 +3,7 @@
 
 #include <string.h>
 
-struct reader {
-    const struct tc_layout_encoding *encoding;
-    struct tc_arena *arena;
-    const uint8_t *at, *end;
-    int rc;
-    /* Where the reader is, and after an error where it was: */
-    const char *type, *field; /* the latter may be NULL */
-    const uint8_t *start;     /* of the value */
-    const char *why;          /* TC_EMALFORMED: what was expected; TC_EUNSUPPORTED: what is missing */
-};
-
-static bool fail(struct reader *r, int rc, const char *why)
+bool tc_layout_fail(struct tc_layout_decoder *r, int rc, const char *why)
 {
     if (r->rc == 0) {
         r->rc = rc;
@@ -24,25 +13,26 @@ static bool fail(struct reader *r, int rc, const char *why)
 }
 
 /* An enum or choice has no variant with this tag, or none that is known. */
-static void refuse_tag(struct reader *r, const struct tc_layout *layout)
+static void refuse_tag(struct tc_layout_decoder *r, const struct tc_layout *layout)
 {
-    fail(r, layout->name ? TC_EUNSUPPORTED : TC_EMALFORMED, layout->name ? layout->name : "the number of a variant");
+    tc_layout_fail(r, layout->name ? TC_EUNSUPPORTED : TC_EMALFORMED,
+                   layout->name ? layout->name : "the number of a variant");
 }
 
 /* ---- numbers: 0 after an error ---- */
 
-static const uint8_t *take(struct reader *r, size_t size)
+static const uint8_t *take(struct tc_layout_decoder *r, size_t size)
 {
     const uint8_t *at = r->at;
     if (r->rc != 0 || size > (size_t)(r->end - at)) {
-        fail(r, TC_EMALFORMED, "more bytes than are left");
+        tc_layout_fail(r, TC_EMALFORMED, "more bytes than are left");
         return NULL;
     }
     r->at += size;
     return at;
 }
 
-static uint64_t read_fixed(struct reader *r, size_t size)
+static uint64_t read_fixed(struct tc_layout_decoder *r, size_t size)
 {
     const uint8_t *bytes = take(r, size);
     uint64_t value = 0;
@@ -52,14 +42,14 @@ static uint64_t read_fixed(struct reader *r, size_t size)
 }
 
 /* A number must not have been written with more bytes than it needs, or it would not be encoded as it came. */
-static uint64_t require(struct reader *r, uint64_t value, bool is_shortest)
+static uint64_t require(struct tc_layout_decoder *r, uint64_t value, bool is_shortest)
 {
     if (!is_shortest)
-        fail(r, TC_EMALFORMED, "a number in its range and shortest form");
+        tc_layout_fail(r, TC_EMALFORMED, "a number in its range and shortest form");
     return r->rc == 0 ? value : 0;
 }
 
-static uint64_t read_uleb128(struct reader *r)
+static uint64_t read_uleb128(struct tc_layout_decoder *r)
 {
     uint64_t value = 0;
     for (unsigned shift = 0; shift < 35; shift += 7) {
@@ -73,7 +63,7 @@ static uint64_t read_uleb128(struct reader *r)
     return require(r, 0, false);
 }
 
-static uint64_t read_little(struct reader *r, size_t size)
+static uint64_t read_little(struct tc_layout_decoder *r, size_t size)
 {
     const uint8_t *bytes = take(r, size);
     uint64_t value = 0;
@@ -82,7 +72,7 @@ static uint64_t read_little(struct reader *r, size_t size)
     return value;
 }
 
-static uint64_t read_compact(struct reader *r)
+static uint64_t read_compact(struct tc_layout_decoder *r)
 {
     const uint8_t *first = take(r, 1);
     if (!first)
@@ -98,7 +88,7 @@ static uint64_t read_compact(struct reader *r)
     return require(r, value, mode == 0 || value >= UINT64_C(1) << (mode == 1 ? 6 : 14));
 }
 
-static uint64_t read_varint(struct reader *r)
+static uint64_t read_varint(struct tc_layout_decoder *r)
 {
     const uint8_t *first = take(r, 1);
     if (!first)
@@ -112,7 +102,7 @@ static uint64_t read_varint(struct reader *r)
     return require(r, value, size == 2 ? value > 250 : value >> (4 * size) > 0);
 }
 
-static uint64_t read_number(struct reader *r, uint8_t number)
+static uint64_t read_number(struct tc_layout_decoder *r, uint8_t number)
 {
     switch (number) {
     case TC_LAYOUT_ULEB128:
@@ -126,7 +116,7 @@ static uint64_t read_number(struct reader *r, uint8_t number)
     }
 }
 
-static uint64_t read_integer(struct reader *r, const struct tc_layout *layout)
+static uint64_t read_integer(struct tc_layout_decoder *r, const struct tc_layout *layout)
 {
     uint64_t value = read_number(r, layout->number);
     const unsigned unused = 64 - 8 * layout->size;
@@ -141,14 +131,14 @@ static uint64_t read_integer(struct reader *r, const struct tc_layout *layout)
 
 /* ---- values ---- */
 
-static ProtobufCMessage *read_message(struct reader *r, const struct tc_layout *layout, unsigned depth);
+static ProtobufCMessage *read_message(struct tc_layout_decoder *r, const struct tc_layout *layout, unsigned depth);
 
 /* A u128 as bincode's varint: one of 64 bits, or 254 and 16 bytes. */
-static struct tc_slice read_wide(struct reader *r)
+static struct tc_slice read_wide(struct tc_layout_decoder *r)
 {
     uint8_t *bytes = tc_arena_zalloc(r->arena, 16);
     if (!bytes)
-        fail(r, TC_ELIMIT, NULL);
+        tc_layout_fail(r, TC_ELIMIT, NULL);
     if (r->rc != 0)
         return (struct tc_slice){NULL, 0};
     if (r->at < r->end && *r->at == 254) {
@@ -168,7 +158,7 @@ static struct tc_slice read_wide(struct reader *r)
     return (struct tc_slice){bytes, 16};
 }
 
-static struct tc_slice read_bytes(struct reader *r, const struct tc_layout *layout)
+static struct tc_slice read_bytes(struct tc_layout_decoder *r, const struct tc_layout *layout)
 {
     if (layout->number == TC_LAYOUT_VARINT)
         return read_wide(r);
@@ -190,7 +180,7 @@ static void store_bits(uint64_t value, uint8_t size, void *into)
 }
 
 /* A value that is neither a list nor an Option, to where a field or an element has it. */
-static bool read_single(struct reader *r, const struct tc_layout *layout, unsigned depth, void *into)
+static bool read_single(struct tc_layout_decoder *r, const struct tc_layout *layout, unsigned depth, void *into)
 {
     uint64_t value = 0;
     struct tc_slice bytes;
@@ -227,7 +217,7 @@ static bool read_single(struct reader *r, const struct tc_layout *layout, unsign
     case TC_LAYOUT_UNIT:
         break;
     default:
-        fail(r, TC_EUNSUPPORTED, layout->name);
+        tc_layout_fail(r, TC_EUNSUPPORTED, layout->name);
     }
     return r->rc == 0;
 }
@@ -235,8 +225,8 @@ static bool read_single(struct reader *r, const struct tc_layout *layout, unsign
 /* ---- fields ---- */
 
 /* Elements up to the end of the message: how many is only known then. */
-static void read_rest(struct reader *r, const struct tc_layout *layout, size_t size, unsigned depth, uint8_t **list,
-                      size_t *count)
+static void read_rest(struct tc_layout_decoder *r, const struct tc_layout *layout, size_t size, unsigned depth,
+                      uint8_t **list, size_t *count)
 {
     size_t room = 0;
     while (r->rc == 0 && r->at < r->end) {
@@ -244,7 +234,7 @@ static void read_rest(struct reader *r, const struct tc_layout *layout, size_t s
             room = 2 * room + 4;
             uint8_t *wider = tc_arena_alloc(r->arena, room * size);
             if (!wider) {
-                fail(r, TC_ELIMIT, NULL);
+                tc_layout_fail(r, TC_ELIMIT, NULL);
                 return;
             }
             if (*count > 0)
@@ -255,23 +245,23 @@ static void read_rest(struct reader *r, const struct tc_layout *layout, size_t s
         if (read_single(r, layout->inner, depth, *list + *count * size))
             ++*count;
         if (r->at == before) /* elements without bytes would never end */
-            fail(r, TC_EMALFORMED, "the end of the message");
+            tc_layout_fail(r, TC_EMALFORMED, "the end of the message");
     }
 }
 
-static void read_list(struct reader *r, const struct tc_layout *layout, const ProtobufCFieldDescriptor *field,
-                      unsigned depth, ProtobufCMessage *message)
+static void read_list(struct tc_layout_decoder *r, const struct tc_layout *layout,
+                      const ProtobufCFieldDescriptor *field, unsigned depth, ProtobufCMessage *message)
 {
     const uint8_t length = r->encoding->length;
     uint64_t count = layout->count;
     if (!layout->is_fixed && length != TC_LAYOUT_NONE) {
         count = read_number(r, length);
         if (count > (size_t)(r->end - r->at))
-            fail(r, TC_EMALFORMED, "a list that is no longer than the message");
+            tc_layout_fail(r, TC_EMALFORMED, "a list that is no longer than the message");
     }
     const bool is_rest = !layout->is_fixed && length == TC_LAYOUT_NONE;
     if (!field && (is_rest ? r->at < r->end : count > 0))
-        fail(r, TC_EUNSUPPORTED, layout->inner->name);
+        tc_layout_fail(r, TC_EUNSUPPORTED, layout->inner->name);
     if (r->rc != 0 || !field)
         return;
     const size_t size = tc_fields_element_size(field);
@@ -283,19 +273,19 @@ static void read_list(struct reader *r, const struct tc_layout *layout, const Pr
     }
     *list = count > 0 ? tc_arena_alloc(r->arena, (size_t)count * size) : NULL;
     if (count > 0 && !*list)
-        fail(r, TC_ELIMIT, NULL);
+        tc_layout_fail(r, TC_ELIMIT, NULL);
     for (; r->rc == 0 && *stored < count; ++*stored)
         read_single(r, layout->inner, depth, *list + *stored * size);
 }
 
-static void read_option(struct reader *r, const struct tc_layout *layout, const ProtobufCFieldDescriptor *field,
-                        unsigned depth, ProtobufCMessage *message)
+static void read_option(struct tc_layout_decoder *r, const struct tc_layout *layout,
+                        const ProtobufCFieldDescriptor *field, unsigned depth, ProtobufCMessage *message)
 {
     const uint64_t is_there = read_number(r, r->encoding->option);
     if (is_there > 1)
-        fail(r, TC_EMALFORMED, "0 or 1 in front of an Option");
+        tc_layout_fail(r, TC_EMALFORMED, "0 or 1 in front of an Option");
     else if (is_there == 1 && !field)
-        fail(r, TC_EUNSUPPORTED, layout->inner->name);
+        tc_layout_fail(r, TC_EUNSUPPORTED, layout->inner->name);
     if (r->rc != 0 || is_there == 0)
         return;
     if (field->type != PROTOBUF_C_TYPE_MESSAGE)
@@ -303,7 +293,8 @@ static void read_option(struct reader *r, const struct tc_layout *layout, const 
     read_single(r, layout->inner, depth, (uint8_t *)message + field->offset);
 }
 
-static void read_part(struct reader *r, const struct tc_layout_part *part, unsigned depth, ProtobufCMessage *message)
+static void read_part(struct tc_layout_decoder *r, const struct tc_layout_part *part, unsigned depth,
+                      ProtobufCMessage *message)
 {
     const struct tc_layout *layout = part->layout;
     const ProtobufCFieldDescriptor *field = part->field > 0 ? &message->descriptor->fields[part->field - 1] : NULL;
@@ -322,7 +313,8 @@ static void read_part(struct reader *r, const struct tc_layout_part *part, unsig
     }
 }
 
-static void read_variant(struct reader *r, const struct tc_layout *layout, unsigned depth, ProtobufCMessage *message)
+static void read_variant(struct tc_layout_decoder *r, const struct tc_layout *layout, unsigned depth,
+                         ProtobufCMessage *message)
 {
     r->type = message->descriptor->name;
     r->field = NULL;
@@ -336,7 +328,7 @@ static void read_variant(struct reader *r, const struct tc_layout *layout, unsig
         return;
     r->field = part->name;
     if (part->field == 0) {
-        fail(r, TC_EUNSUPPORTED, part->layout->name);
+        tc_layout_fail(r, TC_EUNSUPPORTED, part->layout->name);
         return;
     }
     const ProtobufCFieldDescriptor *field = &message->descriptor->fields[part->field - 1];
@@ -348,15 +340,15 @@ static void read_variant(struct reader *r, const struct tc_layout *layout, unsig
         read_single(r, part->layout, depth, into);
 }
 
-static ProtobufCMessage *read_message(struct reader *r, const struct tc_layout *layout, unsigned depth)
+static ProtobufCMessage *read_message(struct tc_layout_decoder *r, const struct tc_layout *layout, unsigned depth)
 {
     if (r->rc != 0 || depth > TC_FIELDS_DEPTH_MADE_MAX) {
-        fail(r, TC_EMALFORMED, "messages that are nested at most 32 deep");
+        tc_layout_fail(r, TC_EMALFORMED, "messages that are nested at most 32 deep");
         return NULL;
     }
     ProtobufCMessage *message = tc_fields_make(layout->descriptor, r->arena);
     if (!message)
-        fail(r, TC_ELIMIT, NULL);
+        tc_layout_fail(r, TC_ELIMIT, NULL);
     else if (layout->kind == TC_LAYOUT_CHOICE)
         read_variant(r, layout, depth, message);
     else
@@ -365,11 +357,17 @@ static ProtobufCMessage *read_message(struct reader *r, const struct tc_layout *
     return r->rc == 0 ? message : NULL;
 }
 
-static struct reader make_reader(const struct tc_schema *schema, struct tc_slice bytes, struct tc_arena *arena)
+static ProtobufCMessage *read_whole(struct tc_layout_decoder *r, const struct tc_layout *layout)
+{
+    return r->encoding->is_rlp ? tc_layout_read_rlp(r, layout) : read_message(r, layout, 0);
+}
+
+static struct tc_layout_decoder make_reader(const struct tc_schema *schema, struct tc_slice bytes,
+                                            struct tc_arena *arena)
 {
     static const uint8_t nothing[1] = {0};
     const uint8_t *data = bytes.len > 0 ? bytes.data : nothing;
-    return (struct reader){
+    return (struct tc_layout_decoder){
         .encoding = schema->encoding, .arena = arena, .at = data, .end = data + bytes.len, .start = data};
 }
 
@@ -377,11 +375,11 @@ int tc_layout_decode(const struct tc_schema *schema, const void *type, struct tc
                      struct tc_fields *out, size_t *used)
 {
     const struct tc_layout *layout = tc_layout_of(schema, type);
-    struct reader r = make_reader(schema, bytes, arena);
+    struct tc_layout_decoder r = make_reader(schema, bytes, arena);
     *out = (struct tc_fields){NULL, NULL};
     if (!layout)
         return TC_EUSAGE;
-    ProtobufCMessage *message = read_message(&r, layout, 0);
+    ProtobufCMessage *message = read_whole(&r, layout);
     if (used)
         *used = bytes.len - (size_t)(r.end - r.at);
     else if (r.rc == 0 && r.at != r.end)
@@ -396,11 +394,11 @@ struct tc_codec_fault tc_layout_explain(const struct tc_schema *schema, const vo
 {
     const struct tc_layout *layout = tc_layout_of(schema, type);
     struct tc_arena arena;
-    struct reader r = make_reader(schema, bytes, &arena);
+    struct tc_layout_decoder r = make_reader(schema, bytes, &arena);
     if (!layout)
         return (struct tc_codec_fault){0};
     tc_arena_init(&arena, TC_MESSAGE_ARENA_MAX);
-    (void)read_message(&r, layout, 0);
+    (void)read_whole(&r, layout);
     tc_arena_free(&arena);
     const char *dot = r.field ? "." : "", *field = r.field ? r.field : "";
     if (r.rc == TC_EUNSUPPORTED)

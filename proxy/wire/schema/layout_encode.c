@@ -164,7 +164,7 @@ static void put_single(struct writer *w, const struct tc_layout *layout, const v
 
 /* ---- fields ---- */
 
-static bool is_there(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
+bool tc_layout_is_there(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
 {
     if (field->type == PROTOBUF_C_TYPE_MESSAGE)
         return *(void *const *)(const void *)((const uint8_t *)message + field->offset) != NULL;
@@ -177,7 +177,7 @@ static void put_part(struct writer *w, const struct tc_layout_part *part, const 
     const ProtobufCFieldDescriptor *field = part->field > 0 ? &message->descriptor->fields[part->field - 1] : NULL;
     const uint8_t *from = field ? (const uint8_t *)message + field->offset : NULL;
     if (layout->kind == TC_LAYOUT_OPTION) {
-        const bool has = field && is_there(field, message);
+        const bool has = field && tc_layout_is_there(field, message);
         put_number(w, has, w->encoding->option);
         if (has)
             put_single(w, layout->inner, from);
@@ -194,19 +194,26 @@ static void put_part(struct writer *w, const struct tc_layout_part *part, const 
     }
 }
 
+const struct tc_layout_part *tc_layout_find_chosen(const struct tc_layout *choice, const ProtobufCMessage *message)
+{
+    for (const struct tc_layout_part *part = choice->parts; part < choice->parts + choice->part_count; part++) {
+        const ProtobufCFieldDescriptor *field = part->field > 0 ? &message->descriptor->fields[part->field - 1] : NULL;
+        if (field &&
+            *(const uint32_t *)(const void *)((const uint8_t *)message + field->quantifier_offset) == field->id)
+            return part;
+    }
+    return NULL;
+}
+
 static void put_variant(struct writer *w, const struct tc_layout *layout, const ProtobufCMessage *message)
 {
-    for (uint32_t i = 0; i < layout->part_count; i++) {
-        const struct tc_layout_part *part = &layout->parts[i];
-        const ProtobufCFieldDescriptor *field = part->field > 0 ? &message->descriptor->fields[part->field - 1] : NULL;
-        if (!field ||
-            *(const uint32_t *)(const void *)((const uint8_t *)message + field->quantifier_offset) != field->id)
-            continue;
-        put_number(w, part->tag, layout->number);
-        put_single(w, part->layout, (const uint8_t *)message + field->offset);
+    const struct tc_layout_part *part = tc_layout_find_chosen(layout, message);
+    if (!part) {
+        tc_output_fail(&w->out, TC_EUSAGE);
         return;
     }
-    tc_output_fail(&w->out, TC_EUSAGE); /* no variant is chosen */
+    put_number(w, part->tag, layout->number);
+    put_single(w, part->layout, (const uint8_t *)message + message->descriptor->fields[part->field - 1].offset);
 }
 
 static void put_message(struct writer *w, const struct tc_layout *layout, const ProtobufCMessage *message)
@@ -228,6 +235,9 @@ int tc_layout_encode(const struct tc_schema *schema, struct tc_fields fields, st
     *bytes = (struct tc_slice){NULL, 0};
     if (!layout || !fields.base)
         return TC_EUSAGE;
-    put_message(&w, layout, fields.base);
+    if (w.encoding->is_rlp)
+        tc_layout_put_rlp(&w.out, layout, fields.base);
+    else
+        put_message(&w, layout, fields.base);
     return tc_output_finish(&w.out, bytes);
 }

@@ -6,7 +6,7 @@
 /* The name of a type that some values need and that is missing. */
 static const char *find_missing(const struct tc_layout *layout)
 {
-    while (layout->kind == TC_LAYOUT_LIST || layout->kind == TC_LAYOUT_OPTION)
+    while (layout->kind == TC_LAYOUT_LIST || layout->kind == TC_LAYOUT_OPTION || layout->kind == TC_LAYOUT_ENCODED)
         layout = layout->inner;
     return layout->kind == TC_LAYOUT_MISSING ? layout->name : layout->missing;
 }
@@ -14,7 +14,7 @@ static const char *find_missing(const struct tc_layout *layout)
 /* The same of one that every value needs. */
 static const char *find_needed(const struct tc_layout *layout)
 {
-    while (layout->kind == TC_LAYOUT_LIST && layout->count > 0)
+    while ((layout->kind == TC_LAYOUT_LIST && layout->count > 0) || layout->kind == TC_LAYOUT_ENCODED)
         layout = layout->inner;
     return layout->kind == TC_LAYOUT_MISSING ? layout->name : layout->needed;
 }

@@ -5,6 +5,7 @@
 #include "build.h"
 #include "layout.h"
 #include "layout_tokens.h"
+#include "output.h"
 
 enum tc_layout_kind {
     /* only in declarations: */
@@ -23,8 +24,21 @@ enum tc_layout_kind {
     TC_LAYOUT_ENUM,
     TC_LAYOUT_LIST,
     TC_LAYOUT_OPTION,
+    TC_LAYOUT_ENCODED, /* `inner` within a string of RLP */
     TC_LAYOUT_STRUCT,
     TC_LAYOUT_CHOICE
+};
+
+/* Which of several ways RLP takes for one kind; layout_rlp.c explains them. Other encodings ignore it. */
+enum tc_layout_form {
+    TC_FORM_USUAL = 0,
+    TC_FORM_BARE, /* bytes, or a struct of one field, without an item around them */
+    TC_FORM_BIG,
+    TC_FORM_RAW,
+    TC_FORM_REST,
+    TC_FORM_OR_EMPTY,
+    TC_FORM_OR_EMPTY_LIST,
+    TC_FORM_PREFIXED
 };
 
 /* A file, a module or an impl. */
@@ -46,10 +60,11 @@ struct tc_layout_path {
 /* How a value is written. */
 struct tc_layout {
     enum tc_layout_kind kind;
+    enum tc_layout_form form;
     uint8_t size;               /* integer, float: bytes */
     uint8_t number;             /* integer, tag of an enum or choice, u128: how it is written, enum tc_layout_number */
     bool is_signed;             /* integer */
-    bool is_fixed;              /* bytes, list: always `count` of them, and no length in front */
+    bool is_fixed;              /* bytes, list, integer of RLP: always `count` bytes or elements */
     bool is_by_value;           /* choice: declared numbers are tags */
     bool is_settled;            /* made by layout_types.c, and no longer as it was read */
     uint32_t count;             /* see is_fixed */
@@ -193,5 +208,31 @@ struct tc_codec_fault tc_layout_explain(const struct tc_schema *schema, const vo
                                         struct tc_error *err);
 int tc_layout_encode(const struct tc_schema *schema, struct tc_fields fields, struct tc_slice original,
                      struct tc_arena *arena, struct tc_slice *bytes);
+
+struct tc_layout_decoder {
+    const struct tc_layout_encoding *encoding;
+    struct tc_arena *arena;
+    const uint8_t *at, *end;
+    int rc;
+    /* Where the reader is, and after an error where it was: */
+    const char *type, *field; /* the latter may be NULL */
+    const uint8_t *start;     /* of the value */
+    const char *why;          /* TC_EMALFORMED: what was expected; TC_EUNSUPPORTED: what is missing */
+};
+
+/* Records the first error, and returns false. */
+bool tc_layout_fail(struct tc_layout_decoder *r, int rc, const char *why);
+
+/* Whether the field of an Option has a value. */
+bool tc_layout_is_there(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message);
+
+/* The variant that a message of a choice holds; NULL: none. */
+const struct tc_layout_part *tc_layout_find_chosen(const struct tc_layout *choice, const ProtobufCMessage *message);
+
+/* ---- layout_rlp.c ---- */
+
+/* Read or write one message. Errors stay in the decoder or output, and the result is then NULL. */
+ProtobufCMessage *tc_layout_read_rlp(struct tc_layout_decoder *r, const struct tc_layout *layout);
+void tc_layout_put_rlp(struct tc_output *out, const struct tc_layout *layout, const ProtobufCMessage *message);
 
 #endif

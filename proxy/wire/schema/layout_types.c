@@ -70,8 +70,10 @@ static struct tc_layout *wrap(struct use u, struct tc_layout *key, struct tc_lay
         return &u.s->none;
     parts[0] = (struct tc_layout_part){.name = "key", .layout = key, .next = &parts[1]};
     parts[1] = (struct tc_layout_part){.name = "value", .layout = value};
-    return make_message(
-        u, (struct tc_layout){.kind = TC_LAYOUT_STRUCT, .part_count = key ? 2 : 1, .parts = key ? parts : parts + 1});
+    return make_message(u, (struct tc_layout){.kind = TC_LAYOUT_STRUCT,
+                                              .form = key ? TC_FORM_USUAL : TC_FORM_BARE,
+                                              .part_count = key ? 2 : 1,
+                                              .parts = key ? parts : parts + 1});
 }
 
 /* What can be an element, or the field of a variant. */
@@ -172,6 +174,8 @@ static const struct known {
 static struct tc_layout *settle_known(struct use u, const struct known *known, const struct tc_layout_part *arguments)
 {
     struct tc_layout *first = arguments ? arguments->layout : NULL;
+    if (u.s->encoding->is_rlp && (known->kind == SIGNED || known->kind == FLOAT))
+        return make_missing(u.s, "of number (RLP has only unsigned integers)");
     if (known->kind == INTEGER || known->kind == SIGNED)
         return make_integer(u.s, known->value, known->kind == SIGNED);
     if (known->kind == FLOAT)
@@ -195,6 +199,49 @@ static struct tc_layout *settle_known(struct use u, const struct known *known, c
     default:
         return make(u.s, (struct tc_layout){.kind = TC_LAYOUT_OPTION, .inner = settle_single(u, first)});
     }
+}
+
+/* Prefixed<N, T>. NULL: its arguments do not fit. */
+static struct tc_layout *make_prefixed(struct use u, const struct tc_layout *read)
+{
+    struct tc_layout prefix = {.kind = TC_LAYOUT_BYTES, .form = TC_FORM_BARE, .is_fixed = true};
+    if (!read->parts->next || !tc_layout_compute(u.s, read->path.scope, u.in, read->parts->expression, &prefix.count))
+        return NULL;
+    struct tc_layout *made = wrap(u, make(u.s, prefix), read->parts->next->layout);
+    if (made->descriptor) {
+        made->form = TC_FORM_PREFIXED;
+        made->parts->name = "prefix";
+    }
+    return made;
+}
+
+/* The types that only RLP has. NULL: the name is none of them, or lacks its arguments. */
+static struct tc_layout *settle_rlp(struct use u, const struct tc_tokens *name, const struct tc_layout *read)
+{
+    static const struct {
+        const char *names;
+        enum tc_layout_kind kind;
+        enum tc_layout_form form;
+    } types[] = {
+        {"Uint U256 u128", TC_LAYOUT_BYTES, TC_FORM_BIG},
+        {"Raw", TC_LAYOUT_BYTES, TC_FORM_RAW},
+        {"Rest", TC_LAYOUT_BYTES, TC_FORM_REST},
+        {"OrEmpty", TC_LAYOUT_OPTION, TC_FORM_OR_EMPTY},
+        {"OrEmptyList", TC_LAYOUT_OPTION, TC_FORM_OR_EMPTY_LIST},
+        {"Encoded", TC_LAYOUT_ENCODED, TC_FORM_USUAL},
+    };
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+        const bool has_inner = types[i].kind != TC_LAYOUT_BYTES;
+        if (tc_tokens_is_in(name, types[i].names) && (!has_inner || read->parts))
+            return make(u.s, (struct tc_layout){.kind = types[i].kind,
+                                                .form = types[i].form,
+                                                .inner = has_inner ? settle_single(u, read->parts->layout) : NULL});
+    }
+    const struct tc_layout *number = tc_tokens_is(name, "Fixed") && read->parts ? settle(u, read->parts->layout) : NULL;
+    if (number && number->kind == TC_LAYOUT_INTEGER)
+        return make(u.s, (struct tc_layout){
+                             .kind = TC_LAYOUT_INTEGER, .size = number->size, .is_fixed = true, .count = number->size});
+    return tc_tokens_is(name, "Prefixed") && read->parts ? make_prefixed(u, read) : NULL;
 }
 
 /* ---- enums ---- */
@@ -306,9 +353,9 @@ static bool is_same(const struct tc_layout *a, const struct tc_layout *b)
     if (!a || !b || a == b)
         return a == b;
     const bool is_declared = a->descriptor && a->in && a->in->layout == a;
-    return a->kind == b->kind && a->size == b->size && a->number == b->number && a->is_signed == b->is_signed &&
-           a->is_fixed == b->is_fixed && a->count == b->count && a->values == b->values && !is_declared &&
-           is_same(a->inner, b->inner);
+    return a->kind == b->kind && a->form == b->form && a->size == b->size && a->number == b->number &&
+           a->is_signed == b->is_signed && a->is_fixed == b->is_fixed && a->count == b->count &&
+           a->values == b->values && !is_declared && is_same(a->inner, b->inner);
 }
 
 static struct tc_layout_instance *find_instance(const struct tc_layout_instance *wanted)
@@ -373,7 +420,7 @@ static struct tc_layout *settle_name(struct use u, const struct tc_layout *read)
     if (d && !(found.path.module.len > 0 && u.in && u.in->declaration == d))
         return settle_declared(u, d, read);
     const struct tc_tokens name = {.kind = TC_TOKEN_NAME, .text = found.path.name};
-    struct tc_layout *made = NULL;
+    struct tc_layout *made = u.s->encoding->is_rlp ? settle_rlp(u, &name, read) : NULL;
     for (size_t i = 0; !made && i < sizeof known_types / sizeof *known_types; i++)
         if (tc_tokens_is_in(&name, known_types[i].names))
             made = settle_known(u, &known_types[i], read->parts);
@@ -448,6 +495,8 @@ static struct tc_build_field describe(const struct tc_layout *layout)
         field.label = layout->kind == TC_LAYOUT_LIST ? TC_BUILD_REPEATED : TC_BUILD_OPTIONAL;
         field.is_packed = layout->kind == TC_LAYOUT_LIST;
         break;
+    case TC_LAYOUT_ENCODED:
+        return describe(layout->inner);
     case TC_LAYOUT_BOOL:
         break;
     default:
