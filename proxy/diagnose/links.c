@@ -123,7 +123,7 @@ static bool explain_close(const struct tc_run_checks *checks, uint16_t a, uint16
                           char text[static TC_RUN_LINK_TEXT_MAX])
 {
     const struct end *one = &checks->links->ends[a], *other = &checks->links->ends[b];
-    char id[41];
+    char id[TC_IDENTITY_ID_SIZE];
     tc_run_peers_id(checks->nodes, b, id);
     if (one->has_node_info && other->has_node_info && strcmp(one->network, other->network) != 0)
         snprintf(text, TC_RUN_LINK_TEXT_MAX,
