@@ -214,6 +214,12 @@ void tc_api_act_methods(lua_State *L);
 void tc_api_heard_methods(lua_State *L);
 void tc_api_await_methods(lua_State *L);
 void tc_api_edit_methods(lua_State *L);
+
+/* inner.c: the methods for inner signatures; m:spoil and m:verify with a name; the list of a row's names. */
+void tc_api_inner_methods(lua_State *L);
+int tc_lua_spoil_inner(lua_State *L);
+int tc_lua_verify_inner(lua_State *L);
+void tc_lua_push_inner_names(lua_State *L, const struct tc_message_row *row);
 void tc_api_alter_methods(lua_State *L);
 void tc_api_release_methods(lua_State *L);
 void tc_api_member_methods(lua_State *L);

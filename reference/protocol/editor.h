@@ -80,6 +80,17 @@ struct tc_editor {
     /* Signs an embedded statement as it is, with the key of its signer. A refusal changes nothing. */
     int (*sign_embedded)(struct tc_edit *e, uint32_t index);
 
+    /* For a message whose row has inner signatures; `index` is below their count. verify_inner: as tc_protocol.verify.
+     * make_inner: a signature of `node` (TC_NODE_NONE: the stranger) over the right bytes, or over others. */
+    int (*get_inner)(struct tc_edit *e, uint32_t index, struct tc_slice *signature);
+    int (*set_inner)(struct tc_edit *e, uint32_t index, struct tc_slice signature);
+    int (*verify_inner)(struct tc_edit *e, uint32_t index);
+    int (*make_inner)(struct tc_edit *e, uint32_t index, uint16_t node, bool is_over_other, struct tc_slice *signature);
+
+    /* Signs such a message as `node`, but keeps the inner signatures that differ from those of `before` or were wrong
+     * there. Commits. */
+    int (*sign_around)(struct tc_edit *e, const struct tc_message *before, uint16_t node);
+
     /* The sender that the message names without a signature over it, or TC_NODE_NONE. NULL: links or signatures prove
      * the sender of each message. */
     uint16_t (*sender)(const struct tc_protocol *self, const struct tc_message *m);

@@ -65,6 +65,8 @@ struct tc_kv_result {
     struct tc_slice value;
 };
 
+#define TC_INNER_MAX 4 /* signatures of a message under its own, such as the seal of a commit */
+
 /* A message type: its schema, and which body fields hold view, sequence and value (names from the .proto; NULL: no such
  * field). */
 struct tc_message_row {
@@ -78,6 +80,8 @@ struct tc_message_row {
     bool has_signers; /* of a described protocol: the message lists the signers, or their signatures */
     bool is_placed;   /* of a described protocol: it has a sequence number, and a field at any depth holds the value */
     bool sent_once;   /* a lost one is sent again only on a new connection */
+    uint8_t inner_count;
+    const char *inner_names[TC_INNER_MAX]; /* of its inner signatures, innermost first */
 };
 
 /* Context of the protocol functions. Owned by the engine, the oracles or the replica; borrowed by the protocol. */
@@ -89,6 +93,13 @@ struct tc_protocol_env {
     const struct tc_powers *powers;     /* NULL: every replica has one vote */
     const struct tc_protocol *protocol; /* for what knows only its class (rpc.h); may be NULL */
     bool is_passive;                    /* a log line may be observed before the messages that caused it */
+};
+
+/* What a run lends to a protocol that needs keys while it decodes or changes a message. */
+struct tc_binding {
+    const struct tc_protocol_env *env;
+    void *ledger;
+    bool (*record_signature)(void *ledger, uint16_t node); /* false: it is no traitor. NULL: there are none */
 };
 
 /* How to handle a frame that may belong to a message of several frames (a proposal and the parts of its block). */
@@ -294,6 +305,15 @@ struct tc_protocol {
     /* Verifies the statement's signature. 0, TC_ESIGNATURE, TC_EKEY; 0 for types without signature. */
     int (*verify)(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_statement *s);
 
+    /* Whether an inner signature of the statement is known to be wrong. Its signer has still made the statement, but a
+     * receiver must not act on it. NULL: there are no inner signatures. */
+    bool (*has_wrong_inner)(const struct tc_protocol *self, const struct tc_statement *s);
+
+    /* True if the statement gives its value by another name; s->value is then absent until a proposal has that name.
+     * Different names in one slot stand for different values. *name is absent if it cannot be compared. NULL: values
+     * have one name. */
+    bool (*read_name)(const struct tc_protocol *self, const struct tc_statement *s, struct tc_value *name);
+
     /* A second proposal for the same slot that correct replicas accept: unsigned, decoded into `out`. `hash` selects
      * one of the possible changes. `omit_requests`: propose an empty batch, so that a view change must follow if the
      * second proposal is decided. TC_EUNSUPPORTED with the reason in `err` if there is none. */
@@ -388,6 +408,11 @@ struct tc_protocol {
     /* See tc_protocol_apply_settings and tc_protocol_set_groups. NULL: it has no settings; no groups. */
     int (*configure)(const struct tc_protocol *self, const struct tc_cluster *cluster, struct tc_error *err);
     int (*set_groups)(const struct tc_protocol *self, struct tc_cluster *cluster, struct tc_error *err);
+
+    /* Lends it a run's keys and ledger, until `unbind` with the same env. TC_EUSAGE: it identifies signers by their
+     * keys, and a replica has none. NULL (both): it needs neither. */
+    int (*bind)(const struct tc_protocol *self, const struct tc_binding *binding, struct tc_error *err);
+    void (*unbind)(const struct tc_protocol *self, const struct tc_protocol_env *env);
 
     /* Gives it the adapter to ask from now on; a zeroed one takes it away. NULL: it needs none. */
     void (*set_adapter)(const struct tc_protocol *self, struct tc_adapter adapter);

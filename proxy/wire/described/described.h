@@ -19,10 +19,11 @@
 #include "reference/protocol/auditor.h"
 #include "reference/protocol/driver.h"
 
-#define TC_PATH_STEPS_MAX 8
-#define TC_PATH_EVERY     UINT32_MAX /* every element of a repeated field */
-#define TC_LAYERS_MAX     6
-#define TC_SAYS_MAX       200 /* rows of a description */
+#define TC_PATH_STEPS_MAX  8
+#define TC_PATH_EVERY      UINT32_MAX /* every element of a repeated field */
+#define TC_VALUE_NAMES_MAX 3          /* other names of a proposed value */
+#define TC_LAYERS_MAX      6
+#define TC_SAYS_MAX        200 /* rows of a description */
 
 /* Where a path begins. */
 enum tc_path_root {
@@ -65,9 +66,10 @@ struct tc_path {
 enum tc_term_kind {
     TC_TERM_NONE = 0,
     TC_TERM_PATH,
-    TC_TERM_FUNCTION,  /* computed by the file */
-    TC_TERM_OF_VALUE,  /* that of the proposal with this value */
-    TC_TERM_OF_CARRIER /* that of the statement in which it is embedded */
+    TC_TERM_FUNCTION,    /* computed by the file */
+    TC_TERM_OF_VALUE,    /* that of the proposal with this value */
+    TC_TERM_OF_CARRIER,  /* that of the statement in which it is embedded */
+    TC_TERM_OF_SIGNATURE /* the signer, or the proposed value, for which a signature is valid */
 };
 
 struct tc_term {
@@ -113,6 +115,12 @@ struct tc_carried {
     struct tc_carried *next;
 };
 
+/* By which name a statement gives its value. Zeroed: by the value itself. */
+struct tc_naming {
+    int function; /* computes the name from a value */
+    uint8_t name; /* 1 + an index of tc_description.value_names */
+};
+
 /* What a message says: a row of `says`. */
 struct tc_saying {
     const char *key;  /* as written: a type's name, a remote method's, or a value of the type field */
@@ -140,6 +148,11 @@ struct tc_saying {
     bool is_hello;              /* the first message of a connection, which names its sender */
     int cost;                   /* a function for its messages in one decision; 0: none */
     struct tc_signing signing;
+    const struct tc_inner *inner; /* inner.h; as many as tc_message_row.inner_count */
+    uint8_t value_inner;          /* which of them tells a value of the kind TC_TERM_OF_SIGNATURE */
+    bool recovers_signers;        /* the signatures in its list tell their signers */
+    struct tc_naming named;
+    const struct tc_term *names; /* of a proposal: one for each of tc_description.value_names; NULL: none */
     int vote_for; /* a function that makes a vote name another proposal; 0: its value is written into its field */
     int rebind;   /* a function that binds the message to the TLS session on which it is forwarded; 0: none */
 };
@@ -206,11 +219,14 @@ struct tc_scope {
     const uint64_t *powers;    /* a list of numbers[1] elements, as the argument behind the numbers; NULL: none */
     struct tc_fields envelope; /* c.envelope */
     struct tc_fields other;
-    struct tc_fields head;  /* c.frame */
-    struct tc_slice text;   /* the first argument without a message */
-    struct tc_slice bytes;  /* c.bytes: the message, frame or line as it came */
-    struct tc_slice path;   /* c.path */
-    struct tc_slice digest; /* c.value */
+    struct tc_fields head;                /* c.frame */
+    struct tc_slice text;                 /* the first argument without a message */
+    struct tc_slice bytes;                /* c.bytes: the message, frame or line as it came */
+    struct tc_slice path;                 /* c.path */
+    struct tc_slice digest;               /* c.value */
+    struct tc_slice signature;            /* c.signature */
+    const struct tc_statement *statement; /* c.view, c.sequence, and c.value without `digest`; or NULL */
+    uint32_t row;                         /* of the message; 0: not known */
     uint64_t numbers[3];
     size_t number_count;
     uint64_t hash;                      /* for choices */
@@ -243,6 +259,8 @@ struct tc_answer {
     struct tc_slice bytes;   /* in the arena of the call; of TC_ANSWER_NONE: the reason, perhaps empty */
     struct tc_slice packed;  /* tc_scope.packs: its first or second result, if that is a table, as MessagePack */
     bool has_view, has_sequence, is_prefix;
+    struct tc_slice suffix;              /* with is_prefix: the last bytes of the digest */
+    uint8_t named;                       /* of a decision: as tc_naming.name */
     bool is_transferred, has_value;      /* of a decision; only one that came from a peer may lack its value */
     int64_t time_ns;                     /* of a decision, since 1970; 0: none */
     uint64_t view, sequence;             /* of a decision */
@@ -302,11 +320,13 @@ struct tc_description {
     uint32_t says_count;
     const char *own_phases[TC_PHASE_COUNT - TC_PHASE_OWN]; /* as in struct tc_protocol */
     uint8_t own_phase_count;
-    uint8_t phase_order[TC_PHASE_COUNT]; /* empty: not stated */
-    bool has_rounds;                     /* views restart with each sequence number */
-    const struct tc_rules *rules;        /* NULL: none */
+    uint8_t phase_order[TC_PHASE_COUNT];         /* empty: not stated */
+    const char *value_names[TC_VALUE_NAMES_MAX]; /* the keys of `names` in proposals; NULL: no more */
+    bool has_rounds;                             /* views restart with each sequence number */
+    const struct tc_rules *rules;                /* NULL: none */
     /* What replicas are called on the wire: a number or a text for each; none: their own numbers. */
     bool has_names;
+    enum { TC_KEY_NAMES_NONE = 0, TC_KEY_NAMES_ADDRESS, TC_KEY_NAMES_PUBLIC } key_names; /* in place of these */
     uint64_t name_numbers[TC_REPLICAS_MAX];
     struct tc_slice name_texts[TC_REPLICAS_MAX]; /* data NULL: the number */
     int quorums[TC_QUORUM_COUNT];                /* functions; 0: none */
@@ -390,8 +410,10 @@ struct tc_audit {
     uint8_t wrong[24];                   /* the first bytes of the first message that came out otherwise */
     uint32_t wrong_len;
     struct tc_reading items[TC_ITEM_COUNT];
-    uint64_t disowned; /* unsigned messages that name another signer than their link's owner */
-    char stray[48];    /* while the row has no message: a type without a row that has its fields; "": none */
+    uint64_t inner_verified[TC_INNER_MAX], inner_refused[TC_INNER_MAX];
+    uint64_t resolved, unresolved; /* names of values: of a known proposal, of none */
+    uint64_t disowned;             /* unsigned messages that name another signer than their link's owner */
+    char stray[48]; /* while the row has no message: a type without a row that has its fields; "": none */
 };
 
 #define TC_SHAPE_BUCKETS  64
@@ -401,6 +423,10 @@ struct tc_described {
     struct tc_protocol base; /* first: a struct tc_protocol * is a pointer to the whole */
     const struct tc_description *description;
     struct tc_seen *seen;
+    struct tc_names *names;                            /* names.h; NULL: values have one name */
+    struct tc_signers *signers;                        /* signers.h */
+    struct tc_binding binding;                         /* zeroed: none */
+    bool recovers;                                     /* signers are found by their signatures */
     uint8_t rows_by_number[TC_ROWS_BY_NUMBER];         /* the row for a small value of the type field; 0: none */
     uint8_t plain_rows[TC_KIND_COUNT][TC_PHASE_COUNT]; /* embedded statements share their slots; 0: none */
     bool has_typed_rows;                               /* rows that are types of messages */

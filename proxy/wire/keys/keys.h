@@ -71,6 +71,7 @@ bool tc_signature_can_use(enum tc_signature_scheme scheme, bool is_pss, const ch
  *
  * `is_public` keeps the public key alone, also of a file with a secret one. 32 bytes without a format are then an
  * Ed25519 public key, and keys in hexadecimal digits may be several, one for each scheme, with a blank between.
+ * 40 digits are an Ethereum address, which is enough to verify signatures of secp256k1.
  *
  * TC_EUSAGE: not such a key, a wrong password, or another scheme; the message says which, never what the text holds.
  * TC_EUSAGE also if node ≥ TC_NODES_MAX; TC_EMEMORY. No other thread may use the keyring meanwhile. */
@@ -111,5 +112,18 @@ int tc_sign_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_
  * Any number of threads may call this and tc_sign_exact at a time. */
 int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct tc_signature_form *form,
                     struct tc_slice bytes, struct tc_slice signature);
+
+/* Finds the first node below `n` for which the signature is valid. TC_ESIGNATURE: there is none; TC_EKEY: there is none
+ * among those with a key; TC_EMEMORY. Recoverable signatures of secp256k1 take one step, others up to n. */
+int tc_recover_exact(const struct tc_keyring *keys, uint32_t n, const struct tc_signature_form *form,
+                     struct tc_slice bytes, struct tc_slice signature, uint16_t *node);
+
+#define TC_KEY_NAME_MAX 97 /* bytes of a point of P-384 */
+
+/* Writes node's public key of this scheme in the form that has `len` bytes: a point that is compressed, bare or behind
+ * 04, an Ed25519 key, or with TC_KEY_ADDRESS_SIZE its Ethereum address. `len` 0 chooses the bare form. Returns the
+ * length; 0: the node has no such key, or there is no such form. */
+size_t tc_keyring_foreign_name(const struct tc_keyring *keys, uint32_t node, enum tc_signature_scheme scheme,
+                               size_t len, uint8_t name[static TC_KEY_NAME_MAX]);
 
 #endif
