@@ -5,6 +5,7 @@ unused_args = false -- handlers get (c, m, a) whether they need them or not
 ignore = { "432" }  -- a timer's function gets the context again, by the same name
 read_globals = {    -- of protocol files (reference/manual/protocol.md)
   "request", "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "reply", "sync", "other",
+  "rlpx", "libp2p", "stack",
   "tcp", "http", "grpc", "websocket", "length", "varint", "delimited", "connection", "custom", "proto", "json", "msgpack", "layout",
   "adapter", "ed25519", "ecdsa", "rsa", "hmac", "endpoint", "call", "log", "from_hex", "base64", "from_base64", "sha256", "crc32",
   "rlp", "from_rlp", "rlp_number", "compress", "decompress", "json_rpc", "ethereum_blocks",

@@ -38,6 +38,7 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
         [TC_API_SAYING] = "an entry of `says` in a protocol file: propose { … }, vote(\"prepare\", { … }), …",
         [TC_API_SIGN] =
             "sign: ed25519 { … }, ecdsa(\"P-256\", \"sha256\", { … }), rsa { … }, hmac { … } or adapter { … }",
+        [TC_API_STACK] = "link of a protocol: rlpx { … }, libp2p { … } or stack { … }",
         [TC_API_FRAME] =
             "frame of a protocol: length { … }, varint { … }, delimited \"\\n\", connection { }, custom { … }",
         [TC_API_COMPUTE] = "helpers for the functions f(m, c) of a protocol file (m holds the message's fields)",

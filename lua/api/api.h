@@ -32,6 +32,7 @@ enum tc_api_scope {
     TC_API_SAYING,
     TC_API_SIGN,
     TC_API_FRAME,
+    TC_API_STACK,
     TC_API_COMPUTE,
     TC_API_RULES,
     TC_API_PREMISE,

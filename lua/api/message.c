@@ -23,6 +23,7 @@ enum field {
     F_SIGNER,
     F_SIGNERS,
     F_SIZE,
+    F_PATH,
     F_ORIGIN,
     F_OCCURRENCE,
     F_DECODED,
@@ -51,6 +52,7 @@ static const struct {
     {"signer", F_SIGNER},
     {"signers", F_SIGNERS},
     {"size", F_SIZE},
+    {"path", F_PATH},
     {"origin", F_ORIGIN},
     {"fields", F_FIELDS},
     {"envelope", F_ENVELOPE},
@@ -146,6 +148,16 @@ static bool push_parent(lua_State *L, const struct tc_message *m)
     return true;
 }
 
+static bool push_path(lua_State *L, const struct tc_message *m)
+{
+    const struct tc_protocol *protocol = tc_script_of(L)->protocol;
+    if (!protocol || !protocol->path)
+        return false;
+    const struct tc_slice path = protocol->path(protocol, m->frame);
+    lua_pushlstring(L, (const char *)path.data, path.len);
+    return true;
+}
+
 /* Fields of the message as a whole. */
 static bool push_whole(lua_State *L, const struct tc_message *m, const struct tc_lua_message *handle, enum field field)
 {
@@ -162,6 +174,8 @@ static bool push_whole(lua_State *L, const struct tc_message *m, const struct tc
     case F_SIZE:
         lua_pushinteger(L, (lua_Integer)m->frame.len);
         return true;
+    case F_PATH:
+        return push_path(L, m);
     case F_OCCURRENCE:
         lua_pushinteger(L, handle->occurrence);
         return true;

@@ -1,7 +1,7 @@
 /* Holds the fields that a protocol file names against the types of its schema: mistakes are found when it is read, and
  * messages are decoded without looking names up. */
 #include "protocol_read.h"
-#include "proxy/wire/described/parts.h"
+#include "proxy/wire/described/named.h"
 
 void tc_protocol_resolve_path(struct tc_reader *r, const struct tc_protocol_file *file, const char *key,
                               struct tc_path *path, const void *message)
@@ -30,6 +30,10 @@ static const void *find_last_type(const struct tc_description *d)
 
 const void *tc_protocol_row_type(const struct tc_description *d, const struct tc_saying *says)
 {
+    const struct tc_typed_message *named =
+        says->is_named ? tc_named_find_type(d, (struct tc_slice){(const uint8_t *)says->key, strlen(says->key)}) : NULL;
+    if (named && named->type && named->type != d->layers[0].type && !says->body)
+        return named->type;
     return says->type ? says->type : says->body ? says->body : find_last_type(d);
 }
 

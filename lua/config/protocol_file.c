@@ -1,6 +1,6 @@
 /* Loads protocol files. */
 #include "protocol_encodings.h"
-#include "protocol_read.h"
+#include "protocol_link.h"
 #include "protocol_rules.h"
 #include "protocol_schema.h"
 
@@ -70,12 +70,14 @@ static const char *read_pattern(struct tc_reader *r, struct tc_protocol_file *fi
 /* home = { key = "…", public_key = "…", tls = { certificate = "…", key = "…", ca = "…" } } */
 static void read_home(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    static const char *const keys[] = {"key", "public_key", "tls"}, *const of_tls[] = {"certificate", "key", "ca"};
+    static const char *const keys[] = {"key", "public_key", "identity", "tls"}, *const of_tls[] = {"certificate", "key",
+                                                                                                   "ca"};
     struct tc_home_files *files = &file->description.home;
     if (!tc_read_table(r, table, "", "home", "a table like { key = \"keys/*.pem\" }"))
         return;
     const int home = lua_gettop(r->L);
-    tc_read_keys(r, home, "home", "home", keys, 3);
+    tc_read_keys(r, home, "home", "home", keys, sizeof keys / sizeof *keys);
+    files->identity = read_pattern(r, file, home, "identity");
     files->key = read_pattern(r, file, home, "key");
     files->public_key = read_pattern(r, file, home, "public_key");
     if (tc_read_table(r, home, "home", "tls",
@@ -143,6 +145,7 @@ static int read_protocol(lua_State *L)
     tc_protocol_encoding(r, file, 1);
     tc_protocol_frame(r, file, 1);
     tc_protocol_layers(r, file, 1);
+    tc_protocol_link_types(r, file);
     tc_protocol_term(r, file, 1, "type", &file->description.type);
     tc_protocol_type_names(r, file);
     tc_protocol_term(r, file, 1, "sender", &file->description.sender);

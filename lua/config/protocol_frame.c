@@ -1,5 +1,5 @@
 /* Reads how a protocol file's messages travel, where they end, and which types they have. */
-#include "protocol_read.h"
+#include "protocol_link.h"
 #include "proxy/wire/http/http.h"
 #include "proxy/wire/schema/json.h"
 #include "proxy/wire/schema/layout.h"
@@ -106,13 +106,16 @@ static void read_length(struct tc_reader *r, struct tc_protocol_file *file, int 
 /* link = http { … } or grpc { … }: their messages are frames already. */
 static void read_link(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
-    char made[16] = "";
+    char maker[16] = "";
     uint64_t status = 0;
     struct tc_http_options *http = &file->description.http;
-    if (!tc_read_table(r, table, "", "link", "tcp { }, http { … }, grpc { … }, websocket { } or adapter { }"))
+    if (!tc_read_table(
+            r, table, "", "link",
+            "tcp { }, http { … }, grpc { … }, websocket { }, rlpx { … }, libp2p { … }, stack { … } or adapter { }"))
         return;
     const int link = lua_gettop(r->L);
-    tc_read_string(r, link, "", "made", made, sizeof made);
+    tc_read_string(r, link, "", "made", maker, sizeof maker);
+    const char *made = tc_protocol_stack(r, file, link, maker);
     const bool is_given = tc_read_integer(r, link, "link", "dropped", 0, 999, &status),
                is_grpc = strcmp(made, "grpc") == 0;
     *http = tc_http_defaults;
@@ -171,7 +174,9 @@ void tc_protocol_frame(struct tc_reader *r, struct tc_protocol_file *file, int t
     const int frame = lua_gettop(r->L);
     tc_protocol_keys(r, frame, "frame", "frame", TC_API_FRAME);
     tc_read_choice(r, frame, "frame", "made", kinds, 6, &kind);
-    if (file->description.transport)
+    if (shape->kind == TC_FRAME_PIECE)
+        tc_read_fail(r, "frame", "frame: this link delimits its messages itself, expected no frame");
+    else if (shape->kind != TC_FRAME_RAW)
         tc_read_fail(r, "frame", "frame: messages over %s have no frame of their own",
                      shape->kind == TC_FRAME_CALL ? "HTTP" : "link = adapter { }");
     shape->kind = kind_of[kind];

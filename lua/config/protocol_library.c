@@ -125,11 +125,12 @@ static int make_prefix(lua_State *L)
 
 void tc_protocol_open_api(lua_State *L)
 {
-    static const char *const makers[] = {
-        "request",   "propose",    "vote",   "certificate", "new_view", "view_change", "checkpoint", "reply",
-        "sync",      "other",      "tcp",    "http",        "grpc",     "websocket",   "length",     "varint",
-        "delimited", "connection", "custom", "proto",       "json",     "msgpack",     "layout",     "adapter",
-        "ed25519",   "ecdsa",      "rsa",    "hmac",        "endpoint", "call",        "bitmap",     "values"};
+    static const char *const makers[] = {"request",    "propose",   "vote",   "certificate", "new_view",  "view_change",
+                                         "checkpoint", "reply",     "sync",   "other",       "tcp",       "http",
+                                         "grpc",       "websocket", "length", "varint",      "delimited", "connection",
+                                         "custom",     "proto",     "json",   "msgpack",     "layout",    "adapter",
+                                         "ed25519",    "ecdsa",     "rsa",    "hmac",        "endpoint",  "call",
+                                         "bitmap",     "values",    "rlpx",   "libp2p",      "stack"};
     static const struct {
         const char *name;
         bool encodes, in_hex;

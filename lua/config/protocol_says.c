@@ -1,5 +1,5 @@
 /* Reads what the messages of a protocol file say: rows and fields. */
-#include "protocol_read.h"
+#include "protocol_link.h"
 #include "proxy/base/names.h"
 #include "proxy/wire/described/parts.h"
 #include "reference/protocol/fields.h"
@@ -73,9 +73,10 @@ static const char *find_path_root(const struct tc_protocol_file *file, const cha
     const struct tc_description *d = &file->description;
     const char *rest;
     for (size_t i = 0; i < sizeof roots / sizeof *roots; i++) {
-        const bool exists = roots[i].root == TC_PATH_HEAD     ? d->head_codec != NULL || d->frame.open > 0
-                            : roots[i].root == TC_PATH_PREFIX ? d->prefix_type != NULL
-                                                              : d->frame.kind == TC_FRAME_CALL;
+        const bool exists = roots[i].root == TC_PATH_HEAD ? d->head_codec != NULL || d->frame.open > 0
+                            : roots[i].root == TC_PATH_PREFIX
+                                ? d->prefix_type != NULL
+                                : d->frame.kind == TC_FRAME_CALL || d->frame.kind == TC_FRAME_PIECE;
         if (exists && (rest = skip_word(text, roots[i].word))) {
             path->root = roots[i].root;
             return rest;
@@ -277,10 +278,14 @@ static void find_meaning(struct tc_reader *r, struct tc_protocol_file *file, con
         says->has_number = find_number(file, key, &says->number);
         if (!says->has_number && !says->body && is_type_number(d) && !d->codec->describes_itself)
             says->type = d->codec->find(d->schema, key);
+        const bool is_value = !is_type_number(d) && !file->type_names && d->type.path.root != TC_PATH_CALL;
+        tc_protocol_named_row(r, file, lua_gettop(r->L), is_value, says);
         return;
     }
     if (d->codec->find)
         says->type = d->codec->find(d->schema, key);
+    if (tc_protocol_named_row(r, file, lua_gettop(r->L), false, says))
+        return;
     if (!says->type)
         says->call = tc_protocol_method(file, key);
     if (d->codec->describes_itself)
@@ -398,8 +403,10 @@ uint32_t tc_protocol_saying(struct tc_reader *r, struct tc_protocol_file *file, 
         find_meaning(r, file, key, says);
     const enum tc_phase phase = read_phase(r, file, table);
     read_items(r, file, table, (enum tc_kind)kind, says);
-    read_row_signing(r, file, table, in, says);
-    tc_protocol_resolve_row(r, file, says);
+    if (!says->is_undecoded) {
+        read_row_signing(r, file, table, in, says);
+        tc_protocol_resolve_row(r, file, says);
+    }
     const uint32_t row = ++d->says_count;
     fill_row(says, row, (enum tc_kind)kind, phase, &d->rows[row]);
     if (!r->code)

@@ -255,6 +255,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     read_address(r, table, path, "listen", node->listen);
     read_link_ports(r, table, path, node);
     tc_read_string(r, table, path, "key", node->key, sizeof node->key);
+    tc_read_string(r, table, path, "identity", node->identity, sizeof node->identity);
     tc_read_string(r, table, path, "key_password", node->key_password, sizeof node->key_password);
     read_own_public_key(r, table, path, spec->protocol, node);
     tc_read_string(r, table, path, "log", node->log, sizeof node->log);

@@ -3,6 +3,7 @@
 
 #include "proxy/tls/tls.h"
 #include "proxy/wire/keys/keys.h"
+#include "proxy/wire/link/identity.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -134,6 +135,23 @@ static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     else if (rc == 0)
         rc = add_secret_text(nodes->session, node, (struct tc_slice){text.bytes, text.len}, err);
     if (rc == 0 && !node->key_password[0] && tc_keyring_has_secret(nodes->session->keys, node->id))
+        tc_run_key_check_mode(nodes, node->id, path);
+    free_text(&text);
+    return rc;
+}
+
+int tc_run_read_identity(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, const char *given,
+                         unsigned kinds, struct tc_identity *out, struct tc_error *err)
+{
+    char path[TC_PATH_MAX];
+    struct key_text text = {0};
+    bool is_absent;
+    int rc = read_text(nodes, given, path, &text, &is_absent, err);
+    if (rc == 0 && is_absent)
+        rc = tc_error_set(err, TC_ENOT_FOUND, "no such file");
+    if (rc == 0)
+        rc = tc_identity_read((struct tc_slice){text.bytes, text.len}, node->key_password, kinds, out, err);
+    if (rc == 0 && !node->key_password[0])
         tc_run_key_check_mode(nodes, node->id, path);
     free_text(&text);
     return rc;

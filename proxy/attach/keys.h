@@ -20,6 +20,11 @@ int tc_run_read_keys(const struct tc_scenario *scenario, const struct tc_protoco
  * file (reference/manual/signatures.md); public_key may also be the key itself. TC_EUSAGE, TC_EKEY, TC_EMEMORY. */
 int tc_run_foreign_key(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, struct tc_error *err);
 
+/* Reads the key of a replica's links from `given`, a FILE or FILE#FIELD. TC_ENOT_FOUND: there is no such file; TC_EKEY;
+ * `kinds` and other errors as tc_identity_read. */
+int tc_run_read_identity(struct tc_run_nodes *nodes, const struct tc_cluster_node *node, const char *given,
+                         unsigned kinds, struct tc_identity *out, struct tc_error *err);
+
 /* Keeps the error for a missing key file: it matters only if the attack signs. */
 void tc_run_key_missing(struct tc_run_nodes *nodes, uint16_t node, const char *path);
 

@@ -72,6 +72,10 @@ bool tc_run_lab_has_clients(const struct tc_run_nodes *nodes);
 /* True if the laboratory's hosts file gives this name to a node. */
 bool tc_run_lab_has_name(const struct tc_run_lab *lab, const char *name);
 
+/* Where turncoat finds the FILE or FILE#FIELD `given` among the replica's own files. False: it was not started. */
+bool tc_run_lab_find_key(const struct tc_run_nodes *nodes, uint16_t node, const char *given,
+                         char inside[static TC_PATH_MAX]);
+
 /* Starts one process, as tc_commands_start. */
 int tc_run_lab_start_node(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err);
 

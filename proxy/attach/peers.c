@@ -1,6 +1,7 @@
 /* Keys for encrypted peer links. With a node's home directory turncoat authenticates as that node, and its peers see
  * its usual id; without one it has its own identity, and the peers must be configured with that id. */
 #define _GNU_SOURCE
+#include "identities.h"
 #include "keys.h"
 #include "rpc.h"
 #include "settings.h"
@@ -147,10 +148,13 @@ static int find_public_keys(struct tc_run_nodes *nodes, struct tc_error *err)
 int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
-    if (!nodes->driver->identities || !nodes->world->has_processes)
+    const struct tc_transport_class *transport = nodes->session->protocol->transport;
+    if (!transport || !transport->needs_identities || !nodes->world->has_processes)
         return 0;
     if (getrandom(nodes->transport_secret, sizeof nodes->transport_secret, 0) < 0)
         return tc_error_set(err, TC_EIO, "no randomness for encrypted connections: %s", strerror(errno));
+    if (!nodes->driver->identities)
+        return tc_run_identities_open(nodes, err);
     nodes->peer_keys = calloc(nodes->session->cluster.n, sizeof *nodes->peer_keys);
     if (!nodes->peer_keys)
         return tc_error_set(err, TC_EMEMORY, "no memory for the peers' keys");
@@ -181,12 +185,16 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
 
 int tc_run_peers_configure(void *self, struct tc_transport_config *config, struct tc_error *err)
 {
-    const struct tc_run_nodes *nodes = self;
+    struct tc_run_nodes *nodes = self;
     config->protocol = nodes->session->protocol;
     config->http = config->protocol->http;
     if (!config->protocol->transport->needs_identities)
         return 0;
     memcpy(config->secret, nodes->transport_secret, sizeof config->secret);
+    if (nodes->identities) {
+        tc_run_identities_configure(nodes, config);
+        return 0;
+    }
     config->identities = nodes->peer_keys;
     config->identity_count = nodes->session->cluster.n;
     for (unsigned side = 0; side < 2; side++) {
@@ -208,4 +216,5 @@ void tc_run_peers_close(struct tc_run_nodes *nodes)
         explicit_bzero(nodes->peer_keys, nodes->session->cluster.n * sizeof *nodes->peer_keys);
     explicit_bzero(nodes->transport_secret, sizeof nodes->transport_secret);
     free(nodes->peer_keys);
+    tc_run_identities_close(nodes);
 }

@@ -278,18 +278,27 @@ int tc_run_lab_start(struct tc_run_nodes *nodes, struct tc_error *err)
     return status;
 }
 
+bool tc_run_lab_find_key(const struct tc_run_nodes *nodes, uint16_t node, const char *given,
+                         char inside[static TC_PATH_MAX])
+{
+    const char *field = strchrnul(given, '#');
+    char file[TC_PATH_MAX], path[TC_PATH_MAX];
+    if (!nodes->lab || !nodes->live || watches[node].pid == 0)
+        return false;
+    snprintf(file, sizeof file, "%.*s", (int)(field - given), given);
+    tc_commands_inner_path(tc_run_lab_commands(nodes->lab), node, file, path);
+    snprintf(inside, TC_PATH_MAX, "/proc/%d/root%s%s", watches[node].pid, path, field);
+    return true;
+}
+
 /* A key that the machine lacks may be among the replica's own files by now. */
 static int read_late_key(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
     struct tc_cluster_node inside = nodes->scenario->cluster.nodes[node];
-    const char *given = nodes->scenario->cluster.nodes[node].key, *field = strchrnul(given, '#');
-    char path[TC_PATH_MAX];
+    const char *given = nodes->scenario->cluster.nodes[node].key;
     if (!*given || !nodes->key_missing.code || tc_keyring_has_secret(nodes->session->keys, node))
         return 0;
-    inside.key[field - given] = '\0';
-    tc_commands_inner_path(tc_run_lab_commands(nodes->lab), node, inside.key, path);
-    snprintf(inside.key, sizeof inside.key, "/proc/%d/root%s%s", watches[node].pid, path, field);
-    return tc_run_node_key(nodes, &inside, err);
+    return tc_run_lab_find_key(nodes, node, given, inside.key) ? tc_run_node_key(nodes, &inside, err) : 0;
 }
 
 static void mark_ready(struct tc_run_nodes *nodes, uint16_t node)

@@ -2,6 +2,7 @@
 #include "proxy/tls/tls.h"
 #include "injectors/network.h"
 #include "keys.h"
+#include "proxy/wire/link/link.h"
 #include "tls.h"
 
 #include <stdio.h>
@@ -50,6 +51,11 @@ static int open_identity(struct tc_run_nodes *nodes, uint32_t node, const struct
 int tc_run_tls_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    const struct tc_link *link = nodes->session->protocol->link;
+    if (link && link->needs_tls && !spec->nodes[0].tls.certificate[0])
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s: the link of %s has TLS: give each replica tls = { certificate = \"…\", key = \"…\" }",
+                            tc_run_cluster_path(nodes), nodes->session->protocol->name);
     if (!spec->nodes[0].tls.certificate[0])
         return 0;
     if (nodes->driver->identities)

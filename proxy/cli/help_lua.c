@@ -40,6 +40,7 @@ static const struct {
     [TC_API_PROTOCOL] = {"Protocol", true},
     [TC_API_SAYING] = {"Saying", true},
     [TC_API_SIGN] = {"Sign", true},
+    [TC_API_STACK] = {"Stack", true},
     [TC_API_FRAME] = {"Frame", true},
     [TC_API_RULES] = {"Rules", true},
     [TC_API_MODEL] = {"Model: turncoat.Protocol", true},

@@ -113,7 +113,7 @@ static int open_calls(struct trace *t, const struct tc_capture_segment *segment)
     const struct tc_description *d = t->protocol->description;
     struct tc_capture_calls **calls = &t->calls[segment->slot];
     const struct side *sides = &t->sides[2 * segment->slot];
-    if (*calls || !d->transport || sides[0].has_begun || sides[1].has_begun ||
+    if (*calls || !d->transport || d->transport->needs_identities || sides[0].has_begun || sides[1].has_begun ||
         (segment->from_client && t->protocol->base.frame(&t->protocol->base, segment->bytes) != TC_FRAME_MALFORMED))
         return 0;
     *calls = tc_capture_calls_new(d->transport, &d->http);

@@ -226,7 +226,7 @@ void tc_run_check(struct tc_run_checks *checks, const struct tc_observation *obs
             check_message(checks, observation->message.message);
         return;
     }
-    if (observation->kind == TC_OBS_BROKEN && observation->exit.status == TC_EKEY &&
+    if (observation->kind == TC_OBS_BROKEN && observation->exit.status == TC_EKEY && !checks->nodes->identities &&
         observation->node < checks->session->cluster.n)
         check_home(checks, observation);
     if (observation->kind == TC_OBS_MEMBER && checks->nodes->world->has_processes && checks->links)

@@ -110,6 +110,10 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
         check_vital(checks, p, m);
     } else if (!m && !observation->is_gap && !u->why[0] && is_genuine(checks, observation->node, observation->peer)) {
         const char *failure = tc_audit_get_failures(p).framing;
+        if (observation->exit.status != 0)
+            failure = observation->text;
+        else if (p->stream)
+            failure = "its link was not opened; only the trace of a run with the replicas' identities has plaintext";
         if (failure)
             snprintf(u->why, sizeof u->why, "what replica %u sends to replica %u is forwarded unread: %s",
                      observation->node, observation->peer, failure);

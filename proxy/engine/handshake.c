@@ -32,8 +32,9 @@ static struct tc_faulty_handshake *find_free_entry(struct tc_engine *e)
 
 void tc_engine_handshake_op(struct tc_engine *e, const struct tc_op *op, struct tc_decision *d)
 {
-    const bool is_possible = e->config.transport.class && op->from < TC_REPLICAS_MAX && op->to < TC_REPLICAS_MAX &&
-                             op->handshake > TC_HANDSHAKE_HONEST && op->handshake < TC_HANDSHAKE_COUNT && op->times > 0;
+    const bool is_possible = e->config.transport.class && !e->protocol->stream && op->from < TC_REPLICAS_MAX &&
+                             op->to < TC_REPLICAS_MAX && op->handshake > TC_HANDSHAKE_HONEST &&
+                             op->handshake < TC_HANDSHAKE_COUNT && op->times > 0;
     struct tc_faulty_handshake *entry = is_possible ? find_free_entry(e) : NULL;
     d->node = op->to;
     d->count = op->times;

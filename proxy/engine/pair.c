@@ -385,7 +385,8 @@ void tc_engine_closed(struct tc_engine *e, uint32_t conn, bool reset)
         return;
     if (reset) {
         const struct tc_pair *pair = tc_engine_pair(e, conn);
-        if (pair->transport && !pair->up && e->protocol->link) /* a layer may know why its handshake has failed */
+        if (pair->transport && !pair->up &&
+            e->config.transport.class->needs_identities) /* a layer may know why its handshake has failed */
             (void)tc_engine_transport_end(e, conn);
         tc_engine_pair_down(e, conn, conn & 1, !(conn & 1));
         return;

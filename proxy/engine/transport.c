@@ -257,7 +257,8 @@ void tc_engine_transport_drop(struct tc_engine *e, uint32_t conn, struct tc_slic
     struct tc_pair *pair = tc_engine_pair(e, conn);
     if (!pair || !pair->transport || !e->config.transport.class->drop)
         return;
-    if (e->protocol->link && !e->protocol->stream) /* only layers with streams act on a drop */
+    if (e->config.transport.class->needs_identities &&
+        !e->protocol->stream) /* only layers with streams act on a drop */
         return;
     tc_engine_end_split(e, conn); /* a call whose first message was forwarded is not one that was dropped */
     e->config.transport.class->drop(pair->transport, conn & 1, frame);

@@ -211,7 +211,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .counts_no_sleeps = run->nodes.driver->polls_per_timeout > 0,
         .capture_path = has_capture(request) ? capture_path : NULL,
         .capture_plain = run->session.protocol->transport != NULL,
-        .dial_from_link = !run->session.protocol->hello,
+        .dial_from_link = !run->session.protocol->hello || run->session.protocol->stream,
         .tls = tc_run_tls_identities(&run->nodes),
         .links = run->scenario->cluster.links.given || run->session.signatures
                      ? &run->scenario->cluster.links.conditions

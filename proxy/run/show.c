@@ -1,6 +1,7 @@
 /* Output on the terminal during a run. */
 #include "internal.h"
 #include "lua/config/compose_output.h"
+#include "proxy/attach/identities.h"
 #include "proxy/attach/tls.h"
 #include "proxy/base/pattern.h"
 #include "proxy/cluster/names.h"
@@ -199,6 +200,9 @@ static void show_note(const char *text)
 
 void tc_run_show_links(struct tc_run *run, const struct tc_observation *observation)
 {
+    char text[TC_RUN_LINK_TEXT_MAX];
+    if (run->nodes.identities && tc_run_identities_observe(&run->nodes, observation, text) && !tc_run_is_quiet(run))
+        tc_names_print(stdout, "link      %s\n", text);
     if (run->checks.links || observation->kind == TC_OBS_BYPASS)
         show_links(run, observation);
     else if (observation->kind == TC_OBS_BROKEN && tc_run_tls_broken(&run->nodes, run->checks.phase, observation) &&

@@ -1,5 +1,6 @@
 /* Messages and certificates that are made from nothing. Only protobuf has a message without any field set. */
 #include "edit.h"
+#include "named.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/wire/schema/proto.h"
 #include "reference/protocol/base.h"
@@ -39,7 +40,8 @@ static int write_key(const struct tc_path *path, const struct tc_parts *parts, s
 bool tc_described_can_build(const struct tc_description *d)
 {
     const struct tc_frame_shape *frame = &d->frame;
-    return d->codec == &tc_proto_codec && (frame->kind == TC_FRAME_LENGTH || frame->kind == TC_FRAME_VARINT) &&
+    return d->codec == &tc_proto_codec &&
+           (frame->kind == TC_FRAME_LENGTH || frame->kind == TC_FRAME_VARINT || frame->kind == TC_FRAME_PIECE) &&
            frame->before == 0 && frame->trailer == 0 && frame->open == 0 && d->plain == TC_PLAIN_PAYLOAD &&
            !d->prefix_type && d->call_method.kind == TC_TERM_NONE && d->type.kind != TC_TERM_FUNCTION;
 }
@@ -64,17 +66,37 @@ static int make_head(const struct tc_description *d, const struct tc_saying *say
     return write_key(&d->message_by.path, parts, parts->head, chosen->key, chosen->number, arena);
 }
 
+/* Finds the name under which the link carries the row's messages, and their type. A pattern is no name. */
+static int choose_name(const struct tc_description *d, const struct tc_saying *says, struct tc_parts *parts,
+                       const void **type)
+{
+    const char *name = says->is_named ? says->key : NULL;
+    for (uint32_t i = 0; !name && i < d->named_count; i++) {
+        const void *its = d->named[i].type ? d->named[i].type : d->layers[0].type;
+        const bool holds_row = says->type && (its == says->type || find_holder(its, says->type));
+        if ((holds_row || its == d->layers[0].type) && !strchr(d->named[i].key, '*'))
+            name = d->named[i].key;
+    }
+    if (!name || strchr(name, '*') || says->is_undecoded)
+        return TC_EUNSUPPORTED;
+    parts->call.path = (struct tc_slice){(const uint8_t *)name, strlen(name)};
+    parts->named = tc_named_find_type(d, parts->call.path);
+    *type = parts->named && parts->named->type ? parts->named->type : d->layers[0].type;
+    return 0;
+}
+
 /* *message is the one that the row reads. */
 static int make_parts(const struct tc_description *d, const struct tc_saying *says, struct tc_arena *arena,
                       struct tc_parts *parts, struct tc_fields *message)
 {
     const void *first;
-    int rc = make_head(d, says, arena, parts, &first);
+    int rc = d->frame.kind == TC_FRAME_PIECE ? choose_name(d, says, parts, &first)
+                                             : make_head(d, says, arena, parts, &first);
     for (uint32_t i = 0; rc == 0 && i < d->layer_count; i++) {
         rc = make_empty(d, i == 0 ? first : d->layers[i].type, arena, message);
         parts->layers[parts->layer_count++].fields = *message;
     }
-    if (rc == 0 && !says->type)
+    if (rc == 0 && !says->type && !says->is_named)
         rc = write_key(&d->type.path, parts, *message, says->key, says->number, arena);
     if (rc == 0 && says->body) {
         rc = make_empty(d, says->body, arena, message);

@@ -415,6 +415,10 @@ bool tc_described_rebind(const struct tc_protocol *self, const struct tc_protoco
 static int set_type(const struct change *c, const struct tc_saying *says)
 {
     const struct tc_path *path = &c->p->description->type.path;
+    if (says->is_named || c->says->is_named) {
+        c->parts->call.path = (struct tc_slice){(const uint8_t *)says->key, strlen(says->key)};
+        return says->is_named && !says->is_undecoded && !strchr(says->key, '*') ? 0 : TC_EUNSUPPORTED;
+    }
     if (c->p->description->type.kind != TC_TERM_PATH)
         return TC_EUNSUPPORTED;
     const uint32_t last = c->parts->layer_count - (c->says->body ? 2 : 1); /* the layer with the type field */

@@ -22,6 +22,7 @@
 #include "described.h"
 #include "edit.h"
 #include "justify.h"
+#include "named.h"
 #include "parts.h"
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
@@ -292,6 +293,20 @@ static void add_members(struct tc_protocol *base, const struct tc_description *d
     base->may_time_decisions = d->decided >= 0 && d->mentions_time;
 }
 
+static void add_link(struct tc_protocol *base, const struct tc_description *d)
+{
+    base->transport = d->transport;
+    base->http = &d->http;
+    base->link = d->link;
+    if (d->frame.kind == TC_FRAME_PIECE) {
+        tc_named_set_functions(base);
+    } else if (d->frame.kind == TC_FRAME_CALL) {
+        base->fit = tc_described_fit;
+        base->head = tc_described_head;
+        base->path = tc_described_path;
+    }
+}
+
 /* Sets what depends on single rows. */
 static void index_rows(struct tc_described *p)
 {
@@ -332,8 +347,6 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .row_count = description->says_count + 1,
         .loss = description->loss,
         .is_loss_assumed = description->is_loss_assumed,
-        .transport = description->transport,
-        .http = &description->http,
         .decided_by = find_decided_by(description),
         .files = {description->path, description->schemas, description->schema_files, description->schema_file_count},
         .own_phases = description->own_phases,
@@ -348,8 +361,6 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .encode = tc_described_encode,
         .wrap = wrap_envelope,
         .split = tc_described_splits(description) ? tc_described_split : NULL,
-        .fit = description->frame.kind == TC_FRAME_CALL ? tc_described_fit : NULL,
-        .head = description->frame.kind == TC_FRAME_CALL ? tc_described_head : NULL,
         .sign = tc_described_sign,
         .verify = tc_described_verify,
         .perturb = tc_described_perturb,
@@ -382,6 +393,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
     tc_described_set_capabilities(&p->base);
     add_stated_capabilities(&p->base, description);
     add_members(&p->base, description);
+    add_link(&p->base, description);
     index_rows(p);
     if (p->seen && p->known)
         return p;

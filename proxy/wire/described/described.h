@@ -142,11 +142,12 @@ struct tc_saying {
     const char *phase_key; /* the value for this row, as written */
     bool has_phase_number;
     uint64_t phase_number;
-    struct tc_value null;       /* the value that means nil; absent: none */
-    struct tc_carried *carried; /* NULL: none */
-    bool is_inline;             /* written in `carries`: no type or value of the type field chooses it */
-    bool is_hello;              /* the first message of a connection, which names its sender */
-    int cost;                   /* a function for its messages in one decision; 0: none */
+    struct tc_value null;        /* the value that means nil; absent: none */
+    struct tc_carried *carried;  /* NULL: none */
+    bool is_inline;              /* written in `carries`: no type or value of the type field chooses it */
+    bool is_named, is_undecoded; /* the key is a name that the link gives; such messages are not decoded */
+    bool is_hello;               /* the first message of a connection, which names its sender */
+    int cost;                    /* a function for its messages in one decision; 0: none */
     struct tc_signing signing;
     const struct tc_inner *inner; /* inner.h; as many as tc_message_row.inner_count */
     uint8_t value_inner;          /* which of them tells a value of the kind TC_TERM_OF_SIGNATURE */

@@ -4,7 +4,7 @@
  * one message on each of three connections in a row. If an attack then sends copies or extra messages, each gets a
  * new connection. That is impossible if connections begin with a hello or a preamble. Each receiver then gets one of
  * the messages, and copies have no effect. */
-#include "parts.h"
+#include "named.h"
 #include "proxy/wire/schema/msgpack_codec.h"
 #include "proxy/wire/schema/tree.h"
 
@@ -231,6 +231,8 @@ int tc_parts_open(struct tc_described *p, struct tc_slice frame, struct tc_arena
     parts->frame = parts->payload = frame;
     if (shape->open > 0)
         return ask_open(p, arena, parts);
+    if (shape->kind == TC_FRAME_PIECE)
+        return tc_named_open(d, parts);
     if (shape->kind == TC_FRAME_CALL) {
         const int rc = tc_call_read(frame, &parts->call);
         parts->payload = parts->call.body;
@@ -295,6 +297,8 @@ int tc_parts_close(struct tc_described *p, const struct tc_parts *parts, struct 
         return rc;
     if (shape->open > 0 || shape->close > 0)
         return ask_close(p, parts, payload, arena, frame);
+    if (shape->kind == TC_FRAME_PIECE)
+        return tc_named_close(parts, payload, arena, frame);
     if (d->head_codec)
         rc = d->head_codec->encode(d->head_schema, parts->head, parts->head_bytes, arena, &head);
     const size_t inside = head.len + payload.len + back, room = shape->before + 8 + inside;
@@ -329,4 +333,10 @@ size_t tc_described_head(const struct tc_protocol *self, struct tc_slice frame)
     struct tc_http_call call;
     const bool is_call = ((const struct tc_described *)self)->description->frame.kind == TC_FRAME_CALL;
     return is_call && tc_call_read(frame, &call) == 0 ? frame.len - call.body.len : 0;
+}
+
+struct tc_slice tc_described_path(const struct tc_protocol *self, struct tc_slice frame)
+{
+    struct tc_http_call call;
+    return tc_call_read(frame, &call) == 0 ? call.path : (struct tc_slice){0};
 }

@@ -1,7 +1,7 @@
 /* Connects a description to the justifier of reference/rules, and finds what the description leaves out: messages and
  * fields that could carry votes. */
 #include "justify.h"
-#include "parts.h"
+#include "named.h"
 #include "proxy/base/nodeset.h"
 #include "reference/protocol/fields.h"
 
@@ -62,7 +62,7 @@ static void name_message(const struct tc_description *d, const struct tc_parts *
                            last = parts->layer_count > 0 ? parts->layers[parts->layer_count - 1].fields : none;
     const struct tc_term *by = tc_described_chooser(d);
     struct tc_field_value value = parts->has_type ? parts->type : (struct tc_field_value){.bytes = parts->call.path};
-    if (by->kind == TC_TERM_PATH)
+    if (by->kind == TC_TERM_PATH && (last.base || d->frame.kind != TC_FRAME_PIECE))
         (void)tc_path_get(&by->path, parts, last.base ? last : parts->head, &value);
     else if (d->message_by.kind == TC_TERM_PATH && !last.base)
         (void)tc_path_get(&d->message_by.path, parts, parts->head, &value);
@@ -187,6 +187,11 @@ static bool name_field(const struct tc_description *d, const struct tc_message *
     return true;
 }
 
+static bool is_plumbing(const struct tc_description *d, const struct tc_parts *parts)
+{
+    return d->frame.kind == TC_FRAME_PIECE && !parts->named && tc_named_is_plumbing(parts->call.path);
+}
+
 static bool name_hidden(const struct tc_protocol *protocol, const struct tc_message *m,
                         char name[static TC_RULES_NAME_MAX])
 {
@@ -200,7 +205,7 @@ static bool name_hidden(const struct tc_protocol *protocol, const struct tc_mess
     const bool is_wrapped = d->type.kind != TC_TERM_NONE && parts->row == 0 && parts->slot;
     if (m->statements[0].type > 0 && !is_wrapped)
         return name_field(d, m, name);
-    if (parts->payload.len < VOTE_BYTES_MIN)
+    if (parts->payload.len < VOTE_BYTES_MIN || is_plumbing(d, parts))
         return false;
     name_message(d, parts, name);
     return true;
@@ -244,7 +249,7 @@ bool tc_described_find_unread(const struct tc_protocol *self, const struct tc_me
     const struct tc_description *d = tc_described_of(self)->description;
     const struct tc_statement *s = m->decoded && m->parts && m->statement_count > 0 ? m->statements : NULL;
     const struct tc_parts *parts = m->parts;
-    if (s && (s->type > 0 ? !is_blank(d, s) : parts->payload.len == 0))
+    if (s && (s->type > 0 ? !is_blank(d, s) : parts->payload.len == 0 || is_plumbing(d, parts)))
         return false;
     const struct tc_undecoded found = tc_described_undecoded(tc_described_of(self), m->frame);
     const size_t len = s ? parts->payload.len : found.payload.len;

@@ -47,6 +47,8 @@ static int find_type(const struct tc_description *d, const struct tc_parts *part
 {
     struct tc_field_value method;
     *type = d->message_by.kind == TC_TERM_PATH ? find_typed_message(d, parts) : d->layers[0].type;
+    if (parts->named && parts->named->type)
+        *type = parts->named->type;
     if (d->call_method.kind != TC_TERM_PATH)
         return 0;
     if (tc_path_get(&d->call_method.path, parts, parts->prefix, &method) != 0)
@@ -116,9 +118,10 @@ static int read_body(struct tc_described *p, struct tc_arena *arena, struct tc_p
     const uint32_t count = parts->layer_count;
     struct tc_parts_layer *body = &parts->layers[count];
     const struct tc_fields outer = count > 0 ? parts->layers[count - 1].fields : parts->head;
-    if (d->type.kind == TC_TERM_FUNCTION && outer.base && ask_type(p, outer, arena, parts) != 0)
+    if (parts->row == 0 && d->type.kind == TC_TERM_FUNCTION && outer.base && ask_type(p, outer, arena, parts) != 0)
         return TC_EMALFORMED;
-    parts->row = tc_parts_row(p, parts, outer);
+    if (parts->row == 0) /* else the name on the link has chosen it */
+        parts->row = tc_parts_row(p, parts, outer);
     const void *type = parts->row > 0 ? d->says[parts->row - 1].body : NULL;
     if (!type || count == 0 || tc_path_get_bytes(&d->layers[count - 1].next, parts, outer, &body->bytes) != 0)
         return 0;
@@ -182,6 +185,8 @@ int tc_parts_read(struct tc_described *p, struct tc_slice frame, bool is_forged,
     int rc = d->frame.kind == TC_FRAME_RAW ? TC_EMALFORMED : tc_parts_open(p, frame, arena, parts);
     if (rc != 0 || parts->call.status == TC_CALL_TUNNEL || tc_call_is_long(&parts->call))
         return rc != 0 ? rc : TC_EMALFORMED;
+    if (d->frame.kind == TC_FRAME_PIECE && !parts->named)
+        return 0;
     if (d->compression && (d->message_by.kind != TC_TERM_PATH || find_typed_message(d, parts)))
         rc = tc_parts_decompress(d, arena, parts);
     parts->plain = parts->payload;
@@ -325,13 +330,13 @@ struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, 
     if (d->frame.open == 0) /* else the payload would be in the arena. Its head may be what does not decode */
         (void)tc_parts_open(tc_described_of(&protocol->base), frame, &arena, &parts);
     tc_arena_free(&arena);
-    struct tc_undecoded out = {.payload = parts.payload};
+    struct tc_undecoded out = {.payload = parts.payload, .row = parts.row};
     if (parts.call.status == TC_CALL_TUNNEL)
         return (struct tc_undecoded){.cause = TC_UNDECODED_TUNNEL};
     out.cause = tc_call_is_long(&parts.call)                  ? TC_UNDECODED_LONG
                 : !d->compression && is_packed(parts.payload) ? TC_UNDECODED_PACKED
                                                               : TC_UNDECODED_OTHER;
-    if (tc_described_chooser(d)->path.root == TC_PATH_CALL && !protocol->has_typed_rows) {
+    if (tc_described_chooser(d)->path.root == TC_PATH_CALL && out.row == 0 && !protocol->has_typed_rows) {
         out.row = tc_parts_row(protocol, &parts, (struct tc_fields){0});
         out.is_left_out = !tc_kind_is_vital(d->rows[out.row].kind);
     }

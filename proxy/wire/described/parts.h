@@ -17,7 +17,8 @@ struct tc_parts_layer {
 
 struct tc_parts {
     struct tc_fields head;
-    struct tc_http_call call; /* only of an HTTP transport */
+    struct tc_http_call call;             /* of an HTTP transport; of a link with names only `path` */
+    const struct tc_typed_message *named; /* by which a message of such a link is decoded; NULL: it is not */
     struct tc_fields prefix;
     struct tc_slice compressed; /* the payload as it came, if `payload` was decompressed; else empty */
     uint32_t row;               /* by the value of the type field; 0: none */
@@ -59,6 +60,9 @@ void tc_described_fit(const struct tc_protocol *self, struct tc_slice replaced, 
 
 /* tc_protocol.head: all of a call but its body. */
 size_t tc_described_head(const struct tc_protocol *self, struct tc_slice frame);
+
+/* tc_protocol.path of a call. */
+struct tc_slice tc_described_path(const struct tc_protocol *self, struct tc_slice frame);
 
 /* A length in groups of seven bits. Its size; 0: not complete; -1: malformed. And writes one, of 10 bytes at most. */
 int tc_varint_read(struct tc_slice in, uint64_t *value);

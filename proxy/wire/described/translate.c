@@ -75,7 +75,7 @@ int tc_parts_decompress(const struct tc_description *d, struct tc_arena *arena, 
 int tc_parts_compress(const struct tc_description *d, const struct tc_parts *parts, struct tc_arena *arena,
                       struct tc_slice *payload)
 {
-    if (!d->compression)
+    if (!d->compression || (d->frame.kind == TC_FRAME_PIECE && !parts->named))
         return 0;
     if (!tc_slices_equal(*payload, parts->payload))
         return convert_payload(d->compression, true, arena, payload);

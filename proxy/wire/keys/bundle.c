@@ -29,6 +29,7 @@
 #include "keystore.h"
 
 #include "proxy/base/clean.h"
+#include "proxy/base/cursor.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -327,9 +328,29 @@ bool tc_bundle_decode(struct tc_slice text, bool in_hex, uint8_t *to, size_t *le
                                     : sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0;
 }
 
+/* libp2p's PrivateKey is a protobuf of a type and bytes. Older Ed25519 keys have their public half twice. */
+static bool read_libp2p(struct reader *r, struct tc_slice bytes)
+{
+    enum { RSA_KEY, ED25519_KEY, SECP256K1_KEY, ECDSA_KEY };
+    struct tc_cursor c = tc_cursor_over(bytes);
+    const bool has_type = tc_cursor_u8(&c) == 0x08;
+    const uint8_t type = tc_cursor_u8(&c);
+    if (!has_type || tc_cursor_u8(&c) != 0x12)
+        return false;
+    const uint64_t len = tc_cursor_varint(&c);
+    const struct tc_slice key = tc_cursor_rest(&c);
+    if (len != key.len)
+        return false;
+    if (type == ED25519_KEY && (len == 64 || len == 96))
+        return keep_bare(r, (struct tc_slice){key.data, 64}, TC_BARE_SECRET);
+    if (type == SECP256K1_KEY && len == 32)
+        return keep_bare(r, key, TC_BARE_SECRET);
+    return (type == RSA_KEY || type == ECDSA_KEY) && read_der(r, key);
+}
+
 static int read_binary(struct reader *r, struct tc_slice bytes, struct tc_error *err)
 {
-    if (read_der(r, bytes) || read_pem(r, bytes) || keep_bare(r, bytes, TC_BARE_UNKNOWN))
+    if (read_der(r, bytes) || read_pem(r, bytes) || read_libp2p(r, bytes) || keep_bare(r, bytes, TC_BARE_UNKNOWN))
         return 0;
     if (bytes.len >= 4 && (!memcmp(bytes.data, "\xfe\xed\xfe\xed", 4) || !memcmp(bytes.data, "\xce\xce\xce\xce", 4)))
         return tc_error_set(err, TC_EUSAGE,

@@ -45,6 +45,7 @@ struct tc_layer_class {
     const char *name; /* in descriptions: "noise" */
     enum tc_layer_role role;
     const char *protocol; /* its name in a negotiation: "/noise"; NULL: it has none */
+    const char *below;    /* the layers that it can run on: "tcp, multistream"; NULL: any */
     size_t size;          /* bytes of its state, which begins with struct tc_layer and is zeroed at first */
     bool has_names;       /* it names pieces, so the engine gets the frames of piece.h instead of bare bytes */
     unsigned key_kinds;   /* of a layer of security: bit set of the enum tc_identity_kind that it accepts */

@@ -29,6 +29,8 @@ struct tc_link {
     bool needs_tls;      /* TLS lies below the layers; proxy/live ends it */
     bool is_always_read; /* a connection that cannot be read is closed, and none is forwarded unread */
 
+    const struct tc_compression *compression; /* of whole messages; NULL: none */
+
     /* RLPx */
     uint32_t preamble; /* bytes that each side sends in clear before its handshake */
     struct tc_link_capability capabilities[TC_LINK_CAPABILITIES_MAX];

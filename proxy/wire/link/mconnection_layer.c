@@ -143,6 +143,7 @@ static void destroy_layer(struct tc_layer *l)
 const struct tc_layer_class tc_mconnection_layer = {
     .name = "mconnection",
     .role = TC_LAYER_MULTIPLEXER,
+    .below = "tcp, secret-connection, noise",
     .size = sizeof(struct mconnection_layer),
     .start = name_ends,
     .receive = receive_piece,

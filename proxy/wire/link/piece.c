@@ -3,6 +3,7 @@
 #include "proxy/base/cursor.h"
 
 #include <assert.h>
+#include <string.h>
 
 #define STREAM_AT 5
 
@@ -72,6 +73,15 @@ int tc_piece_append(const struct tc_piece *piece, struct tc_bytes *frames)
     tc_piece_write(piece, at);
     frames->len += size;
     return 0;
+}
+
+bool tc_piece_read_dialler(const struct tc_piece *piece, uint16_t *node)
+{
+    if (piece->flags != 0 || piece->payload.len != 2 || piece->name.len != sizeof TC_PIECE_DIALLER - 1 ||
+        memcmp(piece->name.data, TC_PIECE_DIALLER, piece->name.len) != 0)
+        return false;
+    *node = (uint16_t)(piece->payload.data[0] << 8 | piece->payload.data[1]);
+    return true;
 }
 
 uint32_t tc_piece_stream(struct tc_slice frame)

@@ -16,6 +16,10 @@
 #define TC_PIECE_ENVELOPE_MAX ((size_t)24 << 20) /* bytes */
 #define TC_PIECE_PAYLOAD_MAX  ((size_t)32 << 20) /* bytes, also after decompression */
 
+/* The name of the first frame of a dialler that was recognised by its key. Its payload is the node, in two bytes. It is
+ * for the trace, which lacks the handshake, and is not sent. */
+#define TC_PIECE_DIALLER "turncoat/dialler"
+
 enum tc_piece_flag {
     TC_PIECE_OPEN = 1,    /* the sender opens or accepts the stream, before the payload */
     TC_PIECE_END = 2,     /* the sender closes its half of the stream, after the payload */
@@ -52,6 +56,9 @@ void tc_piece_write(const struct tc_piece *piece, uint8_t *at);
 
 /* Appends the frame. TC_ELIMIT, TC_EMEMORY. */
 int tc_piece_append(const struct tc_piece *piece, struct tc_bytes *frames);
+
+/* False: the piece is no TC_PIECE_DIALLER. */
+bool tc_piece_read_dialler(const struct tc_piece *piece, uint16_t *node);
 
 /* The stream of a frame; 0 if it is too short to have one. */
 uint32_t tc_piece_stream(struct tc_slice frame);

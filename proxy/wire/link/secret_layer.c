@@ -107,6 +107,7 @@ static void destroy_layer(struct tc_layer *l)
 const struct tc_layer_class tc_secret_connection_layer = {
     .name = "secret-connection",
     .role = TC_LAYER_SECURITY,
+    .below = "tcp",
     .size = sizeof(struct secret_layer),
     .key_kinds = 1u << TC_IDENTITY_ED25519,
     .write_id = write_id,

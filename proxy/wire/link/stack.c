@@ -64,6 +64,8 @@ int tc_layer_pass_unread(struct tc_layer *l)
         s->top->upper = NULL;
     else
         s->bottom = NULL;
+    if (s->has_names) /* the engine would take them for bytes */
+        s->io->frames[0].len = s->io->frames[1].len = 0;
     s->has_names = false;
     s->io->is_unread = s->io->carries_bytes = true;
     s->io->unread_reason = s->err.text;
@@ -327,9 +329,10 @@ static int send_frame(struct tc_transport *t, unsigned side, struct tc_slice fra
 {
     struct tc_stack *s = &t->stack;
     struct tc_piece piece = {.payload = frame};
+    uint16_t dialler;
     if (s->has_names && tc_piece_read(frame, &piece))
         return TC_EMALFORMED;
-    return send_from(s, s->top, side, &piece);
+    return tc_piece_read_dialler(&piece, &dialler) ? 0 : send_from(s, s->top, side, &piece);
 }
 
 static int flush_stack(struct tc_transport *t, struct tc_transport_io *io)

@@ -5,7 +5,6 @@
 
 #include <assert.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 static bool is_replica(const struct tc_stack *s, unsigned side)
@@ -55,6 +54,16 @@ static uint16_t find_owner(const struct tc_stack *s, const struct tc_identity *p
     return TC_NODE_NONE;
 }
 
+static int report_dialler(struct tc_stack *s, uint16_t node)
+{
+    const uint8_t number[] = {(uint8_t)(node >> 8), (uint8_t)node};
+    const struct tc_piece piece = {.name = {(const uint8_t *)TC_PIECE_DIALLER, sizeof TC_PIECE_DIALLER - 1},
+                                   .payload = {number, sizeof number}};
+    s->io->has_dialler = true;
+    s->io->dialler = s->config.nodes[0] = node;
+    return s->has_names ? tc_piece_append(&piece, &s->io->frames[0]) : 0;
+}
+
 /* A dialler with the key of no replica passes unread. If it is too late for that, the listener gets to know it by
  * another key, which is the same on all of its connections. */
 static int name_dialler(struct tc_stack *s)
@@ -66,16 +75,14 @@ static int name_dialler(struct tc_stack *s)
         tc_link_write_id(s->config.link, proved, s->io->found_id);
         return tc_error_set(&s->err, TC_EKEY, "the dialler has the id %.53s, which is no replica's", s->io->found_id);
     }
-    s->io->has_dialler = true;
-    s->io->dialler = s->config.nodes[0] = owner == TC_NODE_NONE ? TC_CLIENT_FIRST : owner;
     if (owner != TC_NODE_NONE)
-        return 0;
+        return report_dialler(s, owner);
     crypto_generichash(seed, sizeof seed, proved->public_key, proved->public_len, s->config.secret,
                        sizeof s->config.secret);
     const int status = tc_identity_make(proved->kind, seed, &s->identities[0]);
     s->identities[0].is_stand_in = true;
     sodium_memzero(seed, sizeof seed);
-    return status;
+    return status ? status : report_dialler(s, TC_CLIENT_FIRST);
 }
 
 static int check_replica(struct tc_stack *s, unsigned side)

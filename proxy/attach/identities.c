@@ -1,0 +1,138 @@
+#include "identities.h"
+
+#include "keys.h"
+#include "lab.h"
+#include "proxy/wire/link/layer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define REASON_SIZE 320
+#define REASONS_MAX 32              /* different ones that are shown; later ones count as the last */
+#define UNKNOWN     TC_REPLICAS_MAX /* index of all diallers that are not known as replicas */
+
+struct tc_run_identities {
+    struct tc_identity keys[TC_REPLICAS_MAX];
+    char missing[REASON_SIZE]; /* about the latest key that was not found */
+    char reasons[REASONS_MAX][REASON_SIZE];
+    uint8_t reason_count;
+    uint8_t unread[UNKNOWN + 1][UNKNOWN + 1]; /* by both nodes: 1 + the index of the reason; 0: the link is read */
+};
+
+/* TC_ENOT_FOUND: there is no such file; other errors as tc_run_read_identity. */
+static int read_identity(struct tc_run_nodes *nodes, uint16_t id, struct tc_error *err)
+{
+    const struct tc_cluster_node *node = &nodes->scenario->cluster.nodes[id];
+    const char *given = node->identity[0] ? node->identity : node->key;
+    const unsigned kinds = tc_link_security(nodes->session->protocol->link)->key_kinds;
+    struct tc_identity *out = &nodes->identities->keys[id];
+    char inside[TC_PATH_MAX];
+    if (!given[0])
+        return tc_error_set(err, TC_ENOT_FOUND, "replica %u has no `identity` in the cluster file", id);
+    int rc = tc_run_read_identity(nodes, node, given, kinds, out, err);
+    if (rc == TC_ENOT_FOUND && tc_run_lab_find_key(nodes, id, given, inside))
+        rc = tc_run_read_identity(nodes, node, inside, kinds, out, err);
+    return rc < 0 ? tc_error_wrap(err, "`identity` of replica %u (%s)", id, given) : 0;
+}
+
+int tc_run_identities_open(struct tc_run_nodes *nodes, struct tc_error *err)
+{
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    nodes->identities = calloc(1, sizeof *nodes->identities);
+    if (!nodes->identities)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the keys of links");
+    for (uint16_t id = 0; id < spec->cluster.n && tc_link_security(nodes->session->protocol->link); id++) {
+        struct tc_error why = {0};
+        const int rc = read_identity(nodes, id, &why);
+        if (rc < 0 && rc != TC_ENOT_FOUND && spec->nodes[id].identity[0])
+            return tc_error_set(err, rc, "%s:%u: %s", spec->path, spec->nodes[id].address_line, why.text);
+    }
+    return 0;
+}
+
+void tc_run_identities_close(struct tc_run_nodes *nodes)
+{
+    if (nodes->identities)
+        explicit_bzero(nodes->identities, sizeof *nodes->identities);
+    free(nodes->identities);
+    nodes->identities = NULL;
+}
+
+static uint16_t get_index(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    return node < nodes->session->cluster.n ? node : UNKNOWN;
+}
+
+void tc_run_identities_configure(struct tc_run_nodes *nodes, struct tc_transport_config *config)
+{
+    struct tc_run_identities *all = nodes->identities;
+    const uint16_t dialler = get_index(nodes, config->nodes[0]), listener = get_index(nodes, config->nodes[1]);
+    config->identities = all->keys;
+    config->identity_count = nodes->session->cluster.n;
+    if (all->unread[dialler][listener] > 0)
+        config->unread_reason = all->reasons[all->unread[dialler][listener] - 1];
+    for (uint16_t id = 0; id < config->identity_count && tc_link_security(config->link); id++) {
+        const bool is_end = id == dialler || id == listener;
+        if (all->keys[id].kind != TC_IDENTITY_NONE || (!is_end && dialler != UNKNOWN))
+            continue;
+        struct tc_error why = {0};
+        if (read_identity(nodes, id, &why) < 0 && is_end) {
+            snprintf(all->missing, sizeof all->missing, "missing key: %s", why.text);
+            config->unread_reason = all->missing;
+        }
+    }
+}
+
+/* Returns 1 + the index of the reason. */
+static uint8_t keep_reason(struct tc_run_identities *all, const char *reason)
+{
+    for (uint8_t i = 0; i < all->reason_count; i++)
+        if (strncmp(all->reasons[i], reason, REASON_SIZE - 1) == 0)
+            return (uint8_t)(i + 1);
+    if (all->reason_count < REASONS_MAX)
+        snprintf(all->reasons[all->reason_count++], REASON_SIZE, "%s", reason);
+    return all->reason_count;
+}
+
+/* A wrong key spoils all links of its replica. */
+static void stop_reading(struct tc_run_identities *all, uint16_t node, uint16_t peer, int status, uint8_t reason)
+{
+    for (uint16_t other = 0; other <= UNKNOWN; other++)
+        if (other == peer || (status == TC_EKEY && node != UNKNOWN))
+            all->unread[node][other] = all->unread[other][node] = reason;
+}
+
+bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_observation *o,
+                               char text[static TC_RUN_LINK_TEXT_MAX])
+{
+    struct tc_run_identities *all = nodes->identities;
+    const bool is_broken = o->kind == TC_OBS_BROKEN;
+    const int status = is_broken || o->kind == TC_OBS_SPLICED ? o->exit.status : 0;
+    /* A node that restarts leaves handshakes unfinished, and an attack may refuse them. */
+    if (status == 0 || status == TC_EUNREACHABLE || status == TC_EREFUSED)
+        return false;
+    const uint16_t node = get_index(nodes, o->node), peer = get_index(nodes, o->peer);
+    const bool is_of_replicas = node != UNKNOWN && peer != UNKNOWN;
+    if (is_broken && !is_of_replicas && status != TC_EKEY && status != TC_EUNSUPPORTED)
+        return false;
+    const uint8_t known = all->reason_count, reason = keep_reason(all, o->text);
+    char ends[48];
+    if (is_of_replicas)
+        snprintf(ends, sizeof ends, "of replicas %u and %u", node, peer);
+    else
+        snprintf(ends, sizeof ends, "to replica %u", node == UNKNOWN ? peer : node);
+    snprintf(text, TC_RUN_LINK_TEXT_MAX, "%.600s; the link %s is forwarded unread%s", o->text, ends,
+             is_broken ? " from its next connection on" : "");
+    if (is_broken)
+        stop_reading(all, node, peer, status, reason);
+    struct tc_judge *judge = nodes->session->judge;
+    const bool may_be_replica = nodes->scenario->cluster.listen_mode == TC_LISTEN_PER_DESTINATION;
+    if (judge && (is_of_replicas || may_be_replica)) {
+        tc_judge_links_hidden(judge, o->text);
+        tc_judge_unread(judge, text);
+    }
+    if (judge && is_broken) /* the nodes may not dial again */
+        tc_judge_excuse(judge, text);
+    return all->reason_count > known;
+}
