@@ -31,12 +31,15 @@ function pause_for(c, id, seconds)
 end
 
 local is_shown = false -- the premise of an attack is open until it is shown, and then stays so
+local premise, is_doubted = nil, false -- the attack's latest text; whether premise_doubt overrides it
 
 ---Says what is still missing for the attack to show anything.
 ---@param c table the context
 ---@param format string with the rest, as for string.format
 function premise_open(c, format, ...)
-  if not is_shown then c:check("premise", nil, format:format(...)) end
+  if is_shown then return end
+  premise = format:format(...)
+  if not is_doubted then c:check("premise", nil, premise) end
 end
 
 ---Says that the attack did what it is about. Only the first call counts.
@@ -44,8 +47,20 @@ end
 ---@param format string with the rest, as for string.format
 function premise_shown(c, format, ...)
   if is_shown then return end
-  is_shown = true
-  c:check("premise", true, format:format(...))
+  is_shown, premise = true, format:format(...)
+  if not is_doubted then c:check("premise", true, premise) end
+end
+
+---Keeps the premise open, even if it was shown.
+---@param c table the context
+---@param format? string with the rest, as for string.format; nil lifts the doubt
+function premise_doubt(c, format, ...)
+  if format then
+    c:check("premise", nil, format:format(...))
+  elseif is_doubted then
+    c:check("premise", is_shown or not premise or nil, premise or "the attack had its effect")
+  end
+  is_doubted = format ~= nil
 end
 
 local function find_highest(c)

@@ -17,6 +17,7 @@
 #include "oracles/facts/table.h"
 #include "oracles/facts/unread.h"
 #include "proxy/base/random.h"
+#include "reference/protocol/relay.h"
 
 #define CARRIERS                                                                                                       \
     (TC_KIND_BIT(TC_KIND_CERTIFICATE) | TC_KIND_BIT(TC_KIND_NEW_VIEW) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) |             \
@@ -328,8 +329,9 @@ static void certificate_validity_observe(struct tc_oracle *o, const struct tc_ob
     if (!has_certificates(m))
         return;
     enum tc_kind kind = m->statements[0].kind;
+    const bool is_unchecked = tc_relay_is_blind(o->env->protocol) && m->statements[0].origin == TC_ORIGIN_RELAYED;
     /* A replica that forwards a state does not act on it, but is responsible for the checkpoints that it sends. */
-    if (observation->message.sent && !m->touched && tc_oracle_judges(o->env, m->from)) {
+    if (observation->message.sent && !m->touched && !is_unchecked && tc_oracle_judges(o->env, m->from)) {
         const struct judged *judged = judge_message(o, m);
         if (!judged->valid && has_late_members(o))
             keep_sent(o, observation, judged);

@@ -2,6 +2,7 @@
  * makes an ordinary attack of the table. */
 #include "frame.h"
 
+#include "gossip.h"
 #include "internal.h"
 
 #include <limits.h>
@@ -116,6 +117,18 @@ static int use_module(lua_State *L)
     return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, library, frame->shared);
 }
 
+/* by_signer(handler). Its file is loaded at the first call. */
+static int wrap_by_signer(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TFUNCTION);
+    if (!push_module(L, lua_pushfstring(L, "%s/gossip.lua", tc_frame_library(tc_sandbox_of(L)->lua_dir))))
+        return lua_error(L);
+    lua_pushvalue(L, 1);
+    tc_lua_push_gossip_tools(L);
+    lua_call(L, 2, 1);
+    return 1;
+}
+
 /* c:flood(m [, options]). Its file is loaded at the first call. */
 static int context_flood(lua_State *L)
 {
@@ -200,6 +213,9 @@ void tc_api_frames_open(lua_State *L)
         lua_setmetatable(L, -2);
         lua_setfield(L, env, frames[i].name);
     }
+    lua_pushvalue(L, env);
+    lua_pushcclosure(L, wrap_by_signer, 1);
+    lua_setfield(L, env, "by_signer");
 }
 
 bool tc_frame_is(struct tc_script *script, const char *name)

@@ -1,6 +1,7 @@
 /* The verdicts of a handler: drop(), delay(seconds), … return values that are read when the handler returns. */
 #include "internal.h"
 
+#include "gossip.h"
 #include "injectors/forge.h"
 #include "proxy/base/random.h"
 #include <math.h>
@@ -129,6 +130,27 @@ static int verdict_corrupt(lua_State *L)
     push_verdict(L, TC_REPLACE, "corrupt")->corrupt = true;
     set_why(L, 1);
     return 1;
+}
+
+int tc_verdict_postpone(lua_State *L)
+{
+    verdict_delay(L);
+    ((struct verdict *)lua_touserdata(L, -1))->verb = TC_REORDER;
+    return 1;
+}
+
+int tc_verdict_inspect(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    const struct verdict *verdict = luaL_testudata(L, 1, TC_META_VERDICT);
+    if (!verdict)
+        return 0;
+    if (script->unreturned == verdict->name)
+        script->unreturned = NULL;
+    lua_pushstring(L, verdict->name);
+    lua_pushnumber(L, (lua_Number)(verdict->delay_ns + verdict->window_ns) / 1e9);
+    lua_getiuservalue(L, 1, 1);
+    return 3;
 }
 
 /* ---- from the value to the plan ---- */

@@ -26,7 +26,7 @@ return attack "collude" {
     premise_open(c, "no traitor proposed")
   end,
 
-  on_message = function(c, m)
+  on_message = by_signer(function(c, m)
     local group = c.state.group_of[m.from]
     if not (group and is_own(m) and m:has("slot")) then return end
     local key = m.slot ~ group -- groups count their slots alike
@@ -50,5 +50,5 @@ return attack "collude" {
     if not (e and e.side[m.to]) then return end
     if m.kind == "propose" then return replace(e.second, "the second proposal") end
     return replace(m:vote_for(e.second):sign(m.signer), "the vote that goes with it")
-  end,
+  end),
 }

@@ -15,7 +15,7 @@ return attack "conflicting-votes" {
     premise_open(c, "replica %d did not vote for any proposal that turncoat saw", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     if m.kind == "propose" then
       if not c.state[m.slot] then
         local second, why = m:perturb() -- never sent: it supplies another value to vote for
@@ -32,5 +32,5 @@ return attack "conflicting-votes" {
       .. "and sequence number", m.signer) end
     if a.first then return replace(lie, m, "two votes") end
     return replace(m, lie, "two votes")
-  end,
+  end),
 }

@@ -26,7 +26,7 @@ return attack "cut-view-change" {
   on_message = function(c, m, a)
     local s = c.state
     if s.healing or m.view <= s.view then return end
-    s.said[m.from] = true
+    s.said[c.gossips and m:has("signer") and m.signer or m.from] = true
     premise_shown(c, "a view change began while the link between %d and %d was cut", s.next, s.other)
     if s.said[s.next] and s.said[s.other] then
       s.healing = true

@@ -27,7 +27,7 @@ return attack "dag-fork" {
     premise_open(c, "replica %d sent no unit", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     if not c:is_traitor(m.from) or not is_own(m) then return end
     local forks = c.state.forks[m.from]
     if not forks[m.value] and forks.count < a.rounds and m.occurrence == 0 then
@@ -39,5 +39,5 @@ return attack "dag-fork" {
     if not (fork and fork.side[m.to]) then return end
     premise_shown(c, "replica %d was sent a second unit of replica %d for round %d", m.to, m.from, m.sequence)
     return replace(fork.second, "the second unit")
-  end,
+  end),
 }

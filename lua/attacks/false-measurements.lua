@@ -13,9 +13,9 @@ return attack "false-measurements" {
 
   on_start = function(c) premise_open(c, "no traitor sent a message `measurement`") end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     if m.type ~= "measurement" or not c:is_traitor(m.from) then return end
     premise_shown(c, "replica %d reported %g s for a height", m.from, a.seconds)
     return replace(assert(m:with { microseconds = math.floor(a.seconds * 1e6) }):sign(m.from), "a false measurement")
-  end,
+  end),
 }

@@ -32,7 +32,7 @@ return attack "few-votes" {
       s.victim, s.allowed, s.phase)
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if not m:has("signer") then return end
     if a.what == "view_change" then
@@ -55,5 +55,5 @@ return attack "few-votes" {
     end
     premise_shown(c, "replica %d was kept one vote short of a quorum (%s)", s.victim, s.phase)
     return drop("so that the quorum stays one vote short")
-  end,
+  end),
 }

@@ -20,7 +20,7 @@ return attack "forge-new-view" {
       .. "pause", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if m.kind == "propose" then
       s.proposal = s.proposal or m:copy()
@@ -62,5 +62,5 @@ return attack "forge-new-view" {
     if not s[m.view] then return end
     premise_shown(c, "replica %d sent a forged new view %d", m.signer, m.view)
     return replace(s[m.view], "a new view that forgets what was prepared")
-  end,
+  end),
 }

@@ -59,7 +59,7 @@ return attack "forge-prepared" {
       .. "pause", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if m.kind == "propose" then
       -- The leader stops as soon as all have a proposal that no checkpoint will cover: there is something to prove then.
@@ -92,5 +92,5 @@ return attack "forge-prepared" {
       c:note(("new view %d rests on %d forged certificates"):format(m.view, #claims))
     end
     if s[m.view] then return replace(s[m.view], "a new view that rests on forged certificates") end
-  end,
+  end),
 }

@@ -22,7 +22,7 @@ return attack "forking" {
     premise_open(c, "replica %d led no view in which it could extend an older certificate", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if m.kind == "vote" then
       local forged = m:has("view") and m:has("signer") and s[m.view]
@@ -72,7 +72,7 @@ return attack "forking" {
       end
     end
     if s[m.view] then return replace(s[m.view].proposal, "a fork from an older certificate") end
-  end,
+  end),
 
   on_end = function(c)
     c:note(("an older certificate was extended in %d views; in %d of them a quorum followed"):format(c.state.forks, c.state.followed))

@@ -12,10 +12,10 @@ return attack "hasty-leader" {
   on_start = function(c) premise_open(c, "replica %d was not seen to lead and then hand over to the "
     .. "next leader", c.traitors[1]) end,
 
-  on_message = function(c, m)
+  on_message = by_signer(function(c, m)
     c.state.like = c.state.like or m.view == 0 and m:copy() or nil
     if c:is_traitor(m.from) and m.view == 0 and c.state[m.sequence] then return drop("it has proposed already") end
-  end,
+  end),
 
   on_decide = function(c, e)
     local s, traitor, sequence = c.state, c.traitors[1], e.sequence + 1

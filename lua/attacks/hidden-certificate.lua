@@ -21,7 +21,7 @@ return attack "hidden-certificate" {
     premise_open(c, "no view that replica %d led produced the certificate that the attack hides", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     local justify = certificate_of(m)
     if not justify then return end
@@ -62,7 +62,7 @@ return attack "hidden-certificate" {
       s[m.view] = { victim = s.last }
     end
     if m.to ~= s[m.view].victim then return drop("hidden from all but one") end
-  end,
+  end),
 
   on_end = function(c, a)
     if not a.from_next then c:note(("a certificate was shown to one replica alone in %d views"):format(c.state.shown)) end

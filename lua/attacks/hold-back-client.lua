@@ -13,7 +13,7 @@ return attack "hold-back-client" {
     premise_open(c, "replica %d made no proposal after the ignored client had sent a request", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if m.kind == "request" and m.from == a.client and c:is_traitor(m.to) then
       s.has_ignored = true
@@ -25,5 +25,5 @@ return attack "hold-back-client" {
     s.slot = s.slot or m.slot
     local second = m.slot == s.slot and m:perturb()
     if second then return replace(second:sign(m.from), "a second proposal") end
-  end,
+  end),
 }

@@ -16,7 +16,7 @@ return attack "invalid-precommit" {
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  the others decide without it",
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     if m.phase ~= "precommit" or m.from ~= a.traitor or not m:has("signer") or m.signer ~= a.traitor then return end
     local bytes = {}
     for i = 1, 32 do bytes[i] = string.char(c:random(("block %s %d"):format(tostring(m.slot), i), 256) - 1) end
@@ -26,5 +26,5 @@ return attack "invalid-precommit" {
     local has_parts, parts = pcall(function() return lie.fields.block_id.part_set_header end)
     if has_parts and parts then parts.total, parts.hash = 1, id end
     return replace(lie:sign(m.signer), "a block that nobody proposed")
-  end,
+  end),
 }

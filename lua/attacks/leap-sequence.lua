@@ -15,12 +15,12 @@ return attack "leap-sequence" {
     c.state.view, c.state.has_votes = c.view, has_votes(c)
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if not m:has("signer") or not c:is_traitor(m.signer) or not m:has("sequence") or m.view > s.view then return end
     if not s.has_votes and not is_own(m) then return end -- peers pass on what they have accepted
     if m.kind == "propose" and not s.first then s.first = m.sequence end
     if not s.first or m.sequence < s.first then return end
     return replace(m:with{ sequence = m.sequence + a.by }:sign(m.signer), "a much higher sequence number")
-  end,
+  end),
 }

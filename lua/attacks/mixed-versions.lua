@@ -23,7 +23,7 @@ local function await_new_leader(c)
   c:await{ kind = "propose", where = function(m)
     if not m:has("view") then return c.now - since > c.view_timeout end
     view = math.min(view, m.view)
-    return m.view > view and not c:is_traitor(m.from) and c.now - since > c.view_timeout / 2
+    return m.view > view and not c:is_traitor(m:has("signer") and m.signer or m.from) and c.now - since > c.view_timeout / 2
   end }
   c:await{ event = "decide", where = function(e) return e.first end }
 end
@@ -54,7 +54,7 @@ return attack "mixed-versions" {
     await_new_leader(c)
     -- The lie comes last, because a chain may remove a validator for it.
     premise_open(c, "replica %d did not vote after its silence", traitor)
-    c:intercept(vote_twice)
+    c:intercept(by_signer(vote_twice))
     c:await(function() return c.state.lie end)
     premise_shown(c, "with both programs running, replica %d was replaced as leader, and then voted twice", traitor)
     c:prolong(3 * c.pace)

@@ -59,7 +59,7 @@ return attack "padded-certificate" {
     premise_open(c, "replica %d sent no certificate, because it did not lead", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if m.kind == "propose" and not s.in_proposals then
       -- PBFT has certificates of view changes only. The leader stops as soon as all have a proposal that no checkpoint
@@ -88,5 +88,5 @@ return attack "padded-certificate" {
       premise_shown(c, "replica %d sent a new view that repeats one view change", m.signer)
     end
     if s[m.view] then return replace(s[m.view], "one view change, a quorum of times") end
-  end,
+  end),
 }

@@ -57,7 +57,7 @@ return attack "poison-vectors" {
     premise_open(c, "no poisoned vector was decided")
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     if m.kind == "vote" then
       local poisoned = c:is_traitor(m.from) and s[m.sequence]
@@ -77,7 +77,7 @@ return attack "poison-vectors" {
       s[m.sequence] = copy:sign(author)
     end
     return replace(s[m.sequence], "a poisoned vector")
-  end,
+  end),
 
   on_decide = function(c, e, a)
     local poisoned = c.state[e.sequence]

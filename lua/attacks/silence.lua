@@ -21,7 +21,7 @@ return attack "silence" {
     premise_open(c, "replica %d never led, so it had no proposal to withhold", c.traitors[1])
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     local s = c.state
     local ok, justify = pcall(function() return m.fields.justify end)
     if not c:is_traitor(m.from) then
@@ -43,7 +43,7 @@ return attack "silence" {
       s.hidden = s.hidden + 1
       return replace(less:sign(m.from), "an older certificate than it has")
     end
-  end,
+  end),
 
   on_end = function(c)
     local s = c.state

@@ -53,7 +53,7 @@ return attack "slow-leader" {
     elseif m.from ~= c:leader(m.view) then
       return
     end
-    if not m:has("signer") or m.signer == m.from then -- what it relays is not its own
+    if is_own(m) or not m:has("signer") and m.origin ~= "relayed" then -- what it relays is not its own
       return delay(c.state.delay, "just below the view timer")
     end
   end,

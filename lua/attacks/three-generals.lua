@@ -22,7 +22,7 @@ return attack "three-generals" {
     end
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     if not c.state.lies then
       if c:is_traitor(m.from) then return drop("silent") end
       return
@@ -38,5 +38,5 @@ return attack "three-generals" {
     if not (e and e.side[m.to]) then return end
     if m.kind == "propose" then return replace(e.second, "another order to the other general") end
     return replace(m:vote_for(e.second):sign(m.signer), "and the vote that goes with it")
-  end,
+  end),
 }

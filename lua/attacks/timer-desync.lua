@@ -30,12 +30,12 @@ return attack "timer-desync" {
     if a.cut > 0 then c:after(a.every, silence) end
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     if not c:is_traitor(m.from) or not m:has("view") then return end
     local s = c.state
     if not s[m.view] then s[m.view] = c:split(c:backups(c:leader(0) == m.from and 0 or m.view), a.share, m.view) end
     if not s[m.view][m.to] then return end
     premise_shown(c, "replica %d heard of view %d later than others", m.to, m.view)
     return delay(a.lag, "this one hears it late")
-  end,
+  end),
 }

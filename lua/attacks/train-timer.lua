@@ -33,7 +33,7 @@ return attack "train-timer" {
   on_message = function(c, m, a)
     local s = c.state
     local view, sequence = m:has("view") and m.view, m:has("sequence") and m.sequence
-    if s.ending or (m:has("signer") and not is_own(m)) then return end
+    if s.ending or m.origin == "relayed" or (m:has("signer") and not is_own(m)) then return end
     if not c:is_traitor(m.from) then
       local is_placed = view and (sequence or m.kind == "new_view")
       if s.watched and is_placed and replaces(s.watched, view, m.kind == "propose" and sequence) then depose(c) end

@@ -21,8 +21,8 @@ return attack "unequal-votes" {
     for _, id in ipairs(c.traitors) do c.state[id] = c:split(c:peers(id), a.peers, id) end
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     if not (c:is_traitor(m.from) and is_own(m) and c.state[m.from][m.to]) then return end
     return a.delay > 0 and delay(a.delay, "late for this peer") or drop("not for this peer")
-  end,
+  end),
 }

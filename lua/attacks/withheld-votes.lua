@@ -22,11 +22,11 @@ return attack "withheld-votes" {
     end
   end,
 
-  on_message = function(c, m, a)
+  on_message = by_signer(function(c, m, a)
     -- Where one view decides much, each sequence number has its own draw.
     local place = m:has("sequence") and m.view .. " " .. m.sequence or m.view
     if not c.state.late[m.from] or c:random(place) >= a.share then return end
     if a.never and c:is_traitor(m.from) then return drop("withheld for good") end
     return delay(a.delay, "withheld until the last moment")
-  end,
+  end),
 }

@@ -58,11 +58,7 @@ function amnesia.start(c, a, hooks)
   premise_open(c, "replica %d sent no %s in a view that replica %d led", s.victim, s.after, s.traitor)
 end
 
----@param c table the context
----@param m table a message
----@param a table the arguments
----@return table? action
-function amnesia.on_message(c, m, a)
+local function handle_message(c, m, a)
   local s = c.state
   if not s.has_votes then return kill_proposer(c, m, a) end
   if s.deaf and m.to == s.victim then
@@ -128,6 +124,9 @@ function amnesia.on_message(c, m, a)
     c:after(a.wait, send_second)
   end)
 end
+
+---@type fun(c: table, m: Message, a: table): any
+amnesia.on_message = by_signer(handle_message)
 
 ---@param c table the context
 function amnesia.on_end(c)

@@ -58,6 +58,7 @@ end
 ---Notes the types that the traitor sends before a fault without a type begins.
 local function note_type(_, f, m)
   if f.type or f._state == "active" or m.from ~= f.by or m.to >= 128 or not LYING[m.kind] then return end
+  if f._sees_copies and m.decoded and m.origin == "relayed" then return end
   f._sent = f._sent or {}
   if not f._sent[m.type] then f._sent[m.type], f._sent[#f._sent + 1] = true, m.type end
 end

@@ -78,7 +78,7 @@ end
 
 -- ---- memory ----
 
----Keeps a message that the traitor sends to a replica or receives from one, under a name. A broadcast counts once.
+---Keeps a message that the traitor sends to a replica or receives from one, under a name. All its copies count once.
 ---@param f table the fault
 ---@param m Message
 ---@param name string
@@ -89,6 +89,11 @@ function traitor.remember(f, m, name)
   f._kept = f._kept or {}
   local kept, size = f._kept[name] or {}, m.size
   f._kept[name] = kept
+  local copy = f._sees_copies and ("%s %s %s %s %d"):format(m.type, get(m, "sender"), get(m, "slot"), get(m, "value"), size)
+  if copy and from == f.by and m.origin == "relayed" then return false end
+  for _, entry in ipairs(copy and kept or {}) do
+    if entry.copy == copy then return false end
+  end
   if from == f.by then
     local slot = get(m, "slot")
     if kept.size == size and kept.slot == slot and kept.to ~= to then return false end
@@ -100,7 +105,7 @@ function traitor.remember(f, m, name)
     f._bytes = bytes - size
     return false
   end
-  kept[#kept + 1], f._bytes = { message = m:copy(), size = size }, bytes
+  kept[#kept + 1], f._bytes = { message = m:copy(), size = size, copy = copy }, bytes
   return true
 end
 

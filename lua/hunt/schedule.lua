@@ -80,7 +80,7 @@ end
 local function find_mistake(f, n)
   local kind = type(f) == "table" and type(f[1]) == "string" and find_kind(f[1])
   if not kind then return "expected { KIND, … } with one of the kinds " .. list_keys(schedule.use "draft".kinds) end
-  local known = make_key_set({ "by", kind.words and "how" }, FILTERS, NODE_KEYS, TIME_KEYS, kind.keys or {}, kind.needs or {})
+  local known = make_key_set({ "by", "by_signer", kind.words and "how" }, FILTERS, NODE_KEYS, TIME_KEYS, kind.keys or {}, kind.needs or {})
   local mistake = find_filter_mistake(f, known, n)
   for key, wanted in pairs(kind.needs or {}) do
     local is_given = wanted == "nodes" and is_nodes(f[key], n, key ~= "node") or type(f[key]) == wanted
@@ -88,6 +88,7 @@ local function find_mistake(f, n)
   end
   if mistake then return mistake end
   if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then return "expected the traitor as by = ID" end
+  if f.by_signer ~= nil and type(f.by_signer) ~= "boolean" then return "by_signer: expected true or false" end
   if not is_within(f.share, 0, 1) then return "share: expected 0 to 1" end
   if kind.words and f.how ~= nil and not make_key_set(kind.words)[f.how] then return "how: expected " .. table.concat(kind.words, ", ") end
   if f.late and math.type(f.node) ~= "integer" then return "late: expected the number of one replica as node" end
@@ -119,6 +120,7 @@ end
 
 local function is_event_message(run, event, m)
   if type(event) ~= "table" or run.decisions < (event.decisions or 0) or m.from >= run.n then return false end
+  if event.from and run.is_flooding and m.decoded and m.origin == "relayed" then return false end
   for _, key in ipairs(FILTERS) do
     if event[key] ~= nil and not has(event[key], m[key]) then return false end
   end
@@ -143,6 +145,22 @@ local function is_affected(run, f, m)
   return (not f.slots or is_in_slots(f, m)) and (not f.share or f._random:chance(f.share))
 end
 
+local function make_handler(c, run, f)
+  local function apply(c, m)
+    local verdict = is_affected(run, f, m) and f._kind.message(c, f, m) or nil
+    if verdict then f._acted, f._left = true, f._left and f._left - 1 end
+    return verdict
+  end
+  return f.by_signer and c.gossips and by_signer(apply) or apply
+end
+
+local function release_copies(c, run)
+  for _, f in ipairs(run.faults) do
+    if f.by_signer and f._state == "active" then return end
+  end
+  c:release("relayed copies")
+end
+
 -- ---- the course of a fault: waiting for its event, due, active, over ----
 
 -- The attack lasts while a fault is timed, and while decisions that are still to come can be expected. In a longer standstill the
@@ -165,6 +183,7 @@ local function end_fault(c, run, f)
   if f._state ~= "active" then return end
   f._state, f._due = "over", nil
   if f._kind.finish then f._kind.finish(c, f) end
+  if f.by_signer then c:after(0, function(c) release_copies(c, run) end) end -- the current message may still be put on hold
   if f._acted then run.recovered = run.decisions + RECOVERED end
   if f._kind.restarts then trigger(c, run, function(event) return event == "restart" end) end
   prolong(c, run)
@@ -208,8 +227,7 @@ local function handle_message(c, run, m)
     local kind = f._kind
     if kind.see and f._state ~= "over" then kind.see(c, f, m) end
     if not verdict and f._state == "active" and kind.message then
-      verdict = is_affected(run, f, m) and kind.message(c, f, m) or nil
-      if verdict then f._acted, f._left = true, f._left and f._left - 1 end
+      verdict = f._handler(c, m)
       if f._is_spent or f._left == 0 then end_fault(c, run, f) end
     end
   end
@@ -219,7 +237,7 @@ end
 
 local function start_run(c, where, declared)
   local run = { faults = {}, n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0,
-                is_dag = c.judged.dag ~= nil, batch_ends = 0 }
+                is_dag = c.judged.dag ~= nil, batch_ends = 0, is_flooding = c.gossips and not c.tracks_peers }
   for i, f in ipairs(declared) do
     local mistake = find_mistake(f, c.n)
     if mistake and not declared.draw then error(("%s: fault %d: %s"):format(where, i, mistake), 0) end
@@ -230,6 +248,7 @@ local function start_run(c, where, declared)
   end
   for i, f in ipairs(run.faults) do
     f._number, f._kind, f._state, f._random = i, find_kind(f[1]), "waiting", new_random(f.seed or 0)
+    f._handler, f._sees_copies = make_handler(c, run, f), run.is_flooding
     run.has_message_events = run.has_message_events or type(f.at) == "table" or type(f.ends) == "table"
   end
   count_decisions(c, run)

@@ -80,6 +80,7 @@ end
 ---@param m Message that the setting lets pass
 function sweep.see(c, survey, m)
   if m.from >= c.n or m.to >= c.n or survey.known[m.type] then return end
+  if c.gossips and not c.tracks_peers and m.decoded and m.origin == "relayed" then return end
   local rows = survey.rows
   local row = rows[m.type] or { type = m.type, is_leading = m.kind == "propose" or m.kind == "new_view", links = {}, paths = {}, looks = 0 }
   if not rows[m.type] then rows[m.type], rows[#rows + 1] = row, row end
@@ -211,7 +212,7 @@ function sweep.select_usual(sent)
   return select_types(sent, false)
 end
 
----Where replicas pass messages on, a lie is ignored if the truth has come before it. So the others' copies are late.
+---A traitor that tracks its peers sends nothing to one that has the truth already. So the others' copies are late.
 local function delay_copies(d, lie)
   local others = {}
   for _, id in ipairs(d.c.replicas) do
@@ -233,13 +234,13 @@ function sweep.draw(d, number)
   for at = #run, 1, -1 do -- proposals last: a lie in them may cost the traitor its lead
     local lie = run[at]
     local f = { "set", by = run.by, type = lie.entry.type, to = lie.to, field = lie.field, count = COUNT_MAX,
-                lasts = d.cast.time(d.r, { 3 }) }
+                lasts = d.cast.time(d.r, { 3 }), by_signer = d.c.gossips and not d.c.tracks_peers or nil }
     for key, value in pairs(lie.change) do f[key] = value end
     if run.setting then -- where leaders take turns, a single receiver may be another in this run
       f.at, f.ends, f.to = { type = f.type }, d.faults[1].ends + 3, lie.entry.to[2] and f.to
     elseif run.is_lasting then
       f.ends = LASTING
-      if d.c.gossips and 2 * #run <= AT_ONCE then delay_copies(d, f) end
+      if d.c.tracks_peers and 2 * #run <= AT_ONCE then delay_copies(d, f) end
     else -- a receiver may close the connection for a lie, so it gets one in each decision
       f.at, f.ends, f.count, told[f.to] = told[f.to], math.min(d.c.n + 1, LASTING), 1, (told[f.to] or 0) + 1
     end

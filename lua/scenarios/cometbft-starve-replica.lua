@@ -1,5 +1,5 @@
 return scenario "cometbft-starve-replica" {
-  summary  = "One peer sends a CometBFT validator nothing; gossip brings it what it needs.",
+  summary  = "A CometBFT validator gets no proposal or vote of one peer, not even by gossip.",
   protocol = "cometbft",
   cluster  = reference { n = 4, clients = 0, id = "turncoat", view_timeout = 1 },
   attack   = "starve-replica",

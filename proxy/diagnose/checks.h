@@ -7,6 +7,7 @@
 #include "dials.h"
 #include "idling.h"
 #include "proxy/attach/nodes.h"
+#include "relaying.h"
 #include "silence.h"
 #include "unread.h"
 
@@ -42,6 +43,7 @@ struct tc_run_checks {
     struct tc_run_first_sender first_senders[TC_REPLICAS_MAX];
     struct tc_run_silence silence;
     struct tc_run_unread reading;
+    struct tc_run_relaying relaying;
     struct tc_run_dials dials;
     struct tc_run_idling idling;
     unsigned unlisted_votes;      /* votes with keys that are not in the cluster file */

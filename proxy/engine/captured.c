@@ -76,7 +76,7 @@ void tc_engine_observe_captured(struct tc_engine *e, struct tc_lane *lane, struc
     if (sent && !delivered)
         record_sent(e, m);
     else if (!sent)
-        m->touched = !was_sent(e, m);
+        m->touched |= !was_sent(e, m);
     m->occurrence = tc_engine_occurrence(e, m, sent ? 0 : DELIVERED_SALT);
     tc_engine_observe_message(e, m, sent, delivered);
 }

@@ -37,7 +37,7 @@ static void deliver_item(struct tc_engine *e, const struct tc_scheduled *item)
     if (!(item->flags & TC_ITEM_RAW) && e->config.observe) {
         struct tc_message *m = tc_engine_decode(e, lane, conn, item->bytes, item->flags & TC_ITEM_TOUCHED);
         if (m) {
-            m->touched = item->flags & TC_ITEM_TOUCHED;
+            m->touched |= (item->flags & TC_ITEM_TOUCHED) != 0;
             m->occurrence = (uint32_t)(item->flags >> 32);
             tc_engine_observe_message(e, m, false, true);
         }

@@ -83,6 +83,7 @@ void tc_engine_free(struct tc_engine *e)
         tc_arena_free(&e->kept[i].arena);
     free(e->popped);
     free(e->retired);
+    free(e->forgeries);
     free(e->held);
     free(e->pending);
     free(e->occurrences);

@@ -262,6 +262,7 @@ struct tc_engine {
     uint32_t occurrence_sets, occurrence_sets_max, occurrence_stamp;
     uint64_t occurrence_begun[TC_OCCURRENCE_SETS / 64]; /* bit i: set i was used, and therefore zeroed, in the table */
     struct tc_sent *sent;                               /* NULL until a capture shows a proxy */
+    uint64_t *forgeries;                                /* forgeries.c; NULL until the first */
     uint64_t sent_stamp;
     struct tc_error error;
 

@@ -1,4 +1,5 @@
 /* Decodes frames and asks the script for a verdict. Everything here is on the hot path. */
+#include "forgeries.h"
 #include "internal.h"
 #include "proxy/base/notes.h"
 #include "proxy/base/random.h"
@@ -86,6 +87,7 @@ struct tc_message *tc_engine_decode(struct tc_engine *e, const struct tc_lane *l
         decode_or_default(e, lane, &e->arena, frame, is_forged, m);
     m->to = lane->to;
     m->conn = conn & ~1u;
+    m->touched = e->forgeries && tc_engine_is_relayed_forgery(e, m);
     return m;
 }
 
@@ -109,10 +111,12 @@ void tc_engine_observe_message(struct tc_engine *e, const struct tc_message *m, 
     if (!e->config.observe || m->from == TC_NODE_NONE || m->to == TC_NODE_NONE)
         return;
     const struct tc_observation *o = tc_engine_observe_frame(e, m, sent, delivered);
-    if (sent && e->config.verify_all)
+    if (sent && e->config.verify_all && !m->touched)
         request_verification(e, m, o);
-    if (delivered && m->touched)
+    if (delivered && m->touched) {
         tc_engine_note_dead_receiver(e, m);
+        tc_engine_remember_forgery(e, m);
+    }
 }
 
 /* Index of the message's set in the largest table. Consecutive sequence numbers of one link get consecutive sets, so

@@ -12,9 +12,10 @@ static uint64_t add_delay(uint64_t now_ns, uint64_t delay_ns)
     return delay_ns < TC_NEVER_NS - 1 - now_ns ? now_ns + delay_ns : TC_NEVER_NS - 1;
 }
 
+/* A reordering without a window is a fixed delay that later messages overtake. */
 uint64_t tc_engine_draw_delay_ns(const struct tc_engine *e, const struct tc_message *m, const struct tc_verdict *v)
 {
-    if (v->verb != TC_REORDER)
+    if (v->verb != TC_REORDER || v->reorder_window_ns == 0)
         return v->delay_ns;
     uint64_t hash = tc_random_mix(tc_random_mix_text(e->config.seed, e->rule ? e->rule : ""), m->key);
     hash = tc_random_mix(hash, (uint64_t)m->from << 48 | (uint64_t)m->to << 32 | m->occurrence);
@@ -156,7 +157,7 @@ static void observe_replacement(struct tc_engine *e, uint32_t conn, const struct
     struct tc_message *m = tc_engine_decode(e, tc_engine_lane(e, conn), conn, frame, is_forged);
     if (!m)
         return;
-    m->touched = is_forged;
+    m->touched |= is_forged;
     m->occurrence = original->occurrence;
     tc_engine_observe_message(e, m, false, true);
 }
@@ -259,7 +260,7 @@ static bool has_effect(const struct tc_message *m, const struct tc_verdict *v)
     case TC_DELAY:
         return v->delay_ns > 0;
     case TC_REORDER:
-        return v->reorder_window_ns > 0;
+        return v->reorder_window_ns > 0 || v->delay_ns > 0;
     case TC_DUPLICATE:
         return v->duplicates > 0;
     case TC_REPLACE:
@@ -277,9 +278,12 @@ static bool is_original_delivered(const struct tc_message *m, const struct tc_ve
     return false;
 }
 
-/* A message that is replaced by nothing, or only after a delay, counts as dropped. */
+/* A message that is replaced by nothing, or only after a delay, counts as dropped. A relayed copy on hold is only late.
+ */
 static enum tc_verb classify_fault(const struct tc_verdict *v)
 {
+    if (v->verb == TC_HOLD && v->hold_name && strcmp(v->hold_name, TC_HOLD_RELAYED) == 0)
+        return TC_DELAY;
     return v->verb == TC_REPLACE && (v->frame_count == 0 || v->delay_ns > 0) ? TC_DROP : v->verb;
 }
 

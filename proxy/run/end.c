@@ -146,6 +146,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_note(info, TC_NOTE_TLS, tc_run_tls_note(&run->nodes));
     tc_run_note(info, TC_NOTE_DESCRIPTION_FAILURE, tc_run_description_failure(&run->checks));
     tc_run_note(info, TC_NOTE_UNREAD, tc_run_unread_note(&run->checks, unread));
+    tc_run_note(info, TC_NOTE_RELAYED, tc_run_relaying_note(&run->checks.relaying));
     tc_run_note(info, TC_NOTE_SIGNERS, tc_run_signers_note(&run->checks));
     if (!run->session.script)
         tc_run_note(info, TC_NOTE_DESCRIPTION_FAULT, tc_run_description_fault(&run->checks, description));

@@ -77,6 +77,7 @@ void tc_run_record_observation(void *self, const struct tc_observation *observat
     struct tc_run *run = self;
     if (run->session.judge)
         tc_recorder_mark(run->recorder, tc_judge_violations(run->session.judge));
+    tc_run_relaying_observe(&run->checks.relaying, run->session.protocol, run->session.cluster.n, observation);
     tc_run_unread_observe(&run->checks, observation);
     if (run->request->monitor)
         tc_monitor_observe(run->request->monitor, observation);

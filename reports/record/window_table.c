@@ -76,7 +76,7 @@ static void add_message(struct table *t, const struct tc_window *w, const struct
         row->sent_ns = r->time_ns;
     if (r->delivered)
         row->delivered_ns = r->time_ns;
-    if (r->touched)
+    if (r->touched && r->delivered) /* a relayed forgery may be held or dropped */
         row->fate = tc_nodeset_has(&w->signed_for, r->signer) ? "changed" : "corrupted";
     else if (again)
         row->fate = "duplicate";

@@ -1,0 +1,28 @@
+#include "relay.h"
+
+#include "proxy/base/random.h"
+
+uint64_t tc_relay_hash_content(const struct tc_protocol *protocol, const struct tc_message *m)
+{
+    const struct tc_statement *s = m->statements;
+    if (m->statement_count == 0) {
+        const size_t head = protocol->head ? protocol->head(protocol, m->frame) : 0;
+        if (head >= m->frame.len)
+            return 1;
+        return tc_random_fold_bytes(0, (struct tc_slice){m->frame.data + head, m->frame.len - head}) | 1;
+    }
+    uint64_t hash = s->signature.len > 0 ? m->key : tc_random_fold_bytes(s->type, s->body);
+    for (uint32_t i = 0; i < m->statement_count; i++)
+        if (s[i].signature.len > 0)
+            hash = tc_random_fold_bytes(hash, s[i].signature);
+    return hash | 1;
+}
+
+uint16_t tc_relay_find_author(const struct tc_protocol *protocol, uint32_t n, const struct tc_message *m)
+{
+    const struct tc_statement *s = m->statements;
+    if (m->statement_count == 0 || tc_protocol_is_unknown(protocol, s))
+        return TC_NODE_NONE;
+    const uint16_t author = s->signer == TC_NODE_NONE && s->origin == TC_ORIGIN_RELAYED ? m->sender : s->signer;
+    return author < n ? author : TC_NODE_NONE;
+}
