@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from typing import Sequence
 
+from links import STACKS
 from rig import Outcome
 from space import LYING, OPERATIONS, Case, is_fully_known
 
@@ -58,6 +59,8 @@ def find_breach(case: Case, outcome: Outcome) -> str | None:
         return f"PASS, although the claim {COVERS[case['defect']][0]} covers the defect"
     if outcome.exit == PASS and case["link"] == "first-line" and case["attack"] == "conflicting-votes" and not outcome.read_lie:
         return "PASS, although no replica has read a second vote"
+    if outcome.exit == PASS and case["attack"] == "starve-replica" and case["link"] in STACKS and not outcome.missed:
+        return "PASS, although every replica has read every proposal"
     if case["description"] == "failing-function" and outcome.exit == PASS:
         return "PASS, although a function has failed on votes"
     if case["description"] == "failing-function" and outcome.exit == VIOLATED and not outcome.happened:

@@ -5,7 +5,7 @@ import binascii
 import hashlib
 import struct
 import zlib
-from typing import Iterator
+from typing import Callable, Iterator
 
 from bodies import ALL_KINDS, VOTES, read_varint, write_varint
 
@@ -465,6 +465,45 @@ class Tls(Length):
             self.encrypt()
 
 
+def identity_of(replica: int) -> bytes:
+    """The secret key of its links."""
+    return hashlib.sha256(b"identity of replica %d" % replica).digest()
+
+
+class Stack(Link):
+    """A link whose ends prove their identities. rlpx.py and libp2p.py implement it, and gossiping.py uses them."""
+
+    encodings = ()
+
+    def __init__(self, is_dialler: bool, me: int, peer: int | None) -> None:
+        super().__init__(is_dialler)
+        self.me, self.peer = me, peer
+
+    @classmethod
+    def bind(cls, me: int, peer: int | None) -> type[Link]:
+        """The link of one replica. A listener does not know its peer."""
+        return type(cls.__name__, (cls,), {"__init__": lambda self, is_dialler: cls.__init__(self, is_dialler, me, peer)})
+
+    @staticmethod
+    def take(buffer: bytearray, size: int) -> bytes:
+        """Removes so many bytes, or none if there are fewer."""
+        part = bytes(buffer[:size]) if len(buffer) >= size else b""
+        del buffer[:len(part)]
+        return part
+
+    def find_peer(self, find_public: Callable[[int], bytes], public: bytes) -> int:
+        return next(peer for peer in range(4) if find_public(peer) == public and self.peer in (None, peer))
+
+
+class OverRlpx(Stack):
+    entries = 'link = rlpx { capabilities = { aux = 3, bft = 2 }, types = { ["bft/1"] = true } }'
+
+
+class OverLibp2p(Stack):
+    entries = "link = libp2p { types = { bft = true } }"
+
+
+STACKS = ("rlpx", "libp2p")
 LINKS: dict[str, type[Link]] = {
     "length": Length,
     "headed": Headed,
@@ -483,4 +522,6 @@ LINKS: dict[str, type[Link]] = {
     "grpc-unary": GrpcUnary,
     "first-line": FirstLine,
     "http-blocking": Blocking,
+    "rlpx": OverRlpx,
+    "libp2p": OverLibp2p,
 }

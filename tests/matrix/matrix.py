@@ -31,6 +31,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--list", action="store_true", help="print the cases, and run none")
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--all", action="store_true", help="every case that makes sense, in place of the pairwise sample")
+    which.add_argument("--gossip", action="store_true", help="every case of the stand-in that gossips")
     which.add_argument("--case", type=space.parse, metavar="SWITCH=VALUE,…", help="this case; its files are kept")
     which.add_argument("--named", choices=NAMED, metavar="NAME", help="this case of named.py; its files are kept")
     which.add_argument("--names", action="store_true", help="print the named cases, each with when it runs")
@@ -92,7 +93,10 @@ def main() -> bool:
         return True
     if arguments.named:
         return run_named(arguments)
-    cases = [arguments.case] if arguments.case else list(space.every_case()) if arguments.all else space.sample(arguments.seed)
+    if arguments.gossip:
+        cases = space.list_gossip_cases()
+    else:
+        cases = [arguments.case] if arguments.case else list(space.every_case()) if arguments.all else space.sample(arguments.seed)
     shard, shards = map(int, (arguments.shard or "1/1").split("/"))
     cases = cases[shard - 1::shards]
     if arguments.list:

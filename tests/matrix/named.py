@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from laws import find_breach
+from links import STACKS
 from rig import Outcome
 from space import OPERATIONS, parse
 
@@ -103,6 +104,14 @@ WIRES = {
 for name, (wire, attack) in WIRES.items():
     NAMED[f"{name}-double-vote"] = Named("long", f"{wire},defect=double-vote", 1, "safety broken", says="equivocation")
     NAMED[f"{name}-caught"] = Named("long", f"{wire},attack={attack}", 0, "evidence shown", "2s")
+for stack in STACKS:
+    wire = f"link={stack},load=none"
+    NAMED[f"{stack}-starved"] = Named("long", f"{wire},attack=starve-replica", 0, "premise shown")
+    NAMED[f"{stack}-caught"] = Named("long", f"{wire},attack=equivocate-half", 0, "evidence shown")
+    NAMED[f"{stack}-double-vote"] = Named("long", f"{wire},topology=ring,defect=double-vote", 1, "safety broken", says="equivocation")
+    NAMED[f"{stack}-halt"] = Named("all", f"{wire},defect=halt", 1, "progress broken")
+NAMED["rlpx-undeclared"] = Named("all", "link=rlpx,load=none,description=undeclared,attack=starve-replica", 3, "premise open",
+                                 says="gossips")
 for defect, (attack, claim) in OPERATIONS.items():
     switches, when = f"attack={attack}" + ",load=none" * (attack == "wrong-time"), "all" if attack == "flood" else "long"
     NAMED[f"operated-{attack}"] = Named(when, switches, 0, f"{claim} shown", "")
@@ -136,7 +145,8 @@ NAMED_PROBES = {
 
 def find_mistake(named: Named, outcome: Outcome) -> str | None:
     claim, wanted = named.claim.split()
-    if named.exit is None and (breach := find_breach(parse(named.switches), outcome)):
+    case = parse(named.switches)
+    if (named.exit is None or case["link"] in STACKS) and (breach := find_breach(case, outcome)):
         return breach
     if named.exit not in (None, outcome.exit):
         return f"exit code {outcome.exit}, not {named.exit}"

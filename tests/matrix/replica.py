@@ -97,7 +97,12 @@ class Replica:
 
         self.journal = open(f"journal-{me}", "a+b", buffering=0)
         self.restore()
-        self.net, link = Net(), LINKS[switches["link"]]
+        self.net = Net()
+        self.routes: dict[int, Route] = {}
+        self.connect(switches["link"])
+
+    def connect(self, name: str) -> None:
+        me, link = self.me, LINKS[name]
         peers = [RELAY] if self.topology == "star" and me != RELAY else [peer for peer in range(self.n) if peer != me]
         self.routes = {peer: Route(self.net, peer, link, self.on_body, self.topology != "pairs" or peer < me) for peer in peers}
         self.net.listen(PORT, link, self.on_body)

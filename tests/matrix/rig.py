@@ -1,6 +1,7 @@
 """Writes the protocol and cluster files of a case, runs turncoat on them, and reads what came of it."""
 from __future__ import annotations
 
+import base64
 import json
 import re
 import shlex
@@ -12,8 +13,9 @@ from typing import NamedTuple, Sequence
 
 import net
 import replica
+import signed
 from bodies import ENCODINGS, VOTES
-from links import LINKS
+from links import LINKS, STACKS, identity_of
 from space import OPERATING, TURNS, Case
 
 HERE = Path(__file__).resolve().parent
@@ -49,6 +51,9 @@ FROM_ENDPOINT = """endpoint("/decisions", function(body)
     return list
   end)"""
 RULES = "rules = pbft { proposal_votes = false, enter = false }"  # a backup follows f + 1 others into a view
+SIGN = """sign = hmac { into = "sig", as = "hex",
+    over = function(m) return ("%s|%d|%d|%d|%s|%d"):format(m.kind, m.node, m.view, m.seq, m.digest, m.lock) end }"""
+KEYS = ('key = function(id) return "key-" .. id end', 'identity = function(id) return "identity-" .. id end')
 ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "none": ["correct", "--attack", "none"],
     "partition-and-heal": ["partition-and-heal", "--during", "4s"],
@@ -75,6 +80,7 @@ class Outcome(NamedTuple):
     claims: dict[str, str]  # name → shown, broken or open; empty where turncoat has no claims
     why: str  # what is not shown or does not hold
     sequels: list[str]  # of the findings that have one: what became of a standstill
+    missed: int = 0  # the most decisions that a gossiping replica has made without their proposals
 
 
 def describe_row(case: Case, kind: str) -> str:
@@ -118,6 +124,8 @@ def describe(case: Case) -> str:
     if description not in ("decisions", "votes"):
         inner = "m = m.propose; " * encoding.is_keyed
         entries.append(f'second = function(m) {inner}local other = sha256(m.view .. "/" .. m.seq); {encoding.second} end')
+    if case["link"] in STACKS:
+        entries += [SIGN, 'decides = "always"'] + ["gossips = true"] * (case["link"] == "rlpx" and description != "undeclared")
     return 'return protocol "stand-in" {\n' + "".join(f"  {entry},\n" for entry in entries) + "}\n"
 
 
@@ -152,6 +160,12 @@ def write_files(case: Case, directory: Path, files: dict[str, str]) -> None:
     directory.mkdir(parents=True)
     for name, text in files.items():
         (directory / name).write_text(text)
+    for i in range(replica.VOTERS if case["link"] in STACKS else 0):
+        ed25519 = bytes.fromhex("302e020100300506032b657004220420")  # PKCS #8 (RFC 8410); bare bytes are a key of secp256k1
+        pem = f"-----BEGIN PRIVATE KEY-----\n{base64.b64encode(ed25519 + identity_of(i)).decode()}\n-----END PRIVATE KEY-----\n"
+        for name, text in (("key", signed.key_of(i).hex()), ("identity", identity_of(i).hex() if case["link"] == "rlpx" else pem)):
+            (directory / f"{name}-{i}").touch(0o600)
+            (directory / f"{name}-{i}").write_text(text)
     if LINKS[case["link"]].is_tls:
         subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout tls.key -out tls.crt -days 2 "
                        "-subj /CN=replica -addext subjectAltName=DNS:replica".split(), cwd=directory, check=True, capture_output=True)
@@ -181,8 +195,9 @@ def name_attack(case: Case) -> list[str]:
 
 def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequence[str] = ()) -> Outcome:
     """Makes `directory`, and leaves in it cluster/, run/ and what turncoat has printed, `said`."""
-    script = "operated.py" if case["attack"] in OPERATING else "replica.py"
-    files = {"protocol.lua": describe(case), "cluster.lua": arrange(case, script), **ENCODINGS[case["encoding"]].files}
+    gossips = case["link"] in STACKS
+    script = "gossiping.py" if gossips else "operated.py" if case["attack"] in OPERATING else "replica.py"
+    files = {"protocol.lua": describe(case), "cluster.lua": arrange(case, script, KEYS * gossips), **ENCODINGS[case["encoding"]].files}
     write_files(case, directory / "cluster", files)
     began = time.monotonic()
     with open(directory / "said", "w") as said:
@@ -197,5 +212,6 @@ def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequenc
     reasons += re.findall(r"^turncoat: (.*)", (directory / "said").read_text(errors="replace"), re.M)
     sequels = [finding["sequel"] for oracle in result.get("oracles", []) for finding in oracle.get("findings", []) if "sequel" in finding]
     happened, forked, read_lie = read_logs(directory / "run/logs", traitors)
+    missed = max((log.read_bytes().count(b"missed ") for log in (directory / "run/logs").glob("*.log")), default=0)
     return Outcome(code, round(time.monotonic() - began, 1), happened, forked, read_lie, traitors,
-                   {claim["name"]: claim["outcome"] for claim in claims}, "; ".join(reasons), sequels)
+                   {claim["name"]: claim["outcome"] for claim in claims}, "; ".join(reasons), sequels, missed)

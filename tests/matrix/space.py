@@ -6,7 +6,7 @@ import random
 from typing import Iterator
 
 from bodies import ENCODINGS
-from links import LINKS
+from links import LINKS, STACKS
 
 Case = dict[str, str]  # a value for each switch
 
@@ -58,7 +58,10 @@ RARE: dict[str, tuple[str, ...]] = {
     # Messages have a MAC that no description makes; it begins in view 2; it only fetches decisions for a second after a restart; its
     # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error.
     "variant": ("sealed", "third-view", "slow-start", "just-late"),
-    "attack": ("loss-then-pause", "lost-votes", "kill-node", *OPERATING),
+    "attack": ("loss-then-pause", "lost-votes", "kill-node", "starve-replica", "unequal-votes", *OPERATING),
+    # Of gossiping.py: each replica has two peers; "everything" without `gossips`.
+    "topology": ("ring",),
+    "description": ("undeclared",),
     # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone; one line stands for
     # all decisions that were fetched.
     "output": ("endpoint", "file", "cr", "adopted"),
@@ -119,6 +122,13 @@ def every_case() -> Iterator[Case]:
         yield from filter(makes_sense, (dict(zip(SWITCHES, chosen)) for chosen in itertools.product(*values)))
 
 
+def list_gossip_cases() -> list[Case]:
+    """Of gossiping.py, which has no clients."""
+    defects = [defect for defect in SWITCHES["defect"] if defect != "starved-client"]
+    values = itertools.product(defects, (*SWITCHES["attack"], "starve-replica", "unequal-votes"), ("mesh", "ring"), STACKS)
+    return [parse("load=none,defect={},attack={},topology={},link={}".format(*chosen)) for chosen in values]
+
+
 def sample(seed: int) -> list[Case]:
     """Cases in which each two values that make sense together meet, chosen greedily. Those with a full description and a steady
     load are preferred, so that the third law has runs to count."""
@@ -142,4 +152,4 @@ def sample(seed: int) -> list[Case]:
 
 
 def is_fully_known(case: Case) -> bool:
-    return case["description"] == "everything" and case["load"] == "steady"
+    return case["description"] == "everything" and (case["load"] == "steady" or case["link"] in STACKS)
