@@ -125,8 +125,16 @@ local function handle_message(c, m, a)
   end)
 end
 
----@type fun(c: table, m: Message, a: table): any
-amnesia.on_message = by_signer(handle_message)
+local handle_by_signer = by_signer(handle_message)
+
+---The premise does not depend on what is withheld, so relaying that is not declared casts no doubt on it.
+---@param c table the context
+---@param m table a message
+---@param a table the arguments
+---@return table? action
+function amnesia.on_message(c, m, a)
+  return (c.gossips and handle_by_signer or handle_message)(c, m, a)
+end
 
 ---@param c table the context
 function amnesia.on_end(c)

@@ -11,7 +11,9 @@ uint64_t tc_relay_hash_content(const struct tc_protocol *protocol, const struct 
             return 1;
         return tc_random_fold_bytes(0, (struct tc_slice){m->frame.data + head, m->frame.len - head}) | 1;
     }
-    uint64_t hash = s->signature.len > 0 ? m->key : tc_random_fold_bytes(s->type, s->body);
+    /* The value is left out: a vote may show it only once its proposal is known. */
+    const uint64_t place = tc_random_mix(tc_random_mix((uint64_t)s->type << 16 | s->signer, s->view), s->sequence);
+    uint64_t hash = s->signature.len > 0 ? place : tc_random_fold_bytes(s->type, s->body);
     for (uint32_t i = 0; i < m->statement_count; i++)
         if (s[i].signature.len > 0)
             hash = tc_random_fold_bytes(hash, s[i].signature);
