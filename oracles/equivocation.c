@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "counts.h"
+#include "equivocation_names.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/proofs.h"
 
@@ -14,6 +15,7 @@
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
+    struct tc_named_votes *named; /* NULL: values have one name */
     uint32_t proven[TC_REPLICAS_MAX];
     uint64_t conflicts[TC_REPLICAS_MAX]; /* proven or unchecked */
     uint64_t unchecked, forged, unproven;
@@ -108,6 +110,36 @@ static void check_conflict(struct tc_oracle *o, const struct tc_observation *obs
     o->spent |= status == TC_ELIMIT && o->proven[vote->signer] == 0;
 }
 
+static void check_names(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const uint16_t signer = observation->message.message->statements[0].signer;
+    struct tc_finding f;
+    if (signer >= TC_REPLICAS_MAX || o->proven[signer] >= PROVEN_MAX ||
+        !tc_named_votes_observe(o->named, o->env, observation, &f))
+        return;
+    o->proven[signer]++;
+    o->conflicts[signer]++;
+    if (f.evidence[0].signature_valid)
+        tc_proofs_add(o->env->proofs, signer, &f);
+    o->env->report(o->env->judge, &f);
+}
+
+static bool equivocation_init(struct tc_oracle *o)
+{
+    o->named = o->env->protocol->read_name ? tc_named_votes_new() : NULL;
+    return o->named || !o->env->protocol->read_name;
+}
+
+static uint32_t equivocation_wants(const struct tc_oracle *o)
+{
+    return o->named ? UINT32_MAX : TC_WANT_CONFLICT;
+}
+
+static void equivocation_release(struct tc_oracle *o)
+{
+    tc_named_votes_free(o->named);
+}
+
 static void equivocation_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
     size_t count;
@@ -115,6 +147,8 @@ static void equivocation_observe(struct tc_oracle *o, const struct tc_observatio
     for (size_t i = 0; i < count; i++)
         if (votes[i].flags & TC_VOTE_CONFLICT)
             check_conflict(o, observation, &votes[i]);
+    if (o->named)
+        check_names(o, observation);
 }
 
 uint64_t tc_equivocation_count(const struct tc_oracle *o, uint16_t replica)
@@ -169,7 +203,10 @@ const struct tc_oracle_class tc_oracle_equivocation = {
     .summary = "catches nodes that sign two different values for one slot, with both messages",
     .property = TC_DETECTOR,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE),
-    .kinds = TC_WANT_CONFLICT,
+    .kinds = TC_WANT_CONFLICT | TC_KIND_BIT(TC_KIND_VOTE),
+    .init = equivocation_init,
+    .wants = equivocation_wants,
+    .release = equivocation_release,
     .size = sizeof(struct tc_oracle),
     .observe = equivocation_observe,
     .finish = equivocation_finish,

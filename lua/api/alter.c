@@ -149,9 +149,17 @@ static void sign_again(lua_State *L, struct tc_edit *e, const struct tc_message 
             *e = signing;
     }
     const struct tc_statement *s = e->m.statement_count > 0 ? e->m.statements : NULL;
-    if (s && is_traitor(ledger, s->signer) && has_signature(before, s) &&
-        tc_forge_sign(e->protocol, e->env, ledger, &e->m, s->signer, e->arena, &made, &err) == 0)
+    if (!s || !is_traitor(ledger, s->signer))
+        return;
+    const struct tc_message_row *row = &e->protocol->rows[s->type];
+    if (editor && row->inner_count > 0 && (!row->is_signed || has_signature(before, s))) {
+        struct tc_edit around = *e;
+        if (tc_ledger_sign(ledger, s->signer, &err) == 0 && editor->sign_around(&around, before, s->signer) == 0)
+            e->m.frame = around.m.frame;
+    } else if (has_signature(before, s) &&
+               tc_forge_sign(e->protocol, e->env, ledger, &e->m, s->signer, e->arena, &made, &err) == 0) {
         e->m.frame = made.frame;
+    }
 }
 
 /* Begins an edit of the message at 1, which the traitor `by` sends (TC_NODE_NONE: its sender). `before` stays as it is.

@@ -155,10 +155,12 @@ bool tc_lua_set_parts(lua_State *L, int table)
     return true;
 }
 
-/* m:spoil() */
+/* m:spoil([name [, how]]) */
 static int message_spoil(lua_State *L)
 {
     struct tc_edit e;
+    if (lua_type(L, 2) == LUA_TSTRING)
+        return tc_lua_spoil_inner(L);
     int rc = tc_lua_edit_open(L, 1, &e);
     if (rc == 0)
         rc = editor_of(&e)->spoil ? editor_of(&e)->spoil(&e) : refuse_part(&e);

@@ -402,6 +402,8 @@ static int message_tostring(lua_State *L)
 /* m:verify(): true, or false and the reason. */
 static int message_verify(lua_State *L)
 {
+    if (lua_type(L, 2) == LUA_TSTRING)
+        return tc_lua_verify_inner(L);
     struct tc_lua_message *handle;
     const struct tc_message *m = tc_lua_message_neutral(L, 1, &handle);
     struct tc_script *script = handle->owned ? tc_script_running(L) : tc_script_of(L); /* families have no call */
@@ -455,6 +457,7 @@ void tc_api_message_open(lua_State *L)
     tc_api_owned_open(L);
     tc_api_owned_methods(L);
     tc_api_edit_methods(L);
+    tc_api_inner_methods(L);
     tc_api_alter_methods(L);
     lua_createtable(L, TC_KIND_COUNT, 0);
     for (int kind = 0; kind < TC_KIND_COUNT; kind++) {

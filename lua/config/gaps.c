@@ -126,7 +126,7 @@ static void search_lies(struct search *s)
     bool is_signed = false, has_signers = can_carry(s, TC_KIND_CERTIFICATE, TC_KIND_VOTE);
     for (uint32_t i = 0; i < d->says_count; i++) {
         is_signed |= d->says[i].signing.given;
-        has_signers |= d->says[i].signers.count > 0;
+        has_signers |= d->says[i].signers.count > 0 || d->says[i].recovers_signers;
     }
     s->is_open[ENCODE] = d->decode > 0 && d->encode == 0;
     s->is_open[CLOSE] = d->frame.open > 0 && d->frame.close == 0;

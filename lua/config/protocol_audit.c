@@ -1,5 +1,6 @@
 /* The auditor of a protocol file: says which of its entries do not fit the messages, and how to mend them. */
 #include "protocol_read.h"
+#include "proxy/wire/described/signers.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -101,6 +102,8 @@ static const char *find_wrong_item(const struct tc_described *p, uint32_t row, e
                  reading->sample);
     else if (item == TC_ITEM_SIGNERS && p->description->says[row - 1].bitmap.order != TC_BITS_NONE)
         snprintf(rest, size, "this is no bitmap: a text needs as = \"hex\" or \"base64\", unless it is like \"1011\"");
+    else if (item == TC_ITEM_SIGNERS && p->description->says[row - 1].recovers_signers)
+        snprintf(rest, size, "these are not the signatures of replicas: see `sign` there, and the keys");
     else if (item == TC_ITEM_SIGNERS)
         snprintf(rest, size, "these are not the names of replicas: list them as node = { … }");
     else if (reading->sample[0])
@@ -122,10 +125,17 @@ static const char *find_unmatched_row(const struct tc_described *p, uint32_t row
     if (!tc_kind_is_vital(p->description->rows[row].kind))
         return NULL;
     if (audit->messages >= UNDESCRIBED_MIN && audit->disowned == audit->messages) {
-        snprintf(text, TC_AUDIT_TEXT_SIZE,
-                 "says.%.60s.signer: no message names the replica that sent it: say what replicas are called, as in "
-                 "node = function(i) return i + 1 end",
-                 key);
+        snprintf(text, TC_AUDIT_TEXT_SIZE, "says.%.60s.signer: no message names the replica that sent it: %s", key,
+                 p->recovers || p->description->key_names
+                     ? "see `sign` there, and the keys in the cluster file"
+                     : "say what replicas are called, as in node = function(i) return i + 1 end");
+        return text;
+    }
+    if (audit->unresolved > 0 && audit->resolved == 0) {
+        snprintf(
+            text, TC_AUDIT_TEXT_SIZE,
+            "says.%.60s.value: no message names a value that was proposed: see `%s` there, and the proposal's `value`",
+            key, p->description->says[row - 1].value.kind == TC_TERM_OF_SIGNATURE ? "inner" : "named");
         return text;
     }
     if (audit->messages > 0 || !audit->stray[0])
@@ -141,6 +151,23 @@ static const char *find_unmatched_row(const struct tc_described *p, uint32_t row
                  "says: no message is a '%.60s', but '%s' has no entry: rename the entry, or add [\"%s\"] = other {}",
                  key, audit->stray, audit->stray);
     return text;
+}
+
+/* A few may be wrong: some programs leave the seal out when they repeat an old vote. */
+static const char *find_wrong_inner(const struct tc_described *p, uint32_t row, char text[static TC_AUDIT_TEXT_SIZE])
+{
+    const struct tc_message_row *is = &p->description->rows[row];
+    const struct tc_audit *audit = &p->audits[row];
+    for (uint32_t i = 0; i < is->inner_count; i++) {
+        if (audit->inner_refused[i] <= audit->inner_verified[i])
+            continue;
+        snprintf(text, TC_AUDIT_TEXT_SIZE,
+                 "the inner signature '%.60s' of %" PRIu64 " of %" PRIu64 " %.60s messages is wrong: see `inner` there",
+                 is->inner_names[i], audit->inner_refused[i], audit->inner_refused[i] + audit->inner_verified[i],
+                 is->name);
+        return text;
+    }
+    return NULL;
 }
 
 /* Messages decode, but none has a row. */
@@ -183,9 +210,24 @@ static const char *find_no_votes(const struct tc_described *p, char text[static 
     return text;
 }
 
+static const char *find_missing_key(const struct tc_described *p, char text[static TC_AUDIT_TEXT_SIZE])
+{
+    const uint16_t node = tc_signers_find_keyless(p);
+    uint64_t messages = 0;
+    for (uint32_t row = 1; row <= p->description->says_count; row++)
+        messages += p->audits[row].messages;
+    if (node == TC_NODE_NONE || messages == 0)
+        return NULL;
+    snprintf(text, TC_AUDIT_TEXT_SIZE,
+             "signers are identified by their keys, but replica %u has none: give its `key` or `public_key` in the "
+             "cluster file",
+             node);
+    return text;
+}
+
 static const char *find_unread(const struct tc_described *p, bool is_early, char text[static TC_AUDIT_TEXT_SIZE])
 {
-    if (find_no_match(p, text))
+    if (find_no_match(p, text) || (!is_early && find_missing_key(p, text)))
         return text;
     for (uint32_t row = 1; row <= p->description->says_count; row++) {
         if (!is_early && find_unmatched_row(p, row, text))
@@ -238,7 +280,7 @@ static const char *find_wrong_row(const struct tc_described *p, char text[static
             snprintf(text, TC_AUDIT_TEXT_SIZE,
                      "%" PRIu64 " of %" PRIu64 " %s messages have different bytes when they are encoded again",
                      audit->encoded - audit->identical, audit->encoded, name);
-        else
+        else if (!find_wrong_inner(p, i, text))
             continue;
         return text;
     }

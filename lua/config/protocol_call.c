@@ -155,12 +155,18 @@ static void take_decision(lua_State *L, int table, struct tc_arena *arena, struc
     out->time_ns = take_time_ns(L, table);
     out->is_transferred =
         lua_getfield(L, table, "origin") == LUA_TSTRING && strcmp(lua_tostring(L, -1), "transferred") == 0;
+    if (lua_getfield(L, table, "named") == LUA_TSTRING)
+        out->named = tc_protocol_find_name(&tc_protocol_file_of(L)->description, lua_tostring(L, -1));
+    if (!lua_isnil(L, -1) && out->named == 0)
+        luaL_error(L, "named: expected a key of `names` in an entry propose { … }, found %s", tc_lua_found(L, -1));
     out->has_value = lua_getfield(L, table, "value") != LUA_TNIL;
     if (!out->has_value)
         return;
     if (lua_istable(L, -1)) {
         out->is_prefix = true;
-        lua_getfield(L, -1, "prefix");
+        if (lua_getfield(L, -1, "suffix") == LUA_TSTRING)
+            out->suffix = take_bytes(L, -1, arena);
+        lua_getfield(L, -2, "prefix");
     }
     if (!take_value(L, lua_gettop(L), arena, out))
         luaL_error(L, "value: expected the bytes of a digest, found %s", tc_lua_found(L, -1));
@@ -241,6 +247,7 @@ static int run_function(lua_State *L)
     const struct job *job = lua_touserdata(L, 1);
     struct tc_protocol_file *file = job->file;
     const struct tc_scope *scope = file->scope;
+    const bool is_leader = job->function == file->description.leader;
     lua_rawgetp(L, LUA_REGISTRYINDEX, &functions_key);
     lua_rawgeti(L, -1, job->function);
     const int base = lua_gettop(L);
@@ -248,6 +255,8 @@ static int run_function(lua_State *L)
         lua_pushinteger(L, (lua_Integer)scope->numbers[i]);
     if (scope->powers)
         push_powers(L, scope->powers, (int)scope->numbers[1]);
+    else if (is_leader)
+        lua_pushnil(L);
     if (scope->message.base)
         tc_lua_push_fields(L, scope->message, scope->writable ? &file->change : NULL);
     else if (scope->number_count == 0 && !scope->has_no_subject)
@@ -256,7 +265,7 @@ static int run_function(lua_State *L)
         tc_lua_push_fields(L, scope->other, NULL);
     else if (scope->has_other)
         lua_pushnil(L);
-    if (scope->number_count == 0)
+    if (scope->number_count == 0 || is_leader)
         tc_protocol_context_push(L);
     lua_call(L, lua_gettop(L) - base, 2);
     if (scope->result == TC_RESULT_ANY)

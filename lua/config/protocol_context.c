@@ -1,6 +1,6 @@
 /* The context c of a protocol file's functions: what struct tc_scope holds, by name. */
 #include "protocol_read.h"
-#include "proxy/wire/described/parts.h"
+#include "proxy/wire/described/names.h"
 
 #define EXPORTED_MAX 256 /* bytes */
 
@@ -75,22 +75,6 @@ static int context_export(lua_State *L)
     return 2;
 }
 
-/* c:sign(bytes), with the key of the replica that is asked for its decisions. */
-static int context_sign(lua_State *L)
-{
-    const struct tc_protocol_file *file = tc_protocol_file_of(L);
-    const struct tc_scope *scope = file->scope;
-    struct tc_slice signature;
-    if (!scope->query)
-        return luaL_error(L, "c:sign is for the function `request` of decided = call { … }");
-    const int rc = tc_sign_exact(scope->env->keys, scope->node, &file->description.request_form,
-                                 tc_protocol_check_bytes(L, 2), file->arena, &signature);
-    if (rc != 0)
-        return luaL_error(L, "c:sign: %s: see `key` of replica %d in the cluster file", tc_error_text(rc), scope->node);
-    lua_pushlstring(L, (const char *)signature.data, signature.len);
-    return 1;
-}
-
 static void push_state(lua_State *L, uint16_t node)
 {
     lua_rawgetp(L, LUA_REGISTRYINDEX, &states_key);
@@ -111,7 +95,15 @@ enum member {
     PROPOSAL,
     EARLIER,
     EXPORT,
+    VERIFY,
+    RECOVER,
+    ADDRESS,
+    KEY,
+    REPLICA,
     SIGN,
+    VIEW,
+    SEQUENCE,
+    SIGNATURE,
     NODE,
     N,
     ID,
@@ -134,9 +126,10 @@ enum member {
 };
 
 static const char *const members[MEMBER_COUNT] = {
-    "proposal", "earlier", "export", "sign",         "node",       "n",          "id",        "random",
-    "bytes",    "path",    "frame",  "envelope",     "value",      "is_dialler", "is_answer", "state",
-    "restarts", "next",    "time",   "organisation", "public_key", "certificate"};
+    "proposal", "earlier", "export",   "verify",       "recover",    "address",    "key",       "replica",
+    "sign",     "view",    "sequence", "signature",    "node",       "n",          "id",        "random",
+    "bytes",    "path",    "frame",    "envelope",     "value",      "is_dialler", "is_answer", "state",
+    "restarts", "next",    "time",     "organisation", "public_key", "certificate"};
 
 /* Pushes what the cluster file says of the node, or nothing. */
 static void push_of_node(lua_State *L, const struct tc_protocol_file *file, enum member member)
@@ -152,22 +145,38 @@ static void push_of_node(lua_State *L, const struct tc_protocol_file *file, enum
 /* Pushes the member, or nothing where the function that runs does not have it. */
 static void push_member(lua_State *L, const struct tc_protocol_file *file, enum member member)
 {
-    static const lua_CFunction methods[] = {context_proposal, context_earlier, context_export, context_sign};
+    static const lua_CFunction methods[] = {context_proposal,
+                                            context_earlier,
+                                            context_export,
+                                            tc_protocol_context_verify,
+                                            tc_protocol_context_recover,
+                                            tc_protocol_context_address,
+                                            tc_protocol_context_key,
+                                            tc_protocol_context_replica,
+                                            tc_protocol_context_sign};
     const struct tc_scope *scope = file->scope;
+    const struct tc_protocol_env *env = tc_protocol_context_env(file);
+    const struct tc_statement *s = scope->statement;
     if (member <= SIGN)
         lua_pushcfunction(L, methods[member]);
     else if (member >= ORGANISATION)
         push_of_node(L, file, member);
     else if (member == NODE && scope->node != TC_NODE_NONE)
         lua_pushinteger(L, scope->node);
-    else if (member == N && scope->env)
-        lua_pushinteger(L, scope->env->cluster->n);
-    else if (member == ID && scope->env)
-        lua_pushstring(L, scope->env->cluster->id);
+    else if (member == N && env)
+        lua_pushinteger(L, env->cluster->n);
+    else if (member == ID && env)
+        lua_pushstring(L, env->cluster->id);
     else if (member == RANDOM)
         lua_pushinteger(L, (lua_Integer)(scope->hash >> 1));
     else if (member == BYTES)
         lua_pushlstring(L, (const char *)scope->bytes.data, scope->bytes.len);
+    else if (s && ((member == VIEW && s->has_view) || (member == SEQUENCE && s->has_sequence)))
+        lua_pushinteger(L, (lua_Integer)(member == VIEW ? s->view : s->sequence));
+    else if (member == SIGNATURE)
+        lua_pushlstring(L, (const char *)scope->signature.data, scope->signature.len);
+    else if (member == VALUE && s && scope->digest.len == 0 && !scope->has_other)
+        push_bytes(L, tc_names_find_digest(file->asked, &s->value));
     else if (member == PATH || member == VALUE)
         push_bytes(L, member == PATH ? scope->path : scope->digest);
     else if (member == FRAME && scope->head.base)

@@ -33,10 +33,15 @@ static void read_names(struct tc_reader *r, struct tc_protocol_file *file, int t
         return;
     }
     const int names = lua_gettop(L), type = lua_type(L, names);
-    if (type != LUA_TFUNCTION && type != LUA_TTABLE)
-        tc_read_mistake(r, "node", "a function of the replica's number, or a list of names", names);
-    d->has_names = true;
-    for (int node = 0; node < TC_REPLICAS_MAX && !r->code; node++) {
+    const char *word = type == LUA_TSTRING ? lua_tostring(L, names) : "";
+    d->key_names = strcmp(word, "address") == 0      ? TC_KEY_NAMES_ADDRESS
+                   : strcmp(word, "public key") == 0 ? TC_KEY_NAMES_PUBLIC
+                                                     : TC_KEY_NAMES_NONE;
+    d->has_names = type == LUA_TFUNCTION || type == LUA_TTABLE;
+    if (!d->has_names && !d->key_names)
+        tc_read_mistake(r, "node", "a function of the replica's number, a list of names, \"address\" or \"public key\"",
+                        names);
+    for (int node = 0; d->has_names && node < TC_REPLICAS_MAX && !r->code; node++) {
         d->name_numbers[node] = UINT64_MAX;
         if (type == LUA_TFUNCTION) {
             lua_pushvalue(L, names);

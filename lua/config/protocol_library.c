@@ -113,13 +113,16 @@ static int read_json(lua_State *L)
     return 1;
 }
 
-/* prefix(bytes): a digest of which only the beginning is known. */
+/* prefix(first [, last]): a digest of which only the ends are known. */
 static int make_prefix(lua_State *L)
 {
     luaL_checkstring(L, 1);
+    lua_settop(L, 2);
     lua_createtable(L, 0, 1);
     lua_pushvalue(L, 1);
     lua_setfield(L, -2, "prefix");
+    lua_pushvalue(L, 2);
+    lua_setfield(L, -2, "suffix");
     return 1;
 }
 

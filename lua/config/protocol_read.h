@@ -167,6 +167,34 @@ void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int
 /* Reads the kind of signature that the table of ed25519, ecdsa, rsa or hmac stands for. */
 void tc_protocol_scheme(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signature_form *form);
 
+/* Reads the table of a scheme at `sign`; its `into` only with `has_field`. */
+void tc_protocol_read_signing(struct tc_reader *r, struct tc_protocol_file *file, int sign, bool has_field,
+                              struct tc_signing *signing);
+
+/* ---- protocol_inner.c ---- */
+
+/* Reads `inner`, `names` and `named` of the entry at `table`, whose terms, signing and row->kind are set. */
+void tc_protocol_inner(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_saying *says,
+                       struct tc_message_row *row);
+/* Records an error if a name of values is used that no proposal defines. */
+void tc_protocol_check_names(struct tc_reader *r, const struct tc_description *d);
+/* A name of values as in tc_naming.name; 0: there is none. */
+uint8_t tc_protocol_find_name(const struct tc_description *d, const char *name);
+/* The index of a row's inner signature; -1: there is none. */
+int tc_protocol_find_inner(const struct tc_message_row *row, const char *name);
+
+/* ---- protocol_signers.c ---- */
+
+/* The cluster and keys for the function that runs; NULL: there are none. */
+const struct tc_protocol_env *tc_protocol_context_env(const struct tc_protocol_file *file);
+/* c:sign, c:verify, c:recover, c:address, c:key and c:replica */
+int tc_protocol_context_sign(lua_State *L);
+int tc_protocol_context_verify(lua_State *L);
+int tc_protocol_context_recover(lua_State *L);
+int tc_protocol_context_address(lua_State *L);
+int tc_protocol_context_key(lua_State *L);
+int tc_protocol_context_replica(lua_State *L);
+
 /* ---- protocol_frame.c ---- */
 
 /* Reads `schema`, or what takes its place: `decode` and `encode`, or the adapter. */

@@ -1,7 +1,7 @@
 /* Reads what the messages of a protocol file say: rows and fields. */
 #include "protocol_link.h"
 #include "proxy/base/names.h"
-#include "proxy/wire/described/parts.h"
+#include "proxy/wire/described/names.h"
 #include "reference/protocol/fields.h"
 
 #include <protobuf-c/protobuf-c.h>
@@ -247,20 +247,19 @@ static const char *find_row_name(const struct tc_saying *says)
     return !body || !is_number ? says->key : dot ? dot + 1 : body->name;
 }
 
-static void fill_row(const struct tc_saying *says, uint32_t number, enum tc_kind kind, enum tc_phase phase,
-                     struct tc_message_row *row)
+static void fill_row(const struct tc_saying *says, struct tc_message_row *row)
 {
-    *row = (struct tc_message_row){.wire_type = number,
-                                   .name = find_row_name(says),
-                                   .kind = kind,
-                                   .phase = phase,
-                                   .descriptor = says->type ? says->type : says->body,
-                                   .view_field = find_own_field(&says->view),
-                                   .sequence_field = find_own_field(&says->sequence),
-                                   .value_field = find_own_field(&says->value),
-                                   .is_placed = says->sequence.kind && says->value.kind == TC_TERM_PATH,
-                                   .is_signed = says->signing.given,
-                                   .has_signers = says->signers.count > 0 || says->signing.into.is_list};
+    row->name = find_row_name(says);
+    row->descriptor = says->type ? says->type : says->body;
+    row->is_placed =
+        says->sequence.kind && (says->value.kind == TC_TERM_PATH || says->value.kind == TC_TERM_OF_SIGNATURE);
+    row->is_signed = says->signing.given;
+    row->has_signers = says->signers.count > 0 || says->signing.into.is_list;
+    if (tc_names_are_used(says)) /* the name must be written together with these */
+        return;
+    row->view_field = find_own_field(&says->view);
+    row->sequence_field = find_own_field(&says->sequence);
+    row->value_field = find_own_field(&says->value);
 }
 
 /* Whether the schema says that the type field is a number, which no name of a type can be taken for. */
@@ -403,12 +402,14 @@ uint32_t tc_protocol_saying(struct tc_reader *r, struct tc_protocol_file *file, 
         find_meaning(r, file, key, says);
     const enum tc_phase phase = read_phase(r, file, table);
     read_items(r, file, table, (enum tc_kind)kind, says);
+    const uint32_t row = ++d->says_count;
+    d->rows[row] = (struct tc_message_row){.wire_type = row, .kind = (enum tc_kind)kind, .phase = phase};
     if (!says->is_undecoded) {
         read_row_signing(r, file, table, in, says);
+        tc_protocol_inner(r, file, table, says, &d->rows[row]);
         tc_protocol_resolve_row(r, file, says);
     }
-    const uint32_t row = ++d->says_count;
-    fill_row(says, row, (enum tc_kind)kind, phase, &d->rows[row]);
+    fill_row(says, &d->rows[row]);
     if (!r->code)
         tc_protocol_variants(r, file, table);
     return r->code ? 0 : row;
@@ -447,5 +448,6 @@ void tc_protocol_says(struct tc_reader *r, struct tc_protocol_file *file, int ta
         tc_protocol_carries(r, file, lua_gettop(r->L), rows[i]);
     }
     file->where[0] = '\0';
+    tc_protocol_check_names(r, d);
     lua_settop(r->L, says - 1);
 }

@@ -137,10 +137,31 @@ static void read_signature_fields(struct tc_reader *r, struct tc_protocol_file *
     lua_settop(r->L, sign);
 }
 
-void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing)
+void tc_protocol_read_signing(struct tc_reader *r, struct tc_protocol_file *file, int sign, bool has_field,
+                              struct tc_signing *signing)
 {
     static const char *const forms[] = {"bytes", "hex", "base64", "decimal", "json"};
     int text = 0;
+    *signing = (struct tc_signing){.given = true};
+    signing->by_adapter = tc_protocol_is_adapter(r, sign);
+    if (!signing->by_adapter)
+        tc_protocol_scheme(r, file, sign, &signing->form);
+    tc_protocol_term(r, file, sign, "over", &signing->over);
+    tc_read_choice(r, sign, "sign", "as", forms, 5, &text);
+    signing->in_text = text == 1 || text == 2;
+    signing->numbers = text == 3 ? TC_NUMBERS_DECIMAL : text == 4 ? TC_NUMBERS_JSON : TC_NUMBERS_BYTES;
+    signing->in_hex = text == 1;
+    signing->fill = tc_protocol_entry(r, file, sign, "fill");
+    if (has_field)
+        read_signature_fields(r, file, sign, signing);
+    if (!r->code && signing->over.kind == TC_TERM_NONE)
+        tc_read_fail(r, tc_protocol_key(file, "").text,
+                     "sign: expected over = …, a field or a function that gives the signed bytes");
+}
+
+void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int table, struct tc_signing *signing)
+{
+    static const char *const inner_keys[] = {"name", "by", "read", "write", "named"};
     const bool is_unsigned = lua_getfield(r->L, table, "sign") == LUA_TBOOLEAN && !lua_toboolean(r->L, -1);
     lua_pop(r->L, 1);
     if (is_unsigned) {
@@ -153,20 +174,11 @@ void tc_protocol_signing(struct tc_reader *r, struct tc_protocol_file *file, int
     const size_t len = strlen(file->where);
     snprintf(file->where + len, sizeof file->where - len, "sign.");
     tc_protocol_keys(r, sign, "sign", "sign", TC_API_SIGN);
-    *signing = (struct tc_signing){.given = true};
-    signing->by_adapter = tc_protocol_is_adapter(r, sign);
-    if (!signing->by_adapter)
-        tc_protocol_scheme(r, file, sign, &signing->form);
-    tc_protocol_term(r, file, sign, "over", &signing->over);
-    tc_read_choice(r, sign, "sign", "as", forms, 5, &text);
-    signing->in_text = text == 1 || text == 2;
-    signing->numbers = text == 3 ? TC_NUMBERS_DECIMAL : text == 4 ? TC_NUMBERS_JSON : TC_NUMBERS_BYTES;
-    signing->in_hex = text == 1;
-    signing->fill = tc_protocol_entry(r, file, sign, "fill");
-    read_signature_fields(r, file, sign, signing);
-    if (!r->code && signing->over.kind == TC_TERM_NONE)
-        tc_read_fail(r, tc_protocol_key(file, "").text,
-                     "sign: expected over = …, a field or a function that gives the signed bytes");
+    for (size_t i = 0; i < sizeof inner_keys / sizeof *inner_keys; i++, lua_pop(r->L, 1))
+        if (lua_getfield(r->L, sign, inner_keys[i]) != LUA_TNIL)
+            tc_read_fail(r, tc_protocol_key(file, inner_keys[i]).text,
+                         "sign: expected `%s` only in a signature of `inner`", inner_keys[i]);
+    tc_protocol_read_signing(r, file, sign, true, signing);
     file->where[len] = '\0';
     lua_settop(r->L, sign - 1);
 }

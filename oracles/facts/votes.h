@@ -82,6 +82,9 @@ bool tc_votes_is_full(const struct tc_votes *votes, const struct tc_slot *slot);
 bool tc_votes_are_rivals(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t a,
                          uint8_t b);
 
+/* Whether two correct replicas have proposed different values for one slot. */
+bool tc_votes_has_many_proposers(const struct tc_votes *votes);
+
 /* Whether the protocol has left this view for all later sequence numbers, and does not restart its views with each. A
  * description does not state that, so it is true only once the messages have shown it (views.h). */
 bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view);

@@ -87,6 +87,11 @@ bool tc_votes_is_full(const struct tc_votes *votes, const struct tc_slot *slot)
     return slot->value_count == votes->values_max;
 }
 
+bool tc_votes_has_many_proposers(const struct tc_votes *votes)
+{
+    return votes->has_many_proposers;
+}
+
 bool tc_votes_are_rivals(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t a, uint8_t b)
 {
     if (!votes->has_many_proposers || votes->columns[column].kind != TC_KIND_VOTE)

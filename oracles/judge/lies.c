@@ -104,10 +104,19 @@ static bool is_lie(const struct tc_lies *lies, const struct tc_message *m)
     return is_forged;
 }
 
+/* Whether only a signature tells the vote's value, and it fits no proposal. It might as well be garbage. */
+static bool is_nameless(const struct tc_protocol *protocol, const struct tc_statement *s)
+{
+    struct tc_value name;
+    return s->value.state == TC_VALUE_ABSENT && protocol->read_name && protocol->read_name(protocol, s, &name) &&
+           name.state == TC_VALUE_ABSENT;
+}
+
 static void note_lie(struct tc_lies *lies, const struct tc_protocol *protocol, const struct tc_message *m)
 {
     lies->delivered++;
-    lies->unplaced += m->statement_count > 0 && m->statements[0].kind == TC_KIND_VOTE && !m->statements[0].has_view;
+    lies->unplaced += m->statement_count > 0 && m->statements[0].kind == TC_KIND_VOTE &&
+                      (!m->statements[0].has_view || is_nameless(protocol, m->statements));
     const char *field = lies->is_taken_up ? NULL : find_stale_signature(protocol, m);
     if (!field)
         return;

@@ -26,7 +26,7 @@ struct tc_lies {
     uint64_t unsigned_count;   /* delivered lies that kept the signature of another message */
     const char *unsigned_type; /* the first one's row, and its field that looks like a signature */
     char unsigned_field[TC_NAME_MAX];
-    uint64_t unplaced; /* delivered lies that are votes without a view */
+    uint64_t unplaced; /* delivered lies that are votes without a view or a name of their value */
     bool has_views;    /* a genuine vote had one */
     bool is_taken_up;  /* a correct replica voted for an unsigned lie, or decided it */
     uint64_t waiting_count;
@@ -39,7 +39,8 @@ enum tc_lies_outcome { TC_LIES_NONE = 0 /* nothing was forged */, TC_LIES_SHOWN,
 void tc_lies_observe(struct tc_lies *lies, const struct tc_oracle_env *env, const struct tc_observation *observation);
 
 #define TC_LIES_UNPLACED                                                                                               \
-    "the forged votes name no view, and no proposal of their values was sent, so they contradict no other vote and "   \
+    "the forged votes name no view or value, and no proposal of their values was sent, so they contradict no other "   \
+    "vote and "                                                                                                        \
     "are no evidence"
 
 /* Whether all lies are votes whose view is that of their value, where no replica has seen the value proposed. No

@@ -283,6 +283,8 @@ static int compare_trace(const struct tc_arguments *a, const char *path, struct 
         tc_cluster_defaults(&t.cluster);
         t.env.cluster = &t.cluster;
         tc_arena_init(&t.arena, TC_MESSAGE_ARENA_MAX);
+        const struct tc_protocol *protocol = &t.protocol->base;
+        protocol->bind(protocol, &(struct tc_binding){.env = &t.env});
         status = examine_trace(&t, path, err);
         tc_arena_free(&t.arena);
     } else if (status == 0) {
@@ -290,6 +292,8 @@ static int compare_trace(const struct tc_arguments *a, const char *path, struct 
     }
     if (status == 0)
         status = tc_protocol_report_print(t.report) ? 0 : 1;
+    if (t.report)
+        t.protocol->base.unbind(&t.protocol->base, &t.env);
     free(t.report);
     tc_adapter_stop(t.adapter);
     tc_places_free(&t.places);

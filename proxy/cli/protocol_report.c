@@ -294,6 +294,12 @@ static void print_counts(const struct tc_described *p, uint32_t row)
         snprintf(signatures, sizeof signatures, "%s", audit->unknown > 0 ? "no key (see --cluster)" : "not signed");
     printf("%-28s %-14s %9" PRIu64 "  %-12s %s\n", row > 0 ? is->name : "(no entry)", kind, audit->messages, encoded,
            signatures);
+    for (uint32_t i = 0; audit->messages > 0 && i < is->inner_count; i++)
+        printf("    inner signature %s: %" PRIu64 " right, %" PRIu64 " wrong\n", is->inner_names[i],
+               audit->inner_verified[i], audit->inner_refused[i]);
+    if (audit->resolved + audit->unresolved > 0)
+        printf("    names of values: %" PRIu64 " of a proposal, %" PRIu64 " unknown\n", audit->resolved,
+               audit->unresolved);
     if (audit->identical < audit->encoded) {
         printf("    the first that differs when it is encoded again:\n");
         print_bytes(audit->wrong, audit->wrong_len);
@@ -376,6 +382,8 @@ bool tc_protocol_report_print(const struct tc_protocol_report *report)
         print_row(report, row);
         matched += audit->messages;
         is_right &= audit->identical == audit->encoded && audit->refused == 0;
+        for (uint32_t i = 0; i < TC_INNER_MAX; i++)
+            is_right &= audit->inner_refused[i] <= audit->inner_verified[i];
     }
     if (p->audits[0].messages > 0)
         print_strays(report);

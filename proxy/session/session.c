@@ -55,6 +55,8 @@ void tc_session_close(struct tc_session *s)
     tc_metrics_free(s->metrics);
     tc_signature_cost_free(s->signatures);
     s->signatures = NULL;
+    if (s->keys && s->protocol->unbind)
+        s->protocol->unbind(s->protocol, &s->env);
     tc_keyring_free(s->keys);
     tc_powers_free(s->powers);
     s->powers = NULL;
@@ -109,6 +111,20 @@ static int open_ledger(struct tc_session *s, struct tc_error *err)
     s->own_ledger = (struct tc_ledger){.traitors_max = max >= 0 ? (uint32_t)max : tc_groups_bearable(&s->cluster),
                                        .beyond_meant = max >= 0};
     s->ledger = s->config.ledger ? s->config.ledger : &s->own_ledger;
+    return 0;
+}
+
+static bool record_signature(void *ledger, uint16_t node)
+{
+    struct tc_error ignored = {0};
+    return tc_ledger_sign(ledger, node, &ignored) == 0;
+}
+
+static int bind_protocol(struct tc_session *s, struct tc_error *err)
+{
+    const struct tc_binding binding = {&s->env, s->ledger, record_signature};
+    if (s->protocol->bind)
+        s->protocol->bind(s->protocol, &binding);
     return 0;
 }
 
@@ -306,8 +322,8 @@ static int open_metrics(struct tc_session *s, struct tc_error *err)
 int tc_session_begin(struct tc_session *s, struct tc_error *err)
 {
     static int (*const steps[])(struct tc_session *, struct tc_error *) = {
-        apply_settings, open_signatures, add_keys,    open_powers, open_ledger, choose_leaders,
-        open_attack,    wrap_handler,    open_engine, open_judge,  open_metrics};
+        apply_settings, open_signatures, add_keys,     open_powers, open_ledger, bind_protocol,
+        choose_leaders, open_attack,     wrap_handler, open_engine, open_judge,  open_metrics};
     int result = 0;
     assert(s->stage == TC_SESSION_IDLE);
     tc_judge_free(s->judge);

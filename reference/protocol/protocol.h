@@ -409,9 +409,8 @@ struct tc_protocol {
     int (*configure)(const struct tc_protocol *self, const struct tc_cluster *cluster, struct tc_error *err);
     int (*set_groups)(const struct tc_protocol *self, struct tc_cluster *cluster, struct tc_error *err);
 
-    /* Lends it a run's keys and ledger, until `unbind` with the same env. TC_EUSAGE: it identifies signers by their
-     * keys, and a replica has none. NULL (both): it needs neither. */
-    int (*bind)(const struct tc_protocol *self, const struct tc_binding *binding, struct tc_error *err);
+    /* Lends it a run's keys and ledger, until `unbind` with the same env. NULL (both): it needs neither. */
+    void (*bind)(const struct tc_protocol *self, const struct tc_binding *binding);
     void (*unbind)(const struct tc_protocol *self, const struct tc_protocol_env *env);
 
     /* Gives it the adapter to ask from now on; a zeroed one takes it away. NULL: it needs none. */

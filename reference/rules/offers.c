@@ -59,17 +59,35 @@ static void keep_early_vote(struct tc_justifier *j, uint16_t replica, struct rea
     const struct tc_statement *s = &r->m->statements[index];
     if (TC_STEP_KIND(step) == TC_KIND_VOTE && s->value.state == TC_VALUE_BYTES && j->reader->lacks_view(j->protocol, s))
         j->early[j->early_count++ % EARLY_KEPT] =
-            (struct early_vote){step, replica, s->has_sequence, s->sequence, s->value, tc_rules_voices(j, r, index)};
+            (struct early_vote){step, replica, s->has_sequence, s->sequence, s->value, tc_rules_voices(j, r, index), 0};
+}
+
+/* A vote with an unknown name is for none of the proposals so far, but may be for any later one. True if that accounts
+ * for it. It does not once replicas use unknown names themselves: a proposal was then missed or misread. */
+static bool keep_unnamed_vote(struct tc_justifier *j, uint16_t replica, struct reading *r, uint32_t index,
+                              uint32_t step)
+{
+    const struct tc_statement *s = &r->m->statements[index];
+    struct tc_value name;
+    if (s->kind != TC_KIND_VOTE || s->value.state != TC_VALUE_ABSENT || !j->protocol->read_name ||
+        !j->protocol->read_name(j->protocol, s, &name))
+        return false;
+    j->lacks_names |= !r->m->touched && s->signer == r->m->from;
+    j->early[j->early_count++ % EARLY_KEPT] = (struct early_vote){
+        step, replica, s->has_sequence, s->sequence, s->value, tc_rules_voices(j, r, index), s->view};
+    return !j->lacks_names && index == 0 && s->has_view;
 }
 
 void tc_rules_place_early_votes(struct tc_justifier *j, struct tc_ballot_slot *slot, const struct tc_ballot *proposal)
 {
     for (uint64_t i = 0; i < j->early_count && i < EARLY_KEPT; i++) {
         const struct early_vote *vote = &j->early[i];
+        const bool is_unnamed = vote->value.state == TC_VALUE_ABSENT;
         if ((vote->has_sequence && !j->rules->has_blocks && vote->sequence != slot->number) ||
-            !tc_ballots_is_same_value(&vote->value, &proposal->key.value))
+            (is_unnamed ? vote->view != proposal->key.view
+                        : !tc_ballots_is_same_value(&vote->value, &proposal->key.value)))
             continue;
-        const struct tc_ballot_key key = {.view = proposal->key.view, .step = vote->step, .value = vote->value};
+        const struct tc_ballot_key key = {.view = proposal->key.view, .step = vote->step, .value = proposal->key.value};
         struct tc_ballot *b = tc_ballots_add(j->votes, slot, &key);
         if (b)
             offer(b, vote->replica, &vote->voices);
@@ -136,7 +154,7 @@ static void offer_statement(struct tc_justifier *j, uint16_t replica, struct rea
     const uint32_t step = tc_rules_step(j, s);
     if (j->rules->is_catch_up[s->type])
         to->catch_up_at = j->events;
-    if (step == 0)
+    if (step == 0 || keep_unnamed_vote(j, replica, r, index, step))
         return;
     keep_early_vote(j, replica, r, index, step);
     if (!tc_rules_is_placed(j, s, step) || is_left_out(j, replica, r->m, index)) {

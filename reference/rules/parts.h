@@ -13,7 +13,7 @@
 #define TC_RULES_SLOTS 2048 /* of the store of votes */
 #define LOCKS_KEPT     8    /* of one replica, where blocks form a chain */
 #define EPOCHS_KEPT    4    /* with tc_rules.has_epochs */
-#define EARLY_KEPT     512  /* the latest offered votes without a view */
+#define EARLY_KEPT     512  /* the latest offered votes without a view, or with an unknown name */
 #define VIEW_ANY       UINT64_MAX
 
 /* A step of a replica, taken or only supposed. */
@@ -95,8 +95,9 @@ struct early_vote {
     uint16_t replica;
     bool has_sequence;
     uint64_t sequence;
-    struct tc_value value;
+    struct tc_value value; /* absent: no proposal had its name */
     struct voices voices;
+    uint64_t view; /* only without a value */
 };
 
 struct block_lock {
@@ -181,6 +182,7 @@ struct tc_justifier {
     bool has_signers[TC_RULES_ROWS_MAX];
     bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_proposed_values, has_decided_values;
     char undescribed[TC_RULES_NAME_MAX]; /* the first name by which a step was not judged */
+    bool lacks_names;                    /* a replica has itself voted for a name that no proposal has */
     struct early_vote early[EARLY_KEPT]; /* a ring */
     uint64_t early_count;
     struct shortfall shortfall;

@@ -92,8 +92,8 @@ static const struct {
     {TYPED "  sign = ecdsa(\"P-255\", { over = \"digest\", into = \"digest\" }) }",
      "3: ecdsa: expected \"P-256\", \"P-384\" or \"secp256k1\", a hash such as \"sha256\", \"sha1\", \"sha3-256\" or "
      "\"none\", and \"raw\", \"recoverable\" or \"recoverable-27\" in place of DER; found \"P-255\""},
-    {JSON "  node = 5 }",
-     "3: node: expected a function of the replica's number, or a list of names, found the number 5"},
+    {JSON "  node = 5 }", "3: node: expected a function of the replica's number, a list of names, \"address\" or "
+                          "\"public key\", found the number 5"},
     {JSON "  second = \"m\" }", "3: second: expected a function, found the string \"m\""},
     {JSON "  leader = 5 }", "3: leader: expected a function or \"who proposes\", found the number 5"},
     {JSON "  loss = \"sometimes\" }",

@@ -1,5 +1,5 @@
 /* Holds a description against the messages that it describes. */
-#include "parts.h"
+#include "inner.h"
 #include "reference/protocol/base.h"
 
 #include <string.h>
@@ -61,6 +61,8 @@ void tc_described_audit(struct tc_described *protocol, const struct tc_protocol_
         if (audit->messages++ >= protocol->audit_max)
             continue;
         audit_signature(protocol, env, s, audit);
+        if (s->origin != TC_ORIGIN_RELAYED || m->from == TC_NODE_NONE)
+            tc_inner_audit(protocol, env, s);
         if (i == 0 && protocol->base.parent)
             (void)protocol->base.parent(&protocol->base, m, &(struct tc_value){0});
         if (i == 0)

@@ -200,9 +200,10 @@ static int write_place(struct tc_described *p, const struct tc_saying *says, con
 }
 
 /* The index-th vote. With a bitmap, signatures stand in the order of their signers. */
-static int write_entry(const struct tc_description *d, const struct tc_saying *says, const struct tc_statement *vote,
+static int write_entry(const struct tc_described *p, const struct tc_saying *says, const struct tc_statement *vote,
                        uint32_t index, const struct tc_nodeset *all, struct tc_fields fields, struct tc_arena *arena)
 {
+    const struct tc_description *d = p->description;
     const struct tc_path *names = says->signers.count > 0 ? &says->signers : &says->signing.into;
     const ProtobufCFieldDescriptor *field = names->steps[names->count - 1].field;
     const bool has_bits = says->bitmap.order != TC_BITS_NONE;
@@ -215,8 +216,8 @@ static int write_entry(const struct tc_description *d, const struct tc_saying *s
         index = 0;
         for (uint16_t node = 0; node < vote->signer; node++)
             index += tc_nodeset_has(all, node);
-    } else {
-        rc = tc_described_name(d, vote->signer, &(struct tc_field_value){.type = tc_fields_type_of(field)}, arena,
+    } else if (!says->recovers_signers) {
+        rc = tc_described_name(p, vote->signer, &(struct tc_field_value){.type = tc_fields_type_of(field)}, arena,
                                &name);
         rc = rc != 0 ? rc : write_at(d, names, fields, index, name, arena);
     }
@@ -244,7 +245,7 @@ int tc_described_certificate(const struct tc_protocol *self, const struct tc_mes
     if (rc == 0)
         rc = write_place(p, says, votes[0]->statements, &made, arena);
     for (size_t i = 0; rc == 0 && i < count; i++)
-        rc = write_entry(d, says, votes[i]->statements, (uint32_t)i, &all, made.fields, arena);
+        rc = write_entry(p, says, votes[i]->statements, (uint32_t)i, &all, made.fields, arena);
     if (rc == 0 && says->bitmap.order != TC_BITS_NONE)
         rc = tc_bitmap_write(says, &parts, made.fields, &all, arena);
     if (rc == 0)

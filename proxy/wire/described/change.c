@@ -1,9 +1,10 @@
 /* New messages of a described protocol: changed, signed, second proposals, votes for them. Each is made from the parts
  * of a frame, encoded, and decoded again. */
-#include "edit.h"
-#include "proxy/wire/keys/keys.h"
+#include "inner.h"
+#include "names.h"
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
+#include "signers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,6 +39,8 @@ static struct tc_scope make_scope(const struct change *c, const struct tc_protoc
     struct tc_scope scope = tc_parts_scope(c->parts, c->message);
     scope.env = env;
     scope.writable = true;
+    scope.statement = c->decoded.statements;
+    scope.row = scope.statement->type;
     scope.node = node;
     return scope;
 }
@@ -71,8 +74,13 @@ int tc_described_set_place(const struct tc_protocol *self, const struct tc_messa
                            struct tc_arena *arena)
 {
     const struct tc_saying *says = tc_saying_of(self, m->statements);
-    return says ? tc_described_write_number(is_view ? &says->view : &says->sequence, m->statements, number, arena)
-                : TC_ENOT_FOUND;
+    struct tc_statement *s = m->statements;
+    const int rc =
+        says ? tc_described_write_number(is_view ? &says->view : &says->sequence, s, number, arena) : TC_ENOT_FOUND;
+    if (rc != 0 || !tc_names_are_used(says) || s->value.state != TC_VALUE_BYTES || says->value.kind == TC_TERM_FUNCTION)
+        return rc;
+    *(is_view ? &s->view : &s->sequence) = number;
+    return tc_names_write(tc_described_of(self), s, arena); /* the value may have another name there */
 }
 
 /* ---- signatures ---- */
@@ -87,42 +95,33 @@ bool tc_described_is_signed(const struct tc_description *d, const struct tc_stat
 static int set_signer(const struct change *c, const struct tc_term *term, uint16_t node)
 {
     const int rc = term->kind == TC_TERM_PATH
-                       ? tc_described_write_name(c->p->description, &term->path, c->decoded.statements, node, c->arena)
+                       ? tc_described_write_name(c->p, &term->path, c->decoded.statements, node, c->arena)
                        : 0;
     return rc == TC_ENOT_FOUND ? 0 : rc;
 }
 
-/* The bytes that the statement's signature covers. */
-static int find_signed_bytes(struct tc_described *p, const struct tc_protocol_env *env, const struct tc_saying *says,
-                             const struct tc_statement *s, struct tc_arena *arena, struct tc_slice *bytes)
+/* `node` TC_NODE_NONE: the stranger. */
+static int add_signature(const struct change *c, const struct tc_protocol_env *env, const struct tc_statement *s,
+                         uint16_t node)
 {
-    struct tc_answer answer;
-    *bytes = s->body;
-    if (says->signing.over.kind != TC_TERM_FUNCTION)
-        return 0;
-    struct tc_scope scope = s->parts ? tc_parts_scope(s->parts, s->fields) : (struct tc_scope){.message = s->fields};
-    scope.env = env;
-    scope.bytes = s->body;
-    scope.is_forged = true;
-    scope.node = s->signer;
-    const int rc = tc_described_ask(p, says->signing.over.function, &scope, arena, &answer);
-    *bytes = answer.bytes;
-    if (rc == 0 && answer.kind != TC_ANSWER_BYTES && answer.kind != TC_ANSWER_NONE)
-        return tc_described_fail(p, true, s->body, "over", "expected bytes or nil as its result");
-    return rc != 0 ? rc : answer.kind == TC_ANSWER_BYTES ? 0 : TC_EKEY; /* not known yet: as without a key */
+    struct tc_signed what = {.signing = &c->says->signing, .type = c->says->key};
+    int rc = tc_signers_find_bytes(c->p, env, what.signing, s, (struct tc_slice){0}, c->arena, &what.bytes);
+    if (rc == 0)
+        rc = tc_signers_sign(c->p, env, node, &what, c->arena);
+    return rc != 0 ? rc : tc_signature_set(what.signing, c->parts, c->message, what.signature, c->arena);
 }
 
-static int add_signature(const struct change *c, const struct tc_protocol_env *env, const struct tc_keyring *keys,
-                         const struct tc_statement *s, uint16_t node)
+/* Renews the inner signatures of the changed message, and takes it apart again. */
+static int renew_inner(struct change *c, const struct tc_protocol_env *env, uint16_t node)
 {
-    const struct tc_signing *signing = &c->says->signing;
-    struct tc_slice bytes, signature;
-    int rc = find_signed_bytes(c->p, env, c->says, s, c->arena, &bytes);
-    if (rc == 0 && signing->by_adapter)
-        rc = tc_adapter_sign(c->p, node, c->says->key, bytes, c->arena, &signature);
-    else if (rc == 0)
-        rc = tc_sign_exact(keys, node, &signing->form, bytes, c->arena, &signature);
-    return rc != 0 ? rc : tc_signature_set(signing, c->parts, c->message, signature, c->arena);
+    struct tc_edit e = {.protocol = &c->p->base, .env = env, .arena = c->arena, .m.from = node};
+    struct tc_slice frame;
+    int rc = tc_parts_write(c->p, c->parts, c->arena, &frame);
+    if (rc == 0)
+        rc = tc_edit_open(&e, frame);
+    if (rc == 0)
+        rc = tc_inner_renew(&e, NULL, node);
+    return rc != 0 ? rc : open_change(c, e.protocol, e.m.frame, e.arena);
 }
 
 /* Sets the fields that depend on others. */
@@ -133,19 +132,18 @@ static int fill_fields(const struct change *c, const struct tc_protocol_env *env
     return c->says->signing.fill > 0 ? tc_described_ask(c->p, c->says->signing.fill, &scope, c->arena, &answer) : 0;
 }
 
-static int sign_change(struct change *c, const struct tc_protocol_env *env, const struct tc_keyring *keys,
-                       const struct tc_message *like, uint16_t node, struct tc_message *out)
+static int sign_change(struct change *c, const struct tc_protocol_env *env, const struct tc_message *like,
+                       uint16_t node, struct tc_message *out)
 {
     struct tc_slice frame;
-    int rc = fill_fields(c, env, node);
-    if (rc != 0 || !tc_described_is_signed(c->p->description, &c->decoded.statements[0]))
-        return rc != 0 ? rc : close_change(c, like, out);
+    if (!tc_described_is_signed(c->p->description, &c->decoded.statements[0]))
+        return close_change(c, like, out);
     /* Signed bytes may be those of another layer, so they are made before they are signed. */
-    rc = tc_parts_write(c->p, c->parts, c->arena, &frame);
+    int rc = tc_parts_write(c->p, c->parts, c->arena, &frame);
     if (rc == 0)
         rc = open_change(c, &c->p->base, frame, c->arena);
     if (rc == 0)
-        rc = add_signature(c, env, keys, c->decoded.statements, node);
+        rc = add_signature(c, env, c->decoded.statements, node);
     return rc != 0 ? rc : close_change(c, like, out);
 }
 
@@ -161,16 +159,26 @@ int tc_described_sign(const struct tc_protocol *self, const struct tc_protocol_e
         rc = set_signer(&c, &c.says->signer, node);
     if (rc == 0)
         rc = set_signer(&c, &c.p->description->sender, node);
-    return rc != 0 ? rc : sign_change(&c, env, env->keys, m, node, out);
+    if (rc == 0 && c.says->value.kind == TC_TERM_OF_SIGNATURE && c.decoded.statements[0].value.state == TC_VALUE_BYTES)
+        rc = tc_names_write(c.p, c.decoded.statements, arena); /* the old signature tells nothing of the new signer */
+    if (rc == 0 && c.says->inner)
+        rc = renew_inner(&c, env, node);
+    if (rc == 0)
+        rc = fill_fields(&c, env, node);
+    return rc != 0 ? rc : sign_change(&c, env, m, node, out);
 }
 
-int tc_described_sign_with(const struct tc_protocol *self, const struct tc_protocol_env *env,
-                           const struct tc_keyring *keys, const struct tc_message *m, uint16_t node,
-                           struct tc_arena *arena, struct tc_message *out)
+int tc_described_sign_outer(struct tc_edit *e, uint16_t node)
 {
+    const uint16_t named = node == TC_NODE_NONE ? e->m.statements[0].signer : node;
     struct change c;
-    const int rc = open_change(&c, self, m->frame, arena);
-    return rc != 0 ? rc : sign_change(&c, env, keys, m, node, out);
+    struct tc_message made;
+    int rc = open_change(&c, e->protocol, e->m.frame, e->arena);
+    if (rc == 0)
+        rc = fill_fields(&c, e->env, named == TC_NODE_NONE ? 0 : named);
+    if (rc == 0)
+        rc = sign_change(&c, e->env, &e->m, node, &made);
+    return rc != 0 ? rc : tc_edit_open(e, made.frame);
 }
 
 int tc_described_sign_embedded(struct tc_edit *e, uint32_t index)
@@ -178,13 +186,14 @@ int tc_described_sign_embedded(struct tc_edit *e, uint32_t index)
     const struct tc_statement *s = &e->m.statements[index];
     const struct change c = {.p = tc_described_of(e->protocol),
                              .arena = e->arena,
+                             .decoded.statements = &e->m.statements[index],
                              .parts = (struct tc_parts *)(uintptr_t)s->parts,
                              .says = tc_saying_of(e->protocol, s),
                              .message = s->fields};
     if (!c.says || !c.says->signing.given || c.says->signing.into.is_list)
         return tc_edit_refuse(e, "the statement has no signature of its own");
     const int rc = fill_fields(&c, e->env, s->signer);
-    return rc != 0 ? rc : add_signature(&c, e->env, e->env->keys, s, s->signer);
+    return rc != 0 ? rc : add_signature(&c, e->env, s, s->signer);
 }
 
 /* Whether the row names a field for the item that no message had so far. */
@@ -208,24 +217,25 @@ static bool is_verifiable(const struct tc_described *p, const struct tc_statemen
 int tc_described_verify(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_statement *s)
 {
     struct tc_described *p = (struct tc_described *)(uintptr_t)self;
-    struct tc_slice bytes, signature = s->signature;
+    uint16_t node = s->signer;
     if (!is_verifiable(p, s))
         return TC_EKEY;
     if (!tc_described_is_signed(p->description, s))
         return 0;
     const struct tc_saying *says = &p->description->says[s->type - 1];
-    if (s->signer == TC_NODE_NONE || !s->fields.base)
+    struct tc_signed what = {.signing = &says->signing, .type = says->key, .signature = s->signature};
+    if ((node == TC_NODE_NONE && !tc_signers_needs_key(p->description, s)) || !s->fields.base)
         return TC_EKEY;
     tc_arena_reset(&p->scratch);
-    int rc = find_signed_bytes(p, env, says, s, &p->scratch, &bytes);
+    int rc = tc_signers_find_bytes(p, env, what.signing, s, (struct tc_slice){0}, &p->scratch, &what.bytes);
     if (rc == TC_ESCRIPT && s->parts && !((const struct tc_parts *)s->parts)->is_forged &&
         s->signer < TC_REPLICAS_MAX && tc_kind_is_vital(s->kind))
         tc_described_doubt(p); /* the oracles drop a finding that they cannot verify */
     if (rc == 0 && says->signing.in_text)
-        rc = tc_text_decode(signature, says->signing.in_hex, &p->scratch, &signature);
-    if (rc == 0 && says->signing.by_adapter)
-        return tc_adapter_verify(p, s->signer, says->key, bytes, signature, &p->scratch);
-    return rc != 0 ? rc : tc_verify_exact(env->keys, s->signer, &says->signing.form, bytes, signature);
+        rc = tc_text_decode(s->signature, says->signing.in_hex, &p->scratch, &what.signature);
+    if (rc == 0 && node == TC_NODE_NONE)
+        return tc_signers_find_keyless(p) == TC_NODE_NONE ? TC_ESIGNATURE : TC_EKEY;
+    return rc != 0 ? rc : tc_signers_verify(p, env, &what, &p->scratch, &node);
 }
 
 /* ---- other values ---- */
@@ -250,7 +260,12 @@ int tc_described_perturb(const struct tc_protocol *self, const struct tc_protoco
         return tc_error_set(err, TC_ESCRIPT, "%s", c.p->last.text);
     if (answer.kind == TC_ANSWER_NONE && answer.bytes.len > 0)
         return tc_error_set(err, TC_EUNSUPPORTED, "%.*s", (int)answer.bytes.len, (const char *)answer.bytes.data);
-    rc = close_change(&c, proposal, out);
+    if (c.says->inner && tc_signers_record(c.p, scope.node)) { /* the value may depend on them */
+        rc = renew_inner(&c, env, scope.node);
+        rc = rc != 0 ? rc : fill_fields(&c, env, scope.node);
+    }
+    if (rc == 0)
+        rc = close_change(&c, proposal, out);
     if (rc != 0)
         return tc_error_set(err, TC_ESCRIPT, "%s",
                             rc == TC_ESCRIPT ? c.p->last.text
@@ -307,6 +322,20 @@ static int vote_for_nothing(const struct change *c, const struct tc_message *vot
     return rc == 0 ? close_change(c, vote, out) : rc == TC_ELIMIT ? rc : TC_EUNSUPPORTED;
 }
 
+/* For a vote that uses another name. The file's function gets that name as c.value. */
+static int vote_by_name(const struct change *c, const struct tc_statement *proposal, struct tc_scope *scope)
+{
+    struct tc_statement *s = c->decoded.statements;
+    struct tc_answer answer;
+    tc_names_learn(c->p, proposal, true, c->arena);
+    s->value = proposal->value;
+    int rc = c->says->value.kind == TC_TERM_FUNCTION ? 0 : tc_names_write(c->p, s, c->arena);
+    if (rc != 0 || c->says->vote_for == 0)
+        return rc;
+    rc = tc_names_spell(c->p, c->says->named, s, c->arena, &scope->digest);
+    return rc != 0 ? rc : tc_described_ask(c->p, c->says->vote_for, scope, c->arena, &answer);
+}
+
 int tc_described_vote_for(const struct tc_protocol *self, const struct tc_message *vote,
                           const struct tc_message *proposal, struct tc_arena *arena, struct tc_message *out)
 {
@@ -316,13 +345,17 @@ int tc_described_vote_for(const struct tc_protocol *self, const struct tc_messag
     int rc = open_change(&c, self, vote->frame, arena);
     if (rc != 0 || !proposal)
         return rc != 0 ? rc : vote_for_nothing(&c, vote, out);
-    if (vote->statements[0].value.state != TC_VALUE_BYTES || proposal->statements[0].value.state != TC_VALUE_BYTES)
+    const uint8_t state = vote->statements[0].value.state;
+    if (state == TC_VALUE_NIL || (state == TC_VALUE_ABSENT && !tc_names_are_used(c.says)) ||
+        proposal->statements[0].value.state != TC_VALUE_BYTES)
         return close_change(&c, vote, out);
     struct tc_scope scope = make_scope(&c, NULL, vote->statements[0].signer);
     scope.has_other = true;
     scope.other = proposal->statements[0].fields;
     scope.digest = tc_described_digest(c.p, proposal->statements, arena, buffer);
-    if (c.says->vote_for > 0) {
+    if (tc_names_are_used(c.says)) {
+        rc = vote_by_name(&c, proposal->statements, &scope);
+    } else if (c.says->vote_for > 0) {
         rc = tc_described_ask(c.p, c.says->vote_for, &scope, arena, &answer);
     } else if ((rc = set_value(&c, proposal, scope.digest)) != 0 && rc != TC_ELIMIT) {
         return tc_described_fail(

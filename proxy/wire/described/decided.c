@@ -1,5 +1,5 @@
 /* Decisions of described protocols: from lines of output, from an HTTP endpoint, or from replies to clients. */
-#include "parts.h"
+#include "names.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,6 +27,8 @@ static void set_decided_value(const struct tc_described *p, const struct tc_answ
         tc_value_read_message(answer->fields, value);
     else
         tc_value_read_bytes(answer->bytes, value);
+    if (answer->suffix.len > 0 && answer->bytes.len + answer->suffix.len <= TC_VALUE_SIZE)
+        memcpy(value->bytes + TC_VALUE_SIZE - answer->suffix.len, answer->suffix.data, answer->suffix.len);
 }
 
 /* Calls `decided`, and keeps its first error. */
@@ -66,7 +68,11 @@ static void fill_execution(const struct tc_described *p, const struct tc_answer 
     out->executed.time_ns = answer->time_ns;
     if (!answer->has_value)
         return;
-    set_decided_value(p, answer, &out->executed.value);
+    /* Where no proposal is read, the logs can still be compared with each other. */
+    if ((answer->named > 0 || answer->suffix.len > 0) && tc_seen_at(p->seen, 0))
+        out->executed.value = tc_names_find_decided(p, answer);
+    else
+        set_decided_value(p, answer, &out->executed.value);
     tc_members_decide(p, &out->executed.value, answer->sequence);
 }
 

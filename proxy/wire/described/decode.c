@@ -1,53 +1,13 @@
 /* From the parts of a frame to statements: a message says what its row in the description says, and so does every
  * message inside it that has a row. */
 #include "decode.h"
+#include "names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 #include "reference/protocol/fields.h"
+#include "signers.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
-
-/* ---- names of replicas ---- */
-
-static uint16_t find_number(const struct tc_description *d, uint64_t number)
-{
-    if (!d->has_names)
-        return number < TC_NODES_MAX ? (uint16_t)number : TC_NODE_NONE;
-    for (uint16_t node = 0; node < TC_REPLICAS_MAX; node++)
-        if (d->name_numbers[node] == number && !d->name_texts[node].data)
-            return node;
-    return TC_NODE_NONE;
-}
-
-uint16_t tc_described_node(const struct tc_description *d, const struct tc_field_value *name)
-{
-    uint64_t number;
-    for (uint16_t node = 0; d->has_names && name->bytes.len > 0 && node < TC_REPLICAS_MAX; node++) {
-        const struct tc_slice text = d->name_texts[node];
-        if (text.len == name->bytes.len && memcmp(text.data, name->bytes.data, text.len) == 0)
-            return node;
-    }
-    return tc_number_read(name, &number) ? find_number(d, number) : TC_NODE_NONE;
-}
-
-int tc_described_name(const struct tc_description *d, uint16_t node, const struct tc_field_value *present,
-                      struct tc_arena *arena, struct tc_field_value *out)
-{
-    const bool is_named = d->has_names && node < TC_REPLICAS_MAX;
-    const uint64_t number = is_named ? d->name_numbers[node] : node;
-    char digits[24];
-    *out = (struct tc_field_value){.type = present->type, .uint_value = number, .int_value = (int64_t)number};
-    if (is_named && d->name_texts[node].data) {
-        *out = (struct tc_field_value){.type = present->type, .bytes = d->name_texts[node]};
-    } else if (present->type == TC_FIELD_STRING) {
-        const int len = snprintf(digits, sizeof digits, "%" PRIu64, number);
-        out->bytes = tc_arena_copy(arena, (struct tc_slice){(const uint8_t *)digits, (size_t)len});
-        return out->bytes.data ? 0 : TC_ELIMIT;
-    }
-    return 0;
-}
 
 /* ---- statements ---- */
 
@@ -65,15 +25,19 @@ static bool has_proposals_with_views(const struct tc_description *d)
     return false;
 }
 
+static bool is_placed_by_value(const struct tc_saying *says)
+{
+    return says->view.kind == TC_TERM_OF_VALUE || says->sequence.kind == TC_TERM_OF_VALUE ||
+           says->epoch.kind == TC_TERM_OF_VALUE;
+}
+
 /* View and sequence, where they may be those of the proposal that the statement names. A value without a proposal has
  * the sequence of its view's proposal, so that a vote for it is found to contradict one for that. Its view is unknown,
  * and not 0. */
 static void set_place(struct tc_item_source *from, const struct tc_saying *says, struct tc_statement *s)
 {
     const struct tc_seen *seen = from->p->seen;
-    const bool asks = (says->view.kind == TC_TERM_OF_VALUE || says->sequence.kind == TC_TERM_OF_VALUE ||
-                       says->epoch.kind == TC_TERM_OF_VALUE) &&
-                      s->value.state == TC_VALUE_BYTES;
+    const bool asks = is_placed_by_value(says) && s->value.state == TC_VALUE_BYTES;
     const struct tc_seen_proposal *proposal =
         asks ? tc_seen_find(seen, (struct tc_slice){s->value.bytes, TC_VALUE_SIZE}) : NULL;
     if (says->view.kind == TC_TERM_OF_VALUE && proposal) {
@@ -163,6 +127,26 @@ static void set_signature(struct tc_item_source *from, const struct tc_saying *s
     }
 }
 
+/* Whether the statement's place follows from its value, so that its name must be resolved without the place. */
+static bool is_placed_by_name(const struct tc_saying *says)
+{
+    return tc_naming_is_given(says->named) && is_placed_by_value(says);
+}
+
+/* Sets what only keys and earlier proposals tell. */
+static void derive_items(const struct tc_builder *b, const struct tc_item_source *from, const struct tc_saying *says,
+                         struct tc_statement *s)
+{
+    if (tc_naming_is_given(says->named) && !is_placed_by_name(says))
+        tc_names_resolve(from, s, b->is_draft);
+    if (says->signer.kind == TC_TERM_OF_SIGNATURE)
+        s->signer = tc_signers_recover(b->p, s, s->signature, b->is_draft, from->arena);
+    if (says->value.kind == TC_TERM_OF_SIGNATURE)
+        tc_names_resolve(from, s, b->is_draft);
+    if (b->p->names && s->kind == TC_KIND_PROPOSE && !tc_names_are_used(says))
+        tc_names_learn(b->p, s, b->is_draft, from->arena);
+}
+
 /* `says` is the row's; NULL: row 0, "other". A statement of which something is unknown has no slot, so that it neither
  * contradicts nor confirms another. */
 static int add_statement(struct tc_builder *b, uint32_t row, const struct tc_saying *says, struct tc_fields message,
@@ -187,10 +171,14 @@ static int add_statement(struct tc_builder *b, uint32_t row, const struct tc_say
     tc_item_value(&from, &s->value);
     if (s->value.state == TC_VALUE_NIL && s->kind != TC_KIND_VOTE && says->null.state == TC_VALUE_ABSENT)
         s->value.state = TC_VALUE_ABSENT;
+    if (is_placed_by_name(says))
+        tc_names_resolve(&from, s, b->is_draft);
     set_place(&from, says, s);
     set_signature(&from, says, has_sender(b, says, (uint32_t)index), s);
     if (parent != TC_PARENT_NONE)
         inherit(says, &b->list.items[parent], s);
+    if (b->p->names || b->p->recovers)
+        derive_items(b, &from, says, s);
     if ((s->has_view || s->has_sequence) && !from.is_unknown)
         tc_builder_set_slot(b, s);
     return index;
@@ -200,7 +188,7 @@ static int add_statement(struct tc_builder *b, uint32_t row, const struct tc_say
 
 /* The signers of a certificate, and their signatures. */
 struct signed_list {
-    const struct tc_description *d;
+    const struct tc_described *p;
     bool by_place, is_unreadable;
     uint32_t count;
     struct signed_element {
@@ -214,7 +202,7 @@ static void add_signer(void *self, uint32_t element, const struct tc_field_value
     struct signed_list *list = self;
     if (element >= TC_REPLICAS_MAX || (list->by_place && (value->bytes.len == 0 || tc_builder_is_vacant(value))))
         return;
-    list->elements[element].node = list->by_place ? (uint16_t)element : tc_described_node(list->d, value);
+    list->elements[element].node = list->by_place ? (uint16_t)element : tc_described_node(list->p, value);
     list->count = element + 1;
 }
 
@@ -244,7 +232,7 @@ static void read_signatures(struct tc_builder *b, const struct tc_saying *says, 
                             struct signed_list *list)
 {
     const struct tc_path *signers = find_signers(says);
-    *list = (struct signed_list){.d = b->p->description, .by_place = signers->by_place};
+    *list = (struct signed_list){.p = b->p, .by_place = signers->by_place};
     for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
         list->elements[i].node = TC_NODE_NONE;
     if (says->bitmap.order != TC_BITS_NONE)
@@ -272,6 +260,18 @@ static void count_signers(const struct tc_item_source *from, const struct tc_say
         tc_item_count(from, TC_ITEM_INTO, has_signature);
 }
 
+static void recover_signers(const struct tc_builder *b, const struct tc_statement *s, struct signed_list *list)
+{
+    struct tc_reading *reading = &b->p->audits[s->type].items[TC_ITEM_SIGNERS];
+    bool has_replica = false;
+    for (uint32_t i = 0; i < list->count; i++) {
+        list->elements[i].node = tc_signers_recover(b->p, s, list->elements[i].signature, b->is_draft, b->list.arena);
+        has_replica |= list->elements[i].node != TC_NODE_NONE;
+    }
+    reading->read += b->counts && has_replica;
+    reading->unknown += b->counts && !has_replica && list->count > 0;
+}
+
 /* Adds a statement for each signature: the signer says the same as the certificate. */
 static int add_signed(struct tc_builder *b, uint32_t certificate, const struct signed_list *list)
 {
@@ -279,7 +279,8 @@ static int add_signed(struct tc_builder *b, uint32_t certificate, const struct s
         const struct signed_element *element = &list->elements[i];
         if (element->node != TC_NODE_NONE)
             tc_nodeset_add(&b->list.items[certificate].signers, element->node);
-        if (element->node == TC_NODE_NONE || element->signature.len == 0)
+        if (element->signature.len == 0 ||
+            (element->node == TC_NODE_NONE && tc_signers_find_keyless(b->p) == TC_NODE_NONE))
             continue;
         const int index = tc_statements_add(&b->list, certificate);
         if (index < 0)
@@ -321,6 +322,8 @@ __attribute__((noinline)) static int add_certificate(struct tc_builder *b, uint3
         return 0;
     }
     *index = added;
+    if (says->recovers_signers)
+        recover_signers(b, &b->list.items[added], &list);
     return add_signed(b, (uint32_t)added, &list);
 }
 
@@ -442,15 +445,15 @@ int tc_builder_add_parts(struct tc_builder *b, uint32_t parent)
     return rc != 0 || b->list.count > count ? rc : tc_builder_add_other(b, last, parent);
 }
 
-int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
-                        struct tc_message *m)
+static inline int decode_frame(struct tc_described *p, struct tc_slice frame, bool is_draft, struct tc_arena *arena,
+                               struct tc_message *m)
 {
-    struct tc_described *p = (struct tc_described *)(uintptr_t)self;
     struct tc_parts *parts = tc_arena_alloc(arena, sizeof *parts);
     struct tc_builder b = {.p = p,
                            .parts = parts,
                            .list = {.arena = arena, .items = parts ? &parts->first : NULL, .room = parts ? 1 : 0},
                            .counts = !m->touched,
+                           .is_draft = is_draft,
                            .carried = UINT32_MAX};
     int rc = parts ? tc_parts_read(p, frame, m->touched, arena, parts) : TC_ELIMIT;
     if (rc == 0)
@@ -471,14 +474,46 @@ int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, s
     m->statements = b.list.items;
     m->statement_count = b.list.count;
     m->sender = b.list.items[0].signer;
+    parts->draft_arena = is_draft && (p->names || p->recovers) ? arena : NULL;
     return 0;
+}
+
+/* A message may carry votes in front of the new proposal that they name. It is then read again. */
+static int decode_with_names(struct tc_described *p, struct tc_slice frame, bool is_draft, struct tc_arena *arena,
+                             struct tc_message *m)
+{
+    const uint64_t known = tc_names_count(p->names);
+    const int rc = decode_frame(p, frame, is_draft, arena, m);
+    for (uint32_t i = 0; tc_names_count(p->names) > known && i < m->statement_count; i++) {
+        const struct tc_statement *s = &m->statements[i];
+        if (s->type > 0 && s->value.state == TC_VALUE_ABSENT && tc_names_are_used(&p->description->says[s->type - 1]))
+            return decode_frame(p, frame, is_draft, arena, m);
+    }
+    return rc;
+}
+
+int tc_described_decode(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
+                        struct tc_message *m)
+{
+    struct tc_described *p = (struct tc_described *)(uintptr_t)self;
+    return p->names ? decode_with_names(p, frame, m->touched, arena, m) : decode_frame(p, frame, m->touched, arena, m);
+}
+
+/* Reads a draft that is being sent again, with only what the wire has shown. */
+static void publish_draft(struct tc_described *p, struct tc_arena *arena, struct tc_message *m)
+{
+    struct tc_message sent = *m;
+    sent.touched = true;
+    if (decode_with_names(p, m->frame, false, arena, &sent) == 0)
+        *m = sent;
+    m->touched = false;
 }
 
 /* An unsigned statement is its link's owner's, unless it names another node: then it may be passed on. */
 static void attribute_statement(const struct tc_description *d, const struct tc_message *m, struct tc_statement *s)
 {
     const bool is_first = s->parent == TC_PARENT_NONE;
-    if (is_first && s->signer == TC_NODE_NONE)
+    if (is_first && s->signer == TC_NODE_NONE && !tc_signers_needs_key(d, s))
         s->signer = m->from;
     else if ((!is_first || s->signer != m->from) && !tc_described_is_signed(d, s))
         s->signer = TC_NODE_NONE;
@@ -493,7 +528,10 @@ static void attribute_statement(const struct tc_description *d, const struct tc_
 void tc_described_attribute(const struct tc_protocol *self, const struct tc_protocol_env *env, struct tc_message *m)
 {
     const struct tc_described *p = (const struct tc_described *)self;
-    const bool is_genuine = !m->touched && !(m->parts && ((const struct tc_parts *)m->parts)->is_forged);
+    const struct tc_parts *parts = m->parts;
+    const bool is_genuine = !m->touched && !(parts && parts->is_forged);
+    if (!m->touched && parts && parts->draft_arena)
+        publish_draft(tc_described_of(self), parts->draft_arena, m);
     for (uint32_t i = 0; i < m->statement_count; i++) {
         struct tc_statement *s = &m->statements[i];
         attribute_statement(p->description, m, s);

@@ -10,6 +10,7 @@ struct tc_builder {
     struct tc_parts *parts; /* of the envelope that is read */
     struct tc_statements list;
     bool counts;          /* see struct tc_item_source */
+    bool is_draft;        /* see names.h */
     uint32_t depth;       /* how many `carries` lead to the message that is read */
     uint32_t first;       /* index of the statement that the envelope's sender makes */
     uint32_t carried;     /* index of the statement that `carries` names directly; UINT32_MAX: none */

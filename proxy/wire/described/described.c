@@ -20,13 +20,15 @@
  * - The protocol may gossip. Participation is not judged if replicas forward votes, and no vote is due to a peer
  *   that is behind or silent. */
 #include "described.h"
-#include "edit.h"
+#include "inner.h"
 #include "justify.h"
 #include "named.h"
+#include "names.h"
 #include "parts.h"
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
 #include "reference/protocol/groups.h"
+#include "signers.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -154,9 +156,11 @@ static struct tc_protocol *clone(const struct tc_protocol *self)
     const struct tc_description *d = open_protocol(self)->description;
     const struct tc_description *own = d->clone ? d->clone(d) : NULL;
     struct tc_described *p = own ? tc_described_new(own) : NULL;
-    if (p)
-        p->adapter = open_protocol(self)->adapter;
-    return p ? &p->base : NULL;
+    if (!p)
+        return NULL;
+    p->adapter = open_protocol(self)->adapter;
+    p->binding.env = open_protocol(self)->binding.env;
+    return &p->base;
 }
 
 static const char *get_failure(const struct tc_protocol *self)
@@ -192,9 +196,13 @@ static bool has_rebind(const struct tc_description *d)
 /* With keys that turncoat holds. */
 static bool is_anything_signed(const struct tc_description *d)
 {
-    for (uint32_t i = 0; i < d->says_count; i++)
+    for (uint32_t i = 0; i < d->says_count; i++) {
         if (d->says[i].signing.given && !d->says[i].signing.by_adapter)
             return true;
+        for (uint32_t k = 0; k < d->rows[i + 1].inner_count; k++)
+            if (!d->says[i].inner[k].signing.by_adapter)
+                return true;
+    }
     return false;
 }
 
@@ -330,6 +338,26 @@ static void index_rows(struct tc_described *p)
     }
 }
 
+/* Sets what inner signatures, recovered signers and names of values need. False: out of memory. */
+static bool add_signers_and_names(struct tc_described *p)
+{
+    const struct tc_description *d = p->description;
+    bool has_names = d->value_names[0] != NULL;
+    for (uint32_t row = 1; row <= d->says_count; row++) {
+        const struct tc_saying *says = &d->says[row - 1];
+        p->recovers |= says->recovers_signers || says->signer.kind == TC_TERM_OF_SIGNATURE;
+        has_names |= tc_names_are_used(says);
+        if (says->inner)
+            p->base.has_wrong_inner = tc_inner_is_wrong;
+    }
+    p->base.bind = tc_signers_bind;
+    p->base.unbind = tc_signers_unbind;
+    p->base.read_name = has_names ? tc_names_read : NULL;
+    p->names = has_names ? tc_names_new() : NULL;
+    p->signers = tc_signers_new();
+    return p->signers && (p->names || !has_names);
+}
+
 struct tc_described *tc_described_new(const struct tc_description *description)
 {
     struct tc_described *p = calloc(1, sizeof *p);
@@ -395,7 +423,7 @@ struct tc_described *tc_described_new(const struct tc_description *description)
     add_members(&p->base, description);
     add_link(&p->base, description);
     index_rows(p);
-    if (p->seen && p->known)
+    if (p->seen && p->known && add_signers_and_names(p))
         return p;
     tc_described_free(p);
     return NULL;
@@ -407,6 +435,8 @@ void tc_described_free(struct tc_described *protocol)
         return;
     tc_seen_free(protocol->seen);
     free(protocol->known);
+    free(protocol->names);
+    free(protocol->signers);
     tc_arena_free(&protocol->scratch);
     tc_arena_free(&protocol->kept);
     free(protocol);
@@ -415,6 +445,7 @@ void tc_described_free(struct tc_described *protocol)
 void tc_described_reset(struct tc_described *protocol, uint64_t audit_max)
 {
     tc_seen_clear(protocol->seen);
+    tc_names_clear(protocol->names);
     tc_members_clear(protocol->known);
     memset(protocol->audits, 0, sizeof protocol->audits);
     protocol->type = (struct tc_reading){0};

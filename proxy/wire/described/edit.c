@@ -1,5 +1,7 @@
 /* Writes the neutral parts of a statement into the fields that its row names, each in the form that the field has. */
 #include "edit.h"
+#include "inner.h"
+#include "names.h"
 #include "reference/protocol/base.h"
 
 #include <inttypes.h>
@@ -7,9 +9,10 @@
 
 /* ---- names and numbers ---- */
 
-int tc_described_write_name(const struct tc_description *d, const struct tc_path *path, const struct tc_statement *s,
+int tc_described_write_name(const struct tc_described *p, const struct tc_path *path, const struct tc_statement *s,
                             uint16_t node, struct tc_arena *arena)
 {
+    const struct tc_description *d = p->description;
     struct tc_field_value present, name;
     int rc = tc_path_get(path, s->parts, s->fields, &present);
     if (rc != 0)
@@ -17,7 +20,7 @@ int tc_described_write_name(const struct tc_description *d, const struct tc_path
     const bool is_nameless =
         d->has_names && node < TC_REPLICAS_MAX && !d->name_texts[node].data && d->name_numbers[node] == UINT64_MAX;
     if (!is_nameless) {
-        rc = tc_described_name(d, node, &present, arena, &name);
+        rc = tc_described_name(p, node, &present, arena, &name);
     } else if (present.bytes.len == 0) { /* a node beyond the list of names gets one that resembles the present one */
         name = (struct tc_field_value){.type = present.type, .uint_value = 255u - node, .int_value = 255 - node};
     } else {
@@ -69,7 +72,9 @@ static int set_signer(struct tc_edit *e, uint32_t index, uint16_t node)
     if (index > 0 && (!tc_place_find(e->protocol, &e->m, index, &place) ||
                       tc_path_root(path, s->parts, s->fields).base != place.value.message.base))
         return tc_edit_refuse(e, "the name of the signer stands in embedded bytes");
-    const int rc = tc_described_write_name(d, path, s, node, e->arena);
+    int rc = tc_described_write_name(tc_described_of(e->protocol), path, s, node, e->arena);
+    if (rc == 0 && index == 0 && says->value.kind == TC_TERM_OF_SIGNATURE && s->value.state == TC_VALUE_BYTES)
+        rc = tc_names_write(tc_described_of(e->protocol), s, e->arena);
     return rc == TC_ENOT_FOUND ? tc_edit_refuse(e, "the message lacks the field that names its signer") : rc;
 }
 
@@ -81,18 +86,27 @@ static int set_epoch(struct tc_edit *e, uint64_t epoch)
 
 /* ---- values ---- */
 
-struct tc_slice tc_described_digest(struct tc_described *p, const struct tc_statement *s, struct tc_arena *arena,
-                                    uint8_t buffer[static TC_DIGEST_MAX])
+struct tc_slice tc_described_term_digest(struct tc_described *p, const struct tc_term *term,
+                                         const struct tc_statement *s, struct tc_arena *arena,
+                                         uint8_t buffer[static TC_DIGEST_MAX])
 {
-    const struct tc_term *term = s->type > 0 && s->parts ? &p->description->says[s->type - 1].value : NULL;
     struct tc_answer answer = {0};
-    if (term && term->kind == TC_TERM_FUNCTION) {
-        struct tc_scope scope = tc_parts_scope(s->parts, s->fields);
+    if (term->kind == TC_TERM_FUNCTION) {
+        const struct tc_scope scope = tc_statement_scope(s);
         (void)tc_described_ask(p, term->function, &scope, arena, &answer);
-    } else if (term && tc_listed_get(&term->path, s->parts, s->fields, arena, &answer.bytes) != 0) {
+    } else if (term->kind == TC_TERM_PATH &&
+               tc_listed_get(&term->path, s->parts, s->fields, arena, &answer.bytes) != 0) {
         (void)tc_path_get_bytes(&term->path, s->parts, s->fields, &answer.bytes);
     }
     return tc_value_digest(answer.bytes, buffer);
+}
+
+struct tc_slice tc_described_digest(struct tc_described *p, const struct tc_statement *s, struct tc_arena *arena,
+                                    uint8_t buffer[static TC_DIGEST_MAX])
+{
+    if (s->type == 0 || !s->parts)
+        return (struct tc_slice){NULL, 0};
+    return tc_described_term_digest(p, &p->description->says[s->type - 1].value, s, arena, buffer);
 }
 
 int tc_described_write_digest(const struct tc_path *path, const struct tc_statement *s, const struct tc_value *value,
@@ -141,6 +155,10 @@ static int set_value(struct tc_edit *e, const struct tc_value *value)
     if (s->value.state == value->state &&
         (value->state == TC_VALUE_NIL || tc_digest_same(s->value.bytes, value->bytes)))
         return 0;
+    if (says && tc_names_are_used(says) && value->state == TC_VALUE_BYTES) {
+        e->m.statements[0].value = *value;
+        return tc_names_write(tc_described_of(e->protocol), s, e->arena);
+    }
     if (!says || says->value.kind != TC_TERM_PATH)
         return TC_ENOT_FOUND;
     const int rc = value->state == TC_VALUE_NIL
@@ -175,24 +193,15 @@ static int spoil(struct tc_edit *e)
 static int sign_as_stranger(struct tc_edit *e)
 {
     const struct tc_signing *signing = find_signing(e);
-    const uint16_t node = e->m.statements[0].signer != TC_NODE_NONE ? e->m.statements[0].signer : 0;
-    struct tc_error err = {0};
-    struct tc_message made;
+    const struct tc_statement *s = e->m.statements;
     if (!signing)
         return tc_edit_refuse(e, "the message has no signature");
     if (signing->by_adapter || signing->form.scheme == TC_SIGNATURE_RSA)
         return tc_edit_refuse(e, "turncoat has no stranger's key for RSA or an adapter");
-    const struct tc_slice secret = {tc_edit_stranger_seed, signing->form.scheme == TC_SIGNATURE_P384 ? 48 : 32};
-    struct tc_keyring *keys = tc_edit_stranger_keys(e, node);
-    int rc = keys ? 0 : TC_EMEMORY;
-    if (rc == 0 && (!e->env->keys || tc_keyring_foreign(e->env->keys) || signing->form.scheme != TC_SIGNATURE_ED25519))
-        rc = tc_keyring_add_foreign(keys, node, secret, &err);
-    if (rc == 0 && signing->form.scheme == TC_SIGNATURE_HMAC)
-        rc = tc_keyring_add_shared(keys, TC_NODE_NONE, TC_NODE_NONE, secret);
-    if (rc == 0)
-        rc = tc_described_sign_with(e->protocol, e->env, keys, &e->m, node, e->arena, &made);
-    tc_keyring_free(keys);
-    return rc != 0 ? rc : tc_edit_open(e, made.frame);
+    /* Under a member's name only the outer signature is wrong. Any other message becomes wholly the stranger's. */
+    const bool names_member =
+        tc_saying_of(e->protocol, s)->signer.kind != TC_TERM_OF_SIGNATURE && s->signer < e->env->cluster->n;
+    return names_member ? tc_described_sign_outer(e, TC_NODE_NONE) : tc_inner_sign_around(e, NULL, TC_NODE_NONE);
 }
 
 /* ---- blocks ---- */
@@ -219,7 +228,9 @@ static int extend(struct tc_edit *e, struct tc_edit_source certificate)
         return tc_edit_refuse(e, "a protocol's file does not describe the first block");
     const struct tc_statement *certified = &certificate.m->statements[certificate.index];
     if (says->parent.kind == TC_TERM_PATH) {
-        struct tc_slice digest = tc_described_digest(tc_described_of(e->protocol), certified, e->arena, buffer);
+        struct tc_described *p = tc_described_of(e->protocol);
+        struct tc_slice digest =
+            p->names ? tc_names_find_digest(p, &certified->value) : tc_described_digest(p, certified, e->arena, buffer);
         rc = tc_described_write_digest(&says->parent.path, s, &certified->value, &digest, e->arena);
     }
     if (rc != 0 || says->sequence.kind != TC_TERM_PATH ||
@@ -360,7 +371,7 @@ static uint16_t find_sender(const struct tc_protocol *self, const struct tc_mess
     struct tc_field_value name;
     if (s->type == 0)
         return sender->kind == TC_TERM_PATH && tc_path_get(&sender->path, &parts, s->fields, &name) == 0
-                   ? tc_described_node(p->description, &name)
+                   ? tc_described_node(p, &name)
                    : TC_NODE_NONE;
     tc_arena_reset(&p->scratch);
     const uint16_t node = tc_item_node(&from, TC_ITEM_SENDER);
@@ -417,6 +428,11 @@ const struct tc_editor tc_described_editor = {
     .extend = extend,
     .renew = renew,
     .sign_embedded = tc_described_sign_embedded,
+    .get_inner = tc_inner_get,
+    .set_inner = tc_inner_set,
+    .verify_inner = tc_inner_check,
+    .make_inner = tc_inner_make,
+    .sign_around = tc_inner_sign_around,
     .sender = find_sender,
     .type_at = get_type,
     .unpack = unpack,

@@ -16,7 +16,7 @@ static inline const struct tc_saying *tc_saying_of(const struct tc_protocol *pro
 /* ---- edit.c ---- */
 
 /* Writes a node's name in the form of the present one. TC_ENOT_FOUND; other errors as tc_fields_set. */
-int tc_described_write_name(const struct tc_description *d, const struct tc_path *path, const struct tc_statement *s,
+int tc_described_write_name(const struct tc_described *p, const struct tc_path *path, const struct tc_statement *s,
                             uint16_t node, struct tc_arena *arena);
 
 /* Writes a number in the form of the present one. TC_ENOT_FOUND: the term is no field of the statement; other errors as
@@ -27,6 +27,11 @@ int tc_described_write_number(const struct tc_term *term, const struct tc_statem
 /* The whole digest of a statement, of which its value may be a hash; empty if its value is a message or a number. */
 struct tc_slice tc_described_digest(struct tc_described *p, const struct tc_statement *s, struct tc_arena *arena,
                                     uint8_t buffer[static TC_DIGEST_MAX]);
+
+/* The same for any field or function of the statement's row. */
+struct tc_slice tc_described_term_digest(struct tc_described *p, const struct tc_term *term,
+                                         const struct tc_statement *s, struct tc_arena *arena,
+                                         uint8_t buffer[static TC_DIGEST_MAX]);
 
 /* Writes `*digest`, or `value` where that is empty or too long, in the form of the present one; *digest is set to what
  * was chosen. TC_EUNSUPPORTED: the field holds no digest; other errors as tc_path_get and tc_fields_set. */
@@ -42,10 +47,9 @@ int tc_described_set_signers(struct tc_edit *e, uint32_t index, const uint16_t *
 
 /* ---- change.c ---- */
 
-/* Signs the message as it is, with the key that `keys` has for `node`. Errors as tc_protocol.sign. */
-int tc_described_sign_with(const struct tc_protocol *self, const struct tc_protocol_env *env,
-                           const struct tc_keyring *keys, const struct tc_message *m, uint16_t node,
-                           struct tc_arena *arena, struct tc_message *out);
+/* Makes only the outer signature of the committed message, with the key of `node` (TC_NODE_NONE: the stranger's).
+ * Commits. Errors as tc_protocol.sign. */
+int tc_described_sign_outer(struct tc_edit *e, uint16_t node);
 
 /* tc_editor.sign_embedded. It has no effect on a statement that stands in bytes. */
 int tc_described_sign_embedded(struct tc_edit *e, uint32_t index);

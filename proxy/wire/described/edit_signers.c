@@ -2,6 +2,7 @@
  * signatures. An entry is one element of each list that `signers` and `sign.into` lead through. */
 #include "edit.h"
 #include "proxy/base/nodeset.h"
+#include "signers.h"
 
 #define NO_ENTRY UINT32_MAX
 
@@ -14,7 +15,7 @@ struct column {
 
 struct certificate {
     struct tc_edit *e;
-    const struct tc_description *d;
+    struct tc_described *p;
     const struct tc_statement *s;
     const struct tc_saying *says;
     struct column columns[3];
@@ -50,8 +51,12 @@ static void add_entry(struct certificate *c, uint32_t node, uint32_t element)
 static void visit_name(void *self, uint32_t element, const struct tc_field_value *value)
 {
     struct certificate *c = self;
-    if (!c->by_place)
-        add_entry(c, tc_described_node(c->d, value), element);
+    struct tc_slice signature;
+    if (c->says->recovers_signers &&
+        tc_signature_get(&c->says->signing, c->s->parts, c->s->fields, element, c->e->arena, &signature) == 0)
+        add_entry(c, tc_signers_recover(c->p, c->s, signature, true, c->e->arena), element);
+    else if (!c->by_place)
+        add_entry(c, tc_described_node(c->p, value), element);
     else if (value->bytes.len > 0)
         add_entry(c, element, element);
 }
@@ -106,7 +111,7 @@ static int set_key(const struct certificate *c, uint32_t element, uint16_t node)
         return 0;
     key.count = (uint8_t)(names->step + 2);
     key.steps[names->step + 1] = (struct tc_path_step){.name = "key"};
-    return tc_described_write_name(c->d, &key, c->s, node, c->e->arena);
+    return tc_described_write_name(c->p, &key, c->s, node, c->e->arena);
 }
 
 /* Gives each signer a node of its own: a repeated one the lowest that is not taken. */
@@ -124,6 +129,19 @@ static void spread_signers(const uint16_t *signers, size_t count, uint16_t *spre
     }
 }
 
+/* No name can claim a signature for a node here, so a new entry is the stranger's. */
+static int sign_entry(const struct certificate *c, uint32_t element)
+{
+    struct tc_signing at = c->says->signing;
+    struct tc_signed what = {.signing = &at, .type = c->says->key};
+    at.into = tc_path_at(&at.into, element);
+    at.into_s = tc_path_at(&at.into_s, element);
+    int rc = tc_signers_find_bytes(c->p, c->e->env, &at, c->s, (struct tc_slice){0}, c->e->arena, &what.bytes);
+    if (rc == 0)
+        rc = tc_signers_sign(c->p, c->e->env, TC_NODE_NONE, &what, c->e->arena);
+    return rc != 0 ? rc : tc_signature_set(&at, c->s->parts, c->s->fields, what.signature, c->e->arena);
+}
+
 static int set_listed(const struct certificate *c, const uint16_t *signers, const uint16_t *spread,
                       const uint32_t *picks, size_t count)
 {
@@ -132,7 +150,8 @@ static int set_listed(const struct certificate *c, const uint16_t *signers, cons
         const struct tc_path name = tc_path_at(&c->says->signers, i);
         const bool is_new = c->entry_of[signers[i]] == NO_ENTRY;
         if (is_new)
-            rc = tc_described_write_name(c->d, &name, c->s, signers[i], c->e->arena);
+            rc = c->says->recovers_signers ? sign_entry(c, i)
+                                           : tc_described_write_name(c->p, &name, c->s, signers[i], c->e->arena);
         if (rc == 0 && (is_new || spread[i] != signers[i]))
             rc = set_key(c, i, spread[i]);
     }
@@ -191,8 +210,7 @@ static int set_placed(const struct certificate *c, const uint16_t *spread, const
 int tc_described_set_signers(struct tc_edit *e, uint32_t index, const uint16_t *signers, size_t count)
 {
     const struct tc_statement *s = &e->m.statements[index];
-    struct certificate c = {
-        .e = e, .d = tc_described_of(e->protocol)->description, .s = s, .says = tc_saying_of(e->protocol, s)};
+    struct certificate c = {.e = e, .p = tc_described_of(e->protocol), .s = s, .says = tc_saying_of(e->protocol, s)};
     uint16_t spread[TC_EDIT_ENTRIES_MAX];
     uint32_t picks[TC_EDIT_ENTRIES_MAX];
     struct tc_place place;

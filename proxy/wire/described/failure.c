@@ -133,3 +133,12 @@ struct tc_scope tc_parts_scope(const struct tc_parts *parts, struct tc_fields me
                              .envelope = parts->layer_count > 0 ? parts->layers[0].fields : (struct tc_fields){0},
                              .node = TC_NODE_NONE};
 }
+
+struct tc_scope tc_statement_scope(const struct tc_statement *s)
+{
+    struct tc_scope scope = s->parts ? tc_parts_scope(s->parts, s->fields) : (struct tc_scope){.message = s->fields};
+    scope.statement = s;
+    scope.row = s->type;
+    scope.node = s->signer;
+    return scope;
+}

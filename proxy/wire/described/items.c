@@ -158,7 +158,8 @@ static int read_term(const struct tc_item_source *from, const struct tc_term *te
     struct tc_answer answer;
     if (term->kind == TC_TERM_PATH)
         return tc_path_get(&term->path, from->parts, from->message, out);
-    const struct tc_scope scope = tc_parts_scope(from->parts, from->message);
+    struct tc_scope scope = tc_parts_scope(from->parts, from->message);
+    scope.row = from->row;
     const int rc = tc_described_ask(from->p, term->function, &scope, from->arena, &answer);
     if (rc != 0 && tc_kind_is_vital(from->p->description->rows[from->row].kind))
         (void)tc_parts_fail(from->p, from->parts, from->arena);
@@ -317,7 +318,7 @@ uint16_t tc_item_node(struct tc_item_source *from, enum tc_item item)
                           read_term(from, term, &value) == 0;
     tc_item_count(from, item, is_found);
     if (is_found)
-        return tc_described_node(from->p->description, &value);
+        return tc_described_node(from->p, &value);
     /* If the name is misspelt, the message may be another node's than the link's. */
     from->is_unknown |= term->kind == TC_TERM_PATH && !tc_described_has_read(from->p, from->row, item);
     return TC_NODE_NONE;

@@ -24,9 +24,10 @@ struct tc_parts {
     uint32_t row;               /* by the value of the type field; 0: none */
     uint32_t layer_count;
     void **slot; /* where the message of the first statement stands inside the last layer; NULL: it is that layer */
-    const char *failure; /* tc_described_failure */
-    bool is_forged;      /* an attack made the frame */
-    bool has_type;       /* the function `type` returned `type` */
+    const char *failure;          /* tc_described_failure */
+    struct tc_arena *draft_arena; /* set if it was read as a draft (names.h), and that may make a difference */
+    bool is_forged;               /* an attack made the frame */
+    bool has_type;                /* the function `type` returned `type` */
     /* Up to here all is zeroed for each message; of the rest only what is used is set. */
     struct tc_slice frame, payload; /* payload: behind head and length, without trailer */
     struct tc_slice plain;          /* what the codec reads */
@@ -98,6 +99,9 @@ int tc_parts_fail(const struct tc_described *p, struct tc_parts *parts, struct t
 
 /* The scope of a function that reads `message`, which stands in these parts. */
 struct tc_scope tc_parts_scope(const struct tc_parts *parts, struct tc_fields message);
+
+/* The same for a statement, with its signer, place and value. It borrows the statement. */
+struct tc_scope tc_statement_scope(const struct tc_statement *s);
 
 /* ---- layers.c: payload ↔ messages ---- */
 
@@ -344,8 +348,8 @@ void tc_described_attribute(const struct tc_protocol *self, const struct tc_prot
 bool tc_described_is_signed(const struct tc_description *d, const struct tc_statement *s);
 
 /* The node with this name on the wire, or TC_NODE_NONE; and its name in the form of the present one (TC_ELIMIT). */
-uint16_t tc_described_node(const struct tc_description *d, const struct tc_field_value *name);
-int tc_described_name(const struct tc_description *d, uint16_t node, const struct tc_field_value *present,
+uint16_t tc_described_node(const struct tc_described *p, const struct tc_field_value *name);
+int tc_described_name(const struct tc_described *p, uint16_t node, const struct tc_field_value *present,
                       struct tc_arena *arena, struct tc_field_value *out);
 
 /* ---- change.c: new messages ---- */

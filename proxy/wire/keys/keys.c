@@ -101,6 +101,7 @@ static bool set_key(const struct tc_foreign_keys *f, const struct key_bytes *rea
                              : tc_curve_read_point(curve, (struct tc_slice){read->bytes, read->len}, key->points[i])))
             is_any = key->can_verify[curves[i].scheme] = true;
     }
+    tc_foreign_make_address(key->points[TC_CURVE_SECP256K1], key->address);
     if (is_any && read->is_secret) {
         key->has_secret = true;
         key->secret_len = read->len;
@@ -221,6 +222,37 @@ static struct tc_slice take_key(struct tc_slice *text)
     return key;
 }
 
+/* Bytes with control characters are no text, and stay whole. */
+static struct tc_slice trim_text(struct tc_slice text)
+{
+    for (size_t i = 0; i < text.len; i++)
+        if (text.data[i] < '\t' || (text.data[i] > '\r' && text.data[i] < ' '))
+            return text;
+    if (text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0)
+        text = (struct tc_slice){text.data + 3, text.len - 3};
+    while (text.len > 0 && (text.data[text.len - 1] == '\n' || text.data[text.len - 1] == '\r'))
+        text.len--;
+    return text;
+}
+
+/* 40 hexadecimal digits, perhaps behind 0x. */
+static bool read_address(struct tc_slice text, struct tc_foreign_key *key)
+{
+    uint8_t address[TC_KEY_ADDRESS_SIZE];
+    size_t len = 0;
+    text = trim_text(text);
+    const size_t skipped = text.len > 2 && text.data[0] == '0' && (text.data[1] | 0x20) == 'x' ? 2 : 0;
+    if (text.len < 2 * sizeof address ||
+        sodium_hex2bin(address, sizeof address, (const char *)text.data + skipped, text.len - skipped, " ", &len,
+                       NULL) != 0 ||
+        len != sizeof address)
+        return false;
+    EVP_PKEY_free(key->rsa);
+    *key = (struct tc_foreign_key){.is_address_only = true, .can_verify[TC_SIGNATURE_SECP256K1] = true};
+    memcpy(key->address, address, sizeof address);
+    return true;
+}
+
 int tc_keyring_read_foreign(struct tc_keyring *keys, uint32_t node, struct tc_slice text, const char *password,
                             bool is_public, struct tc_error *err)
 {
@@ -231,6 +263,8 @@ int tc_keyring_read_foreign(struct tc_keyring *keys, uint32_t node, struct tc_sl
     struct tc_foreign_keys *f = open_foreign(keys);
     if (!f)
         return tc_error_set(err, TC_EMEMORY, "no memory for keys");
+    if (is_public && read_address(text, &f->nodes[node]))
+        return 0;
     int rc;
     ERR_set_mark();
     do {
@@ -312,6 +346,10 @@ void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char 
     if (!f || node >= TC_NODES_MAX)
         return;
     const struct tc_foreign_key *key = &f->nodes[node];
+    if (key->is_address_only) {
+        append_key(text, false, key->address, sizeof key->address);
+        return;
+    }
     if (key->can_verify[TC_SIGNATURE_ED25519])
         append_key(text, false, key->ed25519, sizeof key->ed25519);
     for (size_t i = 0; i < TC_CURVE_COUNT; i++)
@@ -321,6 +359,39 @@ void tc_keyring_foreign_text(const struct tc_keyring *keys, uint32_t node, char 
     if (len > 0)
         append_key(text, false, der, (size_t)len);
     OPENSSL_free(der);
+}
+
+/* Writes the form of a point that has `len` bytes. False: there is none. */
+static bool write_point(const uint8_t *point, size_t size, size_t len, uint8_t name[static TC_KEY_NAME_MAX])
+{
+    if (len != size + 1 && len != 2 * size && len != 2 * size + 1)
+        return false;
+    name[0] = len == size + 1 ? 2 + (point[2 * size - 1] & 1) : 4;
+    memcpy(name + len % 2, point, len - len % 2);
+    return true;
+}
+
+size_t tc_keyring_foreign_name(const struct tc_keyring *keys, uint32_t node, enum tc_signature_scheme scheme,
+                               size_t len, uint8_t name[static TC_KEY_NAME_MAX])
+{
+    const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
+    if (!f || node >= TC_NODES_MAX || !f->nodes[node].can_verify[scheme])
+        return 0;
+    const struct tc_foreign_key *key = &f->nodes[node];
+    if (scheme == TC_SIGNATURE_SECP256K1 && len == sizeof key->address) {
+        memcpy(name, key->address, len);
+        return len;
+    }
+    if (scheme == TC_SIGNATURE_ED25519 && (len == 0 || len == sizeof key->ed25519)) {
+        memcpy(name, key->ed25519, sizeof key->ed25519);
+        return sizeof key->ed25519;
+    }
+    for (size_t i = 0; i < TC_CURVE_COUNT && !key->is_address_only; i++) {
+        const size_t size = tc_curve_size(f->curves[i]), wanted = len > 0 ? len : 2 * size;
+        if (curves[i].scheme == scheme && write_point(key->points[i], size, wanted, name))
+            return wanted;
+    }
+    return 0;
 }
 
 /* ---- secrets of HMAC ---- */
@@ -333,19 +404,6 @@ static void set_secret(struct tc_shared_secret *to, struct tc_slice secret)
     else
         memcpy(to->bytes, secret.data, secret.len);
     to->len = secret.len > sizeof to->bytes ? 32 : (uint8_t)secret.len;
-}
-
-/* Bytes with control characters are no text, and stay whole. */
-static struct tc_slice trim_text(struct tc_slice text)
-{
-    for (size_t i = 0; i < text.len; i++)
-        if (text.data[i] < '\t' || (text.data[i] > '\r' && text.data[i] < ' '))
-            return text;
-    if (text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0)
-        text = (struct tc_slice){text.data + 3, text.len - 3};
-    while (text.len > 0 && (text.data[text.len - 1] == '\n' || text.data[text.len - 1] == '\r'))
-        text.len--;
-    return text;
 }
 
 int tc_keyring_add_hmac(struct tc_keyring *keys, uint32_t node, struct tc_slice text)

@@ -19,7 +19,9 @@ struct tc_foreign_key {
     size_t secret_len; /* 0 with RSA */
     uint8_t ed25519[TC_PUBLIC_KEY_SIZE];
     uint8_t points[TC_CURVE_COUNT][2 * TC_CURVE_SIZE_MAX];
-    EVP_PKEY *rsa; /* owned; NULL: none */
+    uint8_t address[TC_KEY_ADDRESS_SIZE]; /* Ethereum's, of the point of secp256k1 */
+    bool is_address_only;                 /* that point is unknown */
+    EVP_PKEY *rsa;                        /* owned; NULL: none */
 };
 
 /* An HMAC secret of at most 64 bytes: of a longer one HMAC itself takes the SHA-256. */
@@ -36,5 +38,8 @@ struct tc_foreign_keys {
     struct tc_shared_secret *pairs[TC_NODES_MAX]; /* TC_NODES_MAX each, by the higher node; NULL: none */
     struct tc_nodeset paired;                     /* nodes with a secret in `pairs` */
 };
+
+/* The last bytes of the Keccak-256 of a point of secp256k1. */
+void tc_foreign_make_address(const uint8_t point[static 64], uint8_t address[static TC_KEY_ADDRESS_SIZE]);
 
 #endif

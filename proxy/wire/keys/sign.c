@@ -1,7 +1,9 @@
 /* Makes and verifies signatures with the keys of a keyring. */
 #include "hash.h"
 #include "ring.h"
+#include "secp256k1.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -83,6 +85,70 @@ static int verify_own(const struct tc_keyring *keys, uint32_t node, const struct
     return find_text(form, bytes, &text) ? tc_verify(keys, node, (const char *)bytes.data, text, signature) : TC_EKEY;
 }
 
+/* ---- secp256k1, by the library that is made for it ---- */
+
+void tc_foreign_make_address(const uint8_t point[static 64], uint8_t address[static TC_KEY_ADDRESS_SIZE])
+{
+    uint8_t digest[TC_HASH_MAX];
+    (void)tc_hash("keccak-256", (struct tc_slice){point, TC_SECP256K1_POINT_SIZE}, digest);
+    memcpy(address, digest + 32 - TC_KEY_ADDRESS_SIZE, TC_KEY_ADDRESS_SIZE);
+}
+
+/* ECDSA takes the first 32 bytes of a digest as a number. */
+static void fit_digest(struct tc_slice digest, uint8_t number[static 32])
+{
+    const size_t len = digest.len < 32 ? digest.len : 32;
+    memset(number, 0, 32);
+    if (len > 0)
+        memcpy(number + 32 - len, digest.data, len);
+}
+
+static int sign_secp256k1(const uint8_t *secret, struct tc_slice digest, struct tc_curve_signature *out)
+{
+    uint8_t number[32];
+    fit_digest(digest, number);
+    if (!tc_secp256k1_sign(secret, number, out->numbers))
+        return TC_EKEY;
+    out->parity = out->numbers[TC_SECP256K1_COMPACT_SIZE];
+    return 0;
+}
+
+static bool has_allowed_s(const struct tc_signature_form *form, const struct tc_curve_signature *signature)
+{
+    static const char half_order[] = "\x7f\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff"
+                                     "\x5d\x57\x6e\x73\x57\xa4\x50\x1d\xdf\xe9\x2f\x46\x68\x1b\x20\xa0";
+    return form->s != TC_S_LOW || memcmp(signature->numbers + 32, half_order, 32) <= 0;
+}
+
+/* The index of the key that made the signature; `count`: none did. An unknown parity may be either. */
+static uint32_t recover_secp256k1(const struct tc_foreign_key *keys, uint32_t count, struct tc_slice digest,
+                                  struct tc_curve_signature signature)
+{
+    uint8_t number[32], point[TC_SECP256K1_POINT_SIZE], address[TC_KEY_ADDRESS_SIZE];
+    fit_digest(digest, number);
+    for (uint8_t parity = 0; parity < 2; parity++) {
+        signature.numbers[TC_SECP256K1_COMPACT_SIZE] = parity;
+        if ((signature.parity >= 0 && signature.parity != parity) ||
+            !tc_secp256k1_recover(signature.numbers, number, point))
+            continue;
+        tc_foreign_make_address(point, address);
+        for (uint32_t i = 0; i < count; i++)
+            if (keys[i].can_verify[TC_SIGNATURE_SECP256K1] && memcmp(keys[i].address, address, sizeof address) == 0)
+                return i;
+    }
+    return count;
+}
+
+static bool verify_secp256k1(const struct tc_foreign_key *key, struct tc_slice digest,
+                             const struct tc_curve_signature *signature)
+{
+    uint8_t number[32];
+    if (key->is_address_only || signature->parity >= 0)
+        return recover_secp256k1(key, 1, digest, *signature) == 0;
+    fit_digest(digest, number);
+    return tc_secp256k1_verify(key->points[TC_CURVE_SECP256K1], number, signature->numbers);
+}
+
 /* ---- signing ---- */
 
 static int sign_ecdsa(const struct tc_foreign_keys *f, const struct tc_foreign_key *key,
@@ -90,8 +156,11 @@ static int sign_ecdsa(const struct tc_foreign_keys *f, const struct tc_foreign_k
 {
     struct tc_curve_signature made;
     const struct tc_curve *curve = f->curves[get_curve(form->scheme)];
-    const int rc =
-        tc_curve_sign(curve, key->secret, digest, form->hash == TC_SIGNATURE_SHA512, form->s != TC_S_ANY, &made);
+    const bool is_sha512 = form->hash == TC_SIGNATURE_SHA512, is_low = form->s != TC_S_ANY;
+    /* libsecp256k1 always derives its nonce with SHA-256, and takes the lower s. */
+    const int rc = form->scheme == TC_SIGNATURE_SECP256K1 && !is_sha512 && is_low
+                       ? sign_secp256k1(key->secret, digest, &made)
+                       : tc_curve_sign(curve, key->secret, digest, is_sha512, is_low, &made);
     if (rc < 0)
         return rc;
     if (!form->is_raw && !form->recovery) {
@@ -180,6 +249,8 @@ static int verify_bytes(const struct tc_foreign_keys *f, const struct tc_foreign
     const enum tc_curve_name curve = get_curve(form->scheme);
     if (!read_ecdsa(f->curves[curve], form, signature, &read))
         return TC_ESIGNATURE;
+    if (curve == TC_CURVE_SECP256K1)
+        return has_allowed_s(form, &read) && verify_secp256k1(key, bytes, &read) ? 0 : TC_ESIGNATURE;
     return tc_curve_verify(f->curves[curve], key->points[curve], bytes, form->s == TC_S_LOW, &read);
 }
 
@@ -198,6 +269,34 @@ int tc_verify_exact(const struct tc_keyring *keys, uint32_t node, const struct t
     if (rc < 0)
         return rc;
     return signature.len == sizeof mac && sodium_memcmp(mac, signature.data, sizeof mac) == 0 ? 0 : TC_ESIGNATURE;
+}
+
+int tc_recover_exact(const struct tc_keyring *keys, uint32_t n, const struct tc_signature_form *form,
+                     struct tc_slice bytes, struct tc_slice signature, uint16_t *node)
+{
+    const struct tc_foreign_keys *f = tc_keyring_foreign(keys);
+    const bool is_direct = f && form->scheme == TC_SIGNATURE_SECP256K1;
+    struct tc_curve_signature read = {0};
+    uint8_t digest[TC_HASH_MAX];
+    int result = TC_ESIGNATURE;
+    assert(n <= TC_NODES_MAX);
+    if (is_direct && !(read_ecdsa(f->curves[TC_CURVE_SECP256K1], form, signature, &read) && has_allowed_s(form, &read)))
+        return TC_ESIGNATURE;
+    if (is_direct && !hash_bytes(form, &bytes, digest))
+        return TC_EMEMORY;
+    const uint32_t found = is_direct ? recover_secp256k1(f->nodes, n, bytes, read) : n;
+    for (uint32_t i = 0; i < n; i++) {
+        const int rc = !is_direct                             ? tc_verify_exact(keys, i, form, bytes, signature)
+                       : i == found                           ? 0
+                       : f->nodes[i].can_verify[form->scheme] ? TC_ESIGNATURE
+                                                              : TC_EKEY;
+        if (rc == 0) {
+            *node = (uint16_t)i;
+            return 0;
+        }
+        result = rc == TC_ESIGNATURE ? result : rc;
+    }
+    return result;
 }
 
 bool tc_signature_can_use(enum tc_signature_scheme scheme, bool is_pss, const char *hash)
