@@ -7,7 +7,7 @@
 -- so relayed copies are held too. No message is lost: all are delivered once the replicas have left round 1.
 local locks = {}
 
-local HELD = "split locks"
+local HELD = "relayed copies" -- a hold of this name counts as a delay, so progress is due afterwards even if losses are final
 local TRIES = 4    -- heights; one fails if a locked replica leads round 1
 local PATIENCE = 8 -- view timeouts for two rounds, with their back-off
 
