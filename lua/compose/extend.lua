@@ -26,7 +26,7 @@ end
 
 -- Where paths are. A function tells whether a text is one; "*" stands for each entry of a list.
 local PATHS = {
-  key = always, log = always, home = always, directory = always, data = always, schemas = always, rpc_ca = always,
+  key = always, identity = always, log = always, home = always, directory = always, data = always, schemas = always, rpc_ca = always,
   image = is_image_file,
   protocol = function(name) return name:find("/") or name:find("%.lua$") end,
   public_key = function(name, layer) return name:find("[.#]") or exists(name, layer) end,

@@ -17,6 +17,8 @@ struct tc_run_identities {
     char missing[REASON_SIZE]; /* about the latest key that was not found */
     char reasons[REASONS_MAX][REASON_SIZE];
     uint8_t reason_count;
+    bool has_link;                            /* a link between replicas was up */
+    uint64_t unfinished;                      /* handshakes between replicas before that */
     uint8_t unread[UNKNOWN + 1][UNKNOWN + 1]; /* by both nodes: 1 + the index of the reason; 0: the link is read */
 };
 
@@ -103,12 +105,44 @@ static void stop_reading(struct tc_run_identities *all, uint16_t node, uint16_t 
             all->unread[node][other] = all->unread[other][node] = reason;
 }
 
+static void inform_judge(const struct tc_run_nodes *nodes, const struct tc_observation *o, bool is_of_replicas,
+                         const char *text)
+{
+    struct tc_judge *judge = nodes->session->judge;
+    const bool may_be_replica = is_of_replicas || nodes->scenario->cluster.listen_mode == TC_LISTEN_PER_DESTINATION;
+    const bool may_relay = o->exit.status == TC_EKEY && nodes->session->protocol->gossips;
+    if (may_be_replica || may_relay)
+        tc_judge_links_hidden(judge, o->text);
+    if (may_be_replica)
+        tc_judge_unread(judge, text);
+    if (o->kind == TC_OBS_BROKEN) /* the nodes may not dial again */
+        tc_judge_excuse(judge, text);
+}
+
+/* A layer that does not fit the nodes may wait for bytes that never come. True: it is time to say so. */
+static bool check_handshakes(struct tc_run_nodes *nodes, const struct tc_observation *o)
+{
+    struct tc_run_identities *all = nodes->identities;
+    const bool is_of_replicas = get_index(nodes, o->node) != UNKNOWN && get_index(nodes, o->peer) != UNKNOWN;
+    all->has_link |= o->kind == TC_OBS_LINK_UP && is_of_replicas;
+    if (all->has_link || o->kind != TC_OBS_BROKEN || o->exit.status != TC_EUNREACHABLE || !is_of_replicas)
+        return false;
+    return ++all->unfinished == nodes->session->cluster.n;
+}
+
 bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_observation *o,
                                char text[static TC_RUN_LINK_TEXT_MAX])
 {
     struct tc_run_identities *all = nodes->identities;
     const bool is_broken = o->kind == TC_OBS_BROKEN;
     const int status = is_broken || o->kind == TC_OBS_SPLICED ? o->exit.status : 0;
+    if (check_handshakes(nodes, o)) {
+        snprintf(text, TC_RUN_LINK_TEXT_MAX,
+                 "no handshake between replicas has finished so far: check `link` in the protocol file");
+        if (nodes->session->judge)
+            tc_judge_excuse(nodes->session->judge, text);
+        return true;
+    }
     /* A node that restarts leaves handshakes unfinished, and an attack may refuse them. */
     if (status == 0 || status == TC_EUNREACHABLE || status == TC_EREFUSED)
         return false;
@@ -121,18 +155,12 @@ bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_obser
     if (is_of_replicas)
         snprintf(ends, sizeof ends, "of replicas %u and %u", node, peer);
     else
-        snprintf(ends, sizeof ends, "to replica %u", node == UNKNOWN ? peer : node);
+        snprintf(ends, sizeof ends, "to replica %d", node == UNKNOWN ? peer : node);
     snprintf(text, TC_RUN_LINK_TEXT_MAX, "%.600s; the link %s is forwarded unread%s", o->text, ends,
              is_broken ? " from its next connection on" : "");
     if (is_broken)
         stop_reading(all, node, peer, status, reason);
-    struct tc_judge *judge = nodes->session->judge;
-    const bool may_be_replica = nodes->scenario->cluster.listen_mode == TC_LISTEN_PER_DESTINATION;
-    if (judge && (is_of_replicas || may_be_replica)) {
-        tc_judge_links_hidden(judge, o->text);
-        tc_judge_unread(judge, text);
-    }
-    if (judge && is_broken) /* the nodes may not dial again */
-        tc_judge_excuse(judge, text);
+    if (nodes->session->judge)
+        inform_judge(nodes, o, is_of_replicas, text);
     return all->reason_count > known;
 }

@@ -20,9 +20,9 @@
 #define HALFWAY_NS UINT64_C(8000000000) /* for the first links; some may be missing for good */
 #define SETTLE_NS  UINT64_C(1000000000) /* in which a connection may stand that was dialled before the way changed */
 
-/* Of replicas that pass on what others sent, half of the links are led to turncoat first. So they decide on, and do so
- * soon if turncoat is killed now: CometBFT waits for 5 to 8 s after a handshake that was cut. There is one run at a
- * time. */
+/* Where a driver tracks the links of gossiping replicas, half of them are led to turncoat first. So they decide on, and
+ * do so soon if turncoat is killed now: CometBFT waits for 5 to 8 s after a handshake that was cut. There is one run at
+ * a time. */
 static struct {
     enum tc_lab_half led; /* 0: none */
     uint64_t since_ns;    /* when the last ones were led; 0: just now */
@@ -251,7 +251,7 @@ int tc_run_intercept(struct tc_run_nodes *nodes, struct tc_error *err)
         tc_judge_links_hidden(nodes->session->judge, "the replicas were connected directly until the run began");
     const int status = tc_run_intercept_is_here(nodes) ? redirect_replicas(nodes, err) : 0;
     progress.led = 0;
-    return status < 0 ? status : lead_pairs(nodes, nodes->session->protocol->gossips ? TC_LAB_FIRST : TC_LAB_ALL, err);
+    return status < 0 ? status : lead_pairs(nodes, nodes->driver->identities ? TC_LAB_FIRST : TC_LAB_ALL, err);
 }
 
 void tc_run_intercept_turn(struct tc_run_nodes *nodes, uint64_t now_ns, bool are_links_up)

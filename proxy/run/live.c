@@ -163,7 +163,8 @@ static uint64_t get_start_timeout(const struct tc_run *run)
     if (run->request->start_timeout_ns)
         return run->request->start_timeout_ns;
     const struct tc_cluster_spec *spec = &run->scenario->cluster;
-    return (run->nodes.driver->identities && !spec->start ? START_LINKS_NS : START_TIMEOUT_NS) +
+    return ((run->nodes.driver->identities || run->nodes.identities) && !spec->start ? START_LINKS_NS
+                                                                                     : START_TIMEOUT_NS) +
            2 * spec->start_time_ns;
 }
 

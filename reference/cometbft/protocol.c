@@ -21,7 +21,7 @@
  * address, which identifies the sender. */
 #include "protocol.h"
 #include "protocol_parts.h"
-#include "proxy/wire/link/link.h"
+#include "proxy/wire/link/layer.h"
 #include "proxy/wire/link/mconnection.h"
 #include "reference/protocol/base.h"
 #include "transactions.h"
@@ -215,6 +215,15 @@ static uint16_t find_proposer(const struct tc_protocol *self, const struct tc_pr
 {
     return TC_NODE_NONE;
 }
+
+/* A link may be refused (another network or block version, or a peer that breaks the rules), never finish its
+ * handshake, or never be opened. It is reported once with the reason, and the run continues without it. */
+const struct tc_link tc_cometbft_link = {
+    .name = "cometbft",
+    .layers = {&tc_secret_connection_layer, &tc_mconnection_layer},
+    .layer_count = 2,
+    .is_always_read = true,
+};
 
 const struct tc_protocol tc_cometbft = {
     .name = "cometbft",

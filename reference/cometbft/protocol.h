@@ -7,4 +7,7 @@
 
 extern const struct tc_protocol tc_cometbft;
 
+/* SecretConnection and MConnection. */
+extern const struct tc_link tc_cometbft_link;
+
 #endif

@@ -6,6 +6,7 @@
 #include "proxy/wire/link/link.h"
 #include "proxy/wire/link/mconnection.h"
 #include "proxy/wire/link/secret.h"
+#include "reference/cometbft/protocol.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -7,6 +7,7 @@
 #include "proxy/wire/link/link.h"
 #include "proxy/wire/link/mconnection.h"
 #include "proxy/wire/link/secret.h"
+#include "reference/cometbft/protocol.h"
 
 #include <setjmp.h>
 #include <sodium.h>

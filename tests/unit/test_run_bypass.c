@@ -70,7 +70,7 @@ static void open_world(struct world *w, bool with_homes)
             if (other == node)
                 continue;
             struct tc_rpc_peer *peer = &w->peers[node][w->identities[node].peer_count++];
-            tc_run_peers_id(&w->run.nodes, other, peer->id);
+            snprintf(peer->id, sizeof peer->id, "%040u", other);
             strcpy(peer->address, "192.168.0.1"); /* turncoat's host */
         }
     }

@@ -25,6 +25,7 @@
 #include "named.h"
 #include "names.h"
 #include "parts.h"
+#include "proxy/wire/link/link.h"
 #include "reference/protocol/base.h"
 #include "reference/protocol/fields.h"
 #include "reference/protocol/groups.h"
@@ -306,6 +307,7 @@ static void add_link(struct tc_protocol *base, const struct tc_description *d)
     base->transport = d->transport;
     base->http = &d->http;
     base->link = d->link;
+    base->hello_names_dialler = d->link && tc_link_security(d->link);
     if (d->frame.kind == TC_FRAME_PIECE) {
         tc_named_set_functions(base);
     } else if (d->frame.kind == TC_FRAME_CALL) {

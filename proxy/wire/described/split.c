@@ -40,6 +40,14 @@ static int encode_one(struct tc_described *p, const struct tc_parts *parts, cons
     return rc != 0 ? rc : tc_parts_close(p, parts, payload, arena, frame);
 }
 
+/* A link with names also carries messages of other types. */
+static bool is_batch(const struct tc_description *d, const struct tc_parts *parts)
+{
+    if (d->frame.kind != TC_FRAME_PIECE)
+        return true;
+    return parts->named && (!parts->named->type || parts->named->type == d->layers[0].type);
+}
+
 bool tc_described_split(const struct tc_protocol *self, struct tc_slice frame, struct tc_arena *arena,
                         struct tc_slice **frames, size_t *count)
 {
@@ -47,7 +55,8 @@ bool tc_described_split(const struct tc_protocol *self, struct tc_slice frame, s
     const struct tc_description *d = p->description;
     struct tc_parts parts = {0};
     struct tc_parts_layer *batch = &parts.layers[0];
-    if (tc_parts_open(p, frame, arena, &parts) != 0 || tc_parts_decompress(d, arena, &parts) != 0 ||
+    if (tc_parts_open(p, frame, arena, &parts) != 0 || !is_batch(d, &parts) ||
+        tc_parts_decompress(d, arena, &parts) != 0 ||
         d->codec->decode(d->schema, d->layers[0].type, parts.payload, arena, &batch->fields, NULL) != 0)
         return false;
     const ProtobufCFieldDescriptor *field = tc_fields_find(batch->fields, find_items(d));

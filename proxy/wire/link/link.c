@@ -13,7 +13,7 @@ const struct tc_layer_class *tc_link_layer_at(size_t index)
 #include "layers.def"
 #undef LAYER
     };
-    return index < sizeof layers / sizeof *layers ? layers[index] : NULL;
+    return index < sizeof layers / sizeof(const struct tc_layer_class *) ? layers[index] : NULL;
 }
 
 bool tc_link_has_names(const struct tc_link *link)

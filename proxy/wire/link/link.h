@@ -42,9 +42,6 @@ struct tc_link {
     char pubsub[128]; /* how further names of gossipsub's streams begin; "": there are none */
 };
 
-/* SecretConnection and MConnection. */
-extern const struct tc_link tc_cometbft_link;
-
 /* The index-th layer of layers.def; NULL: there are no more. */
 const struct tc_layer_class *tc_link_layer_at(size_t index);
 

@@ -8,8 +8,8 @@
  * Messages longer than a frame (block sync sends whole blocks of up to 100 MB) are not assembled. A short frame of the
  * channel TC_CHANNEL_LONG represents such a message. Once that frame is forwarded, the message's fragments are
  * forwarded as they arrive; if it is dropped, they are dropped. */
-#ifndef TC_COMETBFT_MCONNECTION_H
-#define TC_COMETBFT_MCONNECTION_H
+#ifndef TC_LINK_MCONNECTION_H
+#define TC_LINK_MCONNECTION_H
 
 #include "reference/protocol/transport.h"
 

@@ -152,10 +152,3 @@ const struct tc_layer_class tc_mconnection_layer = {
     .drop_waiting = drop_waiting,
     .destroy = destroy_layer,
 };
-
-const struct tc_link tc_cometbft_link = {
-    .name = "cometbft",
-    .layers = {&tc_secret_connection_layer, &tc_mconnection_layer},
-    .layer_count = 2,
-    .is_always_read = true,
-};

@@ -1,8 +1,8 @@
 /* One end of a SecretConnection (CometBFT p2p/conn; the wire format is the same from v0.34 to v1.0): Station-to-Station
  * with X25519 and Ed25519 over a Merlin transcript, then frames of 1024 bytes encrypted with ChaCha20-Poly1305. Without
  * I/O. */
-#ifndef TC_COMETBFT_SECRET_H
-#define TC_COMETBFT_SECRET_H
+#ifndef TC_LINK_SECRET_H
+#define TC_LINK_SECRET_H
 
 #include "reference/protocol/transport.h"
 

@@ -1,7 +1,7 @@
 /* A Merlin transcript (merlin.cool) over STROBE-128, to which SecretConnection binds a handshake. Supports the three
  * operations that Merlin needs: meta-AD, AD and PRF. Without I/O. */
-#ifndef TC_COMETBFT_TRANSCRIPT_H
-#define TC_COMETBFT_TRANSCRIPT_H
+#ifndef TC_LINK_TRANSCRIPT_H
+#define TC_LINK_TRANSCRIPT_H
 
 #include "proxy/base/types.h"
 
