@@ -39,11 +39,14 @@ static const uint8_t *advance_cursor(struct tc_cursor *c, size_t len)
     return at;
 }
 
-static uint64_t read_big_endian(struct tc_cursor *c, size_t len)
+static inline uint64_t read_big_endian(struct tc_cursor *c, size_t len)
 {
     const uint8_t *at = advance_cursor(c, len);
     uint64_t value = 0;
-    for (size_t i = 0; at && i < len; i++)
+    if (!at)
+        return 0;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < len; i++)
         value = value << 8 | at[i];
     return value;
 }
@@ -123,7 +126,7 @@ struct tc_slice tc_writer_bytes(const struct tc_writer *w)
     return w->_failed ? (struct tc_slice){NULL, 0} : (struct tc_slice){w->_data, w->_at};
 }
 
-void tc_writer_slice(struct tc_writer *w, struct tc_slice bytes)
+inline void tc_writer_slice(struct tc_writer *w, struct tc_slice bytes)
 {
     if (w->_failed || bytes.len > w->_size - w->_at) {
         w->_failed = true;
@@ -134,9 +137,10 @@ void tc_writer_slice(struct tc_writer *w, struct tc_slice bytes)
     w->_at += bytes.len;
 }
 
-static void write_big_endian(struct tc_writer *w, uint64_t value, size_t len)
+static inline void write_big_endian(struct tc_writer *w, uint64_t value, size_t len)
 {
     uint8_t bytes[8];
+#pragma GCC unroll 8
     for (size_t i = 0; i < len; i++)
         bytes[i] = (uint8_t)(value >> (8 * (len - 1 - i)));
     tc_writer_slice(w, (struct tc_slice){bytes, len});

@@ -8,7 +8,7 @@ uint8_t *tc_bytes_reserve(struct tc_bytes *bytes, size_t len)
 {
     if (len <= bytes->size - bytes->len)
         return bytes->data + bytes->len;
-    size_t size = bytes->size ? bytes->size : 2048;
+    size_t size = bytes->size ? bytes->size : 1024; /* the largest power of 2 in the thread cache of glibc's malloc */
     while (size - bytes->len < len)
         size *= 2;
     uint8_t *data = realloc(bytes->data, size);

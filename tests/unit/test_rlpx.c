@@ -304,6 +304,14 @@ static void built_messages_need_a_code_and_must_fit(void **state)
     free((void *)longest.data);
 }
 
+static void changed_payload_is_compressed_anew(void **state)
+{
+    open_link(5, "a/1", "a/1");
+    assert_named(0, "100200aa00bb", "a/0", "aabb"); /* two literals, which the library would join */
+    assert_int_equal(send_built("a/0", HEX("aacc")), 0);
+    assert_received(1, HEX("100204aacc"));
+}
+
 static void malformed_messages_close_the_link(void **state)
 {
     static const char *const bodies[] = {"", "c0", "84ffffffff00", "10", "100500c0", "108080800800"};
@@ -346,6 +354,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(pings_bypass_the_engine, set_up, tear_down),
         cmocka_unit_test_setup_teardown(disconnect_follows_the_last_message, set_up, tear_down),
         cmocka_unit_test_setup_teardown(built_messages_need_a_code_and_must_fit, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(changed_payload_is_compressed_anew, set_up, tear_down),
         cmocka_unit_test_setup_teardown(malformed_messages_close_the_link, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_part_of_a_frame_is_authenticated, set_up, tear_down),
     };

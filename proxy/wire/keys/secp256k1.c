@@ -35,10 +35,12 @@ bool tc_secp256k1_make_point(const uint8_t secret[static 32], uint8_t point[stat
 bool tc_secp256k1_read_point(struct tc_slice bytes, uint8_t point[static 64])
 {
     secp256k1_pubkey key;
-    const bool ok =
-        bytes.len == TC_SECP256K1_POINT_SIZE
-            ? parse_point(bytes.data, &key)
-            : bytes.len > 0 && secp256k1_ec_pubkey_parse(secp256k1_context_static, &key, bytes.data, bytes.len);
+    uint8_t tagged[66] = {SECP256K1_TAG_PUBKEY_UNCOMPRESSED};
+    const size_t added = bytes.len == TC_SECP256K1_POINT_SIZE;
+    if (bytes.len == 0 || bytes.len >= sizeof tagged)
+        return false;
+    memcpy(tagged + added, bytes.data, bytes.len);
+    const bool ok = secp256k1_ec_pubkey_parse(secp256k1_context_static, &key, tagged, added + bytes.len);
     if (ok)
         write_point(&key, point);
     return ok;

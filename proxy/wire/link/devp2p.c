@@ -66,13 +66,33 @@ struct devp2p {
     bool is_open;
     const struct tc_compression *snappy; /* NULL: payloads are not compressed */
     uint32_t last_stream[2];             /* of the latest message from each side */
-    struct tc_bytes plain, frame;        /* a received payload, and a frame that is being sent */
+    struct tc_bytes packed, plain;       /* the latest compressed payload, in both forms */
+    struct tc_bytes frame;               /* that is being sent */
 };
 
 static void clear_buffer(struct tc_bytes *bytes)
 {
     bytes->len = 0;
     tc_bytes_shrink(bytes, TC_RLPX_KEPT_MAX);
+}
+
+/* ---- Snappy ---- */
+
+static int unpack_payload(struct devp2p *p, struct tc_slice packed)
+{
+    clear_buffer(&p->packed);
+    clear_buffer(&p->plain);
+    const int rc = tc_decompress(p->snappy, packed, TC_RLPX_BODY_MAX, &p->plain);
+    return rc < 0 ? rc : tc_bytes_append(&p->packed, packed);
+}
+
+/* Appends to p->frame. Most messages are forwarded at once and unchanged, and need not be compressed again. */
+static int pack_payload(struct devp2p *p, struct tc_slice plain)
+{
+    if (p->packed.len > 0 && plain.len == p->plain.len &&
+        (plain.len == 0 || memcmp(plain.data, p->plain.data, plain.len) == 0))
+        return tc_bytes_append(&p->frame, tc_bytes_slice(&p->packed));
+    return tc_compress(p->snappy, plain, &p->frame);
 }
 
 /* ---- Hello ---- */
@@ -218,7 +238,7 @@ static int receive_message(struct devp2p *p, unsigned side, uint64_t code, struc
     if (index == p->shared_count)
         return tc_error_set(p->base.err, TC_EMALFORMED,
                             "the RLPx code %u belongs to no capability that both nodes have offered", (unsigned)code);
-    int rc = p->snappy ? tc_decompress(p->snappy, payload, TC_RLPX_BODY_MAX, &p->plain) : 0;
+    const int rc = p->snappy ? unpack_payload(p, payload) : 0;
     if (rc == TC_EMALFORMED || rc == TC_ELIMIT)
         return tc_error_set(p->base.err, TC_EMALFORMED, "an RLPx message %s",
                             rc == TC_ELIMIT ? "has 16 MiB or more after decompression" : "is not in Snappy's format");
@@ -228,10 +248,7 @@ static int receive_message(struct devp2p *p, unsigned side, uint64_t code, struc
                                    .name = write_name(capability->name, code - capability->first, name + sizeof name),
                                    .payload = p->snappy ? tc_bytes_slice(&p->plain) : payload};
     p->last_stream[side] = piece.stream;
-    if (rc == 0)
-        rc = tc_layer_up(&p->base, side, &piece);
-    clear_buffer(&p->plain);
-    return rc;
+    return rc < 0 ? rc : tc_layer_up(&p->base, side, &piece);
 }
 
 static int receive_frame(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
@@ -298,7 +315,7 @@ static int send_message(struct tc_layer *l, unsigned side, const struct tc_piece
     tc_rlp_put_number(&w, code);
     int rc = tc_bytes_append(&p->frame, tc_writer_bytes(&w));
     if (rc == 0)
-        rc = p->snappy && code != CODE_DISCONNECT ? tc_compress(p->snappy, piece->payload, &p->frame)
+        rc = p->snappy && code != CODE_DISCONNECT ? pack_payload(p, piece->payload)
                                                   : tc_bytes_append(&p->frame, piece->payload);
     if (rc == 0)
         rc = tc_layer_down_bytes(l, side, tc_bytes_slice(&p->frame));
@@ -314,6 +331,7 @@ static bool is_open(const struct tc_layer *l)
 static void destroy_layer(struct tc_layer *l)
 {
     struct devp2p *p = (struct devp2p *)l;
+    tc_bytes_free(&p->packed);
     tc_bytes_free(&p->plain);
     tc_bytes_free(&p->frame);
 }
@@ -321,6 +339,7 @@ static void destroy_layer(struct tc_layer *l)
 const struct tc_layer_class tc_devp2p_layer = {
     .name = "devp2p",
     .role = TC_LAYER_MESSAGES,
+    .below = "rlpx",
     .size = sizeof(struct devp2p),
     .has_names = true,
     .receive = receive_frame,

@@ -181,6 +181,7 @@ static void destroy_layer(struct tc_layer *l)
 const struct tc_layer_class tc_rlpx_layer = {
     .name = "rlpx",
     .role = TC_LAYER_SECURITY,
+    .below = "tcp",
     .size = sizeof(struct rlpx),
     .key_kinds = 1u << TC_IDENTITY_SECP256K1,
     .write_id = write_id,

@@ -218,7 +218,7 @@ static void hash_pair(const uint8_t *first, const uint8_t *second, uint8_t out[s
 struct tc_rlpx_secrets tc_rlpx_derive_secrets(const struct tc_rlpx_packet packets[static 2], enum tc_rlpx_step peer,
                                               const uint8_t session_secret[static 32])
 {
-    struct tc_rlpx_secrets secrets;
+    struct tc_rlpx_secrets secrets = {0};
     uint8_t agreed[32], nonces[32], shared[32];
     agree_on_secret(session_secret, packets[peer].session_point, agreed);
     hash_pair(packets[TC_RLPX_ACK].nonce, packets[TC_RLPX_AUTH].nonce, nonces);
