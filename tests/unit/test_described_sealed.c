@@ -35,6 +35,8 @@ static void one_inner_signature_can_be_wrong(void **state)
 
 static void a_changed_seal_is_not_repaired(void **state)
 {
+    check_script("p.sign.fill = function(m) assert(m.block ~= '') end",
+                 "assert(P:alter('block', { value = '' }):verify())");
     check_script(
         "", "local v = vote('commit', 0)\n"
             "local bad, moved = v:alter('seal', { value = '00' }), v:alter('x', { value = ('2'):rep(64) })\n"
@@ -216,6 +218,9 @@ static void logs_may_shorten_a_value_or_use_another_name(void **state)
         chain_run(&c, i == 0 ? "return replace(P, vote('commit', 1))" : "return replace(P)");
         assert_false(is_equal(decide(&c, zero, 3, 3, ""), decide(&c, other, 3, 3, "")));
         const struct tc_value value = other = chain_send(&c, 0, 0).statements[0].value;
+        assert_true(is_equal(decide(&c, value, 3, 3, ""), zero)); /* the proposal came after the first decisions */
+        tc_protocol_reset(c.protocol, 0);
+        chain_send(&c, 0, 0);
         other.bytes[31] ^= 1;
         assert_true(is_equal(decide(&c, value, 3, 3, ""), value) && is_equal(decide(&c, other, 3, 3, ""), zero));
         if (i == 0) {

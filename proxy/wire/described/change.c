@@ -176,6 +176,8 @@ int tc_described_sign_outer(struct tc_edit *e, uint16_t node)
     int rc = open_change(&c, e->protocol, e->m.frame, e->arena);
     if (rc == 0)
         rc = fill_fields(&c, e->env, named == TC_NODE_NONE ? 0 : named);
+    if (rc == TC_ESCRIPT) /* the attack has damaged what `fill` reads */
+        rc = open_change(&c, e->protocol, e->m.frame, e->arena);
     if (rc == 0)
         rc = sign_change(&c, e->env, &e->m, node, &made);
     return rc != 0 ? rc : tc_edit_open(e, made.frame);

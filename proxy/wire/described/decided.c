@@ -68,10 +68,11 @@ static void fill_execution(const struct tc_described *p, const struct tc_answer 
     out->executed.time_ns = answer->time_ns;
     if (!answer->has_value)
         return;
-    /* Where no proposal is read, the logs can still be compared with each other. */
-    if ((answer->named > 0 || answer->suffix.len > 0) && tc_seen_at(p->seen, 0))
+    /* Where no proposal is read, the logs' own names are compared. A late proposal must not make them differ. */
+    const bool is_name = answer->named > 0 || answer->suffix.len > 0;
+    if (is_name && !tc_seen_note_decision(p->seen, answer->sequence))
         out->executed.value = tc_names_find_decided(p, answer);
-    else
+    else if (!is_name || !tc_seen_at(p->seen, 0))
         set_decided_value(p, answer, &out->executed.value);
     tc_members_decide(p, &out->executed.value, answer->sequence);
 }

@@ -228,8 +228,9 @@ struct match {
 
 static void add_match(struct match *match, const struct tc_value *value)
 {
+    static const struct tc_value unknown;
     match->is_ambiguous |= match->value.state != TC_VALUE_ABSENT && !is_same(&match->value, value);
-    match->value = match->is_ambiguous ? (struct tc_value){0} : *value;
+    match->value = match->is_ambiguous ? unknown : *value;
 }
 
 static struct tc_value find_by_name(const struct ring *ring, uint8_t index, const struct tc_value *name)

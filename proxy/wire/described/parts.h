@@ -406,6 +406,8 @@ const struct tc_seen_proposal *tc_seen_of_group(const struct tc_seen *seen, cons
                                                 const uint64_t *view);
 /* The latest proposal with another value that is still kept whole, or NULL; valid as long. */
 const struct tc_seen_proposal *tc_seen_other(const struct tc_seen *seen, const struct tc_value *value);
+/* Records a decision. True if its sequence number, or a later one, was decided before any proposal was seen. */
+bool tc_seen_note_decision(struct tc_seen *seen, uint64_t sequence);
 /* Whether all proposals of a view were for one sequence number so far. False before the second view. */
 bool tc_seen_once_a_view(const struct tc_seen *seen);
 

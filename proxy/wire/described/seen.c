@@ -16,6 +16,7 @@ struct tc_seen {
     uint32_t first[BUCKETS]; /* newest item + 1 */
     uint64_t added, freed;   /* items made; items whose frame was freed, from the oldest */
     size_t bytes;
+    uint64_t unread; /* 1 + the highest sequence number that was decided before the first proposal */
     bool has_views;  /* proposals of different views were seen */
     bool is_crowded; /* a view had proposals for several sequence numbers */
 };
@@ -163,6 +164,13 @@ const struct tc_seen_proposal *tc_seen_other(const struct tc_seen *seen, const s
             return item;
     }
     return NULL;
+}
+
+bool tc_seen_note_decision(struct tc_seen *seen, uint64_t sequence)
+{
+    if (seen->added == 0 && sequence >= seen->unread)
+        seen->unread = sequence + 1;
+    return seen->added == 0 || sequence < seen->unread;
 }
 
 bool tc_seen_once_a_view(const struct tc_seen *seen)

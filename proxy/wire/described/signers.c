@@ -23,9 +23,9 @@ struct tc_signers *tc_signers_new(void)
     return calloc(1, sizeof(struct tc_signers));
 }
 
-static uint32_t count_replicas(const struct tc_described *p)
+static uint16_t count_replicas(const struct tc_described *p)
 {
-    return p->binding.env && p->binding.env->keys ? p->binding.env->cluster->n : 0;
+    return p->binding.env && p->binding.env->keys ? (uint16_t)p->binding.env->cluster->n : 0;
 }
 
 static bool has_key(const struct tc_described *p, uint16_t node)
