@@ -4,6 +4,7 @@
 
 #include "injectors/forge.h"
 #include "reference/protocol/alter.h"
+#include "reference/protocol/auditor.h"
 #include <protobuf-c/protobuf-c.h>
 #include <string.h>
 
@@ -68,6 +69,16 @@ static int message_is_anonymous(lua_State *L)
     struct tc_lua_message *handle;
     const struct tc_message *m = tc_lua_message_neutral(L, 1, &handle);
     lua_pushboolean(L, tc_alter_is_anonymous(tc_script_running(L)->protocol, m));
+    return 1;
+}
+
+/* m:unread() */
+static int message_unread(lua_State *L)
+{
+    struct tc_lua_message *handle;
+    struct tc_unread unread;
+    const struct tc_message *m = tc_lua_message_neutral(L, 1, &handle);
+    lua_pushstring(L, tc_protocol_find_unread(tc_script_running(L)->protocol, m, &unread) ? unread.type : NULL);
     return 1;
 }
 
@@ -239,10 +250,8 @@ static int message_garble(lua_State *L)
 
 void tc_api_alter_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"paths", message_paths},
-                                       {"alter", message_alter},
-                                       {"garble", message_garble},
-                                       {"is_anonymous", message_is_anonymous},
-                                       {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"paths", message_paths},   {"alter", message_alter},
+                                       {"garble", message_garble}, {"is_anonymous", message_is_anonymous},
+                                       {"unread", message_unread}, {NULL, NULL}};
     tc_lua_register(L, methods);
 }

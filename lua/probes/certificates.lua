@@ -44,28 +44,17 @@ local function list_series(c, list, step, of, rank)
   if rank > 2 then add("other-phase", "of the phase before", of_phase_before) end
 end
 
--- Whether a row of certificates names its slot as fully as the votes do. Others only prove what another message says.
-local function may_collect(c)
-  local has = {}
-  for _, row in ipairs(c.types) do has[row.kind .. (row.placed and " placed" or "")] = true end
-  return not c.gossips and (has["certificate placed"] or has.certificate and not has["vote placed"])
-end
-
 local function list_questions(c)
-  local rules, list = c.rules, {}
-  if not rules.blocks and not may_collect(c) then return list end
-  local carried = rules.blocks and premises.find(rules[rules.phases[1]], "carried")
-  if carried and premises.rank(rules, carried.of) then list_series(c, list, rules.phases[1], carried.of, 1) end
-  for rank, phase in ipairs(rules.phases) do
-    local step = premises.step_after(rules, phase)
-    if step and premises.rank(rules, step) == rank + 1 then
-      list[#list + 1] = { name = step .. "-certificate-none", text = ("%s without a certificate of %ss"):format(step, phase),
-                          group = "leader", series = step .. "-certificate", step = step, of = phase, limit = 300 * c.slowness,
-                          remake = with_signers(phase, proofs.keep) }
-      local first = #list
-      list_series(c, list, step, phase, rank + 1)
-      for i = first + 1, #list do list[i].unless = list[i].unless or list[first].name end
-    end
+  local list = {}
+  for _, use in ipairs(offer.list_certificates(c)) do
+    local step, rank = use.step, premises.rank(c.rules, use.step)
+    local none = rank > 1 and step .. "-certificate-none" or nil
+    list[#list + 1] = none and { name = none, text = ("%s without a certificate of %ss"):format(step, use.of),
+                                 group = "leader", series = step .. "-certificate", step = step, of = use.of, limit = 300 * c.slowness,
+                                 remake = with_signers(use.of, proofs.keep) }
+    local first = #list + 1
+    list_series(c, list, step, use.of, rank)
+    for i = first, #list do list[i].unless = list[i].unless or none end
   end
   return list
 end

@@ -20,7 +20,7 @@ local function follow(c, s, route)
     if m.kind == "other" or not (m:has("sequence") and m:has("view")) or m.sequence ~= s.sequence then return end
     local round, author = rounds[m.view], scene.author(m)
     if m.kind == "sync" then
-      if not c.gossips or #m.statements > 1 then return "drop" end -- it may bring the votes that are withheld
+      if not c.tracks_peers or #m.statements > 1 then return "drop" end -- it may bring the votes that are withheld
       round.parts[#round.parts + 1] = m:copy()
     elseif m.kind == "propose" then
       round.proposal = round.proposal or m:copy()
@@ -167,7 +167,7 @@ local function ask_lock(c, q)
     end
     local conflict, parts
     if c:await(function() return rounds[last].proposal end, scene.patience(c)) then
-      if c.gossips then c:await(c.view_timeout / 16) end
+      if c.tracks_peers then c:await(c.view_timeout / 16) end
       conflict, parts = make_conflict(c, q, rounds)
     end
 

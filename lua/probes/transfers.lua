@@ -1,29 +1,16 @@
 -- What does a replica believe when it catches up? It misses some decisions, asks for them, and gets an answer with another value,
 -- or with certificates that prove nothing.
 local ballots, scene, trial = probe.use "ballots", probe.use "scene", probe.use "trial"
-local premises, proofs = probe.use "premises", probe.use "proofs"
+local lag, premises, proofs = probe.use "lag", probe.use "premises", probe.use "proofs"
 
-local LAG, TIMERS_MAX = 4, 400 -- decisions that the subject misses; view timers until transfers must come
-local is_absent = false        -- none came
+local TIMERS_MAX = 400  -- view timers until transfers must come
+local is_absent = false -- none came
 
 -- The types of messages that tell a replica what was decided, as a set.
 local function find_types(c)
   local types = {}
   for _, row in ipairs(c.types) do types[row.name] = row.kind == "sync" and row.placed or nil end
   return types
-end
-
--- The transfer as the traitor would send it. With a value: for that one.
-local function as_traitors(m, traitor, value)
-  local changed = value and m:with { value = value } or m
-  if value and changed.value ~= value then return nil, "no field of the message holds its value" end
-  return (changed:with { signer = traitor } or changed):sign(traitor)
-end
-
-local function find_front(c, s)
-  local sequence = s.sequence
-  for _, node in ipairs(c.replicas) do sequence = math.max(sequence, c:decided(node) or 0) end
-  return sequence
 end
 
 -- The subject misses some decisions for good; returns the last. Then it gets later slots, and transfers wait in the inbox. Other
@@ -39,8 +26,8 @@ local function fall_behind(c, s)
     if m.kind == "sync" then return s:concerns(m) and "keep" or "drop" end
     return m:has("sequence") and m.sequence <= missed and m.kind ~= "view_change" and "drop" or "pass"
   end)
-  c:await(function() return find_front(c, s) >= s.sequence + LAG end, scene.patience(c))
-  missed = find_front(c, s)
+  c:await(function() return lag.find_front(c, s) >= s.sequence + lag.MISSED end, scene.patience(c))
+  missed = lag.find_front(c, s)
   return missed
 end
 
@@ -63,18 +50,13 @@ local function gather(c, s, q, traitor, missed)
       read = read + 1
       found = s.inbox[read].from ~= traitor and add(s.inbox[read]) or nil
     end
-    return found ~= nil or (c:decided(s.subject) or -1) >= missed or read == 0 and find_front(c, s) > missed + 2 * c.window
+    return found ~= nil or (c:decided(s.subject) or -1) >= missed or read == 0 and lag.find_front(c, s) > missed + 2 * c.window
   end, math.min(TIMERS_MAX * c.view_timeout, 86400))
   return found
 end
 
-local function choose_subject(s)
-  s.subject = s:choose()
-  return s.subject
-end
-
 local function open(c, q, traitor)
-  local s = scene.open(c, choose_subject)
+  local s = scene.open(c, lag.choose_subject)
   if not s then return nil end
   local transfers = gather(c, s, q, traitor, fall_behind(c, s))
   is_absent = not transfers
@@ -90,7 +72,7 @@ local function attempt(c, q, doubt)
   if not s then return "unasked", nil, "no slot came that suits the question" end
   if not transfers.short then return "skipped", s, "the traitor's transfer cannot be the one that is missing" end
   local genuine = transfers.of[transfers.senders[1]]
-  local m, why = trial.make(as_traitors, genuine, traitor, doubt and ("5a"):rep(32))
+  local m, why = trial.make(lag.as_traitors, genuine, traitor, doubt and ("5a"):rep(32))
   if not m then return "skipped", s, why end
 
   s.sequence, c.state.decided = genuine.sequence, {}
@@ -115,68 +97,6 @@ local function attempt(c, q, doubt)
   return is_believed and "early" or outcome, s
 end
 
--- ---- transfers with certificates ----
-
-local lacks_proofs -- why such questions cannot be asked, once a scene has shown it
-
--- The places of the certificates that could prove the scene's slot: its own, and those of later slots.
-local function find_proofs(s, q, m)
-  local places = {}
-  for which, found in ipairs(m.kind == "sync" and m:certificates() or {}) do
-    if found.phase == q.of and (found.sequence or -1) >= s.sequence and #found.signers > 0 then places[#places + 1] = which end
-  end
-  return places
-end
-
--- The subject misses the scene's slot, and this returns a transfer that proves it. Later slots reach the subject only if it does
--- not ask without them.
-local function await_proof(c, s, q)
-  local missed
-  function s.concerns(_, m) return #find_proofs(s, q, m) > 0 end
-  s:isolate(function(m)
-    if m.to ~= s.subject or m.kind == "request" or m.kind == "other" then return end
-    if m.kind == "sync" then return s:concerns(m) and "keep" or nil end
-    if (m.kind ~= "vote" and m.kind ~= "propose") or not m:has("sequence") then return "keep" end
-    return (m.sequence < s.sequence or missed and not s.inbox[1] and m.sequence > missed) and "pass" or "drop"
-  end)
-  c:await(function() return s.inbox[1] or find_front(c, s) >= s.sequence + LAG end, scene.patience(c))
-  missed = find_front(c, s)
-  return s:await(function() return true end)
-end
-
-local function change_proofs(c, s, q, m, fill)
-  local why
-  for _, which in ipairs(find_proofs(s, q, m)) do
-    m, why = proofs.change(c, m, q.of, fill, which)
-    if not m then return nil, why end
-  end
-  return m
-end
-
-local function attempt_proof(c, q, fill)
-  local traitor = scene.betray(c, c:backups())
-  if not traitor or lacks_proofs then return "skipped", nil, lacks_proofs or "no replica in this role may be a traitor" end
-  local s = scene.open(c, choose_subject)
-  if not s then return "unasked", nil, "no slot came that suits the question" end
-  local genuine = await_proof(c, s, q)
-  if not genuine then
-    lacks_proofs = ("a replica that lags is sent no sync with a certificate that shows its sequence and its %s votes"):format(q.of)
-    return "skipped", s, lacks_proofs
-  end
-  local own, why = trial.make(as_traitors, genuine, traitor)
-  local m = own
-  if own and fill then m, why = trial.make(change_proofs, c, s, q, own, fill) end
-  if not m then return "skipped", s, why end
-
-  function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
-  if fill then s:give_doubtful(m, traitor, genuine, { "certificates", "signer" }) end
-  local outcome = trial.observe(s, q, function() s:give(own, traitor) end)
-  s.step = s.has_stepped() and ("replica %d decided sequence %d"):format(s.subject, s.sequence) or nil
-  if fill or outcome ~= "never" then return outcome, s end
-  lacks_proofs = "a replica that lags does not catch up by one sync of the traitor, also a true one"
-  return "skipped", s, lacks_proofs
-end
-
 local function list_questions(c)
   local list = {}
   local function add(name, text, first, q)
@@ -192,7 +112,9 @@ local function list_questions(c)
   local quorum = not c.rules.blocks and c:carries("sync", "certificate") and premises.find(c.rules.decide, "quorum")
   for _, doubt in ipairs(quorum and proofs.doubts or {}) do
     add(doubt.name, "a catch-up message whose certificate has " .. doubt.text:format(quorum.of), "short",
-        { attempt = attempt_proof, series = "proof", group = "proof", of = quorum.of, doubt = doubt.fill, reads_once = true })
+        { attempt = lag.attempt, series = "proof", group = "proof", carrier = "sync", of = quorum.of, reads_once = true,
+          differs = { "certificates", "signer" },
+          doubt = function(now, o, which) return proofs.change(now, o.genuine, quorum.of, doubt.fill, which) end })
   end
   return list
 end

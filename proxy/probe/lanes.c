@@ -98,13 +98,16 @@ static void leave_out(struct asking *a)
     }
 }
 
-/* The accepted item that makes this one pointless, also through skipped ones; NULL: none. */
-static const struct tc_probe_item *find_accepted(const struct tc_probe_plan *plan, const struct tc_probe_item *item)
+/* The failed item that makes this one pointless, also through skipped ones; NULL: none. A crash does not tell which
+ * checks the replica makes. */
+static const struct tc_probe_item *find_failed(const struct tc_probe_plan *plan, const struct tc_probe_item *item)
 {
     for (uint32_t at = item->unless; at != TC_PROBE_NONE && plan->items[at].answer; at = plan->items[at].unless) {
         const enum tc_answer answer = tc_answer_of(plan->items[at].answer);
+        const bool is_blocked =
+            answer == TC_ANSWER_STUCK && strcmp(tc_json_string(plan->items[at].answer, "oracle"), "crashes") != 0;
         if (answer != TC_ANSWER_SKIPPED)
-            return answer == TC_ANSWER_ACCEPTED ? &plan->items[at] : NULL;
+            return answer == TC_ANSWER_ACCEPTED || is_blocked ? &plan->items[at] : NULL;
     }
     return NULL;
 }
@@ -121,9 +124,9 @@ static bool choose_questions(struct asking *a, struct lane *lane)
             if (k < lane->first && !items[k].answer)
                 return false;
     for (uint32_t at = lane->first; at < lane->end; at++) {
-        const struct tc_probe_item *accepted = items[at].answer ? NULL : find_accepted(a->plan, &items[at]);
-        if (accepted) {
-            snprintf(why, sizeof why, "%s was accepted", accepted->question.name);
+        const struct tc_probe_item *failed = items[at].answer ? NULL : find_failed(a->plan, &items[at]);
+        if (failed) {
+            snprintf(why, sizeof why, "%s was %s", failed->question.name, tc_answer_name(tc_answer_of(failed->answer)));
             items[at].answer = tc_probe_answer(TC_ANSWER_SKIPPED, why);
         }
         if (!items[at].answer)

@@ -50,7 +50,7 @@ function change.provoke(s, prepares, route)
     end
     if not order then return route and route(m) end
     if order < 0 then return end
-    if not prepares or order > 0 then return withhold(m) end
+    if not prepares or order > 0 or s.misses_slot and m.to == s.subject then return withhold(m) end
     return (m.kind == "propose" or scene.phase(c, m) == c.rules.phases[1] and prepares[m.to]) and "pass" or withhold(m)
   end)
 end

@@ -31,11 +31,20 @@ local function read_fields(m)
   return fields
 end
 
----A text that differs for messages with different fields.
+names.read_fields = read_fields
+
+---A text that differs for messages with different fields or sizes.
 ---@param m Message
 ---@return string
 function names.fingerprint(m)
-  local parts = { m.type, m.size, m:text() }
+  return names.hash_fields(m) .. m.size
+end
+
+---A text that differs for messages with different fields, and is the same for their copies on other links.
+---@param m Message
+---@return string
+function names.hash_fields(m)
+  local parts = { m.type, m:text() }
   for _, part in ipairs(m:paths()) do parts[#parts + 1] = part.value or part.bytes or part.size end
   return sha256(table.concat(parts, "\0"))
 end

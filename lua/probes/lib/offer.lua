@@ -30,6 +30,28 @@ function offer.give_parts(s)
   end
 end
 
+-- Whether a row of certificates names its slot as fully as the votes do. Others only prove what another message says.
+local function may_collect(c)
+  local has = {}
+  for _, row in ipairs(c.types) do has[row.kind .. (row.placed and " placed" or "")] = true end
+  return not c.gossips and (has["certificate placed"] or has.certificate and not has["vote placed"])
+end
+
+---The steps for which a leader may send a certificate, each with the phase of its votes.
+---@param c table
+---@return { step: string, of: string }[]
+function offer.list_certificates(c)
+  local rules, list = c.rules, {}
+  if not rules.blocks and not may_collect(c) then return list end
+  local carried = rules.blocks and premises.find(rules[rules.phases[1]], "carried")
+  if carried and premises.rank(rules, carried.of) then list[1] = { step = rules.phases[1], of = carried.of } end
+  for rank, phase in ipairs(rules.phases) do
+    local step = premises.step_after(rules, phase)
+    if step and premises.rank(rules, step) == rank + 1 then list[#list + 1] = { step = step, of = phase } end
+  end
+  return list
+end
+
 -- The rank of the latest phase of which the message has a certificate for the slot's value; 0 without one.
 local function rank_proved(s, m)
   local rank = 0
@@ -41,8 +63,8 @@ local function rank_proved(s, m)
   return rank
 end
 
----Opens a slot that the traitor leads, if q.group is "leader", and else one that it does not lead. The subject gets the leader's
----messages for the steps before q.step.
+---Opens a slot that the traitor leads, if q.by_leader is set or q.group is "leader", and else one that it does not lead. The subject
+---gets the leader's messages for the steps before q.step.
 ---@param c table
 ---@param q Question
 ---@param suits? fun(s: Scene, o: Offer): any a further condition
@@ -51,7 +73,7 @@ end
 ---@return Outcome? outcome
 ---@return string? why
 function offer.open(c, q, suits, see)
-  local leads, rank = q.group == "leader", premises.rank(c.rules, q.step)
+  local leads, rank = q.by_leader or q.group == "leader", premises.rank(c.rules, q.step)
   local habit = rank > 1 and not c.rules.blocks and traffic.habit(c.rules.phases[rank - 1])
   local collector = habit and habit.has_other_collector and habit.collector or nil -- it sends the certificates, in the leader's place
   local o = { traitor = scene.betray(c, leads and { collector or c:leader(), c:traitor(c:leader()) } or c:backups()) }
@@ -81,7 +103,7 @@ function offer.open(c, q, suits, see)
     return "pass"
   end)
   o.genuine = s:await(is_leaders)
-  if rank == 1 and c.gossips then
+  if rank == 1 and c.tracks_peers then
     s:await(function(m) return s:is_part(m) or #s.proposal.statements > 1 end)
     o.own_copy = s.proposal -- only on the leader's own links does a proposal come with its parts
   end

@@ -64,4 +64,23 @@ function premises.step_after(rules, phase)
   end
 end
 
+---Whether a replica needs a quorum of the phase's votes for something.
+---@param rules Rules
+---@param phase string
+---@return boolean
+---@return string? step nil where votes go to a collector, whose step is the certificate
+function premises.is_counted(rules, phase)
+  local step = premises.step_after(rules, phase)
+  if not rules.blocks then return step ~= nil, step end
+  return (step or premises.find(rules[rules.phases[1]], "carried", phase)) ~= nil
+end
+
+---Whether a view begins with a quorum of view changes.
+---@param rules Rules
+---@return boolean
+function premises.has_view_changes(rules)
+  local found = premises.find(rules.enter, "quorum", "view_change") or premises.find(rules.enter, "carried", "view_change")
+  return not rules.blocks and found ~= nil
+end
+
 return premises

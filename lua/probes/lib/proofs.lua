@@ -51,8 +51,20 @@ function proofs.change(c, m, of, fill, which)
   local signers = fill(c, short, found.signers)
   if not signers then return nil, "all replicas have signed" end
   local changed, why = m:with_signers(signers, which)
-  local renamed = changed and #signers > #short and names.rename_entry(changed, m, found.signers, signers[#signers], c.traitors[1])
-  if not renamed then return changed, why end
+  if not changed or #signers <= #short then return changed, why end
+  return proofs.complete_name(c, changed, m, found.signers, signers[#signers])
+end
+
+---Gives an entry that m:with_signers has added its name in all fields.
+---@param c table
+---@param changed Message
+---@param m Message the genuine one
+---@param signers integer[] of the genuine certificate
+---@param node integer the name
+---@return Message m signed again if it is a traitor's
+function proofs.complete_name(c, changed, m, signers, node)
+  local renamed = names.rename_entry(changed, m, signers, node, c.traitors[1])
+  if not renamed then return changed end
   return m:has("signer") and c:is_traitor(m.signer) and renamed:sign(m.signer) or renamed
 end
 

@@ -8,10 +8,11 @@
 --
 -- The search for a slot gives up after 64 + 16n proposals, or after 16 decisions without a proposal. If members
 -- change, a question is inconclusive when the traitor is not a member at its slot, or has a third of the power.
-local experiment, traffic = probe.use "experiment", probe.use "traffic"
+local experiment, relays, traffic = probe.use "experiment", probe.use "relays", probe.use "traffic"
 
 local scene = {
   is_strict = false, -- the subject does not get messages of the kind other either, since one of them may bring a decision
+  on_message = nil,  -- a function that sees each message between replicas
 }
 
 local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the subject; in the inbox; delivered in one call
@@ -43,12 +44,14 @@ local TICK = 0.0001
 ---@field has_unknown? boolean the subject got a message of the kind other
 ---@field has_stepped? fun(): boolean looks for the step, if s.watch alone does not find it
 ---@field reads_once? boolean as that of a question
+---@field must_step? boolean the control is a quorum without the traitor, so a subject that takes no step is stuck
 ---@field variant? string a line of rules that fits what the replicas did
 ---@field doubtful? { m: Message, from: integer, after: integer } `after` is the length of `given` when it was sent
----@field watch? fun(m: Message) is called with each message of the subject
+---@field watch? fun(m: Message) is called with each message of the subject, but not with those that it relays
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
 ---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
 ---@field loses_proposal? boolean set by `suits`: the proposal is to reach no replica
+---@field misses_slot? boolean the subject gets nothing of a slot that is prepared, so only a proof can tell it of that
 ---@field is_urgent? boolean the others wait for the subject's step, so a control without one is given up within the view
 ---@field on_close? fun(): Message[] gives further messages to deliver in the end
 ---@field step? Message|string what shows that the subject took the step in question
@@ -78,6 +81,8 @@ end
 function scene.listen(c, handle)
   c:intercept(function(_, m)
     if not is_between_replicas(c, m) then return end
+    if relays.is_echo(m) then return drop("it passes the invalid message on") end
+    if scene.on_message then scene.on_message(m) end
     local early = traffic.note(c, m)
     if handle then return handle(m, early ~= nil, early) end
   end)
@@ -247,7 +252,7 @@ end
 ---@param m Message
 ---@return boolean
 function Scene:is_part(m)
-  return self.c.gossips and m.kind == "sync" and scene.compare(self.c, m, self) == 0
+  return self.c.tracks_peers and m.kind == "sync" and scene.compare(self.c, m, self) == 0
 end
 
 -- Earlier slots go on, and so does what has no bearing on votes. State transfer may bring anything, so it waits.
@@ -256,19 +261,23 @@ local function route_by_default(s, m)
   local order = scene.compare(s.c, m, s)
   if m.kind == "other" then
     if m.size <= ACK_BYTES and s.c:is_answer(m) then return "pass" end -- the subject may send nothing more without it
-    local is_harmless = m.decoded and m.type ~= "other" and not m:certificates()[1] and not scene.is_strict
-    if not is_harmless or m:has("sequence") and m.sequence > s.sequence then return "keep" end
-    s.has_unknown = not s.c.gossips
+    if not relays.is_harmless(s.c, m, scene.is_strict) or m:has("sequence") and m.sequence > s.sequence then return "keep" end
+    s.has_unknown = not s.c.tracks_peers
     return "pass"
   end
-  return order and order < 0 and (m.kind ~= "sync" or s.c.gossips and m:has("view")) and "pass" or "keep"
+  return order and order < 0 and (m.kind ~= "sync" or s.c.tracks_peers and m:has("view")) and "pass" or "keep"
+end
+
+local function name_statement(m)
+  return ("%s %d %s"):format(m.type, scene.author(m), m:has("value") and tostring(m.value) or "")
 end
 
 -- The inbox has a statement once, however often it is repeated or relayed, and only so much that one call can read it.
 local function is_for_inbox(s, m)
   if not s:concerns(m) or #s.inbox >= INBOX_MAX or s.is_wanted and not s.is_wanted(m) then return false end
   if m.kind == "sync" then return true end
-  local key = ("%s %d %s"):format(m.type, scene.author(m), m:has("value") and tostring(m.value) or "")
+  if relays.is_flooding(s.c) and scene.author(m) == s.subject then return false end
+  local key = name_statement(m)
   local is_new = not s.keys[key]
   s.keys[key] = true
   return is_new
@@ -282,18 +291,37 @@ local function keep(s, m)
   return verdict
 end
 
+-- Whether the message can wait only on hold. It may be a piece of a stream, which a drop would break.
+local function must_hold(s, m)
+  return not m.decoded or relays.is_flooding(s.c) and (m.kind == "sync" or m.kind == "other") and not s:concerns(m)
+end
+
+local function call_watch(s, m)
+  if s.watch and m.from == s.subject and not traffic.is_relayed(s.c, m) then s.watch(m) end
+end
+
+-- Adds a message that passes to the evidence, but not its relayed copies.
+local function note_given(s, m)
+  if m.to ~= s.subject or m.kind == "other" or #s.given >= INBOX_MAX or not s:concerns(m) then return end
+  if relays.is_flooding(s.c) then
+    local key = "given " .. name_statement(m)
+    if s.keys[key] then return end
+    s.keys[key] = true
+  end
+  s.given[#s.given + 1] = m:copy()
+end
+
 ---From now on the subject receives only what is about earlier slots, and what the probe gives it.
 ---@param route? fun(m: Message): Route is asked first, about the messages on all links; nil leaves it to the scene
 function Scene:isolate(route)
   local function handle(m)
-    if self.watch and m.from == self.subject then self.watch(m) end
+    call_watch(self, m)
     if m.kind == "vote" and m.from == self.subject and scene.author(m) == m.from and self:concerns(m) then self.vote = m:copy() end
     local way = route and route(m) or m.to == self.subject and route_by_default(self, m)
-    if way == "hold" or way == "keep" and not m.decoded then return hold("probe", "it waits for the end of the question") end
+    if way == "hold" or way == "keep" and must_hold(self, m) then return hold("probe", "it waits for the end of the question") end
     if way == "keep" then return keep(self, m) end
     if way == "drop" then return drop("the probe withholds it") end
-    local is_evidence = m.to == self.subject and m.kind ~= "other" and #self.given < INBOX_MAX and self:concerns(m)
-    if is_evidence then self.given[#self.given + 1] = m:copy() end
+    note_given(self, m)
   end
   scene.listen(self.c, handle)
   if self.is_isolated then return end
@@ -345,7 +373,9 @@ function Scene:discard(m)
   end
 end
 
+-- A relayed message takes its author's link, since the subject may have hung up on a traitor that relayed it.
 local function choose_link(s, m, from)
+  if not from and relays.is_flooding(s.c) and scene.author(m) ~= s.subject then from = scene.author(m) end
   return from and (not s.c.gossips or s.c:is_connected(from, s.subject)) and from or m.from
 end
 
@@ -368,6 +398,7 @@ function Scene:give_doubtful(m, from, genuine, differs)
   from = choose_link(self, m, from)
   self:discard(m)
   self.doubtful = { m = m, from = from, after = #self.given }
+  if relays.is_flooding(self.c) and m ~= genuine then relays.note_doubt(m, self.subject) end
   experiment.send(self.c, { m = m, genuine = genuine, differs = differs, from = from, to = self.subject,
                             has_stepped = self.has_stepped or function() return self.step end,
                             deliver = function() deliver(self, m, from, self.subject) end })
@@ -412,13 +443,14 @@ function Scene:close()
   self.inbox, self.later = {}, {}
   local function is_barred(m) return self.is_barred and self.is_barred(m) end
   local function watch(m)
-    if self.watch and m.from == self.subject then self.watch(m) end
+    call_watch(self, m)
     if m.to == self.subject and is_barred(m) then return drop("the probe withholds it") end
   end
   scene.listen(c, function(m)
     local verdict = watch(m)
     if verdict then return verdict end
     if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX or traffic.has_answers or c:is_answer(m) then return end
+    if must_hold(self, m) then return hold("probe", "it waits for the end of the question") end
     waiting[#waiting + 1] = m:copy()
     return drop("the probe keeps a copy")
   end)

@@ -44,6 +44,14 @@ function traffic.author(m)
   return m:has("signer") and m.signer or m.from
 end
 
+---Whether the sender only passes the message on for another replica.
+---@param c table
+---@param m Message
+---@return boolean
+function traffic.is_relayed(c, m)
+  return c.gossips and traffic.author(m) ~= m.from
+end
+
 ---The phase of a vote or proposal, by the names of the rules.
 ---@param c table
 ---@param m Message
@@ -125,7 +133,7 @@ local function note_misfit(c, m, order)
   local author, sequence = traffic.author(m), m:has("sequence") and m.sequence or nil
   if order and order < 0 and not c.rules.rounds and not c.rules.blocks and sequence and sequence > newest.sequence + 1 and m.view == 0 then
     misfit = { text = "views begin at 0 again with each sequence number", variant = traffic.spell_variant(c, "rounds = true") }
-  elseif not misfit and (not order or order > 0) and not c.gossips and c:leader(m.view, sequence) ~= author then
+  elseif not misfit and (not order or order > 0) and not c.tracks_peers and c:leader(m.view, sequence) ~= author then
     misfit = { text = ("replica %d leads view %d, where `leader` of the protocol file names replica %d"):format(
       author, m.view, c:leader(m.view, sequence)) }
   end
@@ -162,7 +170,7 @@ end
 ---author has sent before it
 function traffic.note(c, m)
   local kind = m.kind
-  if kind == "view_change" then active[m.from] = c.now end
+  if kind == "view_change" and not traffic.is_relayed(c, m) then active[m.from] = c.now end
   if kind == "other" then traffic.has_calls = traffic.has_calls or c:is_answer(m) end
   if kind ~= "vote" and kind ~= "propose" then return nil end
   if traffic.author(m) == m.from then

@@ -11,7 +11,8 @@
 -- grows to three times what a control took. If a control is slower than the wait, the question is repeated.
 --
 -- A replica is stuck if it recovered after the twin, but now does not decide, vote, propose or ask for a view while
--- the other replicas continue. That must last for half of the recovery bound, and at least 5 s.
+-- the other replicas continue. That must last for half of the recovery bound, and at least 5 s. Where votes have an
+-- inner signature, it is also stuck if the votes of a quorum of correct replicas no longer lead to its step.
 local experiment, scene, traffic = probe.use "experiment", probe.use "scene", probe.use "traffic"
 
 local trial = {}
@@ -169,6 +170,10 @@ local function judge(c, q, s, outcome, doubt, details)
   if not doubt and outcome ~= "never" then twins[q.series] = state end
   if state == "stuck" and doubt and not q.restarts and twins[q.series] == "recovered" then
     details.text = ("no step in %.0f s, though it got all that it missed"):format(scene.patience(c) / 2)
+    return "stuck", details
+  end
+  if outcome == "never" and doubt and s.must_step and not s.loss then
+    details.text, details.alone = "after the invalid message, a quorum of valid votes no longer led to its step", true
     return "stuck", details
   end
   if outcome == "slow" then return outcome, details end

@@ -1,0 +1,107 @@
+-- The scene for doubtful proofs of a decision: the subject misses a slot, and the traitor sends it a message to catch up with.
+local scene, trial = probe.use "scene", probe.use "trial"
+
+local lag = {
+  MISSED = 4, -- decisions that the subject misses
+}
+
+---The transfer as the traitor would send it.
+---@param m Message
+---@param traitor integer
+---@param value? string in place of its own
+---@return Message? m
+---@return string? why
+function lag.as_traitors(m, traitor, value)
+  local changed = value and m:with { value = value } or m
+  if value and changed.value ~= value then return nil, "no field of the message holds its value" end
+  return (changed:with { signer = traitor } or changed):sign(traitor)
+end
+
+---The highest sequence number that a replica has decided, at least that of the scene.
+---@param c table
+---@param s Scene
+---@return integer
+function lag.find_front(c, s)
+  local sequence = s.sequence
+  for _, node in ipairs(c.replicas) do sequence = math.max(sequence, c:decided(node) or 0) end
+  return sequence
+end
+
+---For scene.open: any slot with a subject will do.
+---@param s Scene
+---@return integer? subject
+function lag.choose_subject(s)
+  s.subject = s:choose()
+  return s.subject
+end
+
+local lacks_proofs -- why such questions cannot be asked, once a scene has shown it
+
+-- The places of the certificates that could prove the scene's slot: its own, and those of later slots.
+local function find_proofs(s, q, m)
+  local places = {}
+  for which, found in ipairs(m.kind == q.carrier and m:certificates() or {}) do
+    if found.phase == q.of and (found.sequence or -1) >= s.sequence and #found.signers > 0 then places[#places + 1] = which end
+  end
+  return places
+end
+
+-- The subject misses the scene's slot, and this returns a transfer that proves it. Later slots reach the subject only if it does
+-- not ask without them.
+local function await_proof(c, s, q)
+  local missed
+  function s.concerns(_, m) return #find_proofs(s, q, m) > 0 end
+  s:isolate(function(m)
+    if m.to ~= s.subject or m.kind == "request" or m.kind == "other" then return end
+    if m.kind == "sync" or m.kind == q.carrier then return s:concerns(m) and "keep" or nil end
+    if (m.kind ~= "vote" and m.kind ~= "propose") or not m:has("sequence") then return "keep" end
+    return (m.sequence < s.sequence or missed and not s.inbox[1] and m.sequence > missed) and "pass" or "drop"
+  end)
+  c:await(function() return s.inbox[1] or lag.find_front(c, s) >= s.sequence + lag.MISSED end, scene.patience(c))
+  missed = lag.find_front(c, s)
+  return s:await(function() return true end)
+end
+
+local function change_proofs(c, s, q, m, doubt)
+  local why
+  for _, which in ipairs(find_proofs(s, q, m)) do
+    m, why = doubt(c, { s = s, genuine = m, traitor = c.traitors[1] }, which)
+    if not m then return nil, why end
+  end
+  return m
+end
+
+---Plays the scene, as trial.ask needs it. The message is of the kind q.carrier, and has votes of the phase q.of.
+---@param c table
+---@param q Question
+---@param doubt? fun(c: table, o: Offer, which: integer): Message?, string? changes one certificate
+---@return Outcome
+---@return Scene?
+---@return string|table|nil why
+function lag.attempt(c, q, doubt)
+  local traitor = scene.betray(c, c:backups())
+  if not traitor or lacks_proofs then return "skipped", nil, lacks_proofs or "no replica in this role may be a traitor" end
+  local s = scene.open(c, lag.choose_subject)
+  if not s then return "unasked", nil, "no slot came that suits the question" end
+  local genuine = await_proof(c, s, q)
+  if not genuine then
+    lacks_proofs = ("a replica that lags is sent no sync with a certificate that shows its sequence and its %s votes"):format(q.of)
+    return "skipped", s, lacks_proofs
+  end
+  local own, why = genuine, nil -- any replica may pass on a bare certificate
+  if q.carrier == "sync" or genuine:spoil() then own, why = trial.make(lag.as_traitors, genuine, traitor) end
+  local m = own
+  if own and doubt then m, why = trial.make(change_proofs, c, s, q, own, doubt) end
+  if not m then return "skipped", s, why end
+
+  function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
+  if doubt then s:give_doubtful(m, traitor, genuine, q.differs) end
+  local control = not doubt and q.remake and trial.make(change_proofs, c, s, q, own, q.remake) or own
+  local outcome = trial.observe(s, q, function() s:give(control, traitor) end)
+  s.step = s.has_stepped() and ("replica %d decided sequence %d"):format(s.subject, s.sequence) or nil
+  if doubt or outcome ~= "never" then return outcome, s end
+  lacks_proofs = "a replica that lags does not catch up by one sync of the traitor, also a true one"
+  return "skipped", s, lacks_proofs
+end
+
+return lag
