@@ -3,6 +3,7 @@
 #include "internal.h"
 
 #include "injectors/forge.h"
+#include "proxy/wire/link/piece.h"
 #include "reference/protocol/alter.h"
 #include "reference/protocol/auditor.h"
 #include <protobuf-c/protobuf-c.h>
@@ -248,10 +249,31 @@ static int message_garble(lua_State *L)
     return close_lie(L, &e, &before, rc != 0 ? rc : check_lie(&e, frame, &before, NULL));
 }
 
+/* m:keep_id() */
+static int message_keep_id(lua_State *L)
+{
+    const struct tc_slice frame = tc_lua_frame(L, 1);
+    struct tc_message like = *tc_lua_message_check(L, 1)->message;
+    struct tc_piece piece;
+    like.frame = frame;
+    if (tc_script_running(L)->protocol->stream == tc_piece_stream && tc_piece_read(frame, &piece) == 0) {
+        uint8_t *marked = lua_newuserdatauv(L, frame.len, 0);
+        piece.flags |= TC_PIECE_SAME_ID;
+        tc_piece_write(&piece, marked);
+        like.frame.data = marked;
+    }
+    tc_lua_push_copy(L, &like);
+    return 1;
+}
+
 void tc_api_alter_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"paths", message_paths},   {"alter", message_alter},
-                                       {"garble", message_garble}, {"is_anonymous", message_is_anonymous},
-                                       {"unread", message_unread}, {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"paths", message_paths},
+                                       {"alter", message_alter},
+                                       {"garble", message_garble},
+                                       {"is_anonymous", message_is_anonymous},
+                                       {"unread", message_unread},
+                                       {"keep_id", message_keep_id},
+                                       {NULL, NULL}};
     tc_lua_register(L, methods);
 }

@@ -154,6 +154,7 @@ static void free_tables(struct tc_layer *l)
 const struct tc_layer_class tc_gossipsub_layer = {
     .name = "gossipsub",
     .role = TC_LAYER_MESSAGES,
+    .below = "yamux",
     .size = sizeof(struct tc_gossipsub),
     .has_names = true,
     .start = check_stack,

@@ -212,15 +212,18 @@ int tc_gossipsub_send_message(struct tc_gossipsub *g, unsigned side, const struc
     if (!tc_layer_proved(&g->base, !side))
         return TC_EREFUSED;
     if (tc_layer_is_traitor(&g->base, !side)) {
-        const int64_t copies = count_copy(g, !side, digest);
+        /* Replays are counted apart, so that the original keeps its id also if it follows them. */
+        const bool is_replayed =
+            digest == stamp.digest && (piece->stream == 0 || stamp.link != identify_link(g, !side));
+        const int64_t copies = count_copy(g, !side, digest + is_replayed);
         if (copies < 0)
             return TC_EMEMORY;
-        const uint64_t version = tc_random_mix(content, (uint64_t)copies);
+        const uint64_t version = tc_random_mix(content + is_replayed, (uint64_t)copies);
         const bool keeps_id = g->base.link->keeps_ids || (piece->flags & TC_PIECE_SAME_ID);
         const bool has_new_id = copies == 0 && g->base.link->message_id == TC_MESSAGE_ID_CONTENT;
         if (digest != stamp.digest)
             return publish_anew(g, side, piece, version, keeps_id || has_new_id);
-        if (!keeps_id && (copies > 0 || stamp.link != identify_link(g, !side))) {
+        if (!keeps_id && (copies > 0 || is_replayed)) {
             /* Two traitors that renewed each other's copies would never stop. */
             const struct tc_pubsub_message original = tc_gossipsub_read_original(piece);
             if (!is_republished(&original))

@@ -183,6 +183,7 @@ static void free_buffers(struct tc_layer *l)
 const struct tc_layer_class tc_multistream_layer = {
     .name = "multistream",
     .role = TC_LAYER_NEGOTIATION,
+    .below = "tcp, noise",
     .size = sizeof(struct multistream),
     .start = check_stack,
     .receive = receive_bytes,

@@ -220,6 +220,7 @@ const struct tc_layer_class tc_noise_layer = {
     .name = "noise",
     .role = TC_LAYER_SECURITY,
     .protocol = "/noise",
+    .below = "tcp, multistream",
     .size = sizeof(struct noise),
     .key_kinds = 1u << TC_IDENTITY_ED25519 | 1u << TC_IDENTITY_SECP256K1,
     .write_id = write_id,

@@ -232,7 +232,7 @@ static int credit_sender(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned
     struct tc_yamux_half *h = &s->halves[from];
     const uint64_t waiting = h->queue.len - h->sent + (s->content == TC_YAMUX_BYTES ? h->held : 0);
     const int64_t grant = (h->window < CREDIT_MAX ? h->window : CREDIT_MAX) - (int64_t)waiting - h->credit;
-    if (grant <= 0 || grant < h->credit || h->has_ended || h->has_reset)
+    if (grant <= 0 || grant < h->credit || h->has_ended || h->has_reset || y->sides[from].has_closed)
         return 0;
     h->credit += grant;
     return write_head(y, from, TYPE_WINDOW, 0, s->id, (uint32_t)grant);
@@ -324,6 +324,7 @@ const struct tc_layer_class tc_yamux_layer = {
     .name = "yamux",
     .role = TC_LAYER_MULTIPLEXER,
     .protocol = "/yamux/1.0.0",
+    .below = "tcp, multistream, noise, secret-connection",
     .size = sizeof(struct tc_yamux),
     .has_names = true,
     .receive = receive_bytes,
