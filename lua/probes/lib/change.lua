@@ -12,9 +12,14 @@ local is_absent = false -- no replica asked for the next view, when one had to e
 ---@param is_prepared? any the proposal is to get first votes
 ---@return Scene?
 function change.open(c, suits, is_prepared)
+  local calm = 0 -- slots in a row that were proposed in view 0
   local s = not is_absent and scene.open(c, function(s)
+    calm = s.view == 0 and calm + 1 or 0
+    -- A failed round may shift the order of leaders, which c:leader then learns anew.
+    if c.rules.rounds and traffic.has_shifted and calm < c.n then return false end
     s.next_view, s.next_leader, s.loses_proposal = s.view + 1, c:leader(s.view + 1, s.sequence), not is_prepared
-    return s.sequence % 4 ~= 1 and suits(s) -- after a checkpoint there is nothing to report
+    -- After a checkpoint there is nothing to report. But where leaders take turns, only those slots may suit.
+    return (s.sequence % 4 ~= 1 or c.rules.rounds and calm > c.n) and suits(s)
   end)
   if not s then return nil end
   local proposed = {} -- the values of the next view

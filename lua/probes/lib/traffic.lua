@@ -11,6 +11,7 @@ local traffic = {
   voted = {},          -- by replica: `count` at its last vote
   has_calls = false,   -- messages are answered
   has_answers = false, -- votes come as the answers of calls
+  has_shifted = false, -- a replica has led a slot for which c:leader had foretold another
 }
 
 local AHEAD_MAX = 64
@@ -31,7 +32,7 @@ local AHEAD_MAX = 64
 ---@field has_other_collector? boolean a vote went to a replica that was not the latest to propose
 ---@field has_leaders_vote? boolean
 
-local newest                 -- the place of the newest proposal, with its `author` and `value`
+local newest                 -- the place of the newest proposal, with its `author`, `value` and foretold `successor`
 local ahead = {}             -- votes for which no proposal has come yet
 local front, active = {}, {} -- by replica: the place or value of its newest proposal or vote; when it last did something new
 local habits = {}            -- by phase
@@ -144,7 +145,10 @@ local function note_proposal(c, m)
   local order = newest and traffic.compare(c, m, newest)
   note_misfit(c, m, order)
   if newest and (order or 0) <= 0 then return nil end
+  local is_next = c.rules.rounds and newest and m:has("sequence") and m.sequence == newest.sequence + 1 and m.view == 0
+  traffic.has_shifted = traffic.has_shifted or is_next and newest.successor ~= traffic.author(m)
   newest = get_place(m)
+  newest.successor = c.rules.rounds and c:leader(0, math.max(newest.sequence + 1, 0))
   newest.author, newest.value = traffic.author(m), m.value
   local early, later, is_fresh = {}, {}, true
   for _, vote in ipairs(ahead) do
