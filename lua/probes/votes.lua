@@ -17,7 +17,8 @@ local function list_series(c, list, phase, step)
   end
   add("too-few", (step or "a certificate") .. " with one %s too few", {})
   for _, doubt in ipairs(ballots.doubts) do
-    if (#rules.phases > 1 or doubt.needs ~= "other_phase") and (rules.rounds or not doubt.rounds) then
+    local is_allowed = doubt.name == "other-phase" and step and premises.find(rules[step], "locked") -- it counts both phases
+    if (#rules.phases > 1 or doubt.needs ~= "other_phase") and (rules.rounds or not doubt.rounds) and not is_allowed then
       -- Where blocks carry evidence, a traitor that is caught loses its vote.
       add(doubt.name, doubt.text, { doubt = doubt.make, differs = doubt.differs, needs = doubt.needs,
                                     is_last = doubt.conflicts and rules.rounds })

@@ -66,7 +66,8 @@ end
 
 local function change(b, key, value)
   local m = trial.make(b.vote.with, b.vote, { [key] = value })
-  if not m or not m:has(key) or m[key] ~= value then return nil, ("no field of the message holds its %s"):format(key) end
+  local is_made_up = key == "value" and m and not (m:has(key) and m.value == b.vote.value) -- a field may hold only a name of the value
+  if not is_made_up and (not m or not m:has(key) or m[key] ~= value) then return nil, ("no field of the message holds its %s"):format(key) end
   return m:sign(b.traitor)
 end
 
@@ -74,8 +75,14 @@ local function vote_for_other(_, b)
   local other = b.proposal:perturb()
   if not other then return change(b, "value", ("5a"):rep(32)) end
   local m = b.vote:vote_for(other):sign(b.traitor)
-  if m.value == b.vote.value then return nil, "its value cannot be changed" end
+  if m:has("value") and m.value == b.vote.value then return nil, "its value cannot be changed" end
   return m
+end
+
+local function vote_for_nothing(_, b)
+  local m = trial.make(b.vote.vote_for, b.vote, NIL)
+  if not m then return nil, "its fields cannot hold a vote for nothing" end
+  return m:sign(b.traitor)
 end
 
 local function relabel(_, b)
@@ -130,7 +137,7 @@ ballots.doubts = {
     make = function(_, b) return change(b, "sequence", b.vote:has("sequence") and b.vote.sequence + 1 or 1) end },
   { name = "other-value", text = "a %s for another value", in_slot = true, conflicts = true, differs = { "value" }, make = vote_for_other },
   { name = "nil", text = "a %s for nothing", in_slot = true, conflicts = true, rounds = true, differs = { "value" },
-    make = function(_, b) return b.vote:vote_for(NIL):sign(b.traitor) end },
+    make = vote_for_nothing },
 }
 
 ---The traitor's vote, signed for the view before its own.

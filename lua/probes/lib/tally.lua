@@ -14,7 +14,7 @@ local shows_own = {} -- by series: the subject's own vote crossed the wire in th
 
 -- Whether a step is for the slot's value, or for that of a doubtful vote: a replica may take the value from the last vote.
 local function is_for_slot(s, q, part)
-  local other = s.doubtful and q.differs and q.differs[1] == "value" and s.doubtful.m.value
+  local other = s.doubtful and q.differs and q.differs[1] == "value" and s.doubtful.m:has("value") and s.doubtful.m.value
   return part:has("value") and (part.value == s.value or part.value == other and other ~= NIL)
 end
 
