@@ -4,6 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Bytes of one memcpy. glibc 2.36 copies more by `rep movsb`, which is many times slower at some offsets on AMD's EPYC.
+ */
+#define COPY_MAX 2048
+
 uint8_t *tc_bytes_reserve(struct tc_bytes *bytes, size_t len)
 {
     if (len <= bytes->size - bytes->len)
@@ -26,7 +30,8 @@ int tc_bytes_append(struct tc_bytes *bytes, struct tc_slice more)
     uint8_t *at = tc_bytes_reserve(bytes, more.len);
     if (!at)
         return TC_EMEMORY;
-    memcpy(at, more.data, more.len);
+    for (size_t done = 0; done < more.len; done += COPY_MAX)
+        memcpy(at + done, more.data + done, more.len - done < COPY_MAX ? more.len - done : COPY_MAX);
     bytes->len += more.len;
     return 0;
 }
