@@ -86,10 +86,13 @@ static int receive_rpc(struct tc_gossipsub *g, unsigned from, const struct tc_pi
     struct tc_piece other = {.stream = rpc->stream, .name = TC_GOSSIPSUB_OTHER, .payload = rpc->payload};
     struct tc_libp2p_field field;
     unsigned kinds;
+    struct tc_slice rest = rpc->payload;
+    if (tc_libp2p_take_field(&rest, &field) && rest.len == 0 && field.number == TC_RPC_PUBLISH) /* the usual RPC */
+        return tc_gossipsub_receive_message(g, from, rpc->stream, &field);
     if (!survey_rpc(rpc->payload, &kinds))
         return tc_gossipsub_hand_up(g, from, &other);
     int status = kinds & 1u << CONTROL_APART ? receive_control(g, from, rpc, CONTROL_APART) : 0;
-    for (struct tc_slice rest = rpc->payload; status == 0 && tc_libp2p_take_field(&rest, &field);) {
+    for (rest = rpc->payload; status == 0 && tc_libp2p_take_field(&rest, &field);) {
         other.payload = field.whole;
         if (field.number == TC_RPC_PUBLISH)
             status = tc_gossipsub_receive_message(g, from, rpc->stream, &field);

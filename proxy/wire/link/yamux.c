@@ -206,6 +206,16 @@ int tc_yamux_queue_bytes(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned
     return status;
 }
 
+bool tc_yamux_begin_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, size_t len)
+{
+    struct tc_yamux_half *h = &s->halves[from];
+    if (h->queue.len > 0 || len > DATA_MAX || (int64_t)len > h->window ||
+        write_head(y, !from, TYPE_DATA, 0, s->id, (uint32_t)len))
+        return false;
+    h->window -= (int64_t)len;
+    return true;
+}
+
 static int write_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from)
 {
     struct tc_yamux_half *h = &s->halves[from];

@@ -83,6 +83,10 @@ int tc_yamux_check_room(const struct tc_yamux *y, size_t len);
 /* Queues bytes of the side `from` for the other side. TC_ELIMIT, TC_EMEMORY. */
 int tc_yamux_queue_bytes(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, struct tc_slice bytes);
 
+/* Begins a frame with `len` bytes of the side `from`, which the caller then hands down itself. That saves a copy.
+ * False: they must be queued. */
+bool tc_yamux_begin_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, size_t len);
+
 /* Handles data of a stream. Errors as tc_layer_class.receive. */
 int tc_yamux_receive_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, struct tc_slice data);
 

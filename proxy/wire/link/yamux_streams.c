@@ -172,24 +172,19 @@ int tc_yamux_send_record(struct tc_layer *l, unsigned side, uint32_t stream, con
     size_t len = 0;
     for (size_t i = 0; i < count; i++)
         len += parts[i].len;
-    const size_t room = TC_LIBP2P_HEAD_MAX + len;
-    if (tc_yamux_check_room(y, room))
-        return TC_ELIMIT;
-    struct tc_bytes *out = s ? &s->halves[from].queue : &y->sides[from].records;
-    uint8_t *at = tc_bytes_reserve(out, room);
-    if (!at)
-        return TC_EMEMORY;
-    struct tc_writer w = tc_writer_into(at, room);
-    tc_writer_varint(&w, len);
-    for (size_t i = 0; i < count; i++)
-        tc_writer_slice(&w, parts[i]);
-    const size_t size = tc_writer_bytes(&w).len;
-    out->len += size;
-    if (s) {
-        y->sides[from].queued += size;
-        tc_yamux_mark_stream(y, s);
+    uint8_t head[TC_LIBP2P_HEAD_MAX];
+    struct tc_slice length = tc_libp2p_write_head(0, len, head);
+    tc_libp2p_take(&length, 1); /* A record is a field without its tag. */
+    int status = tc_yamux_check_room(y, length.len + len);
+    const bool is_direct = status == 0 && s && tc_yamux_begin_data(y, s, from, length.len + len);
+    for (size_t i = 0; status == 0 && i <= count; i++) {
+        const struct tc_slice part = i == 0 ? length : parts[i - 1];
+        if (is_direct)
+            status = tc_layer_down_bytes(l, side, part);
+        else
+            status = s ? tc_yamux_queue_bytes(y, s, from, part) : tc_bytes_append(&y->sides[from].records, part);
     }
-    return 0;
+    return status;
 }
 
 /* ---- pieces of bytes ---- */
