@@ -72,7 +72,8 @@ static int follow_line(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned f
     if (!name)
         return TC_EMEMORY;
     memcpy(name, line.data, line.len);
-    s->name = (struct tc_bytes){name, line.len, line.len};
+    s->name.data = name;
+    s->name.len = s->name.size = line.len;
     s->content = classify_protocol(&y->base, line);
     return 0;
 }
